@@ -180,6 +180,33 @@ def test_the_last_value_stays_while_consul_is_away(agent, consul):
     purge(agent, "stays")
 
 
+def test_a_new_agent_waits_for_the_services_of_a_consul_that_is_empty(agent, consul):
+    """The file of the key shows that the agent has read the new Consul."""
+
+    def register(*ports):
+        for port in ports:
+            body = {"ID": f"db{port}", "Name": "db", "Port": port}
+            consul.call("PUT", "agent/service/register", body)
+
+    register(1, 2, 3, 4, 5)
+    blocks = template("db", '{{ range service "db" }}{{ .Port }}{{ end }}')
+    agent.run_job(job("refill", in_task=blocks + template("key", '{{ keyOrDefault "k" "" }}')))
+    (alloc,) = agent.wait_allocs("refill")
+    wait_text(agent, alloc, "db", "12345")
+    agent.stop()
+    consul.stop()
+    consul.start()
+    ready(agent.start())
+    for port in (1, 2, 3, 4):
+        register(port)
+        consul.put_key("k", str(port))
+        wait_text(agent, alloc, "key", str(port))
+        assert agent.host.read(alloc_path(agent, alloc, "t/local/db")) == "12345\n"
+    register(6)
+    wait_text(agent, alloc, "db", "12346")
+    purge(agent, "refill")
+
+
 FOLLOWS = """
 artifact {
   source = "http://127.0.0.1:8124/{{ deployments/web }}"

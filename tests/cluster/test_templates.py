@@ -197,6 +197,28 @@ def test_a_restart_that_the_next_agent_completes_has_the_new_variables(agent):
     purge(agent, "late")
 
 
+def test_a_file_that_is_ahead_of_its_task_is_put_back_by_the_next_agent(agent):
+    """The template reads a file, because that can change while the agent is stopped."""
+
+    def wait_text(text):
+        wait_until(lambda: lines(agent, alloc, "x") == [text], what=f"the text {text}")
+
+    put(agent, "ahead", word=1)
+    text = '{{ with nomadVar `nomad/jobs/ahead` }}{{ if eq .word.Value `1` }}old'
+    text += "{{ else }}{{ file `local/source` }}{{ end }}{{ end }}"
+    agent.run_job(job("ahead", in_task=template(text, more='splay = "10000h"')))
+    (alloc,) = agent.wait_allocs("ahead")
+    source = alloc_path(agent, alloc, "t/local/source")
+    agent.host.write(source, "new")
+    put(agent, "ahead", word=2)
+    wait_text("new")
+    agent.stop()
+    agent.host.write(source, "old")
+    ready(agent.start())
+    wait_text("old")
+    purge(agent, "ahead")
+
+
 OWN = """#!/bin/sh
 echo hunter2 >&2
 case $1 in

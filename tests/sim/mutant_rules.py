@@ -566,10 +566,22 @@ TASKS = [
         "        one_template_rest(o), (void)drop_unleased_keys;",
     ),
     (
-        "files that return to earlier contents are damped",
+        "an instance that returns after each restart is awaited",
         "src/client/template/damping.c",
-        "is_repeated && is_in_loop(tt)",
-        "false && is_in_loop(tt)",
+        "m->returns += disrupted_at > m->returned_at;",
+        "",
+    ),
+    (
+        "a check that fails in Consul after a restart is a sign of a loop",
+        "src/client/check/check_poll.c",
+        "if (f.status == CHECK_CRITICAL)",
+        "if (false)",
+    ),
+    (
+        "the history of a list outlives the agent",
+        "src/client/template/service_lists.c",
+        "!stored->restarted_at ||",
+        "true ||",
     ),
     (
         "a shutdown_delay does not outlast credentials",

@@ -22,6 +22,8 @@ static void take_poll(struct check *c)
     struct check_finding f = {0};
     const bool has_result = read_result(c, &f);
     list_del(&c->asking_node);
+    if (f.status == CHECK_CRITICAL)
+        c->of->ar->home.unlisted_at = now;
     if (has_result && c->due <= now) {
         check_found(c, &f);
         return;

@@ -77,6 +77,7 @@ struct task_home {
     size_t n_tasks;
     struct task_network *network; /* NULL: the host's */
     unsigned placements;          /* artifacts being put into place: the directory must stay */
+    nsec_t unlisted_at; /* One of its checks was last critical in Consul then (monotonic). */
 };
 
 static inline void task_changed(struct task_runner *tr)
@@ -121,6 +122,7 @@ void task_values_store(const struct task_runner *tr, const char *kind, const str
                        const void *obj);
 void *task_values_load(const struct task_runner *tr, const char *kind, const struct schema *s,
                        struct arena *a);
+void task_values_remove(const struct task_runner *tr, const char *kind);
 
 /* task_notify.c */
 /* Restarts the task or sends it the signals (bits by number), together with what new tokens call

@@ -45,3 +45,9 @@ void *task_values_load(const struct task_runner *tr, const char *kind, const str
     char name[NAME_SIZE];
     return a ? memory_file_read(&tr->home->dir, file_name(tr, kind, name), s, a) : NULL;
 }
+
+void task_values_remove(const struct task_runner *tr, const char *kind)
+{
+    char name[NAME_SIZE];
+    memory_file_remove(&tr->home->dir, file_name(tr, kind, name));
+}

@@ -221,25 +221,15 @@ void templates_end_scripts(struct task_templates *tt)
 
 /* ---- all of it ---- */
 
-static bool have_services_changed(const struct task_templates *tt)
-{
-    for (size_t i = 0; i < tt->n; i++)
-        if (has_changed(&tt->items[i]) && one_template_follows_services(&tt->items[i]))
-            return true;
-    return false;
-}
-
 /* A restarted task gets the new variables only with its new process. Until then its services and
  * checks keep those of the old one. */
 void templates_act(struct task_templates *tt)
 {
     const struct change_plan p = plan(tt);
     templates_set_state(tt, TEMPLATES_WATCHING);
-    if (p.restart && have_services_changed(tt)) {
-        /* The task may be among those services, which would then change again. */
-        tt->tr->keeps_services = !tt->tr->task->shutdown_delay;
-        templates_note_restart(tt);
-    }
+    for (struct one_template *o = tt->items; o < tt->items + tt->n; o++)
+        if (has_changed(o) && streq(one_template_job(o)->change_mode, "restart"))
+            one_template_restarts_task(o);
     const bool restarts = task_notify(tt->tr, p.restart, p.signals, time_left(tt),
                                       p.restart ? "Template with change_mode restart re-rendered"
                                                 : "Template re-rendered");

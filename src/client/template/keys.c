@@ -24,6 +24,7 @@ struct template_key {
     char *id, *name;
     struct list users;
     struct buf answer;
+    member_ids members;      /* They are parsed when a user needs them. */
     uint64_t version;        /* 0: no answer yet */
     struct account *account; /* That of the first user. */
     size_t source_bytes, charged_bytes;
@@ -115,6 +116,7 @@ static void key_free(struct template_key *k)
     if (k->id)
         map_del(&k->all->by_id, str_of(k->id));
     buf_free(&k->answer);
+    vec_free(&k->members);
     free(k->id);
     free(k->name);
     free(k->trouble);
@@ -124,6 +126,7 @@ static void key_free(struct template_key *k)
 static void tell_users(struct template_key *k)
 {
     k->version++;
+    k->members.n = 0;
     k->telling = true;
     for (struct key_user *u; (u = next_untold(k));) {
         u->seen = k->version;
@@ -291,9 +294,16 @@ bool template_key_is_refused(const struct key_user *u)
     return u->of->is_refused;
 }
 
-nsec_t template_key_old_until(const struct key_user *u)
+struct template_watch *template_key_watch(const struct key_user *u)
 {
-    return u->of->watch.old_until;
+    return &u->of->watch;
+}
+
+const member_ids *template_key_members(const struct key_user *u)
+{
+    if (!u->of->members.n && u->of->answer.p)
+        (void)members_parse(template_key_answer(u), &u->of->members);
+    return &u->of->members;
 }
 
 bool template_key_is_leased(const struct key_user *u)

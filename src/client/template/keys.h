@@ -4,6 +4,7 @@
  */
 #pragma once
 #include "base/list.h"
+#include "client/template/members.h"
 #include "client/template/source.h"
 
 /* The memory that the watched values of one namespace may take on a node. */
@@ -42,8 +43,9 @@ const char *template_key_name(const struct key_user *u);
 struct str template_key_answer(const struct key_user *u);
 /* Returns whether the watch has ended because its value exceeded TEMPLATE_WATCHED_MIB. */
 bool template_key_is_refused(const struct key_user *u);
-/* Returns template_watch.old_until. */
-nsec_t template_key_old_until(const struct key_user *u);
+struct template_watch *template_key_watch(const struct key_user *u);
+/* Returns the members of a list of services. They are valid as long as the answer. */
+const member_ids *template_key_members(const struct key_user *u);
 /* Returns whether the answer is a credential that expires. */
 bool template_key_is_leased(const struct key_user *u);
 /* Returns whether that credential has expired, was revoked, or ends with a replaced token. */

@@ -38,11 +38,12 @@ static void on_trouble(struct key_user *u)
 static void on_news(struct key_user *u)
 {
     struct one_template *o = container_of(u, struct need, user)->of;
-    nsec_t until = template_key_old_until(u);
+    nsec_t until = template_key_watch(u)->old_until;
     if (until && (!o->told_until || until < o->told_until))
         o->told_until = until;
     o->has_new_lease |= template_key_is_leased(u);
     o->falls_back = false;
+    need_answered(container_of(u, struct need, user));
     have_news(o);
 }
 
@@ -51,6 +52,7 @@ static void need_free(struct need *n)
     if (n->user.of)
         map_del(&n->of->needs_by_key, str_of(template_key_name(&n->user)));
     n->of->all->n_needs--;
+    need_forget_list(n);
     template_key_drop(&n->user);
     list_del(&n->node);
     free(n);
@@ -87,6 +89,8 @@ static int want_key(struct one_template *o, const char *key, bool secret, struct
     int r = template_key_use(o->all->tr->home->env->template_keys, key, &n->user, err);
     if (r == 0)
         r = map_put(&o->needs_by_key, str_of(template_key_name(&n->user)), n, NULL);
+    if (r == 0)
+        need_restore_list(n);
     if (r < 0)
         need_free(n);
     else if (template_key_answer(&n->user).p)

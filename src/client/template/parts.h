@@ -8,6 +8,7 @@
 #include "base/list.h"
 #include "client/task/task_runner.h"
 #include "client/template/changes.h"
+#include "client/template/damping.h"
 #include "client/template/keys.h"
 #include "client/template/renderer.h"
 #include "client/template/step.h"
@@ -20,8 +21,11 @@ struct need {
     struct key_user user;
     struct list node;
     struct one_template *of;
-    bool waits; /* the last rendering has missed it */
-    bool used;  /* The last rendering has read or missed it. */
+    struct damping *damping; /* It is NULL unless this list has recently restarted the task. */
+    uint32_t length;         /* The template_watch.length of the last rendering. */
+    bool has_changed;        /* The answer is newer than the last rendering. */
+    bool waits;              /* the last rendering has missed it */
+    bool used;               /* The last rendering has read or missed it. */
 };
 
 struct one_template {
@@ -54,14 +58,6 @@ enum templates_state {
     TEMPLATES_HAVE_TURN,
 };
 
-/* See damping.c. It counts the restarts that changes of services have caused. */
-struct damping {
-    nsec_t restarted_at, quiet_time;
-    bool has_seen_itself;
-    unsigned n_contents, returns, increases;
-    uint64_t contents[8]; /* These identify the files before and after the latest restarts. */
-};
-
 struct task_templates {
     enum templates_state state;
     struct task_runner *tr;
@@ -73,7 +69,6 @@ struct task_templates {
     struct client_timer *timer;
     client_timer_cb look; /* at all of it */
     struct list scripts;
-    struct damping damping;
     /* These times are monotonic. */
     nsec_t act_at;
     nsec_t retry_at; /* A rendering that has failed is not repeated before. */
@@ -133,12 +128,17 @@ void one_template_store_inputs(struct one_template *o, const struct render_file 
 /* Returns the stored render_answers in `a`, or NULL. */
 const struct objs *one_template_load_inputs(const struct one_template *o, struct arena *a);
 
-/* damping.c */
-bool one_template_follows_services(const struct one_template *o);
-/* A change of services is about to restart the task. */
-void templates_note_restart(struct task_templates *tt);
-/* Returns how long the template's keys must stay unchanged because of such restarts, or 0. */
-nsec_t one_template_quiet_time(const struct one_template *o);
+/* service_lists.c */
+/* The template's new file is about to restart the task. */
+void one_template_restarts_task(struct one_template *o);
+/* The key has a new answer, or its answer goes into a rendering. */
+void need_answered(struct need *n);
+void need_rendered(struct need *n);
+/* Returns the future time until which the rendering waits for an instance to return, or 0. */
+nsec_t one_template_held_until(const struct one_template *o);
+/* These two are called when the template begins and ceases to watch the key. */
+void need_restore_list(struct need *n);
+void need_forget_list(struct need *n);
 
 /* stored_marks.c */
 /* Keeps for the next agent which files are in place and which scripts have not ended. */

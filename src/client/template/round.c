@@ -82,7 +82,8 @@ static int fill_answers(const struct one_template *o, struct round *r, struct re
         if (objs_add(r->a, ret, last->items[i]) < 0)
             return -ENOMEM;
     list_for_each (it, &o->needs) {
-        const struct need *n = list_item(it, struct need, node);
+        struct need *n = list_item(it, struct need, node);
+        need_rendered(n);
         struct str json = template_key_answer(&n->user);
         if (!json.p || (last && has_answer(last, template_key_name(&n->user))))
             continue;

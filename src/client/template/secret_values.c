@@ -255,7 +255,7 @@ static void key_changed_cb(struct key_user *u)
 
 static void key_answered_cb(struct key_user *u)
 {
-    container_of(u, struct secret_need, user)->old_until = template_key_old_until(u);
+    container_of(u, struct secret_need, user)->old_until = template_key_watch(u)->old_until;
     key_changed_cb(u);
 }
 

@@ -38,6 +38,9 @@ struct template_watch {
      * answer after `valid_until`. When the answer changes, `old_until` is the time by which tasks
      * must have the new one. 0 means that there is no such time. */
     nsec_t valid_until, old_until;
+    /* A source that distrusts shorter lists keeps the length of its answer here. Until the first
+     * answer, it is the length that an earlier agent has rendered. */
+    uint32_t length;
 };
 
 struct template_source {

@@ -7,6 +7,7 @@
 #include "base/retry.h"
 #include "client/consul/task_consul.h"
 #include "client/env/slot.h"
+#include "client/template/members.h"
 #include "client/template/source.h"
 #include "consul/consul.h"
 #include "consul/query.h"
@@ -29,8 +30,7 @@ struct consul_watch {
     struct client_timer *timer;
     uint64_t index; /* 0: it is to answer at once */
     unsigned failures;
-    size_t answer_size;
-    nsec_t doubted_until; /* Monotonic. */
+    nsec_t trusted_at; /* Monotonic. It is 0 until Consul first answers, and after a failure. */
 };
 
 static void ask(void *user);
@@ -55,6 +55,7 @@ static void try_again(struct consul_watch *c, const char *why)
     static const struct retry_policy policy = {500 * NSEC_MSEC, 8 * NSEC_SEC};
     c->slot = slot_release(c->slot);
     c->index = 0; /* it may be another Consul then */
+    c->trusted_at = 0;
     env_timer_start(c->timer, ask, retry_delay_ms(&policy, &c->failures));
     template_watch_trouble(c->of, why);
 }
@@ -69,6 +70,22 @@ static bool may_block(struct consul_watch *c)
         c->blocks = true;
     }
     return c->blocks;
+}
+
+/* Consul may have lost its state while it or this agent was away, so a shorter list is accepted
+ * only after the nodes have had time to register their services again. */
+static bool accept_list(struct consul_watch *c, struct str json)
+{
+    member_ids ids = {0};
+    (void)members_parse(json, &ids);
+    const uint32_t length = (uint32_t)ids.n;
+    vec_free(&ids);
+    c->trusted_at = c->trusted_at ?: now_mono() + REFILL_TIME;
+    if (length < c->of->length && now_mono() < c->trusted_at)
+        return false;
+    c->trusted_at = now_mono();
+    c->of->length = length;
+    return true;
 }
 
 static void on_answer(void *user, int status, struct str body)
@@ -86,15 +103,11 @@ static void on_answer(void *user, int status, struct str body)
         return;
     }
     c->slot = slot_release(c->slot);
-    if (c->failures && has_prefix(c->of->key, "service"))
-        c->doubted_until = now_mono() + REFILL_TIME;
     c->failures = 0;
-    if (!same && b.n < c->answer_size * 3 / 4 && now_mono() < c->doubted_until) {
+    if (!same && key_lists_services(c->of->key) && !accept_list(c, buf_str(&b))) {
         env_timer_start(c->timer, ask, REFILL_POLL_MS);
         return;
     }
-    c->doubted_until = 0;
-    c->answer_size = same ? c->answer_size : b.n;
     c->index = index < c->index ? 0 : MAX(index, (uint64_t)1);
     env_timer_start(c->timer, ask, may_block(c) ? PAUSE_MS : POLL_MS);
     if (!same)

@@ -113,13 +113,13 @@ static nsec_t render_due(struct task_templates *tt, nsec_t now)
     bool any = false;
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
-        const nsec_t quiet_time = o->first_news ? one_template_quiet_time(o) : 0;
-        struct wait_config w = changes_wait(one_template_job(o), &l);
-        w = (struct wait_config){MAX(w.min, quiet_time), MAX(w.max, 4 * quiet_time)};
+        const nsec_t held_until = one_template_held_until(o);
+        const struct wait_config w = changes_wait(one_template_job(o), &l);
         nsec_t due = MAX(changes_due(&w, o->first_news, o->last_news), tt->retry_at);
+        due = MAX(due, held_until);
         if (o->told_until) /* The old credential does not wait for the template's quiet time. */
             due = MIN(due, MAX(o->first_news + (o->told_until - now_wall()) / 2, tt->retry_at));
-        o->due = o->first_news && ((is_urgent && !quiet_time) || due <= now);
+        o->due = o->first_news && ((is_urgent && !held_until) || due <= now);
         any |= o->due;
         if (o->first_news && !o->due)
             next = MIN(next, due);
@@ -141,7 +141,7 @@ static bool is_fit_for_start(const struct one_template *o)
 static bool is_rendered(const struct task_templates *tt)
 {
     for (const struct one_template *o = tt->items; o < tt->items + tt->n; o++)
-        if ((o->first_news && !one_template_quiet_time(o)) ||
+        if ((o->first_news && !one_template_held_until(o)) ||
             (tt->state == TEMPLATES_AWAITED && !is_fit_for_start(o)))
             return false;
     return !tt->round;
@@ -262,7 +262,7 @@ static int begin(void *of, struct step_failure *f)
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
         bool lost = one_template_job(o)->envvars && !o->arena; /* with an earlier agent */
-        if (lost || renders_each_time(tr)) {
+        if (lost || (renders_each_time(tr) && !one_template_held_until(o))) {
             o->marks = (struct render_marks){0};
             o->falls_back = false;
         }

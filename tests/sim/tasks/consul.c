@@ -6,20 +6,55 @@
 #include "tests/sim/tasks/tasks.h"
 
 #define DEREGISTER "/v1/agent/service/deregister/"
+#define HEALTH "/v1/health/service/"
 #define FIRST_RUN (3 * NSEC_SEC) /* A new check has no result for this long. */
+#define INTERVAL (20 * NSEC_SEC)
 
+/* Each service of the jobs has one check. */
 struct registered {
+    struct machine *m;
     struct arena *a;
     struct val body;
-    nsec_t since;
+    struct env_timer *next_run;
+    enum { NOT_RUN, FAILS, PASSES } result;
     char id[];
 };
+
+static struct val check_of(const struct registered *s)
+{
+    return val_at(s->body, "Checks").list.items[0];
+}
+
+static void set_result(struct registered *s, unsigned result)
+{
+    const bool changes_list = (s->result == PASSES) != (result == PASSES);
+    s->result = result;
+    scene.health_index += changes_list;
+    if (changes_list)
+        peer_wake(&scene.consul);
+}
+
+static void run_check_cb(void *ctx)
+{
+    struct registered *s = ctx;
+    const struct process *p = process_named(s->m, val_text_at(check_of(s), "HTTP"));
+    s->next_run = scene_later(INTERVAL, run_check_cb, s);
+    set_result(s, process_passes_checks(p) ? PASSES : FAILS);
+}
+
+static void registered_clear(struct registered *s)
+{
+    if (s->next_run)
+        scene.w.v.env.cancel(&scene.w.v.env, s->next_run);
+    set_result(s, NOT_RUN);
+    arena_free(s->a);
+}
 
 void consul_forget_services(struct machine *m)
 {
     const struct map_slot *slot;
     for (size_t i = 0; (slot = map_next(&m->services, &i));)
-        arena_free(((struct registered *)slot->value)->a);
+        registered_clear(slot->value);
     map_free_with_values(&m->services);
 }
 
@@ -42,9 +77,10 @@ static int register_service(struct request *q)
     val_to_json(q->body, &json, 0);
     if (strstr(json.p, "${"))
         world_fail(&scene.w, "a service is registered with a reference: %s", json.p);
-    arena_free(s->a);
+    registered_clear(s);
+    s->m = q->from;
     s->a = arena_new(0);
-    s->since = scene_now();
+    s->next_run = scene_later(FIRST_RUN, run_check_cb, s);
     return val_from_json_exact(s->a, buf_str(&json), &s->body, NULL) == 0 ? 200 : 400;
 }
 
@@ -54,7 +90,7 @@ static int deregister_service(struct request *q)
     if (!s)
         return respond(q, 404, "Unknown service ID");
     rule_service_may_go(q->from, s->id);
-    arena_free(s->a);
+    registered_clear(s);
     free(s);
     return 200;
 }
@@ -70,15 +106,11 @@ static void add_service(struct request *q, const struct registered *s)
     buf_addc(&q->response, '}');
 }
 
-/* Each service of the jobs has one check. */
 static void add_check(struct request *q, const struct registered *s)
 {
-    const struct val check = val_at(s->body, "Checks").list.items[0];
-    const bool has_run = scene_now() - s->since > FIRST_RUN;
-    const bool passes = process_passes_checks(process_named(q->from, val_text_at(check, "HTTP")));
     buf_printf(&q->response, "\"%s\":{\"Type\":\"http\",\"Status\":\"%s\",\"Output\":\"%s\"}",
-               val_text_at(check, "CheckID"), has_run && passes ? "passing" : "critical",
-               has_run ? "HTTP GET" : "");
+               val_text_at(check_of(s), "CheckID"), s->result == PASSES ? "passing" : "critical",
+               s->result == NOT_RUN ? "" : "HTTP GET");
 }
 
 static int list_all(struct request *q, void (*add)(struct request *q, const struct registered *s))
@@ -101,12 +133,35 @@ static int log_in(struct request *q)
                    ledger_issue(CONSUL_TOKEN, &identity->owner, NULL, 0, 0)->id);
 }
 
+static bool is_unchanged(const struct request *q)
+{
+    const char *index = strstr(q->path, "index=");
+    return index && strtoull(index + strlen("index="), NULL, 10) == q->index;
+}
+
+static int list_passing(struct request *q, bool may_block)
+{
+    const struct map_slot *slot;
+    q->index = 1 + scene.health_index;
+    if (may_block && is_unchanged(q))
+        return REQUEST_BLOCKS;
+    buf_addc(&q->response, '[');
+    for (size_t m = 0; m < MACHINES; m++)
+        for (size_t i = 0; (slot = map_next(&scene.machines[m].services, &i));) {
+            const struct registered *s = slot->value;
+            if (s->result == PASSES &&
+                has_prefix(q->path + strlen(HEALTH), val_text_at(s->body, "Name")))
+                buf_printf(&q->response, "%s{\"Service\":{\"ID\":\"%s\"}}",
+                           q->response.n > 1 ? "," : "", s->id);
+        }
+    return respond(q, 200, "]");
+}
+
 static int read_key(struct request *q, bool may_block)
 {
     const bool is_word = has_prefix(q->path, "/v1/kv/word");
-    const char *index = strstr(q->path, "index=");
     q->index = is_word ? scene.word : 1 + scene.extra_index;
-    if (may_block && index && strtoull(index + strlen("index="), NULL, 10) == q->index)
+    if (may_block && is_unchanged(q))
         return REQUEST_BLOCKS;
     if (!is_word && scene.is_key_deleted)
         return 404;
@@ -128,6 +183,8 @@ int consul_handle(struct request *q, bool may_block)
         return deregister_service(q);
     if (has_prefix(q->path, "/v1/agent/"))
         return list_all(q, has_suffix(q->path, "/checks") ? add_check : add_service);
+    if (has_prefix(q->path, HEALTH))
+        return list_passing(q, may_block);
     if (streq(q->path, "/v1/acl/login"))
         return log_in(q);
     struct issued *token = ledger_valid(q->token, CONSUL_TOKEN);

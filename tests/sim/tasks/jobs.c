@@ -115,10 +115,12 @@ static void register_reader(size_t job, size_t of)
     const bool in_group = world_decide(&scene.w, "service of the group", 2);
     const char *delay =
         world_decide(&scene.w, "shutdown delay", 3) ? "" : "shutdown_delay = \"3s\"\n";
-    const char *service = service_block(a, job, "provider = \"nomad\"");
+    const char *service =
+        service_block(a, job, scene.readers_use_consul ? "" : "provider = \"nomad\"");
     const char *peers = template_block(
         a, "local/peers", "",
-        arena_printf(a, "{{ range nomadService \"%s\" }}{{ .AllocID }} {{ end }}", names[of]));
+        arena_printf(a, "{{ range %s \"%s\" }}{{ .ID }} {{ end }}",
+                     scene.readers_use_consul ? "service" : "nomadService", names[of]));
     submit(call, job, in_group ? service : "",
            arena_printf(a, "%s%s%s", delay, in_group ? "" : service, peers));
 }

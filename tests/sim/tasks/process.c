@@ -4,8 +4,6 @@
 #include "client/task/attempt.h"
 #include "tests/sim/tasks/tasks.h"
 
-#define WARM_UP (2 * NSEC_SEC)
-
 static const char *const paths[] = {
     "main/secrets/vault_token", "main/secrets/password", "main/secrets/nomad_app.jwt",
     "main/secrets/certificate", "main/local/word",       "main/local/peers",
@@ -26,7 +24,7 @@ struct process *process_named(const struct machine *m, const char *text)
 
 bool process_passes_checks(const struct process *p)
 {
-    return p && p->is_running && !p->is_broken && scene_now() - p->started_at > WARM_UP;
+    return p && p->is_running && !p->is_broken && scene_now() - p->started_at > scene.warm_up;
 }
 
 static void read_files(const struct box *b, const struct process *p, struct buf *out)

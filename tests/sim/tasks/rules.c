@@ -159,7 +159,7 @@ static void check_reader(const struct snap *snap, const struct process *p)
     const char *of = streq(p->job, "left") ? "right" : streq(p->job, "right") ? "left" : p->job;
     const struct service_registration *r = find_registration(snap, &p->alloc);
     struct state_iter it;
-    if (!r || !streq(r->status, REGISTRATION_PASSING))
+    if (!scene.readers_use_consul && (!r || !streq(r->status, REGISTRATION_PASSING)))
         fail_process(p, "is not registered as passing", r ? r->status : "");
     state_allocs_by_job(&it, snap, "default", of);
     for (const struct allocation *a; (a = state_next(&it));)

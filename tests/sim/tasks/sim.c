@@ -184,6 +184,8 @@ static void choose_parameters(void)
     }
     scene.tokens_are_renewable = decide("renewable tokens", 4);
     scene.template_wait = decide("template wait", 4) ? 0 : 5 * NSEC_SEC;
+    scene.readers_use_consul = decide("readers use Consul", 2);
+    scene.warm_up = (decide("slow start", 2) ? 25 : 2) * NSEC_SEC;
 }
 
 static void begin(struct seed seed, struct identity *vault_identity)

@@ -143,6 +143,9 @@ struct scene {
     bool tokens_are_renewable;
     bool agents_crash; /* They do so at the moments at which they act. */
     nsec_t template_wait;
+    nsec_t warm_up;          /* A new process fails its checks for this long. */
+    bool readers_use_consul; /* This is the provider of the jobs that read services. */
+    uint64_t health_index;
     bool is_key_deleted; /* That is the key "extra", which the password's template reads. */
     uint64_t extra_index;
     uint64_t word; /* The value of the key "word" in Consul, and its index. */

@@ -2,6 +2,7 @@
 foreach name : [
   'cores',
   'credentials',
+  'damping',
   'policy', 'secrets',
   'files',
   'listing',

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Identifies the members of a list of services or instances, for both providers. It is pure. */
+#pragma once
+#include "base/str.h"
+#include "base/vec.h"
+
+/* Hashes of the members' IDs or names, in ascending order. */
+typedef VEC(int64_t) member_ids;
+
+/* Returns whether the answer to a template's key is such a list. */
+static inline bool key_lists_services(const char *key)
+{
+    return has_prefix(key, "nomadService") || has_prefix(key, "service");
+}
+
+/* Replaces the contents of `ret` with the members of an answer. Returns 0, -EINVAL or -ENOMEM. */
+int members_parse(struct str json, member_ids *ret);

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Keeps lists of services that shrink for a short time from restarting a task. It applies damping.h
+ * to the task's templates, and stores the history and length of each list for the next agent. */
+#include <stdio.h>
+
+#include "client/template/parts.h"
+#include "model/job_services.h"
+#include "model/table.h"
+
+enum { KIND_SIZE = 40 };
+
+struct stored_list {
+    int64_t length; /* template_watch.length */
+    nsec_t restarted_at, disrupted_at;
+    bool lists_reader;
+    struct objs members;
+};
+
+#define N CHG_NONE
+#define S struct damped_member
+static const struct field member_fields[] = {
+    F(1, id, "ID", NULL, FT_INT, N),
+    F(2, missing_since, "MissingSince", NULL, FT_INT, N),
+    F(3, returned_at, "ReturnedAt", NULL, FT_INT, N),
+    F(4, longest_absence, "LongestAbsence", NULL, FT_INT, N),
+    F(5, returns, "Returns", NULL, FT_INT, N),
+    F(6, is_rendered, "IsRendered", NULL, FT_BOOL, N),
+};
+static SCHEMA(member_schema, "DampedMember", member_fields);
+#undef S
+#define S struct stored_list
+static const struct field list_fields[] = {
+    F(1, length, "Length", NULL, FT_INT, N),
+    F(2, restarted_at, "RestartedAt", NULL, FT_INT, N),
+    F(3, disrupted_at, "DisruptedAt", NULL, FT_INT, N),
+    F(4, lists_reader, "ListsReader", NULL, FT_BOOL, N),
+    F(5, members, "Members", NULL, FT_OBJS, N, .sub = &member_schema),
+};
+static SCHEMA(stored_list_schema, "StoredList", list_fields);
+#undef S
+
+static bool is_list(const struct need *n)
+{
+    return n->user.of && key_lists_services(template_key_name(&n->user));
+}
+
+/* ---- the next agent ---- */
+
+static const char *kind_of(const struct need *n, char ret[KIND_SIZE])
+{
+    const char *key = template_key_name(&n->user);
+    const uint64_t hash = hash_bytes(key, strlen(key), (uint64_t)(n->of - n->of->all->items));
+    snprintf(ret, KIND_SIZE, "list-%016llx", (unsigned long long)hash);
+    return ret;
+}
+
+static void store_list(const struct need *n)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct damping *d = n->damping ?: &(struct damping){0};
+    struct stored_list stored = {n->length, d->restarted_at, d->disrupted_at, d->lists_reader};
+    char kind[KIND_SIZE];
+    for (size_t i = 0; i < d->members.n; i++)
+        if (!a || objs_add(a, &stored.members, &d->members.items[i]) < 0)
+            return;
+    task_values_store(n->of->all->tr, kind_of(n, kind), &stored_list_schema, &stored);
+}
+
+void need_restore_list(struct need *n)
+{
+    cleanup_arena struct arena *a = is_list(n) ? arena_new(0) : NULL;
+    struct template_watch *w = template_key_watch(&n->user);
+    char kind[KIND_SIZE];
+    const struct stored_list *stored =
+        a ? task_values_load(n->of->all->tr, kind_of(n, kind), &stored_list_schema, a) : NULL;
+    if (!stored)
+        return;
+    n->length = (uint32_t)stored->length;
+    if (!template_key_answer(&n->user).p)
+        w->length = MAX(w->length, n->length);
+    if (!stored->restarted_at || !(n->damping = malloc(sizeof(*n->damping))))
+        return;
+    *n->damping =
+        (struct damping){stored->restarted_at, stored->disrupted_at, stored->lists_reader};
+    OBJS_FOR (const struct damped_member, m, stored->members)
+        (void)vec_push(&n->damping->members, *m);
+}
+
+void need_forget_list(struct need *n)
+{
+    char kind[KIND_SIZE];
+    if (is_list(n) && !n->of->all->tr->home->env->stopping)
+        task_values_remove(n->of->all->tr, kind_of(n, kind));
+    n->damping = damping_free(n->damping);
+}
+
+/* ---- restart loops ---- */
+
+/* Instances of both providers have the ID of their allocation in the answer. */
+static void update_damping(struct need *n)
+{
+    const struct task_runner *tr = n->of->all->tr;
+    const struct str json = template_key_answer(&n->user);
+    struct damping *d = n->damping;
+    if ((tr->task->shutdown_delay && tr->task->services.n) ||
+        tr->home->unlisted_at > d->restarted_at)
+        d->disrupted_at = d->restarted_at;
+    d->lists_reader |= json.p && memmem(json.p, json.n, UUID_Z(&tr->home->id), UUID_TEXT_LEN);
+    damping_update(d, template_key_members(&n->user), now_mono());
+}
+
+void one_template_restarts_task(struct one_template *o)
+{
+    struct task_runner *tr = o->all->tr;
+    list_for_each (it, &o->needs) {
+        struct need *n = list_item(it, struct need, node);
+        if (!is_list(n) || !group_has_services(tr->home->group))
+            continue;
+        tr->keeps_services = !tr->task->shutdown_delay;
+        if (!n->damping && !(n->damping = calloc(1, sizeof(*n->damping))))
+            continue;
+        update_damping(n);
+        if (!n->damping->restarted_at)
+            damping_rendered(n->damping);
+        n->damping->restarted_at = now_mono();
+        store_list(n);
+    }
+}
+
+void need_answered(struct need *n)
+{
+    n->has_changed = true;
+    if (!n->damping)
+        return;
+    if (now_mono() - n->damping->restarted_at > DAMPING_MEMORY)
+        n->damping = damping_free(n->damping);
+    else
+        update_damping(n);
+    store_list(n);
+}
+
+void need_rendered(struct need *n)
+{
+    const uint32_t old_length = n->length;
+    if (!n->has_changed)
+        return;
+    n->has_changed = false;
+    n->length = template_key_watch(&n->user)->length;
+    if (n->damping)
+        damping_rendered(n->damping);
+    if (n->damping || n->length != old_length)
+        store_list(n);
+}
+
+nsec_t one_template_held_until(const struct one_template *o)
+{
+    nsec_t until = INT64_MAX;
+    if (!o->first_news || !o->marks.output || o->has_new_lease)
+        return 0;
+    for (const struct list *it = o->needs.next; until && it != &o->needs; it = it->next) {
+        const struct need *n = list_item(it, struct need, node);
+        if (n->has_changed)
+            until = MIN(until, n->damping ? damping_deadline(n->damping) : 0);
+    }
+    return until > now_mono() && until < INT64_MAX ? until : 0;
+}
