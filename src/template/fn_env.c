@@ -6,12 +6,13 @@
 
 static int fn_env(const struct call *c, struct any *ret)
 {
-    const char *name = call_strz(c, c->args[0].s);
-    if (!name)
-        return -ENOMEM;
-    const char *value = call_env(c, name);
+    const char *value = NULL;
+    int r = call_env(c, c->args[0].s, &value);
+    if (r < 0)
+        return r;
     if (streq(c->name, "mustEnv") && isempty(value))
-        return call_fail(c, "required environment variable %s is empty", name);
+        return call_fail(c, "required environment variable " STR_FMT " is empty",
+                         STR_ARG(c->args[0].s));
     *ret = !value && c->n > 1 ? c->args[1] : any_strz(value);
     return 0;
 }

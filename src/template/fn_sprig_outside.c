@@ -162,8 +162,9 @@ static int fn_uuidv4(const struct call *c, struct any *ret)
 
 static int fn_env(const struct call *c, struct any *ret)
 {
-    const char *name = call_strz(c, c->args[0].s);
-    return name ? call_str(c, str_of(nonull(call_env(c, name))), ret) : -ENOMEM;
+    const char *value = NULL;
+    int r = call_env(c, c->args[0].s, &value);
+    return r < 0 ? r : call_str(c, str_of(nonull(value)), ret);
 }
 
 static int fn_refused(const struct call *c, struct any *ret)

@@ -65,8 +65,8 @@ int call_steps(const struct call *c, size_t n);
 
 nsec_t call_now(const struct call *c);
 const char *call_zone(const struct call *c); /* "UTC" or "Local" */
-/* A variable of the environment: NULL, there is none. Borrowed. */
-const char *call_env(const struct call *c, const char *name);
+/* Sets `*ret` to the borrowed value of an environment variable, or to NULL if there is none. */
+int call_env(const struct call *c, struct str name, const char **ret);
 /* n bytes nobody can guess. */
 int call_random(const struct call *c, void *ret, size_t n);
 /* What a source says of a key ("nomadVar nomad/jobs/api"; words are put together and quoted as

@@ -56,6 +56,7 @@ struct template_world {
     bool error_on_missing_key;
     size_t steps;                   /* at most; 0: more than a template that ends ever takes */
     struct template_report *report; /* may be NULL */
+    struct val watched; /* Reading a variable that is in this map also reads the key "env NAME". */
 };
 
 /* Lives in `a`. -EINVAL with line and column. -ENOMEM. */

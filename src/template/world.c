@@ -22,14 +22,21 @@ const char *call_zone(const struct call *c)
     return isempty(zone) ? "UTC" : zone;
 }
 
-const char *call_env(const struct call *c, const char *name)
+int call_env(const struct call *c, struct str name, const char **ret)
 {
-    if (!c->run->world)
-        return getenv(name);
-    const struct val *v = val_get(c->run->world->env, str_of(name));
+    const struct template_world *w = c->run->world;
+    const char *text = call_strz(c, name);
+    struct val version;
+    if (!text)
+        return -ENOMEM;
+    const struct val *v = w ? val_get(w->env, str_of(text)) : NULL;
+    const int r = v && val_get(w->watched, name) ? call_answer(c, "env", &name, 1, &version) : 0;
+    if (r < 0)
+        return r;
     if (v)
-        note_variable_read(c->run, name);
-    return v && v->type == VAL_STR ? v->s.p : NULL;
+        note_variable_read(c->run, text);
+    *ret = !w ? getenv(text) : v && v->type == VAL_STR ? v->s.p : NULL;
+    return 0;
 }
 
 int call_random(const struct call *c, void *ret, size_t n)

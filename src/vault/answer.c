@@ -83,7 +83,7 @@ bool vault_says_revoked(int r, const struct err *err)
     return false;
 }
 
-static bool is_rotated(const struct vault_answer *s)
+bool vault_secret_is_rotated(const struct vault_answer *s)
 {
     return isempty(s->lease_id) && (val_at(s->data, "rotation_period").type != VAL_NULL ||
                                     val_at(s->data, "rotation_schedule").type != VAL_NULL);
@@ -98,14 +98,15 @@ nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now)
         return end - now;
     if (val_at(s->data, "secret_id").type == VAL_STR && id_ttl > 0)
         return id_ttl;
-    return is_rotated(s) ? seconds_at(s->data, "ttl")
-                         : seconds_at(val_at(s->all, "wrap_info"), "ttl");
+    return vault_secret_is_rotated(s) ? seconds_at(s->data, "ttl")
+                                      : seconds_at(val_at(s->all, "wrap_info"), "ttl");
 }
 
 nsec_t vault_secret_next(const struct vault_answer *s, nsec_t now, nsec_t otherwise)
 {
     nsec_t life = vault_secret_life(s, now);
-    if (is_rotated(s)) /* there is no other one before, unless an operator rotates it */
+    if (vault_secret_is_rotated(
+            s)) /* there is no other one before, unless an operator rotates it */
         return MIN(life + NSEC_SEC, otherwise);
     if (life > 0)
         return life - life / 3;

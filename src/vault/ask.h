@@ -80,6 +80,8 @@ nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now);
 nsec_t vault_secret_next(const struct vault_answer *s, nsec_t now, nsec_t otherwise);
 /* Its KV store says that this version was deleted. */
 bool vault_is_deleted(const struct vault_answer *s, nsec_t now);
+/* Returns whether the secret belongs to a static role, whose password Vault changes by itself. */
+bool vault_secret_is_rotated(const struct vault_answer *s);
 
 /* ---- what templates see ---- */
 

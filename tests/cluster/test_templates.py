@@ -11,6 +11,7 @@ from jobs import (
     blocks_of,
     events,
     job,
+    outages,
     purge,
     ready,
     restart_hard,
@@ -217,6 +218,34 @@ def test_a_file_that_is_ahead_of_its_task_is_put_back_by_the_next_agent(agent):
     ready(agent.start())
     wait_text("old")
     purge(agent, "ahead")
+
+
+def test_an_error_in_a_running_tasks_template_is_an_outage(agent):
+    put(agent, "broken", word=1)
+    text = template(VALUE % ("broken", "word.Value | parseInt"))
+    agent.run_job(job("broken", in_task=text))
+    (alloc,) = agent.wait_allocs("broken")
+    put(agent, "broken", word="one")
+    wait_until(lambda: "parseInt" in outages(agent, "broken"), what="the outage")
+    assert "parseInt" in agent.host.journal("nomad")
+    put(agent, "broken", word=1)
+    wait_until(lambda: "Recovered" in messages(agent, alloc)[-1], what="its end")
+    assert not outages(agent, "broken")
+    purge(agent, "broken")
+
+
+def test_a_task_that_is_not_notified_keeps_its_variables_until_it_restarts(agent):
+    """Its checks would otherwise ask for something that its process does not know."""
+    put(agent, "quiet", word="one")
+    text = template("WORD=" + VALUE % ("quiet", "word"), more='env = true\n change_mode = "noop"')
+    agent.run_job(job("quiet", SCRIPT, in_task=text))
+    (alloc,) = agent.wait_allocs("quiet")
+    put(agent, "quiet", word="two")
+    wait_until(lambda: lines(agent, alloc, "x") == ["WORD=two"], what="the file")
+    assert agent.cli("alloc", "exec", alloc["ID"], "/usr/bin/printenv", "WORD").stdout == "one\n"
+    agent.cli("alloc", "restart", alloc["ID"])
+    assert wait_lines(agent, alloc, "starts", 2) == ["one", "two"]
+    purge(agent, "quiet")
 
 
 OWN = """#!/bin/sh

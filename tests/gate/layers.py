@@ -28,6 +28,7 @@ LONG_FILES = [
     "test_turns.py",
     "test_variables.py",
     "test_vault.py",
+    "test_credentials.py",
     "test_tls.py",
 ]
 # These files keep the processors busy. They run before the others, whose heartbeats and short

@@ -610,8 +610,8 @@ TASKS = [
     (
         "a new agent renders before it announces a token",
         "src/client/template/step.c",
-        " || !is_rendered(tt)))",
-        "))",
+        " || !is_rendered(tt));",
+        ");",
     ),
     (
         "Vault is asked whether it has revoked a lease",

@@ -589,6 +589,9 @@ static void clear_away(struct alloc_runner *ar)
 static void became_ended(struct alloc_runner *ar, int r)
 {
     ar->phase = PHASE_ENDED;
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        if (ar->home.tasks[i].task->lifecycle)
+            steps_release_completed(&ar->home.tasks[i].steps);
     if (r < 0) {
         alloc_network_mark_stale(ar);
         is_gone(ar);

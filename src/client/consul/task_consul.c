@@ -65,12 +65,10 @@ static void login_cb(void *user, int status, struct str body)
         lease_failed(&c->lease, r, err.text);
         return;
     }
-    /* A token that is replaced in time changes only its file, as an identity does by default. */
-    const bool is_in_time = lease_is_valid(&c->lease);
-    credential_acquired(c, &(struct objs){items, 1});
-    struct token_record *taken = token_held(&c->tr->tokens.all, TOKEN_CONSUL);
-    if (taken && is_in_time)
-        taken->is_unannounced = false;
+    /* By default, a token that is replaced in time changes only its file, as an identity does. */
+    const struct identity *i = identity_of(c->tr);
+    credential_acquired(c, &(struct objs){items, 1},
+                        !lease_is_valid(&c->lease) || (i && !isempty(i->change_mode)));
 }
 
 static void verify_cb(void *user, int status, struct str body)

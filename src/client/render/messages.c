@@ -30,6 +30,7 @@ static const struct field order_fields[] = {
     F(2, env, "Env", NULL, FT_SMAP, N),
     F(3, now, "Now", NULL, FT_TIME, N),
     F(4, denied, "Denied", NULL, FT_STRS, N),
+    F(5, watched, "Watched", NULL, FT_SMAP, N),
 };
 SCHEMA(render_order_schema, "RenderOrder", order_fields);
 #undef S

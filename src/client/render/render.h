@@ -21,7 +21,8 @@ struct render_order {
     struct objs templates;
     struct smap env;
     nsec_t now;
-    struct strs denied; /* functions */
+    struct strs denied;  /* functions */
+    struct smap watched; /* Its keys are those of template_world.watched. */
 };
 /* One of: missing, error, output. */
 struct render_result {

@@ -46,6 +46,8 @@ static int render_text(struct arena *a, const struct render_order *order, struct
     cleanup_buf struct buf out = {0};
     int r = template_parse_as(a, t->text, &o, &parsed, err);
     if (r == 0)
+        r = fill_env(a, &order->watched, &w.watched);
+    if (r == 0)
         r = fill_answers(a, &t->answers, &w.answers, err);
     if (r == 0)
         r = template_fill(a, parsed, &w, &out, &ret->missing, err);

@@ -75,9 +75,9 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
         .user = at->user.name,
         .home = at->user.home,
         .network = h->network ? &h->network->status : NULL,
-        .tokens = &tr->tokens.all,
-        .secrets = &tr->secrets.map,
-        .templates = &tr->template_env.map,
+        .tokens = at->omitted & OMIT_CREDENTIALS ? NULL : &tr->tokens.all,
+        .secrets = at->omitted & OMIT_CREDENTIALS ? NULL : &tr->secrets.map,
+        .templates = at->omitted & OMIT_TEMPLATES ? NULL : &tr->template_env.map,
         .port_map = d && d->own_image ? val_get(tr->task->config, str_of("port_map")) : NULL,
     };
     int r = task_env_build(at->a, &s, &at->env);
@@ -90,10 +90,14 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
 int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
                   struct task_env *ret)
 {
-    struct attempt at = {.a = a, .stdin_fd = -1};
+    return tr ? task_env_omitting(tr, 0, a, ret) : task_home_group_env(h, a, ret);
+}
+
+int task_env_omitting(struct task_runner *tr, unsigned omitted, struct arena *a,
+                      struct task_env *ret)
+{
+    struct attempt at = {.a = a, .stdin_fd = -1, .omitted = omitted};
     struct driver_task dt = {0};
-    if (!tr)
-        return task_home_group_env(h, a, ret);
     const struct driver *d = driver_find(tr->task->driver);
     (void)task_runner_user_ids(tr, &at.user, NULL); /* It is unknown before the first attempt. */
     int r = build_env(tr, &at, &dt, d && d->own_root);

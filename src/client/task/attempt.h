@@ -5,6 +5,8 @@
 #include "client/task/task_runner.h"
 #include "client/env/user.h"
 
+enum { OMIT_TEMPLATES = 1, OMIT_CREDENTIALS = 2 };
+
 struct attempt {
     struct arena *a;
     struct task_env env;
@@ -13,8 +15,9 @@ struct attempt {
     struct driver_unit unit;
     struct unit_name name, slice;
     int stdin_fd;
-    bool terminal;  /* for a session: it has one */
-    bool is_script; /* The session's command is from the job, so its references are replaced. */
+    bool terminal;    /* for a session: it has one */
+    bool is_script;   /* The session's command is from the job, so its references are replaced. */
+    unsigned omitted; /* The environment lacks the values of these sources. */
 };
 
 /* Frees the arena, closes the descriptor. */
@@ -22,6 +25,9 @@ void attempt_free(struct attempt *at);
 /* What texts of a task may refer to; of the group's with NULL. -ENOMEM, or no such user. */
 int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
                   struct task_env *ret);
+/* The same for a task, without the values of its templates, or of its tokens and secrets. */
+int task_env_omitting(struct task_runner *tr, unsigned omitted, struct arena *a,
+                      struct task_env *ret);
 /* at->a is there. work: which of its driver's methods makes the unit, NULL: translate. command:
  * words to run instead of the task's own; the rest of its config holds. */
 int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method *work,

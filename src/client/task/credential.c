@@ -11,7 +11,7 @@ static struct credential *credential_of(struct lease *l)
 static int send_request(struct lease *l, enum lease_action action, struct err *err)
 {
     struct credential *c = credential_of(l);
-    if (c->tr->fsm.state != TFS_DEAD)
+    if (task_keeps_credentials(c->tr))
         return c->kind->request(c, action, err);
     l->state = LEASE_STOPPED;
     return 0;
@@ -87,13 +87,13 @@ static void report(struct lease *l, int r, const char *error)
         end_wait(c, 0, &f);
 }
 
-void credential_acquired(struct credential *c, const struct objs *tokens)
+void credential_acquired(struct credential *c, const struct objs *tokens, bool announces)
 {
     struct task_runner *tr = c->tr;
     struct lease_term term;
     struct err err;
     OBJS_FOR (struct token_record, t, *tokens)
-        t->is_unannounced = true;
+        t->is_unannounced = announces;
     if (tokens_take(&tr->tokens, tokens) < 0 || !c->kind->stored_term(tr, &term)) {
         lease_failed(&c->lease, -EAGAIN, "the response lacks a token");
         return;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The common part of the hooks that give a task a token: its workload identities, its Vault token
  * and its Consul token. A start waits for a valid token. From then on the token is renewed and
- * replaced until the task is dead, also while the task waits for something else or for a restart.
- * The allocation's record keeps it, so neither a new attempt nor a new agent needs another one. */
+ * replaced as long as task_keeps_credentials(), also while the task waits for something else or for
+ * a restart. The allocation's record keeps it, so neither a new attempt nor a new agent needs
+ * another one. */
 #pragma once
 #include "client/env/lease.h"
 #include "client/task/task_runner.h"
@@ -56,14 +57,16 @@ void credential_leave(struct task_runner *tr, const struct credential_kind *kind
     }                                                                                              \
     const struct step symbol = {.name = (text),                                                    \
                                 .each = true,                                                      \
+                                .outlives_process = true,                                          \
                                 .begin = begin,                                                    \
                                 .cancel = cancel_step,                                             \
                                 .started = started,                                                \
                                 .undo = undo_step,                                                 \
                                 .leave = leave_step}
 
-/* Stores new tokens (token_record), writes their files and notifies the task and its hooks. */
-void credential_acquired(struct credential *c, const struct objs *tokens);
+/* Stores new tokens (token_record), writes their files and notifies the task's hooks. The process
+ * is notified too if `announces` is set. */
+void credential_acquired(struct credential *c, const struct objs *tokens, bool announces);
 /* Reads the stored term again. Nothing happens unless the task has such a credential. */
 void credential_reload(struct task_runner *tr, const struct credential_kind *kind);
 /* As lease_doubt(). */

@@ -299,6 +299,21 @@ void steps_started(struct steps *s)
             s->rows[i]->started(s->of);
 }
 
+void steps_resume_completed(struct steps *s)
+{
+    for (size_t i = 0; s->rows[i]; i++)
+        if (s->rows[i]->outlives_process)
+            s->rows[i]->started(s->of);
+}
+
+void steps_release_completed(struct steps *s)
+{
+    struct err err;
+    for (size_t i = 0; s->rows[i]; i++)
+        if (s->rows[i]->outlives_process)
+            (void)s->rows[i]->undo(s->of, &err);
+}
+
 void steps_leave(struct steps *s)
 {
     if (s->waits && s->rows[s->at]->cancel)

@@ -20,6 +20,7 @@ struct step_failure {
 struct step {
     const char *name;
     bool each; /* before each attempt, and undone after it; else once, and undone at the very end */
+    bool outlives_process; /* It also serves a completed task: task_keeps_credentials(). */
     /* 0, STEP_WAITS (then steps_went() once, later), or a negative errno and what of `f` is not as
      * it should be: it says NOTE_SETUP_FAILURE, not final, and without a text the errno's. */
     int (*begin)(void *of, struct step_failure *f);
@@ -32,7 +33,7 @@ struct step {
     void (*hurry)(void *of);
     /* The task's process is about to be started, and will read everything as it is now. */
     void (*starting)(void *of);
-    /* One of the task's tokens has been replaced. */
+    /* One of the task's tokens or secrets has been replaced. */
     void (*tokens_changed)(void *of);
     /* Returns whether it is replacing what was leased under an old token. The task is notified of
      * the new token only afterwards, so that one restart or signal covers both. */
@@ -86,6 +87,11 @@ void steps_went(struct steps *s, int r, const struct step_failure *f);
 void steps_undo_failed(struct steps *s, const struct err *err);
 void steps_starting(struct steps *s);
 void steps_started(struct steps *s);
+/* A new agent has found a completed task. It calls `started` of the hooks that outlive a process.
+ */
+void steps_resume_completed(struct steps *s);
+/* The other tasks have ended too. It calls `undo` of the same hooks, which do not wait. */
+void steps_release_completed(struct steps *s);
 void steps_tokens_changed(struct steps *s);
 bool steps_are_refreshing(const struct steps *s);
 /* An earlier agent may have begun all of them: each is to be undone. */

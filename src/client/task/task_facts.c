@@ -60,3 +60,15 @@ bool task_error_is_final(int r)
 {
     return r == -ENOENT || r == -EACCES || r == -EINVAL || r == -EPERM || r == -EXDEV;
 }
+
+bool task_keeps_credentials(const struct task_runner *tr)
+{
+    if (tr->fsm.state != TFS_DEAD)
+        return true;
+    if (!tr->task->lifecycle || tr->fsm.killed || tr->status.head.failed)
+        return false;
+    for (size_t i = 0; i < tr->home->n_tasks; i++)
+        if (tr->home->tasks[i].fsm.state != TFS_DEAD)
+            return true;
+    return false;
+}

@@ -59,7 +59,7 @@ static void response_cb(struct client *client unused_arg, struct rpc_call *call,
     if (r < 0)
         lease_failed(&c->lease, r, call->err.text);
     else
-        credential_acquired(c, &tokens);
+        credential_acquired(c, &tokens, true);
 }
 
 static int fill_call(const struct credential *c, struct rpc_call *call)

@@ -39,7 +39,7 @@ static void add_tokens(const struct task_runner *tr, struct notice *n)
     for (size_t at = 0;
          task_token_is_unannounced(tr, TOKEN_CONSUL) && (i = task_identity(tr->task, &at));)
         if (streq(i->name, IDENTITY_CONSUL CONSUL_CLUSTER) &&
-            add_change(n, streq(i->change_mode, "signal") ? "signal" : "restart", i->change_signal))
+            add_change(n, isempty(i->change_mode) ? "restart" : i->change_mode, i->change_signal))
             err_set(&n->reason, 0, "Consul: new Consul token acquired");
     for (size_t at = 0; (i = task_identity(tr->task, &at));)
         if (task_token_is_unannounced(tr, i->name) &&
@@ -100,7 +100,7 @@ static bool record_outage(struct task_runner *tr, enum task_outage kind, const c
 {
     const unsigned before = tr->status.outages;
     struct err redacted;
-    if (tr->fsm.state == TFS_DEAD || (!text && !(before >> kind & 1)))
+    if (text ? !task_keeps_credentials(tr) : !(before >> kind & 1))
         return false;
     err_set(&redacted, 0, "%s", nonull(text));
     task_runner_redact(tr, redacted.text);

@@ -289,6 +289,10 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item)
             task_home_see_ooms(tr->home, tr);
         resume_unit(tr, item);
         break;
+    case TFS_DEAD:
+        if (task_keeps_credentials(tr))
+            steps_resume_completed(&tr->steps);
+        break;
     default:
         break;
     }

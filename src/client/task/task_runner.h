@@ -107,6 +107,10 @@ static inline struct unit_name task_runner_unit(const struct task_runner *tr)
 nsec_t task_runner_kill_timeout(const struct task_runner *tr);
 /* What a task without kill_signal gets is SIGINT; some drivers have their own ways. -EINVAL. */
 int task_runner_kill_signal(const struct task_runner *tr);
+/* Returns whether its tokens, leases and templates are kept up to date. A prestart or poststart
+ * task that has completed may have left them to the others, so it keeps them until all have ended.
+ */
+bool task_keeps_credentials(const struct task_runner *tr);
 /* Trying again cannot help: the job itself must change. */
 bool task_error_is_final(int r);
 

@@ -23,7 +23,7 @@ void one_template_tell(struct one_template *o)
     int64_t *p = o->all->tr->told.items + 2 * (o - o->all->items);
     p[0] = (int64_t)o->marks.inputs;
     p[1] = (int64_t)o->marks.output;
-    o->told_until = 0;
+    one_template_set_deadline(o, 0);
 }
 
 static bool has_changed(const struct one_template *o)
@@ -48,8 +48,7 @@ static bool have_changed(const struct task_templates *tt)
     return false;
 }
 
-/* Returns how long the process can continue with the credentials that it knows. */
-static nsec_t time_left(const struct task_templates *tt)
+nsec_t templates_time_left(const struct task_templates *tt)
 {
     nsec_t left = 24 * NSEC_HOUR * 365;
     for (size_t i = 0; i < tt->n; i++)
@@ -70,7 +69,7 @@ static void schedule_notice(struct task_templates *tt, nsec_t now)
 {
     const struct change_plan p = plan(tt);
     const bool has_splay = changes_say(&p) && !changes_take_turns(&p);
-    tt->act_at = now + jitter(has_splay ? MIN(p.splay, time_left(tt)) : 0);
+    tt->act_at = now + jitter(has_splay ? MIN(p.splay, templates_time_left(tt)) : 0);
     templates_set_state(tt, TEMPLATES_SPLAY);
 }
 
@@ -87,15 +86,15 @@ nsec_t templates_follow_changes(struct task_templates *tt, nsec_t now)
 {
     if (!have_changed(tt)) {
         for (size_t i = 0; !tt->round && i < tt->n; i++)
-            if (!tt->items[i].first_news)
-                tt->items[i].told_until = 0;
+            if (!tt->items[i].first_news && !tt->items[i].has_new_lease)
+                one_template_set_deadline(&tt->items[i], 0);
         templates_set_state(tt, TEMPLATES_WATCHING);
         return INT64_MAX;
     }
     if (tt->state == TEMPLATES_WATCHING)
         schedule_notice(tt, now);
     const struct change_plan p = plan(tt);
-    const nsec_t left = time_left(tt);
+    const nsec_t left = templates_time_left(tt);
     if (tt->state == TEMPLATES_SPLAY && tt->act_at > now && left > 0)
         return MIN(tt->act_at, now + left);
     if (tt->round)
@@ -230,7 +229,7 @@ void templates_act(struct task_templates *tt)
     for (struct one_template *o = tt->items; o < tt->items + tt->n; o++)
         if (has_changed(o) && streq(one_template_job(o)->change_mode, "restart"))
             one_template_restarts_task(o);
-    const bool restarts = task_notify(tt->tr, p.restart, p.signals, time_left(tt),
+    const bool restarts = task_notify(tt->tr, p.restart, p.signals, templates_time_left(tt),
                                       p.restart ? "Template with change_mode restart re-rendered"
                                                 : "Template re-rendered");
     if (!restarts)

@@ -39,7 +39,8 @@ static struct template_key *key_of(const struct template_watch *w)
 
 static void set_trouble(struct template_key *k, const char *text)
 {
-    if (streq(k->trouble, text))
+    /* A stale credential can become valid again with the same answer. */
+    if (streq(k->trouble, text) && !k->watch.valid_until)
         return;
     free(k->trouble);
     k->trouble = text && *text ? strdup(text) : NULL;
@@ -313,7 +314,8 @@ bool template_key_is_leased(const struct key_user *u)
 
 bool template_key_is_stale(const struct key_user *u)
 {
-    return template_key_is_leased(u) && u->of->watch.valid_until <= now_wall();
+    return (template_key_is_leased(u) && u->of->watch.valid_until <= now_wall()) ||
+           (u->of->watch.ends_with_old_token && !u->of->trouble);
 }
 
 void template_key_doubt(const struct key_user *u)

@@ -48,7 +48,8 @@ struct template_watch *template_key_watch(const struct key_user *u);
 const member_ids *template_key_members(const struct key_user *u);
 /* Returns whether the answer is a credential that expires. */
 bool template_key_is_leased(const struct key_user *u);
-/* Returns whether that credential has expired, was revoked, or ends with a replaced token. */
+/* Returns whether that credential has expired or was revoked. One that ends with a replaced token
+ * is stale too, unless its successor cannot be had. */
 bool template_key_is_stale(const struct key_user *u);
 void template_key_tokens_changed(const struct key_user *u);
 void template_key_doubt(const struct key_user *u);

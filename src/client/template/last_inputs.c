@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A file must get the successor of a credential even if another of its inputs is missing or broken,
- * or if it is rendered only once. So the other inputs of its last complete rendering are kept. */
+ * or if it is rendered only once. And a new agent must follow one source while another is away. So
+ * the inputs of the last complete rendering are kept, except for credentials. */
 #include "client/template/parts.h"
 #include "model/table.h"
 
+#include <errno.h>
 #include <stdio.h>
 
 enum { INPUT_BYTES_MAX = 1 << 20, KIND_SIZE = 32 };
@@ -11,12 +13,14 @@ enum { INPUT_BYTES_MAX = 1 << 20, KIND_SIZE = 32 };
 struct stored_inputs {
     bool is_complete; /* It is false if the inputs were too large. */
     struct objs answers;
+    bool has_no_lease;
 };
 
 #define S struct stored_inputs
 static const struct field inputs_fields[] = {
     F(1, is_complete, "IsComplete", NULL, FT_BOOL, CHG_NONE),
-    F(2, answers, "Answers", NULL, FT_OBJS, CHG_NONE, .sub = &render_answer_schema)};
+    F(2, answers, "Answers", NULL, FT_OBJS, CHG_NONE, .sub = &render_answer_schema),
+    F(3, has_no_lease, "HasNoLease", NULL, FT_BOOL, CHG_NONE)};
 static SCHEMA(stored_inputs_schema, "StoredInputs", inputs_fields);
 #undef S
 
@@ -31,7 +35,8 @@ void one_template_store_inputs(struct one_template *o, const struct render_file 
     cleanup_arena struct arena *a = arena_new(0);
     struct stored_inputs stored = {.is_complete = a};
     char kind[KIND_SIZE];
-    bool has_lease = false;
+    const struct template_source *source = NULL;
+    bool has_lease = false, mixes_sources = false;
     size_t bytes = 0;
     OBJS_FOR (struct render_answer, x, f->t.answers) {
         const struct need *n = map_get(&o->needs_by_key, str_of(x->key));
@@ -39,23 +44,56 @@ void one_template_store_inputs(struct one_template *o, const struct render_file 
         has_lease |= is_leased;
         if (!n || is_leased || !stored.is_complete)
             continue;
+        source = source ?: template_key_watch(&n->user)->source;
+        mixes_sources |= source != template_key_watch(&n->user)->source;
         bytes += x->text.n;
         stored.is_complete = bytes <= INPUT_BYTES_MAX && objs_add(a, &stored.answers, x) == 0;
     }
-    if (!has_lease && !o->has_stored_inputs)
+    const bool is_needed = has_lease || (mixes_sources && !one_template_job(o)->once);
+    stored.has_no_lease = !has_lease;
+    if (!is_needed && !o->has_stored_inputs)
         return;
-    if (!has_lease || !stored.is_complete)
+    if (!is_needed || !stored.is_complete)
         stored = (struct stored_inputs){0};
     o->has_stored_inputs = stored.is_complete;
     task_values_store(o->all->tr, kind_of(o, kind), &stored_inputs_schema, &stored);
 }
 
-const struct objs *one_template_load_inputs(const struct one_template *o, struct arena *a)
+static const struct stored_inputs *load(const struct one_template *o, struct arena *a)
 {
     char kind[KIND_SIZE];
     const struct stored_inputs *stored =
-        o->all->tr->task->vault
-            ? task_values_load(o->all->tr, kind_of(o, kind), &stored_inputs_schema, a)
-            : NULL;
-    return stored && stored->is_complete ? &stored->answers : NULL;
+        task_values_load(o->all->tr, kind_of(o, kind), &stored_inputs_schema, a);
+    return stored && stored->is_complete ? stored : NULL;
+}
+
+void one_template_restore_inputs(struct one_template *o)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct stored_inputs *stored = load(o, a);
+    o->has_stored_inputs = stored;
+    o->has_new_lease = stored && !stored->has_no_lease;
+}
+
+static bool is_unreachable(const struct need *n)
+{
+    return n && !template_key_answer(&n->user).p && *template_key_trouble(&n->user);
+}
+
+int one_template_add_last_inputs(const struct one_template *o, struct arena *a,
+                                 struct render_file *f)
+{
+    const bool is_frozen = o->falls_back || (one_template_job(o)->once && o->marks.output);
+    bool is_needed = is_frozen;
+    list_for_each (it, &o->needs)
+        is_needed |= is_unreachable(list_item(it, struct need, node));
+    const struct stored_inputs *stored = is_needed && o->has_stored_inputs ? load(o, a) : NULL;
+    if (!stored)
+        return 0;
+    f->has_last_inputs = is_frozen;
+    OBJS_FOR (struct render_answer, x, stored->answers)
+        if ((is_frozen || is_unreachable(map_get(&o->needs_by_key, str_of(x->key)))) &&
+            objs_add(a, &f->t.answers, x) < 0)
+            return -ENOMEM;
+    return 0;
 }

@@ -19,6 +19,7 @@ client_sources += files(
   'secret_values.c',
   'service_lists.c',
   'source_consul.c',
+  'source_env.c',
   'source_nomad.c',
   'source_plugin.c',
   'source_sockaddr.c',

@@ -32,7 +32,14 @@ static void have_news(struct one_template *o)
 
 static void on_trouble(struct key_user *u)
 {
-    templates_look_soon(container_of(u, struct need, user)->of->all, 0);
+    const struct need *n = container_of(u, struct need, user);
+    /* The key's last input can stand in for its answer. */
+    if (n->waits && n->of->has_stored_inputs && *template_key_trouble(u) &&
+        !template_key_is_leased(u)) {
+        n->of->falls_back = false;
+        have_news(n->of);
+    }
+    templates_look_soon(n->of->all, 0);
 }
 
 static void on_news(struct key_user *u)
@@ -40,7 +47,7 @@ static void on_news(struct key_user *u)
     struct one_template *o = container_of(u, struct need, user)->of;
     nsec_t until = template_key_watch(u)->old_until;
     if (until && (!o->told_until || until < o->told_until))
-        o->told_until = until;
+        one_template_set_deadline(o, until);
     o->has_new_lease |= template_key_is_leased(u);
     o->falls_back = false;
     need_answered(container_of(u, struct need, user));
@@ -95,6 +102,8 @@ static int want_key(struct one_template *o, const char *key, bool secret, struct
         need_free(n);
     else if (template_key_answer(&n->user).p)
         on_news(&n->user);
+    else
+        on_trouble(&n->user);
     return r;
 }
 
@@ -202,6 +211,15 @@ int templates_check_refused_keys(struct task_templates *tt, struct err *err)
 
 /* ---- results ---- */
 
+/* A process that is not notified keeps its variables, and so do its services and checks. The next
+ * start renders the template again. */
+static bool wants_new_env(const struct one_template *o)
+{
+    const struct template *t = one_template_job(o);
+    return t->envvars &&
+           (!o->arena || o->all->state <= TEMPLATES_AWAITED || !streq(t->change_mode, "noop"));
+}
+
 static int take_env(struct one_template *o, const struct render_file *f, struct err *err)
 {
     const size_t others = o->all->env_bytes - o->env_bytes;
@@ -239,6 +257,7 @@ static void take_file(struct one_template *o, const struct render_file *f)
     o->has_new_lease &= o->first_news != 0;
     if (f->has_last_inputs)
         return;
+    o->is_broken = false;
     drop_unread_keys(o, f);
     one_template_store_inputs(o, f);
     if (one_template_job(o)->once)
@@ -253,7 +272,7 @@ void one_template_take_result(struct one_template *o, const struct render_file *
         list_item(it, struct need, node)->waits &= f->has_last_inputs && o->falls_back;
     if (r == 0 && f->missing.n)
         r = want_missing_keys(o, f, &err);
-    if (r == 0 && f->marks.output && one_template_job(o)->envvars && f->marks.output != o->env_mark)
+    if (r == 0 && f->marks.output && f->marks.output != o->env_mark && wants_new_env(o))
         r = take_env(o, f, &err);
     free(o->error);
     o->error = r < 0 ? strdup(*err.text ? err.text : strerror(-r)) : NULL;

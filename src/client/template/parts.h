@@ -34,6 +34,7 @@ struct one_template {
     struct map needs_by_key;
     nsec_t first_news, last_news; /* monotonic; 0: it need not be rendered */
     bool due;
+    bool is_broken;     /* An error has been reported, and no later rendering has succeeded. */
     bool has_new_lease; /* A credential has been replaced, and the file still has the old one. */
     bool has_stored_inputs;         /* See last_inputs.c. */
     bool falls_back;                /* It is rendered with those, until one of its keys changes. */
@@ -65,7 +66,8 @@ struct task_templates {
     size_t n;
     size_t n_needs, env_bytes, env_variables; /* The sums over all templates. */
     struct template_asker who;
-    struct round *round; /* under way; NULL: none */
+    struct task_values credentials; /* See source_env.c. It maps variables to their answers. */
+    struct round *round;            /* under way; NULL: none */
     struct client_timer *timer;
     client_timer_cb look; /* at all of it */
     struct list scripts;
@@ -123,10 +125,16 @@ int templates_publish_env(struct task_templates *tt);
 /* Takes over the variables that an earlier agent has given to the running task. */
 void templates_restore_env(struct task_templates *tt);
 
+/* source_env.c: updates `credentials`. It fails if the task's environment cannot be built. */
+int templates_find_credentials(struct task_templates *tt);
+
 /* last_inputs.c */
 void one_template_store_inputs(struct one_template *o, const struct render_file *f);
-/* Returns the stored render_answers in `a`, or NULL. */
-const struct objs *one_template_load_inputs(const struct one_template *o, struct arena *a);
+/* A new agent takes over those of the earlier one. */
+void one_template_restore_inputs(struct one_template *o);
+/* Adds the stored answers that the next rendering is to use. Returns 0 or -ENOMEM. */
+int one_template_add_last_inputs(const struct one_template *o, struct arena *a,
+                                 struct render_file *f);
 
 /* service_lists.c */
 /* The template's new file is about to restart the task. */
@@ -143,6 +151,10 @@ void need_forget_list(struct need *n);
 /* stored_marks.c */
 /* Keeps for the next agent which files are in place and which scripts have not ended. */
 void templates_store_marks(struct task_templates *tt);
+/* Stored marks also show that the machine has not restarted, so the files are still there. */
+bool templates_have_stored_marks(const struct task_runner *tr);
+/* Sets told_until, also for the next agent. */
+void one_template_set_deadline(struct one_template *o, nsec_t until);
 /* Sets the marks of the files that are as the running task knows them. The others stay unknown. */
 void templates_restore_marks(struct task_templates *tt);
 
@@ -160,6 +172,8 @@ void one_template_tell(struct one_template *o); /* The process knows the file th
 /* Moves a running task towards the notification of changed files. Returns the monotonic time at
  * which it wants to be called again, or INT64_MAX. */
 nsec_t templates_follow_changes(struct task_templates *tt, nsec_t now);
+/* Returns how long the process can continue with the credentials that it knows. */
+nsec_t templates_time_left(const struct task_templates *tt);
 /* Notifies the task at once. */
 void templates_act(struct task_templates *tt);
 void templates_set_state(struct task_templates *tt, enum templates_state state);

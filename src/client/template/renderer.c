@@ -106,6 +106,8 @@ static void finish(struct render_file *f, struct str output)
 {
     uint64_t inputs = 0;
     OBJS_FOR (const struct render_answer, x, f->t.answers) {
+        if (f->used.n != f->t.answers.n && !strs_has(&f->used, x->key))
+            continue; /* The next agent would not read it. */
         const struct str text =
             has_prefix(x->key, "secret ") ? vault_shown_without_request_id(x->text) : x->text;
         inputs += hash_bytes(text.p, text.n, hash_bytes(x->key, strlen(x->key), 1));

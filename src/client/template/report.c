@@ -22,12 +22,13 @@ static bool is_gone(const struct need *n)
 }
 
 /* Appends "nomadVar nomad/jobs/api (permission denied), service web and 2 more", and returns the
- * number of those keys. `*ret_is_unknown` tells whether another key has no response yet. */
+ * number of those keys. `*ret_is_unknown` tells whether another key has no response yet, or a
+ * template has an error. */
 static size_t list_keys(const struct task_templates *tt, struct buf *b, bool *ret_is_unknown)
 {
     size_t n = 0;
     for (size_t i = 0; i < tt->n; i++) {
-        *ret_is_unknown |= tt->items[i].first_news || tt->round;
+        *ret_is_unknown |= tt->items[i].first_news || tt->items[i].is_broken || tt->round;
         list_for_each (it, &tt->items[i].needs) {
             const struct need *need = list_item(it, struct need, node);
             const bool is_listed = tt->state == TEMPLATES_AWAITED
@@ -79,11 +80,13 @@ void templates_report_errors(struct task_templates *tt)
     size_t errors = 0;
     for (size_t i = 0; i < tt->n; i++) {
         cleanup_free char *error = take_ptr(tt->items[i].error);
+        tt->items[i].is_broken |= error != NULL;
         if (!error || ++errors > NAMES_MAX)
             continue;
         err_set(&text, 0, "\"%s\" stays as it was: %s", one_template_job(&tt->items[i])->dest,
                 error);
-        add_event(tt, text.text);
+        if (task_outage_set_quietly(tt->tr, OUTAGE_TEMPLATES, text.text))
+            add_event(tt, text.text);
     }
     if (errors <= NAMES_MAX)
         return;
@@ -100,5 +103,6 @@ void templates_report_failure(struct task_templates *tt, const char *text)
         return;
     tt->tell_failure_at = now_mono() + REPORT_FAILURE_AGAIN;
     err_set(&event, 0, "The files stay as they were: %s", text);
+    (void)task_outage_set_quietly(tt->tr, OUTAGE_TEMPLATES, event.text);
     add_event(tt, event.text);
 }

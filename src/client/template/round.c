@@ -39,7 +39,7 @@ static struct round *round_free(struct round *r)
 static int fill_env(struct task_runner *tr, struct arena *a, struct smap *ret)
 {
     struct task_env e;
-    int r = task_home_env(tr->home, tr, a, &e);
+    int r = task_env_omitting(tr, OMIT_TEMPLATES, a, &e);
     if (r == 0)
         r = template_peer_env(&tr->home->env->config, tr->task, a, ret);
     for (int part = 0; r == 0 && part < 2; part++) {
@@ -51,6 +51,16 @@ static int fill_env(struct task_runner *tr, struct arena *a, struct smap *ret)
         }
     }
     return r < 0 ? r : map_sort(a, ret);
+}
+
+static int fill_watched(const struct task_templates *tt, struct arena *a, struct smap *ret)
+{
+    for (size_t i = 0; i < tt->credentials.map.n; i++) {
+        const char *name = arena_strdup(a, tt->credentials.map.items[i].key);
+        if (!name || smap_push(a, ret, name, "") < 0)
+            return -ENOMEM;
+    }
+    return 0;
 }
 
 static struct render_answer *copy_answer(struct round *r, const char *key, struct str json)
@@ -74,18 +84,14 @@ static bool has_answer(const struct objs *answers, const char *key)
 static int fill_answers(const struct one_template *o, struct round *r, struct render_file *f,
                         struct err *err)
 {
-    const bool is_frozen = o->falls_back || (one_template_job(o)->once && o->marks.output);
-    const struct objs *last = is_frozen ? one_template_load_inputs(o, r->a) : NULL;
     struct objs *ret = &f->t.answers;
-    f->has_last_inputs = last;
-    for (size_t i = 0; last && i < last->n; i++)
-        if (objs_add(r->a, ret, last->items[i]) < 0)
-            return -ENOMEM;
+    if (one_template_add_last_inputs(o, r->a, f) < 0)
+        return -ENOMEM;
     list_for_each (it, &o->needs) {
         struct need *n = list_item(it, struct need, node);
         need_rendered(n);
         struct str json = template_key_answer(&n->user);
-        if (!json.p || (last && has_answer(last, template_key_name(&n->user))))
+        if (!json.p || (f->has_last_inputs && has_answer(ret, template_key_name(&n->user))))
             continue;
         if (!budget_hold(&r->inputs, json.n))
             return budget_error(&r->inputs, err, -E2BIG);
@@ -145,6 +151,8 @@ static int fill(struct task_templates *tt, struct round *r, struct err *err)
     int e = r->job.files && r->which ? task_runner_host_env(tr, r->a, &host) : -ENOMEM;
     if (e == 0)
         e = fill_env(tr, r->a, &r->job.order.env);
+    if (e == 0)
+        e = fill_watched(tt, r->a, &r->job.order.watched);
     if (e == 0)
         e = alloc_dir_of(cf->alloc_dir, cf->run_dir, &tr->home->id, &r->job.dir);
     r->job.root = task_runner_root(tr);

@@ -211,6 +211,7 @@ static int update(struct secret_values *v, struct err *err)
         return 0;
     }
     task_values_set(tr, &tr->secrets, (struct task_values){take_ptr(a), values});
+    steps_tokens_changed(&tr->steps);
     if (v->state == ALL_READ)
         return 0;
     stop_watching(v, true);
@@ -230,11 +231,12 @@ static void look(void *user)
 {
     struct secret_values *v = user;
     struct step_failure f = {.note = NOTE_SETUP_FAILURE};
-    if (v->tr->fsm.state == TFS_DEAD && is_watching(v))
+    if (!task_keeps_credentials(v->tr) && is_watching(v))
         forget(v);
     if (!v->is_awaited && !is_watching(v))
         return;
     int r = update(v, &f.err);
+    task_poll_soon(v->tr); /* A new token may be announced now. */
     if (r == STEP_WAITS)
         return;
     if (r < 0 && v->state != ALL_READ)
@@ -253,9 +255,11 @@ static void key_changed_cb(struct key_user *u)
     env_timer_start(container_of(u, struct secret_need, user)->all->timer, look, 0);
 }
 
+/* A new agent does not know how long the process has waited for a restored secret. */
 static void key_answered_cb(struct key_user *u)
 {
-    container_of(u, struct secret_need, user)->old_until = template_key_watch(u)->old_until;
+    container_of(u, struct secret_need, user)->old_until =
+        template_key_watch(u)->old_until ?: now_wall();
     key_changed_cb(u);
 }
 
@@ -267,6 +271,20 @@ static const struct template_asker *who(struct key_user *u)
 }
 
 /* ---- the hook ---- */
+
+/* A new agent reads all blocks again only if no values were kept for it. */
+static void restore(struct secret_values *v)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct err err;
+    const struct stored_secrets *stored = task_values_load(v->tr, "secrets", &stored_schema, a);
+    if (!stored)
+        return;
+    v->state = ALL_READ;
+    task_values_set(v->tr, &v->tr->secrets, (struct task_values){take_ptr(a), stored->values});
+    if (watch_blocks(v, &stored->leased, &err) < 0)
+        forget(v);
+}
 
 static struct secret_values *find_or_create(struct task_runner *tr)
 {
@@ -281,6 +299,8 @@ static struct secret_values *find_or_create(struct task_runner *tr)
         v->needs[i] = (struct secret_need){
             .user = {.who = who, .news = key_answered_cb, .trouble = key_changed_cb}, .all = v};
     v->timer = env_timer_new(tr->home->env, v);
+    if (v->timer)
+        restore(v);
     return v->timer ? v : NULL;
 }
 
@@ -318,30 +338,15 @@ static void starting(void *of)
     task_values_store(v->tr, "secrets", &stored_schema, &stored);
 }
 
-/* An agent that finds the task reads all blocks again only if no values were kept for it. */
-static void adopt(struct secret_values *v)
-{
-    struct arena *a = arena_new(0);
-    struct err err;
-    const struct stored_secrets *stored = task_values_load(v->tr, "secrets", &stored_schema, a);
-    if (stored) {
-        v->state = ALL_READ;
-        task_values_set(v->tr, &v->tr->secrets, (struct task_values){a, stored->values});
-    } else {
-        arena_free(a);
-    }
-    int r = watch_blocks(v, stored ? &stored->leased : NULL, &err);
-    if (r < 0 || (!stored && update(v, &err) < 0))
-        forget(v);
-}
-
 static void started(void *of)
 {
     struct task_runner *tr = of;
     const bool is_found = !values_of(tr);
     struct secret_values *v = tr->task->secrets.n ? find_or_create(tr) : NULL;
-    if (v && is_found)
-        adopt(v);
+    struct err err;
+    if (v && is_found && v->state != ALL_READ &&
+        (watch_blocks(v, NULL, &err) < 0 || update(v, &err) < 0))
+        forget(v);
     if (v)
         env_timer_start(v->timer, look, 0);
 }
@@ -352,6 +357,17 @@ static void tokens_changed(void *of)
     for (size_t i = 0; v && i < v->n; i++)
         if (v->needs[i].user.of)
             template_key_tokens_changed(&v->needs[i].user);
+}
+
+static bool is_refreshing(void *of)
+{
+    const struct secret_values *v = values_of(of);
+    for (size_t i = 0; v && i < v->n; i++) {
+        const struct key_user *u = &v->needs[i].user;
+        if (u->of && template_key_is_stale(u) && !*template_key_trouble(u))
+            return true;
+    }
+    return false;
 }
 
 static void cancel(void *of)
@@ -382,10 +398,12 @@ static void leave(void *of)
 
 const struct step step_secret_values = {.name = "secret values",
                                         .each = true,
+                                        .outlives_process = true,
                                         .begin = begin,
                                         .cancel = cancel,
                                         .starting = starting,
                                         .tokens_changed = tokens_changed,
+                                        .is_refreshing = is_refreshing,
                                         .started = started,
                                         .undo = undo,
                                         .leave = leave};

@@ -38,6 +38,7 @@ struct template_watch {
      * answer after `valid_until`. When the answer changes, `old_until` is the time by which tasks
      * must have the new one. 0 means that there is no such time. */
     nsec_t valid_until, old_until;
+    bool ends_with_old_token; /* The answer may be valid, but its successor is being requested. */
     /* A source that distrusts shorter lists keeps the length of its answer here. Until the first
      * answer, it is the length that an earlier agent has rendered. */
     uint32_t length;
@@ -60,7 +61,14 @@ struct template_source {
 /* All of them, up to NULL. */
 extern const struct template_source *const template_sources[];
 extern const struct template_source template_source_nomad, template_source_consul,
-    template_source_vault, template_source_plugin, template_source_sockaddr;
+    template_source_vault, template_source_plugin, template_source_sockaddr, template_source_env;
+
+/* This is the `scope` of a source whose answers no two tasks share. */
+static inline void template_scope_of_task(const struct template_asker *who,
+                                          const char *key unused_arg, struct buf *b)
+{
+    buf_printf(b, "%s %s", UUID_Z(&who->alloc->id), who->task->name);
+}
 
 /* One of those who ask, for its rights: another one once that task has gone, so to be called for
  * each request. Valid until the loop goes on. */

@@ -120,11 +120,6 @@ static void ask(void *user)
 
 /* ---- life ---- */
 
-static void scope(const struct template_asker *who, const char *key unused_arg, struct buf *b)
-{
-    buf_printf(b, "%s %s", UUID_Z(&who->alloc->id), who->task->name);
-}
-
 static void end(struct template_watch *w)
 {
     struct plugin_watch *p = w->own;
@@ -155,4 +150,4 @@ static int begin(struct template_watch *w, struct err *err)
 
 static const char *const functions[] = {"provider", NULL};
 const struct template_source template_source_plugin = {
-    .functions = functions, .scope = scope, .begin = begin, .end = end};
+    .functions = functions, .scope = template_scope_of_task, .begin = begin, .end = end};

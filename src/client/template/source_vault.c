@@ -11,6 +11,7 @@
 #include "client/task/task_runner.h"
 #include "client/template/source.h"
 #include "client/vault/task_vault.h"
+#include "model/json.h"
 #include "model/table.h"
 #include "vault/vault.h"
 
@@ -25,6 +26,7 @@ struct held_secret {
     bool is_final; /* It is not renewable. */
     int64_t token; /* A hash of the task's token, if the secret ends with it, or 0. */
     struct str answer;
+    int64_t hash; /* secret_watch.last_hash */
 };
 
 #define N CHG_NONE
@@ -34,6 +36,7 @@ static const struct field held_fields[] = {
     F(3, until, "Until", NULL, FT_TIME, N),      F(4, token, "Token", NULL, FT_INT, N),
     F(5, answer, "Answer", NULL, FT_BYTES, N),   F(6, due, "Due", NULL, FT_TIME, N),
     F(7, is_final, "IsFinal", NULL, FT_BOOL, N), F(8, child_token, "ChildToken", NULL, FT_STR, N),
+    F(9, hash, "Hash", NULL, FT_INT, N),
 };
 static SCHEMA(held_schema, "KeptSecret", held_fields);
 #undef S
@@ -49,7 +52,7 @@ struct secret_watch {
     struct strs pairs;
     struct vault_mount mount;
     bool is_mount_known;
-    uint64_t last_hash; /* Of the last answer. */
+    int64_t last_hash;  /* hash_of_content() for the last answer. */
     int64_t token_seen; /* A hash of the task's token. */
     struct arena *held_arena;
     struct held_secret *held; /* NULL unless a new read would give another secret. */
@@ -113,7 +116,9 @@ static void report(struct lease *l, int r, const char *error)
 static struct lease_term term_of(const struct secret_watch *s, const struct vault_answer *x)
 {
     const nsec_t now = s->lease.requested_at;
-    const nsec_t life = MIN(vault_secret_life(x, now), INT64_MAX / 2);
+    /* A static role stays a credential that expires while Vault is late with its rotation. */
+    const nsec_t least = vault_secret_is_rotated(x) ? 2 * NSEC_SEC : 0;
+    const nsec_t life = MIN(MAX(vault_secret_life(x, now), least), INT64_MAX / 2);
     const nsec_t next = MIN(vault_secret_next(x, now, READ_AGAIN), INT64_MAX / 2);
     const bool is_leased = !isempty(x->lease_id) || !isempty(x->token);
     return (struct lease_term){.until = life ? now + life : 0,
@@ -137,6 +142,17 @@ static int hold(struct secret_watch *s, const struct held_secret *h)
     return 0;
 }
 
+/* Neither a new request ID nor the countdown of a static role is a change. */
+static int64_t hash_of_content(const struct vault_answer *x, struct str shown)
+{
+    cleanup_buf struct buf b = {0};
+    for (size_t i = 0; vault_secret_is_rotated(x) && i < x->data.map.n; i++)
+        if (!str_eqz(x->data.map.entries[i].key, "ttl"))
+            val_to_json(x->data.map.entries[i].value, &b, JSONF_EXACT);
+    const struct str content = b.n && !b.failed ? buf_str(&b) : shown;
+    return (int64_t)hash_bytes(content.p, content.n, 1);
+}
+
 static void take_secret(struct secret_watch *s, const struct vault_answer *x)
 {
     static void (*const show[])(const struct vault_answer *,
@@ -145,25 +161,28 @@ static void take_secret(struct secret_watch *s, const struct vault_answer *x)
                                                  [A_CERTIFICATE] = vault_show_certificate};
     cleanup_buf struct buf b = {0};
     show[s->what](x, &b);
-    const uint64_t hash = hash_bytes(b.p, b.n, 1); /* A new request ID is no change. */
+    const int64_t hash = hash_of_content(x, buf_str(&b));
     if (s->what == A_SECRET)
         vault_show_request_id(x, &b);
     const struct lease_term term = term_of(s, x);
-    struct held_secret h = {
-        .lease_id = x->lease_id, .child_token = x->token, .answer = buf_str(&b)};
+    struct held_secret h = {.lease_id = x->lease_id, .child_token = x->token, .hash = hash};
+    h.answer = s->held && s->held->hash == hash ? s->held->answer : buf_str(&b);
     h.token = has_lease(&h) ? hash_of_token(s) : 0;
-    const bool is_made = has_lease(&h) || s->what == A_CERTIFICATE || s->pairs.n;
+    const bool is_made =
+        has_lease(&h) || s->what == A_CERTIFICATE || s->pairs.n || vault_secret_is_rotated(x);
     if (b.failed || hold(s, is_made ? &h : NULL) < 0) {
         lease_failed(&s->lease, -ENOMEM, "out of memory");
         return;
     }
-    if (s->of->valid_until != STALE)
-        set_deadline(s, s->of->valid_until, s->lease.term.life);
+    if (s->of->valid_until != STALE && !s->of->ends_with_old_token)
+        set_deadline(s, vault_secret_is_rotated(x) && s->last_hash ? STALE : s->of->valid_until,
+                     s->lease.term.life);
+    s->of->ends_with_old_token = false;
     lease_acquired(&s->lease, &term);
     if (hash == s->last_hash)
         return;
     s->last_hash = hash;
-    template_watch_answer(s->of, buf_str(&b));
+    template_watch_answer(s->of, s->held ? s->held->answer : buf_str(&b));
 }
 
 static int send_request(struct secret_watch *s, struct err *err);
@@ -279,7 +298,8 @@ static bool ends_with_old_token(const struct secret_watch *s)
     return s->held && s->held->token && s->held->token != hash_of_token(s);
 }
 
-/* A request in flight is repeated too, because its lease would belong to the old token. */
+/* A request in flight is repeated too, because its lease would belong to the old token. So is a
+ * plain read, whose answer may describe that token. */
 static void tokens_changed(struct template_watch *w)
 {
     struct secret_watch *s = w->own;
@@ -289,10 +309,11 @@ static void tokens_changed(struct template_watch *w)
     s->token_seen = hash_of_token(s);
     if (ends_with_old_token(s)) {
         const nsec_t left = old && old->until ? MAX(old->until - now_wall(), 0) : 0;
-        set_deadline(s, now_wall() + left, 3 * left);
-        w->valid_until = STALE;
+        w->valid_until = MIN(w->valid_until ?: INT64_MAX, now_wall() + left);
+        w->ends_with_old_token = true;
+        set_deadline(s, w->valid_until, 3 * MAX(w->valid_until - now_wall(), 0));
         template_watch_trouble(w, "");
-    } else if (s->lease.state == LEASE_HELD || s->lease.action != LEASE_ACQUIRE) {
+    } else if (s->held && (s->lease.state == LEASE_HELD || s->lease.action != LEASE_ACQUIRE)) {
         return;
     }
     lease_start(&s->lease, NULL);
@@ -307,8 +328,10 @@ static void restored_cb(void *user)
 {
     struct secret_watch *s = user;
     s->restore_timer = env_timer_free(s->restore_timer);
-    if (s->held && s->lease.has_credential)
-        template_watch_answer(s->of, s->held->answer);
+    if (!s->held || !s->lease.has_credential)
+        return;
+    s->last_hash = s->held->hash;
+    template_watch_answer(s->of, s->held->answer);
 }
 
 /* Earlier releases have recorded no due time, and no ID for a lease that is not renewable. */
@@ -318,10 +341,9 @@ static int restore(struct secret_watch *s)
     int r =
         a ? hold(s, memory_file_read(&s->tr->home->dir, s->file_name, &held_schema, a)) : -ENOMEM;
     const struct held_secret *h = s->held;
-    s->of->old_until =
-        h ? STALE : 0; /* A process that knows another secret has waited long enough. */
     s->of->valid_until = !h ? 0 : ends_with_old_token(s) ? STALE : h->until;
     if (r < 0 || !h || (s->of->valid_until && s->of->valid_until <= now_wall())) {
+        s->of->old_until = h ? STALE : 0;
         lease_start(&s->lease, NULL);
         return r;
     }
@@ -334,11 +356,6 @@ static int restore(struct secret_watch *s)
     env_timer_start(s->restore_timer, restored_cb, 0);
     lease_start(&s->lease, &term);
     return 0;
-}
-
-static void scope(const struct template_asker *who, const char *key unused_arg, struct buf *b)
-{
-    buf_printf(b, "%s %s", UUID_Z(&who->alloc->id), who->task->name);
 }
 
 static void end(struct template_watch *w)
@@ -417,5 +434,5 @@ static int begin(struct template_watch *w, struct err *err)
 }
 
 static const char *const functions[] = {"secret", "secrets", "pkiCert", NULL};
-const struct template_source template_source_vault = {functions, scope,          begin,
-                                                      end,       tokens_changed, doubt};
+const struct template_source template_source_vault = {functions, template_scope_of_task, begin,
+                                                      end,       tokens_changed,         doubt};

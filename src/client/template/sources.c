@@ -12,6 +12,11 @@ struct template_asker template_asker_of(struct task_runner *tr)
 }
 
 const struct template_source *const template_sources[] = {
-    &template_source_nomad,  &template_source_consul,   &template_source_vault,
-    &template_source_plugin, &template_source_sockaddr, NULL,
+    &template_source_nomad,
+    &template_source_consul,
+    &template_source_vault,
+    &template_source_plugin,
+    &template_source_sockaddr,
+    &template_source_env,
+    NULL,
 };

@@ -6,6 +6,8 @@
 #include "base/retry.h"
 #include "client/template/parts.h"
 
+#define REFUSAL_WAIT (15 * NSEC_SEC)
+
 static void look(void *user);
 
 static void leave(void *of)
@@ -21,6 +23,7 @@ static void leave(void *of)
         free(tt->items[i].error);
     }
     env_timer_free(tt->timer);
+    arena_free(tt->credentials.arena);
     free(tt->items);
     steps_drop_state(&tr->steps, &templates_state_key);
 }
@@ -55,6 +58,7 @@ static struct task_templates *find_or_create(struct task_runner *tr)
         tt->items[i].all = tt;
         list_init(&tt->items[i].needs);
     }
+    (void)templates_find_credentials(tt); /* A rendering would fail with the same error. */
     return tt;
 }
 
@@ -124,6 +128,8 @@ static nsec_t render_due(struct task_templates *tt, nsec_t now)
         if (o->first_news && !o->due)
             next = MIN(next, due);
     }
+    /* A new agent may have to read the `secret` blocks again. */
+    any &= !tt->tr->task->secrets.n || tt->tr->secrets.arena;
     int r = any && !tt->round ? templates_render(tt, rendered_cb) : 0;
     return r < 0 ? r : next;
 }
@@ -147,27 +153,30 @@ static bool is_rendered(const struct task_templates *tt)
     return !tt->round;
 }
 
-enum key_condition { KEY_STALE, KEY_BEING_FETCHED };
-
 /* A key counts as being fetched while it is stale or unanswered, until a request for it fails. */
-static bool has_key(const struct task_templates *tt, enum key_condition condition)
+static bool is_being_fetched(const struct key_user *u)
+{
+    return (template_key_is_stale(u) || !template_key_answer(u).p) && !*template_key_trouble(u);
+}
+
+static bool needs_successor(const struct key_user *u)
+{
+    return template_key_is_stale(u) || template_key_watch(u)->ends_with_old_token;
+}
+
+static bool has_key(const struct task_templates *tt, bool (*condition)(const struct key_user *u))
 {
     for (size_t i = 0; i < tt->n; i++)
-        list_for_each (it, &tt->items[i].needs) {
-            const struct key_user *u = &list_item(it, struct need, node)->user;
-            const bool is_stale = template_key_is_stale(u);
-            if (condition == KEY_STALE
-                    ? is_stale
-                    : (is_stale || !template_key_answer(u).p) && !*template_key_trouble(u))
+        list_for_each (it, &tt->items[i].needs)
+            if (condition(&list_item(it, struct need, node)->user))
                 return true;
-        }
     return false;
 }
 
 /* Returns 0 once a start may continue, or else STEP_WAITS or -ENOMEM. */
 static int finish_waiting(struct task_templates *tt)
 {
-    if (!is_rendered(tt) || has_key(tt, KEY_STALE))
+    if (!is_rendered(tt) || has_key(tt, template_key_is_stale) || has_key(tt, is_being_fetched))
         return STEP_WAITS;
     tt->state = TEMPLATES_IDLE;
     tt->report_at = 0;
@@ -177,15 +186,17 @@ static int finish_waiting(struct task_templates *tt)
     return templates_publish_env(tt);
 }
 
-/* The process can use its old secrets until the old token expires, so a secret that Vault refuses
- * holds the notification back until shortly before that. Returns when to look again. */
+/* The process can use its old secrets until the old token expires, so the notification waits a
+ * little for a secret that Vault refuses. Returns when to look again. */
 static nsec_t finish_refreshing(struct task_templates *tt, nsec_t now)
 {
     const struct token_record *old = token_held(&tt->tr->tokens.all, TOKEN_VAULT_PREVIOUS);
-    const nsec_t left = old && old->until ? old->until - NSEC_SEC - now_wall() : 0;
-    if (!is_rendered(tt) || has_key(tt, KEY_BEING_FETCHED))
+    const struct token_record *new = token_held(&tt->tr->tokens.all, TOKEN_VAULT);
+    const nsec_t until = old && new ? MIN(old->until - NSEC_SEC, new->since + REFUSAL_WAIT) : 0;
+    const nsec_t left = MIN(until - now_wall(), templates_time_left(tt));
+    if (!is_rendered(tt) || has_key(tt, is_being_fetched))
         return INT64_MAX;
-    if (has_key(tt, KEY_STALE) && left > 0)
+    if (has_key(tt, needs_successor) && left > 0)
         return now + left;
     if (task_has_token_notice(tt->tr))
         templates_act(tt);
@@ -219,7 +230,7 @@ static void look(void *user)
 {
     struct task_templates *tt = user;
     const nsec_t now = now_mono();
-    if (tt->tr->fsm.state == TFS_DEAD) {
+    if (!task_keeps_credentials(tt->tr)) {
         stop_watching(tt);
         return;
     }
@@ -249,6 +260,21 @@ static bool renders_each_time(const struct task_runner *tr)
     return p && p->render_templates == 1;
 }
 
+/* An agent that finds the task compares what it would render with what the process knows. */
+static void adopt(struct task_templates *tt)
+{
+    templates_restore_env(tt);
+    templates_restore_marks(tt);
+    for (size_t i = 0; i < tt->n; i++) {
+        struct one_template *o = &tt->items[i];
+        const struct template *t = one_template_job(o);
+        one_template_restore_inputs(o);
+        if (!t->once || !o->marks.output || o->has_new_lease ||
+            (t->envvars && o->env_mark != o->marks.output))
+            o->first_news = o->last_news = now_mono();
+    }
+}
+
 static int begin(void *of, struct step_failure *f)
 {
     struct task_runner *tr = of;
@@ -256,9 +282,12 @@ static int begin(void *of, struct step_failure *f)
         return 0;
     if (isempty(tr->home->env->config.renderer))
         return err_set(&f->err, -ENOENT, "the agent has not found nomad-render");
+    const bool is_found = !templates_of(tr) && tr->told.n && templates_have_stored_marks(tr);
     struct task_templates *tt = find_or_create(tr);
     if (!tt)
         return -ENOMEM;
+    if (is_found)
+        adopt(tt);
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
         bool lost = one_template_job(o)->envvars && !o->arena; /* with an earlier agent */
@@ -296,14 +325,19 @@ static void starting(void *of)
 static void tokens_changed(void *of)
 {
     struct task_templates *tt = templates_of(of);
+    bool is_outdated = false;
     if (!tt)
         return;
-    for (size_t i = 0; i < tt->n; i++)
-        list_for_each (it, &tt->items[i].needs)
+    (void)templates_find_credentials(tt);
+    for (struct one_template *o = tt->items; o < tt->items + tt->n; o++) {
+        list_for_each (it, &o->needs)
             template_key_tokens_changed(&list_item(it, struct need, node)->user);
+        is_outdated |= o->has_new_lease && o->first_news && task_has_token_notice(tt->tr);
+    }
     /* A new agent knows the keys of a template only after it has rendered it. */
-    if (tt->state > TEMPLATES_AWAITED && task_token_is_unannounced(tt->tr, TOKEN_VAULT) &&
-        (has_key(tt, KEY_STALE) || !is_rendered(tt)))
+    is_outdated |= task_token_is_unannounced(tt->tr, TOKEN_VAULT) &&
+                   (has_key(tt, template_key_is_stale) || !is_rendered(tt));
+    if (tt->state > TEMPLATES_AWAITED && is_outdated)
         templates_set_state(tt, TEMPLATES_REFRESHING);
     templates_look_soon(tt, 0);
 }
@@ -312,22 +346,6 @@ static bool is_refreshing(void *of)
 {
     const struct task_templates *tt = templates_of(of);
     return tt && tt->state == TEMPLATES_REFRESHING;
-}
-
-/* An agent that finds the task compares what it would render with what the process knows. */
-static void adopt(struct task_templates *tt)
-{
-    templates_restore_env(tt);
-    templates_restore_marks(tt);
-    for (size_t i = 0; i < tt->n; i++) {
-        struct one_template *o = &tt->items[i];
-        const struct template *t = one_template_job(o);
-        cleanup_arena struct arena *a = arena_new(0);
-        o->has_new_lease = o->has_stored_inputs = one_template_load_inputs(o, a);
-        if (!t->once || !o->marks.output || o->has_new_lease ||
-            (t->envvars && o->env_mark != o->marks.output))
-            o->first_news = o->last_news = now_mono();
-    }
 }
 
 static void started(void *of)
@@ -362,6 +380,8 @@ static int undo(void *of, struct err *err unused_arg)
             list_for_each (it, &tt->items[i].needs)
                 template_key_doubt(&list_item(it, struct need, node)->user);
         templates_end_scripts(tt);
+        tt->has_new_marks |= !tr->fsm.killed;
+        templates_store_marks(tt);
         templates_set_state(tt, TEMPLATES_IDLE);
         templates_look_soon(tt, 0); /* The task may be dead by then. */
     }
@@ -370,6 +390,7 @@ static int undo(void *of, struct err *err unused_arg)
 
 const struct step step_templates = {.name = "templates",
                                     .each = true,
+                                    .outlives_process = true,
                                     .begin = begin,
                                     .cancel = cancel,
                                     .starting = starting,

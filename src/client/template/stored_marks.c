@@ -6,28 +6,50 @@
 #include "model/table.h"
 
 struct stored_marks {
-    struct ints outputs; /* render_marks.output of each template's file. */
-    struct ints scripts; /* Each template's awaits_script. */
+    struct ints outputs;   /* render_marks.output of each template's file. */
+    struct ints scripts;   /* Each template's awaits_script. */
+    struct ints deadlines; /* Each template's told_until. */
 };
 
 #define S struct stored_marks
-static const struct field marks_fields[] = {F(1, outputs, "Outputs", NULL, FT_INTS, CHG_NONE),
-                                            F(2, scripts, "Scripts", NULL, FT_INTS, CHG_NONE)};
+static const struct field marks_fields[] = {
+    F(1, outputs, "Outputs", NULL, FT_INTS, CHG_NONE),
+    F(2, scripts, "Scripts", NULL, FT_INTS, CHG_NONE),
+    F(3, deadlines, "Deadlines", NULL, FT_INTS, CHG_NONE),
+};
 static SCHEMA(stored_marks_schema, "StoredMarks", marks_fields);
 #undef S
 
 void templates_store_marks(struct task_templates *tt)
 {
-    cleanup_free int64_t *outputs = tt->has_new_marks ? calloc(2 * tt->n, sizeof(*outputs)) : NULL;
+    cleanup_free int64_t *outputs = tt->has_new_marks ? calloc(3 * tt->n, sizeof(*outputs)) : NULL;
     if (!outputs)
         return;
     for (size_t i = 0; i < tt->n; i++) {
         outputs[i] = (int64_t)tt->items[i].marks.output;
         outputs[tt->n + i] = tt->items[i].awaits_script;
+        outputs[2 * tt->n + i] = tt->items[i].told_until;
     }
     task_values_store(tt->tr, "marks", &stored_marks_schema,
-                      &(struct stored_marks){{outputs, tt->n}, {outputs + tt->n, tt->n}});
+                      &(struct stored_marks){{outputs, tt->n},
+                                             {outputs + tt->n, tt->n},
+                                             {outputs + 2 * tt->n, tt->n}});
     tt->has_new_marks = false;
+}
+
+void one_template_set_deadline(struct one_template *o, nsec_t until)
+{
+    if (o->told_until == until)
+        return;
+    o->told_until = until;
+    o->all->has_new_marks = true;
+    templates_store_marks(o->all);
+}
+
+bool templates_have_stored_marks(const struct task_runner *tr)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    return task_values_load(tr, "marks", &stored_marks_schema, a);
 }
 
 void templates_restore_marks(struct task_templates *tt)
@@ -41,6 +63,8 @@ void templates_restore_marks(struct task_templates *tt)
         if (!stored || (uint64_t)stored->outputs.items[i] == told.output)
             tt->items[i].marks = told;
         tt->items[i].awaits_script = stored && stored->scripts.items[i];
+        if (stored && i < stored->deadlines.n)
+            tt->items[i].told_until = stored->deadlines.items[i];
         tt->first |= tt->items[i].awaits_script;
     }
 }

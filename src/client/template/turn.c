@@ -65,8 +65,11 @@ static void find_earlier(struct alloc_runner *ar)
 {
     const struct alloc_turn *of = ar->home.alloc->turn;
     if (of && !ar->turn.asked && !ar->turn.said)
-        ar->turn = (struct own_turn){
-            .asked = of->asked, .used = true, .said = true, .timer = ar->turn.timer};
+        ar->turn = (struct own_turn){.asked = of->asked,
+                                     .used = true,
+                                     .used_at = now_wall(),
+                                     .said = true,
+                                     .timer = ar->turn.timer};
 }
 
 static void ask(struct alloc_runner *ar)

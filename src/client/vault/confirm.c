@@ -5,16 +5,22 @@
 #include "client/vault/task_vault.h"
 #include "vault/ask.h"
 
-/* Vault also responds with 404 to a path that it does not have, which says nothing of the lease. */
+/* Vault also responds with 404 to a path that it does not have, which says nothing of the lease. It
+ * responds with 400 to a renewal while the database behind the lease is away. */
+static int classify(int r, const struct err *err)
+{
+    if (vault_says_revoked(r, err))
+        return -ENOENT;
+    if (strstr(err->text, "failed to renew entry"))
+        return -EAGAIN;
+    return r == -ENOENT ? -EINVAL : r;
+}
+
 void vault_confirm_lease(struct lease *l, int r, const struct vault_answer *answer,
                          const struct err *err)
 {
     if (r < 0)
-        lease_failed(l,
-                     vault_says_revoked(r, err) ? -ENOENT
-                     : r == -ENOENT             ? -EINVAL
-                                                : r,
-                     err->text);
+        lease_failed(l, classify(r, err), err->text);
     else if (l->action == LEASE_RENEW)
         lease_renewed(l, answer->lease, answer->renewable);
     else

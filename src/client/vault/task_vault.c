@@ -48,7 +48,7 @@ static void take_token(struct credential *c, const struct vault_answer *answer)
     struct token_record previous = {
         .name = TOKEN_VAULT_PREVIOUS, .jwt = old ? old->jwt : NULL, .until = old ? old->until : 0};
     void *items[] = {&token, &previous};
-    credential_acquired(c, &(struct objs){items, old ? 2 : 1});
+    credential_acquired(c, &(struct objs){items, old ? 2 : 1}, true);
 }
 
 static void response_cb(void *user, int status, struct str body)

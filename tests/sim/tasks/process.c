@@ -55,6 +55,16 @@ static void read_env(struct process *p, struct alloc_runner *ar)
     p->is_broken = smap_get(&e.env, "BROKEN");
 }
 
+/* The agent cannot know whether a process has got a token that arrived while systemd started it. */
+static bool has_overtaking_token(const struct process *p, const struct task_runner *tr)
+{
+    const char *text = p->files.p;
+    for (const struct issued *c; (c = ledger_next(&text));)
+        if (c->earlier && scene_now() - c->since < NSEC_SEC && task_has_token_notice(tr))
+            return true;
+    return false;
+}
+
 nsec_t process_start(struct box *b, const struct unit_name_parts *task, int *ret_code)
 {
     struct machine *m = machine_of(b);
@@ -66,10 +76,10 @@ nsec_t process_start(struct box *b, const struct unit_name_parts *task, int *ret
     p->job = job_name(ar->home.alloc->job_id);
     p->is_running = true;
     p->has_shutdown_delay = ar->home.tasks->task->shutdown_delay;
-    p->early_changes = 0;
     p->started_at = scene_now();
     read_files(b, p, &p->files);
     read_env(p, ar);
+    p->early_changes = has_overtaking_token(p, ar->home.tasks);
     rule_credentials_are_valid(p);
     digest_history((uint64_t)scene_now(), &task->alloc, sizeof(task->alloc));
     scene.starts++;

@@ -121,12 +121,14 @@ void rule_notice_has_reason(const struct process *p, struct str files, const cha
 void rule_service_may_go(const struct machine *m, const char *id)
 {
     cleanup_snap struct snap *snap = state_pin(scene.w.v.state);
-    const struct process *p = process_named(m, id);
+    struct process *p = process_named(m, id);
     /* The request for a task's service races with the stop and with the next start. */
     const bool is_restarted =
         p && !streq(p->job, "web") &&
         (process_has_news(m, p) || p->early_changes || scene_now() - p->started_at < NSEC_MIN);
-    if (p && p->is_running && should_run(snap, &p->alloc) && !is_restarted)
+    if (p && p->has_shutdown_delay) /* Its file may have changed back already. */
+        p->withdrawn_at = is_restarted ? 0 : scene_now();
+    else if (p && p->is_running && should_run(snap, &p->alloc) && !is_restarted)
         fail_process(p, "loses its service while it runs", id);
 }
 
@@ -198,6 +200,9 @@ static void check_process(const struct snap *snap, const struct process *p)
     const struct allocation *a = state_get_alloc(snap, &p->alloc);
     if (p->is_running)
         rule_credentials_are_valid(p);
+    if (p->is_running && p->withdrawn_at > p->started_at && !is_recovering() &&
+        scene_now() - p->withdrawn_at > 10 * NSEC_SEC)
+        fail_process(p, "loses its service while it runs", "it was not stopped afterwards");
     if (a && p->is_broken && a->deployment_status && a->deployment_status->healthy == 1)
         fail_process(p, "is healthy", "its check has never passed");
     const struct task_state *s = a ? omap_get(&a->task_states, "main") : NULL;

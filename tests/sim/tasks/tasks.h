@@ -87,6 +87,8 @@ struct process {
     const char *job; /* A constant. */
     bool is_running, is_broken, has_shutdown_delay;
     nsec_t started_at, notified_at, earlier_notified_at;
+    nsec_t
+        withdrawn_at; /* It has lost its service then, so its shutdown_delay must be under way. */
     /* It has read this many changes whose own signals may still follow. */
     unsigned early_changes;
     struct buf files, env; /* What it has last read, and what it was started with. */

@@ -250,7 +250,7 @@ static void what_was_made_for_a_task_outlives_the_agent(void **state)
     struct template_watch *w = begin("secret database/creds/app");
     time_comes();
     assert_non_null(strstr(seen.answer, "\"username\":\"u1\""));
-    assert_in_range(w->old_until, 1, now_wall()); /* whoever knows another one is late */
+    assert_int_equal(w->old_until, 0); /* Templates store their own deadlines. */
     assert_string_equal(seen.asked, "POST /v1/sys/leases/renew");
     vault_says(400, "{\"errors\":[\"lease not found\"]}"); /* revoked meanwhile */
     assert_in_range(w->valid_until, 1, now_wall());
@@ -309,6 +309,37 @@ static void a_revoked_lease_is_noticed_and_a_forbidden_lookup_is_not_taken_for_o
     vault_says(403, denied);
     assert_string_equal(seen.trouble, "HTTP status 403: permission denied");
     assert_int_equal(seen.doubts, 1);
+    template_source_vault.end(w);
+}
+
+static void a_renewal_is_repeated_while_the_database_is_away(void **state)
+{
+    struct template_watch *w = begin_user();
+    assert_minutes(40);
+    vault_says(400, "{\"errors\":[\"failed to renew entry: resp: nil err: connection refused\"]}");
+    assert_non_null(strstr(seen.trouble, "connection refused"));
+    time_comes();
+    assert_string_equal(seen.asked, "POST /v1/sys/leases/renew");
+    template_source_vault.end(w);
+}
+
+#define STATIC_ROLE(password, ttl)                                                                 \
+    "{\"data\":{\"password\":\"" password "\",\"rotation_period\":3600,\"ttl\":" #ttl "}}"
+
+static void a_static_role_changes_with_its_password_and_not_with_its_countdown(void **state)
+{
+    struct template_watch *w = begin("secret database/static-creds/app");
+    time_comes();
+    vault_says(403, "");
+    vault_says(200, STATIC_ROLE("one", 100));
+    time_comes();
+    vault_says(200, STATIC_ROLE("one", 0));
+    assert_int_equal(seen.answers, 1);
+    assert_true(w->valid_until > now_wall());
+    time_comes();
+    vault_says(200, STATIC_ROLE("two", 3600));
+    assert_int_equal(seen.answers, 2);
+    assert_in_range(w->old_until, 1, now_wall());
     template_source_vault.end(w);
 }
 
@@ -426,6 +457,8 @@ int main(void)
         cmocka_unit_test(what_was_made_for_a_task_outlives_the_agent),
         cmocka_unit_test(a_new_token_replaces_leases_but_not_certificates),
         cmocka_unit_test(a_revoked_lease_is_noticed_and_a_forbidden_lookup_is_not_taken_for_one),
+        cmocka_unit_test(a_renewal_is_repeated_while_the_database_is_away),
+        cmocka_unit_test(a_static_role_changes_with_its_password_and_not_with_its_countdown),
         cmocka_unit_test(a_token_in_a_secret_renews_itself),
         cmocka_unit_test(what_is_missing_is_said_and_looked_for),
         cmocka_unit_test(names_and_certificates_are_answers_too),

@@ -1,0 +1,119 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Credentials of a real Vault that reach a task indirectly, and agents that restart meanwhile."""
+
+import pytest
+import test_vault
+from cluster import wait_until
+from jobs import LIFE, alloc_path, events, job, main_pid, purge, quoted, restart_hard, said, task
+from test_vault import CREATE_USER, leases, local_file, role
+
+agent, vault, database = test_vault.agent, test_vault.vault, test_vault.database
+
+# Each process appends the file as it finds it at its start.
+SCRIPT = 'cd $NOMAD_TASK_DIR; echo "$(cat f)" >>seen; exec sleep 100000'
+ROLE = 'vault {\n role = "%s"\n}\n'
+BLOCK = 'secret "s" {\n provider = "vault"\n path = "%s"\n}\n'
+LOGIN = 'env {\n LOGIN = "${secret.s.username} ${secret.s.password}"\n}\n'
+USER = '{{ (secret "database/creds/%s").Data.username }}'
+WORD = '{{ (secret "kv/word").Data.data.word }}'
+VARIABLE = '{{ with nomadVar "nomad/jobs/%s" }}{{ .x }}{{ end }}'
+
+
+def template(text, more="", to="local/f"):
+    return f'template {{\n destination = "{to}"\n splay = "0s"\n data = {quoted(text)}\n{more}\n}}\n'
+
+
+def put(agent, name, value):
+    agent.cli("var", "put", "-force", f"nomad/jobs/{name}", f"x={value}")
+
+
+def wait_starts(agent, alloc, count):
+    """Returns what each process has found in the file."""
+
+    def seen():
+        return local_file(agent, alloc, "seen").splitlines()
+
+    wait_until(lambda: len(seen()) >= count, what=f"{count} starts")
+    return seen()
+
+
+@pytest.fixture(scope="module")
+def allocs(agent, vault, database):
+    """Starts the jobs of the tests that wait for short terms, so that they wait together."""
+    role(vault, "batch", token_type="batch", token_ttl=15)
+    role(vault, "periodic", token_period=15)
+    user = {"db_name": "postgres", "creation_statements": CREATE_USER, "default_ttl": 15}
+    vault.call("POST", "database/roles/brief", user | {"max_ttl": 15})
+    vault.call("POST", "database/roles/renewed", user)
+    token = template('VAULT_TOKEN={{ env "VAULT_TOKEN" }}', "env = true\n once = true")
+    login = BLOCK % "database/creds/brief" + LOGIN + template('{{ env "LOGIN" }}')
+    first = LIFE % ("prestart", "false") + ROLE % "periodic"
+    first += template(USER % "renewed", to="../alloc/user")
+    agent.run_job(job("token", SCRIPT, in_task=ROLE % "batch" + token))
+    agent.run_job(job("login", SCRIPT, in_task=ROLE % "plain" + login))
+    agent.run_job(job("first", in_group=task("p", "raw_exec", "true", first)))
+    return {name: agent.wait_allocs(name)[0] for name in ("token", "login", "first")}
+
+
+@pytest.mark.parametrize("name", ["token", "login"])
+def test_a_template_follows_a_credential_in_the_environment(agent, allocs, name):
+    seen = wait_starts(agent, allocs[name], 2)
+    assert len(set(seen)) == len(seen)
+    purge(agent, name)
+
+
+def test_a_completed_prestart_task_keeps_its_lease_until_the_allocation_ends(agent, vault, allocs):
+    def renewal():
+        (lease,) = leases(vault, "database/creds/renewed")
+        return lease["last_renewal"]
+
+    path = alloc_path(agent, allocs["first"], "alloc/user")
+    user = agent.host.read(path)
+    first = wait_until(renewal, what="a renewal")
+    restart_hard(agent)
+    wait_until(lambda: renewal() != first, what="a renewal by the next agent")
+    assert agent.host.read(path) == user
+    agent.cli("job", "stop", "-detach", "first")
+    wait_until(lambda: not leases(vault, "database/creds/renewed"), what="the revocation")
+
+
+def test_a_new_agent_restarts_no_task_whose_credentials_are_valid(agent, vault, database):
+    """One task reads a static role. Another one has a lease, and is within its splay."""
+    url = "postgresql://postgres:admin@127.0.0.1/postgres"
+    agent.host.run("psql", url, "-c", "create role fixed login")
+    body = {"db_name": "postgres", "username": "fixed", "rotation_period": "24h"}
+    vault.call("POST", "database/static-roles/fixed", body)
+    put(agent, "splay", 1)
+    waits = template(USER % "app" + VARIABLE % "splay").replace('"0s"', '"8000h"')
+    blocks = {"static": BLOCK % "database/static-creds/fixed", "splay": waits}
+    for name, text in blocks.items():
+        agent.run_job(job(name, in_task=ROLE % "plain" + text))
+    found = [agent.wait_allocs(name)[0] for name in blocks]
+    pids = [main_pid(agent, alloc) for alloc in found]
+    for value in "234":
+        put(agent, "splay", value)
+        wait_until(lambda: local_file(agent, found[1], "f").endswith(value), what="the file")
+        if value == "2":
+            restart_hard(agent)
+    assert [main_pid(agent, alloc) for alloc in found] == pids
+    purge(agent, *blocks)
+
+
+def test_a_new_agent_uses_the_last_values_while_vault_is_sealed(agent, vault):
+    """One task is between two attempts. The other one follows a variable in the same template."""
+    vault.call("POST", "kv/data/word", {"data": {"word": "one"}})
+    put(agent, "mixed", 1)
+    delayed = BLOCK % "kv/word" + template(WORD) + 'restart {\n delay = "4s"\n}'
+    blocks = {"delayed": delayed, "mixed": template(WORD + VARIABLE % "mixed")}
+    for name, text in blocks.items():
+        agent.run_job(job(name, SCRIPT, in_task=ROLE % "plain" + text))
+    found = {name: agent.wait_allocs(name)[0] for name in blocks}
+    wait_starts(agent, found["delayed"], 1)
+    vault.seal()
+    agent.host.run("kill", str(main_pid(agent, found["delayed"])))
+    wait_until(lambda: events(agent, found["delayed"], "Restarting"), what="the delay")
+    restart_hard(agent)
+    put(agent, "mixed", 2)
+    assert wait_starts(agent, found["mixed"], 2) == ["one1", "one2"]
+    assert wait_starts(agent, found["delayed"], 2) == ["one", "one"]
+    wait_until(lambda: said(agent, found["mixed"], "cannot be updated"), what="the outage")
