@@ -7,14 +7,15 @@
 #include "model/node.h"
 
 struct fingerprint_input {
-    const char *root;                     /* "" or NULL: the real / */
-    const char *alloc_dir;                /* whose file system counts as storage */
-    const char *interface;                /* NULL: that of the default route */
-    int64_t network_speed;                /* Mbit/s, 0: detect */
-    int64_t cpu_total;                    /* MHz in all, 0: detect */
-    int64_t memory_total_mb;              /* 0: detect */
-    int64_t disk_total_mb;                /* 0: detect */
-    int64_t disk_free_mb;                 /* what allocations may take of it; 0: all */
+    const char *root;        /* "" or NULL: the real / */
+    const char *alloc_dir;   /* whose file system counts as storage */
+    const char *interface;   /* NULL: that of the default route */
+    const char *own_bridge;  /* It never stands in for that, because it comes and goes with jobs. */
+    int64_t network_speed;   /* Mbit/s, 0: detect */
+    int64_t cpu_total;       /* MHz in all, 0: detect */
+    int64_t memory_total_mb; /* 0: detect */
+    int64_t disk_total_mb;   /* 0: detect */
+    int64_t disk_free_mb;    /* what allocations may take of it; 0: all */
     const char *preferred_address_family; /* "ipv4" [default] or "ipv6": whose address is first */
     /* Lists of processors, "0-3,8": what tasks may use, else what they may not. */
     const char *reservable_cores, *reserved_cores;

@@ -47,7 +47,8 @@ static const struct link *choose(const struct fingerprint_input *in, const struc
     const struct link *any = NULL;
     for (size_t i = 0; i < links->n; i++) {
         const struct link *l = &links->items[i];
-        if (name ? streq(l->name, name) : best_rank(l) < 2 && (!any || any->loopback))
+        if (name ? streq(l->name, name)
+                 : best_rank(l) < 2 && !streq(l->name, in->own_bridge) && (!any || any->loopback))
             any = l;
     }
     return any;

@@ -15,3 +15,14 @@ void percent_encode(struct buf *out, struct str bytes)
         else
             buf_printf(out, "%%%02X", (unsigned char)bytes.p[i]);
 }
+
+void percent_add_path(struct buf *url, const char *path)
+{
+    if (*path != '/')
+        buf_addc(url, '/');
+    for (const unsigned char *c = (const unsigned char *)path; *c; c++)
+        if (*c <= ' ' || *c > '~')
+            buf_printf(url, "%%%02X", *c);
+        else
+            buf_addc(url, (char)*c);
+}

@@ -4,3 +4,6 @@
 #include "base/buf.h"
 
 void percent_encode(struct buf *out, struct str bytes);
+/* Appends a path and query, with a leading slash. They may be encoded already, so only the bytes
+ * that a URL cannot have are encoded. */
+void percent_add_path(struct buf *url, const char *path);

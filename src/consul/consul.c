@@ -94,6 +94,11 @@ int consul_post(struct consul *c, const char *key, const struct consul_request *
     return outbox_put(c->outbox, key, &q, what, until);
 }
 
+struct outbox *consul_outbox(const struct consul *c)
+{
+    return c->outbox;
+}
+
 int consul_failure(int status, struct str body, struct err *err)
 {
     const bool is_refusal = status >= 400 && status < 500 && status != 429;

@@ -62,6 +62,7 @@ bool consul_is_absent(const struct consul_call *k);
 /* Sends a request whose response nobody waits for, as outbox_put() does. */
 int consul_post(struct consul *c, const char *key, const struct consul_request *r, const char *what,
                 nsec_t until);
+struct outbox *consul_outbox(const struct consul *c);
 /* Describes a failed request in Consul's words. Returns -EACCES for a refusal, or else -EAGAIN. */
 int consul_failure(int status, struct str body, struct err *err);
 

@@ -21,6 +21,7 @@ struct kept {
     struct buf body;
     bool is_dropped;
     bool is_registered; /* Consul has accepted or listed it with this body. */
+    bool is_doubted;    /* The next comparison registers it again. */
     char id[];
 };
 
@@ -124,7 +125,7 @@ static void send_service(struct sync_set *set unused_arg, struct sync_item *item
 
 static void change(struct kept *s)
 {
-    s->is_registered = false;
+    s->is_registered = s->is_doubted = false;
     sync_item_change(&s->keeper->set, &s->item);
 }
 
@@ -178,7 +179,8 @@ static void compare(struct consul_keeper *k)
         if (!own || val_from_json_exact(own, buf_str(&s->body), &body, NULL) < 0)
             continue;
         const bool was_registered = s->is_registered;
-        s->is_registered = consul_service_is_there(body, val_at(services, s->id), k->checks);
+        s->is_registered =
+            !s->is_doubted && consul_service_is_there(body, val_at(services, s->id), k->checks);
         if (!s->is_registered)
             change(s);
         else if (!was_registered && k->o.responded)
@@ -333,6 +335,16 @@ int consul_keep(struct consul_keeper *k, const char *id, struct str body)
     if (k->is_settled) /* Otherwise the first comparison decides. */
         change(s);
     return s->body.failed ? -ENOMEM : 0;
+}
+
+void consul_doubt_service(struct consul_keeper *k, const char *id)
+{
+    struct kept *s = map_get(&k->by_id, str_of(id));
+    if (!s || !s->is_registered)
+        return;
+    s->is_registered = false;
+    s->is_doubted = true;
+    consul_compare_soon(k);
 }
 
 void consul_drop(struct consul_keeper *k, const char *id)

@@ -31,6 +31,9 @@ struct consul_keeper *consul_keeper_free(struct consul_keeper *k);
  * Returns 0 or -ENOMEM. */
 int consul_keep(struct consul_keeper *k, const char *id, struct str body);
 void consul_drop(struct consul_keeper *k, const char *id);
+/* Consul has refused a result of one of its checks. The service is registered again soon, which
+ * repairs it or reports the reason. */
+void consul_doubt_service(struct consul_keeper *k, const char *id);
 /* Deregisters all services. Calls back when that is done, or after a second. */
 void consul_drop_all(struct consul_keeper *k, void (*gone)(void *user), void *user);
 /* Declares that the services which an earlier agent may have registered have all been passed to

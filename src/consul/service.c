@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 
+#include "base/percent.h"
 #include "base/address.h"
 #include "model/json.h"
 
@@ -51,7 +52,7 @@ static void put_http(struct json_writer *w, const struct consul_check *k)
     cleanup_buf struct buf url = {0};
     buf_printf(&url, "%s://", isempty(c->protocol) ? "http" : c->protocol);
     put_place(&url, k->address, k->port);
-    buf_printf(&url, "%s%s", *nonull(c->path) == '/' ? "" : "/", nonull(c->path));
+    percent_add_path(&url, nonull(c->path));
     put_text(w, "HTTP", url.p);
     put_text(w, "Method", c->method);
     put_text(w, "Body", c->body);

@@ -169,6 +169,9 @@ static int connect_to(struct job *j, const struct helper_request *q, ino_t ns, s
         j->record = cni_record_new(list, q);
     if (r == 0 && j->record)
         (void)give_up(j);
+    /* ADD gets its own time. If the agent repeats the request meanwhile, that waits for this one.
+     */
+    j->until = now_mono() + PATIENCE;
     if (r == 0 && cni_list_maps_ports(list))
         r = listeners_check(q->networks.items[0], NULL, err);
     if (r == 0)

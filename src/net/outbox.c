@@ -12,6 +12,8 @@ struct outbox {
     struct sync_set set;
     struct remote *remote;
     struct map by_key;
+    outbox_refused_cb refused;
+    void *user;
 };
 
 struct pending {
@@ -50,6 +52,8 @@ static void response_cb(void *user, int status, struct str body)
     p->call = NULL;
     err_set(&err, 0, status ? "HTTP status %d: " STR_FMT : "%.0d" STR_FMT, status, STR_ARG(body));
     const bool is_refused = status >= 400 && status < 429 && status != 412;
+    if (is_refused && p->outbox->refused)
+        p->outbox->refused(p->outbox->user, p->key);
     finish(p, status / 100 == 2 || is_refused ? NULL : err.text);
 }
 
@@ -84,6 +88,12 @@ struct outbox *outbox_free(struct outbox *o)
     map_free(&o->by_key);
     free(o);
     return NULL;
+}
+
+void outbox_watch_refusals(struct outbox *o, outbox_refused_cb cb, void *user)
+{
+    o->refused = cb;
+    o->user = user;
 }
 
 static bool copy_request(struct arena *a, struct remote_request *q)

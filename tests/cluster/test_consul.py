@@ -269,8 +269,25 @@ def test_no_deployment_succeeds_while_consul_is_away(agent, consul):
     purge(agent, "unchecked", "unknown")
 
 
+@pytest.mark.usefixtures("running")
+def test_no_allocation_becomes_healthy_while_consul_stalls(agent, consul):
+    """The request times out only after min_healthy_time. The check's path needs encoding."""
+    service = SERVICE % ("stalled", 8119, check("http", path="/fine?a=b c"))
+    group = service + UPDATE % ("4s", "5m")
+    agent.run_job(job("stalled", SERVER % 8119, memory=64, in_group=group))
+    (alloc,) = agent.wait_allocs("stalled")
+    wait_until(lambda: results(agent, alloc)["http"]["Status"] == "success", what="a result")
+    agent.host.run("systemctl", "kill", "-s", "STOP", "consul")
+    try:
+        wait_until(lambda: outages(agent, "stalled"), what="the outage")
+        assert healthy(agent, alloc) is None
+    finally:
+        agent.host.run("systemctl", "kill", "-s", "CONT", "consul")
+    purge(agent, "stalled")
+
+
 def test_a_token_that_consul_does_not_know_is_logged(agent, consul):
-    """This is the last test with the shared agent."""
+    """From here on, Consul has ACLs."""
     agent.stop()
     if agent.host.units("consul.service"):
         consul.stop()
@@ -285,6 +302,24 @@ def test_a_token_that_consul_does_not_know_is_logged(agent, consul):
     assert len(wait_until(warnings, what="Consul's message in the log")) == 1
     assert "mistyped" not in agent.host.journal("nomad")
     wait_until(lambda: metric(agent, "nomad.client.consul.up") == 0, what="the metric")
+
+
+def test_a_result_that_consul_refuses_is_reported(agent, consul):
+    rules = "".join(f'{kind}_prefix "" {{ policy = "read" }}\n' for kind in ("node", "agent"))
+    rules += 'service_prefix "" { policy = "%s" }'
+    policy = consul.call("PUT", "acl/policy", {"Name": "client", "Rules": rules % "write"})
+    token = consul.call("PUT", "acl/token", {"Policies": [{"Name": "client"}]})["SecretID"]
+    agent.stop()
+    agent.config = agent.config.replace("mistyped", token)
+    ready(agent.start())
+    service = SERVICE % ("script", 8120, check("script", command="/bin/true"))
+    agent.run_job(job("script", in_task=service))
+    wait_until(lambda: consul.check_states("script") == {"script": "passing"}, what="a result")
+    consul.call("PUT", f"acl/policy/{policy['ID']}", {"Name": "client", "Rules": rules % "read"})
+    wait_until(lambda: "Permission denied" in outages(agent, "script"), what="the outage")
+    consul.call("PUT", f"acl/policy/{policy['ID']}", {"Name": "client", "Rules": rules % "write"})
+    wait_until(lambda: not outages(agent, "script"), what="the end of the outage")
+    purge(agent, "script")
 
 
 JOINING = """

@@ -52,7 +52,14 @@ def allocs(agent, vault, database):
     agent.run_job(job("token", SCRIPT, in_task=ROLE % "batch" + token))
     agent.run_job(job("login", SCRIPT, in_task=ROLE % "plain" + login))
     agent.run_job(job("first", in_group=task("p", "raw_exec", "true", first)))
-    return {name: agent.wait_allocs(name)[0] for name in ("token", "login", "first")}
+    role(vault, "longer", token_type="batch", token_ttl=45)
+    vault.call("POST", "database/roles/gone", user | {"default_ttl": "1h"})
+    quiet = 'vault {\n role = "longer"\n change_mode = "noop"\n}\n'
+    agent.run_job(job("gone", SCRIPT, in_task=quiet + template(USER % "gone")))
+    found = {name: agent.wait_allocs(name)[0] for name in ("token", "login", "first", "gone")}
+    broken = {"default_ttl": "1h", "creation_statements": "SELECT 1/0"}
+    vault.call("POST", "database/roles/gone", user | broken)
+    return found
 
 
 @pytest.mark.parametrize("name", ["token", "login"])
@@ -75,6 +82,14 @@ def test_a_completed_prestart_task_keeps_its_lease_until_the_allocation_ends(age
     assert agent.host.read(path) == user
     agent.cli("job", "stop", "-detach", "first")
     wait_until(lambda: not leases(vault, "database/creds/renewed"), what="the revocation")
+
+
+def test_a_task_starts_with_its_old_lease_while_the_successor_is_refused(agent, allocs):
+    wait_until(lambda: said(agent, allocs["gone"], "division by zero"), what="the refusal")
+    agent.cli("alloc", "restart", allocs["gone"]["ID"])
+    first, second = wait_starts(agent, allocs["gone"], 2)
+    assert first == second
+    purge(agent, "gone")
 
 
 def test_a_new_agent_restarts_no_task_whose_credentials_are_valid(agent, vault, database):

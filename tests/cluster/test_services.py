@@ -9,6 +9,7 @@ from cluster import NOMAD, wait_until
 from conftest import need_binary
 from jobs import (
     LIFE,
+    NO_RETRY,
     SLEEP,
     alloc_path,
     blocks_of,
@@ -23,7 +24,7 @@ from jobs import (
     start_agent,
     task,
 )
-from test_checks import SERVER, check, wait_status
+from test_checks import SERVER, check, healthy, results, wait_status
 
 
 TELLS_ITS_ID = "cd local; echo $NOMAD_ALLOC_ID >id; exec python3 -m http.server $NOMAD_PORT_http"
@@ -279,6 +280,70 @@ def test_values_of_templates_and_secrets_outlive_the_agent(agent):
     wait_until(lambda: local_file(agent, alloc, "changed") == "fine hidden\n", what="the script")
     assert len(events(agent, alloc, "Started")) == 1
     purge(agent, "values")
+
+
+QUICK_VERDICT = 'update {\n min_healthy_time = "100ms"\n healthy_deadline = "2s"\n}' + NO_RETRY
+
+
+@pytest.mark.parametrize("name, port", [("typo", "${NO_PORT}"), ("${EMPTY}", 8088)])
+def test_a_service_that_cannot_be_registered_is_not_healthy(agent, name, port):
+    blocks = 'env {\n EMPTY = ""\n}\n' + SERVICE % (name, port, "")
+    job_name = f"invalid-{len(name)}"
+    agent.run_job(job(job_name, in_group=QUICK_VERDICT, in_task=blocks))
+    (alloc,) = agent.wait_allocs(job_name)
+    wait_until(lambda: healthy(agent, alloc) is not None, what="a verdict")
+    assert healthy(agent, alloc) is False and said(agent, alloc, "is not registered")
+    purge(agent, job_name)
+
+
+def test_a_service_follows_the_metadata_of_its_node(agent):
+    agent.cli("node", "meta", "apply", "zone=a")
+    agent.run_job(job("zoned", in_group=SERVICE % ("zone-${meta.zone}", 8088, "")))
+    wait_instances(agent, "zone-a")
+    agent.cli("node", "meta", "apply", "zone=b")
+    wait_instances(agent, "zone-b")
+    wait_instances(agent, "zone-a", 0)
+    purge(agent, "zoned")
+
+
+def test_equal_checks_of_other_services_do_not_change_the_id_of_a_check(agent):
+    def id_of_kept(*names):
+        group = "".join(SERVICE % (name, 8088, check("tcp")) for name in names)
+        agent.run_job(job("twins", in_group=group))
+        (alloc,) = agent.wait_allocs("twins")
+
+        def ids():
+            found = agent.get(f"/v1/client/allocation/{alloc['ID']}/checks").values()
+            return {one["Service"]: one["ID"] for one in found}
+
+        wait_until(lambda: set(ids()) == set(names), what=f"the checks of {names}")
+        return ids()["kept"]
+
+    assert id_of_kept("first", "kept") == id_of_kept("kept") == id_of_kept("new", "kept")
+    purge(agent, "twins")
+
+
+def test_a_groups_script_has_the_values_of_its_task(agent):
+    script = check("script", task="t", command="/bin/echo", args=["${NOMAD_META_of}"])
+    meta = 'meta {\n of = "%s"\n}\n'
+    group = meta % "group" + SERVICE % ("script", 8089, script)
+    agent.run_job(job("script", in_group=group, in_task=meta % "task"))
+    (alloc,) = agent.wait_allocs("script")
+    wait_status(agent, alloc, script="success")
+    assert results(agent, alloc)["script"]["Output"].strip() == "task"
+    purge(agent, "script")
+
+
+def test_a_groups_check_waits_for_a_poststart_sidecar(agent):
+    restarts = check("tcp", inner='check_restart {\n limit = 1\n grace = "1s"\n}')
+    waits = LIFE % ("poststart", "true") + template("x", '{{ nomadVar "nomad/jobs/post" }}')
+    group = SERVICE % ("post", 8089, restarts) + task("server", "raw_exec", SLEEP, waits)
+    agent.run_job(job("post", in_group=group))
+    (alloc,) = agent.wait_allocs("post")
+    due = events(agent, alloc, "Started")[0]["Time"] / 1e9 + 3
+    wait_until(lambda: results(agent, alloc)["tcp"]["Timestamp"] > due, what="several runs")
+    assert not said(agent, alloc, "unhealthy")
+    purge(agent, "post")
 
 
 def test_status_names_services_and_says_what_nobody_is_told_of(agent):

@@ -248,6 +248,22 @@ def test_a_task_that_is_not_notified_keeps_its_variables_until_it_restarts(agent
     purge(agent, "quiet")
 
 
+def test_a_turn_that_an_earlier_agent_has_begun_ends_when_the_task_is_healthy(agent):
+    put(agent, "turns", word="one")
+    text = template("WORD=" + VALUE % ("turns", "word"), more="env = true\n rolling = true")
+    update = 'update {\n min_healthy_time = "4s"\n}'
+    agent.run_job(job("turns", SCRIPT, count=2, in_group=update, in_task=text))
+    allocs = agent.wait_allocs("turns", count=2)
+    wait_until(lambda: agent.get("/v1/job/turns/deployment")["Status"] == "successful")
+    put(agent, "turns", word="two")
+    wait_until(lambda: any("two" in lines(agent, a, "starts") for a in allocs), what="a turn")
+    agent.stop()
+    ready(agent.start())
+    for alloc in allocs:
+        assert wait_lines(agent, alloc, "starts", 2) == ["one", "two"]
+    purge(agent, "turns")
+
+
 OWN = """#!/bin/sh
 echo hunter2 >&2
 case $1 in

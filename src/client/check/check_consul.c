@@ -5,11 +5,21 @@
 
 #include "base/name.h"
 #include "client/check/checks_impl.h"
+#include "net/outbox.h"
+
+/* The key of a result is the ID of its check, a space, and the ID of its service. */
+static void result_refused_cb(void *user, const char *key)
+{
+    const char *space = strchr(key, ' ');
+    if (space)
+        consul_doubt_service(user, space + 1);
+}
 
 void checks_use_consul(struct checks *cs, struct consul_keeper *k, bool is_present)
 {
     cs->consul = k;
     cs->has_consul = is_present;
+    outbox_watch_refusals(consul_outbox(cs->env->consul), result_refused_cb, k);
 }
 
 /* Consul connects from the host's network as its own user and follows every redirect. */
@@ -54,7 +64,7 @@ static const char *namespace_of(const struct alloc_runner *ar, const struct serv
 /* A result that Consul does not get is outdated by the next one, or by the check's TTL. */
 void check_report_to_consul(const struct check *c)
 {
-    cleanup_buf struct buf path = {0}, body = {0};
+    cleanup_buf struct buf path = {0}, body = {0}, key = {0};
     if (!c->in_consul || c->run_by_consul || !c->has_result || c->state.status == CHECK_PENDING ||
         !consul_has_service(c->of->all->consul, c->instance->id))
         return;
@@ -66,8 +76,9 @@ void check_report_to_consul(const struct check *c)
                                      .path = path.p,
                                      .body = buf_str(&body),
                                      .ns = namespace_of(c->of->ar, c->instance)};
-    if (!path.failed && !body.failed)
-        (void)consul_post(c->of->all->env->consul, c->id, &r, NULL,
+    buf_printf(&key, "%s %s", c->id, c->instance->id);
+    if (!path.failed && !body.failed && !key.failed)
+        (void)consul_post(c->of->all->env->consul, key.p, &r, NULL,
                           now_wall() + c->check->interval);
 }
 

@@ -21,6 +21,8 @@ static void take_poll(struct check *c)
     const nsec_t now = now_mono();
     struct check_finding f = {0};
     const bool has_result = read_result(c, &f);
+    if (has_result && check_poll_is_late(c))
+        allocs_soon(c->of->ar->allocs, c->of->ar);
     list_del(&c->asking_node);
     if (f.status == CHECK_CRITICAL)
         c->of->ar->home.unlisted_at = now;

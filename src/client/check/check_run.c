@@ -195,6 +195,7 @@ static void on_due(void *user)
     }
     if (c->run_by_consul && !c->problem) {
         list_add_tail(&c->of->all->asking, &c->asking_node); /* for checks_consul_polled() */
+        c->asked_at = now_mono();
         consul_poll_checks(c->of->all->consul);
         return;
     }

@@ -21,15 +21,21 @@ struct check_subject check_subject_of_task(const struct task_runner *tr)
                                   .is_restarting = tr->fsm.triggered && !tr->lost};
 }
 
-/* A sidecar may serve before the main tasks start, so checks run once any task has started. */
+/* A sidecar may serve before the main tasks start, so checks run once any task has started. It may
+ * also start after them, so failures count only once it has. */
 struct check_subject check_subject_of_group(const struct alloc_runner *ar)
 {
     struct check_subject s = {0};
+    nsec_t sidecar_started = 0;
     bool awaits_a_task = false, stops_a_task = false;
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
         const struct task_runner *tr = &ar->home.tasks[i];
         const struct check_subject own = check_subject_of_task(tr);
         s.is_restarting |= own.is_restarting;
+        if (alloc_task_role(tr->task) == ROLE_POSTSTART_SIDECAR && !own.is_paused) {
+            awaits_a_task |= !tr->status.head.started_at;
+            sidecar_started = MAX(sidecar_started, tr->status.head.started_at);
+        }
         if (alloc_task_role(tr->task) != ROLE_MAIN || own.is_paused)
             continue;
         s.started = MAX(s.started, own.started);
@@ -37,7 +43,7 @@ struct check_subject check_subject_of_group(const struct alloc_runner *ar)
         stops_a_task |= is_being_stopped(tr);
     }
     s.may_run = alloc_runner_has_begun(ar) && (s.started || !stops_a_task);
-    s.started = awaits_a_task ? 0 : s.started;
+    s.started = awaits_a_task || !s.started ? 0 : MAX(s.started, sidecar_started);
     return s;
 }
 

@@ -169,6 +169,23 @@ static void begin_state(struct check *c, const struct making *m)
         take_over(c, old);
 }
 
+/* Checks of two services can have the same ID in Nomad, so one of them adds its service to it. Each
+ * keeps its ID when the other one comes or goes, because its status belongs to that. */
+static int choose_id(struct check *c, const struct making *m)
+{
+    char own[CHECK_ID_SIZE];
+    if (check_make_id(m->home.alloc, c->check, NULL, c->id) < 0 ||
+        check_make_id(m->home.alloc, c->check, c->instance->id, own) < 0)
+        return -ENOMEM;
+    const struct check *holder = map_get(&m->old_by_id, str_of(c->id));
+    const bool needs_own = map_get(&m->old_by_id, str_of(own)) ||
+                           map_get(&m->recorded, str_of(own)) ||
+                           (holder && !streq(holder->instance->id, c->instance->id));
+    if (map_get(&m->by_id, str_of(c->id)) || (needs_own && !map_get(&m->by_id, str_of(own))))
+        memcpy(c->id, own, sizeof(own));
+    return 0;
+}
+
 static int add_check(struct making *m, const struct service_instance *i, struct service_check *k)
 {
     struct checks *cs = m->of->all;
@@ -186,9 +203,7 @@ static int add_check(struct making *m, const struct service_instance *i, struct 
     list_init(&c->asking_node);
     tame(k);
     c->timer = env_timer_new(cs->env, c);
-    int r = c->timer ? check_make_id(m->home.alloc, k, NULL, c->id) : -ENOMEM;
-    if (r == 0 && map_get(&m->by_id, str_of(c->id)))
-        r = check_make_id(m->home.alloc, k, i->id, c->id);
+    int r = c->timer ? choose_id(c, m) : -ENOMEM;
     if (r == 0)
         r = find_address(c, m);
     if (r == 0)
@@ -345,7 +360,7 @@ nsec_t checks_passing_since(const struct alloc_runner *ar)
             continue;
         if (!check_lets_pass(c->check, c->state.status))
             return 0;
-        is_unknown |= !c->lets_since ||
+        is_unknown |= !c->lets_since || check_poll_is_late(c) ||
                       (c->in_consul && !consul_has_service(c->of->all->consul, c->instance->id));
         since = MAX(since, c->lets_since);
     }

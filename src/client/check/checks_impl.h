@@ -59,6 +59,7 @@ struct check {
     struct slot *slot; /* It is held or awaited for the probe. */
     struct probe_request *probe;
     struct check_script *script; /* of a run; NULL both: none is under way */
+    nsec_t asked_at;             /* It has waited for a poll of Consul since then (monotonic). */
     nsec_t due;                  /* monotonic */
     bool in_consul;              /* it is registered there, too */
     bool run_by_consul;          /* Otherwise this agent runs it. */
@@ -98,6 +99,12 @@ void check_wait(struct check *c, nsec_t now);
 void check_found(void *check, const struct check_finding *f);
 /* Takes a result into the status, without counting it for check_restart. */
 void check_take_result(struct check *c, const struct check_finding *f);
+
+/* Returns whether Consul may have stalled, in which case the check's last result says nothing. */
+static inline bool check_poll_is_late(const struct check *c)
+{
+    return !list_empty(&c->asking_node) && now_mono() - c->asked_at > NSEC_SEC;
+}
 
 /* check_subject.c */
 struct check_subject check_subject_of_task(const struct task_runner *tr);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/percent.h"
 #include "base/name.h"
 #include "client/check/grpc_health.h"
 #include "client/check/probe_limits.h"
@@ -327,18 +328,6 @@ static void put_host(struct buf *b, const char *host, int64_t port)
     buf_printf(b, strchr(host, ':') ? "[%s]:%lld" : "%s:%lld", host, (long long)port);
 }
 
-/* A path may be encoded already, so only the bytes that a URL cannot have are encoded. */
-static void put_path(struct buf *b, const char *path)
-{
-    if (*path != '/')
-        buf_addc(b, '/');
-    for (const unsigned char *c = (const unsigned char *)path; *c; c++)
-        if (*c <= ' ' || *c > '~')
-            buf_printf(b, "%%%02X", *c);
-        else
-            buf_addc(b, (char)*c);
-}
-
 /* A certificate's name may be another than the address: the URL has it, and the connection goes to
  * the address all the same. */
 static int set_url(struct check_probe *p, const char *scheme, const char *path, const char *address,
@@ -350,7 +339,7 @@ static int set_url(struct check_probe *p, const char *scheme, const char *path, 
     struct buf host = {0}, to = {0};
     buf_printf(&p->url, "%s://", scheme);
     put_host(&p->url, name ? name : address, port);
-    put_path(&p->url, path);
+    percent_add_path(&p->url, path);
     if (!name)
         return p->url.failed ? -ENOMEM : 0;
     buf_addz(&host, "Host: ");

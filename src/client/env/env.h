@@ -48,7 +48,8 @@ struct client_env {
     uv_loop_t *loop;
     struct client_config config;
     struct uuid node_id;
-    struct node *node; /* as it was seen last */
+    struct node *node;     /* as it was seen last */
+    uint64_t meta_version; /* It changes with the node's metadata. */
     struct units *units;
     struct record_store *store;
     struct artifact_cache *cache;

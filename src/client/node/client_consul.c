@@ -75,15 +75,6 @@ static void responded_cb(void *user, const char *id)
     client_soon(k->c, ar);
 }
 
-static void wake_allocs(struct client *c)
-{
-    list_for_each (it, &c->allocs.all) {
-        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->services && !alloc_runner_is_done(ar))
-            client_soon(c, ar);
-    }
-}
-
 static void polled_cb(void *user)
 {
     struct client_consul *k = user;
@@ -93,7 +84,7 @@ static void polled_cb(void *user)
     if (!streq(outage.text, k->outage.text)) {
         k->outage = outage;
         k->doubt(k->c);
-        wake_allocs(k->c);
+        allocs_wake_services(&k->c->allocs);
     }
     checks_consul_polled(k->c->checks);
 }
@@ -123,7 +114,7 @@ int client_consul_create(struct client *c, void (*doubt)(struct client *c))
 void client_consul_set_present(struct client *c, bool is_present)
 {
     if (c->consul->is_present != is_present)
-        wake_allocs(c);
+        allocs_wake_services(&c->allocs);
     c->consul->is_present = is_present;
     checks_use_consul(c->checks, c->consul->keeper, is_present);
 }

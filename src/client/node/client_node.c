@@ -24,6 +24,7 @@ static struct fingerprint_input input_of(const struct client *c)
         .root = cf->host.root,
         .alloc_dir = cf->alloc_dir,
         .interface = cf->network_interface,
+        .own_bridge = cf->bridge.name,
         .preferred_address_family = cf->preferred_address_family,
         .network_speed = cf->network_speed,
         .cpu_total = cf->cpu_total_compute,
@@ -223,6 +224,11 @@ void client_look(struct client *c)
     if (r < 0) {
         log_warn("client", "cannot look at the host again: %s", strerror(-r));
     } else if (node_is_news(c->env.node, n)) {
+        if (!model_equal(&node_schema, &(struct node){.meta = c->env.node->meta},
+                         &(struct node){.meta = n->meta}, true)) {
+            c->env.meta_version++;
+            allocs_wake_services(&c->allocs);
+        }
         replace_node(c, take_ptr(a), n);
         if (c->drivers_known)
             log_info("client", "the host has changed; registering the node again");

@@ -53,7 +53,8 @@ uint64_t services_inputs(const struct alloc_runner *ar, const struct task_runner
     const char *const addresses[] = {
         smap_get(&ar->home.env->node->attributes, "unique.network.ip-address"),
         n ? n->address : NULL, n ? n->address_ipv6 : NULL};
-    const uint64_t versions[] = {ar->home.alloc->alloc_modify_index, tr ? tr->values_version : 0};
+    const uint64_t versions[] = {ar->home.alloc->alloc_modify_index, ar->home.env->meta_version,
+                                 tr ? tr->values_version : 0};
     uint64_t h = hash_bytes(versions, sizeof(versions), 0);
     for (size_t i = 0; i < ARRAY_LEN(addresses); i++)
         h = hash_bytes(nonull(addresses[i]), strlen(nonull(addresses[i])) + 1, h);
@@ -226,6 +227,17 @@ struct set_report {
     struct err text;
 };
 
+/* A provider that this node has never had reports every service as registered. The job is not at
+ * fault either for an address_mode that is not supported. */
+static bool is_invalid(const struct service_providers *p, const struct service_entry *e)
+{
+    const struct service_provider *provider = provider_of(p, e);
+    const char *error;
+    return e->is->problem && provider && !streq(e->is->service->address_mode, "driver") &&
+           (!provider->delays_health ||
+            provider->state(provider, "", &error) != SERVICE_REGISTERED);
+}
+
 static void examine(const struct service_providers *p, struct service_book *b,
                     const struct service_set *set, struct set_report *report)
 {
@@ -235,7 +247,8 @@ static void examine(const struct service_providers *p, struct service_book *b,
         const enum service_state state =
             provider ? provider->state(provider, e->is->id, &error) : SERVICE_REGISTERED;
         report->is_pending |= state == SERVICE_PENDING;
-        b->delays_health |= provider && provider->delays_health && state != SERVICE_REGISTERED;
+        b->delays_health |=
+            provider ? provider->delays_health && state != SERVICE_REGISTERED : is_invalid(p, e);
         if (error && !report->failures++)
             err_set(&report->text, 0, "service \"%.200s\" is not %s: %s", e->is->name,
                     state == SERVICE_UNREACHABLE ? "kept up to date" : "registered", error);
@@ -303,4 +316,13 @@ bool services_are_unknown(const struct alloc_runner *ar)
 bool services_delay_health(const struct alloc_runner *ar)
 {
     return ar->services && ar->services->delays_health;
+}
+
+void allocs_wake_services(struct allocs *all)
+{
+    list_for_each (it, &all->all) {
+        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        if (ar->services && !alloc_runner_is_done(ar))
+            allocs_soon(all, ar);
+    }
 }

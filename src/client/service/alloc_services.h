@@ -61,3 +61,5 @@ bool services_delay_health(const struct alloc_runner *ar);
 /* Returns the registered service with that ID and provider, or NULL. */
 const struct service_entry *service_entry_find(const struct alloc_runner *ar, const char *id,
                                                const char *provider);
+/* Schedules the deferred pass for each allocation that has services. */
+void allocs_wake_services(struct allocs *all);

@@ -67,6 +67,8 @@ static int check_size(const struct service *s, const struct service *from, size_
 static int check_id(const struct service_home *h, const struct service_instance *i, struct err *err)
 {
     const size_t bytes = strlen(nonull(h->alloc->ns)) + strlen(i->id) + 2;
+    if (isempty(i->name))
+        return err_set(err, -EINVAL, "its name is empty after interpolation");
     if (streq(i->provider, "nomad") && bytes > REGISTRATION_KEY_MAX)
         return err_set(err, -EINVAL,
                        "its ID, which has the names of its task or group, service and port, is too "
@@ -107,6 +109,23 @@ static const char *find_unresolved(struct arena *a, struct service s)
     return found;
 }
 
+/* A group's script gets the values of the task beside which it runs, when it runs. */
+static int keep_script_references(struct arena *a, struct service *s, const struct service *from)
+{
+    for (size_t i = 0; i < s->checks.n; i++) {
+        struct service_check *c = s->checks.items[i];
+        if (!streq(c->type, "script"))
+            continue;
+        const struct service_check *raw =
+            model_copy(&service_check_schema, a, from->checks.items[i]);
+        if (!raw)
+            return -ENOMEM;
+        c->command = raw->command;
+        c->args = raw->args;
+    }
+    return 0;
+}
+
 static struct service_instance *make_instance(struct arena *a, const struct service_home *h,
                                               const struct service *from, size_t growth)
 {
@@ -117,7 +136,7 @@ static struct service_instance *make_instance(struct arena *a, const struct serv
         s ? check_size(s, from, growth, &err) : task_env_explain(task_env_failure(h->env), &err);
     if (!s && replaced == -E2BIG)
         s = model_copy(&service_schema, a, from);
-    if (!i || !s)
+    if (!i || !s || (!h->task && keep_script_references(a, s, from) < 0))
         return NULL;
     bool canary = alloc_is_canary(h->alloc);
     *i = (struct service_instance){

@@ -133,7 +133,7 @@ int task_runner_artifact(struct task_runner *tr, struct arena *a, const struct a
     return 0;
 }
 
-/* A script check of a group's service has got the group's values only. */
+/* A script check of a group's service still has its references, as a change_script has. */
 static int replace_command(struct attempt *at, struct driver_task *dt, struct err *err)
 {
     struct strs *words = arena_new_of(at->a, struct strs);

@@ -220,8 +220,8 @@ void templates_end_scripts(struct task_templates *tt)
 
 /* ---- all of it ---- */
 
-/* A restarted task gets the new variables only with its new process. Until then its services and
- * checks keep those of the old one. */
+/* A task that is restarted, or not notified at all, gets the new variables only with its new
+ * process. Until then its services and checks keep those of the old one. */
 void templates_act(struct task_templates *tt)
 {
     const struct change_plan p = plan(tt);
@@ -232,7 +232,7 @@ void templates_act(struct task_templates *tt)
     const bool restarts = task_notify(tt->tr, p.restart, p.signals, templates_time_left(tt),
                                       p.restart ? "Template with change_mode restart re-rendered"
                                                 : "Template re-rendered");
-    if (!restarts)
+    if (!restarts && (p.variables || p.scripts))
         (void)templates_publish_env(tt);
     for (size_t i = 0; i < tt->n; i++) {
         if (!restarts && has_changed(&tt->items[i]))

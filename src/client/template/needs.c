@@ -211,15 +211,6 @@ int templates_check_refused_keys(struct task_templates *tt, struct err *err)
 
 /* ---- results ---- */
 
-/* A process that is not notified keeps its variables, and so do its services and checks. The next
- * start renders the template again. */
-static bool wants_new_env(const struct one_template *o)
-{
-    const struct template *t = one_template_job(o);
-    return t->envvars &&
-           (!o->arena || o->all->state <= TEMPLATES_AWAITED || !streq(t->change_mode, "noop"));
-}
-
 static int take_env(struct one_template *o, const struct render_file *f, struct err *err)
 {
     const size_t others = o->all->env_bytes - o->env_bytes;
@@ -272,7 +263,7 @@ void one_template_take_result(struct one_template *o, const struct render_file *
         list_item(it, struct need, node)->waits &= f->has_last_inputs && o->falls_back;
     if (r == 0 && f->missing.n)
         r = want_missing_keys(o, f, &err);
-    if (r == 0 && f->marks.output && f->marks.output != o->env_mark && wants_new_env(o))
+    if (r == 0 && f->marks.output && one_template_job(o)->envvars && f->marks.output != o->env_mark)
         r = take_env(o, f, &err);
     free(o->error);
     o->error = r < 0 ? strdup(*err.text ? err.text : strerror(-r)) : NULL;

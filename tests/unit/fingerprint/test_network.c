@@ -28,9 +28,10 @@ static struct node *describe(struct arena *a, struct fingerprint_input in, const
 static const char *listed(struct arena *a, const struct node *n)
 {
     const char *z = "";
-    OBJS_FOR(struct node_network, w, n->resources->node_networks)
-    OBJS_FOR(struct node_address, x, w->addresses)
-    z = arena_printf(a, "%s%s%s:%s=%s", z, *z ? " " : "", w->device, nonull(x->alias), x->address);
+    OBJS_FOR (struct node_network, w, n->resources->node_networks)
+        OBJS_FOR (struct node_address, x, w->addresses)
+            z = arena_printf(a, "%s%s%s:%s=%s", z, *z ? " " : "", w->device, nonull(x->alias),
+                             x->address);
     return z;
 }
 
@@ -119,9 +120,21 @@ static void the_real_interfaces_are_listed(void **state)
     fail_msg("no loopback interface among %zu", l.n);
 }
 
+static void the_agents_bridge_does_not_become_the_nodes_interface(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct link_address lo = address("127.0.0.1"), bridge = address("172.26.64.1");
+    struct link links[] = {{.name = "lo", .loopback = true, .addresses = &lo, .n_addresses = 1},
+                           {.name = "nomad", .addresses = &bridge, .n_addresses = 1}};
+    const struct fingerprint_input in = {.own_bridge = "nomad"};
+    const struct node *n = describe(a, in, NULL, links, ARRAY_LEN(links));
+    assert_string_equal(smap_get(&n->attributes, "unique.network.ip-address"), "127.0.0.1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_agents_bridge_does_not_become_the_nodes_interface),
         cmocka_unit_test(the_default_route_decides),
         cmocka_unit_test(an_address_of_the_link_alone_counts_for_want_of_a_better_one),
         cmocka_unit_test(host_networks_are_found_by_address_and_interface),
