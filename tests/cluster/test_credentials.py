@@ -4,7 +4,19 @@
 import pytest
 import test_vault
 from cluster import wait_until
-from jobs import LIFE, alloc_path, events, job, main_pid, purge, quoted, restart_hard, said, task
+from jobs import (
+    LIFE,
+    alloc_path,
+    events,
+    job,
+    main_pid,
+    purge,
+    quoted,
+    ready,
+    restart_hard,
+    said,
+    task,
+)
 from test_vault import CREATE_USER, leases, local_file, role
 
 agent, vault, database = test_vault.agent, test_vault.vault, test_vault.database
@@ -20,7 +32,8 @@ VARIABLE = '{{ with nomadVar "nomad/jobs/%s" }}{{ .x }}{{ end }}'
 
 
 def template(text, more="", to="local/f"):
-    return f'template {{\n destination = "{to}"\n splay = "0s"\n data = {quoted(text)}\n{more}\n}}\n'
+    body = f'destination = "{to}"\n splay = "0s"\n data = {quoted(text)}\n {more}'
+    return "template {\n %s\n}\n" % body
 
 
 def put(agent, name, value):
@@ -49,6 +62,7 @@ def allocs(agent, vault, database):
     login = BLOCK % "database/creds/brief" + LOGIN + template('{{ env "LOGIN" }}')
     first = LIFE % ("prestart", "false") + ROLE % "periodic"
     first += template(USER % "renewed", to="../alloc/user")
+    token += 'shutdown_delay = "200ms"'
     agent.run_job(job("token", SCRIPT, in_task=ROLE % "batch" + token))
     agent.run_job(job("login", SCRIPT, in_task=ROLE % "plain" + login))
     agent.run_job(job("first", in_group=task("p", "raw_exec", "true", first)))
@@ -56,16 +70,21 @@ def allocs(agent, vault, database):
     vault.call("POST", "database/roles/gone", user | {"default_ttl": "1h"})
     quiet = 'vault {\n role = "longer"\n change_mode = "noop"\n}\n'
     agent.run_job(job("gone", SCRIPT, in_task=quiet + template(USER % "gone")))
-    found = {name: agent.wait_allocs(name)[0] for name in ("token", "login", "first", "gone")}
+    from_file = template('{{ file "secrets/vault_token" }}')
+    agent.run_job(job("file", SCRIPT, in_task=ROLE % "batch" + from_file))
+    names = ("token", "login", "file", "first", "gone")
+    found = {name: agent.wait_allocs(name)[0] for name in names}
     broken = {"default_ttl": "1h", "creation_statements": "SELECT 1/0"}
     vault.call("POST", "database/roles/gone", user | broken)
     return found
 
 
-@pytest.mark.parametrize("name", ["token", "login"])
-def test_a_template_follows_a_credential_in_the_environment(agent, allocs, name):
+@pytest.mark.parametrize("name", ["token", "login", "file"])
+def test_a_template_follows_a_credential_of_its_task(agent, allocs, name):
     seen = wait_starts(agent, allocs[name], 2)
     assert len(set(seen)) == len(seen)
+    if name == "token":
+        wait_until(lambda: said(agent, allocs[name], "delay of 200ms"), what="the whole delay")
     purge(agent, name)
 
 
@@ -86,6 +105,7 @@ def test_a_completed_prestart_task_keeps_its_lease_until_the_allocation_ends(age
 
 def test_a_task_starts_with_its_old_lease_while_the_successor_is_refused(agent, allocs):
     wait_until(lambda: said(agent, allocs["gone"], "division by zero"), what="the refusal")
+    restart_hard(agent)
     agent.cli("alloc", "restart", allocs["gone"]["ID"])
     first, second = wait_starts(agent, allocs["gone"], 2)
     assert first == second
@@ -112,6 +132,25 @@ def test_a_new_agent_restarts_no_task_whose_credentials_are_valid(agent, vault, 
             restart_hard(agent)
     assert [main_pid(agent, alloc) for alloc in found] == pids
     purge(agent, *blocks)
+
+
+def test_after_a_reboot_a_task_waits_for_the_files_of_a_completed_one(agent, database):
+    """Vault keeps its data in memory, so the test takes from the agent only what a reboot would."""
+    first = LIFE % ("prestart", "false") + ROLE % "plain" + template("text", to="secrets/own")
+    first += template(USER % "app", "once = true", to="../alloc/f")
+    script = SCRIPT.replace("cat f", "cat $NOMAD_ALLOC_DIR/f")
+    agent.run_job(job("boot", script, in_group=task("p", "raw_exec", "true", first)))
+    (alloc,) = agent.wait_allocs("boot")
+    wait_starts(agent, alloc, 1)
+    agent.stop()
+    agent.host.run("systemctl", "stop", "nomad.slice")
+    agent.host.run("umount", "--recursive", "--lazy", "/run/nomad/secrets")
+    ready(agent.start())
+    before, after = wait_starts(agent, alloc, 2)
+    assert before != after == agent.host.read(alloc_path(agent, alloc, "alloc/f"))
+    assert agent.host.read(alloc_path(agent, alloc, "p/secrets/own")) == "text"
+    assert len(events(agent, alloc, "Started", "p")) == 1
+    purge(agent, "boot")
 
 
 def test_a_new_agent_uses_the_last_values_while_vault_is_sealed(agent, vault):

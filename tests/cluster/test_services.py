@@ -296,13 +296,20 @@ def test_a_service_that_cannot_be_registered_is_not_healthy(agent, name, port):
     purge(agent, job_name)
 
 
-def test_a_service_follows_the_metadata_of_its_node(agent):
+def test_only_a_groups_service_follows_the_metadata_of_its_node(agent):
     agent.cli("node", "meta", "apply", "zone=a")
-    agent.run_job(job("zoned", in_group=SERVICE % ("zone-${meta.zone}", 8088, "")))
+    own = 'env {\n ZONE = "${meta.zone}"\n}\n' + SERVICE % ("own-${ZONE}", 8088, "")
+    agent.run_job(job("zoned", in_group=SERVICE % ("zone-${meta.zone}", 8088, ""), in_task=own))
+    (alloc,) = agent.wait_allocs("zoned")
     wait_instances(agent, "zone-a")
     agent.cli("node", "meta", "apply", "zone=b")
     wait_instances(agent, "zone-b")
     wait_instances(agent, "zone-a", 0)
+    restart_hard(agent)
+    assert agent.cli("alloc", "exec", alloc["ID"], "printenv", "ZONE").stdout == "a\n"
+    assert instances(agent, "own-a") and not instances(agent, "own-b")
+    agent.cli("alloc", "restart", alloc["ID"])
+    wait_instances(agent, "own-b")
     purge(agent, "zoned")
 
 

@@ -578,6 +578,12 @@ TASKS = [
         "if (false)",
     ),
     (
+        "a list of names decides for the services that have become empty",
+        "src/client/template/service_lists.c",
+        "skips_empty = awaits_a_name(o)",
+        "skips_empty = false && awaits_a_name(o)",
+    ),
+    (
         "the history of a list outlives the agent",
         "src/client/template/service_lists.c",
         "!stored->restarted_at ||",

@@ -589,9 +589,6 @@ static void clear_away(struct alloc_runner *ar)
 static void became_ended(struct alloc_runner *ar, int r)
 {
     ar->phase = PHASE_ENDED;
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].task->lifecycle)
-            steps_release_completed(&ar->home.tasks[i].steps);
     if (r < 0) {
         alloc_network_mark_stale(ar);
         is_gone(ar);
@@ -630,6 +627,8 @@ static void became_done(struct alloc_runner *ar)
         return;
     }
     ar->phase = PHASE_RECORDING_END;
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        task_runner_release(&ar->home.tasks[i]);
     log_end(ar);
     int r = alloc_runner_save(ar, on_end_recorded, ar);
     if (r != 0)

@@ -268,6 +268,16 @@ const struct step step_alloc_shares = {.name = "shares", .each = true, .begin = 
 
 /* ---- the first step of each task ---- */
 
+/* The leases that a completed task has rendered for the others do not survive a reboot. */
+static bool renews_shared_files(const struct task_home *h)
+{
+    for (const struct task_runner *tr = h->tasks; tr < h->tasks + h->n_tasks; tr++)
+        if (tr->lost && tr->fsm.state == TFS_DEAD &&
+            (steps_wait_to_begin(&tr->steps, &step_secrets) || steps_are_refreshing(&tr->steps)))
+            return true;
+    return false;
+}
+
 /* After a reboot, tasks resume their attempts whatever has become of the steps above. */
 static int await_allocation(void *of, struct step_failure *f)
 {
@@ -276,7 +286,7 @@ static int await_allocation(void *of, struct step_failure *f)
     f->final = true;
     if (ar->setup == SETUP_FAILED)
         return err_set(&f->err, -EIO, "%s", nonull(ar->setup_error));
-    return ar->setup == SETUP_DONE ? 0 : STEP_WAITS;
+    return ar->setup == SETUP_DONE && !renews_shared_files(tr->home) ? 0 : STEP_WAITS;
 }
 
 static void stop_awaiting(void *of unused_arg)

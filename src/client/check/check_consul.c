@@ -68,8 +68,6 @@ void check_report_to_consul(const struct check *c)
     if (!c->in_consul || c->run_by_consul || !c->has_result || c->state.status == CHECK_PENDING ||
         !consul_has_service(c->of->all->consul, c->instance->id))
         return;
-    if (c->state.status == CHECK_CRITICAL)
-        c->of->ar->home.unlisted_at = now_mono();
     consul_check_result_write(check_status_name(c->state.status), nonull(c->text), &body);
     buf_printf(&path, "/v1/agent/check/update/" CONSUL_CHECK_PREFIX "%s", c->id);
     const struct consul_request r = {.method = "PUT",

@@ -120,6 +120,8 @@ void check_take_result(struct check *c, const struct check_finding *f)
     bool changed = update_status(c, f) || !c->has_result;
     changed |= update_phase(c);
     c->has_result = true;
+    if (c->state.status == CHECK_CRITICAL && (c->in_consul || !c->restarting_until))
+        c->of->ar->home.unlisted_at = now_mono();
     note_state(c, status_of_finding(c, f), changed);
     check_report_to_consul(c);
 }

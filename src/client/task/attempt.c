@@ -2,12 +2,11 @@
 #include "client/task/attempt.h"
 
 #include <errno.h>
+#include <unistd.h>
 
 #include "client/env/secrets.h"
 #include "client/task/network_block.h"
 #include "drivers/cores.h"
-
-extern char **environ;
 
 static const char *const env_denylist[] = {
     "AWS_ACCESS_KEY_ID",
@@ -75,9 +74,10 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
         .user = at->user.name,
         .home = at->user.home,
         .network = h->network ? &h->network->status : NULL,
-        .tokens = at->omitted & OMIT_CREDENTIALS ? NULL : &tr->tokens.all,
-        .secrets = at->omitted & OMIT_CREDENTIALS ? NULL : &tr->secrets.map,
+        .tokens = at->omitted & OMIT_TOKENS ? NULL : &tr->tokens.all,
+        .secrets = at->omitted & OMIT_SECRETS ? NULL : &tr->secrets.map,
         .templates = at->omitted & OMIT_TEMPLATES ? NULL : &tr->template_env.map,
+        .node_values = task_fsm_has_unit(&tr->fsm) ? &tr->node_values.map : NULL,
         .port_map = d && d->own_image ? val_get(tr->task->config, str_of("port_map")) : NULL,
     };
     int r = task_env_build(at->a, &s, &at->env);

@@ -5,7 +5,7 @@
 #include "client/task/task_runner.h"
 #include "client/env/user.h"
 
-enum { OMIT_TEMPLATES = 1, OMIT_CREDENTIALS = 2 };
+enum { OMIT_TEMPLATES = 1, OMIT_TOKENS = 2, OMIT_SECRETS = 4 };
 
 struct attempt {
     struct arena *a;
@@ -25,7 +25,7 @@ void attempt_free(struct attempt *at);
 /* What texts of a task may refer to; of the group's with NULL. -ENOMEM, or no such user. */
 int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
                   struct task_env *ret);
-/* The same for a task, without the values of its templates, or of its tokens and secrets. */
+/* The same for a task, without the values of its templates, tokens or secrets. */
 int task_env_omitting(struct task_runner *tr, unsigned omitted, struct arena *a,
                       struct task_env *ret);
 /* at->a is there. work: which of its driver's methods makes the unit, NULL: translate. command:

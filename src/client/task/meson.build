@@ -19,6 +19,7 @@ client_sources += files(
   'task_identity.c',
   'task_logs.c',
   'task_metrics.c',
+  'task_node_values.c',
   'task_notify.c',
   'task_path.c',
   'task_prepare.c',

@@ -197,7 +197,7 @@ static void begin_more(struct steps *s)
         const struct step *row = s->rows[s->at];
         uint64_t bit = UINT64_C(1) << s->at;
         struct step_failure f = {.note = NOTE_SETUP_FAILURE};
-        if (s->done & bit)
+        if (s->done & bit || (s->only && row != s->only))
             continue;
         s->begun |= bit;
         int r = row->begin ? row->begin(s->of, &f) : 0;
@@ -218,6 +218,12 @@ static void begin_more(struct steps *s)
 
 void steps_begin(struct steps *s)
 {
+    steps_begin_row(s, NULL);
+}
+
+void steps_begin_row(struct steps *s, const struct step *row)
+{
+    s->only = row;
     if (s->doing == STEPS_UNDO || s->ends) {
         s->next = true;
         return;

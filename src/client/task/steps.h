@@ -69,7 +69,8 @@ struct steps {
     bool broken; /* a row could not be undone */
     bool ends;   /* a begin that cannot be cancelled is waited for, then undoing begins */
     bool next;   /* steps_begin() has come while undoing: it follows */
-    bool told;   /* steps_undo() has: its caller hears of the end */
+    const struct step *only; /* The other rows do not begin, unless this is NULL. */
+    bool told;               /* steps_undo() has: its caller hears of the end */
 };
 
 /* done: an earlier agent has done all that is done once. */
@@ -80,6 +81,8 @@ bool steps_are_done_once(const struct steps *s);
 bool steps_repeat(struct steps *s, const struct step *row);
 bool steps_wait_to_begin(const struct steps *s, const struct step *row);
 void steps_begin(struct steps *s);
+/* As steps_begin(), for one row alone. */
+void steps_begin_row(struct steps *s, const struct step *row);
 void steps_retry(struct steps *s);
 /* The row that waits has ended. r: 0 or a negative errno, with f for a begin, which may be NULL. */
 void steps_went(struct steps *s, int r, const struct step_failure *f);

@@ -350,6 +350,8 @@ static void node_values(struct build *b, const struct task_env_spec *s)
         put_label(b, "attr.", n->attributes.items[i].key, nonull(n->attributes.items[i].value));
     for (size_t i = 0; i < n->meta.n; i++)
         put_label(b, "meta.", n->meta.items[i].key, nonull(n->meta.items[i].value));
+    for (size_t i = 0; s->node_values && i < s->node_values->n; i++)
+        put(b, s->node_values->items[i].key, nonull(s->node_values->items[i].value));
     for (size_t i = 0; s->secrets && i < s->secrets->n; i++)
         put_label(b, "secret.", s->secrets->items[i].key, s->secrets->items[i].value);
 }

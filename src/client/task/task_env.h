@@ -18,8 +18,9 @@ struct task_env_spec {
     const char *user, *home;     /* NULL without `user` */
     const struct alloc_network_status *network; /* NULL: the host's */
     const struct objs *tokens;                  /* token_record: of the task; NULL: none */
-    const struct smap *secrets;   /* "NAME.KEY": what ${secret.NAME.KEY} is; NULL: none */
-    const struct smap *templates; /* variables that they set: before the task's own. NULL: none */
+    const struct smap *secrets;     /* "NAME.KEY": what ${secret.NAME.KEY} is; NULL: none */
+    const struct smap *node_values; /* They replace the node's present ones. It may be NULL. */
+    const struct smap *templates;   /* variables that they set: before the task's own. NULL: none */
     const struct val *port_map; /* of the driver's config, where ports have other numbers inside */
 };
 

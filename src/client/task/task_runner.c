@@ -54,14 +54,30 @@ static int restore_told(struct task_runner *tr, const struct ints *from)
 
 /* ---- steps ---- */
 
+static void resume_completed(struct task_runner *tr)
+{
+    if (!task_keeps_credentials(tr))
+        return;
+    steps_resume_completed(&tr->steps);
+    task_poll_soon(tr);
+}
+
 static void on_ready(void *of)
 {
-    task_runner_event(of, &(struct task_fsm_event){.type = TFE_SETUP_DONE});
+    struct task_runner *tr = of;
+    if (tr->fsm.state == TFS_DEAD)
+        resume_completed(tr);
+    else
+        task_runner_event(tr, &(struct task_fsm_event){.type = TFE_SETUP_DONE});
 }
 
 static void on_failed(void *of, const struct step *step unused_arg, const struct step_failure *f)
 {
-    task_runner_fail(of, TFE_SETUP_FAILED, f->note, f->final, f->err.text);
+    struct task_runner *tr = of;
+    if (tr->fsm.state == TFS_DEAD)
+        resume_completed(tr);
+    else
+        task_runner_fail(tr, TFE_SETUP_FAILED, f->note, f->final, f->err.text);
 }
 
 static void on_undone(void *of, bool all, bool broken)
@@ -112,6 +128,7 @@ void task_runner_free(struct task_runner *tr)
     free(tr->told.items);
     arena_free(tr->template_env.arena);
     arena_free(tr->secrets.arena);
+    arena_free(tr->node_values.arena);
     tr->home = NULL;
 }
 
@@ -161,8 +178,15 @@ static void start(struct task_runner *tr)
     OBJS_FOR (struct token_record, t, tr->tokens.all)
         t->is_unannounced = false;
     tr->withdraws_group_services = false;
+    task_fix_node_values(tr);
     steps_starting(&tr->steps);
     task_runner_start(tr);
+}
+
+static void clear_outages(struct task_runner *tr)
+{
+    for (int kind = 0; kind < OUTAGE_MAX; kind++)
+        (void)task_status_set_outage(&tr->status, (enum task_outage)kind, NULL);
 }
 
 static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nsec_t now)
@@ -173,8 +197,8 @@ static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nse
         task_status_forget(&tr->status);
     if (fx->what & TFX_RUN_STATE)
         task_status_set(&tr->status, fx->run_state, now);
-    for (int kind = 0; (fx->what & TFX_DEAD) && kind < OUTAGE_MAX; kind++)
-        (void)task_status_set_outage(&tr->status, (enum task_outage)kind, NULL);
+    if (fx->what & TFX_DEAD)
+        clear_outages(tr);
     task_count(tr, fx);
     if (fx->what & TFX_CANCEL_SETUP)
         steps_undo(&tr->steps, false);
@@ -241,6 +265,14 @@ void task_runner_restart(struct task_runner *tr, bool from_hook, nsec_t delay)
                                                    .delay = delay});
 }
 
+void task_runner_release(struct task_runner *tr)
+{
+    if (!tr->task->lifecycle)
+        return;
+    steps_release_completed(&tr->steps);
+    clear_outages(tr);
+}
+
 /* ---- after an agent restart ---- */
 
 /* there: the unit still exists. If not, the watch tells of its end. */
@@ -253,6 +285,7 @@ static void resume_unit(struct task_runner *tr, bool there)
         log_error("client", "%s", err.text);
         return;
     }
+    task_restore_node_values(tr);
     if (there)
         steps_started(&tr->steps);
     if (tr->fsm.state == TFS_STARTING)
@@ -290,8 +323,10 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item)
         resume_unit(tr, item);
         break;
     case TFS_DEAD:
-        if (task_keeps_credentials(tr))
-            steps_resume_completed(&tr->steps);
+        if (tr->lost && task_keeps_credentials(tr) && (tr->tokens.all.n || tr->told.n))
+            steps_begin_row(&tr->steps, &step_secrets); /* The reboot has taken secrets/ away. */
+        else
+            resume_completed(tr);
         break;
     default:
         break;

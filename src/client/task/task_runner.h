@@ -48,7 +48,8 @@ struct task_runner {
     struct token_list tokens;        /* of its identities */
     struct task_values secrets;      /* Those of its `secret` blocks, as "NAME.KEY". */
     struct task_values template_env; /* The variables of its templates with `env = true`. */
-    uint64_t values_version;         /* It changes with those two and with `tokens`. */
+    struct task_values node_values;  /* See task_node_values.c. */
+    uint64_t values_version;         /* It changes with those three and with `tokens`. */
     struct ints told;                /* The render_marks that its process knows, as numbers. */
     bool withdraws_group_services;   /* It is restarted with the group's shutdown_delay. */
     bool keeps_services;             /* Its own stay registered during the current restart. */
@@ -77,7 +78,7 @@ struct task_home {
     size_t n_tasks;
     struct task_network *network; /* NULL: the host's */
     unsigned placements;          /* artifacts being put into place: the directory must stay */
-    nsec_t unlisted_at; /* One of its checks was last critical in Consul then (monotonic). */
+    nsec_t unlisted_at; /* A check last kept one of its services out of lists then (monotonic). */
 };
 
 static inline void task_changed(struct task_runner *tr)
@@ -115,7 +116,7 @@ bool task_keeps_credentials(const struct task_runner *tr);
 bool task_error_is_final(int r);
 
 /* task_values.c */
-/* Replaces `tr->secrets` or `tr->template_env`, and takes over the arena. */
+/* Replaces one of the runner's task_values, and takes over the arena. */
 void task_values_set(struct task_runner *tr, struct task_values *to, struct task_values from);
 /* Returns false while an agent that has found the task lacks the values that it was started with.
  */
@@ -127,6 +128,10 @@ void task_values_store(const struct task_runner *tr, const char *kind, const str
 void *task_values_load(const struct task_runner *tr, const char *kind, const struct schema *s,
                        struct arena *a);
 void task_values_remove(const struct task_runner *tr, const char *kind);
+
+/* task_node_values.c: for a process that is about to start, and for one that a new agent finds. */
+void task_fix_node_values(struct task_runner *tr);
+void task_restore_node_values(struct task_runner *tr);
 
 /* task_notify.c */
 /* Restarts the task or sends it the signals (bits by number), together with what new tokens call
@@ -157,6 +162,8 @@ void task_runner_fail(struct task_runner *tr, enum task_fsm_event_type type,
 void task_runner_kill(struct task_runner *tr, const struct task_note *cause, nsec_t delay);
 /* A user wants it, in place or when its lifecycle hook comes again. delay: as above. */
 void task_runner_restart(struct task_runner *tr, bool from_hook, nsec_t delay);
+/* All tasks have ended, so this one gives up what it has kept since its own end. */
+void task_runner_release(struct task_runner *tr);
 int task_runner_record(const struct task_runner *tr, struct arena *a, struct task_record *ret);
 /* After a restore: what the recorded state needs now. `present`: its unit exists. */
 void task_runner_resume(struct task_runner *tr, const struct unit_item *item);

@@ -24,6 +24,8 @@ void one_template_tell(struct one_template *o)
     p[0] = (int64_t)o->marks.inputs;
     p[1] = (int64_t)o->marks.output;
     one_template_set_deadline(o, 0);
+    list_for_each (it, &o->needs)
+        list_item(it, struct need, node)->is_untold = false;
 }
 
 static bool has_changed(const struct one_template *o)
@@ -232,7 +234,7 @@ void templates_act(struct task_templates *tt)
     const bool restarts = task_notify(tt->tr, p.restart, p.signals, templates_time_left(tt),
                                       p.restart ? "Template with change_mode restart re-rendered"
                                                 : "Template re-rendered");
-    if (!restarts && (p.variables || p.scripts))
+    if (!restarts)
         (void)templates_publish_env(tt);
     for (size_t i = 0; i < tt->n; i++) {
         if (!restarts && has_changed(&tt->items[i]))

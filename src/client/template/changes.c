@@ -40,7 +40,6 @@ void changes_add(struct change_plan *p, const struct template *t)
         p->scripts = true;
     else if (signal_parse(t->change_signal, &sig) == 0 && sig > 0)
         p->signals |= UINT64_C(1) << sig;
-    p->variables |= t->envvars;
     p->at_once |= !t->rolling;
     p->splay = MAX(p->splay, t->splay);
 }

@@ -18,7 +18,6 @@ struct change_plan {
     bool restart;
     uint64_t signals; /* bits by number */
     bool scripts;     /* those of the changed templates */
-    bool variables;   /* One of them has `env = true`. */
     bool at_once;     /* one of them does not wait for a turn */
     nsec_t splay;     /* the longest: it is done at a random time within that */
 };

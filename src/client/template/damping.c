@@ -32,8 +32,11 @@ void damping_update(struct damping *d, const member_ids *ids, nsec_t now)
     for (size_t old = 0, i = 0; old < d->members.n || i < ids->n;) {
         const bool is_new =
             old == d->members.n || (i < ids->n && ids->items[i] < d->members.items[old].id);
-        struct damped_member m =
-            is_new ? (struct damped_member){.id = ids->items[i]} : d->members.items[old++];
+        struct damped_member m = {0};
+        if (is_new)
+            m.id = ids->items[i];
+        else
+            m = d->members.items[old++];
         const bool is_listed = i < ids->n && ids->items[i] == m.id;
         i += is_listed;
         update_member(&m, is_listed, d->disrupted_at, now);

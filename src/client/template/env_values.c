@@ -36,13 +36,13 @@ static int append_copy(struct arena *a, const struct smap *from, struct smap *to
 }
 
 /* If two templates set one variable, the later one counts. */
-static int merge(struct task_templates *tt)
+static int merge(struct task_templates *tt, const struct stored_templates *stored)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct smap all = {0};
     int r = a ? 0 : -ENOMEM;
-    for (size_t i = 0; r == 0 && i < tt->n; i++)
-        r = append_copy(a, &tt->items[i].env, &all);
+    OBJS_FOR (const struct stored_template, t, stored->templates)
+        r = r ?: append_copy(a, &t->env, &all);
     if (r == 0)
         r = map_sort(a, &all);
     if (r == 0)
@@ -50,6 +50,14 @@ static int merge(struct task_templates *tt)
     return r;
 }
 
+static const struct stored_templates *load(const struct task_templates *tt, struct arena *a)
+{
+    const struct stored_templates *stored =
+        task_values_load(tt->tr, "env", &stored_templates_schema, a);
+    return stored && stored->templates.n == tt->n ? stored : NULL;
+}
+
+/* A running process never learns of a change with the mode "noop". */
 int templates_publish_env(struct task_templates *tt)
 {
     if (!tt->has_new_env)
@@ -57,25 +65,32 @@ int templates_publish_env(struct task_templates *tt)
     cleanup_arena struct arena *a = arena_new(0);
     struct stored_template *items = a ? arena_array(a, struct stored_template, tt->n) : NULL;
     struct stored_templates stored = {0};
+    const struct stored_templates *old = tt->state > TEMPLATES_AWAITED ? load(tt, a) : NULL;
+    bool withholds = false;
     for (size_t i = 0; i < tt->n; i++) {
         if (one_template_job(&tt->items[i])->envvars && !tt->items[i].arena)
             return 0;
         if (!items || objs_add(a, &stored.templates, &items[i]) < 0)
             return -ENOMEM;
         items[i] = (struct stored_template){tt->items[i].env, (int64_t)tt->items[i].env_mark};
+        const struct stored_template *known = old ? old->templates.items[i] : &items[i];
+        if (known->mark != items[i].mark &&
+            streq(one_template_job(&tt->items[i])->change_mode, "noop")) {
+            items[i] = *known;
+            withholds = true;
+        }
     }
     task_values_store(tt->tr, "env", &stored_templates_schema, &stored);
-    int r = merge(tt);
-    tt->has_new_env = r < 0;
+    int r = merge(tt, &stored);
+    tt->has_new_env = r < 0 || withholds;
     return r;
 }
 
 void templates_restore_env(struct task_templates *tt)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    const struct stored_templates *stored =
-        task_values_load(tt->tr, "env", &stored_templates_schema, a);
-    if (!stored || stored->templates.n != tt->n)
+    const struct stored_templates *stored = load(tt, a);
+    if (!stored)
         return;
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
@@ -86,5 +101,5 @@ void templates_restore_env(struct task_templates *tt)
         o->env_mark = (uint64_t)from->mark;
         tt->env_variables += o->env.n;
     }
-    tt->has_new_env = merge(tt) < 0;
+    tt->has_new_env = merge(tt, stored) < 0;
 }

@@ -42,10 +42,12 @@ void one_template_store_inputs(struct one_template *o, const struct render_file 
         const struct need *n = map_get(&o->needs_by_key, str_of(x->key));
         const bool is_leased = n && template_key_is_leased(&n->user);
         has_lease |= is_leased;
-        if (!n || is_leased || !stored.is_complete)
+        const bool is_fixed_file = x->bytes && one_template_job(o)->once;
+        if ((!n && !is_fixed_file) || is_leased || !stored.is_complete)
             continue;
-        source = source ?: template_key_watch(&n->user)->source;
-        mixes_sources |= source != template_key_watch(&n->user)->source;
+        const struct template_source *own = n ? template_key_watch(&n->user)->source : source;
+        mixes_sources |= source && source != own;
+        source = own;
         bytes += x->text.n;
         stored.is_complete = bytes <= INPUT_BYTES_MAX && objs_add(a, &stored.answers, x) == 0;
     }

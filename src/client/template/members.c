@@ -18,15 +18,21 @@ static uint64_t hash_field(struct val object, const char *name, uint64_t seed)
     return hash_bytes(text, strlen(text), seed);
 }
 
-/* An item has only some of these fields. In Consul, an ID is unique within its node. */
+/* An item has only some of these fields. In Consul, an ID is unique within its node. A list may
+ * include failing instances, and a template may show that, so one of those is another member. */
 static uint64_t id_of(struct val item)
 {
-    const uint64_t in_nomad = hash_field(item, "ID", hash_field(item, "ServiceName", 0));
+    const struct val checks = val_at(item, "Checks");
+    bool fails = false;
+    for (size_t i = 0; checks.type == VAL_LIST && i < checks.list.n; i++)
+        fails |= !streq(val_text_at(checks.list.items[i], "Status"), "passing");
+    const uint64_t in_nomad = hash_field(item, "ID", hash_field(item, "ServiceName", fails));
     return hash_field(val_at(item, "Service"), "ID",
                       hash_field(val_at(item, "Node"), "Node", in_nomad));
 }
 
-/* `services` is a map by name, and `nomadServices` has one list for each namespace. */
+/* `services` is a map by name, the services of a `node` are a map by ID, and `nomadServices` has
+ * one list for each namespace. */
 static int add_members(struct val v, member_ids *ret)
 {
     int r = 0;
@@ -47,7 +53,7 @@ int members_parse(struct str json, member_ids *ret)
     ret->n = 0;
     int r = a ? val_from_json_exact(a, json, &v, NULL) : -ENOMEM;
     if (r == 0)
-        r = add_members(v, ret);
+        r = add_members(val_at(v, "Node").type == VAL_MAP ? val_at(v, "Services") : v, ret);
     if (ret->n)
         qsort(ret->items, ret->n, sizeof(*ret->items), compare_ids);
     return r;

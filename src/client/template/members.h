@@ -10,7 +10,14 @@ typedef VEC(int64_t) member_ids;
 /* Returns whether the answer to a template's key is such a list. */
 static inline bool key_lists_services(const char *key)
 {
-    return has_prefix(key, "nomadService") || has_prefix(key, "service");
+    return has_prefix(key, "nomadService") || has_prefix(key, "service") || streq(key, "node") ||
+           has_prefix(key, "node ");
+}
+
+/* Returns whether its members are the names of services, and not instances. */
+static inline bool key_lists_names(const char *key)
+{
+    return has_prefix(key, "nomadServices") || has_prefix(key, "services");
 }
 
 /* Replaces the contents of `ret` with the members of an answer. Returns 0, -EINVAL or -ENOMEM. */

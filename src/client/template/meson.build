@@ -2,6 +2,7 @@
 client_sources += files(
   'act.c',
   'changes.c',
+  'completed.c',
   'damping.c',
   'env_file.c',
   'env_values.c',

@@ -11,8 +11,6 @@
  * one of them starts. */
 enum { GROUP_VARIABLES_MAX = 200000 };
 
-const char templates_state_key;
-
 /* ---- keys ---- */
 
 static const struct template_asker *who_asks(struct key_user *u)
@@ -240,6 +238,15 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
     return 0;
 }
 
+static bool has_token_file(const struct strs *keys)
+{
+    for (size_t i = 0; i < keys->n; i++)
+        if (has_prefix(keys->items[i], "file ") &&
+            (has_suffix(keys->items[i], "_token") || has_suffix(keys->items[i], ".jwt")))
+            return true;
+    return false;
+}
+
 /* A rendering with the last inputs says nothing of what the template reads now. */
 static void take_file(struct one_template *o, const struct render_file *f)
 {
@@ -249,6 +256,7 @@ static void take_file(struct one_template *o, const struct render_file *f)
     if (f->has_last_inputs)
         return;
     o->is_broken = false;
+    o->reads_token_file = !one_template_job(o)->once && has_token_file(&f->used);
     drop_unread_keys(o, f);
     one_template_store_inputs(o, f);
     if (one_template_job(o)->once)

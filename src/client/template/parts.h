@@ -24,8 +24,9 @@ struct need {
     struct damping *damping; /* It is NULL unless this list has recently restarted the task. */
     uint32_t length;         /* The template_watch.length of the last rendering. */
     bool has_changed;        /* The answer is newer than the last rendering. */
-    bool waits;              /* the last rendering has missed it */
-    bool used;               /* The last rendering has read or missed it. */
+    bool is_untold; /* A rendering has used an answer that is newer than the process knows. */
+    bool waits;     /* the last rendering has missed it */
+    bool used;      /* The last rendering has read or missed it. */
 };
 
 struct one_template {
@@ -34,8 +35,9 @@ struct one_template {
     struct map needs_by_key;
     nsec_t first_news, last_news; /* monotonic; 0: it need not be rendered */
     bool due;
-    bool is_broken;     /* An error has been reported, and no later rendering has succeeded. */
-    bool has_new_lease; /* A credential has been replaced, and the file still has the old one. */
+    bool reads_token_file; /* It does so with `file`, which has no watch. */
+    bool is_broken;        /* An error has been reported, and no later rendering has succeeded. */
+    bool has_new_lease;    /* A credential has been replaced, and the file still has the old one. */
     bool has_stored_inputs;         /* See last_inputs.c. */
     bool falls_back;                /* It is rendered with those, until one of its keys changes. */
     bool awaits_script;             /* Its change_script has yet to run, or to end. */
@@ -127,6 +129,12 @@ void templates_restore_env(struct task_templates *tt);
 
 /* source_env.c: updates `credentials`. It fails if the task's environment cannot be built. */
 int templates_find_credentials(struct task_templates *tt);
+
+/* completed.c */
+/* Renders again what a reboot has lost. The other tasks wait while the state is REFRESHING. */
+void templates_recover_completed(struct task_templates *tt);
+/* Returns the monotonic time at which it wants to be called again, or INT64_MAX. */
+nsec_t templates_follow_completed(struct task_templates *tt, nsec_t now);
 
 /* last_inputs.c */
 void one_template_store_inputs(struct one_template *o, const struct render_file *f);

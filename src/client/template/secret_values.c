@@ -119,6 +119,16 @@ static bool is_watching(const struct secret_values *v)
     return false;
 }
 
+bool secret_values_have_lease(const struct task_runner *tr)
+{
+    const struct secret_values *v = values_of(tr);
+    for (size_t i = 0; v && i < v->n; i++)
+        if (v->needs[i].user.of &&
+            (v->state == ALL_READ || template_key_is_leased(&v->needs[i].user)))
+            return true;
+    return false;
+}
+
 static void stop_watching(struct secret_values *v, bool keeps_leases)
 {
     for (size_t i = 0; i < v->n; i++)

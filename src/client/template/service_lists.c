@@ -116,7 +116,7 @@ void one_template_restarts_task(struct one_template *o)
         struct need *n = list_item(it, struct need, node);
         if (!is_list(n) || !group_has_services(tr->home->group))
             continue;
-        tr->keeps_services = !tr->task->shutdown_delay;
+        tr->keeps_services |= n->is_untold && !tr->task->shutdown_delay;
         if (!n->damping && !(n->damping = calloc(1, sizeof(*n->damping))))
             continue;
         update_damping(n);
@@ -145,6 +145,7 @@ void need_rendered(struct need *n)
     if (!n->has_changed)
         return;
     n->has_changed = false;
+    n->is_untold = true;
     n->length = template_key_watch(&n->user)->length;
     if (n->damping)
         damping_rendered(n->damping);
@@ -152,14 +153,31 @@ void need_rendered(struct need *n)
         store_list(n);
 }
 
+static bool awaits_a_name(const struct one_template *o)
+{
+    list_for_each (it, &o->needs) {
+        const struct need *n = list_item(it, struct need, node);
+        if (n->damping && key_lists_names(template_key_name(&n->user)) &&
+            damping_deadline(n->damping) < INT64_MAX)
+            return true;
+    }
+    return false;
+}
+
+/* A template that ranges over all services drops the list of one that is gone, with its history. So
+ * the list of names decides for those that have become empty. */
 nsec_t one_template_held_until(const struct one_template *o)
 {
     nsec_t until = INT64_MAX;
     if (!o->first_news || !o->marks.output || o->has_new_lease)
         return 0;
+    const bool skips_empty = awaits_a_name(o);
     for (const struct list *it = o->needs.next; until && it != &o->needs; it = it->next) {
         const struct need *n = list_item(it, struct need, node);
-        if (n->has_changed)
+        const bool is_skipped = skips_empty && n->damping &&
+                                !key_lists_names(template_key_name(&n->user)) &&
+                                !template_key_members(&n->user)->n;
+        if (n->has_changed && !is_skipped)
             until = MIN(until, n->damping ? damping_deadline(n->damping) : 0);
     }
     return until > now_mono() && until < INT64_MAX ? until : 0;

@@ -20,6 +20,17 @@
 #define REFILL_TIME (35 * NSEC_SEC)
 #define REFILL_POLL_MS 2000
 
+/* A Consul that has kept its state first lists its services, and then resets their checks. */
+#define RESET_TIME (10 * NSEC_SEC)
+
+enum list_trust {
+    LIST_UNREAD,    /* This agent has had no answer yet. */
+    LIST_FAILED,    /* The last request has failed. */
+    LIST_RETURNED,  /* Consul is back, and the list has not been shorter since. */
+    LIST_REFILLING, /* A shorter list is held back. */
+    LIST_TRUSTED,
+};
+
 struct consul_watch {
     struct template_watch *of;
     struct arena *arena;
@@ -30,7 +41,8 @@ struct consul_watch {
     struct client_timer *timer;
     uint64_t index; /* 0: it is to answer at once */
     unsigned failures;
-    nsec_t trusted_at; /* Monotonic. It is 0 until Consul first answers, and after a failure. */
+    enum list_trust trust;
+    nsec_t returned_at; /* Consul has first answered then, since its last failure (monotonic). */
 };
 
 static void ask(void *user);
@@ -55,7 +67,7 @@ static void try_again(struct consul_watch *c, const char *why)
     static const struct retry_policy policy = {500 * NSEC_MSEC, 8 * NSEC_SEC};
     c->slot = slot_release(c->slot);
     c->index = 0; /* it may be another Consul then */
-    c->trusted_at = 0;
+    c->trust = LIST_FAILED;
     env_timer_start(c->timer, ask, retry_delay_ms(&policy, &c->failures));
     template_watch_trouble(c->of, why);
 }
@@ -80,10 +92,14 @@ static bool accept_list(struct consul_watch *c, struct str json)
     (void)members_parse(json, &ids);
     const uint32_t length = (uint32_t)ids.n;
     vec_free(&ids);
-    c->trusted_at = c->trusted_at ?: now_mono() + REFILL_TIME;
-    if (length < c->of->length && now_mono() < c->trusted_at)
+    if (c->trust <= LIST_FAILED)
+        c->returned_at = now_mono();
+    const nsec_t limit = c->trust == LIST_RETURNED ? RESET_TIME : REFILL_TIME;
+    if (c->trust != LIST_TRUSTED && length < c->of->length && now_mono() - c->returned_at < limit) {
+        c->trust = LIST_REFILLING;
         return false;
-    c->trusted_at = now_mono();
+    }
+    c->trust = c->trust == LIST_FAILED || c->trust == LIST_RETURNED ? LIST_RETURNED : LIST_TRUSTED;
     c->of->length = length;
     return true;
 }

@@ -1,23 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The variables of a task that come from its tokens or `secret` blocks. A template that reads one
- * also reads the key "env NAME", whose answer is a hash of the value. It therefore follows that
- * credential like one of its own leases. */
+/* The variables of a task that come from its tokens or leased `secret` blocks. A template that
+ * reads one also reads the key "env NAME", whose answer is a hash of the value. It therefore
+ * follows that credential like one of its own leases. */
 #include <errno.h>
 
 #include "client/task/attempt.h"
 #include "client/template/parts.h"
+#include "client/template/secret_values.h"
 
-static int add_differences(struct task_values *to, const struct smap *with,
-                           const struct smap *without)
+/* An entry of task_templates.credentials is the answer, and then the name of the value's token. */
+enum { ANSWER_LENGTH = 18 };
+
+struct env_watch {
+    struct client_timer *timer; /* It delivers the first answer. */
+    nsec_t until;               /* The token of the last answer expires then, unless this is 0. */
+};
+
+static const char *token_in(const struct task_runner *tr, const char *value)
+{
+    OBJS_FOR (const struct token_record, t, tr->tokens.all)
+        if (!isempty(t->jwt) && strstr(value, t->jwt))
+            return t->name;
+    return "";
+}
+
+static int add_differences(const struct task_runner *tr, struct task_values *to,
+                           const struct smap *with, const struct smap *without)
 {
     for (size_t i = 0; i < with->n; i++) {
         const char *value = nonull(with->items[i].value);
         if (streq(value, nonull(smap_get(without, with->items[i].key))))
             continue;
+        const unsigned long long hash = hash_bytes(value, strlen(value), 1);
         const char *name = arena_strdup(to->arena, with->items[i].key);
-        const char *hash = arena_printf(to->arena, "\"%llx\"",
-                                        (unsigned long long)hash_bytes(value, strlen(value), 1));
-        if (!name || !hash || smap_push(to->arena, &to->map, name, hash) < 0)
+        const char *entry = arena_printf(to->arena, "\"%016llx\"%s", hash, token_in(tr, value));
+        if (!name || !entry || smap_push(to->arena, &to->map, name, entry) < 0)
             return -ENOMEM;
     }
     return 0;
@@ -25,18 +42,19 @@ static int add_differences(struct task_values *to, const struct smap *with,
 
 int templates_find_credentials(struct task_templates *tt)
 {
-    if (!tt->tr->tokens.all.n && !tt->tr->task->secrets.n)
+    const unsigned secrets = secret_values_have_lease(tt->tr) ? OMIT_SECRETS : 0;
+    if (!tt->tr->tokens.all.n)
         return 0;
     cleanup_arena struct arena *scratch = arena_new(0), *a = arena_new(0);
     struct task_values found = {a};
     struct task_env with, without;
     int r = a && scratch ? task_env_omitting(tt->tr, OMIT_TEMPLATES, scratch, &with) : -ENOMEM;
     if (r == 0)
-        r = task_env_omitting(tt->tr, OMIT_TEMPLATES | OMIT_CREDENTIALS, scratch, &without);
+        r = task_env_omitting(tt->tr, OMIT_TEMPLATES | OMIT_TOKENS | secrets, scratch, &without);
     if (r == 0)
-        r = add_differences(&found, &with.env, &without.env);
+        r = add_differences(tt->tr, &found, &with.env, &without.env);
     if (r == 0)
-        r = add_differences(&found, &with.node, &without.node);
+        r = add_differences(tt->tr, &found, &with.node, &without.node);
     if (r == 0)
         r = map_sort(a, &found.map);
     if (r == 0 && found.map.n) {
@@ -46,20 +64,26 @@ int templates_find_credentials(struct task_templates *tt)
     return r;
 }
 
-/* The old value is about to expire, so the task is notified without a splay or a turn. */
+/* Only a Vault token is renewed, and the runner keeps its end after the replacement. */
 static void answer(struct template_watch *w)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    const struct task_templates *tt = templates_of(template_watch_asker(w)->tr);
+    struct env_watch *e = w->own;
+    const struct task_runner *tr = template_watch_asker(w)->tr;
     struct strs words = {0};
-    if (!a || template_key_args(a, w->key, &words) < 0 || words.n != 2) {
-        template_watch_trouble(w, "the name cannot be read");
-        return;
-    }
-    w->old_until = w->own ? 0 : now_wall();
+    const char *entry = a && template_key_args(a, w->key, &words) == 0 && words.n == 2
+                            ? smap_get(&templates_of(tr)->credentials.map, words.items[1])
+                            : NULL;
+    const struct token_record *token =
+        entry ? token_held(&tr->tokens.all, entry + ANSWER_LENGTH) : NULL;
+    const struct token_record *previous = token_held(&tr->tokens.all, TOKEN_VAULT_PREVIOUS);
+    if (e->until && previous && token && streq(token->name, TOKEN_VAULT))
+        e->until = previous->until;
+    w->old_until = e->until - MAX(e->until - now_wall(), 0) / 4;
     w->valid_until = INT64_MAX;
-    w->own = env_timer_free(w->own);
-    template_watch_answer(w, str_of(smap_get(&tt->credentials.map, words.items[1]) ?: "null"));
+    e->until = token ? token->until : 0;
+    e->timer = env_timer_free(e->timer);
+    template_watch_answer(w, entry ? str_n(entry, ANSWER_LENGTH) : str_of("null"));
 }
 
 static void first_answer_cb(void *user)
@@ -69,16 +93,18 @@ static void first_answer_cb(void *user)
 
 static int begin(struct template_watch *w, struct err *err unused_arg)
 {
-    w->own = env_timer_new(w->place->env, w);
-    if (!w->own)
+    cleanup_free struct env_watch *e = calloc(1, sizeof(*e));
+    if (!e || !(e->timer = env_timer_new(w->place->env, w)))
         return -ENOMEM;
-    env_timer_start(w->own, first_answer_cb, 0);
+    env_timer_start(e->timer, first_answer_cb, 0);
+    w->own = take_ptr(e);
     return 0;
 }
 
 static void end(struct template_watch *w)
 {
-    env_timer_free(w->own);
+    env_timer_free(((struct env_watch *)w->own)->timer);
+    free(w->own);
 }
 
 static const char *const functions[] = {"env", NULL};

@@ -67,9 +67,14 @@ static const char *task_token(const struct secret_watch *s)
     return t ? t->jwt : "";
 }
 
+static int64_t hash_of_text(const char *text)
+{
+    return (int64_t)hash_bytes(text, strlen(text), 1);
+}
+
 static int64_t hash_of_token(const struct secret_watch *s)
 {
-    return (int64_t)hash_bytes(task_token(s), strlen(task_token(s)), 1);
+    return hash_of_text(task_token(s));
 }
 
 static bool has_lease(const struct held_secret *h)
@@ -298,20 +303,26 @@ static bool ends_with_old_token(const struct secret_watch *s)
     return s->held && s->held->token && s->held->token != hash_of_token(s);
 }
 
+static void limit_to_old_token(struct secret_watch *s)
+{
+    struct template_watch *w = s->of;
+    const struct token_record *old = token_held(&s->tr->tokens.all, TOKEN_VAULT_PREVIOUS);
+    const bool is_parent = old && hash_of_text(old->jwt) == s->held->token;
+    w->valid_until = MIN(w->valid_until ?: INT64_MAX, is_parent && old->until ? old->until : STALE);
+    w->ends_with_old_token = true;
+    set_deadline(s, w->valid_until, 3 * MAX(w->valid_until - now_wall(), 0));
+}
+
 /* A request in flight is repeated too, because its lease would belong to the old token. So is a
  * plain read, whose answer may describe that token. */
 static void tokens_changed(struct template_watch *w)
 {
     struct secret_watch *s = w->own;
-    const struct token_record *old = token_held(&s->tr->tokens.all, TOKEN_VAULT_PREVIOUS);
     if (s->token_seen == hash_of_token(s))
         return;
     s->token_seen = hash_of_token(s);
     if (ends_with_old_token(s)) {
-        const nsec_t left = old && old->until ? MAX(old->until - now_wall(), 0) : 0;
-        w->valid_until = MIN(w->valid_until ?: INT64_MAX, now_wall() + left);
-        w->ends_with_old_token = true;
-        set_deadline(s, w->valid_until, 3 * MAX(w->valid_until - now_wall(), 0));
+        limit_to_old_token(s);
         template_watch_trouble(w, "");
     } else if (s->held && (s->lease.state == LEASE_HELD || s->lease.action != LEASE_ACQUIRE)) {
         return;
@@ -328,7 +339,7 @@ static void restored_cb(void *user)
 {
     struct secret_watch *s = user;
     s->restore_timer = env_timer_free(s->restore_timer);
-    if (!s->held || !s->lease.has_credential)
+    if (!s->held || s->of->valid_until == STALE)
         return;
     s->last_hash = s->held->hash;
     template_watch_answer(s->of, s->held->answer);
@@ -341,7 +352,9 @@ static int restore(struct secret_watch *s)
     int r =
         a ? hold(s, memory_file_read(&s->tr->home->dir, s->file_name, &held_schema, a)) : -ENOMEM;
     const struct held_secret *h = s->held;
-    s->of->valid_until = !h ? 0 : ends_with_old_token(s) ? STALE : h->until;
+    s->of->valid_until = h ? h->until : 0;
+    if (ends_with_old_token(s))
+        limit_to_old_token(s);
     if (r < 0 || !h || (s->of->valid_until && s->of->valid_until <= now_wall())) {
         s->of->old_until = h ? STALE : 0;
         lease_start(&s->lease, NULL);
@@ -354,7 +367,7 @@ static int restore(struct secret_watch *s)
     if (!(s->restore_timer = env_timer_new(s->of->place->env, s)))
         return -ENOMEM;
     env_timer_start(s->restore_timer, restored_cb, 0);
-    lease_start(&s->lease, &term);
+    lease_start(&s->lease, ends_with_old_token(s) ? NULL : &term);
     return 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/retry.h"
 #include "client/template/parts.h"
+#include "client/template/secret_values.h"
 
 #define REFUSAL_WAIT (15 * NSEC_SEC)
 
@@ -198,6 +199,8 @@ static nsec_t finish_refreshing(struct task_templates *tt, nsec_t now)
         return INT64_MAX;
     if (has_key(tt, needs_successor) && left > 0)
         return now + left;
+    if (step_secret_values.is_refreshing(tt->tr))
+        return now + 100 * NSEC_MSEC;
     if (task_has_token_notice(tt->tr))
         templates_act(tt);
     else
@@ -207,7 +210,9 @@ static nsec_t finish_refreshing(struct task_templates *tt, nsec_t now)
 
 static nsec_t follow_process(struct task_templates *tt, nsec_t now)
 {
-    if (tt->tr->fsm.state != TFS_RUNNING)
+    if (tt->tr->fsm.state == TFS_DEAD)
+        return templates_follow_completed(tt, now);
+    if (tt->tr->fsm.state != TFS_RUNNING || tt->state <= TEMPLATES_AWAITED)
         return INT64_MAX;
     if (tt->first)
         templates_run_due_scripts(tt);
@@ -245,7 +250,7 @@ static void look(void *user)
         return;
     }
     const nsec_t report_at = templates_report_keys(tt, now);
-    const nsec_t act_at = tt->state > TEMPLATES_AWAITED ? follow_process(tt, now) : INT64_MAX;
+    const nsec_t act_at = follow_process(tt, now);
     next = MIN(next, MIN(report_at, act_at));
     if (next < INT64_MAX)
         templates_look_soon(tt, MAX(next - now, 0));
@@ -332,6 +337,10 @@ static void tokens_changed(void *of)
     for (struct one_template *o = tt->items; o < tt->items + tt->n; o++) {
         list_for_each (it, &o->needs)
             template_key_tokens_changed(&list_item(it, struct need, node)->user);
+        if (o->reads_token_file) {
+            o->has_new_lease = true;
+            o->first_news = o->last_news = now_mono();
+        }
         is_outdated |= o->has_new_lease && o->first_news && task_has_token_notice(tt->tr);
     }
     /* A new agent knows the keys of a template only after it has rendered it. */
@@ -358,6 +367,8 @@ static void started(void *of)
         return;
     if (is_found)
         adopt(tt);
+    if (is_found && tr->lost && tr->fsm.state == TFS_DEAD)
+        templates_recover_completed(tt);
     if (tt->state == TEMPLATES_IDLE)
         tt->state =
             task_token_is_unannounced(tr, TOKEN_VAULT) ? TEMPLATES_REFRESHING : TEMPLATES_WATCHING;

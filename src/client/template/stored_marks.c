@@ -5,6 +5,8 @@
 #include "client/template/parts.h"
 #include "model/table.h"
 
+const char templates_state_key;
+
 struct stored_marks {
     struct ints outputs;   /* render_marks.output of each template's file. */
     struct ints scripts;   /* Each template's awaits_script. */

@@ -117,10 +117,14 @@ static void register_reader(size_t job, size_t of)
         world_decide(&scene.w, "shutdown delay", 3) ? "" : "shutdown_delay = \"3s\"\n";
     const char *service =
         service_block(a, job, scene.readers_use_consul ? "" : "provider = \"nomad\"");
-    const char *peers = template_block(
-        a, "local/peers", "",
+    const char *list =
         arena_printf(a, "{{ range %s \"%s\" }}{{ .ID }} {{ end }}",
-                     scene.readers_use_consul ? "service" : "nomadService", names[of]));
+                     scene.readers_use_consul ? "service" : "nomadService", names[of]);
+    if (!scene.readers_use_consul && world_decide(&scene.w, "ranges over all services", 2))
+        list =
+            arena_printf(a, "{{ range nomadServices }}{{ if eq .Name \"%s\" }}%s{{ end }}{{ end }}",
+                         names[of], list);
+    const char *peers = template_block(a, "local/peers", "", list);
     submit(call, job, in_group ? service : "",
            arena_printf(a, "%s%s%s", delay, in_group ? "" : service, peers));
 }

@@ -74,6 +74,8 @@ static void members_are_told_apart_in_each_kind_of_list(void **state)
         "[{\"Services\":[{\"ServiceName\":\"a\"},{\"ServiceName\":\"b\"}]}]",
         "[{\"Service\":{\"ID\":\"a\"}},{\"Service\":{\"ID\":\"b\"}}]",
         "[{\"Node\":{\"Node\":\"a\"}},{\"Node\":{\"Node\":\"b\"}}]",
+        "[{\"Checks\":[{\"Status\":\"passing\"}]},{\"Checks\":[{\"Status\":\"critical\"}]}]",
+        "{\"Node\":{},\"Other\":1,\"Services\":{\"a\":{},\"b\":{}}}",
         "{\"a\":[],\"b\":[]}",
     };
     member_ids ids = {0};

@@ -88,6 +88,11 @@ static void a_shrunken_list_is_doubted_only_after_an_outage(void **state)
 
     consul_says(200, ONE_INSTANCE);
     consul_says(0, "cannot connect");
+    consul_says(200, ONE_INSTANCE); /* It has kept its catalog, and resets its checks now. */
+    assert_false(consul_says(200, "[]"));
+
+    consul_says(200, ONE_INSTANCE);
+    consul_says(0, "cannot connect");
     const nsec_t failed_at = clock_env.now;
     while (!consul_says(200, "[]"))
         assert_true(clock_env.now - failed_at < NSEC_MIN);
