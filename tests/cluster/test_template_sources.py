@@ -202,6 +202,9 @@ def test_a_new_agent_waits_for_the_services_of_a_consul_that_is_empty(agent, con
         consul.put_key("k", str(port))
         wait_text(agent, alloc, "key", str(port))
         assert agent.host.read(alloc_path(agent, alloc, "t/local/db")) == "12345\n"
+    agent.cli("alloc", "restart", alloc["ID"])
+    wait_until(lambda: len(said(agent, alloc, "Task started")) == 2, what="the restart")
+    assert agent.host.read(alloc_path(agent, alloc, "t/local/db")) == "12345\n"
     register(6)
     wait_text(agent, alloc, "db", "12346")
     purge(agent, "refill")

@@ -121,7 +121,10 @@ static void on_answer(void *user, int status, struct str body)
     c->slot = slot_release(c->slot);
     c->failures = 0;
     if (!same && key_lists_services(c->of->key) && !accept_list(c, buf_str(&b))) {
+        c->index = 0;
         env_timer_start(c->timer, ask, REFILL_POLL_MS);
+        template_watch_trouble(
+            c->of, "the list is shorter than before, and its instances have 35 seconds to return");
         return;
     }
     c->index = index < c->index ? 0 : MAX(index, (uint64_t)1);
