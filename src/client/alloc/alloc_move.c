@@ -167,6 +167,12 @@ static void failed(struct alloc_move *m, const char *why)
 
 /* ---- into place ---- */
 
+static void discard_target(struct alloc_move *m)
+{
+    if (m->aside.path)
+        env_remove_fairly(m->ar->home.env, take_ptr(m->aside.path), m->ar->home.alloc->ns);
+}
+
 static int place(struct alloc_move *m, struct err *err)
 {
     struct alloc_runner *ar = m->ar;
@@ -179,7 +185,7 @@ static int place(struct alloc_move *m, struct err *err)
         st.st_uid == nobody.uid)
         ar->home.user = "nobody";
     int r = alloc_data_take(&m->aside, &ar->home, err);
-    env_remove_fairly(ar->home.env, take_ptr(m->aside.path), ar->home.alloc->ns);
+    discard_target(m);
     return r;
 }
 
@@ -190,7 +196,7 @@ static void on_moved(void *user, const struct errand_result *result)
     m->unit = NULL;
     if (result->error == 0 && !uuid_is_zero(&m->older) &&
         !alloc_data_is_there(&m->aside, &m->ar->home)) {
-        env_remove_fairly(m->ar->home.env, take_ptr(m->aside.path), m->ar->home.alloc->ns);
+        discard_target(m);
         look_back(m, NULL);
         return;
     }
@@ -201,8 +207,7 @@ static void on_moved(void *user, const struct errand_result *result)
         end(m, NULL);
         return;
     }
-    if (m->aside.path)
-        env_remove_fairly(m->ar->home.env, take_ptr(m->aside.path), m->ar->home.alloc->ns);
+    discard_target(m);
     if (strstr(result->text, PACK_GONE))
         look_back(m, "its node has removed it");
     else
@@ -254,7 +259,11 @@ static int fetch(struct alloc_move *m, struct err *err)
     int r = fetch_unit_make_target(m->ar->home.env, m->aside.path, err);
     const struct fetch_unit_spec s = {
         .order = &m->spec, .target = m->aside.path, .alloc = &h->id, .task = "data"};
-    return r < 0 ? r : fetch_unit_start(h->env, &s, &ops, m, &m->unit, err);
+    if (r == 0)
+        r = fetch_unit_start(h->env, &s, &ops, m, &m->unit, err);
+    if (r < 0)
+        discard_target(m);
+    return r;
 }
 
 /* ---- the servers ---- */
