@@ -10,6 +10,8 @@
 #include "consul/consul.h"
 #include "model/json.h"
 
+#define ONLY_PASSING "&passing=1"
+
 enum consul_status { PASSING, WARNING, CRITICAL, MAINTENANCE, N_STATUSES };
 static const char *const statuses[] = {"passing", "warning", "critical", "maintenance"};
 
@@ -209,7 +211,7 @@ static int read_text(struct reading *r)
     if (e < 0)
         return e;
     if (f->tagged && r->q->statuses == 1U << PASSING)
-        buf_addz(&r->params, "&passing=1");
+        buf_addz(&r->params, ONLY_PASSING);
     r->q->itself = named && !name.n;
     cleanup_buf struct buf path = {0};
     buf_addz(&path, f->path);
@@ -257,7 +259,8 @@ int consul_query_path(const struct consul_query *q, const char *self, uint64_t i
     buf_add(ret, q->path, n);
     if (q->itself)
         add_path(ret, str_of(self));
-    buf_addz(ret, q->path + n);
+    const bool drops_filter = q->wants_failing && has_suffix(q->path, ONLY_PASSING);
+    buf_add(ret, q->path + n, strlen(q->path + n) - (drops_filter ? strlen(ONLY_PASSING) : 0));
     if (index && !q->polled)
         buf_printf(ret, "&index=%llu&wait=%llds", (unsigned long long)index,
                    (long long)(wait / NSEC_SEC));

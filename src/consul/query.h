@@ -11,12 +11,13 @@
 
 struct consul_query {
     const struct consul_form *form;
-    const char *path;  /* consul_query_path() */
-    const char *ns;    /* that it names itself; NULL: whoever asks has one */
-    unsigned statuses; /* of service: bits by enum consul_status */
-    bool near;         /* the answer has an order */
-    bool itself;       /* of node: that of this machine */
-    bool polled;       /* it cannot be waited for, only asked again */
+    const char *path;   /* consul_query_path() */
+    const char *ns;     /* that it names itself; NULL: whoever asks has one */
+    unsigned statuses;  /* of service: bits by enum consul_status */
+    bool near;          /* the answer has an order */
+    bool itself;        /* of node: that of this machine */
+    bool polled;        /* it cannot be waited for, only asked again */
+    bool wants_failing; /* The response is to have the instances that the answer leaves out. */
 };
 
 /* Functions whose keys these are, up to NULL. */

@@ -70,7 +70,7 @@ def allocs(agent, vault, database):
     vault.call("POST", "database/roles/gone", user | {"default_ttl": "1h"})
     quiet = 'vault {\n role = "longer"\n change_mode = "noop"\n}\n'
     agent.run_job(job("gone", SCRIPT, in_task=quiet + template(USER % "gone")))
-    from_file = template('{{ file "secrets/vault_token" }}')
+    from_file = template('{{ file "secrets/vault_token" }}', "once = true")
     agent.run_job(job("file", SCRIPT, in_task=ROLE % "batch" + from_file))
     names = ("token", "login", "file", "first", "gone")
     found = {name: agent.wait_allocs(name)[0] for name in names}
@@ -134,13 +134,14 @@ def test_a_new_agent_restarts_no_task_whose_credentials_are_valid(agent, vault, 
     purge(agent, *blocks)
 
 
-def test_after_a_reboot_a_task_waits_for_the_files_of_a_completed_one(agent, database):
+@pytest.mark.parametrize("sidecar, work", [("false", "true"), ("true", "exec sleep 100000")])
+def test_after_a_reboot_a_task_waits_for_the_files_of_earlier_ones(agent, database, sidecar, work):
     """Vault keeps its data in memory, so the test takes from the agent only what a reboot would."""
-    first = LIFE % ("prestart", "false") + ROLE % "plain" + template("text", to="secrets/own")
+    first = LIFE % ("prestart", sidecar) + ROLE % "plain" + template("text", to="secrets/own")
     first += template(USER % "app", "once = true", to="../alloc/f")
     script = SCRIPT.replace("cat f", "cat $NOMAD_ALLOC_DIR/f")
-    agent.run_job(job("boot", script, in_group=task("p", "raw_exec", "true", first)))
-    (alloc,) = agent.wait_allocs("boot")
+    agent.run_job(job(f"boot-{sidecar}", script, in_group=task("p", "raw_exec", work, first)))
+    (alloc,) = agent.wait_allocs(f"boot-{sidecar}")
     wait_starts(agent, alloc, 1)
     agent.stop()
     agent.host.run("systemctl", "stop", "nomad.slice")
@@ -149,8 +150,9 @@ def test_after_a_reboot_a_task_waits_for_the_files_of_a_completed_one(agent, dat
     before, after = wait_starts(agent, alloc, 2)
     assert before != after == agent.host.read(alloc_path(agent, alloc, "alloc/f"))
     assert agent.host.read(alloc_path(agent, alloc, "p/secrets/own")) == "text"
-    assert len(events(agent, alloc, "Started", "p")) == 1
-    purge(agent, "boot")
+    assert agent.host.read(alloc_path(agent, alloc, "p/secrets/vault_token"))
+    assert sidecar == "true" or len(events(agent, alloc, "Started", "p")) == 1
+    purge(agent, f"boot-{sidecar}")
 
 
 def test_a_new_agent_uses_the_last_values_while_vault_is_sealed(agent, vault):

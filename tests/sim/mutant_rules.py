@@ -584,6 +584,12 @@ TASKS = [
         "skips_empty = false && awaits_a_name(o)",
     ),
     (
+        "a restart of an instance does not change a file that has the time in it",
+        "src/client/template/renderer.c",
+        "is_unsteady && key_lists",
+        "false && is_unsteady && key_lists",
+    ),
+    (
         "the history of a list outlives the agent",
         "src/client/template/service_lists.c",
         "!stored->restarted_at ||",

@@ -268,13 +268,34 @@ const struct step step_alloc_shares = {.name = "shares", .each = true, .begin = 
 
 /* ---- the first step of each task ---- */
 
-/* The leases that a completed task has rendered for the others do not survive a reboot. */
-static bool renews_shared_files(const struct task_home *h)
+static int start_rank(const struct task *t)
 {
-    for (const struct task_runner *tr = h->tasks; tr < h->tasks + h->n_tasks; tr++)
-        if (tr->lost && tr->fsm.state == TFS_DEAD &&
-            (steps_wait_to_begin(&tr->steps, &step_secrets) || steps_are_refreshing(&tr->steps)))
-            return true;
+    const enum alloc_task_role role = alloc_task_role(t);
+    return role == ROLE_PRESTART || role == ROLE_PRESTART_SIDECAR ? 0 : role == ROLE_MAIN ? 1 : 2;
+}
+
+/* Returns whether the task has yet to render its templates after a reboot. */
+static bool is_recovering(const struct alloc_runner *ar, const struct task_runner *tr)
+{
+    if (tr->fsm.state == TFS_DEAD)
+        return tr->lost &&
+               (steps_wait_to_begin(&tr->steps, &step_secrets) || steps_are_refreshing(&tr->steps));
+    return tr->status.head.started_at < ar->resumed_at &&
+           ((tr->lost && task_fsm_has_unit(&tr->fsm)) || tr->fsm.state == TFS_SETUP ||
+            (tr->fsm.state == TFS_BACKOFF && tr->fsm.restart.next <= now_wall()));
+}
+
+/* The leases that a task has rendered for later ones do not survive a reboot. */
+static bool awaits_shared_files(const struct alloc_runner *ar, const struct task_runner *reader)
+{
+    for (size_t i = 0; ar->resumed_at && i < ar->home.n_tasks; i++) {
+        const struct task_runner *tr = &ar->home.tasks[i];
+        if (start_rank(tr->task) >= start_rank(reader->task) || !is_recovering(ar, tr))
+            continue;
+        OBJS_FOR (const struct template, t, tr->task->templates)
+            if (template_is_shared(t))
+                return true;
+    }
     return false;
 }
 
@@ -286,7 +307,7 @@ static int await_allocation(void *of, struct step_failure *f)
     f->final = true;
     if (ar->setup == SETUP_FAILED)
         return err_set(&f->err, -EIO, "%s", nonull(ar->setup_error));
-    return ar->setup == SETUP_DONE && !renews_shared_files(tr->home) ? 0 : STEP_WAITS;
+    return ar->setup == SETUP_DONE && !awaits_shared_files(ar, tr) ? 0 : STEP_WAITS;
 }
 
 static void stop_awaiting(void *of unused_arg)

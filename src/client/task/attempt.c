@@ -77,7 +77,7 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
         .tokens = at->omitted & OMIT_TOKENS ? NULL : &tr->tokens.all,
         .secrets = at->omitted & OMIT_SECRETS ? NULL : &tr->secrets.map,
         .templates = at->omitted & OMIT_TEMPLATES ? NULL : &tr->template_env.map,
-        .node_values = task_fsm_has_unit(&tr->fsm) ? &tr->node_values.map : NULL,
+        .node_values = task_fsm_has_unit(&tr->fsm) && !at->omitted ? &tr->node_values.map : NULL,
         .port_map = d && d->own_image ? val_get(tr->task->config, str_of("port_map")) : NULL,
     };
     int r = task_env_build(at->a, &s, &at->env);

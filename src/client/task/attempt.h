@@ -25,7 +25,8 @@ void attempt_free(struct attempt *at);
 /* What texts of a task may refer to; of the group's with NULL. -ENOMEM, or no such user. */
 int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
                   struct task_env *ret);
-/* The same for a task, without the values of its templates, tokens or secrets. */
+/* The same for a task, without the values of its templates, tokens or secrets. With any omission,
+ * it has the node's present values. */
 int task_env_omitting(struct task_runner *tr, unsigned omitted, struct arena *a,
                       struct task_env *ret);
 /* at->a is there. work: which of its driver's methods makes the unit, NULL: translate. command:

@@ -61,14 +61,24 @@ bool task_error_is_final(int r)
     return r == -ENOENT || r == -EACCES || r == -EINVAL || r == -EPERM || r == -EXDEV;
 }
 
+bool task_may_leave_credentials(const struct task_runner *tr)
+{
+    return tr->task->lifecycle && (tr->tokens.all.n || tr->task->templates.n);
+}
+
 bool task_keeps_credentials(const struct task_runner *tr)
 {
     if (tr->fsm.state != TFS_DEAD)
         return true;
-    if (!tr->task->lifecycle || tr->fsm.killed || tr->status.head.failed)
+    if (!task_may_leave_credentials(tr) || tr->fsm.killed || tr->status.head.failed)
         return false;
     for (size_t i = 0; i < tr->home->n_tasks; i++)
         if (tr->home->tasks[i].fsm.state != TFS_DEAD)
             return true;
     return false;
+}
+
+bool template_is_shared(const struct template *t)
+{
+    return strstr(nonull(t->dest), "ALLOC_DIR") || strstr(nonull(t->dest), "alloc/");
 }

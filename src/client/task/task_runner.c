@@ -267,7 +267,7 @@ void task_runner_restart(struct task_runner *tr, bool from_hook, nsec_t delay)
 
 void task_runner_release(struct task_runner *tr)
 {
-    if (!tr->task->lifecycle)
+    if (!task_may_leave_credentials(tr))
         return;
     steps_release_completed(&tr->steps);
     clear_outages(tr);
@@ -323,7 +323,7 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item)
         resume_unit(tr, item);
         break;
     case TFS_DEAD:
-        if (tr->lost && task_keeps_credentials(tr) && (tr->tokens.all.n || tr->told.n))
+        if (tr->lost && task_keeps_credentials(tr))
             steps_begin_row(&tr->steps, &step_secrets); /* The reboot has taken secrets/ away. */
         else
             resume_completed(tr);

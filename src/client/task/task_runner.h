@@ -112,6 +112,10 @@ int task_runner_kill_signal(const struct task_runner *tr);
  * task that has completed may have left them to the others, so it keeps them until all have ended.
  */
 bool task_keeps_credentials(const struct task_runner *tr);
+/* Returns whether it is such a task, whatever its state. */
+bool task_may_leave_credentials(const struct task_runner *tr);
+/* Returns whether the template's destination appears to be in the allocation's shared directory. */
+bool template_is_shared(const struct template *t);
 /* Trying again cannot help: the job itself must change. */
 bool task_error_is_final(int r);
 

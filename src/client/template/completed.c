@@ -5,21 +5,25 @@
 
 #define REBOOT_WAIT NSEC_MIN
 
-static bool is_shared(const struct template *t)
+static bool has_expired_token(const struct task_runner *tr)
 {
-    return strstr(nonull(t->dest), "ALLOC_DIR") || strstr(nonull(t->dest), "alloc/");
+    OBJS_FOR (const struct token_record, t, tr->tokens.all)
+        if (t->until && t->until <= now_wall() && !streq(t->name, TOKEN_VAULT_PREVIOUS))
+            return true;
+    return false;
 }
 
 /* The process may have edited a shared file, so that is written only if its inputs have changed. */
 void templates_recover_completed(struct task_templates *tt)
 {
     for (struct one_template *o = tt->items; o < tt->items + tt->n; o++) {
-        if (!is_shared(one_template_job(o)))
+        if (!template_is_shared(one_template_job(o)))
             o->marks = (struct render_marks){0};
-        else if (tt->tr->task->vault)
+        else if (tt->tr->task->vault || tt->tr->task->identities.n)
             o->has_new_lease = true;
         else
             continue;
+        o->told_until = o->has_new_lease; /* This past deadline makes the next agent continue. */
         o->first_news = o->last_news = now_mono();
     }
     tt->has_new_marks = true;
@@ -32,7 +36,10 @@ nsec_t templates_follow_completed(struct task_templates *tt, nsec_t now)
 {
     bool is_outdated = false, has_changed = false;
     for (struct one_template *o = tt->items; o < tt->items + tt->n; o++) {
-        is_outdated |= o->has_new_lease && is_shared(one_template_job(o));
+        if (!o->has_new_lease)
+            one_template_set_deadline(o, 0);
+        is_outdated |= (o->has_new_lease || has_expired_token(tt->tr)) &&
+                       template_is_shared(one_template_job(o));
         if (o->marks.output && o->marks.output != one_template_told(o).output) {
             one_template_tell(o);
             has_changed = true;

@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "base/quoted.h"
+#include "client/task/task_runner.h"
 
 struct template_keys {
     struct template_place place;
@@ -189,6 +190,15 @@ void template_watch_answer(struct template_watch *w, struct str json)
 void template_watch_trouble(struct template_watch *w, const char *text)
 {
     set_trouble(key_of(w), text);
+}
+
+struct template_asker template_asker_of(struct task_runner *tr)
+{
+    return (struct template_asker){.alloc = tr->home->alloc,
+                                   .task = tr->task,
+                                   .region = tr->home->env->config.region,
+                                   .tokens = &tr->tokens.all,
+                                   .tr = tr};
 }
 
 const struct template_asker *template_watch_asker(const struct template_watch *w)

@@ -30,6 +30,14 @@ static const char *kind_of(const struct one_template *o, char ret[KIND_SIZE])
     return ret;
 }
 
+bool answer_is_token_file(const struct task_runner *tr, const struct render_answer *x)
+{
+    OBJS_FOR (const struct token_record, t, tr->tokens.all)
+        if (x->bytes && x->text.n && str_eqz(x->text, nonull(t->jwt)))
+            return true;
+    return false;
+}
+
 void one_template_store_inputs(struct one_template *o, const struct render_file *f)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -40,7 +48,8 @@ void one_template_store_inputs(struct one_template *o, const struct render_file 
     size_t bytes = 0;
     OBJS_FOR (struct render_answer, x, f->t.answers) {
         const struct need *n = map_get(&o->needs_by_key, str_of(x->key));
-        const bool is_leased = n && template_key_is_leased(&n->user);
+        const bool is_leased =
+            n ? template_key_is_leased(&n->user) : answer_is_token_file(o->all->tr, x);
         has_lease |= is_leased;
         const bool is_fixed_file = x->bytes && one_template_job(o)->once;
         if ((!n && !is_fixed_file) || is_leased || !stored.is_complete)

@@ -238,25 +238,18 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
     return 0;
 }
 
-static bool has_token_file(const struct strs *keys)
-{
-    for (size_t i = 0; i < keys->n; i++)
-        if (has_prefix(keys->items[i], "file ") &&
-            (has_suffix(keys->items[i], "_token") || has_suffix(keys->items[i], ".jwt")))
-            return true;
-    return false;
-}
-
 /* A rendering with the last inputs says nothing of what the template reads now. */
 static void take_file(struct one_template *o, const struct render_file *f)
 {
     o->all->has_new_marks |= one_template_told(o).output && f->marks.output != o->marks.output;
     o->marks = f->marks;
     o->has_new_lease &= o->first_news != 0;
+    o->reads_token_file = false;
+    OBJS_FOR (const struct render_answer, x, f->t.answers)
+        o->reads_token_file |= answer_is_token_file(o->all->tr, x);
     if (f->has_last_inputs)
         return;
     o->is_broken = false;
-    o->reads_token_file = !one_template_job(o)->once && has_token_file(&f->used);
     drop_unread_keys(o, f);
     one_template_store_inputs(o, f);
     if (one_template_job(o)->once)

@@ -137,6 +137,7 @@ void templates_recover_completed(struct task_templates *tt);
 nsec_t templates_follow_completed(struct task_templates *tt, nsec_t now);
 
 /* last_inputs.c */
+bool answer_is_token_file(const struct task_runner *tr, const struct render_answer *x);
 void one_template_store_inputs(struct one_template *o, const struct render_file *f);
 /* A new agent takes over those of the earlier one. */
 void one_template_restore_inputs(struct one_template *o);

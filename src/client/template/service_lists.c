@@ -165,7 +165,7 @@ static bool awaits_a_name(const struct one_template *o)
 }
 
 /* A template that ranges over all services drops the list of one that is gone, with its history. So
- * the list of names decides for those that have become empty. */
+ * the list of names decides for those that have become empty, and for its own. */
 nsec_t one_template_held_until(const struct one_template *o)
 {
     nsec_t until = INT64_MAX;
@@ -176,7 +176,7 @@ nsec_t one_template_held_until(const struct one_template *o)
         const struct need *n = list_item(it, struct need, node);
         const bool is_skipped = skips_empty && n->damping &&
                                 !key_lists_names(template_key_name(&n->user)) &&
-                                !template_key_members(&n->user)->n;
+                                (!template_key_members(&n->user)->n || n->damping->lists_reader);
         if (n->has_changed && !is_skipped)
             until = MIN(until, n->damping ? damping_deadline(n->damping) : 0);
     }

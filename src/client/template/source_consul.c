@@ -24,8 +24,7 @@
 #define RESET_TIME (10 * NSEC_SEC)
 
 enum list_trust {
-    LIST_UNREAD,    /* This agent has had no answer yet. */
-    LIST_FAILED,    /* The last request has failed. */
+    LIST_UNREAD,    /* This agent has had no answer yet, or the last request has failed. */
     LIST_RETURNED,  /* Consul is back, and the list has not been shorter since. */
     LIST_REFILLING, /* A shorter list is held back. */
     LIST_TRUSTED,
@@ -67,7 +66,7 @@ static void try_again(struct consul_watch *c, const char *why)
     static const struct retry_policy policy = {500 * NSEC_MSEC, 8 * NSEC_SEC};
     c->slot = slot_release(c->slot);
     c->index = 0; /* it may be another Consul then */
-    c->trust = LIST_FAILED;
+    c->trust = LIST_UNREAD;
     env_timer_start(c->timer, ask, retry_delay_ms(&policy, &c->failures));
     template_watch_trouble(c->of, why);
 }
@@ -84,22 +83,36 @@ static bool may_block(struct consul_watch *c)
     return c->blocks;
 }
 
-/* Consul may have lost its state while it or this agent was away, so a shorter list is accepted
- * only after the nodes have had time to register their services again. */
-static bool accept_list(struct consul_watch *c, struct str json)
+static uint32_t length_of(struct str json)
 {
     member_ids ids = {0};
     (void)members_parse(json, &ids);
     const uint32_t length = (uint32_t)ids.n;
     vec_free(&ids);
-    if (c->trust <= LIST_FAILED)
+    return length;
+}
+
+static bool may_reset_checks(const struct consul_watch *c)
+{
+    return c->trust == LIST_RETURNED && now_mono() - c->returned_at < RESET_TIME;
+}
+
+/* Consul may have lost its state while it or this agent was away, so a shorter list is accepted
+ * only after the nodes have had time to register their services again. After a reset of the checks,
+ * the instances are still in the response. */
+static bool accept_list(struct consul_watch *c, struct str list, struct str response)
+{
+    const uint32_t length = length_of(list);
+    const bool is_first = c->trust == LIST_UNREAD;
+    if (is_first)
         c->returned_at = now_mono();
-    const nsec_t limit = c->trust == LIST_RETURNED ? RESET_TIME : REFILL_TIME;
-    if (c->trust != LIST_TRUSTED && length < c->of->length && now_mono() - c->returned_at < limit) {
+    if (length < c->of->length && now_mono() - c->returned_at < REFILL_TIME &&
+        (is_first || c->trust == LIST_REFILLING ||
+         (may_reset_checks(c) && length_of(response) >= c->of->length))) {
         c->trust = LIST_REFILLING;
         return false;
     }
-    c->trust = c->trust == LIST_FAILED || c->trust == LIST_RETURNED ? LIST_RETURNED : LIST_TRUSTED;
+    c->trust = (is_first && c->of->length) || may_reset_checks(c) ? LIST_RETURNED : LIST_TRUSTED;
     c->of->length = length;
     return true;
 }
@@ -120,7 +133,7 @@ static void on_answer(void *user, int status, struct str body)
     }
     c->slot = slot_release(c->slot);
     c->failures = 0;
-    if (!same && key_lists_services(c->of->key) && !accept_list(c, buf_str(&b))) {
+    if (!same && key_lists_services(c->of->key) && !accept_list(c, buf_str(&b), body)) {
         c->index = 0;
         env_timer_start(c->timer, ask, REFILL_POLL_MS);
         template_watch_trouble(
@@ -167,6 +180,7 @@ static void ask(void *user)
     const struct slot_request request = {.limits = &limits,
                                          .alloc = template_watch_asker(c->of)->alloc};
     cleanup_buf struct buf path = {0};
+    c->query.wants_failing = may_reset_checks(c);
     const struct node *node = c->of->place->env->node;
     const char *self = node ? smap_get(&node->attributes, "unique.consul.name") : NULL;
     int r =

@@ -93,11 +93,13 @@ static void first_answer_cb(void *user)
 
 static int begin(struct template_watch *w, struct err *err unused_arg)
 {
-    cleanup_free struct env_watch *e = calloc(1, sizeof(*e));
-    if (!e || !(e->timer = env_timer_new(w->place->env, w)))
+    struct env_watch *e = calloc(1, sizeof(*e));
+    if (!e || !(e->timer = env_timer_new(w->place->env, w))) {
+        free(e);
         return -ENOMEM;
+    }
     env_timer_start(e->timer, first_answer_cb, 0);
-    w->own = take_ptr(e);
+    w->own = e;
     return 0;
 }
 

@@ -274,6 +274,7 @@ static void adopt(struct task_templates *tt)
         struct one_template *o = &tt->items[i];
         const struct template *t = one_template_job(o);
         one_template_restore_inputs(o);
+        o->has_new_lease |= o->told_until != 0;
         if (!t->once || !o->marks.output || o->has_new_lease ||
             (t->envvars && o->env_mark != o->marks.output))
             o->first_news = o->last_news = now_mono();

@@ -124,6 +124,8 @@ static void register_reader(size_t job, size_t of)
         list =
             arena_printf(a, "{{ range nomadServices }}{{ if eq .Name \"%s\" }}%s{{ end }}{{ end }}",
                          names[of], list);
+    if (world_decide(&scene.w, "timestamp", 3) == 0)
+        list = arena_printf(a, "{{ timestamp }} %s", list);
     const char *peers = template_block(a, "local/peers", "", list);
     submit(call, job, in_group ? service : "",
            arena_printf(a, "%s%s%s", delay, in_group ? "" : service, peers));

@@ -55,12 +55,13 @@ static void read_env(struct process *p, struct alloc_runner *ar)
     p->is_broken = smap_get(&e.env, "BROKEN");
 }
 
-/* The agent cannot know whether a process has got a token that arrived while systemd started it. */
-static bool has_overtaking_token(const struct process *p, const struct task_runner *tr)
+/* The agent cannot know whether a process has got a credential that arrived while systemd started
+ * it. */
+static bool has_overtaking_credential(const struct process *p)
 {
     const char *text = p->files.p;
     for (const struct issued *c; (c = ledger_next(&text));)
-        if (c->earlier && scene_now() - c->since < NSEC_SEC && task_has_token_notice(tr))
+        if (c->earlier && scene_now() - c->since < NSEC_SEC && c->since > p->notified_at)
             return true;
     return false;
 }
@@ -79,7 +80,7 @@ nsec_t process_start(struct box *b, const struct unit_name_parts *task, int *ret
     p->started_at = scene_now();
     read_files(b, p, &p->files);
     read_env(p, ar);
-    p->early_changes = has_overtaking_token(p, ar->home.tasks);
+    p->early_changes = has_overtaking_credential(p);
     rule_credentials_are_valid(p);
     digest_history((uint64_t)scene_now(), &task->alloc, sizeof(task->alloc));
     scene.starts++;

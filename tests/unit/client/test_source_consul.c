@@ -8,7 +8,9 @@
 #include "tests/support/server/venv.h"
 
 #define ONE_INSTANCE "[{\"Node\":{\"Node\":\"n\"},\"Service\":{\"ID\":\"a\"},\"Checks\":[]}]"
+#define FAILING_INSTANCE "[{\"Service\":{\"ID\":\"a\"},\"Checks\":[{\"Status\":\"critical\"}]}]"
 
+static bool is_filtered;
 static struct venv clock_env;
 static consul_answer_cb pending;
 static void *pending_user;
@@ -24,6 +26,7 @@ void __wrap_template_watch_trouble(struct template_watch *w, const char *text);
 int __wrap_consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
                         void *user, struct consul_call **ret)
 {
+    is_filtered = strstr(r->path, "passing");
     pending = answer;
     pending_user = user;
     return 0;
@@ -89,7 +92,11 @@ static void a_shrunken_list_is_doubted_only_after_an_outage(void **state)
     consul_says(200, ONE_INSTANCE);
     consul_says(0, "cannot connect");
     consul_says(200, ONE_INSTANCE); /* It has kept its catalog, and resets its checks now. */
-    assert_false(consul_says(200, "[]"));
+    assert_false(consul_says(200, FAILING_INSTANCE));
+    assert_false(is_filtered);
+    consul_says(0, "cannot connect");
+    consul_says(200, ONE_INSTANCE);
+    assert_true(consul_says(200, "[]")); /* A deregistration is no reset. */
 
     consul_says(200, ONE_INSTANCE);
     consul_says(0, "cannot connect");
