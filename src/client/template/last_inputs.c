@@ -45,6 +45,9 @@ void one_template_store_inputs(struct one_template *o, const struct render_file 
     char kind[KIND_SIZE];
     const struct template_source *source = NULL;
     bool has_lease = false, mixes_sources = false;
+    /* The agent pays for this memory, so a task without access to Vault gets the limit only once.
+     */
+    const size_t limit = INPUT_BYTES_MAX / (o->all->tr->task->vault ? 1 : o->all->n);
     size_t bytes = 0;
     OBJS_FOR (struct render_answer, x, f->t.answers) {
         const struct need *n = map_get(&o->needs_by_key, str_of(x->key));
@@ -58,7 +61,7 @@ void one_template_store_inputs(struct one_template *o, const struct render_file 
         mixes_sources |= source && source != own;
         source = own;
         bytes += x->text.n;
-        stored.is_complete = bytes <= INPUT_BYTES_MAX && objs_add(a, &stored.answers, x) == 0;
+        stored.is_complete = bytes <= limit && objs_add(a, &stored.answers, x) == 0;
     }
     const bool is_needed = has_lease || (mixes_sources && !one_template_job(o)->once);
     stored.has_no_lease = !has_lease;
