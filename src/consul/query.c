@@ -16,7 +16,7 @@ enum consul_status { PASSING, WARNING, CRITICAL, MAINTENANCE, N_STATUSES };
 static const char *const statuses[] = {"passing", "warning", "critical", "maintenance"};
 
 typedef int shape_cb(const struct consul_query *q, struct arena *a, struct val *v);
-static shape_cb key_text, key_values, fitting_services, sorted_nodes, sorted_texts;
+static shape_cb key_text, key_values, fitting_services, sorted_nodes, sorted_texts, sorted_tags;
 
 struct consul_form {
     const char *function, *path;
@@ -43,7 +43,7 @@ static const struct consul_form forms[] = {
     KEYS("ls"),
     KEYS("tree"),
     {"service", "/v1/health/service/", "", "?@~|", "_-.=:", "|", fitting_services, .tagged = true},
-    {"services", "/v1/catalog/services", "", "?@", "", "", NULL, .nameless = true},
+    {"services", "/v1/catalog/services", "", "?@", "", "", sorted_tags, .nameless = true},
     {"node", "/v1/catalog/node/", "", "?@", "_-.", "", NULL, .nameless = true},
     {"nodes", "/v1/catalog/nodes", "", "?@~", "", "", sorted_nodes, .nameless = true},
     {"datacenters", "/v1/catalog/datacenters", "", "", "", "", sorted_texts, .nameless = true,
@@ -385,6 +385,14 @@ static int sorted_texts(const struct consul_query *q unused_arg, struct arena *a
     if (v->type == VAL_LIST && v->list.n)
         qsort(v->list.items, v->list.n, sizeof(*v->list.items), by_text);
     return v->type == VAL_LIST ? 0 : -EINVAL;
+}
+
+/* Consul lists the tags of each service in random order. */
+static int sorted_tags(const struct consul_query *q, struct arena *a, struct val *v)
+{
+    for (size_t i = 0; v->type == VAL_MAP && i < v->map.n; i++)
+        (void)sorted_texts(q, a, &v->map.entries[i].value);
+    return 0;
 }
 
 int consul_query_answer(const struct consul_query *q, int status, struct str body, struct buf *ret,

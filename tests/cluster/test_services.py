@@ -198,6 +198,10 @@ def slow(agent):
         blocks[f"in_{place}"] += SERVICE % (name, "p", "")
         agent.run_job(job(name, PEER, count=2, **blocks))
 
+    nested = '{{ range nomadServices }}{{ if eq .Name "all" }}%s{{ end }}{{ end }}'
+    blocks = template("peers", nested % (PORTS % "all")) + SERVICE % ("all", 8090, "")
+    agent.run_job(job("all", PEER, in_task=blocks + 'shutdown_delay = "500ms"'))
+
     wanted = '{{ with nomadService "proxy" }}{{ (index . 0).Port }}{{ end }}'
     script = "until test -s $NOMAD_TASK_DIR/port; do sleep 0.1; done"
     reads = template("port", wanted, 'change_mode = "noop"')
@@ -244,6 +248,13 @@ def test_tasks_that_read_their_own_service_come_to_rest(agent, name):
         wait_until(lambda: len(local_file(agent, alloc, "settled").split()) == 2, what="rest")
         assert len(events(agent, alloc, "Started")) <= 3
     purge(agent, name)
+
+
+@pytest.mark.usefixtures("slow")
+def test_a_task_that_ranges_over_all_services_comes_to_rest(agent):
+    (alloc,) = agent.wait_allocs("all")
+    wait_until(lambda: local_file(agent, alloc, "settled").split() == ["8090"], what="rest")
+    purge(agent, "all")
 
 
 @pytest.mark.usefixtures("slow")

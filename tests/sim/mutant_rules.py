@@ -573,21 +573,15 @@ TASKS = [
     ),
     (
         "a check that fails in Consul after a restart is a sign of a loop",
-        "src/client/check/check_poll.c",
-        "if (f.status == CHECK_CRITICAL)",
-        "if (false)",
-    ),
-    (
-        "a list of names decides for the services that have become empty",
         "src/client/template/service_lists.c",
-        "skips_empty = awaits_a_name(o)",
-        "skips_empty = false && awaits_a_name(o)",
+        "tr->home->unlisted_at > d->restarted_at",
+        "false",
     ),
     (
         "a restart of an instance does not change a file that has the time in it",
         "src/client/template/renderer.c",
-        "is_unsteady && key_lists",
-        "false && is_unsteady && key_lists",
+        "key_lists_services(x->key)",
+        "false",
     ),
     (
         "the history of a list outlives the agent",

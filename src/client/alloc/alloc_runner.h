@@ -127,6 +127,7 @@ struct alloc_runner {
     int health;             /* TRI: deployment health as reported */
     bool was_healthy;    /* It was found healthy or has recovered. An in-place update keeps it. */
     bool checks_failing; /* It is reported as that field of the allocation. */
+    bool was_lost;       /* This agent has found it after a reboot. */
     nsec_t received_at, health_at;
     nsec_t resumed_at; /* This agent took it over from an earlier one then, or it is 0. */
     struct client_timer *health_timer, *clock_timer;

@@ -288,9 +288,11 @@ static bool is_recovering(const struct alloc_runner *ar, const struct task_runne
 /* The leases that a task has rendered for later ones do not survive a reboot. */
 static bool awaits_shared_files(const struct alloc_runner *ar, const struct task_runner *reader)
 {
-    for (size_t i = 0; ar->resumed_at && i < ar->home.n_tasks; i++) {
+    for (size_t i = 0; ar->was_lost && i < ar->home.n_tasks; i++) {
         const struct task_runner *tr = &ar->home.tasks[i];
-        if (start_rank(tr->task) >= start_rank(reader->task) || !is_recovering(ar, tr))
+        const bool is_earlier =
+            tr->fsm.state == TFS_DEAD || start_rank(tr->task) < start_rank(reader->task);
+        if (!is_earlier || !is_recovering(ar, tr))
             continue;
         OBJS_FOR (const struct template, t, tr->task->templates)
             if (template_is_shared(t))

@@ -139,6 +139,7 @@ static void resume(struct alloc_runner *ar, const struct unit_item *items, size_
             ar->phase = PHASE_HELD;
         begun |= has_attempt(&ar->home.tasks[i]);
     }
+    ar->was_lost = lost;
     if (begun && !lost)
         ar->setup = SETUP_DONE;
     for (size_t i = 0; i < ar->home.n_tasks && ar->phase != PHASE_HELD; i++)

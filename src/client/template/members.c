@@ -18,36 +18,37 @@ static uint64_t hash_field(struct val object, const char *name, uint64_t seed)
     return hash_bytes(text, strlen(text), seed);
 }
 
-/* A restart of an instance changes these fields. They count only if the template names them. */
-static bool is_ignored(struct str name, const struct str *template)
+/* A restart changes these fields of a stored object. Templates cannot read the status of one of
+ * Nomad's registrations. */
+static bool is_ignored(struct val object, struct str name, bool with_output)
 {
-    static const char *const names[] = {"CreateIndex", "ModifyIndex", "Output", "Status", "Phase"};
-    for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        if (str_eqz(name, names[i]))
-            return !template || !memmem(template->p, template->n, name.p, name.n);
-    return false;
+    if (str_eqz(name, "Status") || str_eqz(name, "Phase"))
+        return val_get(object, str_of("AllocID"));
+    if (str_eqz(name, "Output"))
+        return !with_output && val_get(object, str_of("CheckID"));
+    return str_eqz(name, "CreateIndex") || str_eqz(name, "ModifyIndex");
 }
 
-static uint64_t hash_value(struct val v, const struct str *template, uint64_t hash)
+static uint64_t hash_value(struct val v, bool with_output, uint64_t hash)
 {
     cleanup_buf struct buf text = {0};
     for (size_t i = 0; v.type == VAL_LIST && i < v.list.n; i++)
-        hash = hash_value(v.list.items[i], template, hash + 1);
+        hash = hash_value(v.list.items[i], with_output, hash + 1);
     for (size_t i = 0; v.type == VAL_MAP && i < v.map.n; i++) {
         const struct val_entry *e = &v.map.entries[i];
-        if (!is_ignored(e->key, template))
-            hash = hash_value(e->value, template, hash_bytes(e->key.p, e->key.n, hash));
+        if (!is_ignored(v, e->key, with_output))
+            hash = hash_value(e->value, with_output, hash_bytes(e->key.p, e->key.n, hash));
     }
     if (v.type != VAL_LIST && v.type != VAL_MAP)
         val_to_json(v, &text, JSONF_EXACT);
     return hash_bytes(nonull(text.p), text.n, hash);
 }
 
-uint64_t members_hash(struct str json, struct str template, uint64_t seed)
+uint64_t members_hash(struct str json, bool with_output, uint64_t seed)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct val v;
-    return a && val_from_json_exact(a, json, &v, NULL) == 0 ? hash_value(v, &template, seed)
+    return a && val_from_json_exact(a, json, &v, NULL) == 0 ? hash_value(v, with_output, seed)
                                                             : hash_bytes(json.p, json.n, seed);
 }
 
@@ -60,8 +61,9 @@ static uint64_t id_of(struct val item)
     bool fails = false;
     for (size_t i = 0; checks.type == VAL_LIST && i < checks.list.n; i++)
         fails |= !streq(val_text_at(checks.list.items[i], "Status"), "passing");
-    const uint64_t in_nomad = hash_field(
-        item, "ID", hash_field(item, "ServiceName", hash_value(val_at(item, "Tags"), NULL, fails)));
+    const uint64_t in_nomad =
+        hash_field(item, "ID",
+                   hash_field(item, "ServiceName", hash_value(val_at(item, "Tags"), false, fails)));
     return hash_field(val_at(item, "Service"), "ID",
                       hash_field(val_at(item, "Node"), "Node", in_nomad));
 }
@@ -73,7 +75,7 @@ static int add_members(struct val v, member_ids *ret)
     int r = 0;
     for (size_t i = 0; r == 0 && v.type == VAL_MAP && i < v.map.n; i++)
         r = vec_push(ret, (int64_t)hash_bytes(v.map.entries[i].key.p, v.map.entries[i].key.n,
-                                              hash_value(v.map.entries[i].value, NULL, 0)));
+                                              hash_value(v.map.entries[i].value, false, 0)));
     for (size_t i = 0; r == 0 && v.type == VAL_LIST && i < v.list.n; i++) {
         const struct val nested = val_at(v.list.items[i], "Services");
         r = nested.type == VAL_LIST ? add_members(nested, ret)

@@ -22,5 +22,6 @@ static inline bool key_lists_names(const char *key)
 
 /* Replaces the contents of `ret` with the members of an answer. Returns 0, -EINVAL or -ENOMEM. */
 int members_parse(struct str json, member_ids *ret);
-/* Hashes an answer, without the fields that a restart changes and the template's text lacks. */
-uint64_t members_hash(struct str json, struct str template, uint64_t seed);
+/* Hashes an answer without the indexes and other fields that each restart of an instance changes.
+ * `with_output` includes the output of Consul's checks. */
+uint64_t members_hash(struct str json, bool with_output, uint64_t seed);

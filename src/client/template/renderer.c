@@ -103,19 +103,10 @@ static uint64_t mark(uint64_t hash)
     return hash ? hash : 1;
 }
 
-/* Such a template has a new output each time, so only its inputs show whether it has changed. */
-static bool may_vary(struct str text)
-{
-    static const char *const functions[] = {"timestamp", "sprig_now", "sprig_rand", "sprig_uuid"};
-    for (size_t i = 0; text.n && i < ARRAY_LEN(functions); i++)
-        if (memmem(text.p, text.n, functions[i], strlen(functions[i])))
-            return true;
-    return false;
-}
-
 static void finish(struct render_file *f, struct str output)
 {
-    const bool is_unsteady = may_vary(f->t.text);
+    const bool shows_output = f->t.answers.n && f->t.text.n &&
+                              memmem(f->t.text.p, f->t.text.n, ".Output", strlen(".Output"));
     uint64_t inputs = 0;
     OBJS_FOR (const struct render_answer, x, f->t.answers) {
         if (f->used.n != f->t.answers.n && !strs_has(&f->used, x->key))
@@ -123,8 +114,8 @@ static void finish(struct render_file *f, struct str output)
         const struct str text =
             has_prefix(x->key, "secret ") ? vault_shown_without_request_id(x->text) : x->text;
         const uint64_t seed = hash_bytes(x->key, strlen(x->key), 1);
-        inputs += is_unsteady && key_lists_services(x->key) ? members_hash(text, f->t.text, seed)
-                                                            : hash_bytes(text.p, text.n, seed);
+        inputs += key_lists_services(x->key) ? members_hash(text, shows_output, seed)
+                                             : hash_bytes(text.p, text.n, seed);
     }
     f->output = output;
     f->marks = (struct render_marks){mark(inputs), mark(hash_bytes(output.p, output.n, 1))};

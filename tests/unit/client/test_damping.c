@@ -3,6 +3,7 @@
 #include "tests/unit/cmocka_all.h"
 
 #include "client/template/damping.h"
+#include "consul/query.h"
 
 static nsec_t now = NSEC_HOUR;
 
@@ -86,6 +87,34 @@ static void members_are_told_apart_in_each_kind_of_list(void **state)
     vec_free(&ids);
 }
 
+static uint64_t hash_of(const char *function, const char *response, bool with_output)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf json = {0};
+    const char *words[] = {function, "web"};
+    const struct strs key = {words, streq(function, "service") ? 2 : 1};
+    struct consul_query q;
+    assert_int_equal(consul_query_read(a, &key, &q, NULL), 0);
+    assert_int_equal(consul_query_answer(&q, 200, str_of(response), &json, NULL), 0);
+    return members_hash(buf_str(&json), with_output, 0);
+}
+
+#define CHECKED(port, run)                                                                         \
+    "[{\"Service\":{\"Port\":" #port "},\"Checks\":[{\"CheckID\":\"c\",\"Status\":\"passing\","    \
+    "\"Output\":\"" #run "\",\"ModifyIndex\":" #run "}]}]"
+
+static void the_order_of_tags_and_a_new_run_of_a_check_are_no_changes(void **state)
+{
+    assert_int_equal(hash_of("services", "{\"s\":[\"a\",\"b\"]}", false),
+                     hash_of("services", "{\"s\":[\"b\",\"a\"]}", false));
+    assert_int_equal(hash_of("service", CHECKED(80, 1), false),
+                     hash_of("service", CHECKED(80, 2), false));
+    assert_int_not_equal(hash_of("service", CHECKED(80, 1), true),
+                         hash_of("service", CHECKED(80, 2), true));
+    assert_int_not_equal(hash_of("service", CHECKED(80, 1), false),
+                         hash_of("service", CHECKED(81, 1), false));
+}
+
 static int set_up(void **state)
 {
     return !(*state = calloc(1, sizeof(struct damping)));
@@ -106,6 +135,7 @@ int main(void)
         TEST(a_member_that_returns_after_each_restart_is_awaited_for_a_limited_time),
         TEST(a_reader_of_its_own_service_waits_after_one_return),
         TEST(other_members_come_and_go_at_once),
+        cmocka_unit_test(the_order_of_tags_and_a_new_run_of_a_check_are_no_changes),
         cmocka_unit_test(members_are_told_apart_in_each_kind_of_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
