@@ -135,7 +135,8 @@ def test_a_new_agent_restarts_no_task_whose_credentials_are_valid(agent, vault, 
 
 
 @pytest.mark.parametrize("sidecar, work", [("false", "true"), ("true", "exec sleep 100000")])
-def test_after_a_reboot_a_task_waits_for_the_files_of_earlier_ones(agent, database, sidecar, work):
+@pytest.mark.usefixtures("database")
+def test_after_a_reboot_a_task_waits_for_the_files_of_earlier_ones(agent, vault, sidecar, work):
     """Vault keeps its data in memory, so the test takes from the agent only what a reboot would."""
     first = LIFE % ("prestart", sidecar) + ROLE % "plain" + template("text", to="secrets/own")
     first += template(USER % "app", "once = true", to="../alloc/f")
@@ -146,7 +147,12 @@ def test_after_a_reboot_a_task_waits_for_the_files_of_earlier_ones(agent, databa
     agent.stop()
     agent.host.run("systemctl", "stop", "nomad.slice")
     agent.host.run("umount", "--recursive", "--lazy", "/run/nomad/secrets")
+    vault.seal()
     ready(agent.start())
+    wait_until(lambda: said(agent, alloc, "does not renew", "p"), what="the outage")
+    agent.stop()
+    ready(agent.start())
+    vault.unseal()
     before, after = wait_starts(agent, alloc, 2)
     assert before != after == agent.host.read(alloc_path(agent, alloc, "alloc/f"))
     assert agent.host.read(alloc_path(agent, alloc, "p/secrets/own")) == "text"

@@ -147,6 +147,7 @@ static void encode_record(void *runner, struct buf *out)
     rec.network = ar->home.network ? &ar->home.network->status : NULL;
     out->failed = !a || (ar->allocs->ops->record && ar->allocs->ops->record(ar, a, &rec) < 0);
     for (size_t i = 0; !out->failed && i < ar->home.n_tasks; i++) {
+        rec.is_recovering |= alloc_task_is_recovering(ar, &ar->home.tasks[i]);
         struct task_record *t = model_new(&task_record_schema, a);
         out->failed = !t || task_runner_record(&ar->home.tasks[i], a, t) < 0 ||
                       objs_add(a, &rec.tasks, t) < 0;
@@ -389,6 +390,7 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
         ar->found = true;
         ar->received_at = rec->received_at;
         ar->resumed_at = now_wall();
+        ar->was_lost = rec->is_recovering;
         ar->removed = rec->removed;
         ar->disk_kept_until = rec->disk_kept_until;
         ar->timed_out = rec->timed_out;
@@ -650,6 +652,8 @@ static void go_on_tasks(struct alloc_runner *ar)
         (alloc_runner_awaits_setup(ar) && !alloc_runner_is_stopping(ar)))
         return;
     ar->phase = PHASE_ACTIVE;
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        task_runner_resume_completed(&ar->home.tasks[i]);
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         task_runner_resume(&ar->home.tasks[i], NULL);
 }

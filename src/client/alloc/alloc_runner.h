@@ -127,7 +127,7 @@ struct alloc_runner {
     int health;             /* TRI: deployment health as reported */
     bool was_healthy;    /* It was found healthy or has recovered. An in-place update keeps it. */
     bool checks_failing; /* It is reported as that field of the allocation. */
-    bool was_lost;       /* This agent has found it after a reboot. */
+    bool was_lost;       /* It had yet to recover from a reboot when this agent found it. */
     nsec_t received_at, health_at;
     nsec_t resumed_at; /* This agent took it over from an earlier one then, or it is 0. */
     struct client_timer *health_timer, *clock_timer;
@@ -311,4 +311,14 @@ static inline struct alloc_deployment_status alloc_runner_verdict(const struct a
     return (struct alloc_deployment_status){.healthy = (int8_t)ar->health,
                                             .timestamp = ar->health_at,
                                             .recovered = ar->health == 0 && ar->was_healthy};
+}
+
+/* Returns whether a task that has not completed is about to start for the first time since a
+ * reboot. */
+static inline bool alloc_task_is_recovering(const struct alloc_runner *ar,
+                                            const struct task_runner *tr)
+{
+    return ar->was_lost && tr->status.head.started_at < ar->resumed_at &&
+           ((tr->lost && task_fsm_has_unit(&tr->fsm)) || tr->fsm.state == TFS_SETUP ||
+            (tr->fsm.state == TFS_BACKOFF && tr->fsm.restart.next <= now_wall()));
 }

@@ -280,9 +280,7 @@ static bool is_recovering(const struct alloc_runner *ar, const struct task_runne
     if (tr->fsm.state == TFS_DEAD)
         return tr->lost &&
                (steps_wait_to_begin(&tr->steps, &step_secrets) || steps_are_refreshing(&tr->steps));
-    return tr->status.head.started_at < ar->resumed_at &&
-           ((tr->lost && task_fsm_has_unit(&tr->fsm)) || tr->fsm.state == TFS_SETUP ||
-            (tr->fsm.state == TFS_BACKOFF && tr->fsm.restart.next <= now_wall()));
+    return alloc_task_is_recovering(ar, tr);
 }
 
 /* The leases that a task has rendered for later ones do not survive a reboot. */

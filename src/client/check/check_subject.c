@@ -34,7 +34,8 @@ struct check_subject check_subject_of_group(const struct alloc_runner *ar)
         s.is_restarting |= own.is_restarting;
         if (alloc_task_role(tr->task) == ROLE_POSTSTART_SIDECAR && !own.is_paused) {
             awaits_a_task |= !tr->status.head.started_at;
-            if (tr->fsm.restart.count < 2) /* One that keeps crashing gets no further grace. */
+            /* One that keeps crashing gets no further grace. */
+            if (tr->fsm.restart.count < 2 || tr->fsm.was_triggered)
                 sidecar_started = MAX(sidecar_started, tr->status.head.started_at);
         }
         if (alloc_task_role(tr->task) != ROLE_MAIN || own.is_paused)

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "base/percent.h"
 #include "base/name.h"
+#include "base/percent.h"
 #include "client/check/grpc_health.h"
 #include "client/check/probe_limits.h"
 #include "net/owner.h"

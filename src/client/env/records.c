@@ -72,6 +72,7 @@ static const struct field alloc_record_fields[] = {
     F(12, setup_unfinished, "SetupUnfinished", NULL, FT_BOOL, N),
     F(13, disk_kept_until, "DiskKeptUntil", NULL, FT_TIME, N),
     F(14, dropped_services, "DroppedServices", NULL, FT_STRS, N),
+    F(15, is_recovering, "IsRecovering", NULL, FT_BOOL, N),
 };
 SCHEMA(alloc_record_schema, "AllocRecord", alloc_record_fields);
 #undef S

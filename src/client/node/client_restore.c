@@ -132,16 +132,18 @@ static void resume(struct alloc_runner *ar, const struct unit_item *items, size_
 {
     bool begun = false, lost = !has_slice(ar, items, n) || was_returning(ar);
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        ar->home.tasks[i].lost = lost;
+        ar->home.tasks[i].lost = lost || (ar->was_lost && ar->home.tasks[i].fsm.state == TFS_DEAD);
         if (lost)
             task_runner_secrets_lost(&ar->home.tasks[i]);
         if (lost && ar->home.tasks[i].fsm.state != TFS_DEAD)
             ar->phase = PHASE_HELD;
         begun |= has_attempt(&ar->home.tasks[i]);
     }
-    ar->was_lost = lost;
+    ar->was_lost |= lost;
     if (begun && !lost)
         ar->setup = SETUP_DONE;
+    for (size_t i = 0; i < ar->home.n_tasks && ar->phase != PHASE_HELD; i++)
+        task_runner_resume_completed(&ar->home.tasks[i]);
     for (size_t i = 0; i < ar->home.n_tasks && ar->phase != PHASE_HELD; i++)
         task_runner_resume(&ar->home.tasks[i], find_unit(&ar->home.tasks[i], items, n));
     client_soon(client_of(ar), ar);

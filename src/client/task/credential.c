@@ -141,11 +141,13 @@ int credential_begin(struct task_runner *tr, const struct credential_kind *kind,
 
 void credential_started(struct task_runner *tr, const struct credential_kind *kind)
 {
-    const struct credential *c = find_or_start(tr, kind);
+    struct credential *c = find_or_start(tr, kind);
     const bool has_lost_files = tr->lost && tr->fsm.state == TFS_DEAD;
     struct err err;
     if (c && c->lease.has_credential && has_lost_files && kind->write_files(tr, &err) < 0)
         task_runner_log(tr, LOGL_ERROR, "%s", err.text);
+    if (c && has_lost_files && !lease_is_valid(&c->lease))
+        lease_start(&c->lease, NULL); /* A token that is left to expire has no timer. */
     if (!c)
         task_runner_log(tr, LOGL_ERROR, "a token is not renewed: %s", strerror(ENOMEM));
 }

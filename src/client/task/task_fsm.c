@@ -110,7 +110,7 @@ static void after_attempt(struct turn *s, struct restart_cause cause)
         return;
     }
     cause.killed = s->f->killed;
-    cause.triggered = s->f->triggered;
+    cause.triggered = s->f->was_triggered = s->f->triggered;
     s->f->triggered = false;
     restart_decide(&s->f->restart, s->c->policy, s->c->on_success, &cause, s->e->now, s->e->seed,
                    &a);

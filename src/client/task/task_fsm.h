@@ -74,7 +74,8 @@ struct task_fsm {
     enum task_fsm_state state;
     struct restart_tracker restart;
     bool killed, triggered;
-    bool rerun; /* once its attempt is over it waits for its hook again */
+    bool was_triggered; /* The last attempt was ended on purpose. This is not recorded. */
+    bool rerun;         /* once its attempt is over it waits for its hook again */
 };
 
 const char *task_fsm_state_name(enum task_fsm_state s);

@@ -296,6 +296,16 @@ static void resume_unit(struct task_runner *tr, bool there)
         task_runner_stop_unit(tr);
 }
 
+void task_runner_resume_completed(struct task_runner *tr)
+{
+    if (tr->fsm.state != TFS_DEAD)
+        return;
+    if (tr->lost && task_keeps_credentials(tr))
+        steps_begin_row(&tr->steps, &step_secrets); /* The reboot has taken secrets/ away. */
+    else
+        resume_completed(tr);
+}
+
 void task_runner_resume(struct task_runner *tr, const struct unit_item *item)
 {
     switch (tr->fsm.state) {
@@ -321,12 +331,6 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item)
         if (item && item->state.main_pid)
             task_home_see_ooms(tr->home, tr);
         resume_unit(tr, item);
-        break;
-    case TFS_DEAD:
-        if (tr->lost && task_keeps_credentials(tr))
-            steps_begin_row(&tr->steps, &step_secrets); /* The reboot has taken secrets/ away. */
-        else
-            resume_completed(tr);
         break;
     default:
         break;

@@ -7,8 +7,6 @@
 
 static bool has_expired_token(const struct task_runner *tr)
 {
-    if (tr->task->vault && tr->task->vault->allow_token_expiration)
-        return false;
     OBJS_FOR (const struct token_record, t, tr->tokens.all)
         if (t->until && t->until <= now_wall() && !streq(t->name, TOKEN_VAULT_PREVIOUS))
             return true;

@@ -22,6 +22,8 @@ static uint64_t hash_field(struct val object, const char *name, uint64_t seed)
  * Nomad's registrations. */
 static bool is_ignored(struct val object, struct str name, bool with_output)
 {
+    if (!val_is_number(val_at(object, "ModifyIndex"))) /* Metadata has only strings. */
+        return false;
     if (str_eqz(name, "Status") || str_eqz(name, "Phase"))
         return val_get(object, str_of("AllocID"));
     if (str_eqz(name, "Output"))

@@ -244,12 +244,12 @@ static void take_file(struct one_template *o, const struct render_file *f)
     o->all->has_new_marks |= one_template_told(o).output && f->marks.output != o->marks.output;
     o->marks = f->marks;
     o->has_new_lease &= o->first_news != 0;
+    o->is_broken &= f->has_last_inputs && !one_template_job(o)->once;
     o->reads_token_file = false;
     OBJS_FOR (const struct render_answer, x, f->t.answers)
         o->reads_token_file |= answer_is_token_file(o->all->tr, x);
     if (f->has_last_inputs)
         return;
-    o->is_broken = false;
     drop_unread_keys(o, f);
     one_template_store_inputs(o, f);
     if (one_template_job(o)->once)
