@@ -53,6 +53,7 @@ static const struct field task_record_fields[] = {
     F(25, stop_at, "StopAt", NULL, FT_TIME, N),
     F(26, withdraws_group_services, "WithdrawsGroupServices", NULL, FT_BOOL, N),
     F(27, keeps_services, "KeepsServices", NULL, FT_BOOL, N),
+    F(28, was_triggered, "WasTriggered", NULL, FT_BOOL, N),
 };
 SCHEMA(task_record_schema, "TaskRecord", task_record_fields);
 #undef S

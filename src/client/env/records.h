@@ -51,7 +51,7 @@ struct task_record {
     struct ints templates;    /* task_runner.told */
     struct user_record *user; /* NULL: root, or not looked up yet */
     nsec_t stop_at;
-    bool withdraws_group_services, keeps_services;
+    bool withdraws_group_services, keeps_services, was_triggered;
 };
 
 struct alloc_record {

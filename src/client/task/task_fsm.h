@@ -74,7 +74,7 @@ struct task_fsm {
     enum task_fsm_state state;
     struct restart_tracker restart;
     bool killed, triggered;
-    bool was_triggered; /* The last attempt was ended on purpose. This is not recorded. */
+    bool was_triggered; /* The last attempt was ended on purpose. */
     bool rerun;         /* once its attempt is over it waits for its hook again */
 };
 

@@ -25,6 +25,7 @@ static void restore(struct task_runner *tr, const struct task_record *rec)
                                                rec->restart_next};
     tr->fsm.killed = rec->killed;
     tr->fsm.triggered = rec->triggered;
+    tr->fsm.was_triggered = rec->was_triggered;
     tr->fsm.rerun = rec->rerun;
     tr->restart_due = (enum restart_due)rec->restart_due;
     tr->stop_requested = rec->stop_requested;
@@ -142,6 +143,7 @@ int task_runner_record(const struct task_runner *tr, struct arena *a, struct tas
     ret->restart_next = tr->fsm.restart.next;
     ret->killed = tr->fsm.killed;
     ret->triggered = tr->fsm.triggered;
+    ret->was_triggered = tr->fsm.was_triggered;
     ret->rerun = tr->fsm.rerun;
     ret->restart_due = tr->restart_due;
     ret->setup_done = steps_are_done_once(&tr->steps);
