@@ -616,8 +616,8 @@ TASKS = [
     (
         "a new agent renders before it announces a token",
         "src/client/template/step.c",
-        " || !is_rendered(tt));",
-        ");",
+        "tt->state > TEMPLATES_AWAITED && is_outdated)",
+        "tt->state > TEMPLATES_AWAITED && is_outdated && is_rendered(tt))",
     ),
     (
         "Vault is asked whether it has revoked a lease",
