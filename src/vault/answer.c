@@ -89,6 +89,14 @@ bool vault_secret_is_rotated(const struct vault_answer *s)
                                     val_at(s->data, "rotation_schedule").type != VAL_NULL);
 }
 
+/* Vault rounds the last moments of a token down to 0. */
+nsec_t vault_token_life(const struct vault_answer *lookup)
+{
+    return *val_text_at(lookup->data, "expire_time")
+               ? MAX(seconds_at(lookup->data, "ttl"), NSEC_SEC)
+               : 0;
+}
+
 nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now)
 {
     nsec_t end = seconds_at(s->data, "expiration"), id_ttl = seconds_at(s->data, "secret_id_ttl");

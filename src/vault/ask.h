@@ -73,6 +73,8 @@ bool vault_says_revoked(int r, const struct err *err);
 
 /* ---- time ---- */
 
+/* Returns the time that a looked-up token has left, or 0 if it does not expire. */
+nsec_t vault_token_life(const struct vault_answer *lookup);
 /* How long it is good from `now` on (wall clock); 0: it says of no end. */
 nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now);
 /* Returns after which time a secret is renewed or read again: two thirds of its life, or its next

@@ -28,6 +28,7 @@ BLOCK = 'secret "s" {\n provider = "vault"\n path = "%s"\n}\n'
 LOGIN = 'env {\n LOGIN = "${secret.s.username} ${secret.s.password}"\n}\n'
 USER = '{{ (secret "database/creds/%s").Data.username }}'
 WORD = '{{ (secret "kv/word").Data.data.word }}'
+CLUSTER = 'vault {\n name = "%s"\n enabled = true\n address = "%s"\n token = "%s"\n}\n'
 VARIABLE = '{{ with nomadVar "nomad/jobs/%s" }}{{ .x }}{{ end }}'
 
 
@@ -179,3 +180,27 @@ def test_a_new_agent_uses_the_last_values_while_vault_is_sealed(agent, vault):
     assert wait_starts(agent, found["mixed"], 2) == ["one1", "one2"]
     assert wait_starts(agent, found["delayed"], 2) == ["one", "one"]
     wait_until(lambda: said(agent, found["mixed"], "cannot be updated"), what="the outage")
+
+
+def test_a_client_renews_the_token_with_which_it_creates_those_of_tasks(agent, vault):
+    vault.unseal()
+    rules = 'path "auth/token/create" { capabilities = ["update"] }'
+    vault.call("PUT", "sys/policies/acl/parent", {"policy": rules})
+
+    def cluster_with_token(name, **term):
+        reply = vault.call("POST", "auth/token/create", {"policies": ["parent", "app"]} | term)
+        token = reply["auth"]["client_token"]
+        agent.config += CLUSTER % (name, vault.address, token)
+        return token
+
+    agent.stop()
+    token = cluster_with_token("periodic", period="15s")
+    cluster_with_token("limited", ttl="15s", explicit_max_ttl="15s")
+    ready(agent.start())
+    agent.run_job(job("child", in_task='vault {\n cluster = "periodic"\n policies = ["app"]\n}'))
+    child = test_vault.token_of(agent, agent.wait_allocs("child")[0])
+    refusal = 'Vault "limited" cannot be renewed: HTTP status 403'
+    wait_until(lambda: refusal in agent.host.journal("nomad"), what="the end of the first term")
+    assert vault.lookup_token(token)["last_renewal_time"] and vault.lookup_token(child)
+    log = agent.host.journal("nomad")
+    assert log.count("near its maximum TTL") == 1 and '"periodic" cannot be' not in log

@@ -9,6 +9,7 @@
 #include "base/percent.h"
 #include "client/env/alloc_file.h"
 #include "client/node/client_internal.h"
+#include "client/vault/node_token.h"
 #include "model/job_services.h"
 #include "model/json.h"
 #include "model/table.h"
@@ -28,6 +29,7 @@ static SCHEMA(attributes_schema, "PeerAttributes", attribute_fields);
 struct peer {
     struct client *c;
     struct vault *vault; /* It is NULL for Consul. */
+    struct node_token *token;
     const char *name, *path;
     struct client_timer *timer;
     struct consul_call *consul_call;
@@ -159,7 +161,7 @@ static int add_peer(struct client *c, struct vault *vault)
         p->known = *(struct peer_attributes *)stored;
     if (!vault)
         apply_consul(p);
-    return 0;
+    return vault ? node_token_start(&c->env, vault, &p->token) : 0;
 }
 
 static void probe_consul(struct client *c)
@@ -194,12 +196,13 @@ void client_peers_free(struct client *c)
 {
     struct client_peers *all = take_ptr(c->peers);
     client_consul_free(c);
-    c->env.vaults = vaults_free(c->env.vaults);
     for (size_t i = 0; all && i < all->n; i++) {
+        node_token_free(all->items[i].token);
         env_timer_free(all->items[i].timer);
         arena_free(all->items[i].arena);
         free(all->items[i].error);
     }
+    c->env.vaults = vaults_free(c->env.vaults);
     free(all);
 }
 

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Renews `vault.token`, with which the node creates the tokens of tasks. Vault revokes those when
+ * their parent expires. Only the operator can replace it, so its problems go to the agent's log. */
+#pragma once
+#include "client/env/env.h"
+
+struct node_token;
+struct vault;
+
+/* Sets `*ret` to NULL if the cluster's configuration has no token. Returns 0 or -ENOMEM. */
+int node_token_start(const struct client_env *env, struct vault *vault, struct node_token **ret);
+/* Accepts NULL and returns NULL. The token stays valid. */
+struct node_token *node_token_free(struct node_token *t);
