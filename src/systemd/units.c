@@ -11,12 +11,15 @@
 
 #define CGROUP2_MAGIC 0x63677270
 
+#define SHUTDOWN_PATH SYSTEMD_PATH "/unit/shutdown_2etarget"
 #define SENDER "type='signal',sender='org.freedesktop.systemd1',"
 static const char *const matches[] = {
     SENDER "interface='" SYSTEMD_MANAGER "',member='JobRemoved'",
     SENDER "interface='" SYSTEMD_MANAGER "',member='UnitRemoved'",
     SENDER "interface='" DBUS_PROPERTIES "',member='PropertiesChanged',"
            "path_namespace='/org/freedesktop/systemd1/unit',arg0='" SYSTEMD_SERVICE "'",
+    SENDER "interface='" DBUS_PROPERTIES "',member='PropertiesChanged',"
+           "path='" SHUTDOWN_PATH "',arg0='" SYSTEMD_UNIT "'",
     NULL,
 };
 
@@ -193,10 +196,26 @@ static void properties_changed(struct units *u, sd_bus_message *m)
         units_watch_changed(w, m);
 }
 
+static void up_cb(void *user);
+
+/* systemd announces the job of shutdown.target before it stops the first unit. */
+static void shutdown_changed(struct units *u, sd_bus_message *m)
+{
+    struct unit_state state = {0};
+    if (sd_bus_message_skip(m, "s") < 0 || unit_state_read(&state, m) < 0)
+        return;
+    if (state.job || streq(state.active, "active"))
+        u->is_shutting_down = true;
+    else if (u->is_shutting_down) /* The shutdown has been canceled. */
+        up_cb(u);
+}
+
 static void signal_cb(void *user, sd_bus_message *m)
 {
     struct units *u = user;
-    if (sd_bus_message_is_signal(m, DBUS_PROPERTIES, "PropertiesChanged"))
+    if (streq(sd_bus_message_get_path(m), SHUTDOWN_PATH))
+        shutdown_changed(u, m);
+    else if (sd_bus_message_is_signal(m, DBUS_PROPERTIES, "PropertiesChanged"))
         properties_changed(u, m);
     else if (sd_bus_message_is_signal(m, SYSTEMD_MANAGER, "JobRemoved"))
         job_removed(u, m);
@@ -230,6 +249,7 @@ static void resume_ops(struct units *u)
 static void up_cb(void *user)
 {
     struct units *u = user;
+    u->is_shutting_down = false;
     units_ask_order(u);
     resume_ops(u);
     units_watch_ask_all(u);
@@ -287,7 +307,7 @@ struct units *units_free(struct units *u)
 
 bool units_is_up(const struct units *u)
 {
-    return bus_is_up(u->bus);
+    return bus_is_up(u->bus) && !u->is_shutting_down;
 }
 
 void units_cancel(struct units *u, void *user)

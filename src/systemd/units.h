@@ -22,6 +22,8 @@ struct units_ops {
 
 int units_create(uv_loop_t *loop, const struct units_ops *ops, void *user, struct units **ret);
 struct units *units_free(struct units *u); /* watches must be freed before; drops callbacks */
+/* Returns false while the bus is away, and while the machine shuts down. Nothing starts then, and
+ * the exits that a shutdown causes are not reported, so the next agent finds those units lost. */
 bool units_is_up(const struct units *u);
 /* Drops every callback registered with this user pointer (the calls themselves go on). */
 void units_cancel(struct units *u, void *user);

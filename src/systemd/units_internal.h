@@ -31,8 +31,9 @@ struct units {
     unsigned starts_in_flight;
     struct list waiting_stops; /* unit_op.stop_node */
     unsigned stops_in_flight;
-    unsigned warned;     /* controllers already reported missing, enum limits_controller bits */
-    bool root_has_order; /* see unit_props_of_spec() */
+    unsigned warned;       /* controllers already reported missing, enum limits_controller bits */
+    bool root_has_order;   /* see unit_props_of_spec() */
+    bool is_shutting_down; /* The machine is going down. */
     bool freed;
 };
 

@@ -36,7 +36,8 @@ static void decide(struct unit_watch *w)
     const struct unit_decide d = {.launched = w->launched,
                                   .stop_requested = w->stop_requested,
                                   .launch = units_launch_progress(w->launch_fd)};
-    if (w->told || !w->armed || !unit_exit_decide(&w->state, &d, &ex))
+    if (w->told || !w->armed || (w->u->is_shutting_down && !w->stop_requested) ||
+        !unit_exit_decide(&w->state, &d, &ex))
         return;
     w->told = true;
     struct unit_state state = w->state;
@@ -99,6 +100,8 @@ void units_watch_stop_requested(struct units *u, const char *name)
     struct unit_watch *w = map_get(&u->watches, str_of(name));
     if (w)
         w->stop_requested = true;
+    if (w && w->armed && u->is_shutting_down) /* Its exit may have been held back. */
+        (void)ask(w);
 }
 
 void units_watch_started(struct units *u, const char *name, const struct unit_state *state,

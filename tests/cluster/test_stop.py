@@ -10,7 +10,7 @@ import pytest
 from cluster import wait_until
 from conftest import boot, drop, need_binary
 from dockerd import IMAGE, SOCKET, api, run
-from jobs import CONFIG, job, ready
+from jobs import CONFIG, job, ready, said
 
 THREADS_LEFT = f"{cluster.ROOT}/build-san/tests/cluster/threads_left.so"
 # It is there, and its answers never end.
@@ -148,4 +148,23 @@ def test_tasks_end_before_what_they_need_when_the_machine_goes_down(packaged):
     assert logged == "task\n"
     ended = host.read("/var/lib/ended").split()
     assert (ended[0], sorted(ended[1:])) == ("task", parts)
+    drop(host)
+
+
+def test_work_that_a_reboot_interrupts_is_not_done():
+    """Another unit keeps the agent running until its task has obeyed the shutdown."""
+    need_binary()
+    host = boot("late")
+    agent = ready(cluster.Agent(host, args=[], config=CONFIG).start())
+    work = "trap 'exit 0' INT; echo $$ >>/var/lib/runs; sleep 100000 & wait"
+    agent.run_job(job("work", work, kind="batch"))
+    (alloc,) = agent.wait_allocs("work")
+    pid = wait_until(lambda: host.read("/var/lib/runs").strip(), what="the first run")
+    waits = f"while [ -e /proc/{pid} ]; do sleep 0.1; done; {cluster.NOMAD} job status work"
+    properties = ["After=nomad.service", f"ExecStop=/bin/sh -c '{waits}'"]
+    host.start_unit("late", "sleep", "infinity", properties=properties)
+    host.restart()
+    ready(agent.start())
+    wait_until(lambda: len(host.read("/var/lib/runs").split()) == 2, what="the second run")
+    assert said(agent, alloc, "the host restarted")
     drop(host)
