@@ -12,6 +12,7 @@
 #define UNIX_SCHEME "unix://"
 #define DEFAULT_TIMEOUT (5 * NSEC_SEC)
 #define CONNECT_TIMEOUT_MS 10000L
+#define CA_CACHE_SECONDS 5L
 #define DEFAULT_MAX_RESPONSE ((size_t)16 << 20)
 
 struct remote {
@@ -206,6 +207,8 @@ static void set_tls(const struct remote *c, CURL *h, const char *ca)
     struct curl_blob blob = {(void *)(uintptr_t)ca, strlen(nonull(ca)), CURL_BLOB_COPY};
     curl_easy_setopt(h, CURLOPT_CAPATH, NULL); /* Its default is the machine's directory. */
     curl_easy_setopt(h, CURLOPT_CAINFO, isempty(c->cf.ca_file) ? NULL : c->cf.ca_file);
+    if (!isempty(c->cf.ca_file)) /* libcurl would not notice a new file for a day. */
+        curl_easy_setopt(h, CURLOPT_CA_CACHE_TIMEOUT, CA_CACHE_SECONDS);
     if (blob.len)
         curl_easy_setopt(h, CURLOPT_CAINFO_BLOB, &blob);
     else if (!isempty(c->cf.ca_path))

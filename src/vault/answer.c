@@ -43,6 +43,10 @@ static int refuse(int status, struct val answer, struct err *err)
             : status == 403 || status == 401                                  ? -EACCES
             : status < 400 || status == 412 || status == 429 || status >= 472 ? -EAGAIN
                                                                               : -EINVAL;
+    /* A proxy in front of Vault may respond with any status while Vault is away. */
+    if (r != -EAGAIN && val_at(answer, "errors").type != VAL_LIST &&
+        !*val_text_at(answer, "request_id"))
+        return err_set(err, -EAGAIN, "HTTP status %d: the answer is not Vault's", status);
     add_errors(&b, answer);
     return err_set(err, r, "HTTP status %d%s%s", status, b.n ? ": " : "", nonull(b.p));
 }
@@ -85,8 +89,9 @@ bool vault_says_revoked(int r, const struct err *err)
 
 bool vault_secret_is_rotated(const struct vault_answer *s)
 {
-    return isempty(s->lease_id) && (val_at(s->data, "rotation_period").type != VAL_NULL ||
-                                    val_at(s->data, "rotation_schedule").type != VAL_NULL);
+    return isempty(s->lease_id) && !s->lease &&
+           (val_at(s->data, "rotation_period").type != VAL_NULL ||
+            val_at(s->data, "rotation_schedule").type != VAL_NULL);
 }
 
 /* Vault rounds the last moments of a token down to 0. */
@@ -102,6 +107,8 @@ nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now)
     nsec_t end = seconds_at(s->data, "expiration"), id_ttl = seconds_at(s->data, "secret_id_ttl");
     if (!isempty(s->lease_id) || !isempty(s->token))
         return s->lease;
+    if (s->lease) /* It is from a KV store of version 1, whose items may have any name. */
+        return 0;
     if (val_at(s->data, "certificate").type == VAL_STR && end > now)
         return end - now;
     if (val_at(s->data, "secret_id").type == VAL_STR && id_ttl > 0)

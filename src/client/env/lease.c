@@ -90,7 +90,7 @@ static void succeed(struct lease *l)
 void lease_acquired(struct lease *l, const struct lease_term *term)
 {
     set_term(l, term);
-    l->was_confirmed = false;
+    l->granted = 0;
     succeed(l);
 }
 
@@ -108,7 +108,7 @@ void lease_renewed(struct lease *l, nsec_t life, bool is_renewable)
 
 void lease_verified(struct lease *l)
 {
-    l->was_confirmed = true;
+    l->granted |= 1U << l->action;
     succeed(l);
 }
 
@@ -126,7 +126,7 @@ void lease_failed(struct lease *l, int r, const char *error)
         return;
     }
     /* A refusal may also mean that the credential is not allowed to make such requests. */
-    if (r == -ENOENT || (r == -EACCES && l->was_confirmed))
+    if (r == -ENOENT || (r == -EACCES && l->granted & 1U << l->action))
         l->has_credential = false;
     else if (l->action == LEASE_RENEW)
         l->term.is_renewable = false;

@@ -39,7 +39,7 @@ struct lease {
     enum lease_action action; /* That of the current or last request. */
     struct lease_term term;
     bool has_credential;
-    bool was_confirmed; /* The issuer has renewed or verified this credential. */
+    unsigned granted; /* The actions that have succeeded with this credential, as bits. */
     unsigned failures;
     nsec_t requested_at;        /* By the wall clock. */
     nsec_t due_mono, verify_at; /* Monotonic, because the wall clock can be set back. */

@@ -148,6 +148,8 @@ static nsec_t time_comes(void)
     return clock_env.now - begin;
 }
 
+#define DENIED "{\"errors\":[\"permission denied\"]}"
+
 static void vault_says(int status, const char *body)
 {
     seen.then(seen.user, status, str_of(body));
@@ -195,7 +197,7 @@ static void a_request_waits_for_a_slot_and_holds_it_until_the_answer(void **stat
     assert_string_equal(seen.asked, "");
     seen.slots_are_taken = false;
     seen.grant(w->own, NULL);
-    vault_says(403, "");
+    vault_says(403, DENIED);
     assert_int_equal(seen.slots, 1);
     vault_says(200, "{\"data\":{\"a\":\"b\"}}");
     assert_int_equal(seen.slots, 0);
@@ -206,7 +208,7 @@ static void a_lease_is_renewed_until_that_adds_little(void **state)
 {
     struct template_watch *w = begin("secret database/creds/app");
     time_comes();
-    vault_says(403, "");
+    vault_says(403, DENIED);
     assert_string_equal(seen.asked, "GET /v1/database/creds/app");
     vault_says(200, "{\"lease_id\":\"l/1\",\"lease_duration\":3600,\"renewable\":true,"
                     "\"data\":{\"username\":\"u\"}}");
@@ -234,7 +236,7 @@ static struct template_watch *begin_user(void)
 {
     struct template_watch *w = begin("secret database/creds/app");
     time_comes();
-    vault_says(403, "");
+    vault_says(403, DENIED);
     vault_says(200, USER(1));
     return w;
 }
@@ -255,7 +257,7 @@ static void what_was_made_for_a_task_outlives_the_agent(void **state)
     vault_says(400, "{\"errors\":[\"lease not found\"]}"); /* revoked meanwhile */
     assert_in_range(w->valid_until, 1, now_wall());
     time_comes();
-    vault_says(403, "");
+    vault_says(403, DENIED);
     vault_says(200, USER(2));
     template_source_vault.end(w);
     token.jwt = "hvs.other"; /* what was made for one ends with it */
@@ -297,18 +299,30 @@ static void a_new_token_replaces_leases_but_not_certificates(void **state)
 
 static void a_revoked_lease_is_noticed_and_a_forbidden_lookup_is_not_taken_for_one(void **state)
 {
-    static const char denied[] = "{\"errors\":[\"permission denied\"]}";
     struct template_watch *w = begin_user();
     assert_in_range(time_comes(), 4 * NSEC_MIN, 5 * NSEC_MIN);
-    vault_says(403, denied);
+    vault_says(403, DENIED);
     time_comes();
     assert_string_equal(seen.asked, "POST /v1/sys/leases/lookup");
     vault_says(400, "{\"errors\":[\"invalid lease\"]}");
     assert_int_equal(time_comes(), 0);
     assert_string_equal(seen.asked, "GET /v1/database/creds/app");
-    vault_says(403, denied);
+    vault_says(403, DENIED);
     assert_string_equal(seen.trouble, "HTTP status 403: permission denied");
     assert_int_equal(seen.doubts, 1);
+    template_source_vault.end(w);
+}
+
+static void a_lease_that_may_be_renewed_but_not_looked_up_is_kept(void **state)
+{
+    struct template_watch *w = begin_user();
+    for (int renewals = 0; renewals < 2;) {
+        time_comes();
+        assert_true(has_prefix(seen.asked, "POST /v1/sys/leases/"));
+        const bool renews = has_suffix(seen.asked, "/renew");
+        renewals += renews;
+        vault_says(renews ? 200 : 403, renews ? USER(1) : DENIED);
+    }
     template_source_vault.end(w);
 }
 
@@ -330,7 +344,7 @@ static void a_static_role_changes_with_its_password_and_not_with_its_countdown(v
 {
     struct template_watch *w = begin("secret database/static-creds/app");
     time_comes();
-    vault_says(403, "");
+    vault_says(403, DENIED);
     vault_says(200, STATIC_ROLE("one", 100));
     time_comes();
     vault_says(200, STATIC_ROLE("one", 0));
@@ -347,7 +361,7 @@ static void a_token_in_a_secret_renews_itself(void **state)
 {
     struct template_watch *w = begin("secret auth/token/create ttl=1h");
     time_comes();
-    vault_says(403, "");
+    vault_says(403, DENIED);
     vault_says(
         200,
         "{\"auth\":{\"client_token\":\"hvs.child\",\"lease_duration\":3600,\"renewable\":true}}");
@@ -457,6 +471,7 @@ int main(void)
         cmocka_unit_test(what_was_made_for_a_task_outlives_the_agent),
         cmocka_unit_test(a_new_token_replaces_leases_but_not_certificates),
         cmocka_unit_test(a_revoked_lease_is_noticed_and_a_forbidden_lookup_is_not_taken_for_one),
+        cmocka_unit_test(a_lease_that_may_be_renewed_but_not_looked_up_is_kept),
         cmocka_unit_test(a_renewal_is_repeated_while_the_database_is_away),
         cmocka_unit_test(a_static_role_changes_with_its_password_and_not_with_its_countdown),
         cmocka_unit_test(a_token_in_a_secret_renews_itself),

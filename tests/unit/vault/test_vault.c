@@ -171,6 +171,9 @@ static void answers_say_what_to_do_next(void **state)
         {400, "{\"errors\":[\"role \\\"x\\\" could not be found\", 7]}", -EINVAL,
          "HTTP status 400: role \"x\" could not be found"},
         {503, "{\"errors\":[\"Vault is sealed\"]}", -EAGAIN, "HTTP status 503: Vault is sealed"},
+        {404, "{\"request_id\":\"1\",\"data\":{}}", -ENOENT, "HTTP status 404"},
+        {404, "404 page not found", -EAGAIN, "HTTP status 404: the answer is not Vault's"},
+        {403, "{\"message\":\"x\"}", -EAGAIN, "HTTP status 403: the answer is not Vault's"},
         {429, "", -EAGAIN, "HTTP status 429"},
     };
     cleanup_arena struct arena *a = arena_new(0);
@@ -211,6 +214,9 @@ static void secrets_are_read_anew_before_they_end(void **state)
         {"{\"lease_id\":\"db/1\",\"lease_duration\":3600,\"data\":{}}", 40 * NSEC_MIN},
         {"{\"lease_duration\":2764800,\"data\":{\"a\":\"b\"}}", 5 * NSEC_MIN}, /* KV, version 1 */
         {"{\"lease_duration\":60,\"data\":{\"ttl\":\"1m\"}}", NSEC_MIN},
+        {"{\"lease_duration\":600,\"data\":{\"rotation_period\":\"90d\"}}", 5 * NSEC_MIN},
+        {"{\"lease_duration\":600,\"data\":{\"certificate\":\"x\",\"expiration\":4000}}",
+         5 * NSEC_MIN},
         {"{\"lease_duration\":0,\"data\":{\"data\":{}}}", 5 * NSEC_MIN},
         {"{\"data\":{\"certificate\":\"x\",\"expiration\":4000}}", 2000 * NSEC_SEC},
         {"{\"data\":{\"certificate\":\"x\",\"expiration\":\"4000\"}}", 2000 * NSEC_SEC},
