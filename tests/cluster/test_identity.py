@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Who a task is: its signed identities, their renewal, and the API by the task's socket."""
 
+import fleet
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
@@ -165,3 +166,15 @@ def test_a_key_that_a_task_may_need_is_removed_only_by_force(agent):
     assert status == 400 and "running allocations" in text
     assert agent.http("DELETE", f"{path}?force=true")[0] == 200
     purge(agent, "signed")
+
+
+def test_an_expired_identity_that_the_task_does_not_see_delays_no_restart(hosts):
+    need_binary()
+    server, client = fleet.start(hosts(2))
+    blocks = 'identity {\n name = "vault_other"\n aud = ["a"]\n ttl = "2s"\n}\n'
+    blocks += 'restart {\n attempts = 1\n delay = "3s"\n}'
+    server.run_job(job("unseen", "echo $$ >>/run/starts; exec sleep 100000", in_task=blocks))
+    pid = wait_until(lambda: client.host.read("/run/starts").strip(), what="the first start")
+    server.stop()
+    client.host.run("kill", pid)
+    wait_until(lambda: len(client.host.read("/run/starts").split()) == 2, what="the second start")

@@ -182,6 +182,24 @@ def test_a_script_that_ends_with_the_agent_is_run_again(agent):
     purge(agent, "again")
 
 
+def test_runs_of_a_script_do_not_overlap(agent):
+    """The second template's script shows when the task has been notified of a change."""
+    put(agent, "serial", word=1)
+    text = VALUE % ("serial", "word")
+    quick = BLOCKED_SCRIPT.replace(">>began; until [ -e go ]", ">>notified; until true")
+    both = template(text, more=BLOCKED_SCRIPT) + template(text, "local/y", quick)
+    agent.run_job(job("serial", in_task=both))
+    (alloc,) = agent.wait_allocs("serial")
+    for changes in (1, 2, 3):
+        put(agent, "serial", word=1 + changes)
+        wait_lines(agent, alloc, "notified", changes)
+    assert read(agent, alloc, "local/began") == "\n"
+    agent.host.write(alloc_path(agent, alloc, "t/local/go"), "")
+    wait_until(lambda: len(messages(agent, alloc, "Task hook message")) == 5, what="all runs")
+    assert read(agent, alloc, "local/began") == "\n\n"
+    purge(agent, "serial")
+
+
 def test_a_restart_that_the_next_agent_completes_has_the_new_variables(agent):
     put(agent, "late", word="one")
     text = template("WORD=" + VALUE % ("late", "word"), more='env = true\n splay = "0s"')

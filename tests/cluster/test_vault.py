@@ -184,6 +184,8 @@ def test_ca_file_replaces_the_authorities_of_the_system(agent):
     assert "vault.pinned.version" not in attributes()
     wait_until(lambda: metric(agent, "nomad.client.vault.up", cluster="pinned") == 0, what="down")
     assert 'Vault "pinned" is unavailable: SSL certificate' in agent.host.journal("nomad")
+    agent.host.run("cp", Vault.CERTIFICATE, "/etc/peers/other.crt")
+    wait_until(lambda: "vault.pinned.version" in attributes(), what="the new file to count")
 
 
 READS = """
@@ -214,6 +216,9 @@ def slow(agent, vault, database):
     vault.call("POST", "kv/data/word", {"data": {"word": "one"}})
     blocks = {
         "late": READS % ("periodic", 'nomadVar "nomad/jobs/late"', LATE_WORD) + SHORT_IDENTITY,
+        "expiring": (READS % ("periodic", 'nomadVar "nomad/jobs/expiring"', LATE_WORD)).replace(
+            "vault {", "vault {\n allow_token_expiration = true"
+        ),
         "batch": READS % ("batch", 'secret "kv/word"', ".Data.data.word"),
         "slow": READS % ("plain", 'secret "database/creds/slow"', ".Data.username"),
         "denied": READS % ("plain", 'pkiCert "pki/issue/brief" "common_name=a.example"', ".Cert"),
@@ -276,6 +281,17 @@ def test_tokens_are_renewed_while_the_task_waits_for_a_variable(agent, vault, sl
     expiry = json.loads(base64.urlsafe_b64decode(claims + "=="))["exp"]
     assert expiry > events(agent, alloc, "Started")[0]["Time"] / 1e9
     purge(agent, "late")
+
+
+def test_a_token_is_left_to_expire_only_once_its_task_has_started(agent, vault, slow):
+    alloc, token = slow["expiring"]
+    created = vault.lookup_token(token)["creation_time"]
+    wait_until(lambda: vault.lookup_token(token)["last_renewal_time"] > created + 12, what="age")
+    agent.cli("var", "put", "nomad/jobs/expiring", "path=kv/word")
+    agent.wait_allocs("expiring")
+    wait_until(lambda: not vault.lookup_token(token), what="the token to expire")
+    assert (token_of(agent, alloc), count(agent, alloc, "starts")) == (token, 1)
+    purge(agent, "expiring")
 
 
 def test_a_batch_token_is_replaced_before_it_expires(agent, vault, slow):

@@ -100,6 +100,8 @@ static int request(struct credential *c, enum lease_action action, struct err *e
     if (!env->consul || !identity)
         return err_set(err, -EACCES,
                        identity ? "this node's configuration names none" : "it has no identity");
+    if (action == LEASE_ACQUIRE && token_has_expired(identity))
+        return err_set(err, -EAGAIN, "the task's identity has expired");
     if (action == LEASE_ACQUIRE) {
         consul_login_write(&(struct consul_login){env->config.consul_auth_method, identity->jwt,
                                                   tr->task->name, UUID_Z(&env->node_id)},

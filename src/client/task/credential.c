@@ -11,9 +11,11 @@ static struct credential *credential_of(struct lease *l)
 static int send_request(struct lease *l, enum lease_action action, struct err *err)
 {
     struct credential *c = credential_of(l);
-    if (task_keeps_credentials(c->tr))
+    if (task_keeps_credentials(c->tr) &&
+        !(c->kind->is_left_to_expire && c->kind->is_left_to_expire(c)))
         return c->kind->request(c, action, err);
     l->state = LEASE_STOPPED;
+    (void)task_outage_set_quietly(c->tr, c->kind->outage, NULL);
     return 0;
 }
 
@@ -35,15 +37,22 @@ static void end_wait(struct credential *c, int r, struct step_failure *f)
     steps_went(&c->tr->steps, r, f);
 }
 
+/* Returns whether a start continues although the issuer is unreachable. */
+static bool can_start_without_issuer(const struct credential *c, nsec_t waited)
+{
+    return lease_is_valid(&c->lease) || (c->lease.has_credential && c->kind->accepts_expired &&
+                                         c->kind->accepts_expired(c->tr, waited));
+}
+
 static void report_failure(struct credential *c, int r, const char *error)
 {
-    const nsec_t limit = c->kind->start_timeout;
     struct step_failure f = {.note = NOTE_SETUP_FAILURE};
     struct err issuer, text;
     err_set(&issuer, 0, c->cluster ? "%s \"%s\"" : "%s%.0s", c->kind->issuer, nonull(c->cluster));
-    const bool blocks_start = c->awaited_since && !lease_is_valid(&c->lease);
     const bool is_refused = r != -EAGAIN && r != -ENOMEM;
-    if (blocks_start && (is_refused || (limit && now_mono() - c->awaited_since > limit))) {
+    const bool blocks_start =
+        c->awaited_since && !can_start_without_issuer(c, now_mono() - c->awaited_since);
+    if (blocks_start && is_refused) {
         end_wait(c, err_set(&f.err, r, "%s gives it no token: %s", issuer.text, error), &f);
         return;
     }
@@ -131,10 +140,9 @@ int credential_begin(struct task_runner *tr, const struct credential_kind *kind,
     struct credential *c = find_or_start(tr, kind);
     if (!c)
         return -ENOMEM;
-    if (!lease_needs_replacement(&c->lease) || (lease_is_valid(&c->lease) && c->lease.failures))
+    if (!lease_needs_replacement(&c->lease) ||
+        (c->lease.failures && can_start_without_issuer(c, 0)))
         return kind->write_files(tr, &f->err);
-    if (c->lease.state == LEASE_HELD && !lease_is_valid(&c->lease))
-        lease_start(&c->lease, NULL); /* A token that is left to expire has no timer. */
     c->awaited_since = now_mono();
     return STEP_WAITS;
 }
@@ -146,8 +154,6 @@ void credential_started(struct task_runner *tr, const struct credential_kind *ki
     struct err err;
     if (c && c->lease.has_credential && has_lost_files && kind->write_files(tr, &err) < 0)
         task_runner_log(tr, LOGL_ERROR, "%s", err.text);
-    if (c && has_lost_files && !lease_is_valid(&c->lease))
-        lease_start(&c->lease, NULL); /* A token that is left to expire has no timer. */
     if (!c)
         task_runner_log(tr, LOGL_ERROR, "a token is not renewed: %s", strerror(ENOMEM));
 }

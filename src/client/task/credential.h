@@ -14,8 +14,11 @@ struct credential_kind {
     enum task_outage outage;
     const char *token;  /* The name of its record. It is NULL for a kind that only acquires. */
     const char *issuer; /* For messages. */
-    /* A start fails when the issuer has been unreachable for this long. 0 means that it waits. */
-    nsec_t start_timeout;
+    /* Returns whether a start that has waited this long for an unreachable issuer continues with
+     * the expired token. If this is NULL, it waits. */
+    bool (*accepts_expired)(const struct task_runner *tr, nsec_t waited);
+    /* Returns whether the token is not to be renewed or replaced for now. It may be NULL. */
+    bool (*is_left_to_expire)(const struct credential *c);
     /* Returns false if the task has no token yet. */
     bool (*stored_term)(const struct task_runner *tr, struct lease_term *ret);
     /* As in struct lease_ops. A new token is handed to credential_acquired(). */

@@ -103,9 +103,19 @@ static void cancel(struct credential *c)
     c->tr->home->env->calls->drop(c->call);
 }
 
+/* An identity that only the node uses delays no start. For the others it waits as Nomad does. */
+static bool accepts_expired(const struct task_runner *tr, nsec_t waited)
+{
+    const struct identity *i;
+    for (size_t n = 0; waited < NSEC_MIN && (i = task_identity(tr->task, &n));)
+        if ((i->env || i->file) && token_has_expired(token_find(&tr->tokens.all, i->name)))
+            return false;
+    return true;
+}
+
 static const struct credential_kind kind = {.outage = OUTAGE_IDENTITY,
                                             .issuer = "the cluster",
-                                            .start_timeout = NSEC_MIN,
+                                            .accepts_expired = accepts_expired,
                                             .stored_term = stored_term,
                                             .request = request,
                                             .cancel = cancel,

@@ -60,6 +60,11 @@ struct token_record *token_held(const struct objs *tokens, const char *name)
     return NULL;
 }
 
+bool token_has_expired(const struct token_record *t)
+{
+    return !t || (t->until && t->until <= now_wall());
+}
+
 nsec_t token_half(const struct token_record *t)
 {
     if (t->is_due)

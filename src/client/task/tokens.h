@@ -30,6 +30,8 @@ void tokens_free(struct token_list *l);
 const struct token_record *token_find(const struct objs *tokens, const char *name);
 /* The same, but a token that has been revoked counts as missing. */
 struct token_record *token_held(const struct objs *tokens, const char *name);
+/* A token that is NULL counts as expired. */
+bool token_has_expired(const struct token_record *t);
 /* When half of its life is over; INT64_MAX: it does not end. */
 nsec_t token_half(const struct token_record *t);
 /* Makes the tokens due that were signed before that time, unless a new one would restart the task.

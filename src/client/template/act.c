@@ -8,11 +8,11 @@
 #include "client/template/parts.h"
 
 struct script_run {
-    struct list node;
     struct one_template *of;
     struct service_check command; /* as the runner of scripts takes it; its texts are in: */
     struct arena *a;
     bool fails_task;
+    bool is_outdated; /* The file has changed again since the script has started. */
     struct check_script *run;
 };
 
@@ -114,9 +114,7 @@ nsec_t templates_follow_changes(struct task_templates *tt, nsec_t now)
 
 static void run_free(struct script_run *s)
 {
-    if (s->of->last_script == s)
-        s->of->last_script = NULL;
-    list_del(&s->node);
+    s->of->script = NULL;
     check_script_cancel(s->run);
     arena_free(s->a);
     free(s);
@@ -134,10 +132,13 @@ static const char *words(struct arena *a, const struct service_check *c)
     return nonull(strs_join(a, &c->args));
 }
 
+static void run_script(struct one_template *o);
+
 static void on_script_end(void *user, const struct check_finding *f)
 {
     struct script_run *s = user;
-    struct task_runner *tr = s->of->all->tr;
+    struct one_template *o = s->of;
+    struct task_runner *tr = o->all->tr;
     const char *command = s->command.command, *args = words(s->a, &s->command);
     bool fine = f->code == 0, killed = !fine && s->fails_task;
     const char *text =
@@ -156,10 +157,11 @@ static void on_script_end(void *user, const struct check_finding *f)
     task_runner_note(
         tr, &(struct task_note){.type = fine ? NOTE_HOOK_MESSAGE : NOTE_HOOK_FAILED, .text = text});
     task_changed(tr);
-    if (s->of->last_script == s)
-        set_awaits_script(s->of, false);
+    set_awaits_script(o, s->is_outdated && !killed);
     s->run = NULL;
     run_free(s);
+    if (o->awaits_script)
+        run_script(o);
     if (killed)
         task_runner_kill(
             tr,
@@ -184,8 +186,7 @@ static int start_script(struct one_template *o, const struct change_script *c)
         .a = a,
         .fails_task = own->fail_on_error,
         .command = {.command = own->command, .args = own->args, .timeout = own->timeout}};
-    list_add_tail(&o->all->scripts, &s->node);
-    o->last_script = s;
+    o->script = s;
     int r = check_script_start(o->all->tr, &s->command, 0, on_script_end, s, &s->run);
     set_awaits_script(o, r == 0);
     if (r < 0)
@@ -198,9 +199,9 @@ static void run_script(struct one_template *o)
     const struct template *t = one_template_job(o);
     if (!streq(t->change_mode, "script") || !t->change_script)
         return;
-    if (o->last_script && check_script_is_waiting(o->last_script->run))
-        return; /* That run will see this change too. */
-    if (start_script(o, t->change_script) < 0)
+    if (o->script) /* A run that still waits will see this change too. */
+        o->script->is_outdated = !check_script_is_waiting(o->script->run);
+    else if (start_script(o, t->change_script) < 0)
         task_runner_note(o->all->tr,
                          &(struct task_note){.type = NOTE_HOOK_FAILED,
                                              .text = "Template failed to run a script on "
@@ -216,8 +217,9 @@ void templates_run_due_scripts(struct task_templates *tt)
 
 void templates_end_scripts(struct task_templates *tt)
 {
-    list_for_each_safe (it, &tt->scripts)
-        run_free(list_item(it, struct script_run, node));
+    for (size_t i = 0; i < tt->n; i++)
+        if (tt->items[i].script)
+            run_free(tt->items[i].script);
 }
 
 /* ---- all of it ---- */

@@ -3,14 +3,22 @@
  * changes, but the other tasks may read those in the shared directory. */
 #include "client/template/parts.h"
 
-#define REBOOT_WAIT NSEC_MIN
-
 static bool has_expired_token(const struct task_runner *tr)
 {
     OBJS_FOR (const struct token_record, t, tr->tokens.all)
-        if (t->until && t->until <= now_wall() && !streq(t->name, TOKEN_VAULT_PREVIOUS))
+        if (token_has_expired(t) && !streq(t->name, TOKEN_VAULT_PREVIOUS))
             return true;
     return false;
+}
+
+/* No wait would help a template that has an error. */
+static bool awaits_credentials(const struct one_template *o)
+{
+    bool has_credential = o->reads_token_file;
+    list_for_each (it, &o->needs)
+        has_credential |= template_key_is_leased(&list_item(it, struct need, node)->user);
+    return template_is_shared(one_template_job(o)) && !o->is_broken &&
+           (o->has_new_lease || (has_credential && has_expired_token(o->all->tr)));
 }
 
 /* The process may have edited a shared file, so that is written only if its inputs have changed. */
@@ -29,17 +37,15 @@ void templates_recover_completed(struct task_templates *tt)
     tt->has_new_marks = true;
     templates_store_marks(tt);
     tt->state = TEMPLATES_REFRESHING;
-    tt->act_at = now_mono() + REBOOT_WAIT;
 }
 
-nsec_t templates_follow_completed(struct task_templates *tt, nsec_t now)
+void templates_follow_completed(struct task_templates *tt)
 {
     bool is_outdated = false, has_changed = false;
     for (struct one_template *o = tt->items; o < tt->items + tt->n; o++) {
         if (!o->has_new_lease)
             one_template_set_deadline(o, 0);
-        is_outdated |= (o->has_new_lease || has_expired_token(tt->tr)) &&
-                       template_is_shared(one_template_job(o));
+        is_outdated |= awaits_credentials(o);
         if (o->marks.output && o->marks.output != one_template_told(o).output) {
             one_template_tell(o);
             has_changed = true;
@@ -47,8 +53,6 @@ nsec_t templates_follow_completed(struct task_templates *tt, nsec_t now)
     }
     if (has_changed)
         (void)task_save(tt->tr, NULL);
-    if (tt->state == TEMPLATES_REFRESHING && is_outdated && now < tt->act_at)
-        return tt->act_at;
-    templates_set_state(tt, TEMPLATES_IDLE);
-    return INT64_MAX;
+    if (tt->state != TEMPLATES_REFRESHING || !is_outdated)
+        templates_set_state(tt, TEMPLATES_IDLE);
 }

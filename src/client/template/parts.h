@@ -38,17 +38,17 @@ struct one_template {
     bool reads_token_file; /* It does so with `file`, which has no watch. */
     bool is_broken;        /* An error has been reported, and no later rendering has succeeded. */
     bool has_new_lease;    /* A credential has been replaced, and the file still has the old one. */
-    bool has_stored_inputs;         /* See last_inputs.c. */
-    bool falls_back;                /* It is rendered with those, until one of its keys changes. */
-    bool awaits_script;             /* Its change_script has yet to run, or to end. */
-    struct script_run *last_script; /* The newest run of its change_script, until that ends. */
-    struct render_marks marks;      /* of what is in place */
-    nsec_t told_until;   /* what the process knows is good (wall clock); 0: nothing ends it */
-    struct arena *arena; /* has: */
-    struct smap env;     /* with `env = true` */
-    size_t env_bytes;    /* The size of the file that `env` was read from. */
-    uint64_t env_mark;   /* The render_marks.output of that file. */
-    char *error;         /* why the last rendering came to nothing; NULL: it did not */
+    bool has_stored_inputs;    /* See last_inputs.c. */
+    bool falls_back;           /* It is rendered with those, until one of its keys changes. */
+    bool awaits_script;        /* Its change_script has yet to run, or to end. */
+    struct script_run *script; /* The current run of its change_script, or NULL. */
+    struct render_marks marks; /* of what is in place */
+    nsec_t told_until;         /* what the process knows is good (wall clock); 0: nothing ends it */
+    struct arena *arena;       /* has: */
+    struct smap env;           /* with `env = true` */
+    size_t env_bytes;          /* The size of the file that `env` was read from. */
+    uint64_t env_mark;         /* The render_marks.output of that file. */
+    char *error;               /* why the last rendering came to nothing; NULL: it did not */
 };
 
 enum templates_state {
@@ -72,7 +72,6 @@ struct task_templates {
     struct round *round;            /* under way; NULL: none */
     struct client_timer *timer;
     client_timer_cb look; /* at all of it */
-    struct list scripts;
     /* These times are monotonic. */
     nsec_t act_at;
     nsec_t retry_at; /* A rendering that has failed is not repeated before. */
@@ -133,8 +132,7 @@ int templates_find_credentials(struct task_templates *tt);
 /* completed.c */
 /* Renders again what a reboot has lost. The other tasks wait while the state is REFRESHING. */
 void templates_recover_completed(struct task_templates *tt);
-/* Returns the monotonic time at which it wants to be called again, or INT64_MAX. */
-nsec_t templates_follow_completed(struct task_templates *tt, nsec_t now);
+void templates_follow_completed(struct task_templates *tt);
 
 /* last_inputs.c */
 bool answer_is_token_file(const struct task_runner *tr, const struct render_answer *x);

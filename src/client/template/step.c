@@ -49,7 +49,6 @@ static struct task_templates *find_or_create(struct task_runner *tr)
     tt->look = look;
     tt->items = calloc(n, sizeof(*tt->items));
     tt->timer = env_timer_new(tr->home->env, tt);
-    list_init(&tt->scripts);
     if (!tt->items || !tt->timer || make_told(tr, n) < 0) {
         leave(tr);
         return NULL;
@@ -211,7 +210,7 @@ static nsec_t finish_refreshing(struct task_templates *tt, nsec_t now)
 static nsec_t follow_process(struct task_templates *tt, nsec_t now)
 {
     if (tt->tr->fsm.state == TFS_DEAD)
-        return templates_follow_completed(tt, now);
+        templates_follow_completed(tt);
     if (tt->tr->fsm.state != TFS_RUNNING || tt->state <= TEMPLATES_AWAITED)
         return INT64_MAX;
     if (tt->first)

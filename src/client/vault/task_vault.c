@@ -21,9 +21,16 @@ static bool stored_term(const struct task_runner *tr, struct lease_term *ret)
     *ret = lease_term_ending(t->until, t->until ? MAX(t->until - (t->since ?: now_wall()), 0) : 0);
     ret->is_renewable = t->until && t->since && !t->is_final;
     ret->is_verifiable = true;
-    if (tr->task->vault->allow_token_expiration)
-        *ret = (struct lease_term){.until = t->until};
     return true;
+}
+
+/* The token is needed until the task has started, and after a reboot for a completed task's files.
+ */
+static bool is_left_to_expire(const struct credential *c)
+{
+    const struct task_runner *tr = c->tr;
+    return tr->task->vault->allow_token_expiration && tr->fsm.state != TFS_SETUP &&
+           !(tr->fsm.state == TFS_DEAD && tr->lost && !lease_is_valid(&c->lease));
 }
 
 static int write_files(struct task_runner *tr, struct err *err)
@@ -80,6 +87,8 @@ static int make_login(const struct task_runner *tr, struct arena *a, struct vaul
     *ret_token = cf->token;
     if (!vault_namespace_is_valid(v->ns))
         return err_set(err, -EINVAL, "\"%s\" is not the name of a namespace", v->ns);
+    if (isempty(cf->token) && identity && token_has_expired(identity))
+        return err_set(err, -EAGAIN, "the task's identity has expired");
     if (isempty(cf->token))
         return identity ? vault_ask_login(a, cf->method_path, role, identity->jwt, ret)
                         : err_set(err, -EINVAL, "the task has no identity \"%s\"", nonull(name));
@@ -110,6 +119,7 @@ static void cancel(struct credential *c)
 static const struct credential_kind kind = {.outage = OUTAGE_VAULT,
                                             .token = TOKEN_VAULT,
                                             .issuer = "Vault",
+                                            .is_left_to_expire = is_left_to_expire,
                                             .stored_term = stored_term,
                                             .request = request,
                                             .cancel = cancel,
