@@ -196,7 +196,8 @@ static bool fill(const struct watch *w, struct rpc_call *call)
         c->region = arena_strdup(call->arena, w->key.region);
     c->ns = arena_strdup(call->arena, w->key.ns);
     call->max_answer = w->slot ? 0 : SMALL_ANSWER_BYTES;
-    c->min_query_index = w->slot ? 0 : w->index;
+    /* After a failure, a server that is up to date answers at once, which ends the outage. */
+    c->min_query_index = w->slot ? 0 : w->index - (w->index && w->failures);
     c->max_query_time = POLL_MAX_TIME;
     c->allow_stale = true;
     return set_text(call, w->key.field, w->key.name) &&

@@ -149,7 +149,9 @@ static void only_changes_are_news(void **state)
     answer(x, 0, NULL, 500);
     assert_string_equal(text_of(&a), "one"); /* without a leader, too */
     assert_string_equal(watch_trouble(&a.w), "no leader");
+    assert_int_equal(question(x)->c.min_query_index, 7); /* The outage ends without a change. */
     answer(x, 9, "two", 0);
+    assert_int_equal(question(x)->c.min_query_index, 9);
     assert_string_equal(text_of(&a), "two");
     assert_string_equal(watch_trouble(&a.w), "");
     assert_int_equal(a.told, 2);
