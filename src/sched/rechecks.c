@@ -8,7 +8,8 @@
 static bool has_same_checks(const struct service *a, const struct service *b)
 {
     bool same = a->checks.n == b->checks.n && streq(a->port_label, b->port_label) &&
-                streq(a->address, b->address) && streq(a->address_mode, b->address_mode);
+                streq(a->address, b->address) && streq(a->address_mode, b->address_mode) &&
+                streq(a->provider, b->provider);
     for (size_t i = 0; same && i < a->checks.n; i++)
         same = model_equal(&service_check_schema, a->checks.items[i], b->checks.items[i], false);
     return same;

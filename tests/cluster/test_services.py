@@ -364,6 +364,22 @@ def test_a_groups_check_waits_for_a_poststart_sidecar(agent):
     purge(agent, "post")
 
 
+def test_a_groups_check_gives_a_restarted_prestart_sidecar_its_grace(agent):
+    """The second process of the sidecar never listens."""
+    restarts = check("tcp", inner='check_restart {\n limit = 1\n grace = "4s"\n}')
+    listens = f"[ -e local/fine ] && exec sleep 100000; {SERVER % 8090}"
+    proxy = task("proxy", "raw_exec", listens, LIFE % ("prestart", "true"))
+    agent.run_job(job("proxy", in_group=SERVICE % ("proxy", 8090, restarts) + proxy))
+    (alloc,) = agent.wait_allocs("proxy")
+    (started,) = wait_until(lambda: events(agent, alloc, "Started"), what="the main task")
+    due = started["Time"] / 1e9 + 4
+    wait_until(lambda: results(agent, alloc)["tcp"]["Timestamp"] > due, what="the grace to end")
+    agent.cli("alloc", "restart", alloc["ID"], "proxy")
+    killed = wait_until(lambda: events(agent, alloc, "Restart Signaled"), what="the check to count")
+    assert killed[0]["Time"] - events(agent, alloc, "Started", "proxy")[1]["Time"] > 3.9e9
+    purge(agent, "proxy")
+
+
 def test_status_names_services_and_says_what_nobody_is_told_of(agent):
     text = web(name="seen", port=8082).replace('provider = "nomad"', "", 1)
     ran = agent.run_job(text)

@@ -46,6 +46,8 @@ enum alloc_health alloc_health_decide(const struct alloc_fsm_task *tasks, size_t
         return HEALTH_BAD;
     if (times.by_checks && since > 0)
         since = passing_since > 0 ? MAX(since, passing_since) : 0;
+    if (times.by_checks && since > 0 && passing_since > 1) /* An update in place may break them. */
+        since = MAX(since, received_at);
     if (since > 0 && now >= since + min_time)
         return HEALTH_GOOD;
     if (now >= deadline)

@@ -136,7 +136,8 @@ void check_found(void *user, const struct check_finding *f)
     check_take_result(c, f);
     c->due = check_next_due(c->due, c->check->interval, now);
     check_wait(c, now);
-    if (c->subject.started && check_restarts_due(&c->restarts, c->check, c->state.status, c->at)) {
+    if (c->subject.grace_from &&
+        check_restarts_due(&c->restarts, c->check, c->state.status, c->at)) {
         c->restarts = check_restarts_begin(c->check, c->at);
         restart_tasks(c);
     }

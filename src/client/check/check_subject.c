@@ -14,30 +14,55 @@ static bool is_being_stopped(const struct task_runner *tr)
 
 struct check_subject check_subject_of_task(const struct task_runner *tr)
 {
-    return (struct check_subject){.started =
-                                      tr->fsm.state == TFS_RUNNING ? tr->status.head.started_at : 0,
+    const nsec_t started = tr->fsm.state == TFS_RUNNING ? tr->status.head.started_at : 0;
+    return (struct check_subject){.started = started,
+                                  .grace_from = started,
                                   .may_run = tr->status.head.started_at && !is_being_stopped(tr),
                                   .is_paused = task_is_paused(&tr->status.head),
                                   .is_restarting = tr->fsm.triggered && !tr->lost};
 }
 
+/* Returns whether the task is away without having failed. A reboot counts as a deliberate restart.
+ */
+static bool is_expected_back(const struct task_runner *tr)
+{
+    const bool has_process = tr->fsm.state == TFS_RUNNING || is_being_stopped(tr);
+    return tr->fsm.triggered ||
+           (!has_process && (!tr->status.head.started_at || tr->lost || tr->fsm.was_triggered));
+}
+
+/* Any long-running task may be the one that serves, so the grace begins with the last start of one
+ * of them. A sidecar that keeps crashing gets no further grace. */
+static nsec_t grace_of_group(const struct alloc_runner *ar)
+{
+    nsec_t from = 0;
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        const struct task_runner *tr = &ar->home.tasks[i];
+        const bool is_main = alloc_task_role(tr->task) == ROLE_MAIN;
+        const bool is_sidecar = tr->task->lifecycle && tr->task->lifecycle->sidecar;
+        if ((!is_main && !is_sidecar) || tr->fsm.state == TFS_DEAD ||
+            task_is_paused(&tr->status.head))
+            continue;
+        if (is_expected_back(tr))
+            return 0;
+        if (is_main || tr->fsm.restart.count < 2 || tr->fsm.was_triggered)
+            from = MAX(from, tr->status.head.started_at);
+    }
+    return from;
+}
+
 /* A sidecar may serve before the main tasks start, so checks run once any task has started. It may
- * also start after them, so failures count only once it has. */
+ * also start after them, so the group has started only once it has. */
 struct check_subject check_subject_of_group(const struct alloc_runner *ar)
 {
     struct check_subject s = {0};
-    nsec_t sidecar_started = 0;
     bool awaits_a_task = false, stops_a_task = false;
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
         const struct task_runner *tr = &ar->home.tasks[i];
         const struct check_subject own = check_subject_of_task(tr);
         s.is_restarting |= own.is_restarting;
-        if (alloc_task_role(tr->task) == ROLE_POSTSTART_SIDECAR && !own.is_paused) {
+        if (alloc_task_role(tr->task) == ROLE_POSTSTART_SIDECAR && !own.is_paused)
             awaits_a_task |= !tr->status.head.started_at;
-            /* One that keeps crashing gets no further grace. */
-            if (tr->fsm.restart.count < 2 || tr->fsm.was_triggered)
-                sidecar_started = MAX(sidecar_started, tr->status.head.started_at);
-        }
         if (alloc_task_role(tr->task) != ROLE_MAIN || own.is_paused)
             continue;
         s.started = MAX(s.started, own.started);
@@ -45,7 +70,8 @@ struct check_subject check_subject_of_group(const struct alloc_runner *ar)
         stops_a_task |= is_being_stopped(tr);
     }
     s.may_run = alloc_runner_has_begun(ar) && (s.started || !stops_a_task);
-    s.started = awaits_a_task || !s.started ? 0 : MAX(s.started, sidecar_started);
+    s.started = awaits_a_task ? 0 : s.started;
+    s.grace_from = s.started ? grace_of_group(ar) : 0;
     return s;
 }
 
@@ -62,10 +88,11 @@ void check_follow(struct check *c, const struct check_subject *now)
     if ((now->is_restarting && !before.is_restarting && works) ||
         (c->restarting_until && (now->is_restarting || before.is_restarting)))
         check_extend_restart(c);
+    if (now->grace_from != before.grace_from)
+        c->restarts = check_restarts_begin(c->check, now->grace_from);
     if (now->started == before.started)
         return;
     c->of->unrecorded = c->awaits_pass = true;
-    c->restarts = check_restarts_begin(c->check, now->started);
     if (now->started && before.started) /* Another main task has served meanwhile. */
         return;
     c->lets_since = 0;

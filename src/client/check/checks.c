@@ -121,7 +121,8 @@ static int find_address(struct check *c, const struct making *m)
 /* The ID, which is Nomad's, covers only a part of what a check asks. */
 static bool asks_the_same(const struct check *a, const struct check *b)
 {
-    return streq(a->target.address, b->target.address) && a->target.port == b->target.port &&
+    return a->in_consul == b->in_consul && a->run_by_consul == b->run_by_consul &&
+           streq(a->target.address, b->target.address) && a->target.port == b->target.port &&
            model_equal(&service_check_schema, a->check, b->check, false);
 }
 
@@ -161,7 +162,7 @@ static void begin_state(struct check *c, const struct making *m)
         c->state.status = recorded;
     if (checks_recall_restarting(&m->recorded, c->id))
         check_extend_restart(c);
-    c->restarts = check_restarts_begin(c->check, c->subject.started);
+    c->restarts = check_restarts_begin(c->check, c->subject.grace_from);
     c->at = now_wall();
     if (c->has_result && !c->run_by_consul && check_lets_pass(c->check, recorded))
         c->lets_since = c->at;

@@ -555,6 +555,8 @@ static void health_by_checks_needs_them_to_pass_as_long(void **state)
     assert_int_equal(alloc_health_decide(&t, 1, u, 1, 65, 70, &at), HEALTH_WAIT);
     assert_int_equal(at, 75);
     assert_int_equal(alloc_health_decide(&t, 1, u, 1, 65, 75, &at), HEALTH_GOOD);
+    assert_int_equal(alloc_health_decide(&t, 1, u, 80, 65, 85, &at), HEALTH_WAIT); /* in place */
+    assert_int_equal(at, 90);
     assert_int_equal(alloc_health_decide(&t, 1, u, 1, 0, 101, &at), HEALTH_BAD);
     assert_int_equal(alloc_health_decide(&t, 1, u, 1, 1, 60, &at), HEALTH_GOOD); /* has none */
 }
