@@ -89,11 +89,13 @@ static void response_cb(void *user, int status, struct str body)
     s->is_registered = s->item.state == SYNC_DONE && !s->is_dropped;
     if (!status)
         consul_poll_checks(k); /* If that fails too, it pauses all requests. */
-    else if (differs && !is_accepted && k->o.is_quiet && s->is_dropped)
+    else if (differs && !is_accepted && k->o.responded && s->is_dropped)
         log_warn("consul", "a service cannot be deregistered: HTTP status %d", status);
-    else if (differs && !is_accepted && !k->o.is_quiet)
+    else if (differs && !is_accepted && !k->o.responded)
         log_warn("consul", "service %s cannot be %s: %s", s->id,
                  s->is_dropped ? "deregistered" : "registered", err.text);
+    else if (differs && s->is_registered && !k->o.responded)
+        log_info("consul", "service %s is registered", s->id);
     if (s->is_dropped && s->item.state == SYNC_DONE)
         kept_free(s);
     else if (k->o.responded && (differs || s->is_registered))

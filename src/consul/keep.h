@@ -16,10 +16,11 @@ struct consul_keeper_options {
     bool (*is_held)(void *user, const char *id);
     /* A poll of Consul's checks has succeeded or failed. */
     void (*polled)(void *user);
-    /* Consul has accepted the service, or the reason for its refusal has changed. */
+    /* Consul has accepted the service, or the reason for its refusal has changed. Refusals are
+     * logged only if this is NULL, because the IDs and errors of tasks may contain secrets. */
     void (*responded)(void *user, const char *id);
     void *user;
-    bool is_quiet; /* The owner reports failures, because IDs and errors may contain secrets. */
+    bool is_quiet; /* Somebody else reports when Consul is unavailable. */
 };
 
 /* Returns NULL when memory is short. */

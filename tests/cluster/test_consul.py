@@ -210,6 +210,26 @@ def test_a_service_moves_when_its_provider_changes(agent, consul):
 
 
 @pytest.mark.usefixtures("running")
+def test_a_change_of_provider_waits_for_the_checks_of_the_new_one(agent):
+    """Only Consul takes the status 304 for a failure."""
+    header = 'header {\n If-Modified-Since = ["Fri, 01 Jan 2100 00:00:00 GMT"]\n}'
+    service = SERVICE % ("switch", 0, check("http", path="/fine", inner=header) + "%s")
+    group = 'network {\n port "p" {}\n}' + service.replace('"0"', '"p"') + UPDATE % ("100ms", "5s")
+    script = SERVER.replace("--bind 127.0.0.1 %d", "$NOMAD_PORT_p")
+
+    def deploy(provider, verdict, count):
+        text = group % f'provider = "{provider}"'
+        agent.run_job(job("switch", script, count=2, memory=64, in_group=text))
+        path = "/v1/job/switch/deployment"
+        wait_until(lambda: agent.get(path)["TaskGroups"]["g"][verdict] == count, what=verdict)
+
+    deploy("nomad", "HealthyAllocs", 2)
+    deploy("consul", "UnhealthyAllocs", 1)
+    assert len(agent.get("/v1/service/switch")) == 1
+    purge(agent, "switch")
+
+
+@pytest.mark.usefixtures("running")
 def test_the_default_namespace_works_without_consul_enterprise(agent, consul):
     consul.put_key("word", "one")
     group = 'consul {\n namespace = "default"\n}' + SERVICE % ("spaced", 8115, "")
@@ -306,7 +326,7 @@ def test_a_token_that_consul_does_not_know_is_logged(agent, consul):
 
 def test_a_result_that_consul_refuses_is_reported(agent, consul):
     rules = "".join(f'{kind}_prefix "" {{ policy = "read" }}\n' for kind in ("node", "agent"))
-    rules += 'service_prefix "" { policy = "%s" }'
+    rules += 'service "nomad-client" { policy = "read" }\nservice_prefix "" { policy = "%s" }'
     policy = consul.call("PUT", "acl/policy", {"Name": "client", "Rules": rules % "write"})
     token = consul.call("PUT", "acl/token", {"Policies": [{"Name": "client"}]})["SecretID"]
     agent.stop()
@@ -319,6 +339,7 @@ def test_a_result_that_consul_refuses_is_reported(agent, consul):
     wait_until(lambda: "Permission denied" in outages(agent, "script"), what="the outage")
     consul.call("PUT", f"acl/policy/{policy['ID']}", {"Name": "client", "Rules": rules % "write"})
     wait_until(lambda: not outages(agent, "script"), what="the end of the outage")
+    assert agent.host.journal("nomad").count("cannot be registered: 403 Permission denied") == 1
     purge(agent, "script")
 
 
@@ -367,6 +388,9 @@ def test_agents_find_each_other_in_consul(hosts):
     (node,) = agents[0].wait_nodes()
     assert node["Address"] == three.address
     assert len(agents[1].get("/v1/status/peers")) == 2
+    one.run("systemctl", "stop", "consul")
+    agents[2].stop()
+    agents[2].start().wait_client()
     # The client returns as a new node that has no Consul. The servers still know the first one.
     agents[2].stop()
     servers = 'client {\n servers = ["10.99.0.1"]'

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* An agent without a server: what it cannot answer itself goes to one. */
+#include <limits.h>
 #include <stdio.h>
 
 #include "base/log.h"
+#include "client/env/alloc_file.h"
 #include "client/node/client_internal.h"
 
 /* A server holds a call for RPC_HOLD during an election. What is then left of the servers' default
@@ -90,12 +92,52 @@ void client_route_answered(struct client *c, const struct rpc_call *call)
     env_timer_stop(c->stall.timer);
 }
 
+/* A client without configured servers stores those it knows, one on each line. Its next agent then
+ * needs no Consul to find them. */
+static void read_stored_servers(const struct client *c, char path[PATH_MAX], struct buf *ret)
+{
+    snprintf(path, PATH_MAX, "%s/servers", c->env.config.state_dir);
+    (void)plain_file_read(path, 1 << 20, ret, NULL);
+}
+
+static void restore_servers(struct client *c)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf text = {0};
+    struct strs addresses = {0};
+    char path[PATH_MAX], *rest = NULL;
+    read_stored_servers(c, path, &text);
+    for (char *line = a && text.n ? strtok_r(text.p, "\n", &rest) : NULL; line;
+         line = strtok_r(NULL, "\n", &rest))
+        (void)strs_add(a, &addresses, line);
+    (void)client_set_servers(c, &addresses);
+}
+
+/* Servers are listed in any order, and the file is only written when one of them is missing. */
+static void store_servers(const struct client *c)
+{
+    cleanup_buf struct buf old = {0}, text = {0};
+    struct err err;
+    char path[PATH_MAX];
+    bool has_new = false;
+    read_stored_servers(c, path, &old);
+    for (size_t i = 0; i < c->servers.all.n; i++) {
+        has_new |= !strstr(nonull(old.p), c->servers.all.items[i]);
+        buf_printf(&text, "%s\n", c->servers.all.items[i]);
+    }
+    if (has_new && !text.failed &&
+        client_write_text(c->env.config.state_dir, path, text.p, &err) < 0)
+        log_warn("client", "%s", err.text);
+}
+
 int client_route(struct client *c, struct err *err)
 {
     if (!c->env.config.wire)
         return 0;
     if (server_list_set(&c->servers, &c->env.config.servers, dice()) < 0)
         return err_errno(err, -ENOMEM, "servers");
+    if (!c->env.config.servers.n)
+        restore_servers(c);
     c->router = (struct rpc_router){
         .wire = c->env.config.wire, .ctx = c, .here = here, .find = find, .failed = failed};
     rpc_table_route(c->rpc, &c->router);
@@ -110,6 +152,8 @@ void client_learn_servers(struct client *c, const struct node_update_reply *repl
         if (a && !isempty(s->rpc_addr) && strs_add(a, &addresses, s->rpc_addr) < 0)
             return;
     (void)server_list_set(&c->servers, &addresses, dice());
+    if (a && !c->env.config.servers.n)
+        store_servers(c);
 }
 
 int client_set_servers(struct client *c, const struct strs *addresses)
