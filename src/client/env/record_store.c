@@ -245,6 +245,11 @@ static struct entry *find(struct record_store *s, const struct uuid *id)
     return NULL;
 }
 
+bool record_store_is_behind(struct record_store *s, const struct uuid *alloc)
+{
+    return find(s, alloc);
+}
+
 static int put(struct record_store *s, const struct uuid *id, struct content c, bool sync,
                record_saved_cb cb, void *user)
 {

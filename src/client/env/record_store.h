@@ -30,5 +30,7 @@ int record_store_save_latest(struct record_store *s, const struct uuid *alloc,
                              record_encode_cb encode, void *owner, bool sync, record_saved_cb cb,
                              void *user);
 int record_store_remove(struct record_store *s, const struct uuid *alloc);
+/* Returns whether a write of this record is waiting or in progress. */
+bool record_store_is_behind(struct record_store *s, const struct uuid *alloc);
 /* Callbacks of this user will not run. If it owns a record that waits, that is encoded now. */
 void record_store_cancel(struct record_store *s, void *user);

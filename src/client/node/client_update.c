@@ -208,7 +208,20 @@ struct batch {
     struct rpc_call *call;
     struct sent *sent;
     size_t bytes;
+    bool has_left_out; /* An allocation waits for its record. */
 };
+
+/* The servers ignore a report that lacks an event which they know. If this agent died after it had
+ * reported an event and before it had recorded it, they would ignore the reports of the next one. A
+ * change of the status need not wait, because the next agent would repeat it with new events. */
+static bool awaits_record(struct batch *b, struct alloc_runner *ar)
+{
+    const char *description;
+    const bool waits = alloc_runner_status(ar, &description) == ar->sent_status &&
+                       record_store_is_behind(ar->home.env->store, &ar->home.id);
+    b->has_left_out |= waits;
+    return waits;
+}
 
 /* Returns false if the batch has no room for the allocation. */
 static bool add_to_batch(struct batch *b, struct alloc_runner *ar)
@@ -239,7 +252,7 @@ static void fill_batch(struct client *c, struct batch *b)
     c->update_resumes_at = (struct uuid){0};
     do {
         struct alloc_runner *ar = it == head ? NULL : list_item(it, struct alloc_runner, node);
-        if (ar && has_news(ar) && !add_to_batch(b, ar)) {
+        if (ar && has_news(ar) && !awaits_record(b, ar) && !add_to_batch(b, ar)) {
             c->update_resumes_at = ar->home.id;
             return;
         }
@@ -257,9 +270,12 @@ static void send_update(struct client *c)
     }
     const struct alloc_update_args *args = call->args;
     c->update_awaited = false;
-    fill_batch(c, &(struct batch){.call = call, .sent = sent});
+    struct batch batch = {.call = call, .sent = sent};
+    fill_batch(c, &batch);
     if (args->allocs.n == 0) {
         rpc_call_free(call);
+        if (batch.has_left_out)
+            start_timer(c);
         return;
     }
     c->update_in_flight = true;

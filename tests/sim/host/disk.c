@@ -159,6 +159,14 @@ int record_store_remove(struct record_store *s, const struct uuid *alloc)
     return put(s, (struct write){.alloc = *alloc, .remove = true});
 }
 
+bool record_store_is_behind(struct record_store *s, const struct uuid *alloc)
+{
+    list_for_each (it, &s->writes)
+        if (uuid_eq(&list_item(it, struct write, node)->alloc, alloc))
+            return true;
+    return false;
+}
+
 void record_store_cancel(struct record_store *s, void *user)
 {
     list_for_each (it, &s->writes) {
