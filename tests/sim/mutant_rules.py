@@ -661,6 +661,12 @@ TASKS = [
         "task_outage_set(c->tr, c->kind->outage, NULL);",
         "",
     ),
+    (
+        "an event is recorded before it is reported",
+        "src/client/node/client_update.c",
+        "!awaits_record(b, ar) && ",
+        "",
+    ),
 ]
 
 
