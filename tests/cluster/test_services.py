@@ -17,12 +17,15 @@ from jobs import (
     example,
     exits,
     job,
+    main_pid,
     purge,
     quoted,
+    ready,
     restart_hard,
     said,
     start_agent,
     task,
+    task_state,
 )
 from test_checks import SERVER, check, healthy, results, wait_status
 
@@ -469,3 +472,44 @@ def test_haproxy_nginx_and_prometheus_follow_a_service(agent):
         wait_reached(agent, port, 1)
     host.run("systemctl", "stop", "balancer", "web", "follow", "prometheus-test")
     purge(agent, "api")
+
+
+def test_a_failed_task_is_reported_while_a_poststop_task_runs(agent):
+    after = task("after", "raw_exec", SLEEP, LIFE % ("poststop", "false"))
+    soon = 'update {\n min_healthy_time = "100ms"\n}'
+    agent.run_job(job("hidden", in_group=after + soon + NO_RETRY))
+    (alloc,) = agent.wait_allocs("hidden")
+    wait_until(lambda: healthy(agent, alloc), what="a healthy allocation")
+    agent.host.run("kill", str(main_pid(agent, alloc)))
+    wait_until(lambda: task_state(agent, alloc)["Failed"], what="the failure")
+    wait_until(lambda: agent.get(f"/v1/allocation/{alloc['ID']}")["ChecksFailing"], what="a relapse")
+    wait_until(lambda: events(agent, alloc, "Started", "after"), what="the poststop task")
+    agent.host.run("systemctl", "kill", f"nomad-{alloc['ID'].replace('-', '')}.slice")
+    agent.wait_allocs("hidden", "failed")
+    purge(agent, "hidden")
+
+
+def test_a_time_limit_ends_a_poststop_task_that_runs(agent):
+    after = task("after", "raw_exec", SLEEP, LIFE % ("poststop", "false"))
+    agent.run_job(job("limit", "true", kind="batch", in_group=after + 'max_run_duration = "3s"'))
+    agent.wait_allocs("limit", "complete")
+    purge(agent, "limit")
+
+
+def test_after_a_reboot_a_main_task_waits_for_its_prestart_sidecar(agent):
+    """The test takes from the agent what a reboot would."""
+    agent.cli("var", "put", "nomad/jobs/order", "x=1")
+    waits = LIFE % ("prestart", "true") + template("x", '{{ nomadVar "nomad/jobs/order" }}')
+    agent.run_job(job("order", in_group=task("first", "raw_exec", SLEEP, waits)))
+    (alloc,) = agent.wait_allocs("order")
+    wait_until(lambda: events(agent, alloc, "Started"), what="the main task")
+    agent.cli("var", "purge", "nomad/jobs/order")
+    agent.stop()
+    agent.host.run("systemctl", "stop", "nomad.slice")
+    agent.host.run("umount", "--recursive", "--lazy", "/run/nomad/secrets")
+    ready(agent.start())
+    wait_until(lambda: said(agent, alloc, "waiting for nomadVar", "first"), what="the wait")
+    assert len(events(agent, alloc, "Started")) == 1
+    agent.cli("var", "put", "nomad/jobs/order", "x=1")
+    wait_until(lambda: len(events(agent, alloc, "Started")) == 2, what="the second start")
+    purge(agent, "order")

@@ -61,11 +61,12 @@ static nsec_t check_task(struct alloc_runner *ar, struct task_runner *tr)
     return until;
 }
 
-/* Side-cars and poststop tasks do not make work late that is done. */
+/* Sidecars end with the others, and so do poststop tasks that have not begun. */
 static bool is_at_work(const struct task_runner *tr)
 {
     enum alloc_task_role role = alloc_task_role(tr->task);
-    return tr->fsm.state != TFS_DEAD && role != ROLE_POSTSTOP && !alloc_task_is_sidecar(role);
+    return tr->fsm.state != TFS_DEAD && !alloc_task_is_sidecar(role) &&
+           (role != ROLE_POSTSTOP || tr->fsm.state != TFS_WAIT);
 }
 
 static nsec_t check_limit(struct alloc_runner *ar)
@@ -122,7 +123,8 @@ static bool makes_progress(const struct task_runner *tr)
 }
 
 /* A poststop task may wait for something that was deleted with its job, such as a variable. Nobody
- * could end that wait, because the allocation has been stopped already. */
+ * could end that wait in an allocation that has been stopped, and one that has failed is not
+ * replaced before it has ended. */
 static nsec_t check_poststop_wait(struct alloc_runner *ar)
 {
     bool waits = false, progresses = false;
@@ -158,8 +160,14 @@ nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
         const nsec_t limit = check_stop_time(ar), wait = check_poststop_wait(ar);
         return MIN(limit, wait) == INT64_MAX ? 0 : MIN(limit, wait);
     }
-    ar->stopping_since = ar->stalled_since = 0; /* A restore can take the stop back. */
+    ar->stopping_since = 0; /* A restore can take the stop back. */
     nsec_t at = check_limit(ar);
+    if (alloc_runner_has_failed(ar)) {
+        const nsec_t wait = check_poststop_wait(ar);
+        at = MIN(at, wait);
+    } else {
+        ar->stalled_since = 0;
+    }
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         at = MIN(at, check_task(ar, &ar->home.tasks[i]));
     return at == INT64_MAX ? 0 : MIN(at, now_wall() + LOOK_AGAIN);

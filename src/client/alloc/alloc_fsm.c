@@ -42,12 +42,12 @@ static void decide_begin(struct alloc_fsm_task *tasks, size_t n, bool stopping, 
     }
     for (size_t i = 0; i < n; i++) {
         struct alloc_fsm_task *t = &tasks[i];
+        if (t->role == ROLE_POSTSTOP && timed_out)
+            t->kill = others_dead && !is_dead(t) && !t->killed;
         if (!t->waits || is_dead(t))
             continue;
-        if (t->role == ROLE_POSTSTOP && timed_out)
-            t->kill = others_dead;
-        else if (t->role == ROLE_POSTSTOP)
-            t->begin = others_dead;
+        if (t->role == ROLE_POSTSTOP)
+            t->begin = others_dead && !timed_out;
         else if (!stopping && !t->kill && !ends_to_rerun && !task_is_paused(t->state))
             t->begin = t->role == ROLE_MAIN ? prestart
                        : t->role == ROLE_POSTSTART || t->role == ROLE_POSTSTART_SIDECAR

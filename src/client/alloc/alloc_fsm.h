@@ -30,7 +30,7 @@ struct alloc_fsm_task {
 enum alloc_fsm_goal {
     GOAL_RUN,
     GOAL_STOP, /* The leader ends first, then the others, then sidecars. Poststop tasks follow. */
-    GOAL_TIME_OUT, /* The tasks end in the same order, but no poststop task begins. */
+    GOAL_TIME_OUT, /* The tasks end in the same order, and poststop tasks end too. */
 };
 
 struct alloc_fsm_answer {

@@ -99,10 +99,10 @@ static bool is_killing_a_main_task(const struct alloc_runner *ar)
 /* The servers must know whether a healthy allocation still serves. */
 static void follow_checks(struct alloc_runner *ar, bool deployment)
 {
-    const bool is_failing =
-        ar->was_healthy && !alloc_runner_is_stopping(ar) &&
-        (is_killing_a_main_task(ar) || (ar->allocs->ops->passing_since(ar) == 0 &&
-                                        alloc_health_times(ar->home.group, deployment).by_checks));
+    const bool is_failing = ar->was_healthy && !alloc_runner_is_stopping(ar) &&
+                            (alloc_runner_has_failed(ar) || is_killing_a_main_task(ar) ||
+                             (ar->allocs->ops->passing_since(ar) == 0 &&
+                              alloc_health_times(ar->home.group, deployment).by_checks));
     if (is_failing == ar->checks_failing)
         return;
     ar->checks_failing = is_failing;

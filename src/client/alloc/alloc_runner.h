@@ -209,6 +209,13 @@ static inline bool alloc_runner_has_begun(const struct alloc_runner *ar)
             return true;
     return false;
 }
+static inline bool alloc_runner_has_failed(const struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        if (ar->home.tasks[i].status.head.failed)
+            return true;
+    return false;
+}
 /* Returns whether it is a replacement that has yet to see its predecessor end, or to get its data.
  * That time counts neither for healthy_deadline nor for max_run_duration. */
 static inline bool alloc_runner_is_held_back(const struct alloc_runner *ar)
@@ -320,5 +327,5 @@ static inline bool alloc_task_is_recovering(const struct alloc_runner *ar,
 {
     return ar->was_lost && tr->status.head.started_at < ar->resumed_at &&
            ((tr->lost && task_fsm_has_unit(&tr->fsm)) || tr->fsm.state == TFS_SETUP ||
-            (tr->fsm.state == TFS_BACKOFF && tr->fsm.restart.next <= now_wall()));
+            tr->fsm.state == TFS_STARTING || tr->fsm.state == TFS_BACKOFF);
 }

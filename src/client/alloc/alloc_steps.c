@@ -274,27 +274,27 @@ static int start_rank(const struct task *t)
     return role == ROLE_PRESTART || role == ROLE_PRESTART_SIDECAR ? 0 : role == ROLE_MAIN ? 1 : 2;
 }
 
-/* Returns whether the task has yet to render its templates after a reboot. */
-static bool is_recovering(const struct alloc_runner *ar, const struct task_runner *tr)
+/* The leases that a completed task has rendered for later ones do not survive a reboot. */
+static bool restores_shared_files(const struct task_runner *tr)
 {
-    if (tr->fsm.state == TFS_DEAD)
-        return tr->lost &&
-               (steps_wait_to_begin(&tr->steps, &step_secrets) || steps_are_refreshing(&tr->steps));
-    return alloc_task_is_recovering(ar, tr);
+    if (!tr->lost ||
+        !(steps_wait_to_begin(&tr->steps, &step_secrets) || steps_are_refreshing(&tr->steps)))
+        return false;
+    OBJS_FOR (const struct template, t, tr->task->templates)
+        if (template_is_shared(t))
+            return true;
+    return false;
 }
 
-/* The leases that a task has rendered for later ones do not survive a reboot. */
-static bool awaits_shared_files(const struct alloc_runner *ar, const struct task_runner *reader)
+/* After a reboot, tasks start in the order of their lifecycle again. */
+static bool awaits_earlier_task(const struct alloc_runner *ar, const struct task_runner *later)
 {
     for (size_t i = 0; ar->was_lost && i < ar->home.n_tasks; i++) {
         const struct task_runner *tr = &ar->home.tasks[i];
-        const bool is_earlier =
-            tr->fsm.state == TFS_DEAD || start_rank(tr->task) < start_rank(reader->task);
-        if (!is_earlier || !is_recovering(ar, tr))
-            continue;
-        OBJS_FOR (const struct template, t, tr->task->templates)
-            if (template_is_shared(t))
-                return true;
+        if (tr->fsm.state == TFS_DEAD ? restores_shared_files(tr)
+                                      : start_rank(tr->task) < start_rank(later->task) &&
+                                            alloc_task_is_recovering(ar, tr))
+            return true;
     }
     return false;
 }
@@ -307,7 +307,7 @@ static int await_allocation(void *of, struct step_failure *f)
     f->final = true;
     if (ar->setup == SETUP_FAILED)
         return err_set(&f->err, -EIO, "%s", nonull(ar->setup_error));
-    return ar->setup == SETUP_DONE && !awaits_shared_files(ar, tr) ? 0 : STEP_WAITS;
+    return ar->setup == SETUP_DONE && !awaits_earlier_task(ar, tr) ? 0 : STEP_WAITS;
 }
 
 static void stop_awaiting(void *of unused_arg)

@@ -100,13 +100,26 @@ static int add_health(struct arena *a, struct alloc_runner *ar, struct allocatio
     return 0;
 }
 
+/* An allocation whose task has failed keeps its place until the others have ended. Meanwhile the
+ * servers get the states of its tasks, and so learn that it does not serve. */
+static int32_t status_to_report(struct alloc_runner *ar, const char **ret_text)
+{
+    const int32_t status = alloc_runner_status(ar, ret_text);
+    for (size_t i = 0; status == ALLOC_FAILED && i < ar->home.n_tasks; i++)
+        if (ar->home.tasks[i].status.head.state != TASK_DEAD) {
+            *ret_text = "A task has failed, and the others have yet to end";
+            return alloc_runner_has_begun(ar) ? ALLOC_RUNNING : ALLOC_PENDING;
+        }
+    return status;
+}
+
 /* That it has ended is told once nothing of it is left: its place and its ports are free then. */
 static bool has_news(struct alloc_runner *ar)
 {
     struct allocation now = {0};
     if (ar->removed || ar->sent_version >= ar->version)
         return false;
-    now.client_status = alloc_runner_status(ar, &now.client_description);
+    now.client_status = status_to_report(ar, &now.client_description);
     return alloc_runner_is_gone(ar) || !alloc_client_terminal(&now);
 }
 
@@ -128,7 +141,7 @@ static struct allocation *client_view(struct arena *a, struct alloc_runner *ar)
     to->id = ar->home.id;
     to->node_id = client_of(ar)->env.node_id;
     to->ns = arena_strdup(a, ar->home.alloc->ns);
-    to->client_status = alloc_runner_status(ar, &to->client_description);
+    to->client_status = status_to_report(ar, &to->client_description);
     to->checks_failing = ar->checks_failing;
     to->modify_time = now_wall();
     if (ar->home.network)
@@ -217,7 +230,7 @@ struct batch {
 static bool awaits_record(struct batch *b, struct alloc_runner *ar)
 {
     const char *description;
-    const bool waits = alloc_runner_status(ar, &description) == ar->sent_status &&
+    const bool waits = status_to_report(ar, &description) == ar->sent_status &&
                        record_store_is_behind(ar->home.env->store, &ar->home.id);
     b->has_left_out |= waits;
     return waits;
