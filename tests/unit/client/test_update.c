@@ -7,6 +7,7 @@
 static struct world {
     struct client c;
     struct alloc_runner ar;
+    bool is_record_behind;
     struct allocation alloc;
     nsec_t now, due; /* due: of the timer; 0: it is not set */
     struct rpc_call call;
@@ -61,6 +62,11 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
     return true;
 }
 
+struct rpc_call *rpc_call_free(struct rpc_call *call)
+{
+    return NULL;
+}
+
 void client_gc(struct client *c)
 {
 }
@@ -69,6 +75,11 @@ int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text)
 {
     *ret_text = "";
     return ar->client_status;
+}
+
+bool record_store_is_behind(struct record_store *s, const struct uuid *alloc)
+{
+    return w.is_record_behind;
 }
 
 int turn_report(struct arena *a, const struct alloc_runner *ar, struct alloc_turn **ret)
@@ -82,6 +93,7 @@ static int set_up(void **state)
     w.alloc.ns = "default";
     w.ar =
         (struct alloc_runner){.home.alloc = &w.alloc, .allocs = &w.c.allocs, .health = TRI_UNSET};
+    w.ar.home.env = &w.c.env;
     list_init(&w.c.allocs.all);
     list_add_tail(&w.c.allocs.all, &w.ar.node);
     return map_put(&w.c.allocs.by_id, uuid_key(&w.ar.home.id), &w.ar, NULL);
@@ -117,6 +129,20 @@ static void answer(int code)
 {
     w.call.code = code;
     w.answered(&w.c, &w.call, w.user);
+}
+
+static void events_wait_for_their_record_and_a_new_status_does_not(void **state)
+{
+    w.is_record_behind = true;
+    news(ALLOC_RUNNING);
+    assert_int_equal(send_report(), 0);
+    answer(0);
+    news(ALLOC_RUNNING);
+    w.now = w.due;
+    client_on_update_timer(&w.c);
+    assert_false(w.c.update_in_flight);
+    w.is_record_behind = false;
+    assert_int_equal(send_report(), 200);
 }
 
 static void a_new_status_goes_at_once_and_events_wait_for_more(void **state)
@@ -204,6 +230,7 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_new_status_goes_at_once_and_events_wait_for_more),
+        TEST(events_wait_for_their_record_and_a_new_status_does_not),
         TEST(an_end_goes_at_once_when_nothing_is_left),
         TEST(a_report_that_may_arrive_late_is_followed_by_another),
         TEST(reports_in_a_row_get_further_apart),
