@@ -317,6 +317,20 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
     return encode(&docker_pull_schema, &o, a, &ret->order);
 }
 
+/* The variables of templates may be newer than the container's. The prefix keeps them from having
+ * an effect on the program that passes them on, which runs as root. */
+static const char *const *session_env(struct arena *a, const char *const *env)
+{
+    size_t n = 0;
+    while (env && env[n])
+        n++;
+    const char **prefixed = arena_array(a, const char *, n + 1);
+    for (size_t i = 0; prefixed && i < n; i++)
+        if (!(prefixed[i] = arena_printf(a, DOCKER_EXEC_ENV_PREFIX "%s", env[i])))
+            return NULL;
+    return prefixed;
+}
+
 static int session(const struct driver_host *h, const struct driver_task *t,
                    const void *config unused_arg, struct arena *a, struct driver_unit *ret,
                    struct err *err)
@@ -330,9 +344,10 @@ static int session(const struct driver_host *h, const struct driver_task *t,
                                t->terminal ? "tty" : "pipes"};
     memcpy(argv, own, sizeof(own));
     memcpy(argv + ARRAY_LEN(own), t->command->items, t->command->n * sizeof(*argv));
-    ret->launch = (struct launch){.path = h->own.program, .argv = argv};
+    ret->launch =
+        (struct launch){.path = h->own.program, .argv = argv, .env = session_env(a, t->env)};
     ret->spec.limits = (struct unit_limits){0};
-    return 0;
+    return ret->launch.env ? 0 : -ENOMEM;
 }
 
 static const char *const required[] = {"image", NULL};

@@ -9,6 +9,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <termios.h>
+#include <unistd.h>
 
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/engine.h"
@@ -61,6 +62,12 @@ static int create(struct exec *x, const char *container, char **command, struct 
     }
     jw_key(&w, "Tty");
     jw_bool(&w, x->tty);
+    jw_key(&w, "Env");
+    jw_arr_begin(&w);
+    for (char **entry = environ; *entry; entry++)
+        if (has_prefix(*entry, DOCKER_EXEC_ENV_PREFIX))
+            jw_str(&w, *entry + strlen(DOCKER_EXEC_ENV_PREFIX));
+    jw_arr_end(&w);
     jw_key(&w, "Cmd");
     jw_arr_begin(&w);
     for (; *command; command++)

@@ -5,6 +5,8 @@
 #include "drivers/docker/registry_auth.h"
 
 #define DOCKER_PROGRAM "nomad-docker"
+/* `nomad-docker exec` gives the variables with this prefix to the command, without the prefix. */
+#define DOCKER_EXEC_ENV_PREFIX "NOMAD_EXEC_"
 /* Beside it: the program of containers that hold a network, and their image. */
 #define DOCKER_PAUSE "nomad-pause"
 #define DOCKER_PAUSE_TAG "1" /* raise it when the program changes */

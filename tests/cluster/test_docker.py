@@ -374,6 +374,26 @@ def test_a_command_runs_beside_the_task(agent):
     purge(agent, "beside")
 
 
+def test_a_script_gets_the_new_variables_of_a_template(agent):
+    block = """template {
+      destination = "local/env"
+      data        = "WORD={{ with nomadVar `nomad/jobs/fresh` }}{{ .x }}{{ end }}"
+      env         = true
+      splay       = "0s"
+      change_mode = "script"
+      change_script {
+        command = "/bin/sh"
+        args    = ["-c", "echo $WORD >/local/seen"]
+      }
+    }"""
+    wait_until(lambda: agent.cli("var", "put", "-force", "nomad/jobs/fresh", "x=one"), what="a key")
+    alloc = run(agent, "fresh", in_task=block)
+    agent.cli("var", "put", "-force", "nomad/jobs/fresh", "x=two")
+    path = alloc_path(agent, alloc, "t/local/seen")
+    assert wait_until(lambda: agent.host.read(path), what="the script") == "two\n"
+    purge(agent, "fresh")
+
+
 def test_a_script_that_times_out_leaves_no_children(agent):
     script = "[ -e /tmp/child ] || { sleep 100000 & echo $! >/tmp/child; wait; }; "
     script += "! grep -q sleep /proc/$(cat /tmp/child)/cmdline"
