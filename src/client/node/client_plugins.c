@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Which providers of secrets this node has: the two that are built in, and the operator's programs,
- * which are asked for their version when they are new or have changed. */
+ * which are asked for their version when they are new, have changed or have failed. */
 #include <errno.h>
 
 #include "base/log.h"
@@ -32,11 +32,14 @@ struct client_plugins {
     struct client_timer *timer;
     struct plugin_looks known, next; /* next: until all have answered */
     uint64_t mark;                   /* of the files */
+    bool has_failure;                /* A program has failed, so all are asked again. */
+    bool is_retry; /* The files have not changed, and their problems have been logged. */
 };
 
 static void complain(const struct plugin_look *l, const char *why)
 {
-    log_warn("client", "provider of secrets \"%s\": %s", l->name, why);
+    if (!l->all->is_retry)
+        log_warn("client", "provider of secrets \"%s\": %s", l->name, why);
 }
 
 static void forget(struct plugin_looks *l)
@@ -65,6 +68,7 @@ static void on_version(void *user, int r, struct str out, const struct err *why)
         r = plugin_read_version(p->next.arena, out, &l->version, &err);
     if (r < 0)
         complain(l, r == -ENOMEM ? "out of memory" : err.text);
+    p->has_failure |= r < 0;
     if (--p->next.asked == 0)
         take_next(p);
 }
@@ -107,8 +111,11 @@ static void on_look(void *user)
     if (!p->c->allocs.units_known) /* what an earlier agent has left is ended first */
         return;
     if (!a || p->next.asked ||
-        plugin_list(a, p->c->env.config.common_plugin_dir, &names, &mark) < 0 || mark == p->mark)
+        plugin_list(a, p->c->env.config.common_plugin_dir, &names, &mark) < 0 ||
+        (mark == p->mark && !p->has_failure))
         return;
+    p->is_retry = mark == p->mark;
+    p->has_failure = false;
     p->mark = mark;
     p->next.arena = take_ptr(a);
     ask_all(p, &names);
