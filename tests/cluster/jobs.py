@@ -191,6 +191,13 @@ def units(agent, alloc):
     return agent.host.units(f"nomad-{hexid(alloc)}-*.service")
 
 
+def stop_as_for_reboot(agent):
+    """Takes from the agent what a reboot would. Peers that keep their data in memory stay."""
+    agent.stop()
+    agent.host.run("systemctl", "stop", "nomad.slice")
+    agent.host.run("umount", "--recursive", "--lazy", "/run/nomad/secrets")
+
+
 def main_pid(agent, alloc):
     """Of the allocation's one active unit; None where there is none."""
     for unit in units(agent, alloc):

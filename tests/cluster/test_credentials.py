@@ -15,6 +15,7 @@ from jobs import (
     ready,
     restart_hard,
     said,
+    stop_as_for_reboot,
     task,
 )
 from test_vault import CREATE_USER, leases, local_file, role
@@ -138,16 +139,15 @@ def test_a_new_agent_restarts_no_task_whose_credentials_are_valid(agent, vault, 
 @pytest.mark.parametrize("sidecar, work", [("false", "true"), ("true", "exec sleep 100000")])
 @pytest.mark.usefixtures("database")
 def test_after_a_reboot_a_task_waits_for_the_files_of_earlier_ones(agent, vault, sidecar, work):
-    """Vault keeps its data in memory, so the test takes from the agent only what a reboot would."""
     first = LIFE % ("prestart", sidecar) + ROLE % "plain" + template("text", to="secrets/own")
+    if sidecar == "false":
+        first = first.replace("vault {", "vault {\n allow_token_expiration = true")
     first += template(USER % "app", "once = true", to="../alloc/f")
     script = SCRIPT.replace("cat f", "cat $NOMAD_ALLOC_DIR/f")
     agent.run_job(job(f"boot-{sidecar}", script, in_group=task("p", "raw_exec", work, first)))
     (alloc,) = agent.wait_allocs(f"boot-{sidecar}")
     wait_starts(agent, alloc, 1)
-    agent.stop()
-    agent.host.run("systemctl", "stop", "nomad.slice")
-    agent.host.run("umount", "--recursive", "--lazy", "/run/nomad/secrets")
+    stop_as_for_reboot(agent)
     vault.seal()
     ready(agent.start())
     wait_until(lambda: said(agent, alloc, "does not renew", "p"), what="the outage")
@@ -160,6 +160,25 @@ def test_after_a_reboot_a_task_waits_for_the_files_of_earlier_ones(agent, vault,
     assert agent.host.read(alloc_path(agent, alloc, "p/secrets/vault_token"))
     assert sidecar == "true" or len(events(agent, alloc, "Started", "p")) == 1
     purge(agent, f"boot-{sidecar}")
+
+
+@pytest.mark.usefixtures("database")
+def test_after_a_reboot_no_task_waits_for_a_later_one_or_for_a_file_without_a_lease(agent, vault):
+    vault.call("POST", "kv/data/word", {"data": {"word": "one"}})
+    stages = {"prestart": WORD, "poststart": USER % "app"}
+    tasks = ""
+    for stage, text in stages.items():
+        blocks = LIFE % (stage, "false") + ROLE % "plain" + template(text, to=f"../alloc/{stage}")
+        tasks += task(stage, "raw_exec", "true", blocks)
+    agent.run_job(job("alone", SCRIPT, in_group=tasks))
+    (alloc,) = agent.wait_allocs("alone")
+    wait_until(lambda: events(agent, alloc, "Terminated", "poststart"), what="the last task")
+    stop_as_for_reboot(agent)
+    vault.seal()
+    ready(agent.start())
+    wait_starts(agent, alloc, 2)
+    vault.unseal()
+    purge(agent, "alone")
 
 
 def test_a_new_agent_uses_the_last_values_while_vault_is_sealed(agent, vault):

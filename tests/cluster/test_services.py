@@ -24,6 +24,7 @@ from jobs import (
     restart_hard,
     said,
     start_agent,
+    stop_as_for_reboot,
     task,
     task_state,
 )
@@ -497,16 +498,13 @@ def test_a_time_limit_ends_a_poststop_task_that_runs(agent):
 
 
 def test_after_a_reboot_a_main_task_waits_for_its_prestart_sidecar(agent):
-    """The test takes from the agent what a reboot would."""
     agent.cli("var", "put", "nomad/jobs/order", "x=1")
     waits = LIFE % ("prestart", "true") + template("x", '{{ nomadVar "nomad/jobs/order" }}')
     agent.run_job(job("order", in_group=task("first", "raw_exec", SLEEP, waits)))
     (alloc,) = agent.wait_allocs("order")
     wait_until(lambda: events(agent, alloc, "Started"), what="the main task")
     agent.cli("var", "purge", "nomad/jobs/order")
-    agent.stop()
-    agent.host.run("systemctl", "stop", "nomad.slice")
-    agent.host.run("umount", "--recursive", "--lazy", "/run/nomad/secrets")
+    stop_as_for_reboot(agent)
     ready(agent.start())
     wait_until(lambda: said(agent, alloc, "waiting for nomadVar", "first"), what="the wait")
     assert len(events(agent, alloc, "Started")) == 1

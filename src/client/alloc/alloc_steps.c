@@ -277,13 +277,8 @@ static int start_rank(const struct task *t)
 /* The leases that a completed task has rendered for later ones do not survive a reboot. */
 static bool restores_shared_files(const struct task_runner *tr)
 {
-    if (!tr->lost ||
-        !(steps_wait_to_begin(&tr->steps, &step_secrets) || steps_are_refreshing(&tr->steps)))
-        return false;
-    OBJS_FOR (const struct template, t, tr->task->templates)
-        if (template_is_shared(t))
-            return true;
-    return false;
+    return tr->lost && tr->leased_templates &&
+           (steps_wait_to_begin(&tr->steps, &step_secrets) || steps_are_refreshing(&tr->steps));
 }
 
 /* After a reboot, tasks start in the order of their lifecycle again. */
@@ -291,9 +286,9 @@ static bool awaits_earlier_task(const struct alloc_runner *ar, const struct task
 {
     for (size_t i = 0; ar->was_lost && i < ar->home.n_tasks; i++) {
         const struct task_runner *tr = &ar->home.tasks[i];
-        if (tr->fsm.state == TFS_DEAD ? restores_shared_files(tr)
-                                      : start_rank(tr->task) < start_rank(later->task) &&
-                                            alloc_task_is_recovering(ar, tr))
+        if (start_rank(tr->task) < start_rank(later->task) &&
+            (tr->fsm.state == TFS_DEAD ? restores_shared_files(tr)
+                                       : alloc_task_is_recovering(ar, tr)))
             return true;
     }
     return false;

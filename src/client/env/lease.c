@@ -82,6 +82,8 @@ static void succeed(struct lease *l)
 {
     l->failures = 0;
     l->verify_at = now_mono() + LEASE_VERIFY_INTERVAL - jitter(LEASE_VERIFY_INTERVAL / 8);
+    if (l->action == LEASE_RENEW && !(l->term.granted & 1U << LEASE_RENEW))
+        l->verify_at = now_mono(); /* The renewal may have been refused because of a revocation. */
     const nsec_t pause = l->action == LEASE_ACQUIRE ? 500 * NSEC_MSEC : 0;
     sleep_for(l, LEASE_HELD, MAX(time_until_request(l), pause));
     l->ops->report(l, 0, NULL);
@@ -90,7 +92,6 @@ static void succeed(struct lease *l)
 void lease_acquired(struct lease *l, const struct lease_term *term)
 {
     set_term(l, term);
-    l->granted = 0;
     succeed(l);
 }
 
@@ -102,13 +103,14 @@ void lease_renewed(struct lease *l, nsec_t life, bool is_renewable)
         lease_term_ending(l->requested_at + MIN(life, INT64_MAX / 2), MAX(life, l->term.life));
     term.is_renewable = is_renewable && life > l->term.life / 2;
     term.is_verifiable = l->term.is_verifiable;
+    term.granted = l->term.granted;
     set_term(l, &term);
     lease_verified(l);
 }
 
 void lease_verified(struct lease *l)
 {
-    l->granted |= 1U << l->action;
+    l->term.granted |= 1U << l->action;
     succeed(l);
 }
 
@@ -126,7 +128,7 @@ void lease_failed(struct lease *l, int r, const char *error)
         return;
     }
     /* A refusal may also mean that the credential is not allowed to make such requests. */
-    if (r == -ENOENT || (r == -EACCES && l->granted & 1U << l->action))
+    if (r == -ENOENT || (r == -EACCES && l->term.granted & 1U << l->action))
         l->has_credential = false;
     else if (l->action == LEASE_RENEW)
         l->term.is_renewable = false;

@@ -15,6 +15,7 @@ struct lease_term {
     nsec_t due;   /* It is renewed or replaced then. 0 means never. */
     nsec_t life;  /* The length of a full term. */
     bool is_renewable, is_verifiable;
+    unsigned granted; /* The actions that have succeeded with this credential, as bits. */
 };
 /* Returns a term that is due when a third of its life is left. `until` may be 0. */
 struct lease_term lease_term_ending(nsec_t until, nsec_t life);
@@ -39,7 +40,6 @@ struct lease {
     enum lease_action action; /* That of the current or last request. */
     struct lease_term term;
     bool has_credential;
-    unsigned granted; /* The actions that have succeeded with this credential, as bits. */
     unsigned failures;
     nsec_t requested_at;        /* By the wall clock. */
     nsec_t due_mono, verify_at; /* Monotonic, because the wall clock can be set back. */

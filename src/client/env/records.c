@@ -16,6 +16,7 @@ static const struct field token_record_fields[] = {
     F(5, is_due, "IsDue", NULL, FT_BOOL, N),
     F(6, is_final, "IsFinal", NULL, FT_BOOL, N),
     F(7, is_unannounced, "IsUnannounced", NULL, FT_BOOL, N),
+    F(8, granted, "Granted", NULL, FT_INT, N),
 };
 SCHEMA(token_record_schema, "TokenRecord", token_record_fields);
 #undef S
@@ -54,6 +55,7 @@ static const struct field task_record_fields[] = {
     F(26, withdraws_group_services, "WithdrawsGroupServices", NULL, FT_BOOL, N),
     F(27, keeps_services, "KeepsServices", NULL, FT_BOOL, N),
     F(28, was_triggered, "WasTriggered", NULL, FT_BOOL, N),
+    F(29, leased_templates, "LeasedTemplates", NULL, FT_INT, N),
 };
 SCHEMA(task_record_schema, "TaskRecord", task_record_fields);
 #undef S

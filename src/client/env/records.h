@@ -27,6 +27,7 @@ struct token_record {
     bool is_due;         /* It is renewed at once, whatever its age. */
     bool is_final;       /* Its issuer does not extend it any more. */
     bool is_unannounced; /* It is newer than the task's process, which has yet to be notified. */
+    int64_t granted;     /* lease_term.granted */
 };
 
 /* The user of a task's last attempt. A restarted agent does not wait for the user database. */
@@ -49,6 +50,7 @@ struct task_record {
     struct str invocation_id; /* 16 bytes once it was started */
     struct objs tokens;       /* token_record */
     struct ints templates;    /* task_runner.told */
+    int64_t leased_templates; /* task_runner.leased_templates */
     struct user_record *user; /* NULL: root, or not looked up yet */
     nsec_t stop_at;
     bool withdraws_group_services, keeps_services, was_triggered;

@@ -64,16 +64,21 @@ static void report_failure(struct credential *c, int r, const char *error)
         end_wait(c, 0, &f);
 }
 
-/* A revoked token is recorded as one that has expired long ago. */
-static void store_term(const struct credential *c)
+/* A revoked token is recorded as one that has expired long ago. Returns whether the record has
+ * changed. */
+static bool store_term(const struct credential *c)
 {
     const struct lease *l = &c->lease;
     struct token_record *t = token_held(&c->tr->tokens.all, c->kind->token);
-    if (!t)
-        return;
+    if (!t || (l->action != LEASE_RENEW && l->has_credential && t->granted == l->term.granted))
+        return false;
+    t->granted = l->term.granted;
+    if (l->action != LEASE_RENEW && l->has_credential)
+        return true;
     t->until = l->has_credential ? l->term.until : 1;
     t->since = l->has_credential ? l->term.until - l->term.life : 1;
     t->is_final = !l->term.is_renewable;
+    return true;
 }
 
 static void report(struct lease *l, int r, const char *error)
@@ -85,9 +90,7 @@ static void report(struct lease *l, int r, const char *error)
         report_failure(c, r, error);
         return;
     }
-    if (l->action == LEASE_RENEW || !l->has_credential)
-        store_term(c);
-    if (l->action != LEASE_VERIFY || !l->has_credential)
+    if (store_term(c) || l->action == LEASE_ACQUIRE)
         (void)task_save(c->tr, NULL);
     if (!lease_is_valid(l))
         return;

@@ -30,6 +30,7 @@ static void restore(struct task_runner *tr, const struct task_record *rec)
     tr->restart_due = (enum restart_due)rec->restart_due;
     tr->stop_requested = rec->stop_requested;
     tr->stop_at = rec->stop_at;
+    tr->leased_templates = (uint64_t)rec->leased_templates;
     tr->withdraws_group_services = rec->withdraws_group_services;
     tr->keeps_services = rec->keeps_services;
     struct unit_name_parts unit;
@@ -153,6 +154,7 @@ int task_runner_record(const struct task_runner *tr, struct arena *a, struct tas
     ret->keeps_services = tr->keeps_services;
     ret->tokens = tr->tokens.all; /* the record is written at once */
     ret->templates = tr->told;
+    ret->leased_templates = (int64_t)tr->leased_templates;
     ret->unit = arena_strdup(a, task_runner_unit(tr).z);
     if (tr->has_invocation)
         ret->invocation_id = str_n((const char *)tr->invocation_id, sizeof(tr->invocation_id));

@@ -51,8 +51,9 @@ struct task_runner {
     struct task_values node_values;  /* See task_node_values.c. */
     uint64_t values_version;         /* It changes with those three and with `tokens`. */
     struct ints told;                /* The render_marks that its process knows, as numbers. */
-    bool withdraws_group_services;   /* It is restarted with the group's shutdown_delay. */
-    bool keeps_services;             /* Its own stay registered during the current restart. */
+    uint64_t leased_templates;     /* Those with a credential in their file: one_template_bit(). */
+    bool withdraws_group_services; /* It is restarted with the group's shutdown_delay. */
+    bool keeps_services;           /* Its own stay registered during the current restart. */
     struct stats_seen seen, metered; /* by who asks for it, and by the agent's metrics */
 };
 

@@ -14,11 +14,9 @@ static bool has_expired_token(const struct task_runner *tr)
 /* No wait would help a template that has an error. */
 static bool awaits_credentials(const struct one_template *o)
 {
-    bool has_credential = o->reads_token_file;
-    list_for_each (it, &o->needs)
-        has_credential |= template_key_is_leased(&list_item(it, struct need, node)->user);
-    return template_is_shared(one_template_job(o)) && !o->is_broken &&
-           (o->has_new_lease || (has_credential && has_expired_token(o->all->tr)));
+    return o->all->tr->leased_templates & one_template_bit(o) &&
+           template_is_shared(one_template_job(o)) && !o->is_broken &&
+           (o->has_new_lease || has_expired_token(o->all->tr));
 }
 
 /* The process may have edited a shared file, so that is written only if its inputs have changed. */

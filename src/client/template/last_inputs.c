@@ -63,6 +63,8 @@ void one_template_store_inputs(struct one_template *o, const struct render_file 
         bytes += x->text.n;
         stored.is_complete = bytes <= limit && objs_add(a, &stored.answers, x) == 0;
     }
+    if (has_lease)
+        o->all->tr->leased_templates |= one_template_bit(o);
     const bool is_needed = has_lease || (mixes_sources && !one_template_job(o)->once);
     stored.has_no_lease = !has_lease;
     if (!is_needed && !o->has_stored_inputs)

@@ -96,6 +96,12 @@ static inline const struct template *one_template_job(const struct one_template 
     return o->all->tr->task->templates.items[o - o->all->items];
 }
 
+/* The templates after the 63rd share one bit. */
+static inline uint64_t one_template_bit(const struct one_template *o)
+{
+    return UINT64_C(1) << MIN(o - o->all->items, 63);
+}
+
 /* Returns the marks of the file that the task's process knows. */
 static inline struct render_marks one_template_told(const struct one_template *o)
 {

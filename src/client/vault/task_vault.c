@@ -21,16 +21,18 @@ static bool stored_term(const struct task_runner *tr, struct lease_term *ret)
     *ret = lease_term_ending(t->until, t->until ? MAX(t->until - (t->since ?: now_wall()), 0) : 0);
     ret->is_renewable = t->until && t->since && !t->is_final;
     ret->is_verifiable = true;
+    ret->granted = (unsigned)t->granted;
     return true;
 }
 
-/* The token is needed until the task has started, and after a reboot for a completed task's files.
- */
+/* Each start needs the token, and so do the files of a completed task after a reboot. */
 static bool is_left_to_expire(const struct credential *c)
 {
     const struct task_runner *tr = c->tr;
-    return tr->task->vault->allow_token_expiration && tr->fsm.state != TFS_SETUP &&
-           !(tr->fsm.state == TFS_DEAD && tr->lost && !lease_is_valid(&c->lease));
+    const bool is_needed = tr->fsm.state == TFS_DEAD
+                               ? steps_are_refreshing(&tr->steps)
+                               : tr->fsm.state == TFS_SETUP || tr->fsm.state == TFS_STARTING;
+    return tr->task->vault->allow_token_expiration && !is_needed && c->lease.has_credential;
 }
 
 static int write_files(struct task_runner *tr, struct err *err)
@@ -56,6 +58,9 @@ static void take_token(struct credential *c, const struct vault_answer *answer)
         .name = TOKEN_VAULT_PREVIOUS, .jwt = old ? old->jwt : NULL, .until = old ? old->until : 0};
     void *items[] = {&token, &previous};
     credential_acquired(c, &(struct objs){items, old ? 2 : 1}, true);
+    /* Some servers refuse a revoked token just as they refuse a lookup that its policies forbid. An
+     * early lookup tells the two apart. */
+    lease_doubt(&c->lease);
 }
 
 static void response_cb(void *user, int status, struct str body)
@@ -67,8 +72,8 @@ static void response_cb(void *user, int status, struct str body)
     int r = a ? vault_read(a, status, body, &answer, &err) : -ENOMEM;
     if (c->lease.action != LEASE_ACQUIRE)
         vault_confirm_lease(&c->lease, r, &answer, &err);
-    else if (r < 0)
-        lease_failed(&c->lease, r, err.text);
+    else if (r < 0) /* Vault fetches the keys of identities from the servers, which may be away. */
+        lease_failed(&c->lease, strstr(err.text, "fetching keys") ? -EAGAIN : r, err.text);
     else if (isempty(answer.token))
         lease_failed(&c->lease, -EINVAL, "the answer has no token");
     else

@@ -326,6 +326,26 @@ static void a_lease_that_may_be_renewed_but_not_looked_up_is_kept(void **state)
     template_source_vault.end(w);
 }
 
+static void a_refused_renewal_is_followed_by_a_lookup(void **state)
+{
+    char dir[] = "/tmp/nomad-kept-XXXXXX", path[200];
+    home.dir.secrets = mkdtemp(dir);
+    snprintf(path, sizeof(path), "%s/t", dir);
+    assert_int_equal(mkdir(path, 0700), 0);
+    env.stopping = true;
+    template_source_vault.end(begin_user());
+    env.stopping = false;
+    struct template_watch *w = begin("secret database/creds/app");
+    time_comes();
+    vault_says(403, DENIED);
+    assert_int_equal(time_comes(), 0);
+    assert_string_equal(seen.asked, "POST /v1/sys/leases/lookup");
+    template_source_vault.end(w);
+    home.dir.secrets = NULL;
+    assert_int_equal(rmdir(path), 0);
+    assert_int_equal(rmdir(dir), 0);
+}
+
 static void a_renewal_is_repeated_while_the_database_is_away(void **state)
 {
     struct template_watch *w = begin_user();
@@ -472,6 +492,7 @@ int main(void)
         cmocka_unit_test(a_new_token_replaces_leases_but_not_certificates),
         cmocka_unit_test(a_revoked_lease_is_noticed_and_a_forbidden_lookup_is_not_taken_for_one),
         cmocka_unit_test(a_lease_that_may_be_renewed_but_not_looked_up_is_kept),
+        cmocka_unit_test(a_refused_renewal_is_followed_by_a_lookup),
         cmocka_unit_test(a_renewal_is_repeated_while_the_database_is_away),
         cmocka_unit_test(a_static_role_changes_with_its_password_and_not_with_its_countdown),
         cmocka_unit_test(a_token_in_a_secret_renews_itself),
