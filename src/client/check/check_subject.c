@@ -22,8 +22,7 @@ struct check_subject check_subject_of_task(const struct task_runner *tr)
                                   .is_restarting = tr->fsm.triggered && !tr->lost};
 }
 
-/* Returns whether the task is away without having failed. A reboot counts as a deliberate restart.
- */
+/* Returns whether the task is away without having failed, as it is after a reboot. */
 static bool is_expected_back(const struct task_runner *tr)
 {
     const bool has_process = tr->fsm.state == TFS_RUNNING || is_being_stopped(tr);

@@ -36,10 +36,9 @@ struct alloc_checks {
 
 /* The state of the tasks that a check is about. */
 struct check_subject {
-    nsec_t started; /* They run, and the last one has started then (wall clock). Otherwise 0. */
-    nsec_t
-        grace_from; /* The grace of check_restart begins then. It is 0 while no failure counts. */
-    bool may_run;   /* The check runs: something has started, and is not being stopped. */
+    nsec_t started;    /* They run, and the last one has started then (wall clock). Otherwise 0. */
+    nsec_t grace_from; /* The grace of check_restart begins then, or no failure counts if 0. */
+    bool may_run;      /* The check runs: something has started, and is not being stopped. */
     bool is_paused;
     bool is_restarting; /* A template, a new token or a user has asked for a restart. */
 };

@@ -136,7 +136,7 @@ void templates_restore_env(struct task_templates *tt);
 int templates_find_credentials(struct task_templates *tt);
 
 /* completed.c */
-/* Renders again what a reboot has lost. The other tasks wait while the state is REFRESHING. */
+/* Renders again what a reboot has lost. Later tasks wait while the state is REFRESHING. */
 void templates_recover_completed(struct task_templates *tt);
 void templates_follow_completed(struct task_templates *tt);
 
