@@ -36,6 +36,13 @@ static void add_errors(struct buf *b, struct val answer)
     }
 }
 
+/* Vault refuses a login while it cannot fetch the keys of identities from the servers. */
+static bool lacks_keys(const char *text)
+{
+    return strstr(text, "fetching keys") || strstr(text, "keyset configuration error") ||
+           strstr(text, "JWKS cache");
+}
+
 static int refuse(int status, struct val answer, struct err *err)
 {
     cleanup_buf struct buf b = {0};
@@ -48,6 +55,8 @@ static int refuse(int status, struct val answer, struct err *err)
         !*val_text_at(answer, "request_id"))
         return err_set(err, -EAGAIN, "HTTP status %d: the answer is not Vault's", status);
     add_errors(&b, answer);
+    if (lacks_keys(nonull(b.p)))
+        r = -EAGAIN;
     return err_set(err, r, "HTTP status %d%s%s", status, b.n ? ": " : "", nonull(b.p));
 }
 

@@ -32,7 +32,9 @@ static bool is_left_to_expire(const struct credential *c)
     const bool is_needed = tr->fsm.state == TFS_DEAD
                                ? steps_are_refreshing(&tr->steps)
                                : tr->fsm.state == TFS_SETUP || tr->fsm.state == TFS_STARTING;
-    return tr->task->vault->allow_token_expiration && !is_needed && c->lease.has_credential;
+    const bool is_first_lookup = c->lease.action == LEASE_VERIFY && !c->lease.term.granted;
+    return tr->task->vault->allow_token_expiration && !is_needed && !is_first_lookup &&
+           c->lease.has_credential;
 }
 
 static int write_files(struct task_runner *tr, struct err *err)
@@ -72,8 +74,8 @@ static void response_cb(void *user, int status, struct str body)
     int r = a ? vault_read(a, status, body, &answer, &err) : -ENOMEM;
     if (c->lease.action != LEASE_ACQUIRE)
         vault_confirm_lease(&c->lease, r, &answer, &err);
-    else if (r < 0) /* Vault fetches the keys of identities from the servers, which may be away. */
-        lease_failed(&c->lease, strstr(err.text, "fetching keys") ? -EAGAIN : r, err.text);
+    else if (r < 0)
+        lease_failed(&c->lease, r, err.text);
     else if (isempty(answer.token))
         lease_failed(&c->lease, -EINVAL, "the answer has no token");
     else

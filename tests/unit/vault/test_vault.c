@@ -174,6 +174,12 @@ static void answers_say_what_to_do_next(void **state)
         {404, "{\"request_id\":\"1\",\"data\":{}}", -ENOENT, "HTTP status 404"},
         {404, "404 page not found", -EAGAIN, "HTTP status 404: the answer is not Vault's"},
         {403, "{\"message\":\"x\"}", -EAGAIN, "HTTP status 403: the answer is not Vault's"},
+        {400, "{\"errors\":[\"fetching keys oidc\"]}", -EAGAIN,
+         "HTTP status 400: fetching keys oidc"},
+        {400, "{\"errors\":[\"keyset configuration error\"]}", -EAGAIN,
+         "HTTP status 400: keyset configuration error"},
+        {400, "{\"errors\":[\"failed to refresh all 1 JWKS caches\"]}", -EAGAIN,
+         "HTTP status 400: failed to refresh all 1 JWKS caches"},
         {429, "", -EAGAIN, "HTTP status 429"},
     };
     cleanup_arena struct arena *a = arena_new(0);
