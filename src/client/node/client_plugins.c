@@ -32,7 +32,7 @@ struct client_plugins {
     struct client_timer *timer;
     struct plugin_looks known, next; /* next: until all have answered */
     uint64_t mark;                   /* of the files */
-    bool has_failure;                /* A program has failed, so all are asked again. */
+    bool has_failure;                /* A program has failed, so it is asked again. */
     bool is_retry; /* The files have not changed, and their problems have been logged. */
 };
 
@@ -95,7 +95,12 @@ static void ask_all(struct client_plugins *p, const struct strs *names)
     next->items = arena_array(next->arena, struct plugin_look, names->n + 1);
     for (size_t i = 0; next->items && i < names->n; i++) {
         next->items[next->n] = (struct plugin_look){.all = p, .name = names->items[i]};
-        ask(&next->items[next->n++]);
+        struct plugin_look *l = &next->items[next->n++];
+        if (p->is_retry && i < p->known.n && streq(p->known.items[i].name, l->name) &&
+            p->known.items[i].version)
+            l->version = arena_strdup(next->arena, p->known.items[i].version);
+        if (!l->version)
+            ask(l);
     }
     if (!next->asked)
         take_next(p);
