@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/verbs.h"
+#include "sched/availability.h"
 
 struct restarting {
     const struct job *job;
@@ -137,7 +138,8 @@ static int await_replacement(struct cli *c, const struct restarting *r,
                 id_short(c, &id), id_short(c, &a->next_allocation));
             id = a->next_allocation;
             index = 0;
-        } else if (!uuid_eq(&id, &old->id) && a->client_status == ALLOC_RUNNING) {
+        } else if (!uuid_eq(&id, &old->id) && a->client_status == ALLOC_RUNNING &&
+                   !has_failed_task(&a->task_states)) {
             say("    %s: Allocation \"%s\" is \"running\"", time_text(c, now_wall()),
                 id_short(c, &id));
             return 0;
@@ -282,7 +284,7 @@ static bool is_wanted(const struct restarting *r, const struct alloc_stub *a)
     for (const char **t = r->tasks; *t; t++)
         has |= has_task(r, a, *t);
     return has && a->client_status == ALLOC_RUNNING && a->desired_status == ALLOC_RUN &&
-           listed(r->groups, a->task_group);
+           !has_failed_task(&a->task_states) && listed(r->groups, a->task_group);
 }
 
 /* A restart would count as bad health, and hide what the new version does. */

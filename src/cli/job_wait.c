@@ -61,6 +61,8 @@ static int8_t health_of(struct cli *c, struct wait *w, const struct job *j,
                         const struct task_group *g, const struct alloc_stub *a)
 {
     const struct alloc_deployment_status *verdict = a->deployment_status;
+    if (has_failed_task(&a->task_states))
+        return 0;
     if (a->client_status != ALLOC_RUNNING)
         return a->client_status == ALLOC_PENDING ? TRI_UNSET : 0;
     if (verdict_is_bad(verdict) && !j->stable)

@@ -25,6 +25,16 @@ bool group_awaits_main_task(const struct task_group *g, const struct omap *task_
     return false;
 }
 
+bool has_failed_task(const struct omap *task_states)
+{
+    for (size_t i = 0; i < task_states->n; i++) {
+        const struct task_state *s = task_states->items[i].value;
+        if (s && s->state == TASK_DEAD && s->failed)
+            return true;
+    }
+    return false;
+}
+
 /* Finding the group takes time in a large job, so that is done only if a task waits. */
 static bool awaits_main_task(const struct allocation *x)
 {
@@ -54,7 +64,7 @@ static bool gets_verdict(const struct allocation *x)
 enum standing alloc_standing(const struct allocation *x, const struct node *node)
 {
     if (alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN || !node || node_is_away(node) ||
-        verdict_is_bad(x->deployment_status))
+        verdict_is_bad(x->deployment_status) || has_failed_task(&x->task_states))
         return STANDING_UNHEALTHY;
     if (alloc_has_relapsed(x))
         return STANDING_RELAPSED;

@@ -483,11 +483,58 @@ def test_a_failed_task_is_reported_while_a_poststop_task_runs(agent):
     wait_until(lambda: healthy(agent, alloc), what="a healthy allocation")
     agent.host.run("kill", str(main_pid(agent, alloc)))
     wait_until(lambda: task_state(agent, alloc)["Failed"], what="the failure")
-    wait_until(lambda: agent.get(f"/v1/allocation/{alloc['ID']}")["ChecksFailing"], what="a relapse")
+    path = f"/v1/allocation/{alloc['ID']}"
+    wait_until(lambda: agent.get(path)["ChecksFailing"], what="a relapse")
     wait_until(lambda: events(agent, alloc, "Started", "after"), what="the poststop task")
     agent.host.run("systemctl", "kill", f"nomad-{alloc['ID'].replace('-', '')}.slice")
     agent.wait_allocs("hidden", "failed")
     purge(agent, "hidden")
+
+
+def test_a_system_job_with_a_failed_task_is_not_healthy(agent):
+    after = task("after", "raw_exec", "sleep 5", LIFE % ("poststop", "false"))
+    group = after + 'restart {\n attempts = 0\n mode = "fail"\n}\n'
+    group += 'update {\n max_parallel = 0\n min_healthy_time = "2s"\n}'
+    text = job("broken", "exit 1", kind="system", in_group=group)
+    assert agent.cli("job", "run", "-", stdin=text, check=False).returncode == 1
+    purge(agent, "broken")
+
+
+def test_a_task_that_fails_during_a_deployment_makes_its_allocation_unhealthy(agent):
+    """The deployment waits for an allocation that has no place."""
+    group = task("after", "raw_exec", SLEEP, LIFE % ("poststop", "false")) + NO_RETRY
+    group += 'update {\n min_healthy_time = "100ms"\n}\nconstraint {\n distinct_hosts = true\n}'
+    agent.run_job(job("doubted", count=2, in_group=group))
+    (alloc,) = agent.wait_allocs("doubted")
+    wait_until(lambda: healthy(agent, alloc), what="a healthy allocation")
+    agent.host.run("kill", str(main_pid(agent, alloc)))
+    wait_until(lambda: healthy(agent, alloc) is False, what="the new verdict")
+    wait_until(lambda: events(agent, alloc, "Started", "after"), what="the poststop task")
+    agent.cli("job", "stop", "-detach", "doubted")
+    agent.host.run("kill", str(main_pid(agent, alloc)))
+    purge(agent, "doubted")
+
+
+def test_a_poststop_task_that_keeps_failing_does_not_keep_a_failed_allocation(agent):
+    policy = 'restart {\n attempts = 1\n delay = "1ms"\n mode = "delay"\n}'
+    after = task("after", "raw_exec", "exit 1", LIFE % ("poststop", "false") + policy)
+    agent.run_job(job("kept", "exit 1", in_group=after + NO_RETRY))
+    (alloc,) = agent.wait_allocs("kept", "failed")
+    assert len(events(agent, alloc, "Started", "after")) == 2
+    purge(agent, "kept")
+
+
+def test_after_a_reboot_no_task_waits_for_a_sidecar_with_a_long_delay(agent):
+    policy = 'restart {\n attempts = 1\n delay = "1ms"\n interval = "1h"\n mode = "delay"\n}'
+    sidecar = task("first", "raw_exec", "exit 1", LIFE % ("prestart", "true") + policy)
+    agent.run_job(job("delayed", in_group=sidecar))
+    (alloc,) = agent.wait_allocs("delayed")
+    wait_until(lambda: len(events(agent, alloc, "Restarting", "first")) == 2, what="the delay")
+    wait_until(lambda: events(agent, alloc, "Started"), what="the main task")
+    stop_as_for_reboot(agent)
+    ready(agent.start())
+    wait_until(lambda: len(events(agent, alloc, "Started")) == 2, what="the second start")
+    purge(agent, "delayed")
 
 
 def test_a_time_limit_ends_a_poststop_task_that_runs(agent):

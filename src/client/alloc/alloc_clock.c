@@ -147,9 +147,23 @@ static nsec_t check_poststop_wait(struct alloc_runner *ar)
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         if (alloc_task_role(ar->home.tasks[i].task) == ROLE_POSTSTOP)
             task_runner_fail(&ar->home.tasks[i], TFE_FAIL, NOTE_SETUP_FAILURE, true,
-                             "the allocation is stopping, and its poststop task has waited for two "
+                             "the allocation is ending, and its poststop task has waited for two "
                              "minutes without being able to start");
     return INT64_MAX;
+}
+
+/* With the mode "delay", a poststop task that keeps failing would prevent the replacement for ever.
+ */
+static void end_poststop_retries(struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        struct task_runner *tr = &ar->home.tasks[i];
+        const struct restart_policy *policy = tr->task->restart ?: ar->home.group->restart;
+        if (alloc_task_role(tr->task) == ROLE_POSTSTOP && tr->fsm.state == TFS_BACKOFF && policy &&
+            tr->status.head.restarts > policy->attempts)
+            task_runner_fail(tr, TFE_FAIL, NOTE_NOT_RESTARTING, true,
+                             "The allocation has failed, and the task has used up its attempts");
+    }
 }
 
 nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
@@ -163,6 +177,7 @@ nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
     ar->stopping_since = 0; /* A restore can take the stop back. */
     nsec_t at = check_limit(ar);
     if (alloc_runner_has_failed(ar)) {
+        end_poststop_retries(ar);
         const nsec_t wait = check_poststop_wait(ar);
         at = MIN(at, wait);
     } else {

@@ -321,11 +321,12 @@ static inline struct alloc_deployment_status alloc_runner_verdict(const struct a
 }
 
 /* Returns whether a task that has not completed is about to start for the first time since a
- * reboot. */
+ * reboot. One with more than a minute of its restart delay left is not. */
 static inline bool alloc_task_is_recovering(const struct alloc_runner *ar,
                                             const struct task_runner *tr)
 {
     return ar->was_lost && tr->status.head.started_at < ar->resumed_at &&
            ((tr->lost && task_fsm_has_unit(&tr->fsm)) || tr->fsm.state == TFS_SETUP ||
-            tr->fsm.state == TFS_STARTING || tr->fsm.state == TFS_BACKOFF);
+            tr->fsm.state == TFS_STARTING ||
+            (tr->fsm.state == TFS_BACKOFF && tr->fsm.restart.next <= now_wall() + NSEC_MIN));
 }

@@ -281,9 +281,12 @@ static bool restores_shared_files(const struct task_runner *tr)
            (steps_wait_to_begin(&tr->steps, &step_secrets) || steps_are_refreshing(&tr->steps));
 }
 
-/* After a reboot, tasks start in the order of their lifecycle again. */
+/* After a reboot, tasks start in the order of their lifecycle again. A poststop task has limited
+ * time to start, and may need none of the shared files. */
 static bool awaits_earlier_task(const struct alloc_runner *ar, const struct task_runner *later)
 {
+    if (alloc_task_role(later->task) == ROLE_POSTSTOP)
+        return false;
     for (size_t i = 0; ar->was_lost && i < ar->home.n_tasks; i++) {
         const struct task_runner *tr = &ar->home.tasks[i];
         if (start_rank(tr->task) < start_rank(later->task) &&

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/deployment.h"
 #include "model/moving.h"
+#include "sched/availability.h"
 #include "server/apply/fsm_parts.h"
 
 /* Of the deployment status the client says health and when; whether it is a canary is ours. */
@@ -21,9 +22,10 @@ static void merge_health(struct fsm_apply *f, struct allocation *a,
 static void doubt_health(struct fsm_apply *f, struct allocation *a)
 {
     struct alloc_deployment_status *s = a->deployment_status;
-    const struct deployment *d = a->client_status == ALLOC_FAILED && verdict_is_good(s)
-                                     ? state_get_deployment(f->snap, &a->deployment_id)
-                                     : NULL;
+    const bool has_failed = a->client_status == ALLOC_FAILED ||
+                            (f->cmd->version >= 6 && has_failed_task(&a->task_states));
+    const struct deployment *d =
+        has_failed && verdict_is_good(s) ? state_get_deployment(f->snap, &a->deployment_id) : NULL;
     if (!d || deployment_terminal(d))
         return;
     s->healthy = 0;
