@@ -230,7 +230,8 @@ struct batch {
 static bool awaits_record(struct batch *b, struct alloc_runner *ar)
 {
     const char *description;
-    const bool waits = status_to_report(ar, &description) == ar->sent_status &&
+    const bool waits = ar->home.has_unreported_events &&
+                       status_to_report(ar, &description) == ar->sent_status &&
                        record_store_is_behind(ar->home.env->store, &ar->home.id);
     b->has_left_out |= waits;
     return waits;
@@ -253,6 +254,7 @@ static bool add_to_batch(struct batch *b, struct alloc_runner *ar)
     b->bytes += size;
     b->sent[all->n - 1] = (struct sent){ar->home.id, ar->version};
     ar->sent_status = view->client_status;
+    ar->home.has_unreported_events = false;
     return true;
 }
 

@@ -43,6 +43,7 @@ void task_runner_note(struct task_runner *tr, const struct task_note *n)
         task_runner_redact(tr, detail);
     redacted.text = text;
     redacted.detail = detail;
+    tr->home->has_unreported_events = true;
     if (task_status_note(&tr->status, &redacted, now_wall()) < 0)
         log_error("client", "out of memory: event \"%s\" of task %s is lost",
                   task_note_type_name(n->type), tr->task->name);

@@ -79,6 +79,7 @@ struct task_home {
     size_t n_tasks;
     struct task_network *network; /* NULL: the host's */
     unsigned placements;          /* artifacts being put into place: the directory must stay */
+    bool has_unreported_events; /* A task has had an event since the last report to the servers. */
     nsec_t unlisted_at; /* A check last kept one of its services out of lists then (monotonic). */
 };
 

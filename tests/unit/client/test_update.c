@@ -137,6 +137,10 @@ static void events_wait_for_their_record_and_a_new_status_does_not(void **state)
     news(ALLOC_RUNNING);
     assert_int_equal(send_report(), 0);
     answer(0);
+    news(ALLOC_RUNNING); /* Neither does a health verdict. */
+    assert_int_equal(send_report(), 200);
+    answer(0);
+    w.ar.home.has_unreported_events = true;
     news(ALLOC_RUNNING);
     w.now = w.due;
     client_on_update_timer(&w.c);
