@@ -294,6 +294,23 @@ def test_a_token_is_left_to_expire_only_once_its_task_has_started(agent, vault, 
     purge(agent, "expiring")
 
 
+def test_a_token_that_may_expire_may_be_revoked_and_is_not_used_again(agent, vault):
+    """The control gets a new token after its first lookup, which is due at the same time."""
+    blocks = {"once": "vault {\n allow_token_expiration = true\n}", "control": "vault {}"}
+    allocs, tokens = {}, {}
+    for name, block in blocks.items():
+        agent.run_job(job(name, SCRIPT, in_task=block))
+        (allocs[name],) = agent.wait_allocs(name)
+        tokens[name] = token_of(agent, allocs[name])
+        vault.call("POST", "auth/token/revoke", {"token": tokens[name]})
+    wait_until(lambda: count(agent, allocs["control"], "starts") == 2, what="the control's restart")
+    assert token_of(agent, allocs["once"]) == tokens["once"]
+    agent.cli("alloc", "restart", allocs["once"]["ID"])
+    wait_until(lambda: count(agent, allocs["once"], "starts") == 2, what="the second start")
+    assert vault.lookup_token(token_of(agent, allocs["once"]))
+    purge(agent, *blocks)
+
+
 def test_a_batch_token_is_replaced_before_it_expires(agent, vault, slow):
     alloc, first = slow["batch"]
     assert first.startswith("hvb.")

@@ -22,6 +22,9 @@ static bool stored_term(const struct task_runner *tr, struct lease_term *ret)
     ret->is_renewable = t->until && t->since && !t->is_final;
     ret->is_verifiable = true;
     ret->granted = (unsigned)t->granted;
+    /* Nobody has watched the token since a process got it, so the next one gets another. */
+    if (tr->task->vault->allow_token_expiration && t->since <= tr->status.head.started_at)
+        *ret = (struct lease_term){.until = t->until, .due = 1};
     return true;
 }
 
@@ -29,12 +32,9 @@ static bool stored_term(const struct task_runner *tr, struct lease_term *ret)
 static bool is_left_to_expire(const struct credential *c)
 {
     const struct task_runner *tr = c->tr;
-    const bool is_needed = tr->fsm.state == TFS_DEAD
-                               ? steps_are_refreshing(&tr->steps)
-                               : tr->fsm.state == TFS_SETUP || tr->fsm.state == TFS_STARTING;
-    const bool is_first_lookup = c->lease.action == LEASE_VERIFY && !c->lease.term.granted;
-    return tr->task->vault->allow_token_expiration && !is_needed && !is_first_lookup &&
-           c->lease.has_credential;
+    const bool is_needed =
+        tr->fsm.state == TFS_DEAD ? steps_are_refreshing(&tr->steps) : tr->fsm.state == TFS_SETUP;
+    return tr->task->vault->allow_token_expiration && !is_needed;
 }
 
 static int write_files(struct task_runner *tr, struct err *err)
@@ -142,6 +142,8 @@ static int begin(void *of, struct step_failure *f)
     struct task_runner *tr = of;
     if (!tr->task->vault)
         return 0;
+    if (tr->task->vault->allow_token_expiration)
+        credential_reload(tr, &kind);
     return vault_of(tr) ? credential_begin(tr, &kind, f)
                         : err_set(&f->err, -ENOENT, "this node's configuration has no Vault \"%s\"",
                                   tr->task->vault->cluster);
