@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/verbs.h"
+#include "model/deployment.h"
 #include "sched/availability.h"
 
 struct restarting {
@@ -139,7 +140,9 @@ static int await_replacement(struct cli *c, const struct restarting *r,
             id = a->next_allocation;
             index = 0;
         } else if (!uuid_eq(&id, &old->id) && a->client_status == ALLOC_RUNNING &&
-                   !has_failed_task(&a->task_states)) {
+                   !has_failed_task(&a->task_states) &&
+                   !group_awaits_main_task(a->job ? job_find_group(a->job, a->task_group) : NULL,
+                                           &a->task_states)) {
             say("    %s: Allocation \"%s\" is \"running\"", time_text(c, now_wall()),
                 id_short(c, &id));
             return 0;

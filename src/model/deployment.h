@@ -68,6 +68,16 @@ static inline bool verdict_is_bad(const struct alloc_deployment_status *s)
 {
     return s && s->healthy == 0 && !s->recovered;
 }
+/* A client reports such an allocation as failed only when its other tasks have ended too. */
+static inline bool has_failed_task(const struct omap *task_states)
+{
+    for (size_t i = 0; i < task_states->n; i++) {
+        const struct task_state *s = task_states->items[i].value;
+        if (s && s->state == TASK_DEAD && s->failed)
+            return true;
+    }
+    return false;
+}
 /* While it runs: what it waits for. */
 const char *deployment_running_text(const struct deployment *d);
 

@@ -25,16 +25,6 @@ bool group_awaits_main_task(const struct task_group *g, const struct omap *task_
     return false;
 }
 
-bool has_failed_task(const struct omap *task_states)
-{
-    for (size_t i = 0; i < task_states->n; i++) {
-        const struct task_state *s = task_states->items[i].value;
-        if (s && s->state == TASK_DEAD && s->failed)
-            return true;
-    }
-    return false;
-}
-
 /* Finding the group takes time in a large job, so that is done only if a task waits. */
 static bool awaits_main_task(const struct allocation *x)
 {

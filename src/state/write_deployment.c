@@ -67,7 +67,8 @@ static bool restarts_deadline(const struct state *st, const struct deployment_st
         return !is_retry;
     return is_healthy_member(old, &now->deployment_id) &&
            !is_healthy_member(now, &now->deployment_id) &&
-           !(is_retry && now->client_status == ALLOC_FAILED);
+           !(is_retry &&
+             (now->client_status == ALLOC_FAILED || has_failed_task(&now->task_states)));
 }
 
 void deploy_alloc(struct state *st, const struct allocation *old, struct allocation *now)

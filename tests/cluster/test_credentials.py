@@ -74,7 +74,12 @@ def allocs(agent, vault, database):
     agent.run_job(job("gone", SCRIPT, in_task=quiet + template(USER % "gone")))
     from_file = template('{{ file "secrets/vault_token" }}', "once = true")
     agent.run_job(job("file", SCRIPT, in_task=ROLE % "batch" + from_file))
-    names = ("token", "login", "file", "first", "gone")
+    delay = 'restart {\n attempts = 1\n delay = "1h"\n interval = "2h"\n}\n'
+    sidecar = LIFE % ("prestart", "true") + ROLE % "periodic" + delay
+    sidecar += template(USER % "delayed", to="../alloc/user")
+    vault.call("POST", "database/roles/delayed", user)
+    agent.run_job(job("crashed", in_group=task("p", "raw_exec", "exit 1", sidecar)))
+    names = ("token", "login", "file", "first", "gone", "crashed")
     found = {name: agent.wait_allocs(name)[0] for name in names}
     broken = {"default_ttl": "1h", "creation_statements": "SELECT 1/0"}
     vault.call("POST", "database/roles/gone", user | broken)
@@ -90,9 +95,9 @@ def test_a_template_follows_a_credential_of_its_task(agent, allocs, name):
     purge(agent, name)
 
 
-def test_a_completed_prestart_task_keeps_its_lease_until_the_allocation_ends(agent, vault, allocs):
-    def renewal():
-        (lease,) = leases(vault, "database/creds/renewed")
+def test_a_completed_or_delayed_task_keeps_its_lease_until_the_allocation_ends(agent, vault, allocs):
+    def renewal(name="renewed"):
+        (lease,) = leases(vault, f"database/creds/{name}")
         return lease["last_renewal"]
 
     path = alloc_path(agent, allocs["first"], "alloc/user")
@@ -101,6 +106,9 @@ def test_a_completed_prestart_task_keeps_its_lease_until_the_allocation_ends(age
     restart_hard(agent)
     wait_until(lambda: renewal() != first, what="a renewal by the next agent")
     assert agent.host.read(path) == user
+    delayed = renewal("delayed")
+    wait_until(lambda: renewal("delayed") != delayed, what="a renewal during the restart delay")
+    purge(agent, "crashed")
     agent.cli("job", "stop", "-detach", "first")
     wait_until(lambda: not leases(vault, "database/creds/renewed"), what="the revocation")
 

@@ -515,13 +515,29 @@ def test_a_task_that_fails_during_a_deployment_makes_its_allocation_unhealthy(ag
     purge(agent, "doubted")
 
 
-def test_a_poststop_task_that_keeps_failing_does_not_keep_a_failed_allocation(agent):
+def test_a_poststop_task_that_keeps_failing_does_not_keep_its_allocation(agent):
     policy = 'restart {\n attempts = 1\n delay = "1ms"\n mode = "delay"\n}'
     after = task("after", "raw_exec", "exit 1", LIFE % ("poststop", "false") + policy)
     agent.run_job(job("kept", "exit 1", in_group=after + NO_RETRY))
     (alloc,) = agent.wait_allocs("kept", "failed")
     assert len(events(agent, alloc, "Started", "after")) == 2
-    purge(agent, "kept")
+    agent.run_job(job("stopped", in_group=after))
+    agent.wait_allocs("stopped")
+    agent.cli("job", "stop", "-detach", "stopped")
+    agent.wait_allocs("stopped", "failed")
+    purge(agent, "kept", "stopped")
+
+
+def test_a_crash_loop_beside_a_poststop_task_fails_its_deployment(agent):
+    group = task("after", "raw_exec", "sleep 0.5", LIFE % ("poststop", "false"))
+    group += 'restart {\n attempts = 0\n}\nconstraint {\n distinct_hosts = true\n}\n'
+    group += 'reschedule {\n delay = "5s"\n delay_function = "constant"\n unlimited = true\n}\n'
+    group += 'update {\n min_healthy_time = "100ms"\n healthy_deadline = "5s"\n'
+    group += ' progress_deadline = "9s"\n}'
+    agent.run_job(job("loop", "sleep 1; exit 1", count=2, in_group=group))
+    path = "/v1/job/loop/deployment"
+    wait_until(lambda: agent.get(path)["Status"] == "failed", what="the deadline")
+    purge(agent, "loop")
 
 
 def test_after_a_reboot_no_task_waits_for_a_sidecar_with_a_long_delay(agent):

@@ -160,9 +160,9 @@ static void end_poststop_retries(struct alloc_runner *ar)
         struct task_runner *tr = &ar->home.tasks[i];
         const struct restart_policy *policy = tr->task->restart ?: ar->home.group->restart;
         if (alloc_task_role(tr->task) == ROLE_POSTSTOP && tr->fsm.state == TFS_BACKOFF && policy &&
-            tr->status.head.restarts > policy->attempts)
+            tr->fsm.restart.count > policy->attempts)
             task_runner_fail(tr, TFE_FAIL, NOTE_NOT_RESTARTING, true,
-                             "The allocation has failed, and the task has used up its attempts");
+                             "The allocation is ending, and the task has used up its attempts");
     }
 }
 
@@ -170,6 +170,8 @@ nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
 {
     if (!ar->home.group || alloc_runner_is_done(ar))
         return 0;
+    if (alloc_runner_is_stopping(ar) || alloc_runner_has_failed(ar))
+        end_poststop_retries(ar);
     if (alloc_runner_is_stopping(ar)) {
         const nsec_t limit = check_stop_time(ar), wait = check_poststop_wait(ar);
         return MIN(limit, wait) == INT64_MAX ? 0 : MIN(limit, wait);
@@ -177,7 +179,6 @@ nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
     ar->stopping_since = 0; /* A restore can take the stop back. */
     nsec_t at = check_limit(ar);
     if (alloc_runner_has_failed(ar)) {
-        end_poststop_retries(ar);
         const nsec_t wait = check_poststop_wait(ar);
         at = MIN(at, wait);
     } else {

@@ -282,16 +282,16 @@ static bool restores_shared_files(const struct task_runner *tr)
 }
 
 /* After a reboot, tasks start in the order of their lifecycle again. A poststop task has limited
- * time to start, and may need none of the shared files. */
+ * time to start and may need none of the shared files, so it does not wait out an outage. */
 static bool awaits_earlier_task(const struct alloc_runner *ar, const struct task_runner *later)
 {
-    if (alloc_task_role(later->task) == ROLE_POSTSTOP)
-        return false;
+    const bool is_poststop = alloc_task_role(later->task) == ROLE_POSTSTOP;
     for (size_t i = 0; ar->was_lost && i < ar->home.n_tasks; i++) {
         const struct task_runner *tr = &ar->home.tasks[i];
         if (start_rank(tr->task) < start_rank(later->task) &&
-            (tr->fsm.state == TFS_DEAD ? restores_shared_files(tr)
-                                       : alloc_task_is_recovering(ar, tr)))
+            (tr->fsm.state == TFS_DEAD
+                 ? restores_shared_files(tr) && !(is_poststop && tr->status.outages)
+                 : alloc_task_is_recovering(ar, tr)))
             return true;
     }
     return false;

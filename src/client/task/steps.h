@@ -90,7 +90,8 @@ void steps_went(struct steps *s, int r, const struct step_failure *f);
 void steps_undo_failed(struct steps *s, const struct err *err);
 void steps_starting(struct steps *s);
 void steps_started(struct steps *s);
-/* A new agent has found a completed task. It calls `started` of the hooks that outlive a process.
+/* A new agent has found a task without a process. It calls `started` of the hooks that outlive a
+ * process.
  */
 void steps_resume_completed(struct steps *s);
 /* The other tasks have ended too. It calls `undo` of the same hooks, which do not wait. */

@@ -300,8 +300,19 @@ static void resume_unit(struct task_runner *tr, bool there)
         task_runner_stop_unit(tr);
 }
 
+/* Other tasks may use the credentials that it has rendered, also while it waits for a restart. */
+static void resume_delayed(struct task_runner *tr)
+{
+    if (tr->lost)
+        tr->fsm.restart.next = now_wall(); /* Its next attempt renders them again. */
+    else if (tr->fsm.restart.next > now_wall())
+        steps_resume_completed(&tr->steps);
+}
+
 void task_runner_resume_completed(struct task_runner *tr)
 {
+    if (tr->fsm.state == TFS_BACKOFF && tr->leased_templates)
+        resume_delayed(tr);
     if (tr->fsm.state != TFS_DEAD)
         return;
     if (tr->lost && task_keeps_credentials(tr))

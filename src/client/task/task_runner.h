@@ -171,7 +171,8 @@ void task_runner_restart(struct task_runner *tr, bool from_hook, nsec_t delay);
 /* All tasks have ended, so this one gives up what it has kept since its own end. */
 void task_runner_release(struct task_runner *tr);
 int task_runner_record(const struct task_runner *tr, struct arena *a, struct task_record *ret);
-/* It is called for all tasks before any is resumed, because those may wait for a completed one. */
+/* It is called for all tasks before any is resumed, because those may wait for one that has
+ * completed or is in its restart delay. */
 void task_runner_resume_completed(struct task_runner *tr);
 /* After a restore: what the recorded state needs now. `present`: its unit exists. */
 void task_runner_resume(struct task_runner *tr, const struct unit_item *item);

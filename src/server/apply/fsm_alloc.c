@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/deployment.h"
 #include "model/moving.h"
-#include "sched/availability.h"
 #include "server/apply/fsm_parts.h"
 
 /* Of the deployment status the client says health and when; whether it is a canary is ours. */
