@@ -95,7 +95,7 @@ def test_a_template_follows_a_credential_of_its_task(agent, allocs, name):
     purge(agent, name)
 
 
-def test_a_completed_or_delayed_task_keeps_its_lease_until_the_allocation_ends(agent, vault, allocs):
+def test_a_completed_or_delayed_task_keeps_its_lease_until_the_end(agent, vault, allocs):
     def renewal(name="renewed"):
         (lease,) = leases(vault, f"database/creds/{name}")
         return lease["last_renewal"]
