@@ -305,7 +305,7 @@ def test_a_token_that_may_expire_may_be_revoked_and_is_not_used_again(agent, vau
         vault.call("POST", "auth/token/revoke", {"token": tokens[name]})
     wait_until(lambda: count(agent, allocs["control"], "starts") == 2, what="the control's restart")
     assert token_of(agent, allocs["once"]) == tokens["once"]
-    agent.cli("alloc", "restart", allocs["once"]["ID"])
+    agent.cli("alloc", "restart", "-all-tasks", allocs["once"]["ID"])
     wait_until(lambda: count(agent, allocs["once"], "starts") == 2, what="the second start")
     assert vault.lookup_token(token_of(agent, allocs["once"]))
     purge(agent, *blocks)

@@ -150,6 +150,16 @@ int credential_begin(struct task_runner *tr, const struct credential_kind *kind,
     return STEP_WAITS;
 }
 
+int credential_confirm(struct task_runner *tr, const struct credential_kind *kind)
+{
+    struct credential *c = steps_state(&tr->steps, kind);
+    if (c->lease.failures)
+        return 0;
+    start_lease(c);
+    c->awaited_since = now_mono();
+    return STEP_WAITS;
+}
+
 void credential_started(struct task_runner *tr, const struct credential_kind *kind)
 {
     struct credential *c = find_or_start(tr, kind);

@@ -39,6 +39,9 @@ struct credential {
 /* These functions implement the members of a hook's struct step. */
 int credential_begin(struct task_runner *tr, const struct credential_kind *kind,
                      struct step_failure *f);
+/* After credential_begin() has returned 0, this lets the start wait until the issuer has confirmed
+ * or replaced the token, or has failed to respond. Returns 0 or STEP_WAITS. */
+int credential_confirm(struct task_runner *tr, const struct credential_kind *kind);
 void credential_started(struct task_runner *tr, const struct credential_kind *kind);
 void credential_cancel(struct task_runner *tr, const struct credential_kind *kind);
 void credential_leave(struct task_runner *tr, const struct credential_kind *kind);

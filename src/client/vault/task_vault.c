@@ -22,9 +22,8 @@ static bool stored_term(const struct task_runner *tr, struct lease_term *ret)
     ret->is_renewable = t->until && t->since && !t->is_final;
     ret->is_verifiable = true;
     ret->granted = (unsigned)t->granted;
-    /* Nobody has watched the token since a process got it, so the next one gets another. */
-    if (tr->task->vault->allow_token_expiration && t->since <= tr->status.head.started_at)
-        *ret = (struct lease_term){.until = t->until, .due = 1};
+    if (tr->task->vault->allow_token_expiration) /* No lookup tells why a renewal is refused. */
+        ret->granted |= 1U << LEASE_RENEW;
     return true;
 }
 
@@ -142,11 +141,12 @@ static int begin(void *of, struct step_failure *f)
     struct task_runner *tr = of;
     if (!tr->task->vault)
         return 0;
-    if (tr->task->vault->allow_token_expiration)
-        credential_reload(tr, &kind);
-    return vault_of(tr) ? credential_begin(tr, &kind, f)
-                        : err_set(&f->err, -ENOENT, "this node's configuration has no Vault \"%s\"",
-                                  tr->task->vault->cluster);
+    if (!vault_of(tr))
+        return err_set(&f->err, -ENOENT, "this node's configuration has no Vault \"%s\"",
+                       tr->task->vault->cluster);
+    const int r = credential_begin(tr, &kind, f);
+    /* Nobody has watched such a token while the last process ran. */
+    return r == 0 && tr->task->vault->allow_token_expiration ? credential_confirm(tr, &kind) : r;
 }
 
 static void started(void *of)
