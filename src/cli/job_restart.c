@@ -146,6 +146,11 @@ static int await_replacement(struct cli *c, const struct restarting *r,
             say("    %s: Allocation \"%s\" is \"running\"", time_text(c, now_wall()),
                 id_short(c, &id));
             return 0;
+        } else if (!uuid_eq(&id, &old->id) && a->client_status == ALLOC_COMPLETE &&
+                   a->desired_status == ALLOC_RUN) {
+            say("    %s: Allocation \"%s\" is \"complete\"", time_text(c, now_wall()),
+                id_short(c, &id));
+            return 0;
         } else if (has_no_room(c, r, old->task_group, stopped_at)) {
             return -ENOSPC;
         }

@@ -516,14 +516,15 @@ def test_a_task_that_fails_during_a_deployment_makes_its_allocation_unhealthy(ag
 
 
 def test_a_poststop_task_that_keeps_failing_does_not_keep_its_allocation(agent):
-    policy = 'restart {\n attempts = 1\n delay = "1ms"\n mode = "delay"\n}'
-    after = task("after", "raw_exec", "exit 1", LIFE % ("poststop", "false") + policy)
+    """Each failure begins a new interval of its restart policy."""
+    policy = 'restart {\n attempts = 1\n delay = "3s"\n interval = "5s"\n mode = "delay"\n}'
+    after = task("after", "raw_exec", "sleep 2.5; exit 1", LIFE % ("poststop", "false") + policy)
     agent.run_job(job("kept", "exit 1", in_group=after + NO_RETRY))
-    (alloc,) = agent.wait_allocs("kept", "failed")
-    assert len(events(agent, alloc, "Started", "after")) == 2
     agent.run_job(job("stopped", in_group=after))
     agent.wait_allocs("stopped")
     agent.cli("job", "stop", "-detach", "stopped")
+    (alloc,) = agent.wait_allocs("kept", "failed")
+    assert len(events(agent, alloc, "Started", "after")) == 2
     agent.wait_allocs("stopped", "failed")
     purge(agent, "kept", "stopped")
 

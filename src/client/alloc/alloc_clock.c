@@ -160,7 +160,7 @@ static void end_poststop_retries(struct alloc_runner *ar)
         struct task_runner *tr = &ar->home.tasks[i];
         const struct restart_policy *policy = tr->task->restart ?: ar->home.group->restart;
         if (alloc_task_role(tr->task) == ROLE_POSTSTOP && tr->fsm.state == TFS_BACKOFF && policy &&
-            tr->fsm.restart.count > policy->attempts)
+            !tr->fsm.was_triggered && tr->status.head.restarts > policy->attempts)
             task_runner_fail(tr, TFE_FAIL, NOTE_NOT_RESTARTING, true,
                              "The allocation is ending, and the task has used up its attempts");
     }

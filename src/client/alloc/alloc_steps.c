@@ -271,6 +271,8 @@ const struct step step_alloc_shares = {.name = "shares", .each = true, .begin = 
 static int start_rank(const struct task *t)
 {
     const enum alloc_task_role role = alloc_task_role(t);
+    if (role == ROLE_POSTSTOP)
+        return 3;
     return role == ROLE_PRESTART || role == ROLE_PRESTART_SIDECAR ? 0 : role == ROLE_MAIN ? 1 : 2;
 }
 
