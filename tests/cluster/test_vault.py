@@ -209,6 +209,7 @@ def slow(agent, vault, database):
     """Starts the jobs of several tests that mostly wait, so that they wait at the same time."""
     role(vault, "periodic", token_period=12)
     role(vault, "batch", token_type="batch", token_ttl=15)
+    role(vault, "capped", token_ttl=40, token_max_ttl=40)
     statements = ["SELECT pg_sleep(6)", CREATE_USER]
     body = {"db_name": "postgres", "creation_statements": statements, "default_ttl": "1h"}
     vault.call("POST", "database/roles/slow", body)
@@ -219,6 +220,7 @@ def slow(agent, vault, database):
         "expiring": (READS % ("periodic", 'nomadVar "nomad/jobs/expiring"', LATE_WORD)).replace(
             "vault {", "vault {\n allow_token_expiration = true"
         ),
+        "capped": 'vault {\n role = "capped"\n allow_token_expiration = true\n}',
         "batch": READS % ("batch", 'secret "kv/word"', ".Data.data.word"),
         "slow": READS % ("plain", 'secret "database/creds/slow"', ".Data.username"),
         "denied": READS % ("plain", 'pkiCert "pki/issue/brief" "common_name=a.example"', ".Cert"),
@@ -230,6 +232,15 @@ def slow(agent, vault, database):
     agent.wait_allocs("denied")
     vault.call("DELETE", "pki/roles/brief")
     return {name: (allocs[name], tokens[name]) for name in blocks}
+
+
+def test_a_token_near_its_maximum_is_replaced_before_a_start(agent, vault, slow):
+    alloc, token = slow["capped"]
+    wait_until(lambda: (vault.lookup_token(token) or {"ttl": 0})["ttl"] < 12, what="its last third")
+    agent.cli("alloc", "restart", alloc["ID"])
+    wait_until(lambda: count(agent, alloc, "starts") == 2, what="the second start")
+    assert token_of(agent, alloc) != token and not said(agent, alloc, "new Vault token")
+    purge(agent, "capped")
 
 
 @pytest.mark.usefixtures("slow")

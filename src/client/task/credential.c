@@ -95,7 +95,8 @@ static void report(struct lease *l, int r, const char *error)
     if (!lease_is_valid(l))
         return;
     task_outage_set(c->tr, c->kind->outage, NULL);
-    if (c->awaited_since)
+    /* A renewal may show that the token is near its maximum, so that its successor is due. */
+    if (c->awaited_since && (l->action == LEASE_ACQUIRE || !lease_needs_replacement(l)))
         end_wait(c, 0, &f);
 }
 
