@@ -550,6 +550,7 @@ SURVIVORS = {
     "before its deadline, a drain waits for a replacement that is not placed yet",
     "a client sends its services again after requests that may arrive late",
     "an allocation is torn down only after its end is on disk",
+    "an event is recorded before it is reported",
 }
 
 TASKS = [
