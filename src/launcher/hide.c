@@ -3,7 +3,8 @@
  *
  * A mask is cheap and leaves the rest of the directory current, but the kernel removes it when the
  * host replaces the file below it. So where nothing else would stop the task, the directory is
- * covered with a listing of its present entries that lacks the secrets. */
+ * covered with a listing of its present entries that lacks the secrets. The same holds for a
+ * LAUNCH_MOUNT_OWN_FILE, which gets its mount point in that listing. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -23,6 +24,7 @@
 struct secrets {
     const char **paths;
     size_t n;
+    const struct launch_mount *mount, *end;
 };
 
 /* Returns what follows `dir` in `path`: "" if they are equal, and NULL if it is not below it. */
@@ -60,7 +62,8 @@ bool hide_covers(const struct launch_mount *m, const struct launch_mount *end)
 static struct secrets secrets_of(const struct launch_mount *m, const struct launch_mount *end)
 {
     char real[PATH_MAX];
-    struct secrets s = {.paths = calloc(2 * (size_t)(end - m), sizeof(*s.paths))};
+    struct secrets s = {
+        .paths = calloc(2 * (size_t)(end - m), sizeof(*s.paths)), .mount = m, .end = end};
     const bool is_in_place = strcmp(m->source, m->target) == 0;
     if (!s.paths || (is_in_place && !realpath(m->source, real)))
         mounts_fail("mounting", m->source);
@@ -101,10 +104,28 @@ static bool task_owns_a_secret(const struct launch_mount *m, const struct launch
     return false;
 }
 
+/* Returns the path of a later mount below the shared directory, if it is a file of the task's. */
+static const char *own_file_of(const struct secrets *s, const struct launch_mount *later)
+{
+    return *later->kind == *LAUNCH_MOUNT_OWN_FILE ? relative_to(later->target, s->mount->target)
+                                                  : NULL;
+}
+
+/* With NULL, any file will do. */
+static bool has_own_file(const struct secrets *s, const char *path)
+{
+    for (const struct launch_mount *later = s->mount + 1; later < s->end; later++)
+        if (own_file_of(s, later) && (!path || strcmp(own_file_of(s, later), path) == 0))
+            return true;
+    return false;
+}
+
 static enum merge_choice choose(const void *secrets, const char *path, mode_t mode)
 {
     const struct secrets *s = secrets;
     enum merge_choice choice = MERGE_SHOW;
+    if (has_own_file(s, path))
+        return MERGE_EMPTY;
     if (S_ISREG(mode) && !(mode & S_IROTH) && strstr(path, "shadow"))
         return MERGE_EMPTY; /* It is a backup or a temporary copy of the passwords. */
     for (size_t i = 0; i < s->n; i++) {
@@ -130,8 +151,13 @@ int hide_secrets(int tree, bool shows_owners, const struct launch_mount *m,
                  const struct launch_mount *end)
 {
     const struct secrets s = secrets_of(m, end);
-    if (*m->kind == *LAUNCH_MOUNT_PUBLIC && (shows_owners || task_owns_a_secret(m, end))) {
+    if (*m->kind == *LAUNCH_MOUNT_PUBLIC &&
+        (shows_owners || has_own_file(&s, NULL) || task_owns_a_secret(m, end))) {
         const int listing = merge_filtered(tree, choose, &s);
+        for (const struct launch_mount *later = m + 1; later < end; later++)
+            if (own_file_of(&s, later)) /* The host may have no such file. */
+                close(mounts_find_target(listing, own_file_of(&s, later), false));
+        merge_make_read_only(listing);
         close(tree);
         tree = listing;
     } else {

@@ -40,11 +40,14 @@ void sandbox_enter(const struct launch_input *in);
 void merge_over(int own, int dir);
 /* The same into an empty directory that the task may write to. */
 void merge_into(int own, int dir);
-/* MERGE_EMPTY shows an empty entry of that name. MERGE_ENTER asks for each entry of a directory. */
+/* MERGE_EMPTY shows an empty file or directory of that name. MERGE_ENTER asks for each entry of a
+ * directory. */
 enum merge_choice { MERGE_SHOW, MERGE_EMPTY, MERGE_ENTER };
 typedef enum merge_choice (*merge_choose_cb)(const void *user, const char *path, mode_t mode);
-/* Covers a directory with a read-only one that has its present entries, and returns that. */
+/* Covers a directory with one that has its present entries, and returns that. The caller passes it
+ * to merge_make_read_only(). */
 int merge_filtered(int dir, merge_choose_cb choose, const void *user);
+void merge_make_read_only(int top);
 
 /* kernel_fs.c: mounts /dev, /proc and /sys, and returns a descriptor of /proc. */
 int kernel_fs_mount(int root, bool own_ipc);

@@ -105,7 +105,7 @@ void merge_into(int own, int dir)
         closedir(list);
 }
 
-static void make_read_only(int top)
+void merge_make_read_only(int top)
 {
     struct mount_attr attr = {.attr_set = MOUNT_ATTR_RDONLY};
     if (mount_setattr(top, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0)
@@ -128,7 +128,7 @@ static void show_chosen(int from, int to, const char *prefix, merge_choose_cb ch
         const enum merge_choice choice = choose(user, path, st.st_mode);
         if (choice == MERGE_SHOW)
             show(from, name, to);
-        else if ((S_ISREG(st.st_mode) ? mknodat(to, name, S_IFREG, 0) : mkdirat(to, name, 0755)) <
+        else if ((S_ISDIR(st.st_mode) ? mkdirat(to, name, 0755) : mknodat(to, name, S_IFREG, 0)) <
                  0)
             cannot(name);
         if (choice == MERGE_ENTER) {
@@ -146,7 +146,6 @@ int merge_filtered(int dir, merge_choose_cb choose, const void *user)
 {
     const int top = cover(dir);
     show_chosen(dir, top, "", choose, user);
-    make_read_only(top);
     return top;
 }
 
@@ -162,7 +161,7 @@ static int mix(int own, int dir)
     if (list)
         closedir(list);
     merge_into(own, top);
-    make_read_only(top);
+    merge_make_read_only(top);
     return top;
 }
 

@@ -101,7 +101,8 @@ static void add_volume(const struct launch_mount *m)
 
 static void add_mount(int proc, const struct launch_mount *m, const struct launch_mount *end)
 {
-    const bool read_only = *m->kind == *LAUNCH_MOUNT_PUBLIC || *m->kind == *LAUNCH_MOUNT_READ;
+    const bool read_only = *m->kind == *LAUNCH_MOUNT_PUBLIC || *m->kind == *LAUNCH_MOUNT_READ ||
+                           *m->kind == *LAUNCH_MOUNT_OWN_FILE;
     if (*m->kind == *LAUNCH_MOUNT_HIDE || hide_covers(m, end))
         return;
     if (is_volume(m)) {

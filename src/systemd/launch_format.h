@@ -45,6 +45,8 @@ enum launch_flags {
 /* The same, but the task reads only what everybody may read, or its own user and group, whatever
  * its capabilities, where the file system knows how to. */
 #define LAUNCH_MOUNT_PUBLIC "p"
+/* A read-only file in a LAUNCH_MOUNT_PUBLIC directory. It stays when the host replaces its own. */
+#define LAUNCH_MOUNT_OWN_FILE "f"
 #define LAUNCH_MOUNT_WRITE "w"
 #define LAUNCH_MOUNT_DEVICE "d" /* a device file that works there */
 /* This kind has no source, and hides a path in earlier read-only mounts. */
