@@ -230,6 +230,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                              .image_dir = image_dir(h, a),
                              .ns = t->alloc->ns,
                              .access_dir = isempty(c->load) ? access_dir(h, a) : "",
+                             .advertise_ipv6 = c->advertise_ipv6_address,
                              .tty = c->tty,
                              .no_logs = options(h)->disable_log_collection,
                              .keep = !options(h)->gc.container};
@@ -241,6 +242,8 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
         r = limit_options_apply(&limits, t, &ret->spec.limits, err);
     if (r == 0)
         r = docker_request(h, t, &ret->spec.limits, c, a, &q, err);
+    if (r == 0)
+        r = docker_names(t, c, a, &ret->names, err);
     if (r < 0)
         return r;
     r = image_ref_parse(a, c->image, &image, err);

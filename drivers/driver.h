@@ -66,8 +66,10 @@ struct driver_task {
     const char *secrets_dir; /* where it really is: perhaps in memory, drivers/secrets_tree.h */
     const char *const *env;  /* NULL-terminated "NAME=value" */
     bool own_network;        /* its allocation has one: struct driver's `network` */
-    const char *etc_dir;     /* of its group: `hosts` and `resolv.conf`; NULL: the host's hold */
-    const char *hostname;    /* From the group's `network` block, interpolated; or NULL. */
+    const char *etc_dir;     /* It has the task's `hosts` and `resolv.conf`, or it is NULL. */
+    const char
+        *namespace_path;  /* A new holder of the network should enter this, unless it is NULL. */
+    const char *hostname; /* From the group's `network` block, interpolated; or NULL. */
     const struct dns_config *dns; /* From the same block, interpolated; or NULL. */
     const struct driver_mount *mounts;
     size_t n_mounts;
@@ -78,6 +80,17 @@ struct driver_task {
 /* <run_dir>/<this>/<unit> is a link with the path of the cgroup that has the task's processes,
  * where that is not the unit's own: statistics are read there. */
 #define DRIVER_CGROUPS "cgroups"
+/* For a driver with `network`, <run_dir>/<this>/<unit> is a link whose text is one of the following
+ * characters and the task's own IP address, if it has one. It exists once the unit has started. */
+#define DRIVER_ADDRESSES "addresses"
+enum { DRIVER_ADDRESS_PRIVATE = '-', DRIVER_ADDRESS_ADVERTISED = '+' };
+
+/* What a task's config adds to the files in driver_task.etc_dir. */
+struct driver_names {
+    const char *hostname;
+    struct smap hosts;     /* It maps IP addresses to names that are separated by blanks. */
+    struct dns_config dns; /* Each list that is not empty replaces the group's. */
+};
 
 /* Start from spec = UNIT_SPEC_INIT. The runner adds name, slice, descriptors, log fields, kill
  * signal and timeout, unless the driver has set it; limits are set from the resources unless the
@@ -86,6 +99,7 @@ struct driver_unit {
     struct launch launch;
     struct str order; /* instead of `launch`, for a program of the driver's own in spec.exec */
     struct unit_spec spec;
+    struct driver_names names;
 };
 
 typedef int driver_method(const struct driver_host *h, const struct driver_task *t,
@@ -142,7 +156,8 @@ struct driver {
 
     /* The unit that holds the network of a group with tasks of this driver, since they cannot join
      * one by its path: the network is that of the processes in its cgroup (DRIVER_CGROUPS). Asked
-     * of the first such task. NULL: they can. */
+     * of the first such task. NULL: they can. The unit's /etc/hostname is that of those tasks. Its
+     * start fails with -EHOSTDOWN while a daemon is away. */
     driver_method *network;
 
     /* The unit of t->command beside the running task, as a launch; it joins the task's namespaces

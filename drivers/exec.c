@@ -198,12 +198,14 @@ size_t exec_host_binds(const struct smap *more, struct launch_bind *ret)
     return n;
 }
 
-void exec_name_binds(struct arena *a, const char *etc_dir, struct launch_bind ret[EXEC_NAME_BINDS])
+size_t exec_name_binds(struct arena *a, const char *etc_dir, bool own_network,
+                       struct launch_bind ret[EXEC_NAME_BINDS])
 {
-    ret[0] =
-        (struct launch_bind){LAUNCH_MOUNT_READ, arena_printf(a, "%s/hosts", etc_dir), "/etc/hosts"};
-    ret[1] = (struct launch_bind){LAUNCH_MOUNT_READ, arena_printf(a, "%s/resolv.conf", etc_dir),
-                                  driver_resolv_conf(a)};
+    ret[0] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, arena_printf(a, "%s/resolv.conf", etc_dir),
+                                  "/etc/resolv.conf"};
+    ret[1] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, arena_printf(a, "%s/hosts", etc_dir),
+                                  "/etc/hosts"};
+    return 1 + own_network;
 }
 
 static int add_binds(const struct driver_host *h, const struct driver_task *t,
@@ -219,10 +221,8 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
     b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->alloc_dir, "/alloc"};
     if (has_secrets_link(t)) /* where its link leads */
         b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->secrets_dir, t->secrets_dir};
-    if (t->etc_dir) {
-        exec_name_binds(a, t->etc_dir, b + n);
-        n += EXEC_NAME_BINDS;
-    }
+    if (t->etc_dir)
+        n += exec_name_binds(a, t->etc_dir, t->own_network, b + n);
     for (size_t i = 0; i < c->n_binds; i++)
         b[n++] = c->binds[i];
     for (size_t i = 0; i < t->n_mounts; i++)

@@ -66,9 +66,11 @@ bool exec_is_possible(const struct driver_host *h, struct driver_info *ret);
 size_t exec_host_binds(const struct smap *more, struct launch_bind *ret);
 /* Whether every sandbox has that path of the host. */
 bool exec_is_host_path(const char *path);
-/* Writes the mounts of a group's `hosts` and `resolv.conf`, which are in `etc_dir`. */
+/* Writes the mounts of a group's `hosts` and `resolv.conf`, which are in `etc_dir`, and returns
+ * their number. In the host's network, the host's `hosts` stays. */
 #define EXEC_NAME_BINDS 2
-void exec_name_binds(struct arena *a, const char *etc_dir, struct launch_bind ret[EXEC_NAME_BINDS]);
+size_t exec_name_binds(struct arena *a, const char *etc_dir, bool own_network,
+                       struct launch_bind ret[EXEC_NAME_BINDS]);
 
 /* The path, as the task sees it, is in a volume or is one. */
 bool exec_has_volume(const struct driver_task *t, const char *path);

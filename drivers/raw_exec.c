@@ -248,11 +248,12 @@ static int add_binds(const struct driver_task *t, const struct raw_exec_options 
     size_t n = (size_t)bound;
     int r = 0;
     if (t->etc_dir) {
-        b[n++] =
+        b[n] = (struct unit_bind){.src = arena_printf(a, "%s/resolv.conf", t->etc_dir),
+                                  .dst = driver_resolv_conf(a)};
+        b[n + 1] =
             (struct unit_bind){.src = arena_printf(a, "%s/hosts", t->etc_dir), .dst = "/etc/hosts"};
-        b[n++] = (struct unit_bind){.src = arena_printf(a, "%s/resolv.conf", t->etc_dir),
-                                    .dst = driver_resolv_conf(a)};
-        r = b[0].src && b[1].src && b[1].dst ? 0 : -ENOMEM;
+        r = b[n].src && b[n].dst && b[n + 1].src ? 0 : -ENOMEM;
+        n += 1 + t->own_network; /* In the host's network, the host's `hosts` stays. */
     }
     for (size_t i = 0; r == 0 && i < t->n_mounts; i++) {
         const struct driver_mount *m = &t->mounts[i];

@@ -3,7 +3,7 @@
 systemd_dir = get_option('systemd_dir')
 install_data(
   'nomad.service', 'nomad.slice', 'nomad-helper.service', 'nomad-helper.socket',
-  'nomad-relay.service', 'nomad-relay.socket',
+  'nomad-dns.service', 'nomad-dns.socket', 'nomad-relay.service', 'nomad-relay.socket',
   install_dir: systemd_dir / 'system',
 )
 install_data('90-nomad.preset', install_dir: systemd_dir / 'system-preset')

@@ -218,8 +218,9 @@ static int start(struct attendant *t, struct err *err)
         output_missed(&t->out);
     if (r < 0 || r == 204 || r == 304)
         return MIN(r, 0);
-    /* 400, 404: its command, or what it mounts */
-    return err_wrap(err, r == 400 || r == 404 ? -ENOENT : -EIO, "dockerd");
+    /* 400, 404: its command, or what it mounts. A holder that has just ended is replaced. */
+    const bool is_final = (r == 400 || r == 404) && !strstr(err->text, DOCKER_HOLDER_PREFIX);
+    return err_wrap(err, is_final ? -ENOENT : -EIO, "dockerd");
 }
 
 /* dockerd went away during the start, and what it had begun is in the way of another. 1: that is
@@ -266,18 +267,41 @@ static void begin(struct attendant *t)
 
 /* ---- its process ---- */
 
-static void cgroup_link(const struct docker_order *o, char ret[4096])
+/* `dir` is DRIVER_CGROUPS or DRIVER_ADDRESSES. */
+static void link_path(const struct docker_order *o, const char *dir, char ret[4096])
 {
-    snprintf(ret, 4096, "%s/" DRIVER_CGROUPS, o->run_dir);
+    snprintf(ret, 4096, "%s/%s", o->run_dir, dir);
     (void)mkdir(ret, 0755);
-    snprintf(ret, 4096, "%s/" DRIVER_CGROUPS "/%s", o->run_dir, o->unit);
+    snprintf(ret, 4096, "%s/%s/%s", o->run_dir, dir, o->unit);
+}
+
+static void publish_address(const struct attendant *t, const struct container *c)
+{
+    char link[4096], text[80];
+    bool is_advertised;
+    const char *address = container_address(c, t->order->advertise_ipv6, &is_advertised);
+    snprintf(text, sizeof(text), "%c%s",
+             is_advertised ? DRIVER_ADDRESS_ADVERTISED : DRIVER_ADDRESS_PRIVATE, address);
+    link_path(t->order, DRIVER_ADDRESSES, link);
+    (void)!symlink(text, link);
+}
+
+/* nomad-pause drops its capabilities when it is in its final network namespace. */
+static void await_namespace(const struct attendant *t)
+{
+    char path[64], status[4096];
+    const nsec_t end = now_mono() + PING_TIMEOUT;
+    snprintf(path, sizeof(path), "/proc/%d/status", (int)t->pid);
+    while (read_file(path, status, sizeof(status)) &&
+           !strstr(status, "CapPrm:\t0000000000000000") && now_mono() < end)
+        poll(NULL, 0, 1);
 }
 
 static void find_cgroup(const struct attendant *t, char *cgroup)
 {
     char link[4096];
     cgroup[strcspn(cgroup, "\n")] = '\0';
-    cgroup_link(t->order, link);
+    link_path(t->order, DRIVER_CGROUPS, link);
     (void)!symlink(cgroup, link);
 }
 
@@ -432,8 +456,12 @@ int attendant_run(const void *order)
         bool runs = find_process(&t, c);
         if (runs)
             forward_signals();
-        if (!ready)
+        if (!ready && runs && isempty(o->image)) /* It holds a network. */
+            await_namespace(&t);
+        if (!ready) {
+            publish_address(&t, c);
             report_ready();
+        }
         ready = true;
         if (runs)
             follow(&t);
@@ -454,7 +482,9 @@ int attendant_remove(const void *order)
     char link[4096], cgroup[4096] = "/";
     report_takes(2 * (PING_TIMEOUT + REMOVE_TIMEOUT));
     mounts_drop(o); /* where the start has failed */
-    cgroup_link(o, link);
+    link_path(o, DRIVER_ADDRESSES, link);
+    (void)unlink(link);
+    link_path(o, DRIVER_CGROUPS, link);
     ssize_t n = readlink(link, cgroup + 1, sizeof(cgroup) - 2);
     cgroup[MAX(n, 0) + 1] = '\0';
     (void)unlink(link);

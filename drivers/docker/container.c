@@ -30,6 +30,19 @@ static const struct field host_fields[] = {
 };
 static SCHEMA(host_schema, "HostConfig", host_fields);
 #undef S
+#define S struct container_endpoint
+static const struct field endpoint_fields[] = {
+    F(1, address, "IPAddress", NULL, FT_STR, CHG_NONE),
+    F(2, address6, "GlobalIPv6Address", NULL, FT_STR, CHG_NONE),
+};
+static SCHEMA(endpoint_schema, "EndpointSettings", endpoint_fields);
+#undef S
+#define S struct container_networks
+static const struct field networks_fields[] = {
+    F(1, by_name, "Networks", NULL, FT_OMAP, CHG_NONE, .sub = &endpoint_schema),
+};
+static SCHEMA(networks_schema, "NetworkSettings", networks_fields);
+#undef S
 #define S struct container
 static const struct field fields[] = {
     F(1, id, "Id", NULL, FT_STR, CHG_NONE),
@@ -37,6 +50,7 @@ static const struct field fields[] = {
     F(3, config, "Config", NULL, FT_OBJ, CHG_NONE, .sub = &config_schema),
     F(4, host, "HostConfig", NULL, FT_OBJ, CHG_NONE, .sub = &host_schema),
     F(5, image, "Image", NULL, FT_STR, CHG_NONE),
+    F(6, networks, "NetworkSettings", NULL, FT_OBJ, CHG_NONE, .sub = &networks_schema),
 };
 static SCHEMA(schema, "Container", fields);
 #undef S
@@ -61,6 +75,20 @@ int container_get(struct engine *e, struct arena *a, const char *name, struct co
         return err_set(err, -EBADMSG, "dockerd's answer about container %s is incomplete", name);
     *ret = c;
     return 0;
+}
+
+const char *container_address(const struct container *c, bool prefers_ipv6, bool *ret_advertised)
+{
+    *ret_advertised = false;
+    for (size_t i = 0; c->networks && i < c->networks->by_name.n; i++) {
+        const struct container_endpoint *e = c->networks->by_name.items[i].value;
+        if (!e || (isempty(e->address) && isempty(e->address6)))
+            continue;
+        const bool is_ipv6 = !isempty(e->address6) && (prefers_ipv6 || isempty(e->address));
+        *ret_advertised = is_ipv6 || !streq(c->networks->by_name.items[i].key, "bridge");
+        return is_ipv6 ? e->address6 : e->address;
+    }
+    return "";
 }
 
 bool container_was_ended(struct engine *e, const char *id, bool open)

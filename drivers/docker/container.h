@@ -22,13 +22,24 @@ struct container_config {
 struct container_host {
     int64_t memory; /* the most it may use, in bytes; 0: no limit */
 };
+struct container_endpoint {
+    const char *address, *address6;
+};
+struct container_networks {
+    struct omap by_name; /* container_endpoint */
+};
 struct container {
     const char *id;
     const char *image; /* its ID */
     struct container_state *state;
     struct container_config *config;
     struct container_host *host;
+    struct container_networks *networks; /* It may be NULL. */
 };
+
+/* Returns the container's own address, or "". As in Nomad, services use it by default unless it is
+ * an IPv4 address on dockerd's default bridge. */
+const char *container_address(const struct container *c, bool prefers_ipv6, bool *ret_advertised);
 
 /* What dockerd knows of a container by name or id. -ENOENT: there is none. */
 int container_get(struct engine *e, struct arena *a, const char *name, struct container **ret,

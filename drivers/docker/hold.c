@@ -89,6 +89,6 @@ int hold_run(const void *order)
     struct err err = {0};
     int r = give_image(o->socket, &err);
     if (r < 0)
-        report_never_ran(r, err.text);
+        report_never_ran(engine_is_away(r) ? -EHOSTDOWN : r, err.text);
     return attendant_run(order);
 }

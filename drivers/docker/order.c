@@ -25,6 +25,7 @@ static const struct field fields[] = {
     F(16, read_only, "read_only", NULL, FT_STRS, CHG_NONE),
     F(17, ns, "ns", NULL, FT_STR, CHG_NONE),
     F(18, access_dir, "access_dir", NULL, FT_STR, CHG_NONE),
+    F(19, advertise_ipv6, "advertise_ipv6", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(docker_order_schema, "docker_order", fields);
 #undef S

@@ -9,7 +9,8 @@
 #define DOCKER_EXEC_ENV_PREFIX "NOMAD_EXEC_"
 /* Beside it: the program of containers that hold a network, and their image. */
 #define DOCKER_PAUSE "nomad-pause"
-#define DOCKER_PAUSE_TAG "1" /* raise it when the program changes */
+#define DOCKER_HOLDER_PREFIX "nomad_init_"
+#define DOCKER_PAUSE_TAG "2" /* raise it when the program changes */
 #define DOCKER_PAUSE_IMAGE DOCKER_PAUSE ":" DOCKER_PAUSE_TAG
 
 struct docker_order {
@@ -27,7 +28,8 @@ struct docker_order {
     const char *run_dir;
     const char *ns, *access_dir;   /* for image_access.h; "": the image is not checked */
     const char *image, *image_dir; /* its name, and where its use is recorded: tidy.h */
-    bool tty, no_logs, keep;       /* keep: it stays when it has ended */
+    bool advertise_ipv6;
+    bool tty, no_logs, keep; /* keep: it stays when it has ended */
 };
 extern const struct schema docker_order_schema;
 /* Where the i-th source or volume is mounted: mounts.h. */

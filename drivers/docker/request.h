@@ -36,6 +36,9 @@ const char *docker_container_name(struct arena *a, const struct driver_task *t);
 const char *docker_holder_name(struct arena *a, const struct driver_task *t);
 const char *docker_holder_request(const struct driver_host *h, const struct driver_task *t,
                                   const struct docker_config *c, struct arena *a);
+/* Gives what the config adds to the name files of a container in its group's network. */
+int docker_names(const struct driver_task *t, const struct docker_config *c, struct arena *a,
+                 struct driver_names *ret, struct err *err);
 /* limits: of the task, with the processors' quota. -EINVAL: what the job asks for cannot be;
  * -EPERM: it is not allowed on this node. */
 int docker_request(const struct driver_host *h, const struct driver_task *t,
@@ -43,11 +46,8 @@ int docker_request(const struct driver_host *h, const struct driver_task *t,
                    struct docker_request *ret, struct err *err);
 
 /* Members of the request's object or of its HostConfig. */
-int request_put_files(const struct request_env *e); /* request_files.c */
-bool request_joins(const struct request_env *e);    /* the network of another container */
-/* Name servers and further hosts, in HostConfig. */
-void request_put_names(struct json_writer *w, const struct driver_task *t,
-                       const struct docker_config *c);
+int request_put_files(const struct request_env *e);   /* request_files.c */
+bool request_joins(const struct request_env *e);      /* the network of another container */
 int request_put_network(const struct request_env *e); /* request_network.c */
 int request_put_exposed(const struct request_env *e); /* likewise */
 int request_put_rights(const struct request_env *e);  /* request_rights.c */

@@ -113,17 +113,36 @@ static int put_own(const struct request_env *e)
     return r;
 }
 
-/* dockerd writes its own where the task says further hosts or other servers. */
+/* dockerd refuses two mounts at one path. */
+static bool job_mounts(const struct request_env *e, const char *path)
+{
+    const struct objs lists[] = {e->c->mount, e->c->mounts};
+    const size_t n = strlen(path);
+    for (size_t i = 0; i < e->c->volumes.n; i++) {
+        const char *colon = strchr(e->c->volumes.items[i], ':');
+        if (colon && has_prefix(colon + 1, path) && strchr(":", colon[1 + n]))
+            return true;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        OBJS_FOR (const struct docker_mount, m, lists[i])
+            if (streq(m->target, path))
+                return true;
+    for (size_t i = 0; i < e->t->n_mounts; i++)
+        if (streq(e->t->mounts[i].target, path))
+            return true;
+    return false;
+}
+
+/* Outside the group's network, dockerd writes these files. */
 static void put_names(const struct request_env *e)
 {
-    const struct docker_config *c = e->c;
-    if (!e->t->etc_dir || !e->t->own_network || !isempty(c->network_mode))
+    static const char *const files[] = {"/etc/hosts", "/etc/resolv.conf"};
+    if (!e->t->etc_dir || !e->t->own_network || !isempty(e->c->network_mode))
         return;
-    if (c->extra_hosts.n == 0)
-        jw_str(e->w, nonull(arena_printf(e->a, "%s/hosts:/etc/hosts:ro", e->t->etc_dir)));
-    if (c->dns_servers.n + c->dns_search_domains.n + c->dns_options.n == 0)
-        jw_str(e->w,
-               nonull(arena_printf(e->a, "%s/resolv.conf:/etc/resolv.conf:ro", e->t->etc_dir)));
+    for (size_t i = 0; i < ARRAY_LEN(files); i++)
+        if (!job_mounts(e, files[i]))
+            jw_str(e->w, nonull(arena_printf(e->a, "%s%s:%s:ro", e->t->etc_dir,
+                                             strrchr(files[i], '/'), files[i])));
 }
 
 /* Beside the path a colon begins the options. */

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The container that holds the network of an allocation. Those of its tasks join it, and have host
- * name, name servers and further hosts from there: dockerd lets them say none of their own. */
+/* The container that holds the network of an allocation. Those of its tasks join it, and get their
+ * host name from it, because dockerd lets them have none of their own. */
+#include <errno.h>
+
 #include "drivers/docker/container.h"
 #include "drivers/docker/order.h"
+#include "drivers/docker/pause.h"
 #include "drivers/docker/request.h"
 #include "model/json.h"
 #include "systemd/unit_name.h"
@@ -20,6 +23,23 @@ static int put_labels(struct json_writer *w, const struct driver_host *h,
     return r;
 }
 
+/* The values of templates and secrets are not known before the network exists. */
+static const char *hostname_of(const struct driver_task *t, const struct docker_config *c)
+{
+    return !isempty(t->hostname)               ? t->hostname
+           : strstr(nonull(c->hostname), "${") ? NULL
+                                               : c->hostname;
+}
+
+static int put_namespace(struct json_writer *w, const char *path, struct arena *a)
+{
+    static const char *needed[] = {"SYS_ADMIN"};
+    const char *bind = arena_printf(a, "%s:" PAUSE_NAMESPACE ":ro", path);
+    request_put_strs(w, "CapAdd", &(struct strs){needed, 1});
+    request_put_strs(w, "Binds", &(struct strs){&bind, bind != NULL});
+    return bind ? 0 : -ENOMEM;
+}
+
 const char *docker_holder_request(const struct driver_host *h, const struct driver_task *t,
                                   const struct docker_config *c, struct arena *a)
 {
@@ -31,7 +51,7 @@ const char *docker_holder_request(const struct driver_host *h, const struct driv
     jw_obj_begin(&w);
     request_put_str(&w, "Image", DOCKER_PAUSE_IMAGE);
     request_put_strs(&w, "Entrypoint", &entry);
-    request_put_str(&w, "Hostname", isempty(t->hostname) ? c->hostname : t->hostname);
+    request_put_str(&w, "Hostname", hostname_of(t, c));
     int r = put_labels(&w, h, t, a);
     jw_key(&w, "HostConfig");
     jw_obj_begin(&w);
@@ -39,7 +59,8 @@ const char *docker_holder_request(const struct driver_host *h, const struct driv
     request_put_str(&w, "CgroupParent", slice.z);
     request_put_strs(&w, "CapDrop", &caps);
     request_put_true(&w, "ReadonlyRootfs", true);
-    request_put_names(&w, t, c);
+    if (r == 0 && t->namespace_path)
+        r = put_namespace(&w, t->namespace_path, a);
     jw_key(&w, "LogConfig");
     jw_obj_begin(&w);
     request_put_str(&w, "Type", "none");

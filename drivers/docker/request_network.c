@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "drivers/docker/order.h"
 #include "drivers/docker/request.h"
 #include "model/json.h"
 
@@ -12,12 +13,12 @@
 /* As Nomad calls it. No task's is called so: those have a "-" before the id. */
 const char *docker_holder_name(struct arena *a, const struct driver_task *t)
 {
-    return arena_printf(a, "nomad_init_%s", UUID_Z(&t->alloc->id));
+    return arena_printf(a, DOCKER_HOLDER_PREFIX "%s", UUID_Z(&t->alloc->id));
 }
 
 /* What the task says itself comes first. */
-void request_put_names(struct json_writer *w, const struct driver_task *t,
-                       const struct docker_config *c)
+static void put_names(struct json_writer *w, const struct driver_task *t,
+                      const struct docker_config *c)
 {
     static const struct dns_config none;
     const struct dns_config *d = t->dns ? t->dns : &none;
@@ -26,6 +27,40 @@ void request_put_names(struct json_writer *w, const struct driver_task *t,
                      c->dns_search_domains.n ? &c->dns_search_domains : &d->searches);
     request_put_strs(w, "DnsOptions", c->dns_options.n ? &c->dns_options : &d->options);
     request_put_strs(w, "ExtraHosts", &c->extra_hosts);
+}
+
+/* An entry is "NAME:ADDRESS" or "NAME=ADDRESS". dockerd knows "host-gateway" as an address too. */
+static int add_extra_host(const struct driver_task *t, const char *entry, struct arena *a,
+                          struct smap *hosts, struct err *err)
+{
+    struct in6_addr ip;
+    const int length = (int)strcspn(entry, ":= \t\r\n#");
+    const char *rest = length && strspn(entry + length, ":=") ? entry + length + 1 : "";
+    const bool has_brackets = *rest == '[' && has_suffix(rest, "]");
+    const char *address =
+        streq(rest, "host-gateway") && t->driver
+            ? nonull(smap_get(&t->driver->attributes, "driver.docker.bridge_ip"))
+            : arena_strndup(a, rest + has_brackets, strlen(rest) - 2 * (size_t)has_brackets);
+    if (address && inet_pton(AF_INET, address, &ip) != 1 && inet_pton(AF_INET6, address, &ip) != 1)
+        return err_set(err, -EINVAL, "extra_hosts: \"%.200s\" is not of the form \"name:address\"",
+                       entry);
+    const char *before = address ? smap_get(hosts, address) : NULL;
+    const char *names =
+        arena_printf(a, "%s%s%.*s", nonull(before), before ? " " : "", length, entry);
+    return address && names ? smap_set(a, hosts, address, names) : -ENOMEM;
+}
+
+int docker_names(const struct driver_task *t, const struct docker_config *c, struct arena *a,
+                 struct driver_names *ret, struct err *err)
+{
+    int r = 0;
+    if (!isempty(c->network_mode) || !t->own_network)
+        return 0;
+    ret->hostname = c->hostname;
+    ret->dns = (struct dns_config){c->dns_servers, c->dns_search_domains, c->dns_options};
+    for (size_t i = 0; r == 0 && i < c->extra_hosts.n; i++)
+        r = add_extra_host(t, c->extra_hosts.items[i], a, &ret->hosts, err);
+    return r;
 }
 
 /* ---- ports ---- */
@@ -224,7 +259,7 @@ int request_put_network(const struct request_env *e)
         return r;
     request_put_str(e->w, "NetworkMode", mode_of(e));
     if (!isempty(c->network_mode) || !e->t->own_network)
-        request_put_names(e->w, e->t, c);
+        put_names(e->w, e->t, c);
     jw_key(e->w, "PortBindings");
     jw_obj_begin(e->w);
     r = for_ports(e, put_binding);

@@ -58,11 +58,5 @@ static int warn_mounted_templates(const struct task *t, const struct docker_conf
 
 int docker_warn(const struct task *t, const void *config, struct arena *a, struct strs *ret)
 {
-    const struct docker_config *c = config;
-    int r = c->advertise_ipv6_address
-                ? strs_add(a, ret,
-                           "advertise_ipv6_address has no effect: services are not registered with "
-                           "the address of a container")
-                : 0;
-    return r < 0 ? r : warn_mounted_templates(t, c, a, ret);
+    return warn_mounted_templates(t, config, a, ret);
 }

@@ -250,6 +250,7 @@ static struct client_config client_config_of(struct agent *a)
         .cni_path = c->client.cni_path,
         .common_plugin_dir = c->client.common_plugin_dir,
         .helper = find_helper(a->arena, "src/helper", "nomad-helper"),
+        .dns_responder = find_helper(a->arena, "src/dns", "nomad-dns"),
         .relay = find_helper(a->arena, "src/relay", "nomad-relay"),
         .renderer = find_helper(a->arena, "src/client/render", "nomad-render"),
         .self = self_path(a->arena),

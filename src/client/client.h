@@ -102,6 +102,7 @@ struct client_config {
     const char *cni_config_dir, *cni_path; /* CNI networks of this machine [none] */
     const char *common_plugin_dir; /* programs of the operator's [<data_dir>/common_plugins] */
     const char *helper;            /* absolute path of nomad-helper, likewise: */
+    const char *dns_responder;     /* The absolute path of nomad-dns, or NULL. */
     const char *relay;   /* absolute path of nomad-relay, for hosts without the unit file */
     const char *self;    /* absolute path of nomad: artifacts are fetched by it */
     const char *run_dir; /* [/run/nomad] */

@@ -18,7 +18,7 @@ subdir('vault')
 subdir('volume')
 subdir('watch')
 
-client_deps = [model, rpc, consul, vault, net, resolv, drivers, fingerprint, systemd, fetch, render, helper, libuv, openssl]
+client_deps = [model, rpc, consul, vault, net, dns_control, drivers, fingerprint, systemd, fetch, render, helper, libuv, openssl]
 client_lib = static_library(
   'client',
   client_sources,

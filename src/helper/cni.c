@@ -129,6 +129,18 @@ const char *cni_record_text(const json_t *record, const char *key)
     return text_of(record, key);
 }
 
+int cni_record_ports(const json_t *record, struct arena *a, struct objs *ret)
+{
+    const json_t *ports = json_object_get(record, "Ports");
+    for (size_t i = 0; i < json_array_size(ports); i++) {
+        struct helper_port *p = arena_new_of(a, struct helper_port);
+        if (!p || objs_add(a, ret, p) < 0)
+            return -ENOMEM;
+        p->host = json_integer_value(json_object_get(json_array_get(ports, i), "hostPort"));
+    }
+    return 0;
+}
+
 static int add_text(const char *p, size_t n, void *to)
 {
     buf_add(to, p, n);
@@ -197,15 +209,47 @@ static int take_address(const char *text, struct arena *a, struct helper_answer 
 
 int cni_addresses(const json_t *record, struct arena *a, struct helper_answer *ret, struct err *err)
 {
+    static const char *const old_keys[] = {"ip4", "ip6"}; /* Versions before 0.3.0 have these. */
     int r = 0;
     const json_t *result = json_object_get(record, "Result"), *ips = json_object_get(result, "ips");
     ret->address = ret->address6 = NULL;
     for (size_t i = 0; r == 0 && i < json_array_size(ips); i++)
         if (is_inside(result, json_array_get(ips, i)))
             r = take_address(text_of(json_array_get(ips, i), "address"), a, ret);
+    /* As in Nomad, any address will do if none is inside. */
+    const bool has_inside = ret->address || ret->address6;
+    for (size_t i = 0; r == 0 && !has_inside && i < json_array_size(ips); i++)
+        r = take_address(text_of(json_array_get(ips, i), "address"), a, ret);
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(old_keys); i++)
+        r = take_address(text_of(json_object_get(result, old_keys[i]), "ip"), a, ret);
     if (r == 0 && !ret->address)
         ret->address = ret->address6; /* as Nomad: who asks for one gets that */
     return r == 0 && !ret->address
                ? err_set(err, -ENOENT, "its plugins gave the allocation no address")
                : r;
+}
+
+static int take_words(const json_t *list, struct arena *a, struct strs *ret)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *word = json_string_value(json_array_get(list, i));
+        if (!isempty(word) && (!(word = arena_strdup(a, word)) || strs_add(a, ret, word) < 0))
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+int cni_dns(const json_t *record, struct arena *a, struct dns_config **ret)
+{
+    const json_t *from = json_object_get(json_object_get(record, "Result"), "dns");
+    struct dns_config *dns = model_new(&dns_schema, a);
+    if (!dns || take_words(json_object_get(from, "nameservers"), a, &dns->servers) < 0 ||
+        take_words(json_object_get(from, "search"), a, &dns->searches) < 0 ||
+        take_words(json_object_get(from, "options"), a, &dns->options) < 0)
+        return -ENOMEM;
+    const char *domain = arena_strdup(a, text_of(from, "domain"));
+    if (!dns->searches.n && !isempty(domain) && strs_add(a, &dns->searches, domain) < 0)
+        return -ENOMEM;
+    *ret = dns->servers.n ? dns : NULL;
+    return 0;
 }

@@ -33,6 +33,8 @@ size_t cni_record_plugins(const json_t *record);
 const char *cni_record_type(const json_t *record, size_t plugin);
 bool cni_record_maps_ports(const json_t *record, size_t plugin);
 const char *cni_record_text(const json_t *record, const char *key); /* "Path", "Args"; "" if none */
+/* Adds a helper_port with the host's port for each mapping. Returns 0 or -ENOMEM. */
+int cni_record_ports(const json_t *record, struct arena *a, struct objs *ret);
 /* Standard input of a plugin: its configuration with the result of those before it. */
 int cni_input(const json_t *record, size_t plugin, struct buf *ret);
 /* Standard output of one that adds: the record's result from then on. */
@@ -42,3 +44,5 @@ void cni_failure(struct str output, int status, struct err *err);
 /* The addresses of the allocation in the record's result. -ENOENT: it has none. */
 int cni_addresses(const json_t *record, struct arena *a, struct helper_answer *ret,
                   struct err *err);
+/* Gives the result's DNS settings, or NULL if it names no server. Returns 0 or -ENOMEM. */
+int cni_dns(const json_t *record, struct arena *a, struct dns_config **ret);

@@ -48,6 +48,34 @@ static int open_door(struct nft *n, const struct door *d, const char *bridge, st
     return r < 0 ? r : 1;
 }
 
+static void close_door(struct nft *n, const struct door *d, const char *bridge)
+{
+    static const char verdict[] = " accept # handle ";
+    char mark[40];
+    cleanup_buf struct buf list = {0}, rules = {0};
+    buf_printf(&list, "list chain %s %s", d->table, d->chain);
+    if (list.failed || nft_run_with_handles(n, list.p, NULL) < 0)
+        return;
+    snprintf(mark, sizeof(mark), "ifname \"%s\" ", bridge);
+    for (const char *p = nft_output(n); (p = strstr(p, mark)); p += strcspn(p, "\n")) {
+        const char *rest = p + strlen(mark);
+        const char *handle = memmem(rest, strcspn(rest, "\n"), verdict, strlen(verdict));
+        const bool is_ours = p[-2] == '\t' && has_prefix(rest + (d->of ? 0 : strlen("udp ")),
+                                                         d->of ? "counter " : "dport 53 counter ");
+        if (handle && is_ours)
+            buf_printf(&rules, "delete rule %s %s handle %ld\n", d->table, d->chain,
+                       strtol(handle + strlen(verdict), NULL, 10));
+    }
+    if (rules.n && !rules.failed)
+        (void)nft_run(n, rules.p, NULL);
+}
+
+void doors_close(struct nft *n, const char *bridge)
+{
+    for (size_t i = 0; i < ARRAY_LEN(doors); i++)
+        close_door(n, &doors[i], bridge);
+}
+
 /* "table inet filter {" ... "chain forward {" and its type line. */
 bool doors_next_shut(const char **at, struct shut_chain *c)
 {

@@ -8,6 +8,8 @@
 
 /* What they have forgotten since is said again. Obstacles are texts in `a`. */
 void doors_open(struct nft *n, const char *bridge, struct arena *a, struct strs *ret_obstacles);
+/* Removes those rules again. */
+void doors_close(struct nft *n, const char *bridge);
 
 /* In nft's list of chains: the next that drops forwarded packets by default, from *at on; false at
  * the end. Zeroed at first, then handed in again. Pure. */

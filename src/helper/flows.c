@@ -6,86 +6,77 @@
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <netlink/attr.h>
 #include <netlink/msg.h>
-#include <netlink/netlink.h>
+#include <netlink/netfilter/ct.h>
+#include <netlink/netfilter/nfnl.h>
 
+#include "base/hash.h"
 #include "base/log.h"
 
 enum { FILTER_BY_PROTOCOL = 1 << 3 }; /* The kernel's CTA_FILTER_F_CTA_PROTO_NUM is in no header. */
-
-/* An IPv4 address takes the first four bytes, and the rest is zero. */
-struct tuple {
-    struct in6_addr source, destination;
-    uint16_t destination_port;
-    uint8_t protocol;
-};
+enum direction { ORIGINAL, REPLY };
 
 struct purge {
     struct nl_sock *lister, *remover;
-    uint8_t family;
-    struct in6_addr address;
+    bool only_untranslated;
+    struct map addresses; /* Its keys are the allocations' addresses as text. */
+    bool has_family[2];   /* These are IPv4 and IPv6. */
     bool has_port[UINT16_MAX + 1];
 };
 
-static struct nlattr *child(const struct nlattr *parent, int type)
-{
-    return parent ? nla_find(nla_data(parent), nla_len(parent), type) : NULL;
-}
-
-static struct tuple read_tuple(const struct nlattr *from, bool is_v4)
-{
-    const struct nlattr *ip = child(from, CTA_TUPLE_IP), *protocol = child(from, CTA_TUPLE_PROTO);
-    struct tuple t = {0};
-    nla_memcpy(&t.source, child(ip, is_v4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC), sizeof(t.source));
-    nla_memcpy(&t.destination, child(ip, is_v4 ? CTA_IP_V4_DST : CTA_IP_V6_DST),
-               sizeof(t.destination));
-    nla_memcpy(&t.destination_port, child(protocol, CTA_PROTO_DST_PORT),
-               sizeof(t.destination_port));
-    nla_memcpy(&t.protocol, child(protocol, CTA_PROTO_NUM), sizeof(t.protocol));
-    t.destination_port = ntohs(t.destination_port);
-    return t;
-}
-
 /* Only an address of the host can be bound. */
-static bool is_local(int family, const struct in6_addr *address)
+static bool is_local(const struct nl_addr *address)
 {
-    const struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_addr = {address->s6_addr32[0]}};
-    const struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_addr = *address};
-    cleanup_fd int s = socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    return s >= 0 && (family == AF_INET ? bind(s, (const struct sockaddr *)&v4, sizeof(v4))
-                                        : bind(s, (const struct sockaddr *)&v6, sizeof(v6))) == 0;
+    struct sockaddr_storage at = {0};
+    socklen_t size = sizeof(at);
+    cleanup_fd int s = socket(nl_addr_get_family(address), SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    return s >= 0 && nl_addr_fill_sockaddr(address, (struct sockaddr *)&at, &size) == 0 &&
+           bind(s, (const struct sockaddr *)&at, size) == 0;
 }
 
-/* The address sends in one direction, and packets of the other direction are translated to it. */
-static bool is_translated_to(const struct in6_addr *address, const struct tuple *one,
-                             const struct tuple *other)
+static bool is_sent_by_allocation(const struct purge *p, const struct nfnl_ct *ct, int direction)
 {
-    return IN6_ARE_ADDR_EQUAL(&one->source, address) &&
-           !IN6_ARE_ADDR_EQUAL(&other->destination, address);
+    char text[INET6_ADDRSTRLEN];
+    const struct nl_addr *source = nfnl_ct_get_src(ct, direction);
+    return inet_ntop(nl_addr_get_family(source), nl_addr_get_binary_addr(source), text,
+                     sizeof(text)) &&
+           map_get(&p->addresses, str_of(text));
 }
 
-static bool is_outdated(const struct purge *p, struct tuple original, struct tuple reply)
+/* Packets of the other direction are addressed to something else than the sender. */
+static bool hides_sender(const struct nfnl_ct *ct, int direction)
 {
-    return original.protocol == IPPROTO_UDP &&
-           (is_translated_to(&p->address, &original, &reply) ||
-            is_translated_to(&p->address, &reply, &original) ||
-            (p->has_port[original.destination_port] && is_local(p->family, &original.destination)));
+    return nl_addr_cmp(nfnl_ct_get_src(ct, direction), nfnl_ct_get_dst(ct, !direction)) != 0;
 }
 
-static int remove_outdated_cb(struct nl_msg *m, void *user)
+static bool is_outdated(const struct purge *p, const struct nfnl_ct *ct)
 {
-    const struct purge *p = user;
-    struct nlmsghdr *h = nlmsg_hdr(m);
-    const struct nlattr *original = nlmsg_find_attr(h, sizeof(struct nfgenmsg), CTA_TUPLE_ORIG),
-                        *reply = nlmsg_find_attr(h, sizeof(struct nfgenmsg), CTA_TUPLE_REPLY);
-    const bool is_v4 = p->family == AF_INET;
-    if (is_outdated(p, read_tuple(original, is_v4), read_tuple(reply, is_v4)) &&
-        nl_send_simple(p->remover, NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, 0,
-                       nlmsg_data(h), (size_t)nlmsg_datalen(h)) >= 0)
-        (void)nl_wait_for_ack(p->remover); /* The flow may have expired meanwhile. */
+    for (int direction = ORIGINAL; direction <= REPLY; direction++)
+        if (!nfnl_ct_get_src(ct, direction) || !nfnl_ct_get_dst(ct, direction))
+            return false;
+    const bool is_translated = hides_sender(ct, ORIGINAL) || hides_sender(ct, REPLY);
+    if (nfnl_ct_get_proto(ct) != IPPROTO_UDP || (p->only_untranslated && is_translated))
+        return false;
+    for (int direction = ORIGINAL; direction <= REPLY; direction++)
+        if ((p->only_untranslated ? direction == ORIGINAL : hides_sender(ct, direction)) &&
+            is_sent_by_allocation(p, ct, direction))
+            return true;
+    return p->has_port[nfnl_ct_get_dst_port(ct, ORIGINAL)] &&
+           is_local(nfnl_ct_get_dst(ct, ORIGINAL));
+}
+
+static int remove_outdated_cb(struct nl_msg *m, void *purge)
+{
+    const struct purge *p = purge;
+    struct nfnl_ct *ct;
+    if (nfnlmsg_ct_parse(nlmsg_hdr(m), &ct) < 0)
+        return NL_SKIP;
+    if (is_outdated(p, ct))
+        (void)nfnl_ct_del(p->remover, ct, 0); /* The flow may have expired meanwhile. */
+    nfnl_ct_put(ct);
     return NL_OK;
 }
 
-/* A kernel before 5.8 ignores this, and lists the flows of all protocols. */
+/* libnl has no filter for dumps. A kernel before 5.8 ignores it, and lists all protocols. */
 static bool put_udp_filter(struct nl_msg *m)
 {
     struct nlattr *tuple = nla_nest_start(m, CTA_TUPLE_ORIG);
@@ -99,38 +90,54 @@ static bool put_udp_filter(struct nl_msg *m)
 }
 
 /* Returns 0 or an error of libnl. */
-static int purge_family(struct purge *p, uint8_t family, const char *address)
+static int purge_family(struct purge *p, uint8_t family)
 {
-    struct nfgenmsg g = {.nfgen_family = family, .version = NFNETLINK_V0};
-    p->family = family;
-    p->address = in6addr_any;
-    if (inet_pton(family, nonull(address), &p->address) != 1)
-        return 0;
     struct nl_msg *m =
-        nlmsg_alloc_simple(NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_GET, NLM_F_DUMP);
-    const int r = m && nlmsg_append(m, &g, sizeof(g), NLMSG_ALIGNTO) == 0 && put_udp_filter(m)
-                      ? nl_send_auto(p->lister, m)
-                      : -NLE_NOMEM;
+        nfnlmsg_alloc_simple(NFNL_SUBSYS_CTNETLINK, IPCTNL_MSG_CT_GET, NLM_F_DUMP, family, 0);
+    const int r = m && put_udp_filter(m) ? nl_send_auto(p->lister, m) : -NLE_NOMEM;
     nlmsg_free(m);
     nl_socket_modify_cb(p->lister, NL_CB_VALID, NL_CB_CUSTOM, remove_outdated_cb, p);
     return r < 0 ? r : nl_recvmsgs_default(p->lister);
 }
 
+static void purge_add(struct purge *p, const struct helper_network *w)
+{
+    const char *const addresses[] = {w->address, w->address6};
+    for (size_t i = 0; i < ARRAY_LEN(addresses); i++)
+        if (!isempty(addresses[i]) && map_put(&p->addresses, str_of(addresses[i]), p, NULL) == 0)
+            p->has_family[strchr(addresses[i], ':') != NULL] = true;
+    OBJS_FOR (const struct helper_port, port, w->ports)
+        p->has_port[(uint16_t)port->host] = true;
+}
+
+static void purge_run(struct purge *p)
+{
+    p->lister = nl_socket_alloc();
+    p->remover = nl_socket_alloc();
+    int r = p->lister && p->remover ? nfnl_connect(p->lister) : -NLE_NOMEM;
+    if (r == 0)
+        r = nfnl_connect(p->remover);
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(p->has_family); i++)
+        r = p->has_family[i] ? purge_family(p, i ? AF_INET6 : AF_INET) : 0;
+    if (r < 0)
+        log_warn("helper", "cannot remove outdated UDP flows: %s", nl_geterror(r));
+    nl_socket_free(p->lister);
+    nl_socket_free(p->remover);
+    map_free(&p->addresses);
+}
+
 void flows_forget(const char *address, const char *address6, const struct objs *ports)
 {
-    struct purge p = {.lister = nl_socket_alloc(), .remover = nl_socket_alloc()};
-    OBJS_FOR (const struct helper_port, port, *ports)
-        p.has_port[(uint16_t)port->host] = true;
-    int r = p.lister && p.remover ? nl_connect(p.lister, NETLINK_NETFILTER) : -NLE_NOMEM;
-    if (r == 0)
-        r = nl_connect(p.remover, NETLINK_NETFILTER);
-    if (r == 0)
-        r = purge_family(&p, AF_INET, address);
-    if (r == 0)
-        r = purge_family(&p, AF_INET6, address6);
-    if (r < 0)
-        log_warn("helper", "cannot remove the UDP flows of %s: %s", nonull(address),
-                 nl_geterror(r));
-    nl_socket_free(p.lister);
-    nl_socket_free(p.remover);
+    struct purge p = {0};
+    purge_add(&p,
+              &(struct helper_network){.address = address, .address6 = address6, .ports = *ports});
+    purge_run(&p);
+}
+
+void flows_forget_untranslated(const struct objs *networks)
+{
+    struct purge p = {.only_untranslated = true};
+    OBJS_FOR (const struct helper_network, w, *networks)
+        purge_add(&p, w);
+    purge_run(&p);
 }

@@ -8,3 +8,6 @@
 /* Removes the translated UDP flows of an allocation's addresses, which may be empty, and all those
  * to these ports (helper_port) of the host. A failure is logged. */
 void flows_forget(const char *address, const char *address6, const struct objs *ports);
+/* Removes the UDP flows of these networks (helper_network) that are not translated, because they
+ * may have begun while the rules were missing. */
+void flows_forget_untranslated(const struct objs *networks);

@@ -1,97 +1,211 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "helper/forwarding.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <net/if.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
+
+#include "helper/desired.h"
 
 #define SYS "/proc/sys/net/"
-#define FOUR SYS "ipv4/ip_forward"
-#define SIX SYS "ipv6/conf/all/forwarding"
-#define MARK ".forwarding" /* we have turned it on */
+/* Earlier releases turned on the global settings, and left this mark without saying which. */
+#define OLD_MARK ".forwarding"
+#define GLOBAL6_MARK ".forwarding-all6"
 
-/* The first letter; 0: it cannot be read. */
-static char value_of(const char *path)
+static const struct family {
+    const char *directory, *interface_setting;
+    const char *record; /* It lists the indexes of the interfaces that we have turned on. */
+} families[RULES_FAMILIES] = {{"ipv4", "forwarding", ".forwarding4"},
+                              {"ipv6", "force_forwarding", ".forwarding6"}};
+static const struct family *const ipv4 = &families[0], *const ipv6 = &families[1];
+
+/* Returns the value's first character, or 0 if it cannot be read. */
+static char get(const struct family *f, const char *interface, const char *setting)
 {
-    char c = 0;
+    char path[PATH_MAX], c = 0;
+    snprintf(path, sizeof(path), SYS "%s/conf/%s/%s", f->directory, interface, setting);
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
     return fd >= 0 && read(fd, &c, 1) == 1 ? c : 0;
 }
 
-static int set(const char *path, const char *value, struct err *err)
+static int set(const struct family *f, const char *interface, const char *setting, char value,
+               struct err *err)
 {
-    if (value_of(path) == *value)
+    char path[PATH_MAX];
+    if (get(f, interface, setting) == value)
         return 0;
+    snprintf(path, sizeof(path), SYS "%s/conf/%s/%s", f->directory, interface, setting);
     cleanup_fd int fd = open(path, O_WRONLY | O_CLOEXEC);
-    return fd < 0 || write(fd, value, 1) != 1 ? err_errno(err, -errno, "%s", path) : 0;
+    return fd < 0 || write(fd, &value, 1) != 1 ? err_errno(err, -errno, "%s", path) : 0;
 }
 
-/* A machine that forwards takes no routes from routers any more, unless told to: those it has from
- * them would end. */
-static void keep_routes(void)
+static bool is_globally_on(const struct family *f)
 {
-    char path[PATH_MAX];
-    DIR *d = opendir(SYS "ipv6/conf");
-    for (struct dirent *e; d && (e = readdir(d));) {
-        snprintf(path, sizeof(path), SYS "ipv6/conf/%s/accept_ra", e->d_name);
-        if (*e->d_name != '.' && value_of(path) == '1')
-            (void)set(path, "2", NULL);
+    return get(f, "all", "forwarding") == '1';
+}
+
+static bool has_mark(const char *dir, const char *name)
+{
+    cleanup_buf struct buf content = {0};
+    return desired_read(dir, name, &content);
+}
+
+static void free_interfaces(struct if_nameindex **all)
+{
+    if (*all)
+        if_freenameindex(*all);
+}
+#define cleanup_interfaces __attribute__((cleanup(free_interfaces)))
+
+/* ---- single interfaces ---- */
+
+/* A rule cannot name an interface that has one of these characters. */
+static bool needs_forwarding(const char *name, const char *bridge)
+{
+    char address[INET_ADDRSTRLEN];
+    return !streq(name, "lo") && !streq(name, bridge) && !link_name_address(name, address) &&
+           !has_prefix(name, "nmp") && !has_prefix(name, "nmq") && !strpbrk(name, "\"*\\");
+}
+
+/* `bridge` is NULL if no further interface is to be added. */
+static int plan_interfaces(const char *dir, const struct family *f, const char *bridge,
+                           struct arena *a, struct strs *ret, struct err *err)
+{
+    cleanup_buf struct buf before = {0}, after = {0};
+    const bool has_record = desired_read(dir, f->record, &before);
+    if (is_globally_on(f) || (!bridge && !has_record)) {
+        desired_remove(dir, f->record);
+        return 0;
     }
-    if (d)
-        closedir(d);
-}
-
-static int mark(const char *dir, struct err *err)
-{
-    char path[PATH_MAX];
-    snprintf(path, sizeof(path), "%s/" MARK, dir);
-    if (mkdir(dir, 0755) < 0 && errno != EEXIST)
-        return err_errno(err, -errno, "%s", dir);
-    cleanup_fd int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-    return fd < 0 ? err_errno(err, -errno, "%s", path) : 0;
-}
-
-int forwarding_begin(const char *dir, bool six, bool *ret_closed, struct err *err)
-{
-    char path[PATH_MAX];
-    int r = 0;
-    if (value_of(FOUR) == '0' || (six && value_of(SIX) == '0'))
-        r = mark(dir, err); /* first: who dies in between has closed what is open */
-    if (r == 0)
-        r = set(FOUR, "1", err);
-    if (r == 0 && six && value_of(SIX) == '0') {
-        keep_routes();
-        r = set(SIX, "1", err);
+    cleanup_interfaces struct if_nameindex *all = if_nameindex();
+    if (!all)
+        return err_errno(err, -errno, "cannot list the network interfaces");
+    for (const struct if_nameindex *i = all; i->if_index; i++) {
+        if (ranges_have(before.p, i->if_index) != 1 &&
+            (!bridge || !needs_forwarding(i->if_name, bridge) ||
+             get(f, i->if_name, f->interface_setting) != '0'))
+            continue;
+        const char *name = arena_strdup(a, i->if_name);
+        buf_printf(&after, "%s%u", after.n ? "," : "", i->if_index);
+        after.failed |= !name || (needs_forwarding(name, "") && strs_add(a, ret, name) < 0);
     }
-    snprintf(path, sizeof(path), "%s/" MARK, dir);
-    *ret_closed = access(path, F_OK) == 0;
+    return after.failed ? -ENOMEM : desired_write(dir, f->record, buf_str(&after), err);
+}
+
+/* ---- the global setting of IPv6 ---- */
+
+/* A write to the global setting also sets the default for new interfaces. We reset that, so it
+ * shows whether somebody has written after us. */
+static int plan_global6(const char *dir, bool is_needed, bool *ret_is_ours, struct err *err)
+{
+    if (is_globally_on(ipv6) && get(ipv6, "default", "forwarding") == '1')
+        desired_remove(dir, GLOBAL6_MARK);
+    const int r = is_needed && !is_globally_on(ipv6)
+                      ? desired_write(dir, GLOBAL6_MARK, (struct str){0}, err)
+                      : 0;
+    *ret_is_ours = has_mark(dir, GLOBAL6_MARK);
     return r;
+}
+
+/* The write makes every interface a router's, which drops the routes that it has from router
+ * advertisements unless accept_ra is 2. So each interface gets its settings back afterwards. */
+static int enable_global6(struct err *err)
+{
+    cleanup_interfaces struct if_nameindex *all = if_nameindex();
+    cleanup_buf struct buf was_host = {0}, accepted = {0};
+    for (const struct if_nameindex *i = all; i && i->if_index; i++) {
+        const bool is_host = get(ipv6, i->if_name, "forwarding") == '0';
+        buf_addc(&was_host, is_host);
+        buf_addc(&accepted, get(ipv6, i->if_name, "accept_ra") == '1' &&
+                                set(ipv6, i->if_name, "accept_ra", '2', NULL) == 0);
+    }
+    const int r = set(ipv6, "all", "forwarding", '1', err);
+    (void)set(ipv6, "default", "forwarding", '0', NULL);
+    for (size_t i = 0; i < MIN(was_host.n, accepted.n); i++) {
+        if (was_host.p[i])
+            (void)set(ipv6, all[i].if_name, "forwarding", '0', NULL);
+        if (accepted.p[i])
+            (void)set(ipv6, all[i].if_name, "accept_ra", '1', NULL);
+    }
+    return r;
+}
+
+/* ---- both ---- */
+
+static bool has_interface_setting(const struct family *f)
+{
+    return get(f, "lo", f->interface_setting);
+}
+
+int forwarding_plan(const char *dir, const char *bridge, bool six, struct arena *a,
+                    struct rules_closure *ret, struct err *err)
+{
+    const bool by_interface = six && has_interface_setting(ipv6);
+    *ret = (struct rules_closure){0};
+    if (!is_globally_on(ipv4))
+        desired_remove(dir, OLD_MARK);
+    int r = plan_interfaces(dir, ipv4, bridge, a, &ret->interfaces[0], err);
+    if (r == 0)
+        r = plan_interfaces(dir, ipv6, by_interface ? bridge : NULL, a, &ret->interfaces[1], err);
+    if (r == 0)
+        r = plan_global6(dir, six && !by_interface, &ret->is_global[1], err);
+    ret->is_global[0] = has_mark(dir, OLD_MARK);
+    ret->is_global[1] |= six && ret->is_global[0] && is_globally_on(ipv6);
+    return r;
+}
+
+int forwarding_enable(const struct rules_closure *plan, const char *bridge, bool six,
+                      struct err *err)
+{
+    for (size_t k = 0; k < RULES_FAMILIES; k++)
+        for (size_t i = 0; i < plan->interfaces[k].n; i++) /* It may be gone by now. */
+            (void)set(&families[k], plan->interfaces[k].items[i], families[k].interface_setting,
+                      '1', NULL);
+    const int r = set(ipv4, bridge, ipv4->interface_setting, '1', err);
+    if (r < 0 || !six || is_globally_on(ipv6))
+        return r;
+    return plan->is_global[1] ? enable_global6(err)
+                              : set(ipv6, bridge, ipv6->interface_setting, '1', err);
 }
 
 void forwarding_end(const char *dir)
 {
-    char path[PATH_MAX];
-    snprintf(path, sizeof(path), "%s/" MARK, dir);
-    if (access(path, F_OK) < 0 || set(FOUR, "0", NULL) < 0)
-        return;
-    (void)set(SIX, "0", NULL);
-    (void)unlink(path);
+    cleanup_arena struct arena *a = arena_new(0);
+    bool is_ours = false;
+    for (const struct family *f = families; a && f < families + RULES_FAMILIES; f++) {
+        struct strs names = {0};
+        (void)plan_interfaces(dir, f, NULL, a, &names, NULL);
+        for (size_t i = 0; i < names.n; i++)
+            (void)set(f, names.items[i], f->interface_setting, '0', NULL);
+        desired_remove(dir, f->record);
+    }
+    (void)plan_global6(dir, false, &is_ours, NULL);
+    if (is_ours || has_mark(dir, OLD_MARK))
+        (void)set(ipv6, "all", "forwarding", '0', NULL);
+    if (has_mark(dir, OLD_MARK))
+        (void)set(ipv4, "all", "forwarding", '0', NULL);
+    desired_remove(dir, GLOBAL6_MARK);
+    desired_remove(dir, OLD_MARK);
 }
 
 void forwarding_ignore_routers(const char *bridge)
 {
-    char path[PATH_MAX];
-    snprintf(path, sizeof(path), SYS "ipv6/conf/%s/accept_ra", bridge);
-    (void)set(path, "0", NULL); /* The kernel may have no IPv6. */
+    (void)set(ipv6, bridge, "accept_ra", '0', NULL); /* The kernel may have no IPv6. */
 }
 
 int forwarding_allow_loopback(const char *bridge, struct err *err)
 {
-    char path[PATH_MAX];
-    snprintf(path, sizeof(path), SYS "ipv4/conf/%s/route_localnet", bridge);
-    return set(path, "1", err);
+    return set(ipv4, bridge, "route_localnet", '1', err);
+}
+
+int forwarding_enable_ipv6(void *unused unused_arg, struct err *err)
+{
+    static const char *const interfaces[] = {"all", "default", "lo", "eth0"};
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(interfaces); i++)
+        if (get(ipv6, interfaces[i], "disable_ipv6") == '1')
+            r = set(ipv6, interfaces[i], "disable_ipv6", '0', err);
+    return r;
 }

@@ -62,17 +62,25 @@ static bool mapping_captures(const struct helper_port *p, const struct local_soc
            IN6_ARE_ADDR_EQUAL(&s->address, &mapped);
 }
 
-static bool network_captures(const struct helper_network *w, const struct local_socket *s)
+static bool is_spared_resolver(const struct local_socket *s)
+{
+    const uint32_t ipv4 = ntohl(s->address.s6_addr32[3]);
+    return s->port == 53 && IN6_IS_ADDR_V4MAPPED(&s->address) && ipv4 >> 24 == IN_LOOPBACKNET &&
+           ipv4 > INADDR_LOOPBACK;
+}
+
+static bool network_captures(const struct helper_network *w, bool on_bridge,
+                             const struct local_socket *s)
 {
     OBJS_FOR (const struct helper_port, p, w->ports)
-        if (mapping_captures(p, s))
+        if (mapping_captures(p, s) && !(on_bridge && isempty(p->address) && is_spared_resolver(s)))
             return true;
     return false;
 }
 
 /* Returns 1 and the first captured socket of the table, 0 if there is none, or a negative errno. */
 static int find_captured(const struct socket_table *t, const struct helper_network *w,
-                         struct local_socket *ret)
+                         bool on_bridge, struct local_socket *ret)
 {
     char line[512];
     int r = 0;
@@ -84,7 +92,7 @@ static int find_captured(const struct socket_table *t, const struct helper_netwo
             continue;
         if (ret->state != t->state && t->listeners_first)
             break;
-        r = ret->state == t->state && network_captures(w, ret);
+        r = ret->state == t->state && network_captures(w, on_bridge, ret);
     }
     if (ferror(f))
         r = -EIO;
@@ -105,11 +113,12 @@ static int report_conflict(const struct socket_table *t, const struct local_sock
                    s->port, t->protocol, address);
 }
 
-int listeners_check(const struct helper_network *w, int64_t *ret_port, struct err *err)
+int listeners_check(const struct helper_network *w, bool on_bridge, int64_t *ret_port,
+                    struct err *err)
 {
     for (size_t i = 0; w->ports.n && i < ARRAY_LEN(tables); i++) {
         struct local_socket s = {0};
-        int r = find_captured(&tables[i], w, &s);
+        int r = find_captured(&tables[i], w, on_bridge, &s);
         if (r < 0)
             return err_errno(err, r, "%s", tables[i].path);
         if (r == 0)

@@ -1,29 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 /* nomad-helper: does for the node's agent what takes more rights than that has. It is in the host's
- * mount namespace, so what it mounts is there for everybody, and it has no state: systemd starts it
- * when somebody asks, and it ends when nobody has for a while. */
+ * mount namespace, so what it mounts is there for everybody. systemd starts it when the agent first
+ * asks. From then on it also restores what others remove, whether or not the agent runs. */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/rtnetlink.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/inotify.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #include "base/log.h"
+#include "base/program.h"
 #include "helper/memory.h"
+#include "helper/name_mounts.h"
 #include "helper/network.h"
 #include "helper/volume.h"
 #include "helper/workers.h"
 
-#define IDLE_MS 60000
 #define LISTEN_FD 3 /* systemd's first */
+/* A repair follows a notification as soon as the last one is this old, and takes place every
+ * REPAIR_PERIOD without any. */
+#define REPAIR_PAUSE (200 * NSEC_MSEC)
+#define REPAIR_PERIOD (10 * NSEC_SEC)
+
+enum source { REQUESTS, SIGNALS, NAME_FILES, FIREWALL, INTERFACES, SOURCES };
 
 struct helper {
     const char *dir;
+    char **argv;
     struct networks *networks;
     struct list workers;
+    struct pollfd sources[SOURCES];
+    nsec_t repaired_at, repair_at; /* Both are monotonic. */
+    struct err last_error;         /* of a repair; it is logged once */
 };
+
+static sigset_t block_sigterm(int how)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGTERM);
+    sigprocmask(how, &set, NULL);
+    return set;
+}
 
 static void send_answer(int to, struct helper_answer *x, int r, struct err *err)
 {
@@ -64,8 +87,10 @@ static void answer(struct helper *h, struct str bytes, int to)
     if (r > 0)
         return;
     const bool is_worker = alloc && r == 0;
-    if (is_worker) /* It must not share the netlink sockets. */
-        r = networks_new(h->dir, &h->networks, &err);
+    if (is_worker) {
+        block_sigterm(SIG_UNBLOCK);
+        r = networks_new(h->dir, &h->networks, &err); /* It must not share the netlink sockets. */
+    }
     if (r == 0)
         r = q->verb == HELPER_LIMIT ? volume_limit(q->volume, &x->used, &err)
             : q->directories.n      ? memory_do(q, &err)
@@ -86,13 +111,102 @@ static void serve(struct helper *h, int from, char *room)
         answer(h, str_n(room, (size_t)got), from);
 }
 
-/* Returns false when the helper has been idle for long enough to end. */
+/* ---- work without a request ---- */
+
+/* Only the fact that there are notifications matters, so some may be lost. */
+static int subscribe(int protocol, uint32_t groups)
+{
+    const struct sockaddr_nl to = {.nl_family = AF_NETLINK, .nl_groups = groups};
+    cleanup_fd int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
+    return fd >= 0 && bind(fd, (const struct sockaddr *)&to, sizeof(to)) == 0 ? take_fd(&fd) : -1;
+}
+
+static void open_sources(struct helper *h)
+{
+    const sigset_t signals = block_sigterm(SIG_BLOCK);
+    const int fds[SOURCES] = {
+        [REQUESTS] = LISTEN_FD,
+        [SIGNALS] = signalfd(-1, &signals, SFD_CLOEXEC),
+        [NAME_FILES] = inotify_init1(IN_NONBLOCK | IN_CLOEXEC),
+        [FIREWALL] = subscribe(NETLINK_NETFILTER, 1U << (NFNLGRP_NFTABLES - 1)),
+        [INTERFACES] = subscribe(NETLINK_ROUTE, RTMGRP_LINK | RTMGRP_IPV4_IFADDR |
+                                                    1U << (RTNLGRP_IPV4_NETCONF - 1) |
+                                                    1U << (RTNLGRP_IPV6_NETCONF - 1))};
+    for (size_t i = 0; i < SOURCES; i++)
+        h->sources[i] = (struct pollfd){.fd = fds[i], .events = POLLIN};
+}
+
+static bool tasks_are_running(void)
+{
+    static const char *const files[] = {"/sys/fs/cgroup/nomad.slice/cgroup.events",
+                                        "/sys/fs/cgroup/unified/nomad.slice/cgroup.events"};
+    char text[128] = "";
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        cleanup_fd int fd = open(files[i], O_RDONLY | O_CLOEXEC);
+        if (fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 && strstr(text, "populated 1"))
+            return true;
+    }
+    return false;
+}
+
+/* Tasks outlive the package, so only the running helper can tell when their networks may go. */
+static bool is_uninstalled(void)
+{
+    return program_state() == PROGRAM_REMOVED && !tasks_are_running();
+}
+
+static void report(struct helper *h, int r, const struct err *err)
+{
+    if (r < 0 && !streq(err->text, h->last_error.text))
+        log_warn("helper", "%s", err->text);
+    h->last_error = r < 0 ? *err : (struct err){0};
+}
+
+static void repair(struct helper *h)
+{
+    struct err err = {0};
+    for (size_t i = FIREWALL; i < SOURCES; i++)
+        while (recv(h->sources[i].fd, NULL, 0, MSG_TRUNC) >= 0 || errno == ENOBUFS)
+            ;
+    name_mounts_watch(h->sources[NAME_FILES].fd);
+    (void)workers_reap(&h->workers);
+    const int r = is_uninstalled() ? networks_uninstall(h->networks, &err)
+                                   : networks_repair(h->networks, &h->workers, &err);
+    report(h, r, &err);
+    h->repaired_at = now_mono();
+    h->repair_at = h->repaired_at + (r > 0 ? REPAIR_PAUSE : REPAIR_PERIOD);
+}
+
+static void replace_self(const struct helper *h)
+{
+    (void)fcntl(LISTEN_FD, F_SETFD, 0);
+    program_exec_replacement(h->argv);
+    (void)fcntl(LISTEN_FD, F_SETFD, FD_CLOEXEC);
+}
+
+/* Returns false when the helper is told to stop. */
 static bool await_request(struct helper *h)
 {
     for (;;) {
-        const int ready = poll(&(struct pollfd){.fd = LISTEN_FD, .events = POLLIN}, 1, IDLE_MS);
-        if (!workers_reap(&h->workers) || ready != 0)
-            return ready > 0;
+        if (now_mono() >= h->repair_at)
+            repair(h);
+        const nsec_t soon = h->repaired_at + REPAIR_PAUSE;
+        const nfds_t n = h->repair_at <= soon ? FIREWALL : SOURCES;
+        if (poll(h->sources, n, (int)(MAX(h->repair_at - now_mono(), 0) / NSEC_MSEC) + 1) <= 0)
+            continue;
+        if (h->sources[SIGNALS].revents)
+            return false;
+        if (n == SOURCES && (h->sources[FIREWALL].revents || h->sources[INTERFACES].revents))
+            h->repair_at = soon;
+        if (h->sources[NAME_FILES].revents && name_mounts_are_affected(h->sources[NAME_FILES].fd)) {
+            name_mounts_watch(h->sources[NAME_FILES].fd);
+            name_mounts_restore(h->dir);
+        }
+        if (!h->sources[REQUESTS].revents)
+            continue;
+        if (!workers_reap(&h->workers) && program_state() == PROGRAM_REPLACED)
+            replace_self(h);
+        return true;
     }
 }
 
@@ -108,8 +222,9 @@ static int check_socket(void)
 
 int main(int argc, char **argv)
 {
-    struct err err;
-    struct helper h = {.dir = argc == 3 && streq(argv[1], "--dir") ? argv[2] : "/run/nomad"};
+    struct err err = {0};
+    struct helper h = {.dir = argc == 3 && streq(argv[1], "--dir") ? argv[2] : "/run/nomad",
+                       .argv = argv};
     list_init(&h.workers);
     if (argc != 1 && argc != 3) {
         fprintf(stderr, "usage: nomad-helper [--dir DIRECTORY]\n");
@@ -123,12 +238,17 @@ int main(int argc, char **argv)
         log_error("helper", "%s", err.text);
         return 1;
     }
+    open_sources(&h);
+    name_mounts_watch(h.sources[NAME_FILES].fd);
+    name_mounts_restore(h.dir);
     char *room = malloc(HELPER_MESSAGE_MAX);
     while (room && await_request(&h)) {
         cleanup_fd int from = accept4(LISTEN_FD, NULL, NULL, SOCK_CLOEXEC);
         if (from >= 0)
             serve(&h, from, room);
     }
+    if (is_uninstalled())
+        report(&h, networks_uninstall(h.networks, &err), &err);
     free(room);
     networks_free(h.networks);
 }

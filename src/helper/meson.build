@@ -2,7 +2,7 @@
 # What agents use: messages, and asking.
 helper_lib = static_library(
   'helper',
-  'address.c', 'ask.c', 'cni.c', 'cni_dir.c', 'message.c', 'rules.c',
+  'address.c', 'ask.c', 'cni.c', 'cni_dir.c', 'cni_rules.c', 'message.c', 'rules.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model],
@@ -11,14 +11,16 @@ helper = declare_dependency(link_with: helper_lib, include_directories: root_inc
 # What only root can do.
 helper_root_lib = static_library(
   'helper-root',
-  'doors.c', 'flows.c', 'forwarding.c', 'links.c', 'listeners.c', 'memory.c', 'netns.c', 'network.c', 'nft.c', 'place.c', 'plugins.c', 'strays.c', 'unmap.c', 'volume.c', 'workers.c',
+  'attachment.c', 'bridge.c', 'desired.c', 'doors.c', 'flows.c', 'forwarding.c', 'iptables.c', 'links.c', 'listeners.c', 'memory.c',
+  'name_mounts.c', 'netns.c', 'network.c', 'nft.c', 'place.c', 'plugin_rules.c', 'plugins.c', 'repair.c', 'routes.c',
+  'strays.c', 'unmap.c', 'volume.c', 'workers.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [helper, libnl, libnl_route, libnftables],
+  dependencies: [helper, libnl, libnl_nf, libnl_route, libnftables],
 )
 helper_root = declare_dependency(
   link_with: helper_root_lib,
-  dependencies: [helper, libnl, libnl_route, libnftables],
+  dependencies: [helper, libnl, libnl_nf, libnl_route, libnftables],
 )
 executable(
   'nomad-helper',

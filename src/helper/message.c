@@ -74,7 +74,8 @@ static SCHEMA(volume_of_schema, "HelperVolume", volume_fields);
 static const char *const verbs[] = {
     [HELPER_PROBE] = "probe", [HELPER_ADD] = "add",   [HELPER_REMOVE] = "remove",
     [HELPER_LIST] = "list",   [HELPER_KEEP] = "keep", [HELPER_CLEAR] = "clear",
-    [HELPER_HIDE] = "hide",   [HELPER_SHOW] = "show", [HELPER_LIMIT] = "limit"};
+    [HELPER_HIDE] = "hide",   [HELPER_SHOW] = "show", [HELPER_LIMIT] = "limit",
+    [HELPER_DNS] = "dns"};
 static const struct enum_def verb_texts = {verbs, ARRAY_LEN(verbs)};
 
 #define S struct helper_request
@@ -85,17 +86,25 @@ static const struct field request_fields[] = {
     F(4, plugins, "Plugins", NULL, FT_OBJ, N, .sub = &plugins_schema),
     F(5, directories, "Directories", NULL, FT_OBJS, N, .sub = &directory_schema),
     F(6, volume, "Volume", NULL, FT_OBJ, N, .sub = &volume_of_schema),
+    F(7, dns_addresses, "DNSAddresses", NULL, FT_STRS, N),
+    F(8, dns_port, "DNSPort", NULL, FT_INT, N),
 };
 SCHEMA(helper_request_schema, "HelperRequest", request_fields);
 #undef S
 
 #define S struct helper_answer
 static const struct field answer_fields[] = {
-    F(1, error, "Error", NULL, FT_INT, N),          F(2, text, "Text", NULL, FT_STR, N),
-    F(3, interface, "Interface", NULL, FT_STR, N),  F(4, address, "Address", NULL, FT_STR, N),
-    F(5, address6, "AddressIPv6", NULL, FT_STR, N), F(6, allocs, "Allocs", NULL, FT_UUIDS, N),
-    F(7, obstacles, "Obstacles", NULL, FT_STRS, N), F(8, state, "State", NULL, FT_UINT, N),
-    F(9, answered, "Answered", NULL, FT_BOOL, N),   F(10, used, "Used", NULL, FT_INT, N),
+    F(1, error, "Error", NULL, FT_INT, N),
+    F(2, text, "Text", NULL, FT_STR, N),
+    F(3, interface, "Interface", NULL, FT_STR, N),
+    F(4, address, "Address", NULL, FT_STR, N),
+    F(5, address6, "AddressIPv6", NULL, FT_STR, N),
+    F(6, allocs, "Allocs", NULL, FT_UUIDS, N),
+    F(7, obstacles, "Obstacles", NULL, FT_STRS, N),
+    F(8, state, "State", NULL, FT_UINT, N),
+    F(9, answered, "Answered", NULL, FT_BOOL, N),
+    F(10, used, "Used", NULL, FT_INT, N),
+    F(11, dns, "DNS", NULL, FT_OBJ, N, .sub = &dns_schema),
 };
 SCHEMA(helper_answer_schema, "HelperAnswer", answer_fields);
 #undef S
@@ -180,6 +189,15 @@ static int check_volume(const struct helper_volume *v, struct err *err)
     return 0;
 }
 
+static int check_dns(const struct helper_request *q, struct err *err)
+{
+    for (size_t i = 0; i < q->dns_addresses.n; i++)
+        if (!is_address(AF_INET, q->dns_addresses.items[i]))
+            return err_set(err, -EINVAL, "\"%s\" is no IPv4 address",
+                           nonull(q->dns_addresses.items[i]));
+    return check_port(&(struct helper_port){.host = q->dns_port, .inside = q->dns_port}, err);
+}
+
 static int check(const struct helper_request *q, struct err *err)
 {
     bool one = q->verb == HELPER_ADD || q->verb == HELPER_REMOVE;
@@ -192,6 +210,8 @@ static int check(const struct helper_request *q, struct err *err)
         return err_set(err, -EINVAL, "request \"%s\" takes no directories", verbs[q->verb]);
     if (q->verb == HELPER_LIMIT)
         return check_volume(q->volume, err);
+    if (q->verb == HELPER_DNS)
+        return check_dns(q, err);
     if ((one && q->networks.n != 1) || q->networks.n > HELPER_NETWORKS_MAX)
         return err_set(err, -EINVAL, "%zu networks in a request", q->networks.n);
     if (!q->bridge && q->verb != HELPER_ADD && q->verb != HELPER_REMOVE)

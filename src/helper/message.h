@@ -3,15 +3,19 @@
  * request and one answer a connection, each a message of a SOCK_SEQPACKET socket that only root may
  * open. Both are objects of field tables, so either side may be newer than the other.
  *
- * The helper keeps nothing: what is there is what the kernel has. So each request may be repeated,
- * also one whose helper or agent died over it. */
+ * The helper compares each request with what the kernel has. So a request may be repeated, also one
+ * whose helper or agent died over it. */
 #pragma once
 #include "base/clock.h"
 #include "base/err.h"
-#include "model/schema.h"
+#include "model/job.h"
 
 #define HELPER_SOCKET "helper.sock" /* in the agent's run_dir */
 #define HELPER_NAMESPACES "netns"   /* there, too: a bound network namespace by allocation */
+/* This directory of run_dir has ALLOCATION/TASK/hosts and resolv.conf. If a link to a cgroup is
+ * beside them, the helper mounts them again for its processes when the host replaces its own. */
+#define HELPER_NAME_FILES "etc"
+#define HELPER_NAME_FILES_CGROUP "cgroup"
 #define HELPER_MESSAGE_MAX (160 * 1024)
 #define HELPER_NETWORKS_MAX 500 /* of one request; directories, too */
 
@@ -20,11 +24,12 @@ enum helper_verb {
     HELPER_ADD,    /* a network, or what of it is missing: one in `networks` */
     HELPER_REMOVE, /* ... with all that belongs to it. None there is success */
     HELPER_LIST,  /* which allocations have a network; mapped ports that lead nowhere are removed */
-    HELPER_KEEP,  /* what others have removed comes back: the bridge, and all of these networks */
+    HELPER_KEEP,  /* The helper restores the bridge and these networks, now and from now on. */
     HELPER_CLEAR, /* the machine as it was before, unless there is a network: `allocs` has them */
     HELPER_HIDE,  /* the content of `directories` is in memory from now on; those that are stay */
     HELPER_SHOW,  /* ... and gone */
     HELPER_LIMIT, /* what `volume` may take; the answer has what it takes */
+    HELPER_DNS,   /* Port 53 of `dns_addresses`, and of no others, leads to `dns_port`. */
     HELPER_VERB_MAX
 };
 
@@ -72,6 +77,8 @@ struct helper_request {
     struct helper_plugins *plugins;
     struct objs directories; /* helper_directory */
     struct helper_volume *volume;
+    struct strs dns_addresses; /* They are IPv4 addresses. */
+    int64_t dns_port;
 };
 
 struct helper_answer {
@@ -80,9 +87,10 @@ struct helper_answer {
     const char *text;
     const char *interface, *address, *address6; /* of the network that was added */
     struct uuids allocs;
-    uint64_t state;        /* another one than before: something may be missing of each network */
-    struct strs obstacles; /* what stands in the way of traffic */
-    int64_t used;          /* bytes of the volume */
+    uint64_t state; /* It changes when the helper has restarted or has made the bridge again. */
+    struct dns_config *dns; /* The CNI plugins have named these servers, or it is NULL. */
+    struct strs obstacles;  /* what stands in the way of traffic */
+    int64_t used;           /* bytes of the volume */
 };
 
 extern const struct schema helper_request_schema, helper_answer_schema;

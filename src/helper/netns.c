@@ -128,22 +128,30 @@ int netns_each(const char *dir, void (*cb)(void *ctx, const struct uuid *alloc),
     return 0;
 }
 
+int netns_run(int ns, int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err)
+{
+    int r = remember_home();
+    if (r < 0 || setns(ns, CLONE_NEWNET) < 0)
+        return err_errno(err, r < 0 ? r : -errno, "entering a network namespace");
+    r = cb(ctx, err);
+    go_home();
+    return r;
+}
+
+static int connect_socket(void *socket, struct err *err)
+{
+    return nl_connect(socket, NETLINK_ROUTE) < 0 ? err_errno(err, -EIO, "netlink socket") : 0;
+}
+
 int netns_socket(int ns, struct nl_sock **ret, struct err *err)
 {
     struct nl_sock *s = nl_socket_alloc();
-    int r = s ? remember_home() : -ENOMEM;
-    if (r == 0 && setns(ns, CLONE_NEWNET) < 0)
-        r = -errno;
-    if (r == 0) {
-        r = nl_connect(s, NETLINK_ROUTE) < 0 ? -EIO : 0;
-        go_home();
-    }
-    if (r < 0) {
+    const int r = s ? netns_run(ns, connect_socket, s, err) : -ENOMEM;
+    if (r < 0)
         nl_socket_free(s);
-        return err_errno(err, r, "entering a network namespace");
-    }
-    *ret = s;
-    return 0;
+    else
+        *ret = s;
+    return r;
 }
 
 int netns_try(int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err)

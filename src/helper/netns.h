@@ -18,5 +18,7 @@ int netns_each(const char *dir, void (*cb)(void *ctx, const struct uuid *alloc),
 
 /* A route socket that speaks for that namespace. */
 int netns_socket(int ns, struct nl_sock **ret, struct err *err);
+/* Calls the function in that namespace. */
+int netns_run(int ns, int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err);
 /* Runs it in a fresh namespace that is gone afterwards. */
 int netns_try(int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err);

@@ -1,43 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /* In this order, so that whatever dies in between leaves what a repetition finds: namespace, links,
  * mapped ports; and back. */
-#include "helper/network.h"
-
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <netlink/netlink.h>
 #include <stdio.h>
 
 #include "base/hash.h"
-#include "base/log.h"
-#include "helper/doors.h"
+#include "helper/desired.h"
 #include "helper/flows.h"
 #include "helper/forwarding.h"
 #include "helper/links.h"
 #include "helper/listeners.h"
 #include "helper/netns.h"
-#include "helper/nft.h"
+#include "helper/network_internal.h"
 #include "helper/plugins.h"
-#include "helper/rules.h"
 #include "helper/unmap.h"
-
-struct networks {
-    char dir[PATH_MAX]; /* of the namespaces */
-    struct nl_sock *host;
-    struct nft *nft;
-    char table[128]; /* for which bridge it was made last, and with what subnets; "": none */
-    uint64_t state;  /* nft_state() since then */
-    struct arena *a; /* has: */
-    struct strs obstacles;
-};
-
-struct bridge {
-    const struct helper_bridge *asked;
-    struct subnet subnet;
-    struct rules_table table;
-    int index;
-};
 
 struct networks *networks_free(struct networks *n)
 {
@@ -46,6 +24,7 @@ struct networks *networks_free(struct networks *n)
     nft_free(n->nft);
     nl_socket_free(n->host);
     arena_free(n->a);
+    buf_free(&n->rules);
     free(n);
     return NULL;
 }
@@ -56,6 +35,7 @@ int networks_new(const char *run_dir, struct networks **ret, struct err *err)
     if (!n)
         return -ENOMEM;
     snprintf(n->dir, sizeof(n->dir), "%s/" HELPER_NAMESPACES, run_dir);
+    n->epoch = (uint64_t)now_mono();
     n->host = nl_socket_alloc();
     n->a = arena_new(0);
     int r =
@@ -66,70 +46,6 @@ int networks_new(const char *run_dir, struct networks **ret, struct err *err)
     }
     *ret = n;
     return 0;
-}
-
-static int run(struct networks *n, struct buf *commands, struct err *err)
-{
-    return commands->failed ? -ENOMEM : commands->n ? nft_run(n->nft, commands->p, err) : 0;
-}
-
-/* ---- the bridge and its table ---- */
-
-static int make_table(struct networks *n, const struct bridge *b, struct err *err)
-{
-    bool closed;
-    cleanup_buf struct buf rules = {0};
-    char key[sizeof(n->table)];
-    int r = forwarding_begin(n->dir, b->subnet.bits6, &closed, err);
-    if (r < 0)
-        return r;
-    snprintf(key, sizeof(key), "%s %s %s %s %d", b->asked->name, b->asked->subnet,
-             nonull(b->asked->subnet6), nonull(b->asked->source_ports), closed);
-    if (streq(key, n->table) && n->state == nft_state(n->nft))
-        return 0;
-    rules_print(b->asked, &b->subnet, closed, &rules);
-    r = run(n, &rules, err);
-    if (r < 0)
-        return r;
-    arena_reset(n->a);
-    n->obstacles = (struct strs){0};
-    doors_open(n->nft, b->asked->name, n->a, &n->obstacles);
-    memcpy(n->table, key, sizeof(key));
-    n->state = nft_state(n->nft);
-    return 0;
-}
-
-static int ensure_bridge(struct networks *n, const struct helper_bridge *asked, struct bridge *b,
-                         struct err *err)
-{
-    bool made = false;
-    *b = (struct bridge){.asked = asked, .table = rules_table_of(asked->name)};
-    int r = subnet_parse(asked->subnet, asked->subnet6, &b->subnet, err);
-    if (r == 0)
-        r = links_bridge(n->host, asked->name, &b->subnet, &b->index, &made, err);
-    if (r == 0)
-        r = forwarding_allow_loopback(asked->name, err);
-    if (made) {
-        forwarding_ignore_routers(asked->name);
-        nft_forget(n->nft); /* links have lost it */
-    }
-    return r < 0 ? r : make_table(n, b, err);
-}
-
-/* ---- mapped ports ---- */
-
-static int open_ports(struct networks *n, const char *table, const struct helper_network *w,
-                      const struct address *at, struct err *err)
-{
-    cleanup_buf struct buf add = {0};
-    rules_change_link("add", table, at, &add);
-    rules_add_ports(table, w, at, &add);
-    int r = run(n, &add, err);
-    if (r != -EEXIST)
-        return r;
-    /* The mapping is a leftover, because the agent maps a port for one allocation at a time. */
-    unmap_ports(n->nft, table, &w->ports, NULL);
-    return run(n, &add, err);
 }
 
 /* ---- add ---- */
@@ -158,15 +74,18 @@ static int connect_to(struct networks *n, const struct bridge *b, const struct h
         if (r == 0)
             r = make_links(n, b, &w->alloc, ns, at, err);
     }
+    if (r == 0 && b->subnet.bits6)
+        r = netns_run(ns, forwarding_enable_ipv6, NULL, err);
     if (r == 0)
         r = links_inside(in, &b->subnet, at, err);
-    return r < 0 ? r : open_ports(n, b->table.z, w, at, err);
+    return r < 0 ? r : bridge_map_ports(n, b, w, at, err);
 }
 
 /* Those of before may be gone with the next request. */
-static int tell_obstacles(const struct networks *n, struct arena *a, struct helper_answer *ret)
+static int tell_obstacles(struct networks *n, struct arena *a, struct helper_answer *ret)
 {
-    int r = 0;
+    int r = *n->overlap.text ? strs_add(a, &ret->obstacles, arena_strdup(a, n->overlap.text)) : 0;
+    *n->overlap.text = '\0';
     for (size_t i = 0; r == 0 && i < n->obstacles.n; i++)
         r = strs_add(a, &ret->obstacles, arena_strdup(a, n->obstacles.items[i]));
     return r;
@@ -180,9 +99,11 @@ static int add(struct networks *n, const struct helper_request *q, struct arena 
     struct nl_sock *in = NULL;
     struct address at = {0};
     struct bridge b;
-    int r = q->bridge ? listeners_check(w, NULL, err) : 0;
+    int r = q->bridge ? listeners_check(w, true, NULL, err) : 0;
     if (r == 0 && q->bridge)
-        r = ensure_bridge(n, q->bridge, &b, err);
+        r = bridge_ensure(n, q->bridge, &b, err);
+    if (r == 0 && q->bridge)
+        r = bridge_ensure_table(n, &b, false, err);
     if (r == 0)
         r = netns_open(n->dir, &w->alloc, (int)w->process, &ns, err);
     if (r == 0)
@@ -227,18 +148,19 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
     }
     r = links_remove(in, err);
     if (r == 0)
-        (void)run(n, &untie, NULL);
+        (void)networks_run_nft(n, &untie, NULL);
     nl_socket_free(in);
     return r;
 }
 
-static int remove_one(struct networks *n, const struct helper_request *q, struct err *err)
+int networks_remove_one(struct networks *n, const struct helper_request *q, struct err *err)
 {
     const struct helper_network *w = q->networks.items[0];
     cleanup_fd int ns = -1;
     int r = plugins_remove(n->dir, &w->alloc, err);
     if (r < 0)
         return r;
+    desired_remove(n->dir, desired_name_of(&w->alloc).z);
     r = netns_find(n->dir, &w->alloc, &ns);
     if (r == 0)
         r = disconnect(n, q, ns, err);
@@ -249,7 +171,7 @@ static int remove_one(struct networks *n, const struct helper_request *q, struct
 
 struct census {
     struct arena *a;
-    struct helper_answer *ret;
+    struct uuids *allocs;
     const struct subnet *subnet;
     struct map addresses; /* that are somebody's */
     bool failed;
@@ -258,7 +180,14 @@ struct census {
 static void count_namespace(void *ctx, const struct uuid *alloc)
 {
     struct census *c = ctx;
-    c->failed |= uuids_add(c->a, &c->ret->allocs, alloc) < 0;
+    c->failed |= uuids_add(c->a, c->allocs, alloc) < 0;
+}
+
+int networks_list(const struct networks *n, struct arena *a, struct uuids *ret)
+{
+    struct census c = {.a = a, .allocs = ret};
+    const int r = netns_each(n->dir, count_namespace, &c);
+    return c.failed ? -ENOMEM : r;
 }
 
 static void count_link(void *ctx, const char *ip)
@@ -275,14 +204,17 @@ static int list(struct networks *n, const struct helper_request *q, struct arena
                 struct helper_answer *ret, struct err *err)
 {
     struct subnet subnet;
-    struct census c = {.a = a, .ret = ret, .subnet = &subnet};
+    struct census c = {.a = a, .subnet = &subnet};
     int r = subnet_parse(q->bridge->subnet, q->bridge->subnet6, &subnet, err);
     if (r == 0)
-        r = netns_each(n->dir, count_namespace, &c);
+        r = networks_list(n, a, &ret->allocs);
     if (r == 0)
         r = links_each(n->host, count_link, &c);
-    if (r == 0 && !c.failed) /* A helper that died between links and ports has left some. */
-        unmap_lost_ports(n->nft, rules_table_of(q->bridge->name).z, &c.addresses);
+    /* A helper that died between links and ports has left some. A repair may have preferred them to
+     * those of the port's next owner, so another one follows. */
+    if (r == 0 && !c.failed &&
+        unmap_lost_ports(n->nft, rules_table_of(q->bridge->name).z, &c.addresses))
+        nft_forget(n->nft);
     map_free(&c.addresses);
     return r == 0 && c.failed ? -ENOMEM : r;
 }
@@ -292,72 +224,11 @@ static int list(struct networks *n, const struct helper_request *q, struct arena
 static int clear(struct networks *n, const struct helper_request *q, struct arena *a,
                  struct helper_answer *ret, struct err *err)
 {
-    struct census c = {.a = a, .ret = ret};
-    cleanup_buf struct buf delete = {0};
-    int r = netns_each(n->dir, count_namespace, &c);
+    int r = networks_list(n, a, &ret->allocs);
     if (r < 0 || ret->allocs.n)
         return r;
-    buf_printf(&delete, "delete table bridge %s", rules_table_of(q->bridge->name).z);
-    (void)run(n, &delete, NULL); /* It exists only with IPv6. */
-    buf_reset(&delete);
-    buf_printf(&delete, "delete table inet %s", rules_table_of(q->bridge->name).z);
-    r = run(n, &delete, err);
-    *n->table = '\0';
-    if (r == 0 || r == -ENOENT)
-        r = links_remove_bridge(n->host, q->bridge->name, err);
-    if (r == 0)
-        forwarding_end(n->dir);
+    r = bridge_remove(n, q->bridge, err);
     (void)rmdir(n->dir);
-    return r;
-}
-
-/* ---- keep ---- */
-
-static int keep_one(struct networks *n, const struct bridge *b, const struct helper_network *w,
-                    struct err *err)
-{
-    struct address at;
-    cleanup_fd int ns = -1;
-    /* If the network was removed while this request waited, its address may have a new owner. */
-    if (netns_find(n->dir, &w->alloc, &ns) == -ENOENT)
-        return 0;
-    subnet_address(&b->subnet, w->address, &at);
-    unmap_outdated_ports(n->nft, b->table.z, w, &at);
-    int r = links_attach(n->host, b->index, link_name_of(at.ip).z, err);
-    return r < 0 ? r : open_ports(n, b->table.z, w, &at, err);
-}
-
-/* The mapping of a running allocation stays. Otherwise any user of the host could take its traffic
- * by listening on the port. */
-static void warn_of_late_listener(const struct helper_request *q, struct arena *a)
-{
-    struct helper_network all = {0};
-    int64_t port;
-    OBJS_FOR (const struct helper_network, w, q->networks)
-        OBJS_FOR (struct helper_port, p, w->ports)
-            if (objs_add(a, &all.ports, p) < 0)
-                return;
-    if (listeners_check(&all, &port, NULL) == -EADDRINUSE)
-        log_warn("helper",
-                 "port %lld stays mapped to a running allocation, so the program that listens on "
-                 "it on the host receives no traffic",
-                 (long long)port);
-}
-
-/* One that cannot be mended keeps no other from it. */
-static int keep(struct networks *n, const struct helper_request *q, struct arena *a,
-                struct helper_answer *ret, struct err *err)
-{
-    struct bridge b;
-    int r = ensure_bridge(n, q->bridge, &b, err);
-    ret->state = nft_state(n->nft);
-    for (size_t i = 0; r == 0 && i < q->networks.n; i++) {
-        const struct helper_network *w = q->networks.items[i];
-        struct err one;
-        if (keep_one(n, &b, w, &one) < 0)
-            log_warn("helper", "network of allocation %s: %s", UUID_Z(&w->alloc), one.text);
-    }
-    warn_of_late_listener(q, a);
     return r;
 }
 
@@ -387,7 +258,7 @@ static int try_bridge(void *ctx, struct err *err)
     if (r == 0)
         r = nft_new(&nft, err);
     if (r == 0)
-        rules_print(q->bridge, &subnet, true, &rules);
+        rules_print(q->bridge, &subnet, &(struct rules_closure){.is_global = {true}}, &rules);
     if (r == 0)
         r = rules.failed ? -ENOMEM : nft_run(nft, rules.p, err);
     nft_free(nft);
@@ -409,11 +280,14 @@ int networks_do(struct networks *n, const struct helper_request *q, struct arena
     case HELPER_ADD:
         return add(n, q, a, ret, err);
     case HELPER_REMOVE:
-        return remove_one(n, q, err);
+        return networks_remove_one(n, q, err);
     case HELPER_LIST:
         return list(n, q, a, ret, err);
     case HELPER_KEEP:
-        return keep(n, q, a, ret, err);
+        ret->state = n->epoch;
+        return networks_keep(n, q, a, err);
+    case HELPER_DNS:
+        return networks_redirect_dns(n, q, err);
     case HELPER_CLEAR:
         return clear(n, q, a, ret, err);
     case HELPER_HIDE:

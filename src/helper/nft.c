@@ -144,6 +144,15 @@ int nft_run(struct nft *n, const char *commands, struct err *err)
     return err_set(err, code_of(text), "nftables: %.*s", (int)strcspn(text, "\n"), text);
 }
 
+int nft_run_with_handles(struct nft *n, const char *commands, struct err *err)
+{
+    const unsigned flags = nft_ctx_output_get_flags(n->ctx);
+    nft_ctx_output_set_flags(n->ctx, flags | NFT_CTX_OUTPUT_HANDLE);
+    const int r = nft_run(n, commands, err);
+    nft_ctx_output_set_flags(n->ctx, flags);
+    return r;
+}
+
 const char *nft_output(const struct nft *n)
 {
     return nonull(nft_ctx_get_output_buffer(n->ctx));

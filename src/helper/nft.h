@@ -11,6 +11,8 @@ int nft_new(struct nft **ret, struct err *err);
 struct nft *nft_free(struct nft *n); /* accepts NULL, returns NULL */
 /* Commands of nft(8), as one transaction. -EEXIST, -ENOENT, else -EIO. */
 int nft_run(struct nft *n, const char *commands, struct err *err);
+/* The same, but each rule in the output ends with "# handle NUMBER". */
+int nft_run_with_handles(struct nft *n, const char *commands, struct err *err);
 /* What the last commands printed. */
 const char *nft_output(const struct nft *n);
 /* Reads the first `size` bytes of a key's value in a map of an inet table. The key is in the

@@ -10,47 +10,16 @@
 #include "base/child.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "helper/attachment.h"
 #include "helper/cni_dir.h"
 #include "helper/flows.h"
 #include "helper/links.h"
 #include "helper/listeners.h"
 
-#define PATIENCE (25 * NSEC_SEC) /* for a request: the agent's is 30 seconds */
-
-struct job {
-    char ns[PATH_MAX], file[PATH_MAX + 8];
-    struct uuid alloc;
-    nsec_t until;
-    json_t *record;
-};
-
-static void job_init(struct job *j, const char *dir, const struct uuid *alloc)
-{
-    *j = (struct job){.alloc = *alloc, .until = now_mono() + PATIENCE};
-    snprintf(j->ns, sizeof(j->ns), "%s/%s", dir, UUID_Z(alloc));
-    snprintf(j->file, sizeof(j->file), "%s.cni", j->ns);
-}
-
-static void job_begin(struct job *j, const char *dir, const struct uuid *alloc)
-{
-    job_init(j, dir, alloc);
-    j->record = json_load_file(j->file, 0, NULL);
-}
-
-/* Whole or not at all. */
-static int save(const struct job *j, struct err *err)
-{
-    char new[PATH_MAX + 16];
-    snprintf(new, sizeof(new), "%s.new", j->file);
-    cleanup_fd int fd = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0 || json_dumpfd(j->record, fd, JSON_COMPACT) < 0 || rename(new, j->file) < 0)
-        return err_errno(err, errno ? -errno : -EIO, "%s", j->file);
-    return 0;
-}
-
 /* ---- one plugin ---- */
 
-static int find_program(const struct job *j, const char *type, char ret[PATH_MAX], struct err *err)
+static int find_program(const struct attachment *j, const char *type, char ret[PATH_MAX],
+                        struct err *err)
 {
     const char *path = cni_record_text(j->record, "Path");
     for (const char *p = path; *p; p += strspn(p, ":")) {
@@ -63,7 +32,7 @@ static int find_program(const struct job *j, const char *type, char ret[PATH_MAX
     return err_set(err, -ENOENT, "no such program in %s", path);
 }
 
-static int run_program(const struct job *j, const char *program, const char *command,
+static int run_program(const struct attachment *j, const char *program, const char *command,
                        const struct buf *input, struct buf *output, struct err *err)
 {
     int status = 0;
@@ -91,7 +60,7 @@ static int run_program(const struct job *j, const char *program, const char *com
     return r;
 }
 
-static int run_plugin(const struct job *j, size_t i, const char *command, struct err *err)
+static int run_plugin(const struct attachment *j, size_t i, const char *command, struct err *err)
 {
     char program[PATH_MAX];
     struct err why = {0};
@@ -115,7 +84,7 @@ static int run_plugin(const struct job *j, size_t i, const char *command, struct
 
 /* Each gets its turn; the first error is told. If there will be another try, the address is kept
  * while a port may lead to it, so that its next owner does not receive that traffic. */
-static int undo(struct job *j, bool will_retry, struct err *err)
+static int undo(struct attachment *j, bool will_retry, struct err *err)
 {
     int r = 0;
     for (size_t i = cni_record_plugins(j->record); i-- > 0;) {
@@ -128,29 +97,31 @@ static int undo(struct job *j, bool will_retry, struct err *err)
     }
     json_object_set_new(j->record, "Namespace", json_integer(0));
     if (r < 0)
-        (void)save(j, NULL);
+        (void)attachment_save(j, NULL);
     else if (unlink(j->file) < 0 && errno != ENOENT)
         r = err_errno(err, -errno, "%s", j->file);
     return r;
 }
 
-static int run_all(struct job *j, json_t *list, const struct helper_request *q, ino_t ns,
+static int run_all(struct attachment *j, json_t *list, const struct helper_request *q, ino_t ns,
                    struct err *err)
 {
     json_decref(j->record);
     j->record = cni_record_new(list, q);
-    int r = j->record ? save(j, err) : -ENOMEM;
+    int r = j->record ? attachment_save(j, err) : -ENOMEM;
     for (size_t i = 0; r == 0 && i < cni_record_plugins(j->record); i++)
         r = run_plugin(j, i, "ADD", err);
     if (r == 0)
+        attachment_record_rules(j);
+    if (r == 0)
         r = json_object_set_new(j->record, "Namespace", json_integer((json_int_t)ns)) < 0
                 ? -ENOMEM
-                : save(j, err);
+                : attachment_save(j, err);
     return r;
 }
 
 /* A configuration that cannot add often cannot remove either: that is no reason to try for ever. */
-static int give_up(struct job *j)
+static int give_up(struct attachment *j)
 {
     struct err err = {0};
     int r = undo(j, false, &err);
@@ -161,7 +132,8 @@ static int give_up(struct job *j)
     return r;
 }
 
-static int connect_to(struct job *j, const struct helper_request *q, ino_t ns, struct err *err)
+static int connect_to(struct attachment *j, const struct helper_request *q, ino_t ns,
+                      struct err *err)
 {
     cleanup_json json_t *list = NULL;
     int r = cni_dir_find(q->plugins->config_dir, q->plugins->name, &list, err);
@@ -171,9 +143,9 @@ static int connect_to(struct job *j, const struct helper_request *q, ino_t ns, s
         (void)give_up(j);
     /* ADD gets its own time. If the agent repeats the request meanwhile, that waits for this one.
      */
-    j->until = now_mono() + PATIENCE;
+    j->until = now_mono() + PLUGINS_TIMEOUT;
     if (r == 0 && cni_list_maps_ports(list))
-        r = listeners_check(q->networks.items[0], NULL, err);
+        r = listeners_check(q->networks.items[0], false, NULL, err);
     if (r == 0)
         r = run_all(j, list, q, ns, err);
     if (r < 0 && j->record)
@@ -185,16 +157,18 @@ int plugins_add(const char *dir, const struct helper_request *q, int ns, struct 
                 struct helper_answer *ret, struct err *err)
 {
     struct stat st;
-    struct job j;
+    struct attachment j;
     if (fstat(ns, &st) < 0)
         return -errno;
     const struct helper_network *w = q->networks.items[0];
-    job_begin(&j, dir, &w->alloc);
+    attachment_load(&j, dir, &w->alloc);
     int r = 0;
     if (json_integer_value(json_object_get(j.record, "Namespace")) != (json_int_t)st.st_ino)
         r = connect_to(&j, q, st.st_ino, err);
     if (r == 0)
         r = cni_addresses(j.record, a, ret, err);
+    if (r == 0)
+        r = cni_dns(j.record, a, &ret->dns);
     if (r == 0)
         flows_forget(ret->address, ret->address6, &w->ports);
     json_decref(j.record);
@@ -204,15 +178,15 @@ int plugins_add(const char *dir, const struct helper_request *q, int ns, struct 
 
 bool plugins_have_record(const char *dir, const struct uuid *alloc)
 {
-    struct job j;
-    job_init(&j, dir, alloc);
+    struct attachment j;
+    attachment_init(&j, dir, alloc);
     return access(j.file, F_OK) == 0;
 }
 
 int plugins_remove(const char *dir, const struct uuid *alloc, struct err *err)
 {
-    struct job j;
-    job_begin(&j, dir, alloc);
+    struct attachment j;
+    attachment_load(&j, dir, alloc);
     int r = j.record ? undo(&j, true, err) : 0;
     struct helper_answer was = {0};
     cleanup_arena struct arena *a = j.record ? arena_new(0) : NULL;

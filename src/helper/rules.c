@@ -33,20 +33,34 @@ static void add_maps(struct buf *out)
 }
 
 /* Who asks ::1 is refused at once and tries 127.0.0.1 next: the kernel has no way to lead packets
- * from there to another interface. */
-static void add_mapping(struct buf *out)
+ * from there to another interface.
+ *
+ * A mapping of port 53 spares the resolvers on further loopback addresses, such as systemd's, and
+ * ours on the bridge. The latter is translated to itself, before a rule of a CNI plugin sees it. */
+static void add_mapping(const struct subnet *s, struct buf *out)
 {
-    static const char port[] = "meta l4proto . th dport";
+    static const char port[] = "meta l4proto . th dport",
+                      dns[] = "meta l4proto { 6, 17 } th dport 53";
+    static const char *const hooks[] = {"prerouting", "output"};
+    struct address gateway;
+    subnet_gateway(s, &gateway);
     buf_printf(out, "chain mapped {\n"
                     "ip6 daddr ::1 return\n");
     buf_printf(out, "dnat ip to ip daddr . %s map @address_ports4\n", port);
+    buf_printf(out, "ip daddr 127.0.0.2-127.255.255.255 %s return\n", dns);
     buf_printf(out, "dnat ip to %s map @ports4\n", port);
     buf_printf(out, "dnat ip6 to ip6 daddr . %s map @address_ports6\n", port);
     buf_printf(out, "dnat ip6 to %s map @ports6\n}\n", port);
-    buf_printf(out, "chain prerouting { type nat hook prerouting priority dstnat;\n"
-                    "fib daddr type local jump mapped\n}\n");
-    buf_printf(out, "chain output { type nat hook output priority -100;\n"
-                    "fib daddr type local jump mapped\n}\n");
+    for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
+        buf_printf(out,
+                   "chain %s { type nat hook %s priority -100;\n"
+                   "fib daddr type local jump mapped\n}\n",
+                   hooks[i], hooks[i]);
+    for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
+        buf_printf(out,
+                   "chain dns_%s { type nat hook %s priority -101;\n"
+                   "ip daddr %s %s dnat ip to %s\n}\n",
+                   hooks[i], hooks[i], gateway.ip, dns, gateway.ip);
 }
 
 /* Connection tracking takes every packet that mirrors an outgoing flow for its answer. A task that
@@ -95,18 +109,42 @@ static void add_guard(const char *bridge, struct buf *out)
     buf_printf(out, "iifname \"%s\" ip saddr 127.0.0.0/8 drop\n}\n", bridge);
 }
 
-/* Bridges and tunnels belong to somebody who wants his packets forwarded, such as dockerd, which
- * relies on finding this allowed. An interface of hardware has no kind and matches neither line. */
-static void add_closure(const char *bridge, struct buf *out)
+/* With the global setting, there is no telling who else relies on it. Bridges, tunnels and veth
+ * pairs belong to somebody who does, such as dockerd. Hardware has no kind and matches no line. */
+static void add_global_closure(const char *family, struct buf *out)
 {
     static const char *const ways[] = {"i", "o"};
+    for (size_t i = 0; i < ARRAY_LEN(ways); i++)
+        buf_printf(out,
+                   "meta nfproto %s meta %sifkind "
+                   "{ \"bridge\", \"tun\", \"wireguard\", \"vxlan\", \"veth\" } accept\n",
+                   family, ways[i]);
+    buf_printf(out, "meta nfproto %s drop\n", family);
+}
+
+/* With br_netfilter, the frames that another bridge switches pass this hook too. */
+static void add_interface_closure(const char *family, const struct strs *names, struct buf *out)
+{
+    buf_printf(out, "meta iifkind \"bridge\" iifname . oifname {");
+    for (size_t i = 0; i < names->n; i++)
+        buf_printf(out, " \"%s\" . \"%s\",", names->items[i], names->items[i]);
+    buf_printf(out, " } accept\nmeta nfproto %s iifname {", family);
+    for (size_t i = 0; i < names->n; i++)
+        buf_printf(out, " \"%s\",", names->items[i]);
+    buf_printf(out, " } drop\n");
+}
+
+static void add_closure(const char *bridge, const struct rules_closure *c, struct buf *out)
+{
+    static const char *const families[RULES_FAMILIES] = {"ipv4", "ipv6"};
     buf_printf(out, "chain forward { type filter hook forward priority filter;\n");
-    for (size_t i = 0; i < ARRAY_LEN(ways); i++) {
-        buf_printf(out, "%sifname \"%s\" accept\n", ways[i], bridge);
-        buf_printf(out, "meta %sifkind { \"bridge\", \"tun\", \"wireguard\", \"vxlan\" } accept\n",
-                   ways[i]);
-    }
-    buf_printf(out, "drop\n}\n");
+    buf_printf(out, "iifname \"%s\" accept\noifname \"%s\" accept\n", bridge, bridge);
+    for (size_t i = 0; i < RULES_FAMILIES; i++)
+        if (c->is_global[i])
+            add_global_closure(families[i], out);
+        else if (c->interfaces[i].n)
+            add_interface_closure(families[i], &c->interfaces[i], out);
+    buf_printf(out, "}\n");
 }
 
 /* Unlike in IPv4, a task needs no capability to send from any IPv6 address (IP_FREEBIND). Only a
@@ -122,21 +160,49 @@ static void add_link_table(const char *table, struct buf *out)
                ROUTABLE_SOURCE " iifname @links ip6 saddr . iifname != @addresses drop\n}\n}\n");
 }
 
-void rules_print(const struct helper_bridge *b, const struct subnet *s, bool closed,
-                 struct buf *out)
+void rules_print(const struct helper_bridge *b, const struct subnet *s,
+                 const struct rules_closure *closure, struct buf *out)
 {
     struct rules_table t = rules_table_of(b->name);
     buf_printf(out, "add table inet %s\nflush table inet %s\ntable inet %s {\n", t.z, t.z, t.z);
     add_maps(out);
-    add_mapping(out);
+    add_mapping(s, out);
     add_translation(b, out);
     add_sources(b, s, out);
     add_guard(b->name, out);
-    if (closed)
-        add_closure(b->name, out);
+    add_closure(b->name, closure, out);
     buf_printf(out, "}\n");
     if (s->bits6)
         add_link_table(t.z, out);
+}
+
+/* Queries change their port after all other chains, and responses before them. So the host's
+ * firewall and connection tracking see port 53 only, and the table itself needs no tracking. On the
+ * loopback interface nothing is tracked, which keeps the NAT rules of others off these queries. */
+void rules_print_dns(const struct helper_request *q, struct buf *out)
+{
+    static const char table[] = "table ip nomad_dns";
+    buf_printf(out, "add %s\ndelete %s\n", table, table);
+    if (!q->dns_addresses.n)
+        return;
+    buf_printf(out,
+               "%s {\nchain input { type filter hook input priority 2000000000; }\n"
+               "chain output { type filter hook output priority -450; }\n}\n",
+               table);
+    for (size_t i = 0; i < q->dns_addresses.n * ARRAY_LEN(protocols); i++) {
+        const char *address = nonull(q->dns_addresses.items[i / ARRAY_LEN(protocols)]),
+                   *p = protocols[i % ARRAY_LEN(protocols)];
+        const bool is_loopback = has_prefix(address, "127.");
+        const long long port = q->dns_port;
+        buf_printf(out, "add rule ip nomad_dns input ip daddr %s %s dport 53 %s dport set %lld\n",
+                   address, p, p, port);
+        buf_printf(out,
+                   "add rule ip nomad_dns output ip saddr %s %s sport %lld %s sport set 53%s\n",
+                   address, p, port, p, is_loopback ? " notrack" : "");
+        if (is_loopback)
+            buf_printf(out, "add rule ip nomad_dns output ip daddr %s %s dport 53 notrack\n",
+                       address, p);
+    }
 }
 
 void rules_change_link(const char *verb, const char *table, const struct address *at,

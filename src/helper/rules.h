@@ -11,10 +11,20 @@ struct rules_table {
 };
 struct rules_table rules_table_of(const char *bridge);
 
-/* The whole table in one transaction. What its maps hold stays. closed: forwarding was off before
- * us, so nothing is forwarded between the machine's own interfaces. */
-void rules_print(const struct helper_bridge *b, const struct subnet *s, bool closed,
-                 struct buf *out);
+enum { RULES_FAMILIES = 2 }; /* These are IPv4 and IPv6. */
+
+/* Says where only the bridge has needed forwarding, so that other packets must still be dropped. */
+struct rules_closure {
+    struct strs interfaces[RULES_FAMILIES];
+    bool is_global[RULES_FAMILIES]; /* It has been turned on for the whole machine. */
+};
+
+/* The whole table in one transaction. What its maps hold stays. */
+void rules_print(const struct helper_bridge *b, const struct subnet *s,
+                 const struct rules_closure *closure, struct buf *out);
+
+/* Replaces the table that redirects DNS queries as a HELPER_DNS request says. */
+void rules_print_dns(const struct helper_request *q, struct buf *out);
 
 /* Ties an allocation's link to its IPv6 address, if it has one. `verb` is "add" or "delete". A link
  * is named after its address, so elements that are left behind do no harm. */

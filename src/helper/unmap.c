@@ -33,8 +33,9 @@ static void removal_add(struct removal *r, struct str key, struct str target)
                    STR_ARG(target), STR_ARG(key));
 }
 
-void unmap_lost_ports(struct nft *nft, const char *table, const struct map *addresses)
+bool unmap_lost_ports(struct nft *nft, const char *table, const struct map *addresses)
 {
+    bool has_found = false;
     for (size_t i = 0; rules_maps[i]; i++) {
         struct removal r = {.nft = nft, .table = table, .map = rules_maps[i]};
         struct rules_element e;
@@ -44,8 +45,10 @@ void unmap_lost_ports(struct nft *nft, const char *table, const struct map *addr
         while (rules_next_element(&at, &e))
             if (!map_get(addresses, e.address))
                 removal_add(&r, e.key, e.address);
+        has_found |= r.keys.n > 0;
         removal_run(&r);
     }
+    return has_found;
 }
 
 /* Adds the port's element if the map has it and it leads to `to`. */

@@ -9,8 +9,9 @@
 /* Removes the mappings of these helper_port that lead to `to`, or with NULL wherever they lead. */
 void unmap_ports(struct nft *nft, const char *table, const struct objs *ports,
                  const struct address *to);
-/* Removes the mappings that lead to an address which is not a key of `addresses`. */
-void unmap_lost_ports(struct nft *nft, const char *table, const struct map *addresses);
+/* Removes the mappings that lead to an address which is not a key of `addresses`. Returns whether
+ * there were any. */
+bool unmap_lost_ports(struct nft *nft, const char *table, const struct map *addresses);
 /* Removes the network's withdrawn ports, and all of its ports on its outdated addresses. */
 void unmap_outdated_ports(struct nft *nft, const char *table, const struct helper_network *w,
                           const struct address *to);

@@ -40,13 +40,14 @@ void validate_service(struct findings *f, const struct task_group *g, const stru
 }
 
 /* Why nobody could reach it; NULL: somebody can. */
-static const char *flaw_of(struct findings *f, const struct service *s,
+static const char *flaw_of(struct findings *f, const struct task *t, const struct service *s,
                            const struct map *task_ports)
 {
     const char *port = nonull(s->port_label);
     int64_t number;
-    if (streq(s->address_mode, "driver"))
-        return "address_mode = \"driver\" is not supported yet";
+    if (streq(s->address_mode, "driver") &&
+        (!t || list_has("exec, raw_exec, java, qemu", nonull(t->driver))))
+        return "address_mode = \"driver\" works only for the services of a container's task";
     if (!*port || strstr(port, "${") || parse_i64(str_of(port), &number) == 0 ||
         map_get(&f->group_ports, str_of(port)) || map_get(task_ports, str_of(port)))
         return NULL;
@@ -60,7 +61,7 @@ void warn_services(struct findings *f, const struct task_group *g, const struct 
     if (t && t->resources)
         index_ports(f, &t->resources->networks, &task_ports);
     OBJS_FOR (const struct service, s, t ? t->services : g->services) {
-        const char *flaw = flaw_of(f, s, &task_ports);
+        const char *flaw = flaw_of(f, t, s, &task_ports);
         if (flaw)
             find(f, "service \"%s\" will not be registered: %s", nonull(s->name), flaw);
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Installed unit files win, else the same settings as transient units (keep them in step with
- * units/nomad-relay.* and units/nomad-helper.*). */
+ * the files in units/). */
 #include "systemd/socket_unit.h"
 
 #include <errno.h>
@@ -61,7 +61,7 @@ static int add_service(sd_bus_message *m, const struct socket_unit *s)
         const char *name, *value;
     } texts[] = {
         {"Description", s->description}, {"Type", s->type},
-        {"NotifyAccess", "main"},        {"Restart", s->always ? "always" : "no"},
+        {"NotifyAccess", "main"},        {"Restart", s->always ? "always" : "on-abnormal"},
         {"CollectMode", "inactive"},     {"StandardInput", "null"},
     };
     static const struct {
@@ -96,7 +96,8 @@ static int add_socket(sd_bus_message *m, const struct socket_unit *s,
         r = sd_bus_message_append(m, "(sv)(sv)(sv)", "SocketMode", "u", 0600U, "DirectoryMode", "u",
                                   s->dir_mode, "Backlog", "u", 4096U);
     return r < 0 ? r
-                 : sd_bus_message_append(m, "(sv)", "Listen", "a(ss)", 1, "SequentialPacket", path);
+                 : sd_bus_message_append(m, "(sv)", "Listen", "a(ss)", 1,
+                                         s->is_stream ? "Stream" : "SequentialPacket", path);
 }
 
 static int add_auxiliary(sd_bus_message *m, const struct socket_unit *s,

@@ -11,6 +11,7 @@ struct socket_unit {
     const char *type;      /* "notify", "exec" */
     unsigned stored_max;   /* descriptors that systemd keeps for it */
     bool always;           /* it is started again whenever it ends */
+    bool is_stream;        /* Otherwise the socket's type is SOCK_SEQPACKET. */
     const char *file;      /* name of the socket, in `dir` */
     const char *usual_dir; /* that the unit files have */
     unsigned dir_mode;

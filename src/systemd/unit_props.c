@@ -244,14 +244,10 @@ static void add_sandbox(struct unit_props *p, const struct unit_sandbox *x)
 /* What a task may need to end in good order is stopped after it when the host goes down, and the
  * relay stays until it has said everything. Slices say so, too: containers are in scopes of
  * dockerd's. units/nomad.slice has the same list. */
-static const char *const needed[] = {RELAY_UNIT,
-                                     "network.target",
-                                     "remote-fs.target",
-                                     "nss-lookup.target",
-                                     "nss-user-lookup.target",
-                                     "dbus.service",
-                                     "basic.target",
-                                     NULL};
+static const char *const needed[] = {
+    RELAY_UNIT,         "nomad-dns.service", "network.target",
+    "remote-fs.target", "nss-lookup.target", "nss-user-lookup.target",
+    "dbus.service",     "basic.target",      NULL};
 
 bool unit_props_is_order(const char *const *after)
 {

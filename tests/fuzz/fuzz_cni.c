@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Any bytes as the owner's file of a CNI network, as a plugin's answer, and as its failure. */
+/* Any bytes as the owner's file of a CNI network, as a plugin's answer, as its failure, and as
+ * the output of iptables-save. */
 #include "helper/cni.h"
+#include "helper/cni_rules.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -16,6 +18,7 @@ static void use(json_t *list, struct str bytes)
     cleanup_json json_t *record = cni_record_new(list, &q);
     if (cni_take_result(record, bytes, NULL) == 0)
         (void)cni_addresses(record, a, &x, NULL);
+    (void)cni_dns(record, a, &x.dns);
     for (size_t i = 0; i < cni_record_plugins(record); i++) {
         cleanup_buf struct buf input = {0};
         if (strchr(cni_record_type(record, i), '/') || cni_input(record, i, &input) < 0)
@@ -34,5 +37,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (cni_list_read(str_of(any), &usual, &err) == 0)
         use(usual, bytes);
     cni_failure(bytes, 256, &err);
+    cleanup_buf struct buf own = {0}, missing = {0};
+    cni_rules_select(bytes, "a", "10.0.0.2", &own);
+    cni_rules_missing(buf_str(&own), bytes, &missing);
+    if (missing.n)
+        abort();
     return 0;
 }

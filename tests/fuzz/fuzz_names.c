@@ -1,40 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Any bytes as a question to the responder, the first one as the answer's size: what it says is a
  * DNS message within that size. */
-#include "client/names/answer.h"
+#include "dns/zone.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void add(struct arena *a, struct objs *to, const char *address, const char *tag)
+static void answer(ldns_pkt *response, size_t max, uint8_t seed)
 {
-    struct service_registration *r = model_new(&service_registration_schema, a);
-    r->address = address;
-    r->port = 80;
-    strs_add(a, &r->tags, tag);
-    objs_add(a, to, r);
+    static const char *tags[] = {"v1", "v2"};
+    struct dns_instance all[] = {{"10.0.0.1", 80, {tags, 1}},
+                                 {"fd00::1", 80, {tags, 2}},
+                                 {"a.example.com", 80, {tags + 1, 1}}};
+    void *items[] = {&all[0], &all[1], &all[2]};
+    const struct dns_address server = dns_address_parse("127.0.0.46");
+    ldns_rdf *domain = ldns_dname_new_frm_str("nomad");
+    const ldns_rdf *owner = ldns_rr_owner(dns_question(response));
+    const struct dns_name name = dns_name_parse(owner, domain);
+    const struct dns_zone_query q = {
+        domain, &server, owner, &name, dns_service_new(&(struct objs){items, 3}, seed), max};
+    if (name.kind != DNS_NAME_FOREIGN)
+        (void)dns_zone_answer(&q, response);
+    dns_service_free(q.service);
+    ldns_rdf_deep_free(domain);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    unsigned char out[DNS_UDP_MAX + 255];
-    struct dns_question q;
-    ns_msg m;
-    ns_rr rr;
-    if (size < 1 || dns_read(data + 1, size - 1, &q) < 0)
+    size_t max;
+    ldns_pkt *response =
+        size ? dns_response_new(str_n((const char *)data + 1, size - 1), &max) : NULL;
+    ldns_pkt *again;
+    if (!response)
         return 0;
-    cleanup_arena struct arena *a = arena_new(0);
-    struct objs services = {0};
-    add(a, &services, "10.0.0.1", "v1");
-    add(a, &services, "fd00::1", "v2");
-    add(a, &services, "a.example.com", "v2");
-    struct name_meaning what = name_parse(q.name, "nomad");
-    size_t max = q.max + data[0];
-    size_t n = names_answer(&q, &what, "nomad", &services, data[0], out, max);
-    if (n > max || ns_initparse(out, (int)n, &m) < 0)
+    max += data[0];
+    if (!dns_has_error(response))
+        answer(response, max, data[0]);
+    ldns_buffer *wire = ldns_buffer_new(DNS_UDP_MIN);
+    if (dns_message_encode(response, max, wire) < 0 || ldns_buffer_position(wire) > max ||
+        ldns_wire2pkt(&again, ldns_buffer_begin(wire), ldns_buffer_position(wire)) !=
+            LDNS_STATUS_OK)
         abort();
-    for (int s = ns_s_an; s < ns_s_max; s++)
-        for (int i = 0; i < ns_msg_count(m, s); i++)
-            if (ns_parserr(&m, s, i, &rr) < 0)
-                abort();
+    ldns_pkt_free(again);
+    ldns_pkt_free(response);
+    ldns_buffer_free(wire);
     return 0;
 }

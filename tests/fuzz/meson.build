@@ -24,7 +24,7 @@ fuzzers = {
   'login': [login],
   'move': [fetch],
   'msgpack': [model],
-  'names': [client],
+  'names': [dns],
   'plugin': [client],
   'raft': [raft_io],
   'record': [client],

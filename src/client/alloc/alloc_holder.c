@@ -1,28 +1,219 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Where a driver's tasks cannot join a network namespace by its path, a unit beside them holds it,
- * and the allocation's links go there. It lives and ends with the allocation's slice. */
-#include <errno.h>
-#include <stdio.h>
+#include "client/alloc/alloc_holder.h"
 
-#include "client/alloc/alloc_runner.h"
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "base/retry.h"
 #include "client/env/proc_read.h"
 #include "client/task/attempt.h"
 
-/* This state exists while the unit is being started. */
-struct holder_start {
+/* After this time without a holder, the tasks fail, so that they can move to another node. */
+#define FAILURE_TIME (2 * NSEC_MIN)
+enum { ERRORS_TOLERATED = 2 };
+static const struct retry_policy retry = {250 * NSEC_MSEC, 5 * NSEC_SEC};
+
+enum holder_phase {
+    HOLDER_MISSING,
+    HOLDER_STARTING,
+    HOLDER_BACKOFF,
+    HOLDER_CONNECTING, /* The network is being put into its namespace. */
+    HOLDER_RUNNING,
+};
+
+struct holder {
+    enum holder_phase phase;
     struct unit_name unit;
+    struct unit_watch *watch;
+    struct client_timer *timer;
     alloc_held_cb cb;
+    bool is_moving; /* The tasks have been stopped because the network changes its namespace. */
+    unsigned failures, errors; /* The errors are the failures while the daemon answered. */
+    nsec_t failing_since;
+    char hostname[HOST_NAME_MAX + 1];
 };
 static const char state_key;
 
+static struct holder *holder_of(const struct alloc_runner *ar)
+{
+    return steps_state(&ar->steps, &state_key);
+}
+
+static bool needs_holder(const struct task_runner *tr)
+{
+    const struct driver *d = driver_find(tr->task->driver);
+    return d && d->network && !streq(network_mode_of(tr->home->group), "host");
+}
+
 static struct task_runner *find_task(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct driver *d = driver_find(ar->home.tasks[i].task->driver);
-        if (d && d->network)
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        if (needs_holder(&ar->home.tasks[i]))
             return &ar->home.tasks[i];
-    }
     return NULL;
+}
+
+static void set_outage(struct alloc_runner *ar, const char *text)
+{
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        if (needs_holder(&ar->home.tasks[i]) && ar->home.tasks[i].fsm.state != TFS_DEAD)
+            task_outage_set(&ar->home.tasks[i], OUTAGE_NETWORK, text);
+}
+
+/* ---- its process ---- */
+
+static bool is_in_namespace(int pid, const char *path)
+{
+    char own[40];
+    struct stat a, b;
+    snprintf(own, sizeof(own), "/proc/%d/ns/net", pid);
+    return stat(own, &a) == 0 && stat(path, &b) == 0 && a.st_ino == b.st_ino &&
+           a.st_dev == b.st_dev;
+}
+
+/* Returns 0 if it has ended. The unit's own process, in the host's network, may outlast it. */
+static int find_process(const struct alloc_runner *ar, const struct holder *h)
+{
+    cleanup_buf struct buf path = {0}, text = {0};
+    task_home_cgroup(&ar->home, h->unit.z, &path);
+    buf_printf(&path, "/cgroup.procs");
+    if (!path.failed && *h->unit.z)
+        proc_read(path.p, &text);
+    const int pid = atoi(nonull(text.p));
+    return is_in_namespace(pid, "/proc/self/ns/net") ? 0 : pid;
+}
+
+static bool holds_network(const struct alloc_runner *ar, int pid)
+{
+    return ar->home.network && is_in_namespace(pid, ar->home.network->namespace_path);
+}
+
+static void read_hostname(struct alloc_runner *ar, struct holder *h, int pid)
+{
+    char path[48];
+    cleanup_buf struct buf text = {0};
+    snprintf(path, sizeof(path), "/proc/%d/root/etc/hostname", pid);
+    proc_read(path, &text);
+    snprintf(h->hostname, sizeof(h->hostname), "%.*s", (int)strcspn(nonull(text.p), "\n"),
+             nonull(text.p));
+    ar->home.holder_name = h->hostname;
+}
+
+/* ---- its end ---- */
+
+static void ignore_result(void *user unused_arg, int r unused_arg, const struct err *err unused_arg)
+{
+}
+
+static void remove_unit(struct alloc_runner *ar, struct holder *h)
+{
+    h->watch = unit_watch_free(h->watch);
+    if (*h->unit.z)
+        (void)units_reap(ar->home.env->units, h->unit.z, ignore_result, ar);
+    *h->unit.z = '\0';
+}
+
+static void note_end(struct alloc_runner *ar, struct holder *h)
+{
+    h->watch = unit_watch_free(h->watch);
+    h->phase = HOLDER_MISSING;
+    allocs_soon(ar->allocs, ar);
+}
+
+static void on_ended(void *runner, const struct unit_exit *ex unused_arg,
+                     const struct unit_state *state unused_arg)
+{
+    note_end(runner, holder_of(runner));
+}
+
+static void set_running(struct alloc_runner *ar, struct holder *h)
+{
+    h->phase = HOLDER_RUNNING;
+    h->is_moving = false;
+    h->failures = h->errors = 0;
+    h->failing_since = 0;
+    /* Without a watch, its end is noticed before the next start of a container. */
+    (void)unit_watch_attach(ar->home.env->units, h->unit.z, true, NULL, on_ended, ar, &h->watch);
+    set_outage(ar, NULL);
+}
+
+void alloc_holder_forget(struct alloc_runner *ar)
+{
+    struct holder *h = holder_of(ar);
+    if (!h)
+        return;
+    unit_watch_free(h->watch);
+    env_timer_free(h->timer);
+    ar->home.holder_name = NULL;
+    steps_drop_state(&ar->steps, &state_key);
+}
+
+/* ---- its start ---- */
+
+static void start_unit(void *runner);
+
+/* No other node would take over a system job, so that waits for any time. */
+static bool has_failed_for_long(const struct alloc_runner *ar, const struct holder *h)
+{
+    return h->failing_since && now_mono() - h->failing_since > FAILURE_TIME &&
+           ar->home.alloc->job->type != JOB_SYSTEM;
+}
+
+/* Returns false if the setup of the allocation is to fail. */
+static bool retry_later(struct alloc_runner *ar, struct holder *h, int r, const struct err *why)
+{
+    const bool is_away = r == -EHOSTDOWN || r == -ECONNRESET || r == -ENOTCONN;
+    struct err text;
+    h->errors += !is_away;
+    h->failing_since = h->failing_since ?: now_mono();
+    if (ar->steps.ends ||
+        (!alloc_runner_is_set_up(ar) &&
+         (task_error_is_final(r) || h->errors > ERRORS_TOLERATED || has_failed_for_long(ar, h))))
+        return false;
+    err_set(&text, r, "Waiting for the container that holds the allocation's network: %s",
+            *why->text ? why->text : strerror(-r));
+    set_outage(ar, text.text);
+    h->phase = HOLDER_BACKOFF;
+    env_timer_start(h->timer, start_unit, retry_delay_ms(&retry, &h->failures));
+    allocs_soon(ar->allocs, ar);
+    return true;
+}
+
+/* The restarts are recorded before the network moves, so a new agent carries them out too. */
+static void restart_tasks(struct alloc_runner *ar, struct holder *h)
+{
+    const struct task_note note = {.type = NOTE_RESTART_SIGNAL,
+                                   .text = "The allocation's network is created again"};
+    h->is_moving = true;
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        task_runner_event(
+            &ar->home.tasks[i],
+            &(struct task_fsm_event){.type = TFE_RESTART, .note = &note, .no_delay = true});
+}
+
+static void on_started(void *runner, int r, const struct unit_state *state unused_arg,
+                       const struct err *err)
+{
+    struct alloc_runner *ar = runner;
+    struct holder *h = holder_of(ar);
+    struct err why = r < 0 ? *err : (struct err){0};
+    const int pid = r < 0 ? 0 : find_process(ar, h);
+    if (r >= 0 && pid <= 0)
+        r = err_set(&why, -ESRCH, "%s has ended", h->unit.z);
+    if (r < 0) {
+        if (!retry_later(ar, h, r, &why))
+            h->cb(ar, r, &why);
+        return;
+    }
+    const bool is_replacement = alloc_runner_is_set_up(ar);
+    const bool has_network = is_replacement && !h->is_moving && holds_network(ar, pid);
+    h->phase = HOLDER_CONNECTING;
+    read_hostname(ar, h, pid);
+    if (is_replacement && !has_network)
+        restart_tasks(ar, h);
+    h->cb(ar, has_network ? 0 : pid, &why);
 }
 
 static struct unit_name new_name(const struct alloc_runner *ar)
@@ -34,58 +225,127 @@ static struct unit_name new_name(const struct alloc_runner *ar)
     return unit_name_service(&ar->home.id, str_of(HOLDER_UNIT), nonce | !nonce);
 }
 
-/* Its first process, which has the namespace. */
-static int find_process(const struct alloc_runner *ar, const char *unit)
+/* The daemon may refuse the rights that entering a namespace takes. */
+static const char *namespace_to_enter(const struct alloc_runner *ar, const struct holder *h)
 {
-    cleanup_buf struct buf path = {0}, text = {0};
-    task_home_cgroup(&ar->home, unit, &path);
-    buf_printf(&path, "/cgroup.procs");
-    if (!path.failed)
-        proc_read(path.p, &text);
-    return atoi(nonull(text.p));
+    const char *path = ar->home.network ? ar->home.network->namespace_path : NULL;
+    return path && h->errors < ERRORS_TOLERATED && access(path, F_OK) == 0 ? path : NULL;
 }
 
-static void on_started(void *user, int r, const struct unit_state *state unused_arg,
-                       const struct err *err)
+static void start_unit(void *runner)
 {
-    struct alloc_runner *ar = user;
-    const struct holder_start h = *(struct holder_start *)steps_state(&ar->steps, &state_key);
-    struct err why = {0};
-    steps_drop_state(&ar->steps, &state_key);
-    int pid = r < 0 ? 0 : find_process(ar, h.unit.z);
-    if (r < 0)
-        why = *err;
-    else if (pid <= 0)
-        r = err_set(&why, -ESRCH, "%s has ended", h.unit.z);
-    h.cb(ar, r < 0 ? r : pid, &why);
-}
-
-static int start(struct alloc_runner *ar, struct task_runner *tr, struct attempt *at,
-                 struct err *err)
-{
-    const struct driver *d = driver_find(tr->task->driver);
-    int r = attempt_translate(tr, at, d->network, NULL, err);
-    if (r == 0)
-        r = launch_seal(at->unit.order, err, &at->stdin_fd);
-    if (r == 0)
-        r = attempt_complete(tr, at, err);
-    return r < 0 ? r : units_start(ar->home.env->units, &at->unit.spec, on_started, ar, err);
-}
-
-int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb, struct err *err)
-{
+    struct alloc_runner *ar = runner;
+    struct holder *h = holder_of(ar);
     struct task_runner *tr = find_task(ar);
-    if (!tr)
-        return 0;
-    struct holder_start *h = steps_make_state(&ar->steps, &state_key, sizeof(*h));
-    if (!h)
-        return -ENOMEM;
-    *h = (struct holder_start){new_name(ar), cb};
-    struct attempt at = {
-        .a = arena_new(0), .stdin_fd = -1, .name = h->unit, .slice = unit_name_slice(&ar->home.id)};
-    int r = at.a ? start(ar, tr, &at, err) : -ENOMEM;
+    struct err err = {0};
+    remove_unit(ar, h);
+    h->phase = HOLDER_STARTING;
+    h->unit = new_name(ar);
+    struct attempt at = {.a = arena_new(0),
+                         .stdin_fd = -1,
+                         .name = h->unit,
+                         .slice = unit_name_slice(&ar->home.id),
+                         .namespace_path = namespace_to_enter(ar, h)};
+    int r = ar->steps.ends ? -ECANCELED : at.a ? 0 : -ENOMEM;
+    if (r == 0)
+        r = attempt_translate(tr, &at, driver_find(tr->task->driver)->network, NULL, &err);
+    if (r == 0)
+        r = launch_seal(at.unit.order, &err, &at.stdin_fd);
+    if (r == 0)
+        r = attempt_complete(tr, &at, &err);
+    if (r == 0)
+        r = units_start(ar->home.env->units, &at.unit.spec, on_started, ar, &err);
     attempt_free(&at);
     if (r < 0)
-        steps_drop_state(&ar->steps, &state_key);
-    return r < 0 ? r : STEP_WAITS;
+        on_started(ar, r, NULL, &err);
 }
+
+int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb)
+{
+    if (!find_task(ar))
+        return 0;
+    struct holder *h = steps_make_state(&ar->steps, &state_key, sizeof(*h));
+    if (!h || (!h->timer && !(h->timer = env_timer_new(ar->home.env, ar))))
+        return -ENOMEM;
+    h->cb = cb;
+    h->phase = HOLDER_BACKOFF;
+    env_timer_start(h->timer, start_unit, 0);
+    return STEP_WAITS;
+}
+
+bool alloc_holder_finish(struct alloc_runner *ar, int r, const struct err *err)
+{
+    struct holder *h = holder_of(ar);
+    if (h && r == 0)
+        set_running(ar, h);
+    return h && r < 0 && alloc_runner_is_set_up(ar) && retry_later(ar, h, r, err);
+}
+
+void alloc_holder_hurry(struct alloc_runner *ar)
+{
+    struct holder *h = holder_of(ar);
+    if (h && h->phase == HOLDER_BACKOFF)
+        env_timer_start(h->timer, start_unit, 0);
+    if (h && h->phase == HOLDER_STARTING)
+        (void)units_stop(ar->home.env->units, h->unit.z, ignore_result, ar);
+}
+
+/* ---- while the allocation runs ---- */
+
+void alloc_holder_adopt(struct alloc_runner *ar, const struct unit_item *items, size_t n)
+{
+    struct holder *h = alloc_runner_is_set_up(ar) && find_task(ar)
+                           ? steps_make_state(&ar->steps, &state_key, sizeof(*h))
+                           : NULL;
+    for (size_t i = 0; h && i < n; i++) {
+        if (items[i].parts.kind != UNIT_NAME_SERVICE || !items[i].state.main_pid ||
+            !uuid_eq(&items[i].parts.alloc, &ar->home.id) ||
+            !has_prefix(items[i].parts.task, HOLDER_UNIT))
+            continue;
+        snprintf(h->unit.z, sizeof(h->unit.z), "%s", items[i].name);
+        const int pid = find_process(ar, h);
+        if (holds_network(ar, pid)) {
+            read_hostname(ar, h, pid);
+            set_running(ar, h);
+            return;
+        }
+        remove_unit(ar, h);
+    }
+}
+
+bool alloc_holder_needs_replacement(struct alloc_runner *ar)
+{
+    const struct holder *h = holder_of(ar);
+    if (!h || h->phase != HOLDER_MISSING || !alloc_runner_is_set_up(ar) || ar->home.env->stopping ||
+        !units_is_up(ar->home.env->units))
+        return false;
+    set_outage(ar, "The container that holds the allocation's network has ended, and is replaced");
+    return true;
+}
+
+static int await_holder(void *of, struct step_failure *f)
+{
+    const struct task_runner *tr = of;
+    struct alloc_runner *ar = container_of(tr->home, struct alloc_runner, home);
+    struct holder *h = holder_of(ar);
+    if (!h || (!needs_holder(tr) && !h->is_moving))
+        return 0;
+    if (h->phase == HOLDER_RUNNING && !holds_network(ar, find_process(ar, h)))
+        note_end(ar, h);
+    if (h->phase == HOLDER_RUNNING)
+        return 0;
+    return has_failed_for_long(ar, h)
+               ? err_set(&f->err, -EIO,
+                         "the container that holds the allocation's network cannot be started")
+               : STEP_WAITS;
+}
+
+static void stop_awaiting(void *of unused_arg)
+{
+}
+
+const struct step step_holder = {.name = "network",
+                                 .each = true,
+                                 .begin = await_holder,
+                                 .retry = await_holder,
+                                 .cancel = stop_awaiting};

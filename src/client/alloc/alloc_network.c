@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
-#include "client/alloc/alloc_runner.h"
+#include "client/alloc/alloc_holder.h"
 #include "client/alloc/stale_networks.h"
 #include "client/task/network_block.h"
 
@@ -39,7 +39,11 @@ static int make_files(struct alloc_runner *ar, const struct task_network *n, str
     struct network_block block;
     cleanup_arena struct arena *a = arena_new(0);
     int r = a ? task_home_network(&ar->home, NULL, a, &block, err) : -ENOMEM;
-    return r < 0 ? r : network_files_make(ar->home.env, &ar->home.id, NULL, &block.network, n, err);
+    const struct network_files files = {
+        .alloc = &ar->home.id, .block = &block.network, .network = n};
+    if (r == 0)
+        r = network_files_make(ar->home.env, &files, err);
+    return MIN(r, 0);
 }
 
 /* The hook's state is the request for the network, until that is answered. */
@@ -88,7 +92,8 @@ static void tell_obstacles(struct alloc_runner *ar, const struct strs *obstacles
 
 static int take(struct alloc_runner *ar, const struct helper_answer *x, struct err *err)
 {
-    const struct alloc_network_status status = {.address = x->address, .address_ipv6 = x->address6};
+    const struct alloc_network_status status = {
+        .address = x->address, .address_ipv6 = x->address6, .dns = x->dns};
     struct task_network *n = task_network_new(ar->home.env, &ar->home.id, &status);
     if (!n)
         return -ENOMEM;
@@ -104,6 +109,12 @@ static int take(struct alloc_runner *ar, const struct helper_answer *x, struct e
     return 0;
 }
 
+static void finish(struct alloc_runner *ar, int r, const struct step_failure *f)
+{
+    if (!alloc_holder_finish(ar, r, &f->err))
+        steps_went(&ar->steps, r, f);
+}
+
 static void on_made(struct client_env *env unused_arg, struct network_ask *ask)
 {
     struct alloc_runner *ar = ask->user;
@@ -113,17 +124,17 @@ static void on_made(struct client_env *env unused_arg, struct network_ask *ask)
     if (ask->error < 0)
         err_wrap(&f.err, r, "network of the allocation");
     /* That would mean the system bus, and a new try at once. */
-    steps_went(&ar->steps, r == -ENOTCONN || r == -ECONNRESET ? -EIO : r, &f);
+    finish(ar, r == -ENOTCONN || r == -ECONNRESET ? -EIO : r, &f);
 }
 
 static void on_held(struct alloc_runner *ar, int process, const struct err *err)
 {
     struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
-    int r = process < 0      ? process
-            : ar->steps.ends ? -ECANCELED
-                             : ask(ar, HELPER_ADD, process, on_made, &f.err);
-    if (r < 0)
-        steps_went(&ar->steps, r, &f);
+    const int r = process <= 0     ? process
+                  : ar->steps.ends ? -ECANCELED
+                                   : ask(ar, HELPER_ADD, process, on_made, &f.err);
+    if (r != STEP_WAITS)
+        finish(ar, r, &f);
 }
 
 static int make_network(void *of, struct step_failure *f)
@@ -131,16 +142,17 @@ static int make_network(void *of, struct step_failure *f)
     struct alloc_runner *ar = of;
     if (!has_own(ar) && network_has_files(ar->home.group))
         return make_files(ar, NULL, &f->err);
-    int r = has_own(ar) ? alloc_holder_start(ar, on_held, &f->err) : 0;
+    int r = has_own(ar) ? alloc_holder_start(ar, on_held) : 0;
     return r == 0 && has_own(ar) ? ask(ar, HELPER_ADD, 0, on_made, &f->err) : r;
 }
 
 static void withdraw_request(void *of)
 {
-    const struct alloc_runner *ar = of;
+    struct alloc_runner *ar = of;
     struct network_ask **request = steps_state(&ar->steps, &step_alloc_network);
     if (request)
         network_ask_withdraw(*request);
+    alloc_holder_hurry(ar);
 }
 
 void alloc_network_mark_stale(struct alloc_runner *ar)
@@ -167,13 +179,28 @@ static void on_removed(struct client_env *env unused_arg, struct network_ask *as
 static int remove_network(void *of, struct err *err)
 {
     struct alloc_runner *ar = of;
+    alloc_holder_forget(ar);
     if (network_has_files(ar->home.group))
         network_files_remove(ar->home.env, &ar->home.id);
     return has_own(ar) ? ask(ar, HELPER_REMOVE, 0, on_removed, err) : 0;
+}
+
+static void replace_holder(void *of)
+{
+    struct alloc_runner *ar = of;
+    if (alloc_holder_needs_replacement(ar))
+        steps_begin_row(&ar->steps, &step_alloc_network);
+}
+
+static void leave_network(void *of)
+{
+    alloc_holder_forget(of);
 }
 
 const struct step step_alloc_network = {.name = "network",
                                         .each = true,
                                         .begin = make_network,
                                         .hurry = withdraw_request,
-                                        .undo = remove_network};
+                                        .poll = replace_holder,
+                                        .undo = remove_network,
+                                        .leave = leave_network};

@@ -690,6 +690,8 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         if (alloc_runner_awaits_setup(ar))
             return;
     }
+    if (!answer.done)
+        steps_poll(&ar->steps);
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
         steps_retry(&ar->home.tasks[i].steps);
         task_announce_tokens(&ar->home.tasks[i]);

@@ -62,8 +62,6 @@ struct alloc_job {
 struct alloc_job *alloc_job_get(struct allocs *all, const struct job *job);
 struct alloc_job *alloc_job_put(struct alloc_job *j);
 
-typedef void (*alloc_held_cb)(struct alloc_runner *ar, int process, const struct err *err);
-
 /* What its tasks wait for, or have used: client/template/turn.h. */
 struct own_turn {
     uint64_t asked; /* alloc_turn.asked */
@@ -290,10 +288,6 @@ extern const struct step step_alloc_user;
 extern const struct step step_alloc_owner;
 /* alloc_ports.c: checks the host ports, and waits until no other allocation maps them. */
 extern const struct step step_alloc_ports;
-
-/* alloc_holder.c: 0: its tasks need none; STEP_WAITS: cb comes, with a process or an error */
-#define HOLDER_UNIT "network:" /* before the nonce, where units of tasks have a name */
-int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb, struct err *err);
 
 /* alloc_wait.c: returns 0 once no predecessor has to be awaited any more, or -ENOMEM. After
  * STEP_WAITS, it calls `changed_cb` when an answer of the servers may have changed the result. */

@@ -67,7 +67,7 @@ struct client_env {
     struct volume_keeper *volumes;       /* client/volume/volume_keeper.h */
     struct template_keys *template_keys; /* client/template/keys.h */
     struct consul *consul;               /* NULL: this machine has none */
-    const char *name_server;             /* of tasks on the bridge; NULL: the machine's */
+    char name_server[INET_ADDRSTRLEN];   /* of tasks on the bridge; empty: the machine's */
     const struct env_ops *ops;
     const struct client_calls *calls;
     struct client *client;                                     /* for them */

@@ -8,32 +8,32 @@
 
 struct task_network *task_network_free(struct task_network *n)
 {
-    if (!n)
-        return NULL;
-    free(n->namespace_path);
-    free(n->address);
-    free(n->address6);
-    free(n);
+    if (n)
+        arena_free(n->arena);
     return NULL;
 }
 
 struct task_network *task_network_new(const struct client_env *env, const struct uuid *alloc,
                                       const struct alloc_network_status *status)
 {
-    struct task_network *n = calloc(1, sizeof(*n));
+    cleanup_arena struct arena *a = arena_new(512);
+    struct task_network *n = a ? arena_new_of(a, struct task_network) : NULL;
     if (!n)
         return NULL;
-    if (asprintf(&n->namespace_path, "%s/" HELPER_NAMESPACES "/%s", env->config.run_dir,
-                 UUID_Z(alloc)) < 0)
-        n->namespace_path = NULL;
-    n->address = strdup(nonull(status->address));
-    n->address6 = strdup(nonull(status->address_ipv6));
+    n->namespace_path =
+        arena_printf(a, "%s/" HELPER_NAMESPACES "/%s", env->config.run_dir, UUID_Z(alloc));
+    n->address = arena_strdup(a, nonull(status->address));
+    n->address6 = arena_strdup(a, nonull(status->address_ipv6));
     n->status = (struct alloc_network_status){
         .interface_name = isempty(n->address) ? "" : "eth0",
         .address = n->address,
         .address_ipv6 = n->address6,
+        .dns = status->dns ? model_copy(&dns_schema, a, status->dns) : NULL,
     };
-    return n->namespace_path && n->address && n->address6 ? n : task_network_free(n);
+    if (!n->namespace_path || !n->address || !n->address6 || (status->dns && !n->status.dns))
+        return NULL;
+    n->arena = take_ptr(a);
+    return n;
 }
 
 /* ---- requests ---- */

@@ -6,8 +6,9 @@
 
 /* What an allocation has that is not in the host's network. */
 struct task_network {
-    char *namespace_path;
-    char *address, *address6; /* "": its namespace has a loopback alone */
+    struct arena *arena; /* It has the network and its texts. */
+    const char *namespace_path;
+    const char *address, *address6; /* "": its namespace has a loopback alone */
     struct alloc_network_status status;
 };
 struct task_network *task_network_new(const struct client_env *env, const struct uuid *alloc,
@@ -21,14 +22,24 @@ const char *network_mode_of(const struct task_group *g);
 bool network_is_hosts(const struct task_group *g, const struct task *t);
 /* Do its tasks see files of their own, "hosts" and "resolv.conf" in <run_dir>/etc/<allocation>? */
 bool network_has_files(const struct task_group *g);
-/* Writes the files of the allocation, or with `task` those of that task alone. */
-int network_files_make(const struct client_env *env, const struct uuid *alloc, const char *task,
-                       const struct network_resource *w, const struct task_network *n,
+struct network_files {
+    const struct uuid *alloc;
+    const char *task;                     /* With NULL, they are the allocation's, for downloads. */
+    const struct network_resource *block; /* Its references are replaced. */
+    const struct task_network *network;   /* NULL: the host's */
+    const struct driver_names *names;     /* It may be NULL. */
+    const char *hostname;                 /* The task has this one; NULL: the host's. */
+    const char
+        *cgroup; /* Its processes share the host's /etc (HELPER_NAME_FILES), or it is NULL. */
+};
+/* Writes the files. Returns 1 if the task needs a name server and has none, 0, or an error. */
+int network_files_make(const struct client_env *env, const struct network_files *f,
                        struct err *err);
-/* Returns the directory with the task's own files if it has some, else with the allocation's.
- * `task` may be NULL. Returns NULL if memory is short. */
+/* Returns the directory with the files of the task, or with NULL of the allocation. A task that an
+ * earlier release has started may have the allocation's, so those are returned unless `is_start` is
+ * set or the task has its own. Returns NULL if memory is short. */
 const char *network_files_dir(const struct client_env *env, struct arena *a,
-                              const struct uuid *alloc, const char *task);
+                              const struct uuid *alloc, const char *task, bool is_start);
 void network_files_remove(const struct client_env *env, const struct uuid *alloc);
 /* With a bridge, and the ports of `alloc` mapped to it. In `a`; -ENOMEM. */
 int network_request(const struct client_env *env, struct arena *a, const struct allocation *alloc,

@@ -11,7 +11,7 @@
 #include "client/env/network_text.h"
 #include "client/env/proc_read.h"
 
-static const char *const names[] = {"hosts", "resolv.conf"};
+enum { MACHINE_HOSTS_MAX = 256 << 10 }; /* Each task gets a copy in memory. */
 
 /* systemd-resolved answers on the machine's loopback, and says here whom it asks. */
 static void read_machine(bool own_loopback, struct buf *ret)
@@ -23,20 +23,35 @@ static void read_machine(bool own_loopback, struct buf *ret)
     proc_read("/run/systemd/resolve/resolv.conf", ret);
 }
 
-static void print(const struct client_env *env, const struct network_resource *w,
-                  const struct task_network *n, struct buf texts[2])
+static void print_hosts(const struct network_files *f, struct buf *out)
 {
     char host[HOST_NAME_MAX + 1] = "";
-    cleanup_buf struct buf machine = {0};
-    bool bridge = n && streq(w->mode, "bridge");
+    cleanup_buf struct buf machine = {.max = 2 * MACHINE_HOSTS_MAX};
     gethostname(host, sizeof(host) - 1);
-    read_machine(n, &machine);
-    hosts_print(n ? &n->status : NULL, isempty(w->hostname) ? host : w->hostname, &texts[0]);
-    const struct resolv_conf c = {.dns = w->dns,
-                                  .server = bridge ? env->name_server : NULL,
-                                  .machine = buf_str(&machine),
-                                  .own_loopback = n};
-    resolv_conf_print(&c, &texts[1]);
+    proc_read("/etc/hosts", &machine);
+    const char *cut =
+        machine.n > MACHINE_HOSTS_MAX ? memrchr(machine.p, '\n', MACHINE_HOSTS_MAX) : NULL;
+    const struct hosts h = {
+        .at = &f->network->status,
+        .names = {f->hostname ?: host, f->block->hostname, f->names ? f->names->hostname : NULL},
+        .extra = f->names ? &f->names->hosts : NULL,
+        .machine = str_n(machine.p, cut ? (size_t)(cut - machine.p) : machine.n),
+        .machine_name = host};
+    hosts_print(&h, out);
+}
+
+static void print_resolv_conf(const struct client_env *env, const struct network_files *f,
+                              struct buf *out)
+{
+    cleanup_buf struct buf machine = {0};
+    read_machine(f->network, &machine);
+    const struct resolv_conf c = {
+        .dns = {f->names ? &f->names->dns : NULL, f->block->dns,
+                f->network ? f->network->status.dns : NULL},
+        .server = f->network && streq(f->block->mode, "bridge") ? env->name_server : NULL,
+        .machine = buf_str(&machine),
+        .own_loopback = f->network};
+    resolv_conf_print(&c, out);
 }
 
 static int write_file(const char *dir, const char *name, const struct buf *text)
@@ -51,7 +66,7 @@ static int write_file(const char *dir, const char *name, const struct buf *text)
 
 static void parent_of(const struct client_env *env, char ret[PATH_MAX])
 {
-    snprintf(ret, PATH_MAX, "%s/etc", env->config.run_dir);
+    snprintf(ret, PATH_MAX, "%s/" HELPER_NAME_FILES, env->config.run_dir);
 }
 
 /* A task's name may have characters that the path of a container's mount cannot have. */
@@ -62,36 +77,50 @@ static void dir_of(const struct client_env *env, const struct uuid *alloc, const
     if (task)
         snprintf(own, sizeof(own), "/%016llx",
                  (unsigned long long)hash_bytes(task, strlen(task), 0));
-    snprintf(ret, PATH_MAX, "%s/etc/%s%s", env->config.run_dir, UUID_Z(alloc), own);
+    snprintf(ret, PATH_MAX, "%s/" HELPER_NAME_FILES "/%s%s", env->config.run_dir, UUID_Z(alloc),
+             own);
 }
 
 const char *network_files_dir(const struct client_env *env, struct arena *a,
-                              const struct uuid *alloc, const char *task)
+                              const struct uuid *alloc, const char *task, bool is_start)
 {
     char dir[PATH_MAX];
     dir_of(env, alloc, task, dir);
-    if (task && access(dir, F_OK) < 0)
+    if (task && !is_start && access(dir, F_OK) < 0)
         dir_of(env, alloc, NULL, dir);
     return arena_strdup(a, dir);
 }
 
-int network_files_make(const struct client_env *env, const struct uuid *alloc, const char *task,
-                       const struct network_resource *w, const struct task_network *n,
-                       struct err *err)
+static int link_cgroup(const char *dir, const char *cgroup)
 {
-    char parent[PATH_MAX], dir[PATH_MAX];
-    struct buf texts[2] = {{0}};
-    int r = 0;
-    parent_of(env, parent);
-    dir_of(env, alloc, task, dir);
-    if ((mkdir(parent, 0755) < 0 && errno != EEXIST) || (mkdir(dir, 0755) < 0 && errno != EEXIST))
-        return err_errno(err, -errno, "%s", dir);
-    print(env, w, n, texts);
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        r = r < 0 ? r : write_file(dir, names[i], &texts[i]);
-        buf_free(&texts[i]);
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/" HELPER_NAME_FILES_CGROUP, dir);
+    (void)unlink(path);
+    return symlink(cgroup, path) < 0 ? -errno : 0;
+}
+
+int network_files_make(const struct client_env *env, const struct network_files *f, struct err *err)
+{
+    char dirs[3][PATH_MAX];
+    const char *dir = dirs[2];
+    cleanup_buf struct buf hosts = {0}, resolv_conf = {0};
+    parent_of(env, dirs[0]);
+    dir_of(env, f->alloc, NULL, dirs[1]);
+    dir_of(env, f->alloc, f->task, dirs[2]);
+    for (size_t i = 0; i < ARRAY_LEN(dirs); i++)
+        if (mkdir(dirs[i], 0755) < 0 && errno != EEXIST)
+            return err_errno(err, -errno, "%s", dirs[i]);
+    print_resolv_conf(env, f, &resolv_conf);
+    int r = write_file(dir, "resolv.conf", &resolv_conf);
+    if (r == 0 && f->network) {
+        print_hosts(f, &hosts);
+        r = write_file(dir, "hosts", &hosts);
     }
-    return r < 0 ? err_errno(err, r, "%s", dir) : 0;
+    if (r == 0 && f->cgroup)
+        r = link_cgroup(dir, f->cgroup);
+    if (r < 0)
+        return err_errno(err, r, "%s", dir);
+    return f->network && *f->network->address && !has_prefix(resolv_conf.p, "nameserver");
 }
 
 /* Only the agent writes there, so the tree has two levels. */

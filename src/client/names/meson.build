@@ -1,11 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-client_sources += files(
-  'answer.c',
-  'forward.c',
-  'listen.c',
-  'lookup.c',
-  'message.c',
-  'names.c',
-  'reply.c',
-  'take.c',
-)
+client_sources += files('connection.c', 'feed.c')

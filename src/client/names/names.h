@@ -1,23 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Services by name: a DNS responder for one domain. It asks the servers for a service when somebody
- * first asks for its name, and is told of changes from then on; nothing is asked for otherwise.
- * Loop thread only. */
+/* The agent's side of the DNS responder, nomad-dns (src/dns). It starts and configures the
+ * responder, and sends it the services that it is queried for. Use it on the loop's thread only. */
 #pragma once
 #include "client/watch/watch.h"
+#include "dns/control.h"
+
+#define NAMES_SOCKET_UNIT "nomad-dns.socket"
 
 struct names;
 
 struct names_options {
-    const struct client_env *env;
+    struct client_env *env;
     struct watches *watches;
-    const char *domain;   /* "nomad"; copied */
-    const char *upstream; /* file with the servers for all other names; "/etc/resolv.conf" */
+    bool as_child; /* The responder is the agent's child process instead of a systemd service. */
+    /* Reports the endpoints (dns_endpoint) with their errors, or NULL if there is no responder. */
+    void (*listening)(struct client_env *env, const struct objs *endpoints);
 };
+
+/* Returns NULL if memory is short. */
 struct names *names_new(const struct names_options *o);
-/* Accepts NULL, returns NULL. Then run the loop until its handles are closed. */
+/* A responder that is a service continues. Accepts and returns NULL. */
 struct names *names_free(struct names *n);
 
-/* UDP and TCP at a numeric address, which need not be there yet. `forwards`: names of other domains
- * are asked of the host's own name servers; else they are refused. */
-int names_listen(struct names *n, const char *address, uint16_t port, bool forwards,
-                 struct err *err);
+/* Tells the responder where to listen, now and after each reconnection. */
+void names_configure(struct names *n, const struct objs *endpoints);
+/* Returns whether the responder has accepted this agent. */
+bool names_is_connected(const struct names *n);
+/* Sends the responder the services that it has not been queried for, because the agent is about to
+ * stop. Returns true while that is under way, and calls env->ops->ended when it is over. */
+bool names_hand_over(struct names *n);

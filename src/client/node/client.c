@@ -60,6 +60,7 @@ static void check_stopped(struct client *c)
     if (!c->env.stopping || !c->stopped_cb ||
         (c->env.config.dev && (!list_empty(&c->allocs.all) || volume_keeper_clear(c->env.volumes) ||
                                !list_empty(&c->env.works))) ||
+        client_names_stop(c, c->registered && c->heartbeat_failures == 0) ||
         client_end_networks(c) || c->relay_stopping || stop_relay(c))
         return;
     void (*cb)(void *user) = c->stopped_cb;
@@ -199,6 +200,7 @@ static int copy_config(struct client *c, const struct client_config *from, struc
                             &to->renderer,
                             &to->relay,
                             &to->helper,
+                            &to->dns_responder,
                             &to->bridge.name,
                             &to->bridge.subnet,
                             &to->bridge.subnet6,

@@ -41,10 +41,13 @@ struct client {
     nsec_t gc_all_before; /* what ended until then was asked to go */
     struct list calls;
     struct watches *watches;
-    struct names *names;          /* client_names.c; NULL: it answers for none */
-    int names_link;               /* of which systemd-resolved was told last; 0: none */
-    bool names_asked;             /* whether there is a systemd-resolved that needs one */
-    bool names_routed;            /* ... and asks by it */
+    struct {
+        struct names *responder; /* It is NULL if the node serves no names. */
+        int link;                /* systemd-resolved was last told of this interface, or it is 0. */
+        bool has_asked_resolved; /* It has been asked whether it runs, and so needs the bridge. */
+        bool binds_port_53;      /* The queries could not be redirected. */
+        bool is_stopping;
+    } names;
     struct cpuset reserved_cores; /* by tasks of all allocations that may still run */
     struct list unconfined;       /* whose slices may have another limit than they should */
     unsigned confining;
@@ -71,6 +74,7 @@ struct client {
         uint64_t trouble;    /* hash of what was said last of files of CNI networks */
         bool possible;       /* a bridge on this host */
         void (*bridge_cb)(struct client *c); /* it may have one, or another than before */
+        void (*helper_cb)(struct client *c, bool is_there); /* nomad-helper's socket was started. */
         bool asking, looking, asked, ending;
     } networks;
     bool drivers_known;   /* nothing goes on or starts before */
@@ -260,6 +264,8 @@ bool client_slice_has(const char *slice, const struct unit_limits *l);
 
 /* client_names.c: services by name */
 void client_names_start(struct client *c);
+/* Returns true while the stopping agent has to wait. A development agent stops the responder. */
+bool client_names_stop(struct client *c, bool has_servers);
 void client_names_end(struct client *c);
 /* client_networks.c: the bridge without any allocation, then networks.bridge_cb */
 void client_make_bridge(struct client *c);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Services by name on this machine. An agent whose address somebody else has goes on without. */
+/* Decides where the DNS responder listens, and routes its domain in systemd-resolved. All of that
+ * stays in place when the agent stops. */
+#include <limits.h>
 #include <net/if.h>
+#include <stdio.h>
 
 #include "base/log.h"
 #include "client/names/names.h"
@@ -8,21 +11,26 @@
 #include "helper/address.h"
 #include "systemd/resolved.h"
 
-#define DNS_PORT 53
+static bool has_names(const struct client_config *cf)
+{
+    return !isempty(cf->names_address) && !isempty(cf->names_domain) && !isempty(cf->dns_responder);
+}
 
 /* ---- systemd-resolved, which sends the domain here by the link of the bridge ---- */
 
 struct routing {
     struct env_work work;
     int link, r;
-    const char *server, *domain; /* the configuration's */
+    const char *server, *domain; /* the configuration's; no server: the route is removed */
     struct err err;
 };
 
 static void run_routing(struct env_work *w)
 {
     struct routing *x = container_of(w, struct routing, work);
-    if (x->link)
+    if (!x->server)
+        (void)resolved_forget(x->link, &x->err);
+    else if (x->link)
         x->r = resolved_route(x->link, x->server, x->domain, &x->err);
     else
         x->r = resolved_is_there() ? 0 : err_set(&x->err, -ENOENT, "there is no systemd-resolved");
@@ -34,8 +42,6 @@ static void on_routed(struct env_work *w, struct client_env *env)
     struct client *c = env ? container_of(env, struct client, env) : NULL;
     if (c && !x->link && x->r == 0)
         client_make_bridge(c);
-    if (c && x->link)
-        c->names_routed = x->r == 0;
     if (c && x->r < 0)
         log_info("client", "names below \"%s\" are known at %s only: %s", x->domain, x->server,
                  x->err.text);
@@ -43,45 +49,159 @@ static void on_routed(struct env_work *w, struct client_env *env)
 }
 
 /* link 0: there is none yet, and systemd-resolved may want one. */
-static void route(struct client *c, int link)
+static void route(struct client *c, int link, const char *server)
 {
     struct routing *x = calloc(1, sizeof(*x));
     if (!x)
         return;
     *x = (struct routing){.work = {.run = run_routing, .done = on_routed, .own_thread = true},
                           .link = link,
-                          .server = c->env.config.names_address,
+                          .server = server,
                           .domain = c->env.config.names_domain};
-    c->names_link = link;
-    c->names_asked = true;
+    c->names.link = link;
+    c->names.has_asked_resolved = true;
     env_work_queue(&c->env, &x->work);
-}
-
-/* ---- the responder ---- */
-
-/* Tasks with a network of their own do not reach that on the loopback. */
-static void listen_on_bridge(struct client *c)
-{
-    struct err err = {0};
-    struct subnet subnet;
-    struct address at;
-    const struct helper_bridge *b = &c->env.config.bridge;
-    if (c->env.name_server || subnet_parse(b->subnet, b->subnet6, &subnet, &err) < 0)
-        return;
-    subnet_gateway(&subnet, &at);
-    if (names_listen(c->names, at.ip, DNS_PORT, true, &err) < 0)
-        log_info("client", "tasks on bridge %s ask the machine's name servers: %s", b->name,
-                 err.text);
-    else
-        c->env.name_server = arena_strdup(c->arena, at.ip);
 }
 
 static void on_bridge(struct client *c)
 {
     int link = (int)if_nametoindex(nonull(c->env.config.bridge.name));
-    listen_on_bridge(c);
-    if (c->env.config.host.systemd && (link ? link != c->names_link : !c->names_asked))
-        route(c, link);
+    if (c->env.config.host.systemd && (link ? link != c->names.link : !c->names.has_asked_resolved))
+        route(c, link, c->env.config.names_address);
+}
+
+/* ---- the responder's addresses ---- */
+
+static bool runs_as_service(const struct client_config *cf)
+{
+    return cf->host.systemd && cf->host.is_root && !isempty(cf->bridge.name);
+}
+
+/* Returns the address at which tasks on the bridge reach the responder, or an empty one. */
+static struct address bridge_address(const struct client_config *cf)
+{
+    struct subnet subnet;
+    struct address at = {0};
+    if (runs_as_service(cf) && subnet_parse(cf->bridge.subnet, NULL, &subnet, NULL) == 0)
+        subnet_gateway(&subnet, &at);
+    return at;
+}
+
+/* A redirection would take the queries of another program at an address that is commonly used. */
+static bool is_redirected(const struct client_config *cf, const char *address)
+{
+    return runs_as_service(cf) && (streq(address, bridge_address(cf).ip) ||
+                                   (has_prefix(address, "127.") &&
+                                    !list_has("127.0.0.1, 127.0.0.53, 127.0.0.54", address)));
+}
+
+static int64_t port_of(const struct client *c, const char *address)
+{
+    return is_redirected(&c->env.config, address) && !c->names.binds_port_53 ? DNS_REDIRECT_PORT
+                                                                             : DNS_PORT;
+}
+
+/* An earlier redirection may still exist when port 53 is bound, so both ports are served then. */
+static void configure(struct client *c)
+{
+    const struct client_config *cf = &c->env.config;
+    const struct address bridge = bridge_address(cf);
+    const char *const addresses[] = {bridge.ip,
+                                     streq(cf->names_address, bridge.ip) ? "" : cf->names_address};
+    struct dns_endpoint all[2 * ARRAY_LEN(addresses)];
+    void *items[ARRAY_LEN(all)];
+    size_t n = 0;
+    for (size_t i = 0; i < ARRAY_LEN(addresses); i++) {
+        if (*addresses[i] && is_redirected(cf, addresses[i]))
+            all[n++] = (struct dns_endpoint){addresses[i], DNS_REDIRECT_PORT, .forwards = i == 0};
+        if (*addresses[i] && port_of(c, addresses[i]) == DNS_PORT)
+            all[n++] = (struct dns_endpoint){addresses[i], DNS_PORT, .forwards = i == 0};
+    }
+    for (size_t i = 0; i < n; i++)
+        items[i] = &all[i];
+    names_configure(c->names.responder, &(struct objs){items, n});
+}
+
+static void on_listening(struct client_env *env, const struct objs *endpoints)
+{
+    const struct client *c = container_of(env, struct client, env);
+    *env->name_server = '\0';
+    for (size_t i = 0; endpoints && i < endpoints->n; i++) {
+        const struct dns_endpoint *e = endpoints->items[i];
+        if (e->port != port_of(c, e->address))
+            continue;
+        if (!isempty(e->error))
+            log_warn("client", "services have no DNS names %s: %s",
+                     e->forwards ? "on the bridge" : "on this machine", e->error);
+        else if (e->forwards)
+            memcpy(env->name_server, bridge_address(&env->config).ip, sizeof(env->name_server));
+    }
+}
+
+/* ---- the redirection of port 53 ---- */
+
+static void set_redirected(struct client *c, bool is_in_place)
+{
+    const bool has_changed = c->names.binds_port_53 == is_in_place;
+    c->names.binds_port_53 = !is_in_place;
+    if (has_changed && c->names.responder)
+        configure(c);
+}
+
+static void on_redirected(struct client_env *env, struct network_ask *ask)
+{
+    if (ask->error < 0 && ask->q.dns_addresses.n)
+        log_warn("client", "the DNS responder takes port 53, which cannot be redirected: %s",
+                 ask->err.text);
+    set_redirected(container_of(env, struct client, env), ask->error == 0);
+}
+
+static void request_redirection(struct client *c, bool is_wanted)
+{
+    const struct client_config *cf = &c->env.config;
+    const struct address bridge = bridge_address(cf);
+    const char *const addresses[] = {bridge.ip, cf->names_address};
+    struct network_ask *ask = network_ask_new(&c->env, c, on_redirected);
+    if (!ask)
+        return;
+    ask->q.verb = HELPER_DNS;
+    ask->q.dns_port = DNS_REDIRECT_PORT;
+    for (size_t i = 0; is_wanted && i < ARRAY_LEN(addresses); i++)
+        if (is_redirected(cf, addresses[i]) && !strs_has(&ask->q.dns_addresses, addresses[i]))
+            (void)strs_add(ask->a, &ask->q.dns_addresses, arena_strdup(ask->a, addresses[i]));
+    network_ask_send(&c->env, ask);
+}
+
+/* ---- start and stop ---- */
+
+static void on_responder_stopped(void *client, int r unused_arg, const struct err *err unused_arg)
+{
+    struct client *c = client;
+    c->names.is_stopping = false;
+    client_soon(c, NULL);
+}
+
+static void remove_responder(struct client *c)
+{
+    const int link = (int)if_nametoindex(c->env.config.bridge.name);
+    request_redirection(c, false);
+    if (link)
+        route(c, link, NULL);
+    c->names.is_stopping =
+        units_stop(c->env.units, NAMES_SOCKET_UNIT, on_responder_stopped, c) == 0;
+}
+
+static void on_helper(struct client *c, bool has_helper)
+{
+    const struct client_config *cf = &c->env.config;
+    char socket[PATH_MAX];
+    snprintf(socket, sizeof(socket), "%s/" DNS_CONTROL_SOCKET, cf->run_dir);
+    if (!has_helper)
+        set_redirected(c, false);
+    else if (has_names(cf) && !c->env.stopping)
+        request_redirection(c, true);
+    else if (!isempty(cf->dns_responder) && access(socket, F_OK) == 0 && !c->env.stopping)
+        remove_responder(c); /* An earlier configuration had names. */
 }
 
 void client_names_start(struct client *c)
@@ -89,30 +209,35 @@ void client_names_start(struct client *c)
     const struct client_config *cf = &c->env.config;
     const struct names_options o = {.env = &c->env,
                                     .watches = c->watches,
-                                    .domain = cf->names_domain,
-                                    .upstream = "/etc/resolv.conf"};
-    struct err err = {0};
-    if (isempty(cf->names_address) || isempty(cf->names_domain))
+                                    .as_child = !runs_as_service(cf),
+                                    .listening = on_listening};
+    c->networks.helper_cb = on_helper;
+    if (!has_names(cf) && !isempty(cf->names_address) && !isempty(cf->names_domain))
+        log_warn("client",
+                 "services have no DNS names on this machine: nomad-dns is not installed");
+    if (!has_names(cf) || !(c->names.responder = names_new(&o)))
         return;
-    c->names = names_new(&o);
-    if (!c->names || names_listen(c->names, cf->names_address, DNS_PORT, false, &err) < 0) {
-        log_warn("client", "services have no names on this machine: %s",
-                 *err.text ? err.text : "out of memory");
-        c->names = names_free(c->names);
-    }
-    if (!c->names)
-        return;
+    configure(c);
+    /* The first tasks may start before the responder has confirmed its addresses. */
+    memcpy(c->env.name_server, bridge_address(cf).ip, sizeof(c->env.name_server));
     c->networks.bridge_cb = on_bridge;
     if (c->networks.possible)
         on_bridge(c);
 }
 
+bool client_names_stop(struct client *c, bool has_servers)
+{
+    if (!c->env.config.dev)
+        return c->names.responder && has_servers && names_hand_over(c->names.responder);
+    const bool is_ours = c->names.responder && names_is_connected(c->names.responder);
+    client_names_end(c);
+    if (is_ours && runs_as_service(&c->env.config))
+        remove_responder(c);
+    return c->names.is_stopping || !list_empty(&c->env.works);
+}
+
 void client_names_end(struct client *c)
 {
-    struct err err;
-    if (c->names_routed && resolved_forget(c->names_link, &err) < 0)
-        log_debug("client", "%s", err.text);
-    c->names_routed = false;
     c->networks.bridge_cb = NULL;
-    c->names = names_free(c->names);
+    c->names.responder = names_free(c->names.responder);
 }

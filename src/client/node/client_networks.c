@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Bridge networks of the node: can it have them, is all there that allocations were given, and is
- * there more than that? Others may flush the packet filter or remove a bridge at any time. */
+/* Finds out whether the node can have bridge networks, tells nomad-helper which ones it has to keep
+ * in order, and removes those that belong to no allocation. */
 #include <errno.h>
 
 #include "base/log.h"
@@ -278,6 +278,8 @@ static void on_socket(void *user, int r, const struct err *err)
 {
     struct client *c = user;
     c->networks.asking = false;
+    if (r != -ECONNRESET && c->networks.helper_cb)
+        c->networks.helper_cb(c, r == 0);
     if (r < 0 && r != -ECONNRESET)
         log_warn("client", "no bridge networks on this node: %s", err->text);
     else if (r == 0 && !c->networks.possible)

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "client/alloc/alloc_holder.h"
 #include "client/env/errand.h"
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
@@ -142,6 +143,7 @@ static void resume(struct alloc_runner *ar, const struct unit_item *items, size_
     ar->was_lost |= lost;
     if (begun && !lost)
         ar->setup = SETUP_DONE;
+    alloc_holder_adopt(ar, items, n);
     for (size_t i = 0; i < ar->home.n_tasks && ar->phase != PHASE_HELD; i++)
         task_runner_resume_completed(&ar->home.tasks[i]);
     for (size_t i = 0; i < ar->home.n_tasks && ar->phase != PHASE_HELD; i++)

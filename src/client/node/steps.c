@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* All that is done around tasks and allocations, in its order (client/task/steps.h). */
+#include "client/alloc/alloc_holder.h"
 #include "client/consul/task_consul.h"
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
+#include "client/task/task_address.h"
 #include "client/template/secret_values.h"
 #include "client/template/step.h"
 #include "client/vault/task_vault.h"
@@ -16,9 +18,11 @@ const struct step *const client_alloc_steps[] = {
 };
 
 const struct step *const client_task_steps[] = {
-    &step_allocation,    &step_user,     &step_check,   &step_directory,
-    &step_secrets,       &step_identity, &step_consul,  &step_vault,
-    &step_secret_values, &step_api,      &step_payload, &step_artifacts,
-    &step_templates,     &step_volumes,  &step_image,   &step_logs,
-    &step_weight,        &step_sessions, NULL,
+    &step_allocation, &step_user,    &step_check,
+    &step_directory,  &step_secrets, &step_identity,
+    &step_consul,     &step_vault,   &step_secret_values,
+    &step_api,        &step_payload, &step_artifacts,
+    &step_templates,  &step_volumes, &step_image,
+    &step_logs,       &step_weight,  &step_sessions,
+    &step_holder,     &step_address, NULL,
 };

@@ -79,20 +79,17 @@ static const char *address_on_host(const struct service_home *h, const struct kn
     return host_ip(h);
 }
 
-static int driver_address(const struct service_home *h, const char *label, struct known_port *p,
-                          const char **ret, struct err *err)
+/* The task's environment has the port inside after a container's `port_map`. */
+static int64_t port_inside(struct arena *a, const struct service_home *h, const char *label,
+                           const struct known_port *p)
 {
-    if (!h->driver || isempty(h->driver->ip))
-        return err_set(err, -EINVAL,
-                       "address_mode \"driver\" needs a network of the task's driver, and there is "
-                       "none");
-    *ret = h->driver->ip;
-    int64_t inside;
-    if (!isempty(label) && imap_get(&h->driver->ports, label, &inside))
-        *p = (struct known_port){.value = inside, .to = inside};
-    else if (look_up(h, label, p, err) < 0)
-        return -EINVAL;
-    return 0;
+    const char *name =
+        h->env ? task_env_name(a, nonull(arena_printf(a, "NOMAD_PORT_%s", label))) : NULL;
+    int64_t port;
+    if (name && parse_i64(str_of(smap_get(&h->env->env, name)), &port) == 0 && port > 0 &&
+        port <= 65535)
+        return port;
+    return p->to > 0 ? p->to : p->value;
 }
 
 static int alloc_address(const struct service_home *h, bool ipv6, const struct known_port *p,
@@ -106,24 +103,26 @@ static int alloc_address(const struct service_home *h, bool ipv6, const struct k
     return 0;
 }
 
-static int by_mode(const struct service_home *h, const char *mode, const char *label,
-                   struct known_port *p, const char **ret, struct err *err)
+/* A container without an address of its own has that of the network which it shares. */
+static int by_mode(struct arena *a, const struct service_home *h, const char *mode,
+                   const char *label, struct known_port *p, const char **ret, struct err *err)
 {
-    int r;
-    bool ipv6 = streq(mode, "alloc_ipv6");
-    if (streq(mode, "driver")) {
-        r = driver_address(h, label, p, ret, err);
-        if (r == 0 && p->to > 0)
-            p->value = p->to;
+    const bool ipv6 = streq(mode, "alloc_ipv6"), is_drivers = streq(mode, "driver");
+    if (is_drivers && !h->driver)
+        return err_set(err, -EINVAL, SERVICE_NO_DRIVER_NETWORK);
+    int r = look_up(h, label, p, err);
+    if (r < 0)
         return r;
+    if (is_drivers && *h->driver->ip) {
+        *ret = h->driver->ip;
+        p->value = port_inside(a, h, nonull(label), p);
+        return 0;
     }
-    if ((r = look_up(h, label, p, err)) < 0)
-        return r;
     if (streq(mode, "host")) {
         *ret = address_on_host(h, p);
         return 0;
     }
-    if (!ipv6 && !streq(mode, "alloc"))
+    if (!ipv6 && !is_drivers && !streq(mode, "alloc"))
         return err_set(err, -EINVAL, "address_mode \"%s\" is not known", mode);
     r = alloc_address(h, ipv6, p, ret, err);
     p->value = h->network && p->to > 0 ? p->to : p->value;
@@ -143,7 +142,7 @@ int service_address(struct arena *a, const struct service_home *h, const char *a
                        "\"%s\"",
                        mode);
     int r = !isempty(address) ? look_up(h, port, &p, err)
-                              : by_mode(h,
+                              : by_mode(a, h,
                                         !any                                ? mode
                                         : h->driver && h->driver->advertise ? "driver"
                                                                             : "host",

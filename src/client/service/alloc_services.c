@@ -66,12 +66,14 @@ uint64_t services_inputs(const struct alloc_runner *ar, const struct task_runner
 struct service_home service_home_of(const struct alloc_runner *ar, const struct task *task,
                                     const struct task_env *env)
 {
+    const struct task_runner *tr = task ? task_home_find(&ar->home, task->name) : NULL;
     return (struct service_home){
         .alloc = ar->home.alloc,
         .node = ar->home.env->node,
         .task = task,
         .env = env,
         .network = ar->home.network ? &ar->home.network->status : NULL,
+        .driver = tr ? task_driver_network(tr) : NULL,
     };
 }
 
@@ -227,13 +229,13 @@ struct set_report {
     struct err text;
 };
 
-/* A provider that this node has never had reports every service as registered. The job is not at
- * fault either for an address_mode that is not supported. */
+/* A provider that this node has never had reports every service as registered. A job that asks for
+ * the address of a driver without one has always deployed, with a warning. */
 static bool is_invalid(const struct service_providers *p, const struct service_entry *e)
 {
     const struct service_provider *provider = provider_of(p, e);
     const char *error;
-    return e->is->problem && provider && !streq(e->is->service->address_mode, "driver") &&
+    return e->is->problem && provider && !streq(e->is->problem, SERVICE_NO_DRIVER_NETWORK) &&
            (!provider->delays_health ||
             provider->state(provider, "", &error) != SERVICE_REGISTERED);
 }

@@ -3,14 +3,8 @@
  * and checks read it. Pure. */
 #pragma once
 #include "base/err.h"
+#include "client/task/task_address.h"
 #include "client/task/task_env.h"
-
-/* A network that a task's driver made for it alone, such as a container's. */
-struct driver_network {
-    const char *ip;
-    struct imap ports; /* inside, by label */
-    bool advertise;    /* address_mode "auto" means it */
-};
 
 /* Whose services: the group's (task is NULL) or those of one task. */
 struct service_home {
@@ -37,6 +31,9 @@ struct service_instance {
     const char *unresolved; /* The first reference that names no variable, or NULL. */
     const char *problem;    /* why it cannot be reached, and has no address; NULL: it can */
 };
+
+#define SERVICE_NO_DRIVER_NETWORK                                                                  \
+    "address_mode \"driver\" works only for the services of a container's task"
 
 /* Adds the service_instance of each service. -ENOMEM. */
 int service_instances(struct arena *a, const struct service_home *h, struct objs *ret);

@@ -148,32 +148,52 @@ static int replace_command(struct attempt *at, struct driver_task *dt, struct er
     return 0;
 }
 
-static void note_left_out(struct task_runner *tr, struct arena *a, const char *entry)
+static void note_message(struct task_runner *tr, const char *text)
 {
-    const char *text = arena_printf(
-        a, "\"%.200s\" is left out of the network's dns block: the reference is unknown", entry);
     task_runner_note(tr, &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
 }
 
-/* If `dns` has references, each start of the task writes name files with its current values. */
 static int add_network(struct task_runner *tr, struct attempt *at, struct driver_task *dt,
-                       bool is_holder, bool is_start, struct err *err)
+                       bool is_holder, bool is_start, struct network_block *b, struct err *err)
 {
     struct task_home *h = tr->home;
-    struct network_block b;
     if (!network_has_files(h->group))
         return 0;
-    int r = task_home_network(h, is_holder ? NULL : &at->env, at->a, &b, err);
-    if (r == 0 && b.has_own_dns && is_start)
-        r = network_files_make(h->env, &h->id, tr->task->name, &b.network, h->network, err);
+    int r = task_home_network(h, is_holder ? NULL : &at->env, at->a, b, err);
     if (r < 0)
         return r;
-    if (b.left_out && is_start)
-        note_left_out(tr, at->a, b.left_out);
-    dt->hostname = b.network.hostname;
-    dt->dns = b.network.dns;
-    dt->etc_dir = network_files_dir(h->env, at->a, &h->id, b.has_own_dns ? tr->task->name : NULL);
+    dt->hostname = b->network.hostname;
+    dt->dns = b->network.dns;
+    dt->namespace_path = at->namespace_path;
+    dt->etc_dir = network_files_dir(h->env, at->a, &h->id, tr->task->name, is_start);
     return dt->etc_dir ? 0 : -ENOMEM;
+}
+
+/* Each start of a task writes its files with the present values of the job and of the host. */
+static int write_name_files(struct task_runner *tr, struct attempt *at, const struct driver *d,
+                            const struct network_block *b, struct err *err)
+{
+    const struct task_home *h = tr->home;
+    cleanup_buf struct buf cgroup = {0};
+    if (!d->own_root)
+        task_home_cgroup(h, at->name.z, &cgroup);
+    const struct network_files files = {.alloc = &h->id,
+                                        .task = tr->task->name,
+                                        .block = &b->network,
+                                        .network = h->network,
+                                        .names = &at->unit.names,
+                                        .hostname = d->network ? nonull(h->holder_name) : NULL,
+                                        .cgroup = cgroup.p};
+    const int r = network_files_make(h->env, &files, err);
+    if (b->left_out)
+        note_message(tr, arena_printf(at->a,
+                                      "\"%.200s\" is left out of the network's dns block: the "
+                                      "reference is unknown",
+                                      b->left_out));
+    if (r > 0 && !tr->status.head.started_at)
+        note_message(tr, "The task has no name server, because it cannot reach those of the node: "
+                         "name one in the network's dns block");
+    return MIN(r, 0);
 }
 
 /* The driver's config with another command: everything else holds for it too. */
@@ -242,12 +262,13 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     if (r < 0)
         return task_env_explain(err_errno(err, r, "cannot build the environment"), err);
     /* What holds the network mounts nothing, and must not fail for a volume that is late. */
-    bool is_holder = work && work == d->network;
+    const bool is_holder = work && work == d->network, is_start = !work && !command;
+    struct network_block block;
     r = is_holder ? 0 : task_volumes(tr, &at->env, at->a, &dt, d->own_root, err);
     if (r == 0)
         r = add_user(tr, at, &dt, err);
     if (r == 0)
-        r = add_network(tr, at, &dt, is_holder, !work && !command, err);
+        r = add_network(tr, at, &dt, is_holder, is_start, &block, err);
     if (r == 0 && command && at->is_script)
         r = replace_command(at, &dt, err);
     if (r < 0)
@@ -263,6 +284,8 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
         return -ENOMEM;
     dt.driver = omap_get(&tr->home->env->node->drivers, d->name);
     r = driver_work(d, work, &tr->home->env->config.host, &dt, at->a, &at->unit, err);
+    if (r == 0 && is_start && dt.etc_dir)
+        r = write_name_files(tr, at, d, &block, err);
     at->unit.launch.keep_projects =
         r == 0 && task_keeps_projects(tr, at->a, at->unit.launch.sandbox);
     return r;

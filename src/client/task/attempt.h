@@ -14,6 +14,7 @@ struct attempt {
     char user_number[16]; /* user_for_unit() */
     struct driver_unit unit;
     struct unit_name name, slice;
+    const char *namespace_path; /* driver_task.namespace_path */
     int stdin_fd;
     bool terminal;    /* for a session: it has one */
     bool is_script;   /* The session's command is from the job, so its references are replaced. */

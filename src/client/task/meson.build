@@ -7,6 +7,7 @@ client_sources += files(
   'restart.c',
   'stats.c',
   'steps.c',
+  'task_address.c',
   'task_api.c',
   'task_cgroup.c',
   'task_check.c',

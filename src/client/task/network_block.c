@@ -105,16 +105,16 @@ int task_home_network(struct task_home *h, const struct task_env *task, struct a
     struct task_env group = {0};
     if (h->group && h->group->networks.n)
         *w = *(const struct network_resource *)h->group->networks.items[0];
-    b.has_own_dns = dns_has_references(w->dns);
+    const bool has_own_dns = dns_has_references(w->dns);
     const bool has_cni = w->cni && has_prefix(w->mode, "cni/");
-    int r = b.has_own_dns || has_cni || has_reference(w->hostname)
+    int r = has_own_dns || has_cni || has_reference(w->hostname)
                 ? task_env_explain(task_home_group_env(h, a, &group), err)
                 : 0;
     if (r == 0 && has_reference(w->hostname))
         r = replace_hostname(&group, a, w, err);
     if (r == 0 && has_cni)
         r = replace_cni(&group, a, w, err);
-    if (r == 0 && b.has_own_dns)
+    if (r == 0 && has_own_dns)
         r = replace_dns(task ? task : &group, a, &b, err);
     if (r == 0)
         *ret = b;

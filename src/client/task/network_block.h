@@ -7,7 +7,6 @@
 
 struct network_block {
     struct network_resource network; /* All zero if the group has no such block. */
-    bool has_own_dns;                /* `dns` has references, so it may differ between tasks. */
     const char *left_out;            /* An entry of `dns` with an unknown reference, or NULL. */
 };
 

@@ -275,6 +275,13 @@ void steps_found(struct steps *s)
     s->begun = ~UINT64_C(0) >> (64 - count(s));
 }
 
+void steps_poll(struct steps *s)
+{
+    for (size_t i = 0; s->rows[i] && s->doing == STEPS_REST; i++)
+        if (s->rows[i]->poll)
+            s->rows[i]->poll(s->of);
+}
+
 void steps_starting(struct steps *s)
 {
     for (size_t i = 0; s->rows[i]; i++)

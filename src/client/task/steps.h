@@ -31,6 +31,8 @@ struct step {
     void (*cancel)(void *of);
     /* Without `cancel`, this tells begin that only its end is still awaited. */
     void (*hurry)(void *of);
+    /* The deferred pass calls this while no hook begins or is undone. */
+    void (*poll)(void *of);
     /* The task's process is about to be started, and will read everything as it is now. */
     void (*starting)(void *of);
     /* One of the task's tokens or secrets has been replaced. */
@@ -88,6 +90,7 @@ void steps_retry(struct steps *s);
 void steps_went(struct steps *s, int r, const struct step_failure *f);
 /* A part of the current undo has failed, and the row continues with the rest. */
 void steps_undo_failed(struct steps *s, const struct err *err);
+void steps_poll(struct steps *s);
 void steps_starting(struct steps *s);
 void steps_started(struct steps *s);
 /* A new agent has found a task without a process. It calls `started` of the hooks that outlive a

@@ -214,7 +214,8 @@ const char *task_outage_name(enum task_outage kind)
     static const char *const names[OUTAGE_MAX] = {
         [OUTAGE_IDENTITY] = "identity",   [OUTAGE_VAULT] = "vault",
         [OUTAGE_CONSUL] = "consul",       [OUTAGE_SECRETS] = "secrets",
-        [OUTAGE_TEMPLATES] = "templates", [OUTAGE_SERVICES] = "services"};
+        [OUTAGE_TEMPLATES] = "templates", [OUTAGE_SERVICES] = "services",
+        [OUTAGE_NETWORK] = "network"};
     return names[kind];
 }
 

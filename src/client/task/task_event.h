@@ -66,6 +66,7 @@ enum task_outage {
     OUTAGE_SECRETS,
     OUTAGE_TEMPLATES,
     OUTAGE_SERVICES,
+    OUTAGE_NETWORK,
     OUTAGE_MAX
 };
 const char *task_outage_name(enum task_outage kind);

@@ -338,7 +338,7 @@ static int choose_network(struct one *o)
     if (!h->network)
         return -EHOSTUNREACH;
     o->network.namespace_path = arena_strdup(o->a, h->network->namespace_path);
-    o->network.etc_dir = network_files_dir(h->env, o->a, &h->id, NULL);
+    o->network.etc_dir = network_files_dir(h->env, o->a, &h->id, NULL, false);
     return o->spec.scope && o->network.namespace_path && o->network.etc_dir ? 0 : -ENOMEM;
 }
 

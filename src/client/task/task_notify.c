@@ -133,7 +133,8 @@ void task_outage_set(struct task_runner *tr, enum task_outage kind, const char *
         [OUTAGE_CONSUL] = "Recovered: the task has a valid Consul token",
         [OUTAGE_SECRETS] = "Recovered: the task's secrets are up to date",
         [OUTAGE_TEMPLATES] = "Recovered: the templates are up to date",
-        [OUTAGE_SERVICES] = "Recovered: the services are registered"};
+        [OUTAGE_SERVICES] = "Recovered: the services are registered",
+        [OUTAGE_NETWORK] = "Recovered: containers can join the allocation's network"};
     const unsigned before = tr->status.outages;
     if (!record_outage(tr, kind, text) || tr->status.outages == before)
         return;

@@ -78,6 +78,7 @@ struct task_home {
     struct task_runner *tasks;
     size_t n_tasks;
     struct task_network *network; /* NULL: the host's */
+    const char *holder_name;      /* The host name of its containers, or NULL (alloc_holder.c). */
     unsigned placements;          /* artifacts being put into place: the directory must stay */
     bool has_unreported_events; /* A task has had an event since the last report to the servers. */
     nsec_t unlisted_at; /* A check last kept one of its services out of lists then (monotonic). */

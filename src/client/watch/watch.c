@@ -200,7 +200,7 @@ static bool fill(const struct watch *w, struct rpc_call *call)
     c->min_query_index = w->slot ? 0 : w->index - (w->index && w->failures);
     c->max_query_time = POLL_MAX_TIME;
     c->allow_stale = true;
-    return set_text(call, w->key.field, w->key.name) &&
+    return (!w->key.field || set_text(call, w->key.field, w->key.name)) &&
            (isempty(w->key.choose) || set_text(call, "Choose", w->key.choose));
 }
 

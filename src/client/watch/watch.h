@@ -10,7 +10,7 @@ struct watches;
 
 struct watch_key {
     const char *method; /* "ServiceRegistration.GetService" */
-    const char *field;  /* of its arguments, a text: "ServiceName" */
+    const char *field;  /* of its arguments, a text: "ServiceName"; NULL: none */
     const char *ns, *name;
     const char *region; /* NULL or "": this node's */
     const char *choose; /* of a service's instances: "2|key"; NULL or "": all */

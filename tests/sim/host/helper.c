@@ -35,14 +35,14 @@ static void remove_one(struct box *b, const struct uuid *alloc)
 }
 
 const char *network_files_dir(const struct client_env *env unused_arg, struct arena *a unused_arg,
-                              const struct uuid *alloc unused_arg, const char *task unused_arg)
+                              const struct uuid *alloc unused_arg, const char *task unused_arg,
+                              bool is_start unused_arg)
 {
     return "/run/nomad/etc";
 }
 
-int network_files_make(const struct client_env *env unused_arg, const struct uuid *alloc unused_arg,
-                       const char *task unused_arg, const struct network_resource *w unused_arg,
-                       const struct task_network *n unused_arg, struct err *err)
+int network_files_make(const struct client_env *env unused_arg,
+                       const struct network_files *f unused_arg, struct err *err)
 {
     return box_refuses(box_here()) ? err_set(err, -ENOSPC, "no room for files") : 0;
 }

@@ -7,7 +7,6 @@ foreach name : [
   'files',
   'listing',
   'lvm',
-  'names',
   'network_text',
   'node',
   'orphans',

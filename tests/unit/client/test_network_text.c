@@ -17,8 +17,25 @@ static void a_job_says_whom_to_ask(void **state unused_arg)
 {
     const char *servers[] = {"1.1.1.1", "fd00::1"}, *searches[] = {"a", "b"};
     const struct dns_config dns = {.servers = {servers, 2}, .searches = {searches, 2}};
-    struct resolv_conf c = {.dns = &dns, .server = "172.26.64.1", .machine = str_of(machine)};
+    struct resolv_conf c = {.dns = {&dns}, .server = "172.26.64.1", .machine = str_of(machine)};
     assert_conf(&c, "nameserver 1.1.1.1\nnameserver fd00::1\nsearch a b\noptions edns0\n");
+}
+
+static void each_list_comes_from_the_first_source_that_has_it(void **state unused_arg)
+{
+    const char *task[] = {"task"}, *group[] = {"group"}, *plugin[] = {"10.7.0.1"};
+    const struct dns_config dns[] = {{.searches = {task, 1}},
+                                     {.searches = {group, 1}, .options = {group, 1}},
+                                     {.servers = {plugin, 1}, .options = {plugin, 1}}};
+    struct resolv_conf c = {.dns = {&dns[0], &dns[1], &dns[2]}, .machine = str_of(machine)};
+    assert_conf(&c, "nameserver 10.7.0.1\nsearch task\noptions group\n");
+}
+
+static void the_machines_file_is_read_as_the_c_library_does(void **state unused_arg)
+{
+    struct resolv_conf c = {.machine = str_of("search a\r\nnameserver 10.0.0.1\r\ndomain b\r\n"
+                                              "options ndots:2\r\noptions rotate\r\n")};
+    assert_conf(&c, "nameserver 10.0.0.1\nsearch b\noptions ndots:2\noptions rotate\n");
 }
 
 static void who_has_a_loopback_of_its_own_asks_elsewhere(void **state unused_arg)
@@ -34,24 +51,49 @@ static void who_has_a_loopback_of_its_own_asks_elsewhere(void **state unused_arg
     assert_false(resolv_conf_serves(str_of("nameserver 127.0.0.53\nsearch 10.0.0.1\n")));
 }
 
-static void an_allocation_knows_its_name(void **state unused_arg)
+#define LOOPBACK "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n"
+
+static void assert_hosts(const struct hosts *h, const char *expected)
 {
     cleanup_buf struct buf b = {0};
+    hosts_print(h, &b);
+    assert_string_equal(b.p, expected);
+}
+
+static void an_allocation_knows_its_name(void **state unused_arg)
+{
     const struct alloc_network_status at = {.address = "172.26.64.2", .address_ipv6 = "fd00::2"};
-    hosts_print(&at, "web", &b);
-    assert_string_equal(b.p, "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n"
-                             "172.26.64.2 web\nfd00::2 web\n");
-    buf_reset(&b);
-    hosts_print(NULL, "web", &b);
-    assert_string_equal(b.p, "127.0.0.1 localhost web\n::1 localhost ip6-localhost ip6-loopback\n");
+    assert_hosts(&(struct hosts){.at = &at, .names = {"web", "web", "db"}},
+                 LOOPBACK "172.26.64.2 web db\nfd00::2 web db\n");
+    assert_hosts(&(struct hosts){.names = {"web"}},
+                 "127.0.0.1 localhost web\n::1 localhost ip6-localhost ip6-loopback\n");
+}
+
+static void a_task_has_the_machines_entries_but_keeps_its_own_names(void **state unused_arg)
+{
+    const struct alloc_network_status at = {.address = "172.26.64.2"};
+    struct skv extra[] = {{"10.0.0.9", "db"}};
+    struct hosts h = {.at = &at,
+                      .names = {"n1"},
+                      .machine = str_of("# comment\r\n127.0.0.1 localhost\n127.0.1.1\tn1.lan n1\n"
+                                        "10.0.0.5 db dbhost # old\r\n\n127.0.0.1 blocked"),
+                      .machine_name = "n1"};
+    assert_hosts(&h, LOOPBACK "172.26.64.2 n1.lan n1\n10.0.0.5 db dbhost\n127.0.0.1 blocked\n");
+    h.names[0] = "c7766a5ca466";
+    h.extra = &(struct smap){extra, 1};
+    assert_hosts(&h, LOOPBACK "172.26.64.2 c7766a5ca466\n10.0.0.9 db\n10.0.0.5 dbhost\n"
+                              "127.0.0.1 blocked\n");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_job_says_whom_to_ask),
+        cmocka_unit_test(each_list_comes_from_the_first_source_that_has_it),
+        cmocka_unit_test(the_machines_file_is_read_as_the_c_library_does),
         cmocka_unit_test(who_has_a_loopback_of_its_own_asks_elsewhere),
         cmocka_unit_test(an_allocation_knows_its_name),
+        cmocka_unit_test(a_task_has_the_machines_entries_but_keeps_its_own_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -139,7 +139,6 @@ static void modes_and_ports_give_the_address(void **state)
     const struct alloc_network_status inside = {.address = "172.26.64.5",
                                                 .address_ipv6 = "fd00::5"};
     struct driver_network container = {.ip = "172.17.0.2"};
-    imap_set(w->a, &container.ports, "admin", 9000);
     static const struct {
         const char *address, *mode, *port;
         int network; /* 1: the allocation's, 2: the driver's, 3: that, to be advertised */
@@ -159,7 +158,7 @@ static void modes_and_ports_give_the_address(void **state)
         {NULL, "alloc_ipv6", "http", 1, "fd00::5", 8080},
         {NULL, "alloc", "http", 0, "192.0.2.7", 25000},
         {NULL, "driver", "http", 2, "172.17.0.2", 8080},
-        {NULL, "driver", "admin", 2, "172.17.0.2", 9000},
+        {NULL, "driver", "9000", 2, "172.17.0.2", 9000},
         {NULL, "driver", NULL, 2, "172.17.0.2", 0},
         {NULL, "auto", "http", 2, "192.0.2.7", 25000},
         {NULL, "auto", "http", 3, "172.17.0.2", 8080},
@@ -188,7 +187,7 @@ static void what_cannot_be_reached_says_why(void **state)
         {NULL, "auto", "70000", "port 70000 is not between 1 and 65535"},
         {NULL, "near", "http", "address_mode \"near\" is not known"},
         {NULL, "driver", "http",
-         "address_mode \"driver\" needs a network of the task's driver, and there is none"},
+         "address_mode \"driver\" works only for the services of a container's task"},
         {"10.0.0.1", "host", "http",
          "an `address` goes with address_mode \"auto\" alone, not \"host\""},
         {"0.0.0.0", "auto", "http", "nobody reaches a service at 0.0.0.0"},

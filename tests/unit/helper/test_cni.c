@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "helper/cni_dir.h"
+#include "helper/cni_rules.h"
 #include "tests/unit/cmocka_all.h"
 
 static const char two[] =
@@ -91,7 +92,12 @@ static void the_address_is_the_one_inside(void **state unused_arg)
          "10.0.0.2", "fd00::2"},
         {"{\"ips\":[{\"address\":\"10.0.0.3/8\"}]}", "10.0.0.3", NULL},
         {"{\"ips\":[{\"address\":\"fd00::3/8\"}]}", "fd00::3", "fd00::3"},
-        {"{\"ips\":[{\"address\":\"10.0.0.4/8\",\"interface\":-1}]}", NULL, NULL},
+        {"{\"ips\":[{\"address\":\"10.0.0.4/8\",\"interface\":-1}]}", "10.0.0.4", NULL},
+        {"{\"interfaces\":[{\"name\":\"eth0\"}],\"ips\":[{\"address\":\"10.0.0.5/"
+         "8\",\"interface\":0}]}",
+         "10.0.0.5", NULL},
+        {"{\"ip4\":{\"ip\":\"10.0.0.6/8\"},\"ip6\":{\"ip\":\"fd00::6/64\"}}", "10.0.0.6",
+         "fd00::6"},
         {"{\"ips\":[{\"address\":\"x\"},4]}", NULL, NULL},
         {"{}", NULL, NULL},
     };
@@ -104,6 +110,33 @@ static void the_address_is_the_one_inside(void **state unused_arg)
         assert_string_equal(nonull(x.address), nonull(rows[i].address));
         assert_string_equal(nonull(x.address6), nonull(rows[i].address6));
     }
+}
+
+#define OURS "CNI-DN-0123456789abcdef01234"
+#define THEIRS "CNI-DN-fedcba9876543210fedcb"
+
+static void only_an_allocations_missing_rules_are_restored(void **state unused_arg)
+{
+    static const char all[] = "*filter\n:CNI-FORWARD - [0:0]\n-A FORWARD -j DOCKER-USER\n"
+                              "-A CNI-ADMIN -j DROP\n-A CNI-FORWARD -s 10.0.0.2/32 -j ACCEPT\n"
+                              "-A CNI-FORWARD -s 10.0.0.20/32 -j ACCEPT\nCOMMIT\n"
+                              "*nat\n-A OUTPUT -j CNI-HOSTPORT-DNAT\n"
+                              "-A CNI-HOSTPORT-DNAT --comment \"id: one\" -j " OURS "\n"
+                              "-A CNI-HOSTPORT-DNAT --comment \"id: two\" -j " THEIRS "\n"
+                              "-A " OURS " -j DNAT\n-A " THEIRS " -j DNAT\nCOMMIT\n";
+    cleanup_buf struct buf own = {0}, missing = {0};
+    cni_rules_select(str_of(all), "three", "10.0.0.3", &own);
+    assert_int_equal(own.n, 0);
+    for (int i = 0; i < 2; i++) /* Shared rules are added once. */
+        cni_rules_select(str_of(all), "one", "10.0.0.2", &own);
+    cni_rules_missing(buf_str(&own), str_of(all), &missing);
+    assert_int_equal(missing.n, 0);
+    cni_rules_missing(buf_str(&own), str_of("*nat\n:CNI-HOSTPORT-DNAT - [0:0]\n"), &missing);
+    assert_string_equal(missing.p,
+                        "*filter\n-N CNI-FORWARD\n-A CNI-FORWARD -s 10.0.0.2/32 -j ACCEPT\n"
+                        "COMMIT\n*nat\n-I OUTPUT -j CNI-HOSTPORT-DNAT\n-N " OURS "\n"
+                        "-A CNI-HOSTPORT-DNAT --comment \"id: one\" -j " OURS "\n"
+                        "-A " OURS " -j DNAT\nCOMMIT\n");
 }
 
 static void a_failure_has_the_plugins_words(void **state unused_arg)
@@ -173,6 +206,7 @@ int main(void)
         cmocka_unit_test(a_configuration_alone_is_a_list_of_one),
         cmocka_unit_test(what_is_no_network_is_refused),
         cmocka_unit_test(the_address_is_the_one_inside),
+        cmocka_unit_test(only_an_allocations_missing_rules_are_restored),
         cmocka_unit_test(a_failure_has_the_plugins_words),
         cmocka_unit_test(a_broken_file_hides_no_other),
     };

@@ -115,18 +115,19 @@ static char *table(const char *subnet6, bool closed)
     struct buf b = {0};
     struct helper_bridge bridge = {"nomad", "172.26.64.0/20", subnet6};
     struct subnet s = parse(bridge.subnet, subnet6);
-    rules_print(&bridge, &s, closed, &b);
+    rules_print(&bridge, &s, &(struct rules_closure){.is_global = {false, closed}}, &b);
     return buf_steal(&b);
 }
 
 static void forwarding_is_closed_only_where_we_opened_it(void **state unused_arg)
 {
     cleanup_free char *open = table("", false), *closed = table("fd00::/64", true);
-    assert_null(strstr(open, "chain forward"));
+    assert_null(strstr(open, "meta nfproto"));
     assert_null(strstr(open, "oifname != \"nomad\" ip6"));
     assert_null(strstr(open, "dnat ip6 saddr"));
     assert_null(strstr(open, "table bridge"));
-    assert_non_null(strstr(closed, "chain forward"));
+    assert_non_null(strstr(closed, "meta nfproto ipv6 drop"));
+    assert_null(strstr(closed, "meta nfproto ipv4"));
     assert_non_null(strstr(closed, "oifname != \"nomad\" ip6 saddr fd00::/64 goto translate"));
     assert_string_equal(rules_table_of("nomad").z, "nomad");
     assert_string_equal(rules_table_of("ip").z, "nomad-ip");

@@ -183,19 +183,34 @@ static void run_nft(const char *commands)
     nft_free(nft);
 }
 
+static void repair(void)
+{
+    struct err err = {0};
+    struct list workers;
+    int r;
+    list_init(&workers);
+    while ((r = networks_repair(nets, &workers, &err)) > 0)
+        ;
+    assert_string_equal(r < 0 ? err.text : "", "");
+}
+
 static void what_was_flushed_comes_back(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
-    struct helper_answer x = ask(HELPER_ADD, &bridge, one);
+    struct err err;
+    ask(HELPER_ADD, &bridge, one);
     pid_t server = serve(one, 80, 'x');
-    one->address = x.address;
-    uint64_t before = ask(HELPER_KEEP, &bridge, NULL).state;
-    assert_int_equal(ask(HELPER_KEEP, &bridge, one).state, before);
     run_nft("flush ruleset");
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 0);
-    assert_int_not_equal(ask(HELPER_KEEP, &bridge, NULL).state, before);
-    assert_int_equal(ask(HELPER_KEEP, &bridge, one).error, 0);
+    networks_free(nets); /* The next helper has only the records. */
+    assert_int_equal(networks_new(DIR_OF_RUN, &nets, &err), 0);
+    repair();
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
+    const uint64_t before = ask(HELPER_KEEP, &bridge, NULL).state;
+    assert_int_equal(system("ip link delete nomad"), 0);
+    repair();
+    assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
+    assert_int_not_equal(ask(HELPER_KEEP, &bridge, NULL).state, before);
     end(server);
     ask(HELPER_REMOVE, &bridge, one);
 }
@@ -216,11 +231,13 @@ static void what_dockerd_drops_goes_through(void **state unused_arg)
     assert_int_equal(call(two, "172.26.64.1", 20080), 'x');
     assert_int_equal(system("iptables -S DOCKER-USER | grep -q -- '-i nomad -j ACCEPT'"), 0);
     assert_int_equal(system("iptables -F DOCKER-USER"), 0);
-    ask(HELPER_KEEP, &bridge, NULL);
+    repair();
     assert_int_equal(call(two, "172.26.64.1", 20080), 'x');
     end(server);
     ask(HELPER_REMOVE, &bridge, one);
     ask(HELPER_REMOVE, &bridge, two);
+    assert_int_equal(ask(HELPER_CLEAR, &bridge, NULL).error, 0);
+    assert_int_not_equal(system("iptables -S DOCKER-USER | grep -q nomad"), 0);
     run_nft("flush ruleset");
 }
 
@@ -344,6 +361,20 @@ static void a_machine_is_left_as_it_was(void **state unused_arg)
                      256);
 }
 
+static void a_subnet_that_the_host_routes_elsewhere_is_reported(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80);
+    assert_int_equal(
+        system("ip link add vpn up type bridge && ip route add 172.26.64.0/20 dev vpn"), 0);
+    assert_int_equal(ask(HELPER_ADD, &bridge, one).error, -EADDRINUSE);
+    assert_int_equal(system("ip route flush dev vpn && ip route add 172.16.0.0/12 dev vpn"), 0);
+    const struct helper_answer x = ask(HELPER_ADD, &bridge, one);
+    assert_int_equal(x.obstacles.n, 1);
+    assert_non_null(strstr(x.obstacles.items[0], "route to 172.16.0.0/12 by vpn"));
+    ask(HELPER_REMOVE, &bridge, one);
+    assert_int_equal(system("ip link delete vpn"), 0);
+}
+
 static void without_a_bridge_there_is_a_loopback(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
@@ -385,6 +416,7 @@ int main(void)
         cmocka_unit_test(a_listener_of_the_host_is_not_mapped_over),
         cmocka_unit_test(a_withdrawn_port_is_unmapped),
         cmocka_unit_test(a_machine_is_left_as_it_was),
+        cmocka_unit_test(a_subnet_that_the_host_routes_elsewhere_is_reported),
         cmocka_unit_test(without_a_bridge_there_is_a_loopback),
     };
     if (unshare(CLONE_NEWNET | CLONE_NEWNS) < 0 ||

@@ -84,8 +84,7 @@ static void an_artifact_that_the_task_cannot_see_is_a_warning(void **state)
 static void settings_that_do_not_work_as_they_seem_are_warnings(void **state)
 {
     static const char *const cases[][2] = {
-        {DOCKER(",\"advertise_ipv6_address\":true"), "advertise_ipv6_address has no effect"},
-        {DOCKER(",\"advertise_ipv6_address\":false"), NULL},
+        {DOCKER(",\"advertise_ipv6_address\":true"), NULL},
         {DOCKER(",\"volumes\":[\"./local/a:/etc/a:ro\"]") TEMPLATE("local/a", SIGNAL),
          "does not see changes of the template \"local/a\""},
         {DOCKER(",\"mount\":[{\"type\":\"bind\",\"source\":\"local/a\",\"target\":\"/a\"}]")

@@ -392,7 +392,7 @@ static void good_jobs_have_no_findings(void **state)
 static void what_is_accepted_but_not_acted_upon_is_warned_of(void **state)
 {
     static const struct rule warned[] = {
-        {"", "", "service {\n address_mode = \"driver\"\n}", "\"driver\" is not supported yet"},
+        {"", "service {\n address_mode = \"driver\"\n}", "", "\"driver\" works only for the"},
         {"", "service {\n port = \"http\"\n}", "",
          "will not be registered: its port \"http\" is no"},
         {"", "", "service {\n port = \"http\"\n}",

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Watches the services that the responder has subscribed to, and sends it their instances. */
+#include <stdio.h>
+
+#include "client/names/names_internal.h"
+#include "model/registration.h"
+#include "rpc/messages.h"
+
+enum { LABEL_MAX = 63, KEY_SIZE = 2 * (LABEL_MAX + 1), HANDOVER_MS = 2000 };
+
+struct subscription {
+    struct watcher watcher;
+    struct names *names;
+    struct list unsent; /* names.unsent */
+    bool is_answered;
+    char ns[LABEL_MAX + 1], service[LABEL_MAX + 1];
+};
+
+/* Returns false for a name that DNS cannot express. */
+static bool make_key(const char *ns, const char *service, char ret[KEY_SIZE])
+{
+    snprintf(ret, KEY_SIZE, "%s\n%s", ns, service);
+    return strlen(ns) <= LABEL_MAX && strlen(service) <= LABEL_MAX &&
+           name_is_valid(str_of(ns), "-_");
+}
+
+static void send_update(const struct subscription *s)
+{
+    const struct services_reply *reply = watch_answer(&s->watcher);
+    struct dns_control m = {.verb = DNS_UPDATE, .ns = s->ns, .service = s->service};
+    cleanup_arena struct arena *a = reply ? arena_new(0) : NULL;
+    if (!a)
+        return;
+    OBJS_FOR (const struct service_registration, r, reply->services) {
+        if (streq(r->status, REGISTRATION_CRITICAL))
+            continue;
+        const struct dns_instance instance = {r->address, r->port, r->tags};
+        void *copy = arena_memdup(a, &instance, sizeof(instance));
+        if (!copy || objs_add(a, &m.instances, copy) < 0)
+            return;
+    }
+    dns_channel_send(&s->names->channel, &m);
+}
+
+static void end_handover(void *names)
+{
+    struct names *n = names;
+    env_timer_stop(n->handover.deadline);
+    n->options.env->ops->ended(n->options.env);
+}
+
+void names_send_updates(struct names *n)
+{
+    while (!list_empty(&n->unsent) && n->channel.stream->unsent <= NET_HIGH) {
+        struct subscription *s = list_item(n->unsent.next, struct subscription, unsent);
+        list_del(&s->unsent);
+        send_update(s);
+    }
+    if (env_timer_is_set(n->handover.deadline) && !n->handover.catalog.watch && !n->n_unanswered &&
+        list_empty(&n->unsent))
+        end_handover(n);
+}
+
+static void on_service_changed(struct watcher *w)
+{
+    struct subscription *s = container_of(w, struct subscription, watcher);
+    s->names->n_unanswered -= !s->is_answered;
+    s->is_answered = true;
+    if (list_empty(&s->unsent))
+        list_add_tail(&s->names->unsent, &s->unsent);
+    names_send_updates(s->names);
+}
+
+/* The subscription itself belongs to the map. */
+static void subscription_end(struct subscription *s)
+{
+    s->names->n_unanswered -= !s->is_answered;
+    watch_end(&s->watcher);
+    list_del(&s->unsent);
+}
+
+void names_unsubscribe(struct names *n, const char *ns, const char *service)
+{
+    char key[KEY_SIZE];
+    struct subscription *s =
+        make_key(ns, service, key) ? map_del(&n->subscriptions, str_of(key)) : NULL;
+    if (s)
+        subscription_end(s);
+    free(s);
+}
+
+void names_subscribe(struct names *n, const char *ns, const char *service)
+{
+    char key[KEY_SIZE];
+    /* The responder parses what anybody sends it, so the agent does not rely on its limit. */
+    if (!make_key(ns, service, key) || n->subscriptions.n > 2 * DNS_SERVICES_MAX)
+        return;
+    struct subscription *s = map_get_or_create(&n->subscriptions, key, sizeof(*s));
+    if (s && !s->names) {
+        *s = (struct subscription){.names = n, .watcher.news = on_service_changed};
+        snprintf(s->ns, sizeof(s->ns), "%s", ns);
+        snprintf(s->service, sizeof(s->service), "%s", service);
+        list_init(&s->unsent);
+        n->n_unanswered++;
+        const struct watch_key what = {"ServiceRegistration.GetService", "ServiceName", ns,
+                                       service};
+        if (watch_begin(n->options.watches, &what, &s->watcher) < 0) {
+            names_unsubscribe(n, ns, service);
+            return;
+        }
+    }
+    if (s && watch_answer(&s->watcher))
+        on_service_changed(&s->watcher);
+}
+
+void names_unsubscribe_all(struct names *n)
+{
+    const struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&n->subscriptions, &i));)
+        subscription_end(slot->value);
+    map_free_with_values(&n->subscriptions);
+    watch_end(&n->handover.catalog);
+}
+
+static void on_catalog(struct watcher *w)
+{
+    struct names *n = container_of(w, struct names, handover.catalog);
+    const struct services_reply *reply = watch_answer(w);
+    OBJS_FOR (const struct namespace_services, ns, reply->services)
+        OBJS_FOR (const struct service_stub, service, ns->services)
+            if (n->subscriptions.n < DNS_SERVICES_MAX)
+                names_subscribe(n, nonull(ns->ns), nonull(service->name));
+    watch_end(w);
+    names_send_updates(n);
+}
+
+static void on_catalog_error(struct watcher *w)
+{
+    if (*watch_trouble(w))
+        end_handover(container_of(w, struct names, handover.catalog));
+}
+
+bool names_hand_over(struct names *n)
+{
+    static const struct watch_key all = {
+        .method = "ServiceRegistration.List", .ns = "*", .name = ""};
+    if (!n->handover.has_begun && n->is_accepted && !n->options.as_child) {
+        n->handover.catalog = (struct watcher){.news = on_catalog, .trouble = on_catalog_error};
+        if (watch_begin(n->options.watches, &all, &n->handover.catalog) == 0)
+            env_timer_start(n->handover.deadline, end_handover, HANDOVER_MS);
+    }
+    n->handover.has_begun = true;
+    return env_timer_is_set(n->handover.deadline);
+}

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The cache of services. An entry is subscribed to while it is being queried. Nothing expires while
+ * the agent is away, so the last known instances are served for as long as that lasts. */
+#include <stdio.h>
+
+#include "base/retry.h"
+#include "dns/responder.h"
+
+enum {
+    WAITING_MAX = 4096,       /* Further queries for the same service fail. */
+    FIRST_UPDATE_MS = 2000,   /* Resolvers repeat their query after some seconds. */
+    STALE_UPDATE_MS = 500,    /* After this time, a query gets the data of an earlier agent. */
+    KEPT_MS = 10 * 60 * 1000, /* An entry stays this long after its last query. */
+    KEPT_EMPTY_MS = 10000,    /* One without instances stays this long. */
+    SMALL_SERVICE = 256,      /* Larger services take turns with one response each. */
+};
+
+struct entry {
+    struct list node; /* responder.services_lru */
+    struct dns_responder *responder;
+    char ns[LDNS_MAX_LABELLEN + 1], name[LDNS_MAX_LABELLEN + 1];
+    char key[2 * (LDNS_MAX_LABELLEN + 1)];
+    struct dns_service *service; /* It is NULL until the first update. */
+    bool is_subscribed;
+    bool awaits_update; /* Queries wait until it comes or the timer expires. */
+    uint64_t queried_ms;
+    struct loop_timer *timer;
+    struct list waiting; /* dns_request */
+    size_t n_waiting;
+    struct net_soon turn;
+};
+
+static void send_verb(struct entry *e, enum dns_verb verb)
+{
+    e->is_subscribed = verb == DNS_SUBSCRIBE;
+    dns_channel_send(&e->responder->agent,
+                     &(struct dns_control){.verb = verb, .ns = e->ns, .service = e->name});
+}
+
+static void entry_free(struct entry *e)
+{
+    list_del(&e->node);
+    map_del(&e->responder->services, str_of(e->key)); /* A reply can bring another query. */
+    if (e->is_subscribed)
+        send_verb(e, DNS_UNSUBSCRIBE);
+    net_soon_cancel(&e->turn);
+    list_for_each_safe (it, &e->waiting) {
+        struct dns_request *r = list_item(it, struct dns_request, node);
+        list_del(it);
+        r->found(r, NULL);
+    }
+    loop_timer_free(e->timer);
+    dns_service_free(e->service);
+    free(e);
+}
+
+static void schedule_turn(struct entry *e)
+{
+    enum { BYTES_PER_INSTANCE = 256 };
+    if (e->n_waiting && !e->awaits_update)
+        net_later(e->responder->net, &e->turn, e->service->members.n * BYTES_PER_INSTANCE);
+}
+
+static void on_turn(struct net_soon *turn)
+{
+    struct entry *e = container_of(turn, struct entry, turn);
+    struct dns_request *r = list_item(e->waiting.next, struct dns_request, node);
+    list_del(&r->node);
+    e->n_waiting--;
+    schedule_turn(e); /* The reply may free the entry. */
+    r->found(r, e->service);
+}
+
+static void on_timer(void *entry)
+{
+    struct entry *e = entry;
+    const uint64_t age = uv_now(e->responder->loop) - e->queried_ms;
+    const uint64_t kept = e->service && e->service->members.n ? KEPT_MS : KEPT_EMPTY_MS;
+    if (!e->service || (age >= kept && e->responder->agent.stream && !e->n_waiting)) {
+        entry_free(e);
+        return;
+    }
+    e->awaits_update = false;
+    schedule_turn(e);
+    loop_timer_start(e->timer, on_timer, age < kept ? kept - age : kept);
+}
+
+static struct entry *entry_get(struct dns_responder *d, const char *ns, const char *name)
+{
+    char key[sizeof(((struct entry *)NULL)->key)];
+    if (strlen(ns) > LDNS_MAX_LABELLEN || strlen(name) > LDNS_MAX_LABELLEN)
+        return NULL;
+    const char *end = stpcpy(stpcpy(stpcpy(key, ns), "\n"), name);
+    struct entry *e = map_get(&d->services, str_n(key, (size_t)(end - key)));
+    if (e)
+        return e;
+    e = calloc(1, sizeof(*e));
+    if (!e)
+        return NULL;
+    *e = (struct entry){.responder = d, .turn.run = on_turn, .queried_ms = uv_now(d->loop)};
+    snprintf(e->ns, sizeof(e->ns), "%s", ns);
+    snprintf(e->name, sizeof(e->name), "%s", name);
+    memcpy(e->key, key, sizeof(key));
+    list_init(&e->waiting);
+    list_add_tail(&d->services_lru, &e->node);
+    e->timer = loop_timer_new(d->loop, e);
+    if (e->timer && map_put(&d->services, str_of(e->key), e, NULL) == 0)
+        return e;
+    entry_free(e);
+    return NULL;
+}
+
+/* Refusing new names would let one task shut out all others. Without an agent, an entry with data
+ * could not be fetched again, so only those without data make room. */
+static void evict(struct dns_responder *d)
+{
+    if (d->services.n <= DNS_SERVICES_MAX)
+        return;
+    list_for_each (it, &d->services_lru) {
+        struct entry *e = list_item(it, struct entry, node);
+        if (d->agent.stream || !e->service) {
+            entry_free(e);
+            return;
+        }
+    }
+}
+
+static void subscribe(struct entry *e)
+{
+    send_verb(e, DNS_SUBSCRIBE);
+    e->awaits_update = !e->service || e->responder->agent.stream;
+    if (e->awaits_update)
+        loop_timer_start(e->timer, on_timer, e->service ? STALE_UPDATE_MS : FIRST_UPDATE_MS);
+}
+
+void dns_catalog_find(struct dns_responder *d, struct dns_request *r)
+{
+    struct entry *e =
+        r->name.kind == DNS_NAME_SERVICE ? entry_get(d, r->name.ns, r->name.service) : NULL;
+    if (!e || e->n_waiting >= WAITING_MAX) {
+        r->found(r, NULL);
+        return;
+    }
+    e->queried_ms = uv_now(d->loop);
+    list_del(&e->node);
+    list_add_tail(&d->services_lru, &e->node);
+    if (!e->is_subscribed)
+        subscribe(e);
+    if (!e->awaits_update && e->service->members.n <= SMALL_SERVICE) {
+        r->found(r, e->service);
+        return;
+    }
+    list_add_tail(&e->waiting, &r->node);
+    e->n_waiting++;
+    schedule_turn(e);
+    evict(d);
+}
+
+void dns_catalog_update(struct dns_responder *d, const struct dns_control *update)
+{
+    struct dns_service *s = dns_service_new(&update->instances, (uint64_t)jitter(INT64_MAX));
+    struct entry *e = s ? entry_get(d, nonull(update->ns), nonull(update->service)) : NULL;
+    if (!e) {
+        dns_service_free(s);
+        return;
+    }
+    dns_service_free(e->service);
+    e->service = s;
+    e->awaits_update = false;
+    schedule_turn(e);
+    loop_timer_start(e->timer, on_timer, KEPT_EMPTY_MS);
+    evict(d);
+}
+
+void dns_catalog_resubscribe(struct dns_responder *d)
+{
+    list_for_each (it, &d->services_lru) {
+        struct entry *e = list_item(it, struct entry, node);
+        if (e->is_subscribed)
+            send_verb(e, DNS_SUBSCRIBE);
+    }
+}
+
+void dns_catalog_save(const struct dns_responder *d, struct buf *out)
+{
+    list_for_each (it, &d->services_lru) {
+        const struct entry *e = list_item(it, struct entry, node);
+        /* A member starts with its instance. */
+        if (e->service)
+            dns_control_encode(&(struct dns_control){.verb = DNS_UPDATE,
+                                                     .ns = e->ns,
+                                                     .service = e->name,
+                                                     .instances = e->service->members},
+                               out);
+    }
+}

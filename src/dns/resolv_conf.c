@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "dns/resolv_conf.h"
+
+bool resolv_conf_next(struct str *text, const char *keyword, struct str *ret)
+{
+    while (text->n) {
+        const char *end = memchr(text->p, '\n', text->n);
+        struct str line = str_n(text->p, end ? (size_t)(end - text->p) : text->n);
+        const size_t used = line.n + (end != NULL);
+        size_t n = strlen(keyword);
+        *text = str_n(text->p + used, text->n - used);
+        line.n -= str_has_suffix(line, "\r");
+        if (line.n <= n || !str_has_prefix(line, keyword) || !strchr(" \t", line.p[n]))
+            continue;
+        while (n < line.n && strchr(" \t", line.p[n]))
+            n++;
+        *ret = str_n(line.p + n, line.n - n);
+        return true;
+    }
+    return false;
+}
+
+/* The text after the address is a comment. */
+bool resolv_conf_next_server(struct str *text, struct str *ret)
+{
+    size_t n = 0;
+    if (!resolv_conf_next(text, "nameserver", ret))
+        return false;
+    while (n < ret->n && !strchr(" \t#;", ret->p[n]))
+        n++;
+    *ret = str_n(ret->p, n);
+    return true;
+}

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Reads the text of a resolv.conf(5). Pure. */
+#pragma once
+#include "base/str.h"
+
+/* Finds the next line that starts with the keyword, returns the rest of it and advances `text`.
+ * Returns false at the end. */
+bool resolv_conf_next(struct str *text, const char *keyword, struct str *ret);
+/* Does the same for the address of the next name server. */
+bool resolv_conf_next_server(struct str *text, struct str *ret);

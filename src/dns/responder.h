@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The parts of nomad-dns. A request comes from a listener (listen.c) and is resolved (resolve.c)
+ * from the cached services (catalog.c) or by the host's name servers (forward.c). */
+#pragma once
+#include <sys/stat.h>
+
+#include "base/hash.h"
+#include "dns/zone.h"
+#include "net/timer.h"
+
+struct dns_responder {
+    uv_loop_t *loop;
+    struct net *net;
+    ldns_rdf *domain;
+    const char *resolv_conf; /* This file names the servers for other domains. */
+    ldns_buffer *wire;       /* It holds the message that was encoded last. */
+    struct dns_channel agent;
+    struct list listeners;
+    struct map services;      /* It maps "NAMESPACE\nSERVICE" to an entry of catalog.c. */
+    struct list services_lru; /* The first entry has not been queried for the longest time. */
+    struct list forwarded;    /* The first one is the oldest. */
+    size_t n_forwarded;
+    struct list idle_upstreams; /* upstream.h */
+    struct {
+        struct buf text;
+        struct stat file;
+    } last_resolv_conf;
+};
+
+/* The first member of a listener. */
+struct dns_listener {
+    struct list node; /* responder.listeners */
+    struct dns_responder *responder;
+    struct dns_address address;
+    uint16_t port;
+    bool forwards;
+};
+
+struct dns_request {
+    /* The listener sets these three. */
+    struct dns_listener *listener;
+    bool over_tcp;
+    /* It is called once, with an empty text if there is no response, and may free the request. */
+    void (*send)(struct dns_request *r, struct str response);
+
+    ldns_pkt *response;
+    size_t max;            /* The client accepts this many bytes. */
+    const ldns_rdf *owner; /* This name is being resolved. */
+    struct dns_name name;
+    unsigned aliases; /* This many CNAME records have been followed. */
+
+    struct list node; /* The catalog uses these while the request waits. */
+    void (*found)(struct dns_request *r, struct dns_service *service);
+};
+
+/* ---- listen.c ---- */
+
+/* Listens by UDP and TCP. `udp` is a socket that is already bound there, which it takes over, or
+ * -1. Returns the UDP socket, which stays the listener's, or a negative errno. */
+int dns_listen(struct dns_responder *d, const struct dns_endpoint *at, int udp, struct err *err);
+void dns_listener_close(struct dns_listener *l);
+
+/* ---- resolve.c ---- */
+
+/* Answers the query at once or later. The bytes are needed only during the call. */
+void dns_resolve(struct dns_request *r, struct str query);
+
+/* ---- catalog.c ---- */
+
+/* Calls `r->found` with the service of `r->name`, at once or later, or with NULL if that is
+ * not known or the name is no service's. The service is valid during that call. */
+void dns_catalog_find(struct dns_responder *d, struct dns_request *r);
+void dns_catalog_update(struct dns_responder *d, const struct dns_control *update);
+/* Renews the subscriptions with an agent that has just connected. */
+void dns_catalog_resubscribe(struct dns_responder *d);
+/* Appends a DNS_UPDATE for each cached service. */
+void dns_catalog_save(const struct dns_responder *d, struct buf *out);
+
+/* ---- forward.c ---- */
+
+/* `response` is empty if no server has answered. */
+typedef void (*dns_forwarded_cb)(struct dns_request *r, struct str response);
+/* Sends the query to the host's name servers by the request's protocol, and calls back once. */
+void dns_forward(struct dns_request *r, struct str query, dns_forwarded_cb cb);

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The instances of a service, prepared so that a response costs no more than its records. Pure. */
+#pragma once
+#include "dns/control.h"
+#include "dns/name.h"
+
+struct dns_member {
+    struct dns_instance instance;
+    struct dns_address address; /* Its family is 0 if the instance has a host name. */
+    /* Members with the same address share the first counter, and those with the same port as well
+     * share the second. Each holds the number of the last pass that has used it. */
+    uint64_t *address_pass, *endpoint_pass;
+};
+
+struct dns_service {
+    struct arena *arena;
+    struct objs members; /* dns_member, in an order that each pass changes */
+    uint64_t pass, random;
+};
+
+/* Copies the instances (dns_instance) that have a valid address. Returns NULL if memory is short.
+ */
+struct dns_service *dns_service_new(const struct objs *instances, uint64_t seed);
+struct dns_service *dns_service_free(struct dns_service *s); /* It accepts and returns NULL. */
+
+/* Returns the next member with the tag in a random order, or NULL at the end. A pass starts with
+ * `*cursor` at 0. An empty tag matches all members. */
+struct dns_member *dns_service_next(struct dns_service *s, const char *tag, size_t *cursor);
+/* Returns true only once in a pass for each of the members' counters. */
+bool dns_service_claim(const struct dns_service *s, uint64_t *counter);

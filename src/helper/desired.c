@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "helper/desired.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "base/child.h"
+
+enum { FILE_MAX = 16 << 20 };
+
+struct desired_name desired_name_of(const struct uuid *alloc)
+{
+    struct desired_name name;
+    snprintf(name.z, sizeof(name.z), "%s.ports", UUID_Z(alloc));
+    return name;
+}
+
+bool desired_read(const char *dir, const char *name, struct buf *out)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd >= 0 && read_whole_fd(fd, FILE_MAX, out) == 0;
+}
+
+int desired_write(const char *dir, const char *name, struct str content, struct err *err)
+{
+    char path[PATH_MAX], temporary[PATH_MAX];
+    cleanup_buf struct buf old = {0};
+    if (desired_read(dir, name, &old) && str_eq(buf_str(&old), content))
+        return 0;
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    snprintf(temporary, sizeof(temporary), "%s/.new", dir);
+    (void)mkdir(dir, 0755);
+    cleanup_fd int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    errno = fd < 0 ? errno : ENOSPC;
+    if (fd >= 0 && write(fd, nonull(content.p), content.n) == (ssize_t)content.n &&
+        rename(temporary, path) == 0)
+        return 0;
+    const int r = err_errno(err, -errno, "%s", path);
+    (void)unlink(temporary);
+    return r;
+}
+
+void desired_remove(const char *dir, const char *name)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    (void)unlink(path);
+}
+
+int desired_save(const char *dir, const char *name, const struct helper_request *q, struct err *err)
+{
+    cleanup_buf struct buf bytes = {0};
+    model_encode(&helper_request_schema, q, &bytes);
+    return bytes.failed ? -ENOMEM : desired_write(dir, name, buf_str(&bytes), err);
+}
+
+struct helper_request *desired_load(const char *dir, const char *name, struct arena *a)
+{
+    cleanup_buf struct buf bytes = {0};
+    struct helper_request *q = NULL;
+    if (desired_read(dir, name, &bytes))
+        (void)helper_request_read(a, buf_str(&bytes), &q, NULL);
+    return q;
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Records the iptables rules of CNI plugins, and restores them after a firewall reload. */
+#include "base/log.h"
+#include "helper/attachment.h"
+#include "helper/cni_rules.h"
+#include "helper/flows.h"
+#include "helper/iptables.h"
+#include "helper/plugins.h"
+#include "helper/workers.h"
+
+static const char *const rules_keys[] = {"Rules", "Rules6"};
+
+/* Returns the allocation's address of that IP version, or NULL. */
+static const char *address_of(const struct attachment *j, bool six, struct arena *a)
+{
+    struct helper_answer x = {0};
+    if (cni_addresses(j->record, a, &x, NULL) < 0)
+        return NULL;
+    return six ? x.address6 : strchr(x.address, ':') ? NULL : x.address;
+}
+
+static void record_rules(struct attachment *j, bool six, const char *address, struct str all)
+{
+    cleanup_buf struct buf own = {0};
+    cni_rules_select(all, UUID_Z(&j->alloc), address, &own);
+    if (!own.failed)
+        json_object_set_new(j->record, rules_keys[six], json_string(nonull(own.p)));
+}
+
+void attachment_record_rules(struct attachment *j)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    for (size_t six = 0; a && six < ARRAY_LEN(rules_keys); six++) {
+        cleanup_buf struct buf all = {0};
+        const char *address = address_of(j, six, a);
+        if (address && iptables_save(six, &all, NULL) == 0)
+            record_rules(j, six, address, buf_str(&all));
+    }
+}
+
+static void add_network(const struct attachment *j, bool six, struct arena *a,
+                        struct objs *networks)
+{
+    struct helper_network *w = arena_new_of(a, struct helper_network);
+    if (w && cni_record_ports(j->record, a, &w->ports) == 0 && objs_add(a, networks, w) == 0)
+        w->address = address_of(j, six, a);
+}
+
+/* The rules are recorded again, because a newer iptables may print them differently. Otherwise they
+ * would seem to be missing for ever. */
+static int restore_rules(const struct objs *jobs, bool six, struct arena *a, struct err *err)
+{
+    cleanup_buf struct buf wanted = {0}, present = {0}, missing = {0};
+    struct objs networks = {0};
+    OBJS_FOR (const struct attachment, j, *jobs)
+        buf_addz(&wanted, cni_record_text(j->record, rules_keys[six]));
+    int r = wanted.n ? iptables_save(six, &present, err) : 0;
+    if (r == 0)
+        cni_rules_missing(buf_str(&wanted), buf_str(&present), &missing);
+    if (!missing.n || missing.failed)
+        return r;
+    buf_reset(&present);
+    if ((r = iptables_restore(six, buf_str(&missing), err)) < 0 ||
+        (r = iptables_save(six, &present, err)) < 0)
+        return r;
+    buf_reset(&missing);
+    cni_rules_missing(buf_str(&wanted), buf_str(&present), &missing);
+    OBJS_FOR (struct attachment, j, *jobs) {
+        cleanup_buf struct buf own = {0};
+        const char *address = address_of(j, six, a);
+        if (missing.n && address)
+            cni_rules_select(buf_str(&present), UUID_Z(&j->alloc), address, &own);
+        /* None of them is there if the firewall has been flushed once more. */
+        if (own.n && json_object_set_new(j->record, rules_keys[six], json_string(own.p)) == 0)
+            (void)attachment_save(j, NULL);
+        add_network(j, six, a, &networks);
+    }
+    flows_forget_untranslated(&networks);
+    return 0;
+}
+
+void plugins_repair(const char *dir, const struct uuids *allocs, const struct list *workers)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct objs jobs = {0};
+    struct err err = {0};
+    for (size_t i = 0; a && i < allocs->n; i++) {
+        struct attachment j;
+        attachment_load(&j, dir, &allocs->items[i]);
+        /* The namespace is 0 once a removal has begun. */
+        void *copy = json_integer_value(json_object_get(j.record, "Namespace")) &&
+                             !workers_are_busy_with(workers, &j.alloc)
+                         ? arena_memdup(a, &j, sizeof(j))
+                         : NULL;
+        if (!copy || objs_add(a, &jobs, copy) < 0)
+            json_decref(j.record);
+    }
+    for (size_t six = 0; six < ARRAY_LEN(rules_keys); six++)
+        if (restore_rules(&jobs, six, a, &err) < 0)
+            log_warn("helper", "cannot restore the rules of CNI plugins: %s", err.text);
+    OBJS_FOR (const struct attachment, j, jobs)
+        json_decref(j->record);
+}
