@@ -1,11 +1,12 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""What a bridge network costs: starts, and bytes and connections through a mapped port.
+"""What a bridge network costs: starts, bytes and connections through a mapped port, and DNS.
 
-  tests/bench/bench_networks.py [--rounds N]
+  tests/bench/bench_networks.py [--rounds N] [starts] [ports] [dns]
 
-Needs iperf3 and wrk of Debian. Two throwaway hosts on one wire. Rounds alternate between a group
-with `mode = "bridge"` and the same without, and between the mapped port and the bare address.
+Needs iperf3, wrk and dnsperf of Debian. Two throwaway hosts are on one wire. Rounds alternate
+between a group with `mode = "bridge"` and the same without, between the mapped port and the bare
+address, and between the node's DNS responder and dnsmasq.
 """
 
 import argparse
@@ -15,6 +16,7 @@ import re
 import statistics
 import sys
 import time
+from functools import partial
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, f"{ROOT}/tests/cluster")
@@ -64,13 +66,25 @@ job "servers" {
     task "http" {
       driver = "raw_exec"
       config {
-        command = "/usr/bin/busybox"
-        args    = ["httpd", "-f", "-p", "6080", "-h", "/usr/share/common-licenses"]
+        command = "/usr/sbin/nginx"
+        args    = ["-c", "/etc/nginx/6080.conf"]
+      }
+      service {
+        name     = "api"
+        provider = "nomad"
+        port     = "http"
       }
     }
   }
 }
 """
+NGINX = """
+daemon off; master_process off; pid /run/nginx-%(port)d.pid; error_log stderr;
+events { worker_connections 4096; }
+http { access_log off; server { listen %(port)d backlog=4096; return 200 "ok"; } }
+"""
+DNSMASQ = ["/usr/sbin/dnsmasq", "-k", "-C/dev/null", "--no-hosts", "--bind-interfaces"]
+DNSMASQ += ["--pid-file=", "--cache-size=0", "--dns-forward-max=500"]
 
 
 def row(name, values, unit):
@@ -96,41 +110,89 @@ def bytes_through(host, address, port):
 
 
 def connections_through(host, address, port):
-    url = f"http://{address}:{port}/BSD"
+    url = f"http://{address}:{port}/"
     out = host.run("wrk", "-t1", "-c20", "-d3s", "-H", "Connection: close", url).stdout
     return float(re.search(r"Requests/sec:\s+([\d.]+)", out)[1])
+
+
+def queries_per_second(host, prefix, server, name):
+    argv = [*prefix, "dnsperf", "-s", server, "-l", "3", "-q", "50", "-d", "/run/queries"]
+    host.write("/run/queries", "".join(f"{name.format(i)} A\n" for i in range(1000)))
+    out = host.run(*argv).stdout
+    assert re.search(r"Response codes:\s+NOERROR \d+ \(100", out), out
+    return float(re.search(r"Queries per second:\s+([\d.]+)", out)[1])
+
+
+def compare(what, unit, rounds, measures):
+    """Prints each measure, and the median of its ratios to the first one in the same round."""
+    values = [[measure() for measure in measures.values()] for _ in range(rounds)]
+    print(what)
+    for i, name in enumerate(measures):
+        row(name, [v[i] for v in values], unit)
+    for i, name in list(enumerate(measures))[1:]:
+        row(f"ratio: {name}", [v[i] / v[0] for v in values], "")
+
+
+def measure_starts(agent, rounds):
+    found = {mode: [] for mode in ("host", "bridge")}
+    for _ in range(rounds):
+        for mode, values in found.items():
+            values.append(starts(agent, mode))
+    for i, verb in enumerate(("started", "removed")):
+        print(f"allocations {verb} a second, 100 at once")
+        row("network of the machine", [rates[i] for rates in found["host"]], "/s")
+        row("bridge", [rates[i] for rates in found["bridge"]], "/s")
+
+
+def measure_ports(here, other, rounds):
+    here.start_unit("bare-iperf", "/usr/bin/iperf3", "-s", "-p", "6202")
+    here.start_unit("bare-http", "/usr/sbin/nginx", "-c", "/etc/nginx/6081.conf")
+    cluster.wait_until(lambda: other.run("curl", "-s", f"{here.address}:6081").stdout)
+    for what, unit, ports, measure in (
+        ("GB a second from another machine", "GB/s", (6202, 6201), bytes_through),
+        ("connections a second from another machine", "/s", (6081, 6080), connections_through),
+    ):
+        bare, mapped = (partial(measure, other, here.address, port) for port in ports)
+        compare(what, unit, rounds, {"bare address": bare, "mapped port": mapped})
+
+
+def measure_dns(here, other, alloc, rounds):
+    """dnsmasq has a second address of the bridge, and has no cache, as the responder has none."""
+    peer, ours, record = "172.26.79.254", "172.26.64.1", "--host-record=api.service.nomad,192.0.2.1"
+    other.start_unit("upstream", *DNSMASQ, "--no-resolv", "--address=/test/192.0.2.1")
+    here.write("/etc/resolv.conf", f"nameserver {other.address}\n")
+    here.run("ip", "addr", "add", f"{peer}/20", "dev", "nomad")
+    here.start_unit("peer", *DNSMASQ, f"--listen-address={peer}", record)
+    inside = ["nsenter", f"--net=/run/nomad/netns/{alloc['ID']}"]
+    query = [*inside, "dig", "+short", f"@{peer}", "outside.test"]
+    cluster.wait_until(lambda: here.run(*query).stdout)
+    for what, name in ("a service", "api.service.nomad"), ("forwarded names", "n{}.test"):
+        servers = {"dnsmasq": peer, "nomad-dns": ours}
+        rate = partial(queries_per_second, here, inside)
+        measures = {label: partial(rate, server, name) for label, server in servers.items()}
+        compare(f"DNS queries a second from the bridge for {what}", "/s", rounds, measures)
 
 
 def main():
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     options.add_argument("--rounds", type=int, default=3)
-    rounds = options.parse_args().rounds
+    options.add_argument("parts", nargs="*", default=["starts", "ports", "dns"])
+    args = options.parse_args()
     hosts = [cluster.Host(f"b{i}", f"{cluster.BRIDGE}=10.99.0.{i}/24") for i in (1, 2)]
     try:
         here, other = [host.up() for host in hosts]
         agent = cluster.Agent(here).start()
         agent.wait_nodes()
-        found = {mode: [] for mode in ("host", "bridge")}
-        for _ in range(rounds):
-            for mode, values in found.items():
-                values.append(starts(agent, mode))
-        for i, verb in enumerate(("started", "removed")):
-            print(f"allocations {verb} a second, 100 at once")
-            row("network of the machine", [rates[i] for rates in found["host"]], "/s")
-            row("bridge", [rates[i] for rates in found["bridge"]], "/s")
+        if "starts" in args.parts:
+            measure_starts(agent, args.rounds)
+        for port in 6080, 6081:
+            here.write(f"/etc/nginx/{port}.conf", NGINX % {"port": port})
         agent.run_job(SERVERS)
-        agent.wait_allocs("servers")
-        here.start_unit("bare-iperf", "/usr/bin/iperf3", "-s", "-p", "6202")
-        bare = ["/usr/bin/busybox", "httpd", "-f", "-p", "6081", "-h", "/usr/share/common-licenses"]
-        here.start_unit("bare-http", *bare)
-        for what, unit, ports, measure in (
-            ("GB a second from another machine", "GB/s", (6202, 6201), bytes_through),
-            ("connections a second from another machine", "/s", (6081, 6080), connections_through),
-        ):
-            values = [[measure(other, here.address, port) for port in ports] for _ in range(rounds)]
-            print(what)
-            row("bare address", [v[0] for v in values], unit)
-            row("mapped port", [v[1] for v in values], unit)
+        (alloc,) = agent.wait_allocs("servers")
+        if "ports" in args.parts:
+            measure_ports(here, other, args.rounds)
+        if "dns" in args.parts:
+            measure_dns(here, other, alloc, args.rounds)
     finally:
         for host in hosts:
             host.down()

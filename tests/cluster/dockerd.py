@@ -108,12 +108,12 @@ def api(host, path, method="GET", body=None):
     return json.loads(out) if out else None
 
 
-def docker_host(label, before="true", options=""):
+def docker_host(label, before="true", options="", net="private"):
     """A host that runs dockerd, once that script has ended, and has the image box:1."""
     need_binary()
     if not OTHER and not shutil.which("dockerd"):
         pytest.skip("dockerd is not installed (dist/deps test)")
-    host = boot(label, containers=True)
+    host = boot(label, net, containers=True)
     host.write("/etc/systemd/system/dockerd.service", DOCKERD.replace("--log", f"{options} --log"))
     host.run("sh", "-ec", before)
     host.write("/usr/local/bin/slow-runc", SLOW_RUNC, "0755")

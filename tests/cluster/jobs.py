@@ -262,7 +262,7 @@ def alloc_path(agent, alloc, rest):
 
 def task_units(host):
     """Services of allocations, and those that bring their artifacts and images."""
-    own = {f"nomad-{name}.service" for name in ("relay", "helper")}
+    own = {f"nomad-{name}.service" for name in ("relay", "helper", "dns")}
     return set(host.units("nomad-*.service")) - own
 
 

@@ -6,11 +6,12 @@ tests/run calls this file before the tests, which therefore need no registry.
 
 import glob
 import os
+import re
 import subprocess
 
 from peers import CACHE
 
-PACKAGES = ["systemd-resolved"]
+PACKAGES = ["systemd-resolved", "unbound"]
 # Its files by way of /tmp: /lib and the like are links, which unpacking would replace.
 UNPACK = """
 set -e
@@ -25,6 +26,17 @@ def cached(package):
     return glob.glob(f"{CACHE}/{package}_*.deb")
 
 
+def libraries_of(package):
+    return f"{CACHE}/{package}-libraries"
+
+
+def missing_libraries(package):
+    """Returns the libraries that the package needs and this machine lacks."""
+    argv = ["apt-get", "--simulate", "--no-install-recommends", "install", package]
+    plan = subprocess.run(argv, capture_output=True, text=True).stdout
+    return re.findall(r"^Inst (lib\S+) \(", plan, re.M)
+
+
 def download():
     os.makedirs(CACHE, exist_ok=True)
     for package in PACKAGES:
@@ -33,16 +45,16 @@ def download():
             if subprocess.call([*get, "download", package], cwd=CACHE) != 0:
                 subprocess.call([*get, "update"])
                 subprocess.check_call([*get, "download", package], cwd=CACHE)
+            for library in missing_libraries(package):
+                os.makedirs(libraries_of(package), exist_ok=True)
+                subprocess.check_call([*get, "download", library], cwd=libraries_of(package))
 
 
-def find(package):
-    """Returns the path of the package's .deb, which the hosts see too."""
+def unpack(host, package):
+    """Unpacks a downloaded package and its libraries in the host."""
     assert cached(package), f"{package} has not been downloaded: run python3 {__file__}"
-    return cached(package)[0]
-
-
-def unpack(host, path):
-    host.run("sh", "-c", UNPACK, "unpack", path)
+    for path in cached(package)[:1] + glob.glob(f"{libraries_of(package)}/*.deb"):
+        host.run("sh", "-c", UNPACK, "unpack", path)
 
 
 if __name__ == "__main__":

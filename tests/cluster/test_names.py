@@ -5,7 +5,7 @@ import packages
 import pytest
 from cluster import wait_until
 from conftest import boot, drop, need_binary
-from jobs import job, purge, restart_hard, start_agent
+from jobs import CONFIG, job, purge, ready, restart_hard, start_agent
 
 RESOLVED = """
 set -e
@@ -45,9 +45,8 @@ URL = "http://api.service.nomad:8080/fine"
 @pytest.fixture(scope="module")
 def agent():
     need_binary()
-    package = packages.find("systemd-resolved")
     host = boot("names")
-    packages.unpack(host, package)
+    packages.unpack(host, "systemd-resolved")
     host.run("sh", "-c", RESOLVED)
     yield start_agent(host)
     drop(host)
@@ -104,12 +103,20 @@ def test_many_names_leave_room_for_another(agent):
     assert found.stdout.count("STREAM") == len(names)
 
 
-def test_the_domain_is_routed_as_long_as_the_agent_runs(agent):
-    def routed():
-        return "~nomad" in agent.host.run("resolvectl", "domain", "nomad").stdout
+def test_a_mapping_of_port_53_spares_the_hosts_resolver(agent):
+    network = 'network {\n mode = "bridge"\n port "dns" { static = 53 }\n}\n'
+    service = 'service {\n name = "own"\n provider = "nomad"\n address = "192.0.2.9"\n}'
+    agent.run_job(job("own", in_group=network + service))
+    agent.wait_allocs("own")
+    wait_until(lambda: "192.0.2.9" in agent.host.run("getent", "hosts", "own.service.nomad").stdout)
 
-    wait_until(routed, what="the domain")
+
+def test_names_outlast_the_agent_until_they_are_turned_off(agent):
+    host = agent.host
     agent.stop()
-    assert not routed()
-    agent.start()
-    wait_until(routed, what="the domain again")
+    assert "192.0.2.9" in host.run("getent", "hosts", "own.service.nomad").stdout
+    agent.config = CONFIG.replace("meta {", 'names_address = ""\n meta {')
+    ready(agent.start())
+    wait_until(lambda: "~nomad" not in host.run("resolvectl", "domain", "nomad").stdout)
+    wait_until(lambda: "nomad_dns" not in host.run("nft", "list", "tables").stdout)
+    wait_until(lambda: host.unit("nomad-dns", "MainPID")["MainPID"] == "0")

@@ -147,6 +147,21 @@ def test_a_udp_flow_follows_its_port_from_owner_to_owner(agent):
     agent.host.run("systemctl", "stop", "sender")
 
 
+def test_a_udp_flow_that_began_during_a_firewall_reload_reaches_its_port(agent):
+    host = agent.host
+    script = f"/usr/bin/python3 -c '{RECEIVER}'"
+    agent.run_job(network_job("reloaded", "bridge", "static = 7004", script=script, kind="batch"))
+    agent.wait_allocs("reloaded")
+    host.run("systemctl", "kill", "--signal=STOP", "nomad-helper")
+    host.run("nft", "flush ruleset; table ip own { chain input { ct state invalid drop; }; }")
+    host.start_unit("sender", "/usr/bin/python3", "-c", SENDER)
+    wait_until(lambda: "dport=7004" in host.run("conntrack", "-L").stdout, what="the flow")
+    host.run("systemctl", "kill", "--signal=CONT", "nomad-helper")
+    agent.wait_allocs("reloaded", "complete")
+    host.run("systemctl", "stop", "sender")
+    purge(agent, "reloaded")
+
+
 def test_a_mapping_follows_a_change_of_the_host_networks(agent):
     def maps_in_use():
         def has_port(name):

@@ -247,11 +247,13 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
     said = installed.run("dpkg", "-r", "nomad").stdout
     assert "tasks go on running: 1;" in said
     assert main_pid(installed) == before
+    assert "status: NOERROR" in installed.run("dig", "@127.0.0.46", "SOA", "nomad").stdout
     installed.write("/etc/nomad.d/tls/global-server-nomad-key.pem", "secret", "0600")
     installed.run("dpkg", "-P", "nomad")
     wait_until(lambda: not installed.units("nomad-*"), 60, "no unit")
     left = installed.run("sh", "-c", "ls -d /var/lib/nomad /etc/nomad.d /run/nomad 2>/dev/null; true")
     assert left.stdout == ""
+    assert "nomad" not in installed.run("sh", "-c", "nft list ruleset; ip link").stdout
 
 
 def test_the_guide_makes_a_cluster_with_tls(hosts, package):

@@ -33,6 +33,7 @@ CLUSTER_FILES = {
     "src/client/vault/": "test_vault.py",
     "src/client/volume/": "test_volumes.py",
     "src/consul/": "test_consul.py",
+    "src/dns/": "test_dns.py",
     "src/gossip/": "test_gossip.py",
     "src/helper/": "test_networks.py",
     "src/http/": "test_http.py",

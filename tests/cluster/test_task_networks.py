@@ -1,0 +1,219 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a task sees of its network: its name files, its holder, and the address of its services."""
+
+import json
+
+import dockerd
+import pytest
+from cluster import Agent, wait_until
+from conftest import drop
+from jobs import CONFIG, purge, ready, restart_hard, said, task, task_state
+from test_checks import wait_status
+from test_networks import driver_is_well, has_network
+
+SETTINGS = 'bridge_network_subnet_ipv6 = "fd0a::/64"\n meta {'
+GROUP = 'job "%s" {\n group "g" {\n %s\n }\n}'
+BRIDGE = 'network {\n mode = "bridge"\n port "http" { static = 7200 }\n}\n'
+SLEEP = "trap exit INT TERM; sleep 100000 & wait"
+SERVER = "echo hello >/tmp/index.html; trap exit TERM; httpd -f -p %d -h /tmp & wait"
+TEMPLATE = 'template {\n data = "DB=192.0.2.8"\n destination = "local/env"\n env = true\n}'
+NETWORKS = {
+    "named": {"cniVersion": "1.0.0", "dns": {"nameservers": ["10.7.0.53"], "search": ["cni.test"]}},
+    "old": {"cniVersion": "0.2.0"},
+}
+
+
+@pytest.fixture(scope="module")
+def agent():
+    host = dockerd.docker_host("tn")
+    host.run("sh", "-c", "echo 192.0.2.7 dbhost >>/etc/hosts")
+    host.write("/etc/resolv.conf", "nameserver 127.0.0.1\n")
+    for i, (name, own) in enumerate(NETWORKS.items()):
+        ipam = {"type": "host-local", "subnet": f"10.7.{i}.0/24"}
+        network = {"name": name, "type": "ptp", "ipam": ipam} | own
+        host.write(f"/opt/cni/config/{name}.conf", json.dumps(network))
+    agent = ready(Agent(host, args=[], config=CONFIG.replace("meta {", SETTINGS)).start())
+    wait_until(lambda: driver_is_well(agent, "docker") and has_network(agent, "cni/old"))
+    yield agent
+    drop(host)
+
+
+def container(name, script=SLEEP, config="", more=""):
+    text = task(name, "docker", script, more)
+    return text.replace("config {", f'config {{\n image = "box:1"\n {config}\n')
+
+
+def run(agent, name, *parts):
+    agent.run_job(GROUP % (name, "\n".join(parts)))
+    (alloc,) = agent.wait_allocs(name)
+
+    def all_run():
+        whole = agent.get(f"/v1/allocation/{alloc['ID']}")
+        return all(s["State"] == "running" for s in whole["TaskStates"].values()) and whole
+
+    return wait_until(all_run, what="all tasks")
+
+
+def sh(agent, alloc, name, script):
+    return agent.cli("alloc", "exec", "-task", name, alloc["ID"], "/bin/sh", "-c", script).stdout
+
+
+def seen_by_process(agent, alloc, name, path):
+    """A session of raw_exec has mounts of its own, so this looks through the task's process."""
+    (unit,) = agent.host.units(f"nomad-{alloc['ID'].replace('-', '')}-{name}-*.service")
+    pid = agent.host.unit(unit, "MainPID")["MainPID"]
+    return agent.host.run("nsenter", f"-t{pid}", "-m", "cat", path).stdout
+
+
+def test_each_task_resolves_its_own_name_and_the_machines_entries(agent):
+    first = container("first", config='extra_hosts = ["db:${DB}"]', more=TEMPLATE)
+    second = container("second", config='extra_hosts = ["six:fd00::6"]\n dns_options = ["ndots:3"]')
+    processes = [task(driver, driver, SLEEP) for driver in ("exec", "raw_exec")]
+    alloc = run(agent, "names", BRIDGE, first, second, *processes)
+    address = alloc["NetworkStatus"]["Address"]
+    for name in "first", "second", "exec", "raw_exec":
+        assert address in sh(agent, alloc, name, "hostname -i").split(), name
+        assert "192.0.2.7 dbhost\n" in sh(agent, alloc, name, "cat /etc/hosts"), name
+    hosts = sh(agent, alloc, "first", "cat /etc/hosts")
+    assert "192.0.2.8 db\n" in hosts and agent.host.name not in hosts
+    files = sh(agent, alloc, "second", "cat /etc/hosts /etc/resolv.conf")
+    assert "fd00::6 six\n" in files and files.endswith("nameserver 172.26.64.1\noptions ndots:3\n")
+    purge(agent, "names")
+
+
+@pytest.mark.parametrize("link", [False, True], ids=["file", "link"])
+def test_tasks_keep_their_files_when_the_machines_are_replaced(agent, link):
+    if link:
+        script = "mkdir /run/dhcp; mv /etc/resolv.conf /run/dhcp; ln -s /run/dhcp/resolv.conf /etc"
+        agent.host.run("sh", "-ec", script)
+    drivers = ["exec", "raw_exec"]
+    alloc = run(agent, "kept", BRIDGE, *(task(driver, driver, SLEEP) for driver in drivers))
+    agent.stop()
+    agent.host.run("sed", "-i", "--follow-symlinks", "s/a/a/", "/etc/resolv.conf", "/etc/hosts")
+    own = {"/etc/resolv.conf": "172.26.64.1", "/etc/hosts": alloc["NetworkStatus"]["Address"]}
+    for path, text in own.items():
+        assert text in seen_by_process(agent, alloc, "exec", path)
+        wait_until(lambda: text in seen_by_process(agent, alloc, "raw_exec", path), what=path)
+        assert text not in agent.host.read(path)
+    purge(ready(agent.start()), "kept")
+
+
+def test_a_dns_block_leaves_the_machines_hosts_in_place(agent):
+    network = 'network {\n dns { servers = ["10.0.0.53"] }\n}'
+    alloc = run(agent, "dns", network, task("t", "exec", SLEEP))
+    assert sh(agent, alloc, "t", "cat /etc/hosts") == agent.host.read("/etc/hosts")
+    purge(agent, "dns")
+
+
+def test_a_cni_result_names_the_servers_or_the_task_is_warned(agent):
+    named, old = (
+        run(agent, name, f'network {{ mode = "cni/{name}" }}', task("t", "exec", SLEEP))
+        for name in NETWORKS
+    )
+    assert named["NetworkStatus"]["DNS"]["Servers"] == ["10.7.0.53"]
+    assert old["NetworkStatus"]["Address"] == "10.7.1.2" and said(agent, old, "no name server")
+    restart_hard(agent)
+    agent.cli("alloc", "restart", named["ID"])
+    wait_until(lambda: len(said(agent, named, "Task started")) == 2)
+    resolv_conf = sh(agent, named, "t", "cat /etc/resolv.conf")
+    assert resolv_conf == "nameserver 10.7.0.53\nsearch cni.test\n"
+    purge(agent, *NETWORKS)
+
+
+def holder_id(agent, alloc):
+    found = dockerd.api(agent.host, f"/containers/nomad_init_{alloc['ID']}/json")
+    return found.get("State", {}).get("Running") and found["Id"]
+
+
+def kill_holder(agent, alloc):
+    before = holder_id(agent, alloc)
+    dockerd.api(agent.host, f"/containers/{before}/kill", "POST")
+    return before
+
+
+def wait_for_page(agent, url="http://127.0.0.1:7200/"):
+    wait_until(lambda: agent.host.run("curl", "-sS", "-m2", url).stdout == "hello\n", what=url)
+
+
+def test_a_new_holder_enters_the_network_and_no_task_notices(agent):
+    alloc = run(agent, "held", BRIDGE, container("t", SERVER % 7200), task("beside", "exec", SLEEP))
+    for is_agent_stopped in False, True:
+        if is_agent_stopped:
+            agent.stop()
+        before = kill_holder(agent, alloc)
+        if is_agent_stopped:
+            ready(agent.start())
+        wait_until(lambda: holder_id(agent, alloc) not in (None, False, before), what="a holder")
+    agent.cli("alloc", "restart", "-task", "t", alloc["ID"])
+    wait_until(lambda: len(said(agent, alloc, "Task started")) == 2)
+    wait_for_page(agent)
+    assert sh(agent, alloc, "beside", "curl -s localhost:7200") == "hello\n"
+    assert alloc["NetworkStatus"]["Address"] in sh(agent, alloc, "t", "hostname -i")
+    assert task_state(agent, alloc, "beside")["Restarts"] == 0
+
+
+def test_the_network_moves_if_the_new_holder_cannot_enter_it(agent):
+    (alloc,) = agent.allocs("held")
+    agent.host.run("umount", "--lazy", f"/run/nomad/netns/{alloc['ID']}")
+    kill_holder(agent, alloc)
+    wait_until(lambda: len(said(agent, alloc, "Task started", "beside")) == 2)
+    wait_for_page(agent)
+    assert sh(agent, alloc, "beside", "curl -s localhost:7200") == "hello\n"
+    purge(agent, "held")
+
+
+def test_an_allocation_that_waits_for_dockerd_can_be_stopped(agent):
+    alloc = run(agent, "waits", BRIDGE, container("t"))
+    pid = dockerd.api(agent.host, f"/containers/{holder_id(agent, alloc)}/json")["State"]["Pid"]
+    agent.host.run("systemctl", "stop", "dockerd")
+    agent.host.run("kill", "-KILL", str(pid))
+    agent.cli("job", "stop", "-detach", "waits")
+    dockerd.start_dockerd(agent.host)
+    agent.wait_allocs("waits", "complete")
+    purge(agent, "waits")
+    wait_until(lambda: not dockerd.containers(agent.host) and driver_is_well(agent, "docker"))
+
+
+def service(name, mode, more=""):
+    return f"""service {{
+      name = "{name}"
+      provider = "nomad"
+      port = "http"
+      address_mode = "{mode}"
+      {more}
+    }}
+    """
+
+
+def registered(agent, name):
+    (found,) = wait_until(lambda: agent.get(f"/v1/service/{name}"), what=name)
+    return found["Address"], found["Port"]
+
+
+def test_services_of_containers_get_the_address_of_their_driver(agent):
+    subnets = [{"Subnet": "10.8.0.0/24"}, {"Subnet": "fd08::/64"}]
+    body = {"Name": "backend", "EnableIPv6": True, "IPAM": {"Config": subnets}}
+    dockerd.api(agent.host, "/networks/create", "POST", body)
+    check = 'check {\n name = "http"\n type = "http"\n path = "/"\n address_mode = "driver"\n'
+    check += 'interval = "1s"\n timeout = "1s"\n}'
+    backend = 'network_mode = "backend"\n ipv4_address = "10.8.0.%d"\n ipv6_address = "fd08::%d"\n'
+    both = service("auto", "auto") + service("in", "driver")
+    alloc = run(
+        agent,
+        "own",
+        'network {\n port "http" { to = 80 }\n}',
+        container("named", SERVER % 80, backend % (5, 5), service("named", "auto", check)),
+        container(
+            "six", SLEEP, backend % (6, 6) + "advertise_ipv6_address = true", service("six", "auto")
+        ),
+        container("plain", SLEEP, "port_map { http = 81 }", both),
+    )
+    (port,) = alloc["AllocatedResources"]["Shared"]["Ports"]
+    inside = dockerd.inspect(agent.host, alloc, "plain")["NetworkSettings"]["Networks"]["bridge"]
+    wanted = {"named": ("10.8.0.5", 80), "six": ("fd08::6", 80), "in": (inside["IPAddress"], 81)}
+    wanted["auto"] = port["HostIP"], port["Value"]
+    assert {name: registered(agent, name) for name in wanted} == wanted
+    restart_hard(agent)
+    wait_status(agent, alloc, http="success")
+    assert {name: registered(agent, name) for name in wanted} == wanted
+    purge(agent, "own")
