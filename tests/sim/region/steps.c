@@ -2,10 +2,12 @@
 /* The client's steps, each of which fails now and then, at its begin or when it is undone. */
 #include <errno.h>
 
+#include "client/alloc/alloc_holder.h"
+#include "client/task/task_address.h"
 #include "client/node/client_internal.h"
 #include "tests/sim/region/region.h"
 
-enum { ROWS_MAX = 18 };
+enum { ROWS_MAX = 20 };
 
 static struct step tables[2][ROWS_MAX]; /* tasks, allocations */
 static const struct step *faulty[2][ROWS_MAX + 1];
@@ -46,7 +48,9 @@ static int undo(size_t which, size_t row, void *of, struct err *err)
 #define EIGHT(F, t) F(t, 0) F(t, 1) F(t, 2) F(t, 3) F(t, 4) F(t, 5) F(t, 6) F(t, 7)
 #define ROWS(F, t)                                                                                 \
     EIGHT(F, t)                                                                                    \
-    F(t, 8) F(t, 9) F(t, 10) F(t, 11) F(t, 12) F(t, 13) F(t, 14) F(t, 15) F(t, 16) F(t, 17)
+    F(t, 8)                                                                                        \
+    F(t, 9)                                                                                        \
+    F(t, 10) F(t, 11) F(t, 12) F(t, 13) F(t, 14) F(t, 15) F(t, 16) F(t, 17) F(t, 18) F(t, 19)
 ROWS(ROW, 0)
 ROWS(ROW, 1)
 
@@ -63,7 +67,8 @@ static const struct {
  * a new one changes all histories, and the seeds in seeds.txt must then be searched again. */
 static bool is_spared(const struct step *s)
 {
-    return s == &step_volumes || s == &step_allocation || s == &step_alloc_ports || s == &step_user;
+    return s == &step_volumes || s == &step_allocation || s == &step_alloc_ports ||
+           s == &step_user || s == &step_holder || s == &step_address;
 }
 
 void steps_let_fail(struct client_env *env)
