@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* docker: a container, beside which nomad-docker runs as the task's unit (drivers/docker/). */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <signal.h>
 
@@ -49,8 +50,19 @@ static void set_bridge(struct engine *e, struct arena *a, struct driver_info *re
     struct val bridge = ask(e, a, "/networks/bridge", NULL);
     const struct val *ipam = val_get(bridge, str_of("IPAM")),
                      *config = ipam ? val_get(*ipam, str_of("Config")) : NULL;
-    if (config && config->type == VAL_LIST && config->list.n > 0)
-        set(a, ret, "driver.docker.bridge_ip", val_text_at(config->list.items[0], "Gateway"));
+    if (!config || config->type != VAL_LIST || config->list.n == 0)
+        return;
+    const char *gateway = val_text_at(config->list.items[0], "Gateway");
+    const char *subnet = nonull(val_text_at(config->list.items[0], "Subnet"));
+    const char *base = arena_strndup(a, subnet, strcspn(subnet, "/"));
+    struct in_addr first;
+    char text[INET_ADDRSTRLEN];
+    /* During its first run, dockerd does not say that it has taken the subnet's first address. */
+    if (isempty(gateway) && inet_pton(AF_INET, nonull(base), &first) == 1) {
+        first.s_addr = htonl(ntohl(first.s_addr) + 1);
+        gateway = arena_strdup(a, inet_ntop(AF_INET, &first, text, sizeof(text)));
+    }
+    set(a, ret, "driver.docker.bridge_ip", gateway);
 }
 
 static const struct docker_options *options(const struct driver_host *h)
@@ -213,6 +225,13 @@ static int add_volumes(const struct driver_task *t, struct arena *a, struct dock
     return r;
 }
 
+static bool always_restarts(const struct driver_task *t)
+{
+    const struct job *j = t->alloc->job;
+    return j && (j->type == JOB_SERVICE || j->type == JOB_SYSTEM) &&
+           (!t->task->lifecycle || t->task->lifecycle->sidecar);
+}
+
 static int translate(const struct driver_host *h, const struct driver_task *t, const void *config,
                      struct arena *a, struct driver_unit *ret, struct err *err)
 {
@@ -231,6 +250,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                              .ns = t->alloc->ns,
                              .access_dir = isempty(c->load) ? access_dir(h, a) : "",
                              .advertise_ipv6 = c->advertise_ipv6_address,
+                             .restarts = always_restarts(t),
                              .tty = c->tty,
                              .no_logs = options(h)->disable_log_collection,
                              .keep = !options(h)->gc.container};
@@ -277,6 +297,7 @@ static int hold_network(const struct driver_host *h, const struct driver_task *t
                              .unit = t->unit,
                              .alloc = arena_strdup(a, UUID_Z(&t->alloc->id)),
                              .run_dir = h->run_dir,
+                             .restarts = true,
                              .no_logs = true};
     int r = find_dockerd(h, a, &o.socket, err);
     o.create = docker_holder_request(h, t, config, a);

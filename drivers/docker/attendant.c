@@ -27,6 +27,8 @@
 #define PING_TIMEOUT (10 * NSEC_SEC)
 #define REMOVE_TIMEOUT (2 * NSEC_MIN) /* many at once take long */
 #define GRACE (2 * NSEC_MIN)          /* for one that went away */
+/* While dockerd is awaited, a container that has ended counts as running and keeps its services. */
+#define SHORT_GRACE (10 * NSEC_SEC)
 #define RETRY_MS 250
 #define RESTART_TIME NSEC_SEC /* a dockerd that tells of an end sooner was not restarted */
 
@@ -420,7 +422,7 @@ static struct container *look(struct attendant *t, struct arena *a)
 {
     struct err err = {0};
     struct container *c = NULL;
-    nsec_t until = now_mono() + GRACE;
+    nsec_t until = now_mono() + (t->ended && t->order->restarts ? SHORT_GRACE : GRACE);
     int r;
     while (comes_back(r = container_get(&t->e, a, t->id, &c, &err), until))
         t->away = true;
@@ -428,7 +430,7 @@ static struct container *look(struct attendant *t, struct arena *a)
         char text[ERR_TEXT_MAX];
         snprintf(text, sizeof(text), "%s, how the container ended is not known: %.900s",
                  engine_is_away(r) ? "dockerd is away" : "the container is gone", err.text);
-        report_why(r, text);
+        report_why(engine_is_away(r) ? -ECONNABORTED : r, text);
         _exit(EXIT_FAILURE);
     }
     return c;

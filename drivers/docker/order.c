@@ -26,6 +26,7 @@ static const struct field fields[] = {
     F(17, ns, "ns", NULL, FT_STR, CHG_NONE),
     F(18, access_dir, "access_dir", NULL, FT_STR, CHG_NONE),
     F(19, advertise_ipv6, "advertise_ipv6", NULL, FT_BOOL, CHG_NONE),
+    F(20, restarts, "restarts", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(docker_order_schema, "docker_order", fields);
 #undef S

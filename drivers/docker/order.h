@@ -29,6 +29,7 @@ struct docker_order {
     const char *ns, *access_dir;   /* for image_access.h; "": the image is not checked */
     const char *image, *image_dir; /* its name, and where its use is recorded: tidy.h */
     bool advertise_ipv6;
+    bool restarts;           /* The task is started again whatever its exit code is. */
     bool tty, no_logs, keep; /* keep: it stays when it has ended */
 };
 extern const struct schema docker_order_schema;

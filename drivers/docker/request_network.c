@@ -41,6 +41,10 @@ static int add_extra_host(const struct driver_task *t, const char *entry, struct
         streq(rest, "host-gateway") && t->driver
             ? nonull(smap_get(&t->driver->attributes, "driver.docker.bridge_ip"))
             : arena_strndup(a, rest + has_brackets, strlen(rest) - 2 * (size_t)has_brackets);
+    if (address && !*address && *rest && !has_brackets)
+        return err_set(err, -EIO,
+                       "extra_hosts: the address of dockerd's bridge is not known for \"%.200s\"",
+                       entry);
     if (address && inet_pton(AF_INET, address, &ip) != 1 && inet_pton(AF_INET6, address, &ip) != 1)
         return err_set(err, -EINVAL, "extra_hosts: \"%.200s\" is not of the form \"name:address\"",
                        entry);

@@ -12,7 +12,9 @@ enum {
     STALE_UPDATE_MS = 500,    /* After this time, a query gets the data of an earlier agent. */
     KEPT_MS = 10 * 60 * 1000, /* An entry stays this long after its last query. */
     KEPT_EMPTY_MS = 10000,    /* One without instances stays this long. */
-    SMALL_SERVICE = 256,      /* Larger services take turns with one response each. */
+    AGENT_RESTART_MS = 5000,  /* After this time without an agent, no query waits for one. */
+    UNUSED_SHARE = 10,   /* Entries without instances displace others only up to this fraction. */
+    SMALL_SERVICE = 256, /* Larger services take turns with one response each. */
 };
 
 struct entry {
@@ -85,14 +87,15 @@ static void on_timer(void *entry)
     loop_timer_start(e->timer, on_timer, age < kept ? kept - age : kept);
 }
 
-static struct entry *entry_get(struct dns_responder *d, const char *ns, const char *name)
+static struct entry *entry_get(struct dns_responder *d, const char *ns, const char *name,
+                               bool may_create)
 {
     char key[sizeof(((struct entry *)NULL)->key)];
     if (strlen(ns) > LDNS_MAX_LABELLEN || strlen(name) > LDNS_MAX_LABELLEN)
         return NULL;
     const char *end = stpcpy(stpcpy(stpcpy(key, ns), "\n"), name);
     struct entry *e = map_get(&d->services, str_n(key, (size_t)(end - key)));
-    if (e)
+    if (e || !may_create)
         return e;
     e = calloc(1, sizeof(*e));
     if (!e)
@@ -110,19 +113,26 @@ static struct entry *entry_get(struct dns_responder *d, const char *ns, const ch
     return NULL;
 }
 
-/* Refusing new names would let one task shut out all others. Without an agent, an entry with data
- * could not be fetched again, so only those without data make room. */
+/* Refusing new names would let one task shut out all others. But names that it makes up should not
+ * displace real services, which cannot be fetched again while the agent or the servers are away. */
 static void evict(struct dns_responder *d)
 {
+    struct entry *oldest_unused = NULL;
+    size_t unused = 0;
     if (d->services.n <= DNS_SERVICES_MAX)
         return;
     list_for_each (it, &d->services_lru) {
         struct entry *e = list_item(it, struct entry, node);
-        if (d->agent.stream || !e->service) {
-            entry_free(e);
-            return;
-        }
+        if (e->service && e->service->members.n)
+            continue;
+        oldest_unused = oldest_unused ?: e;
+        if (++unused > DNS_SERVICES_MAX / UNUSED_SHARE)
+            break;
     }
+    if (unused > DNS_SERVICES_MAX / UNUSED_SHARE)
+        entry_free(oldest_unused);
+    else if (d->agent.stream)
+        entry_free(list_item(d->services_lru.next, struct entry, node));
 }
 
 static void subscribe(struct entry *e)
@@ -135,10 +145,13 @@ static void subscribe(struct entry *e)
 
 void dns_catalog_find(struct dns_responder *d, struct dns_request *r)
 {
-    struct entry *e =
-        r->name.kind == DNS_NAME_SERVICE ? entry_get(d, r->name.ns, r->name.service) : NULL;
+    const bool expects_agent =
+        d->agent.stream ||
+        (!d->is_complete && uv_now(d->loop) - d->alone_since_ms < AGENT_RESTART_MS);
+    const bool is_service = r->name.kind == DNS_NAME_SERVICE;
+    struct entry *e = is_service ? entry_get(d, r->name.ns, r->name.service, expects_agent) : NULL;
     if (!e || e->n_waiting >= WAITING_MAX) {
-        r->found(r, NULL);
+        r->found(r, !e && !expects_agent && d->is_complete ? &(struct dns_service){0} : NULL);
         return;
     }
     e->queried_ms = uv_now(d->loop);
@@ -159,7 +172,7 @@ void dns_catalog_find(struct dns_responder *d, struct dns_request *r)
 void dns_catalog_update(struct dns_responder *d, const struct dns_control *update)
 {
     struct dns_service *s = dns_service_new(&update->instances, (uint64_t)jitter(INT64_MAX));
-    struct entry *e = s ? entry_get(d, nonull(update->ns), nonull(update->service)) : NULL;
+    struct entry *e = s ? entry_get(d, nonull(update->ns), nonull(update->service), true) : NULL;
     if (!e) {
         dns_service_free(s);
         return;
@@ -170,6 +183,16 @@ void dns_catalog_update(struct dns_responder *d, const struct dns_control *updat
     schedule_turn(e);
     loop_timer_start(e->timer, on_timer, KEPT_EMPTY_MS);
     evict(d);
+}
+
+void dns_catalog_discard(struct dns_responder *d)
+{
+    d->is_complete = false;
+    list_for_each_safe (it, &d->services_lru) { /* No query waits for such an entry. */
+        struct entry *e = list_item(it, struct entry, node);
+        if (!e->is_subscribed)
+            entry_free(e);
+    }
 }
 
 void dns_catalog_resubscribe(struct dns_responder *d)
@@ -193,4 +216,6 @@ void dns_catalog_save(const struct dns_responder *d, struct buf *out)
                                                      .instances = e->service->members},
                                out);
     }
+    if (d->is_complete)
+        dns_control_encode(&(struct dns_control){.verb = DNS_COMPLETE}, out);
 }

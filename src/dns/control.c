@@ -24,11 +24,10 @@ static const struct field instance_fields[] = {
 static SCHEMA(instance_schema, "DNSInstance", instance_fields);
 #undef S
 
-static const char *const verbs[] = {[DNS_CONFIGURE] = "configure",
-                                    [DNS_LISTENING] = "listening",
-                                    [DNS_SUBSCRIBE] = "subscribe",
-                                    [DNS_UNSUBSCRIBE] = "unsubscribe",
-                                    [DNS_UPDATE] = "update"};
+static const char *const verbs[] = {
+    [DNS_CONFIGURE] = "configure",     [DNS_LISTENING] = "listening", [DNS_SUBSCRIBE] = "subscribe",
+    [DNS_UNSUBSCRIBE] = "unsubscribe", [DNS_UPDATE] = "update",       [DNS_DISCARD] = "discard",
+    [DNS_COMPLETE] = "complete"};
 static const struct enum_def verb_texts = {verbs, ARRAY_LEN(verbs)};
 
 #define S struct dns_control

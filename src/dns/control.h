@@ -19,6 +19,8 @@ enum dns_verb {
     DNS_SUBSCRIBE,   /* The responder wants an update of a service now and after each change. */
     DNS_UNSUBSCRIBE, /* It no longer wants them. */
     DNS_UPDATE,      /* The agent sends the instances of a service that may be called. */
+    DNS_DISCARD,     /* The servers answer, so the responder drops what it has not subscribed to. */
+    DNS_COMPLETE,    /* The stopping agent has sent all services, so no others exist. */
 };
 
 struct dns_endpoint {

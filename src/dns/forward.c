@@ -9,9 +9,10 @@
 #include "dns/upstream.h"
 
 enum {
-    FORWARDED_MAX = 500,
-    SERVERS_MAX = 3,       /* The C library reads no more. */
-    NEXT_SERVER_MS = 2000, /* A silent server can still answer after that. */
+    FORWARDED_MAX = 4096,
+    NEXT_SERVER_MS = 2000,  /* A silent server can still answer after that. */
+    SILENT_SERVER_MS = 200, /* It gets only this much if the next one has recently overtaken it. */
+    SILENT_MEMORY_MS = 30000,
     LAST_SERVER_MS = 5000,
     RESOLV_CONF_MAX = 1 << 16,
 };
@@ -32,8 +33,9 @@ struct forward {
     struct buf query;
     struct buf failure; /* This is the last response that had an error of the server. */
     struct loop_timer *timer;
-    struct attempt attempts[SERVERS_MAX];
+    struct attempt attempts[DNS_SERVERS_MAX];
     size_t n_servers, n_started;
+    uint64_t next_server_ms;
 };
 
 static void attempt_close(struct attempt *a)
@@ -71,13 +73,38 @@ static void attempt_fail(struct attempt *a)
     try_next_server(a->forward);
 }
 
+/* A response with an error may lack the question (RFC 5452, 9.1). */
+static bool is_response_to(struct str response, struct str query)
+{
+    size_t end = LDNS_HEADER_SIZE;
+    if (response.n < LDNS_HEADER_SIZE || !LDNS_QR_WIRE(response.p) ||
+        LDNS_ID_WIRE(response.p) != LDNS_ID_WIRE(query.p))
+        return false;
+    if (LDNS_QDCOUNT(response.p) == 0)
+        return LDNS_RCODE_WIRE(response.p) != LDNS_RCODE_NOERROR || LDNS_TC_WIRE(response.p);
+    end += strnlen(query.p + end, query.n - end) + 1;
+    return MIN(response.n, query.n) >= end + 4 &&
+           strncasecmp(response.p + LDNS_HEADER_SIZE, query.p + LDNS_HEADER_SIZE,
+                       end - LDNS_HEADER_SIZE) == 0 &&
+           memcmp(response.p + end, query.p + end, 4) == 0;
+}
+
+static void remember_silent_servers(const struct forward *f, const struct attempt *answered)
+{
+    uint64_t *until = f->responder->silent_until_ms;
+    until[answered - f->attempts] = 0;
+    for (const struct attempt *a = f->attempts; a < answered; a++)
+        if ((a->udp || a->tcp) && until[a - f->attempts] <= uv_now(f->responder->loop))
+            until[a - f->attempts] = uv_now(f->responder->loop) + SILENT_MEMORY_MS;
+}
+
 /* Returns false if the bytes are no response to the query. */
 static bool take_response(struct attempt *a, struct str response)
 {
     struct forward *f = a->forward;
-    if (response.n < LDNS_HEADER_SIZE || !LDNS_QR_WIRE(response.p) ||
-        LDNS_ID_WIRE(response.p) != LDNS_ID_WIRE(f->query.p))
+    if (!is_response_to(response, buf_str(&f->query)))
         return false;
+    remember_silent_servers(f, a);
     const int rcode = LDNS_RCODE_WIRE(response.p);
     a->udp = dns_upstream_release(a->udp, true);
     if (rcode != LDNS_RCODE_SERVFAIL && rcode != LDNS_RCODE_REFUSED &&
@@ -149,10 +176,14 @@ static void try_next_server(void *forward)
 {
     struct forward *f = forward;
     while (f->n_started < f->n_servers) {
+        const bool was_silent =
+            f->responder->silent_until_ms[f->n_started] > uv_now(f->responder->loop);
         struct attempt *a = &f->attempts[f->n_started++];
         const bool is_last = f->n_started == f->n_servers;
         loop_timer_start(f->timer, is_last ? on_timeout : try_next_server,
-                         is_last ? LAST_SERVER_MS : NEXT_SERVER_MS);
+                         is_last      ? LAST_SERVER_MS
+                         : was_silent ? SILENT_SERVER_MS
+                                      : f->next_server_ms);
         if (attempt_start(a))
             return;
         attempt_close(a);
@@ -193,6 +224,7 @@ static struct str read_resolv_conf(struct dns_responder *d)
         now.st_ctim.tv_nsec != last->st_ctim.tv_nsec) {
         cleanup_fd int fd = open(d->resolv_conf, O_RDONLY | O_CLOEXEC);
         buf_reset(text);
+        memset(d->silent_until_ms, 0, sizeof(d->silent_until_ms));
         (void)read_whole_fd(fd, RESOLV_CONF_MAX, text);
         *last = now;
     }
@@ -201,11 +233,15 @@ static struct str read_resolv_conf(struct dns_responder *d)
 
 static void read_servers(struct forward *f)
 {
-    struct str text = read_resolv_conf(f->responder), server = {0};
-    while (f->n_servers < SERVERS_MAX && resolv_conf_next_server(&text, &server))
+    const struct str file = read_resolv_conf(f->responder);
+    struct str text = file, server = {0};
+    while (f->n_servers < DNS_SERVERS_MAX && resolv_conf_next_server(&text, &server))
         add_server(f, server);
     if (!server.p) /* This is the default of the C library. */
         add_server(f, str_of("127.0.0.1"));
+    /* Tasks have the same timeout, within which they have only us to ask. */
+    f->next_server_ms = MIN(resolv_conf_timeout(file) * 1000 / MAX(f->n_servers, (size_t)1),
+                            (uint64_t)NEXT_SERVER_MS);
 }
 
 void dns_forward(struct dns_request *r, struct str query, dns_forwarded_cb cb)

@@ -76,7 +76,7 @@ static void on_readable(uv_poll_t *poll, int status unused_arg, int events unuse
 
 static int bind_udp(const struct dns_endpoint *at, struct err *err)
 {
-    static const int on = 1;
+    static const int on = 1, buffer_size = 1 << 20;
     struct sockaddr_storage address;
     int r = uv_ip4_addr(nonull(at->address), (int)at->port, (void *)&address);
     if (r < 0)
@@ -84,6 +84,7 @@ static int bind_udp(const struct dns_endpoint *at, struct err *err)
     cleanup_fd int fd =
         r < 0 ? -1 : socket(address.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd >= 0) {
+        (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer_size, sizeof(buffer_size));
         (void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on));
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
     }

@@ -134,9 +134,12 @@ static void on_message(struct dns_channel *agent, const struct dns_control *m)
 {
     if (m->verb == DNS_UPDATE)
         dns_catalog_update(&responder, m);
+    if (m->verb == DNS_DISCARD)
+        dns_catalog_discard(&responder);
+    responder.is_complete |= m->verb == DNS_COMPLETE;
     if (m->verb == DNS_CONFIGURE)
         configure(m);
-    if (m->verb == DNS_CONFIGURE && agent)
+    if ((m->verb == DNS_CONFIGURE || m->verb == DNS_DISCARD) && agent)
         save_state();
 }
 
@@ -158,6 +161,7 @@ static void on_agent_gone(struct dns_channel *agent unused_arg)
 {
     if (is_child)
         _exit(0);
+    responder.alone_since_ms = uv_now(responder.loop);
     save_state();
 }
 
@@ -210,6 +214,7 @@ int main(int argc, char **argv)
         log_error("dns", "no socket: nomad-dns.socket starts this program");
         return 1;
     }
+    responder.alone_since_ms = uv_now(responder.loop);
     restore_state();
     if (uv_signal_init(responder.loop, &sigterm) == 0)
         (void)uv_signal_start(&sigterm, on_sigterm, SIGTERM);

@@ -31,3 +31,19 @@ bool resolv_conf_next_server(struct str *text, struct str *ret)
     *ret = str_n(ret->p, n);
     return true;
 }
+
+unsigned resolv_conf_timeout(struct str text)
+{
+    static const char option[] = "timeout:";
+    unsigned seconds = 5;
+    for (struct str line; resolv_conf_next(&text, "options", &line);) {
+        const char *p = memmem(line.p, line.n, option, strlen(option));
+        if (!p)
+            continue;
+        seconds = 0;
+        for (p += strlen(option); p < line.p + line.n && *p >= '0' && *p <= '9' && seconds < 30;
+             p++)
+            seconds = 10 * seconds + (unsigned)(*p - '0');
+    }
+    return MAX(seconds, 1U);
+}

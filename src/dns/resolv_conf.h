@@ -8,3 +8,5 @@
 bool resolv_conf_next(struct str *text, const char *keyword, struct str *ret);
 /* Does the same for the address of the next name server. */
 bool resolv_conf_next_server(struct str *text, struct str *ret);
+/* Returns the seconds for which the C library waits for one server. */
+unsigned resolv_conf_timeout(struct str text);

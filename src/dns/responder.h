@@ -8,6 +8,8 @@
 #include "dns/zone.h"
 #include "net/timer.h"
 
+enum { DNS_SERVERS_MAX = 3 }; /* The C library reads no more from resolv.conf. */
+
 struct dns_responder {
     uv_loop_t *loop;
     struct net *net;
@@ -18,9 +20,12 @@ struct dns_responder {
     struct list listeners;
     struct map services;      /* It maps "NAMESPACE\nSERVICE" to an entry of catalog.c. */
     struct list services_lru; /* The first entry has not been queried for the longest time. */
-    struct list forwarded;    /* The first one is the oldest. */
+    bool is_complete; /* DNS_COMPLETE has come, and no agent has reached the servers since. */
+    uint64_t alone_since_ms; /* The last agent has gone then. */
+    struct list forwarded;   /* The first one is the oldest. */
     size_t n_forwarded;
-    struct list idle_upstreams; /* upstream.h */
+    struct list idle_upstreams;                /* upstream.h */
+    uint64_t silent_until_ms[DNS_SERVERS_MAX]; /* Those servers have been overtaken recently. */
     struct {
         struct buf text;
         struct stat file;
@@ -71,9 +76,11 @@ void dns_resolve(struct dns_request *r, struct str query);
  * not known or the name is no service's. The service is valid during that call. */
 void dns_catalog_find(struct dns_responder *d, struct dns_request *r);
 void dns_catalog_update(struct dns_responder *d, const struct dns_control *update);
+/* Serves DNS_DISCARD. */
+void dns_catalog_discard(struct dns_responder *d);
 /* Renews the subscriptions with an agent that has just connected. */
 void dns_catalog_resubscribe(struct dns_responder *d);
-/* Appends a DNS_UPDATE for each cached service. */
+/* Appends the messages that would restore the cache. */
 void dns_catalog_save(const struct dns_responder *d, struct buf *out);
 
 /* ---- forward.c ---- */

@@ -37,14 +37,18 @@ int bridge_ensure(struct networks *n, const struct helper_bridge *asked, struct 
     const struct helper_request record = {.verb = HELPER_KEEP, .bridge = (void *)asked};
     bool made = false;
     *b = (struct bridge){.asked = asked, .table = rules_table_of(asked->name)};
+    b->applied = map_get_or_create(&n->tables, asked->name, sizeof(*b->applied));
+    if (!b->applied || (!b->applied->a && !(b->applied->a = arena_new(0))))
+        return -ENOMEM;
     int r = subnet_parse(asked->subnet, asked->subnet6, &b->subnet, err);
     if (r == 0 && !if_nametoindex(asked->name))
         r = check_routes(n, &b->subnet, err);
     if (r == 0)
-        r = desired_save(n->dir, DESIRED_BRIDGE, &record, err);
+        r = desired_save(n->dir, desired_name_of_bridge(asked->name).z, &record, err);
     if (r == 0)
         r = links_bridge(n->host, asked->name, &b->subnet, &b->index, &made, err);
     if (made) {
+        links_remove_orphans(n->host);
         forwarding_ignore_routers(asked->name);
         nft_forget(n->nft); /* The networks' links have lost the bridge. */
         n->epoch++;
@@ -52,29 +56,34 @@ int bridge_ensure(struct networks *n, const struct helper_bridge *asked, struct 
     return r;
 }
 
-static bool table_has_rules(struct networks *n, const struct bridge *b)
+/* The handles of the table and of some rules change whenever somebody replaces them. */
+static uint64_t hash_handles(struct networks *n, const struct bridge *b)
 {
     char command[sizeof(b->table.z) + 32];
     snprintf(command, sizeof(command), "list chain inet %s mapped", b->table.z);
-    return nft_run(n->nft, command, NULL) == 0 && strstr(nft_output(n->nft), "dnat");
+    const char *rules = nft_run_with_handles(n->nft, command, NULL) == 0 ? nft_output(n->nft) : "";
+    return hash_bytes(rules, strlen(rules), nft_table_handle(n->nft, b->table.z));
 }
 
 static int apply_rules(struct networks *n, const struct bridge *b, struct buf *rules,
                        struct err *err)
 {
-    if (str_eq(buf_str(rules), buf_str(&n->rules)) && n->table_state == nft_state(n->nft))
-        return 0;
+    struct applied_table *t = b->applied;
     /* A change by somebody else during this function has to be noticed by the next call. */
     const uint64_t state = nft_state(n->nft);
-    n->rules_were_lost |= !table_has_rules(n, b);
+    if (str_eq(buf_str(rules), buf_str(&t->rules)) && t->state == state)
+        return 0;
+    t->was_replaced |= hash_handles(n, b) != t->handles;
     const int r = networks_run_nft(n, rules, err);
     if (r < 0)
         return r;
-    arena_reset(n->a);
-    n->obstacles = (struct strs){0};
-    doors_open(n->nft, b->asked->name, n->a, &n->obstacles);
-    buf_swap(&n->rules, rules);
-    n->table_state = state;
+    t->handles = hash_handles(n, b);
+    t->was_replaced |= nft_state(n->nft) != state;
+    arena_reset(t->a);
+    t->obstacles = (struct strs){0};
+    doors_open(n->nft, b->asked->name, t->a, &t->obstacles);
+    buf_swap(&t->rules, rules);
+    t->state = state;
     return 0;
 }
 
@@ -82,18 +91,19 @@ int bridge_ensure_table(struct networks *n, const struct bridge *b, bool check_i
                         struct err *err)
 {
     const struct helper_bridge *asked = b->asked;
-    char key[sizeof(n->table_key)];
+    char key[sizeof(b->applied->key)];
     snprintf(key, sizeof(key), "%s %s %s %s", asked->name, asked->subnet, nonull(asked->subnet6),
              nonull(asked->source_ports));
-    if (!check_interfaces && streq(key, n->table_key) && n->table_state == nft_state(n->nft))
+    if (!check_interfaces && streq(key, b->applied->key) && b->applied->state == nft_state(n->nft))
         return 0;
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf rules = {0};
     struct rules_closure closure;
-    *n->table_key = '\0';
-    int r = a ? desired_write(n->dir, DESIRED_TABLE, (struct str){0}, err) : -ENOMEM;
+    *b->applied->key = '\0';
+    int r = a ? desired_write(n->dir, desired_name_of_table(asked->name).z, (struct str){0}, err)
+              : -ENOMEM;
     if (r == 0)
-        r = forwarding_plan(n->dir, asked->name, b->subnet.bits6, a, &closure, err);
+        r = forwarding_plan(n->dir, b->subnet.bits6, a, &closure, err);
     if (r < 0)
         return r;
     rules_print(asked, &b->subnet, &closure, &rules);
@@ -103,7 +113,7 @@ int bridge_ensure_table(struct networks *n, const struct bridge *b, bool check_i
     if (r == 0)
         r = forwarding_enable(&closure, asked->name, b->subnet.bits6, err);
     if (r == 0)
-        memcpy(n->table_key, key, sizeof(key));
+        memcpy(b->applied->key, key, sizeof(key));
     return r;
 }
 
@@ -178,7 +188,7 @@ int networks_keep(struct networks *n, const struct helper_request *q, struct are
 int networks_redirect_dns(struct networks *n, const struct helper_request *q, struct err *err)
 {
     cleanup_buf struct buf rules = {0};
-    rules_print_dns(q, &rules);
+    rules_print_dns(q, desired_exists(n->dir, DESIRED_DNS_NAT), &rules);
     const int r = networks_run_nft(n, &rules, err);
     if (r == 0 && q->dns_addresses.n)
         return desired_save(n->dir, DESIRED_DNS, q, err);
@@ -187,23 +197,59 @@ int networks_redirect_dns(struct networks *n, const struct helper_request *q, st
     return r;
 }
 
-int bridge_remove(struct networks *n, const struct helper_bridge *asked, struct err *err)
+int networks_restore_dns(struct networks *n, struct err *err)
 {
-    static const char *const families[] = {"bridge", "inet"};
-    const struct rules_table table = rules_table_of(asked->name);
-    desired_remove(n->dir, DESIRED_TABLE);
-    forwarding_end(n->dir);
-    doors_close(n->nft, asked->name);
-    *n->table_key = '\0';
-    buf_reset(&n->rules);
-    int r = links_remove_bridge(n->host, asked->name, err);
-    for (size_t i = 0; r == 0 && i < ARRAY_LEN(families); i++) {
-        char command[sizeof(table.z) + 32];
-        snprintf(command, sizeof(command), "delete table %s %s", families[i], table.z);
-        r = nft_run(n->nft, command, err);
-        r = r == -ENOENT || i == 0 ? 0 : r; /* The kernel may lack the bridge family. */
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct helper_request *q = a ? desired_load(n->dir, DESIRED_DNS, a) : NULL;
+    cleanup_buf struct buf rules = {.failed = !a};
+    rules_print_dns(q ?: &(struct helper_request){0}, desired_exists(n->dir, DESIRED_DNS_NAT),
+                    &rules);
+    return networks_run_nft(n, &rules, err);
+}
+
+int bridge_remove_table(struct networks *n, const char *table, struct err *err)
+{
+    char command[sizeof(struct rules_table) + 32];
+    snprintf(command, sizeof(command), "delete table bridge %s", table);
+    (void)nft_run(n->nft, command, NULL); /* It exists only with IPv6. */
+    snprintf(command, sizeof(command), "delete table inet %s", table);
+    const int r = nft_run(n->nft, command, err);
+    return r == -ENOENT ? 0 : r;
+}
+
+void bridges_forget(struct networks *n)
+{
+    const struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&n->tables, &i));) {
+        struct applied_table *t = slot->value;
+        buf_free(&t->rules);
+        arena_free(t->a);
     }
-    if (r == 0)
-        desired_remove(n->dir, DESIRED_BRIDGE);
+    map_free_with_values(&n->tables);
+}
+
+int bridges_remove(struct networks *n, const struct helper_bridge *also, struct err *err)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct objs all = {0};
+    bool six = false;
+    int r = 0;
+    if (!a || desired_bridges(n->dir, a, &all) < 0 || (also && objs_add(a, &all, (void *)also) < 0))
+        return -ENOMEM;
+    OBJS_FOR (const struct helper_bridge, b, all)
+        six |= !isempty(b->subnet6);
+    forwarding_end(n->dir, six);
+    bridges_forget(n);
+    OBJS_FOR (const struct helper_bridge, b, all) {
+        desired_remove(n->dir, desired_name_of_table(b->name).z);
+        desired_remove(n->dir, desired_name_of_bridge(b->name).z);
+        doors_close(n->nft, b->name);
+        if (bridge_remove_table(n, rules_table_of(b->name).z, err) < 0 ||
+            links_remove_bridge(n->host, b->name, err) < 0)
+            r = -EIO;
+    }
+    links_remove_orphans(n->host);
+    desired_remove(n->dir, DESIRED_DNS_NAT);
+    (void)rmdir(n->dir);
     return r;
 }

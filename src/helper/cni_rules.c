@@ -114,15 +114,17 @@ static bool note_present(struct map *present, struct str table, struct str item,
     return is_present;
 }
 
-/* The plugins put jumps to shared chains before other rules. */
+/* The plugins put jumps to shared chains before other rules. A mapping goes there too, because a
+ * saved rule set may have brought back that of the port's earlier owner. */
 static void add_rule(const struct rule *r, struct map *present, struct buf *out)
 {
     const struct str chains[] = {r->chain, r->target};
+    const bool is_first = (is_shared(r->target) && !is_private(r->chain)) ||
+                          (is_shared(r->chain) && is_private(r->target));
     for (size_t i = 0; i < ARRAY_LEN(chains); i++)
         if (str_has_prefix(chains[i], PREFIX) && !note_present(present, r->table, chains[i], out))
             buf_printf(out, "-N " STR_FMT "\n", STR_ARG(chains[i]));
-    buf_printf(out, "-%c%.*s\n", is_shared(r->target) && !is_private(r->chain) ? 'I' : 'A',
-               (int)r->line.n - 2, r->line.p + 2);
+    buf_printf(out, "-%c%.*s\n", is_first ? 'I' : 'A', (int)r->line.n - 2, r->line.p + 2);
 }
 
 void cni_rules_missing(struct str wanted, struct str present, struct buf *out)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -16,6 +17,42 @@ struct desired_name desired_name_of(const struct uuid *alloc)
     struct desired_name name;
     snprintf(name.z, sizeof(name.z), "%s.ports", UUID_Z(alloc));
     return name;
+}
+
+struct desired_name desired_name_of_bridge(const char *bridge)
+{
+    struct desired_name name;
+    snprintf(name.z, sizeof(name.z), ".bridge-%s", bridge);
+    return name;
+}
+
+struct desired_name desired_name_of_table(const char *bridge)
+{
+    struct desired_name name;
+    snprintf(name.z, sizeof(name.z), ".table-%s", bridge);
+    return name;
+}
+
+int desired_bridges(const char *dir, struct arena *a, struct objs *ret)
+{
+    char pattern[PATH_MAX];
+    glob_t files;
+    int r = 0;
+    snprintf(pattern, sizeof(pattern), "%s/%s", dir, desired_name_of_bridge("*").z);
+    if (glob(pattern, 0, NULL, &files) != 0)
+        return 0;
+    for (size_t i = 0; r == 0 && i < files.gl_pathc; i++) {
+        const struct helper_request *q = desired_load(dir, strrchr(files.gl_pathv[i], '/') + 1, a);
+        r = q && q->bridge ? objs_add(a, ret, q->bridge) : 0;
+    }
+    globfree(&files);
+    return r;
+}
+
+bool desired_exists(const char *dir, const char *name)
+{
+    cleanup_buf struct buf content = {0};
+    return desired_read(dir, name, &content);
 }
 
 bool desired_read(const char *dir, const char *name, struct buf *out)

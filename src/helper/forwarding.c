@@ -46,12 +46,6 @@ static bool is_globally_on(const struct family *f)
     return get(f, "all", "forwarding") == '1';
 }
 
-static bool has_mark(const char *dir, const char *name)
-{
-    cleanup_buf struct buf content = {0};
-    return desired_read(dir, name, &content);
-}
-
 static void free_interfaces(struct if_nameindex **all)
 {
     if (*all)
@@ -62,20 +56,20 @@ static void free_interfaces(struct if_nameindex **all)
 /* ---- single interfaces ---- */
 
 /* A rule cannot name an interface that has one of these characters. */
-static bool needs_forwarding(const char *name, const char *bridge)
+static bool needs_forwarding(const char *name, const struct strs *bridges)
 {
     char address[INET_ADDRSTRLEN];
-    return !streq(name, "lo") && !streq(name, bridge) && !link_name_address(name, address) &&
+    return !streq(name, "lo") && !strs_has(bridges, name) && !link_name_address(name, address) &&
            !has_prefix(name, "nmp") && !has_prefix(name, "nmq") && !strpbrk(name, "\"*\\");
 }
 
-/* `bridge` is NULL if no further interface is to be added. */
-static int plan_interfaces(const char *dir, const struct family *f, const char *bridge,
+/* `bridges` is NULL if no further interface is to be added. */
+static int plan_interfaces(const char *dir, const struct family *f, const struct strs *bridges,
                            struct arena *a, struct strs *ret, struct err *err)
 {
     cleanup_buf struct buf before = {0}, after = {0};
     const bool has_record = desired_read(dir, f->record, &before);
-    if (is_globally_on(f) || (!bridge && !has_record)) {
+    if (is_globally_on(f) || (!bridges && !has_record)) {
         desired_remove(dir, f->record);
         return 0;
     }
@@ -84,12 +78,13 @@ static int plan_interfaces(const char *dir, const struct family *f, const char *
         return err_errno(err, -errno, "cannot list the network interfaces");
     for (const struct if_nameindex *i = all; i->if_index; i++) {
         if (ranges_have(before.p, i->if_index) != 1 &&
-            (!bridge || !needs_forwarding(i->if_name, bridge) ||
+            (!bridges || !needs_forwarding(i->if_name, bridges) ||
              get(f, i->if_name, f->interface_setting) != '0'))
             continue;
         const char *name = arena_strdup(a, i->if_name);
         buf_printf(&after, "%s%u", after.n ? "," : "", i->if_index);
-        after.failed |= !name || (needs_forwarding(name, "") && strs_add(a, ret, name) < 0);
+        after.failed |=
+            !name || (needs_forwarding(name, &(struct strs){0}) && strs_add(a, ret, name) < 0);
     }
     return after.failed ? -ENOMEM : desired_write(dir, f->record, buf_str(&after), err);
 }
@@ -105,7 +100,7 @@ static int plan_global6(const char *dir, bool is_needed, bool *ret_is_ours, stru
     const int r = is_needed && !is_globally_on(ipv6)
                       ? desired_write(dir, GLOBAL6_MARK, (struct str){0}, err)
                       : 0;
-    *ret_is_ours = has_mark(dir, GLOBAL6_MARK);
+    *ret_is_ours = desired_exists(dir, GLOBAL6_MARK);
     return r;
 }
 
@@ -139,19 +134,26 @@ static bool has_interface_setting(const struct family *f)
     return get(f, "lo", f->interface_setting);
 }
 
-int forwarding_plan(const char *dir, const char *bridge, bool six, struct arena *a,
-                    struct rules_closure *ret, struct err *err)
+int forwarding_plan(const char *dir, bool six, struct arena *a, struct rules_closure *ret,
+                    struct err *err)
 {
     const bool by_interface = six && has_interface_setting(ipv6);
+    struct objs bridges = {0};
     *ret = (struct rules_closure){0};
+    if (desired_bridges(dir, a, &bridges) < 0)
+        return -ENOMEM;
+    OBJS_FOR (const struct helper_bridge, b, bridges)
+        if (strs_add(a, &ret->bridges, b->name) < 0)
+            return -ENOMEM;
     if (!is_globally_on(ipv4))
         desired_remove(dir, OLD_MARK);
-    int r = plan_interfaces(dir, ipv4, bridge, a, &ret->interfaces[0], err);
+    int r = plan_interfaces(dir, ipv4, &ret->bridges, a, &ret->interfaces[0], err);
     if (r == 0)
-        r = plan_interfaces(dir, ipv6, by_interface ? bridge : NULL, a, &ret->interfaces[1], err);
+        r = plan_interfaces(dir, ipv6, by_interface ? &ret->bridges : NULL, a, &ret->interfaces[1],
+                            err);
     if (r == 0)
         r = plan_global6(dir, six && !by_interface, &ret->is_global[1], err);
-    ret->is_global[0] = has_mark(dir, OLD_MARK);
+    ret->is_global[0] = desired_exists(dir, OLD_MARK);
     ret->is_global[1] |= six && ret->is_global[0] && is_globally_on(ipv6);
     return r;
 }
@@ -170,7 +172,12 @@ int forwarding_enable(const struct rules_closure *plan, const char *bridge, bool
                               : set(ipv6, bridge, ipv6->interface_setting, '1', err);
 }
 
-void forwarding_end(const char *dir)
+bool forwarding_is_inherited(const char *dir)
+{
+    return desired_exists(dir, OLD_MARK);
+}
+
+void forwarding_end(const char *dir, bool six)
 {
     cleanup_arena struct arena *a = arena_new(0);
     bool is_ours = false;
@@ -182,9 +189,9 @@ void forwarding_end(const char *dir)
         desired_remove(dir, f->record);
     }
     (void)plan_global6(dir, false, &is_ours, NULL);
-    if (is_ours || has_mark(dir, OLD_MARK))
+    if (is_ours || (six && desired_exists(dir, OLD_MARK)))
         (void)set(ipv6, "all", "forwarding", '0', NULL);
-    if (has_mark(dir, OLD_MARK))
+    if (desired_exists(dir, OLD_MARK))
         (void)set(ipv4, "all", "forwarding", '0', NULL);
     desired_remove(dir, GLOBAL6_MARK);
     desired_remove(dir, OLD_MARK);

@@ -9,13 +9,15 @@
 #include "helper/rules.h"
 
 /* Finds what has to be turned on and records it in `dir`. The result is in `a`. */
-int forwarding_plan(const char *dir, const char *bridge, bool six, struct arena *a,
-                    struct rules_closure *ret, struct err *err);
+int forwarding_plan(const char *dir, bool six, struct arena *a, struct rules_closure *ret,
+                    struct err *err);
 /* Turns it on. The closure's rules must be in place. */
 int forwarding_enable(const struct rules_closure *plan, const char *bridge, bool six,
                       struct err *err);
 /* Turns off what has been turned on, unless somebody else wants it by now. */
-void forwarding_end(const char *dir);
+void forwarding_end(const char *dir, bool six);
+/* Returns whether an earlier release has turned the global settings on. */
+bool forwarding_is_inherited(const char *dir);
 /* Keeps a task that may use raw sockets from changing the host's IPv6 routes. */
 void forwarding_ignore_routers(const char *bridge);
 /* Mapped ports answer on 127.0.0.1. */

@@ -21,6 +21,7 @@ int iptables_restore(bool six, struct str rules, struct err *err)
         .argv = (const char *[]){six ? "ip6tables-restore" : "iptables-restore", "--noflush",
                                  "--wait", NULL},
         .input = rules,
+        .stderr_mode = CHILD_STDERR_INHERIT,
         .timeout = TIMEOUT};
     return child_run(&spec, NULL, NULL, err);
 }

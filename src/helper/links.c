@@ -320,6 +320,22 @@ int links_remove_bridge(struct nl_sock *host, const char *name, struct err *err)
     return r < 0 ? r : remove_link(host, name, err);
 }
 
+void links_remove_orphans(struct nl_sock *host)
+{
+    struct nl_cache *all = NULL;
+    if (rtnl_link_alloc_cache(host, AF_UNSPEC, &all) < 0)
+        return;
+    for (struct nl_object *o = nl_cache_get_first(all); o; o = nl_cache_get_next(o)) {
+        struct rtnl_link *l = (struct rtnl_link *)o;
+        const char *name = rtnl_link_get_name(l);
+        int64_t bridge;
+        if (has_prefix(name, "nmp") && parse_i64(str_of(name + strlen("nmp")), &bridge) == 0 &&
+            rtnl_link_is_veth(l) && !rtnl_link_get_master(l))
+            (void)rtnl_link_delete(host, l);
+    }
+    nl_cache_free(all);
+}
+
 int links_each(struct nl_sock *host, void (*cb)(void *ctx, const char *ip), void *ctx)
 {
     char ip[INET_ADDRSTRLEN];

@@ -11,6 +11,8 @@
 int links_bridge(struct nl_sock *host, const char *name, const struct subnet *s, int *ret_index,
                  bool *ret_made, struct err *err);
 int links_remove_bridge(struct nl_sock *host, const char *name, struct err *err);
+/* Removes the idle ports of bridges that somebody has deleted. */
+void links_remove_orphans(struct nl_sock *host);
 /* A pair of links from the bridge into the namespace. -EEXIST: the address is taken. */
 int links_pair(struct nl_sock *host, int bridge, int ns, const char *name, struct err *err);
 /* The host's end belongs to the bridge again. -ENODEV: it is gone. */

@@ -25,7 +25,7 @@
 /* A repair follows a notification as soon as the last one is this old, and takes place every
  * REPAIR_PERIOD without any. */
 #define REPAIR_PAUSE (200 * NSEC_MSEC)
-#define REPAIR_PERIOD (10 * NSEC_SEC)
+#define REPAIR_PERIOD (2 * NSEC_SEC)
 
 enum source { REQUESTS, SIGNALS, NAME_FILES, FIREWALL, INTERFACES, SOURCES };
 
@@ -168,10 +168,9 @@ static void repair(struct helper *h)
     for (size_t i = FIREWALL; i < SOURCES; i++)
         while (recv(h->sources[i].fd, NULL, 0, MSG_TRUNC) >= 0 || errno == ENOBUFS)
             ;
-    name_mounts_watch(h->sources[NAME_FILES].fd);
+    name_mounts_update(h->dir, h->sources[NAME_FILES].fd);
     (void)workers_reap(&h->workers);
-    const int r = is_uninstalled() ? networks_uninstall(h->networks, &err)
-                                   : networks_repair(h->networks, &h->workers, &err);
+    const int r = networks_repair(h->networks, &h->workers, &err);
     report(h, r, &err);
     h->repaired_at = now_mono();
     h->repair_at = h->repaired_at + (r > 0 ? REPAIR_PAUSE : REPAIR_PERIOD);
@@ -184,10 +183,12 @@ static void replace_self(const struct helper *h)
     (void)fcntl(LISTEN_FD, F_SETFD, FD_CLOEXEC);
 }
 
-/* Returns false when the helper is told to stop. */
+/* Returns false when the helper is told to stop, or has been uninstalled. */
 static bool await_request(struct helper *h)
 {
     for (;;) {
+        if (now_mono() >= h->repair_at && is_uninstalled())
+            return false;
         if (now_mono() >= h->repair_at)
             repair(h);
         const nsec_t soon = h->repaired_at + REPAIR_PAUSE;
@@ -198,10 +199,8 @@ static bool await_request(struct helper *h)
             return false;
         if (n == SOURCES && (h->sources[FIREWALL].revents || h->sources[INTERFACES].revents))
             h->repair_at = soon;
-        if (h->sources[NAME_FILES].revents && name_mounts_are_affected(h->sources[NAME_FILES].fd)) {
-            name_mounts_watch(h->sources[NAME_FILES].fd);
-            name_mounts_restore(h->dir);
-        }
+        if (h->sources[NAME_FILES].revents)
+            name_mounts_update(h->dir, h->sources[NAME_FILES].fd);
         if (!h->sources[REQUESTS].revents)
             continue;
         if (!workers_reap(&h->workers) && program_state() == PROGRAM_REPLACED)
@@ -239,8 +238,6 @@ int main(int argc, char **argv)
         return 1;
     }
     open_sources(&h);
-    name_mounts_watch(h.sources[NAME_FILES].fd);
-    name_mounts_restore(h.dir);
     char *room = malloc(HELPER_MESSAGE_MAX);
     while (room && await_request(&h)) {
         cleanup_fd int from = accept4(LISTEN_FD, NULL, NULL, SOCK_CLOEXEC);

@@ -17,27 +17,16 @@
 
 static const char *const host_files[] = {"/etc/hosts", "/etc/resolv.conf"};
 
-void name_mounts_watch(int inotify)
+static void watch_host_files(int inotify)
 {
     enum { EVENTS = IN_MOVED_TO | IN_CREATE | IN_ONLYDIR };
-    char target[PATH_MAX];
+    char buffer[PATH_MAX];
+    while (read(inotify, buffer, sizeof(buffer)) > 0)
+        ;
     (void)inotify_add_watch(inotify, "/etc", EVENTS);
     for (size_t i = 0; i < ARRAY_LEN(host_files); i++)
-        if (realpath(host_files[i], target))
-            (void)inotify_add_watch(inotify, dirname(target), EVENTS);
-}
-
-bool name_mounts_are_affected(int inotify)
-{
-    _Alignas(struct inotify_event) char events[4096];
-    bool is_affected = false;
-    for (ssize_t n; (n = read(inotify, events, sizeof(events))) > 0;)
-        for (const char *p = events; p < events + n;) {
-            const struct inotify_event *e = (const void *)p;
-            is_affected |= !e->len || strstr(e->name, "hosts") || strstr(e->name, "resolv");
-            p += sizeof(*e) + e->len;
-        }
-    return is_affected;
+        if (realpath(host_files[i], buffer))
+            (void)inotify_add_watch(inotify, dirname(buffer), EVENTS);
 }
 
 static bool is_same_file(const struct stat *a, const struct stat *b)
@@ -85,8 +74,27 @@ static void restore_task(const char *dir, int home)
     }
 }
 
-void name_mounts_restore(const char *run_dir)
+/* A new file may have the inode number of the old one. */
+static bool host_files_have_changed(void)
 {
+    static struct stat last[ARRAY_LEN(host_files)];
+    bool has_changed = false;
+    for (size_t i = 0; i < ARRAY_LEN(host_files); i++) {
+        struct stat now = {0};
+        (void)stat(host_files[i], &now);
+        has_changed |= !is_same_file(&now, &last[i]) ||
+                       now.st_ctim.tv_sec != last[i].st_ctim.tv_sec ||
+                       now.st_ctim.tv_nsec != last[i].st_ctim.tv_nsec;
+        last[i] = now;
+    }
+    return has_changed;
+}
+
+void name_mounts_update(const char *run_dir, int inotify)
+{
+    watch_host_files(inotify);
+    if (!host_files_have_changed())
+        return;
     char pattern[PATH_MAX];
     glob_t links;
     cleanup_fd int home = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);

@@ -3,11 +3,8 @@
  * old file from all namespaces. Tasks that share the host's /etc then get their own mounted again.
  */
 #pragma once
-#include <stdbool.h>
 
-/* Lets an inotify descriptor watch the host's files. Call it again when links may have changed. */
-void name_mounts_watch(int inotify);
-/* Reads its events, and returns whether one of the files may have been replaced. */
-bool name_mounts_are_affected(int inotify);
-/* Serves the tasks below HELPER_NAME_FILES of `run_dir`. */
-void name_mounts_restore(const char *run_dir);
+/* Serves the tasks below HELPER_NAME_FILES of `run_dir`, if the host's files have changed since the
+ * last call. It lets the inotify descriptor watch them, but that misses a file whose directory is
+ * missing, so call this periodically too. */
+void name_mounts_update(const char *run_dir, int inotify);

@@ -23,8 +23,7 @@ struct networks *networks_free(struct networks *n)
         return NULL;
     nft_free(n->nft);
     nl_socket_free(n->host);
-    arena_free(n->a);
-    buf_free(&n->rules);
+    bridges_forget(n);
     free(n);
     return NULL;
 }
@@ -37,9 +36,7 @@ int networks_new(const char *run_dir, struct networks **ret, struct err *err)
     snprintf(n->dir, sizeof(n->dir), "%s/" HELPER_NAMESPACES, run_dir);
     n->epoch = (uint64_t)now_mono();
     n->host = nl_socket_alloc();
-    n->a = arena_new(0);
-    int r =
-        n->a && n->host && nl_connect(n->host, NETLINK_ROUTE) == 0 ? nft_new(&n->nft, err) : -EIO;
+    int r = n->host && nl_connect(n->host, NETLINK_ROUTE) == 0 ? nft_new(&n->nft, err) : -EIO;
     if (r < 0) {
         networks_free(n);
         return r;
@@ -82,13 +79,25 @@ static int connect_to(struct networks *n, const struct bridge *b, const struct h
 }
 
 /* Those of before may be gone with the next request. */
-static int tell_obstacles(struct networks *n, struct arena *a, struct helper_answer *ret)
+static int tell_obstacles(struct networks *n, const struct bridge *b, struct arena *a,
+                          struct helper_answer *ret)
 {
     int r = *n->overlap.text ? strs_add(a, &ret->obstacles, arena_strdup(a, n->overlap.text)) : 0;
     *n->overlap.text = '\0';
-    for (size_t i = 0; r == 0 && i < n->obstacles.n; i++)
-        r = strs_add(a, &ret->obstacles, arena_strdup(a, n->obstacles.items[i]));
+    for (size_t i = 0; r == 0 && i < b->applied->obstacles.n; i++)
+        r = strs_add(a, &ret->obstacles, arena_strdup(a, b->applied->obstacles.items[i]));
     return r;
+}
+
+/* The plugin portmap maps a port on all addresses, the responder's included. */
+static int protect_dns(struct networks *n, const struct helper_network *w, struct err *err)
+{
+    OBJS_FOR (const struct helper_port, p, w->ports)
+        if (p->host == 53) {
+            const int r = desired_write(n->dir, DESIRED_DNS_NAT, (struct str){0}, err);
+            return r < 0 ? r : networks_restore_dns(n, err);
+        }
+    return 0;
 }
 
 static int add(struct networks *n, const struct helper_request *q, struct arena *a,
@@ -112,6 +121,8 @@ static int add(struct networks *n, const struct helper_request *q, struct arena 
         r = q->bridge ? connect_to(n, &b, w, ns, in, &at, err) : links_inside(in, NULL, NULL, err);
     nl_socket_free(in);
     if (r == 0 && q->plugins)
+        r = protect_dns(n, w, err);
+    if (r == 0 && q->plugins)
         return plugins_add(n->dir, q, ns, a, ret, err);
     if (r < 0 || !q->bridge)
         return r;
@@ -119,7 +130,7 @@ static int add(struct networks *n, const struct helper_request *q, struct arena 
     ret->interface = INSIDE_NAME;
     ret->address = arena_strdup(a, at.ip);
     ret->address6 = arena_strdup(a, at.ip6);
-    return ret->address && ret->address6 ? tell_obstacles(n, a, ret) : -ENOMEM;
+    return ret->address && ret->address6 ? tell_obstacles(n, &b, a, ret) : -ENOMEM;
 }
 
 /* ---- remove ---- */
@@ -200,23 +211,31 @@ static void count_link(void *ctx, const char *ip)
                  (*at->ip6 && map_put(&c->addresses, str_of(at->ip6), at, NULL) < 0);
 }
 
-static int list(struct networks *n, const struct helper_request *q, struct arena *a,
-                struct helper_answer *ret, struct err *err)
+int networks_unmap_lost(struct networks *n, const struct helper_bridge *b, struct arena *a,
+                        struct err *err)
 {
     struct subnet subnet;
     struct census c = {.a = a, .subnet = &subnet};
-    int r = subnet_parse(q->bridge->subnet, q->bridge->subnet6, &subnet, err);
-    if (r == 0)
-        r = networks_list(n, a, &ret->allocs);
+    int r = subnet_parse(b->subnet, b->subnet6, &subnet, err);
     if (r == 0)
         r = links_each(n->host, count_link, &c);
-    /* A helper that died between links and ports has left some. A repair may have preferred them to
-     * those of the port's next owner, so another one follows. */
-    if (r == 0 && !c.failed &&
-        unmap_lost_ports(n->nft, rules_table_of(q->bridge->name).z, &c.addresses))
-        nft_forget(n->nft);
+    if (r == 0)
+        r = c.failed ? -ENOMEM : unmap_lost_ports(n->nft, rules_table_of(b->name).z, &c.addresses);
     map_free(&c.addresses);
-    return r == 0 && c.failed ? -ENOMEM : r;
+    return r;
+}
+
+/* A helper that died between links and ports has left mappings. A repair may have preferred them to
+ * those of the port's next owner, so another one follows. */
+static int list(struct networks *n, const struct helper_request *q, struct arena *a,
+                struct helper_answer *ret, struct err *err)
+{
+    int r = networks_list(n, a, &ret->allocs);
+    if (r == 0)
+        r = networks_unmap_lost(n, q->bridge, a, err);
+    if (r > 0)
+        nft_forget(n->nft);
+    return MIN(r, 0);
 }
 
 /* ---- clear ---- */
@@ -224,12 +243,8 @@ static int list(struct networks *n, const struct helper_request *q, struct arena
 static int clear(struct networks *n, const struct helper_request *q, struct arena *a,
                  struct helper_answer *ret, struct err *err)
 {
-    int r = networks_list(n, a, &ret->allocs);
-    if (r < 0 || ret->allocs.n)
-        return r;
-    r = bridge_remove(n, q->bridge, err);
-    (void)rmdir(n->dir);
-    return r;
+    const int r = networks_list(n, a, &ret->allocs);
+    return r < 0 || ret->allocs.n ? r : bridges_remove(n, q->bridge, err);
 }
 
 /* ---- probe ---- */

@@ -4,25 +4,29 @@
 #include <limits.h>
 #include <netlink/socket.h>
 
+#include "base/hash.h"
 #include "helper/network.h"
 #include "helper/nft.h"
 #include "helper/rules.h"
+
+/* bridge.c has applied `rules` for the settings in `key`, at that nft_state(). */
+struct applied_table {
+    char key[128];
+    struct buf rules;
+    uint64_t state;
+    uint64_t handles;  /* This is a hash of the table's and some rules' handles afterwards. */
+    bool was_replaced; /* It may have lacked its rules for a while, or have outdated mappings. */
+    struct arena *a;
+    struct strs obstacles; /* They are in `a`. */
+};
 
 struct networks {
     char dir[PATH_MAX]; /* It has the namespaces and the records of desired.h. */
     struct nl_sock *host;
     struct nft *nft;
-    uint64_t epoch; /* This is helper_answer.state. */
-
-    /* bridge.c has applied `rules` for the settings in `table_key`, at that nft_state(). */
-    char table_key[128];
-    struct buf rules;
-    uint64_t table_state;
-    struct arena *a;
-    struct strs obstacles; /* They are in `a`. */
-    struct err overlap;    /* The next network gets this warning of routes_check(). */
-    bool rules_were_lost;  /* UDP flows may have begun without them. */
-
+    uint64_t epoch;          /* This is helper_answer.state. */
+    struct map tables;       /* It maps the names of bridges to their applied_table. */
+    struct err overlap;      /* The next network gets this warning of routes_check(). */
     uint64_t repaired_state; /* repair.c has restored everything at this nft_state(). */
 };
 
@@ -30,6 +34,7 @@ struct bridge {
     const struct helper_bridge *asked;
     struct subnet subnet;
     struct rules_table table;
+    struct applied_table *applied;
     int index;
 };
 
@@ -54,11 +59,18 @@ void bridge_restore_network(struct networks *n, const struct bridge *b,
 int networks_keep(struct networks *n, const struct helper_request *q, struct arena *a,
                   struct err *err);
 int networks_redirect_dns(struct networks *n, const struct helper_request *q, struct err *err);
-/* Removes the bridge and its rules, and turns forwarding off again. */
-int bridge_remove(struct networks *n, const struct helper_bridge *asked, struct err *err);
+/* Applies the recorded redirection, or removes the table if there is none. */
+int networks_restore_dns(struct networks *n, struct err *err);
+int bridge_remove_table(struct networks *n, const char *table, struct err *err);
+/* Removes the recorded bridges, and `also` unless it is NULL, and turns forwarding off again. */
+int bridges_remove(struct networks *n, const struct helper_bridge *also, struct err *err);
+void bridges_forget(struct networks *n);
 
 /* ---- network.c ---- */
 
 /* Adds the allocations that have a namespace. */
 int networks_list(const struct networks *n, struct arena *a, struct uuids *ret);
+/* Removes the bridge's mappings that lead to no link. Returns 1 if there were any. */
+int networks_unmap_lost(struct networks *n, const struct helper_bridge *b, struct arena *a,
+                        struct err *err);
 int networks_remove_one(struct networks *n, const struct helper_request *q, struct err *err);

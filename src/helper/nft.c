@@ -81,6 +81,27 @@ bool nft_lookup(struct nft *n, const char *table, const char *map, struct str ke
     return l.found;
 }
 
+/* ---- tables ---- */
+
+static int on_table(struct nl_msg *m, void *user)
+{
+    const struct nlattr *handle =
+        nlmsg_find_attr(nlmsg_hdr(m), sizeof(struct nfgenmsg), NFTA_TABLE_HANDLE);
+    if (handle)
+        *(uint64_t *)user = nla_get_u64(handle);
+    return NL_STOP;
+}
+
+uint64_t nft_table_handle(struct nft *n, const char *table)
+{
+    uint64_t handle = 0;
+    struct nl_msg *m = request_new(NFT_MSG_GETTABLE, NFPROTO_INET);
+    if (m && nla_put_string(m, NFTA_TABLE_NAME, table) == 0)
+        request_run(n, m, on_table, &handle);
+    nlmsg_free(m);
+    return handle;
+}
+
 /* ---- generations ---- */
 
 static int on_generation(struct nl_msg *m, void *user)

@@ -19,6 +19,8 @@ const char *nft_output(const struct nft *n);
  * kernel's encoding. Returns whether it was found. "get element" would read the whole map. */
 bool nft_lookup(struct nft *n, const char *table, const char *map, struct str key, void *ret_value,
                 size_t size);
+/* Returns a number that changes when an inet table is created again, or 0 if it is missing. */
+uint64_t nft_table_handle(struct nft *n, const char *table);
 /* A number that differs once anybody else has changed anything, whatever we did since. */
 uint64_t nft_state(struct nft *n);
 void nft_forget(struct nft *n); /* as if somebody had */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Records the iptables rules of CNI plugins, and restores them after a firewall reload. */
+#include <errno.h>
+
+#include "base/hash.h"
 #include "base/log.h"
 #include "helper/attachment.h"
 #include "helper/cni_rules.h"
@@ -46,37 +49,61 @@ static void add_network(const struct attachment *j, bool six, struct arena *a,
         w->address = address_of(j, six, a);
 }
 
-/* The rules are recorded again, because a newer iptables may print them differently. Otherwise they
- * would seem to be missing for ever. */
+/* If a newer iptables prints a rule differently, it seems to be missing after each restore, and
+ * each restore causes another repair. So the attempts pause when they change nothing. */
+static struct {
+    uint64_t missing; /* This is a hash of what the last restore has left missing. */
+    unsigned count;
+    nsec_t paused_until;
+} futile[ARRAY_LEN(rules_keys)];
+
+static void note_result(bool six, const struct buf *missing)
+{
+    enum { ATTEMPTS = 4 };
+    const uint64_t hash = missing->n ? hash_bytes(missing->p, missing->n, 0) : 0;
+    futile[six].count = hash && hash == futile[six].missing ? futile[six].count + 1 : 0;
+    futile[six].missing = hash;
+    futile[six].paused_until = futile[six].count >= ATTEMPTS ? now_mono() + 10 * NSEC_MIN : 0;
+}
+
+static int find_missing(const struct buf *wanted, bool six, struct buf *ret, struct err *err)
+{
+    cleanup_buf struct buf present = {0};
+    const int r = wanted->n ? iptables_save(six, &present, err) : 0;
+    buf_reset(ret);
+    if (r == 0)
+        cni_rules_missing(buf_str(wanted), buf_str(&present), ret);
+    return ret->failed || wanted->failed ? -ENOMEM : r;
+}
+
 static int restore_rules(const struct objs *jobs, bool six, struct arena *a, struct err *err)
 {
-    cleanup_buf struct buf wanted = {0}, present = {0}, missing = {0};
+    cleanup_buf struct buf wanted = {0}, missing = {0};
     struct objs networks = {0};
     OBJS_FOR (const struct attachment, j, *jobs)
         buf_addz(&wanted, cni_record_text(j->record, rules_keys[six]));
-    int r = wanted.n ? iptables_save(six, &present, err) : 0;
-    if (r == 0)
-        cni_rules_missing(buf_str(&wanted), buf_str(&present), &missing);
-    if (!missing.n || missing.failed)
+    int r = find_missing(&wanted, six, &missing, err);
+    if (r < 0 || !missing.n ||
+        (now_mono() < futile[six].paused_until &&
+         hash_bytes(missing.p, missing.n, 0) == futile[six].missing))
         return r;
-    buf_reset(&present);
     if ((r = iptables_restore(six, buf_str(&missing), err)) < 0 ||
-        (r = iptables_save(six, &present, err)) < 0)
+        (r = find_missing(&wanted, six, &missing, err)) < 0)
         return r;
-    buf_reset(&missing);
-    cni_rules_missing(buf_str(&wanted), buf_str(&present), &missing);
-    OBJS_FOR (struct attachment, j, *jobs) {
-        cleanup_buf struct buf own = {0};
-        const char *address = address_of(j, six, a);
-        if (missing.n && address)
-            cni_rules_select(buf_str(&present), UUID_Z(&j->alloc), address, &own);
-        /* None of them is there if the firewall has been flushed once more. */
-        if (own.n && json_object_set_new(j->record, rules_keys[six], json_string(own.p)) == 0)
-            (void)attachment_save(j, NULL);
+    note_result(six, &missing);
+    OBJS_FOR (const struct attachment, j, *jobs)
         add_network(j, six, a, &networks);
-    }
     flows_forget_untranslated(&networks);
     return 0;
+}
+
+/* An earlier release has recorded no rules. */
+static void complete_record(struct attachment *j)
+{
+    if (json_object_get(j->record, rules_keys[0]) || json_object_get(j->record, rules_keys[1]))
+        return;
+    attachment_record_rules(j);
+    (void)attachment_save(j, NULL);
 }
 
 void plugins_repair(const char *dir, const struct uuids *allocs, const struct list *workers)
@@ -95,6 +122,8 @@ void plugins_repair(const char *dir, const struct uuids *allocs, const struct li
         if (!copy || objs_add(a, &jobs, copy) < 0)
             json_decref(j.record);
     }
+    OBJS_FOR (struct attachment, j, jobs)
+        complete_record(j);
     for (size_t six = 0; six < ARRAY_LEN(rules_keys); six++)
         if (restore_rules(&jobs, six, a, &err) < 0)
             log_warn("helper", "cannot restore the rules of CNI plugins: %s", err.text);

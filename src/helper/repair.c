@@ -1,46 +1,82 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Restores what others have removed, such as a firewall that reloads its rules. It works from the
- * records of desired.h, so it needs no agent. */
+/* Restores what others have removed, such as a firewall that reloads its rules, and removes what a
+ * saved rule set has brought back. It works from the records of desired.h, so it needs no agent. */
 #include <errno.h>
-#include <sys/stat.h>
+#include <stdio.h>
 
 #include "helper/desired.h"
 #include "helper/flows.h"
+#include "helper/forwarding.h"
+#include "helper/links.h"
 #include "helper/network_internal.h"
 #include "helper/plugins.h"
 
 static int restore_networks(struct networks *n, const struct bridge *b, const struct uuids *allocs,
-                            struct arena *a)
+                            struct arena *a, struct err *err)
 {
     struct objs restored = {0};
     for (size_t i = 0; i < allocs->n; i++) {
         const struct helper_request *q =
             desired_load(n->dir, desired_name_of(&allocs->items[i]).z, a);
-        if (!q || q->networks.n != 1)
+        if (!q || q->networks.n != 1 || !q->bridge || !streq(q->bridge->name, b->asked->name))
             continue;
         bridge_restore_network(n, b, q->networks.items[0]);
         if (objs_add(a, &restored, q->networks.items[0]) < 0)
             return -ENOMEM;
     }
-    if (n->rules_were_lost && restored.n)
-        flows_forget_untranslated(&restored);
-    n->rules_were_lost = false;
-    return 0;
+    if (!b->applied->was_replaced)
+        return 0;
+    b->applied->was_replaced = false;
+    flows_forget_untranslated(&restored);
+    return networks_unmap_lost(n, b->asked, a, err) < 0 ? -EIO : 0;
 }
 
 /* `allocs` is NULL unless the firewall has changed. */
-static int repair_bridge(struct networks *n, const struct uuids *allocs, struct arena *a,
-                         struct err *err)
+static int repair_bridge(struct networks *n, const struct helper_bridge *asked,
+                         const struct uuids *allocs, struct arena *a, struct err *err)
 {
-    cleanup_buf struct buf mark = {0};
-    const struct helper_request *q = desired_load(n->dir, DESIRED_BRIDGE, a);
     struct bridge b;
-    if (!q || !q->bridge || !desired_read(n->dir, DESIRED_TABLE, &mark))
+    if (!desired_exists(n->dir, desired_name_of_table(asked->name).z))
         return 0;
-    int r = bridge_ensure(n, q->bridge, &b, err);
+    int r = bridge_ensure(n, asked, &b, err);
     if (r == 0)
         r = bridge_ensure_table(n, &b, true, err);
-    return r == 0 && allocs ? restore_networks(n, &b, allocs, a) : r;
+    return r == 0 && allocs ? restore_networks(n, &b, allocs, a, err) : r;
+}
+
+static void note_link(void *has_links, const char *ip unused_arg)
+{
+    *(bool *)has_links = true;
+}
+
+/* An earlier release has left no records, but its links or its forwarding may need its table. */
+static bool is_stray_table(struct networks *n, const char *table)
+{
+    const char *bridge = streq(table, "nomad") ? table : table + strlen("nomad-");
+    char command[sizeof(struct rules_table) + 48];
+    bool has_links = false;
+    if (!bridge_name_is_valid(bridge) || !streq(rules_table_of(bridge).z, table) ||
+        desired_exists(n->dir, desired_name_of_table(bridge).z) ||
+        forwarding_is_inherited(n->dir) || links_each(n->host, note_link, &has_links) < 0 ||
+        has_links)
+        return false;
+    snprintf(command, sizeof(command), "list map inet %s address_ports6", table);
+    return nft_run(n->nft, command, NULL) == 0;
+}
+
+/* A rule set that was saved before a reboot would drop what the machine routes now. */
+static void remove_stray_tables(struct networks *n, struct arena *a)
+{
+    static const char mark[] = "table inet nomad";
+    const char *all =
+        nft_run(n->nft, "list tables", NULL) == 0 ? arena_strdup(a, nft_output(n->nft)) : NULL;
+    for (const char *p = nonull(all); (p = strstr(p, mark)); p += strlen(mark)) {
+        const char *name = p + strlen("table inet ");
+        const char *table = arena_strndup(a, name, strcspn(name, " \n"));
+        if (table && (streq(table, "nomad") || has_prefix(table, "nomad-")) &&
+            is_stray_table(n, table))
+            (void)bridge_remove_table(n, table, NULL);
+    }
 }
 
 int networks_repair(struct networks *n, const struct list *workers, struct err *err)
@@ -48,24 +84,29 @@ int networks_repair(struct networks *n, const struct list *workers, struct err *
     cleanup_arena struct arena *a = arena_new(0);
     const uint64_t state = nft_state(n->nft);
     const bool has_changed = state != n->repaired_state;
-    const struct helper_request *dns =
-        a && has_changed ? desired_load(n->dir, DESIRED_DNS, a) : NULL;
     struct uuids allocs = {0};
-    int r = !a ? -ENOMEM : has_changed ? networks_list(n, a, &allocs) : 0;
-    if (r < 0)
+    struct objs bridges = {0};
+    int r = a ? desired_bridges(n->dir, a, &bridges) : -ENOMEM;
+    if (r < 0 || (has_changed && (r = networks_list(n, a, &allocs)) < 0))
         return r;
-    const int dns_result = dns ? networks_redirect_dns(n, dns, err) : 0;
-    r = repair_bridge(n, has_changed ? &allocs : NULL, a, err);
-    plugins_repair(n->dir, &allocs, workers);
-    if (r == 0 && dns_result == 0)
+    if (has_changed)
+        r = networks_restore_dns(n, err);
+    OBJS_FOR (const struct helper_bridge, b, bridges) {
+        const int one = repair_bridge(n, b, has_changed ? &allocs : NULL, a, err);
+        r = MIN(r, one);
+    }
+    if (has_changed) {
+        remove_stray_tables(n, a);
+        plugins_repair(n->dir, &allocs, workers);
+    }
+    if (r == 0)
         n->repaired_state = state;
-    return r < 0 ? r : dns_result < 0 ? dns_result : nft_state(n->nft) != state;
+    return r < 0 ? r : nft_state(n->nft) != state;
 }
 
 int networks_uninstall(struct networks *n, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    const struct helper_request *bridge = a ? desired_load(n->dir, DESIRED_BRIDGE, a) : NULL;
     struct uuids allocs = {0};
     int r = a ? networks_list(n, a, &allocs) : -ENOMEM;
     for (size_t i = 0; i < allocs.n; i++) {
@@ -75,8 +116,5 @@ int networks_uninstall(struct networks *n, struct err *err)
     }
     if (networks_redirect_dns(n, &(struct helper_request){0}, err) < 0)
         r = -EIO;
-    if (bridge && bridge->bridge && bridge_remove(n, bridge->bridge, err) < 0)
-        r = -EIO;
-    (void)rmdir(n->dir);
-    return r;
+    return bridges_remove(n, NULL, err) < 0 ? -EIO : r;
 }

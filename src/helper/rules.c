@@ -7,6 +7,7 @@ static const char *const protocols[] = {"tcp", "udp"};
 /* The sets senders4 and senders6 hold the UDP ports that have the same number inside and on all
  * addresses of the node. Their owners may send from them. */
 #define SENDERS "senders%u { type ipv%u_addr . inet_proto . inet_service; }\n"
+#define TO_DNS "meta l4proto { 6, 17 } th dport 53"
 #define ROUTABLE_SOURCE "ip6 saddr != { ::, fe80::/10 }"
 const char *const rules_maps[] = {"ports4", "ports6", "address_ports4", "address_ports6", NULL};
 
@@ -36,31 +37,23 @@ static void add_maps(struct buf *out)
  * from there to another interface.
  *
  * A mapping of port 53 spares the resolvers on further loopback addresses, such as systemd's, and
- * ours on the bridge. The latter is translated to itself, before a rule of a CNI plugin sees it. */
+ * ours on the bridge. */
 static void add_mapping(const struct subnet *s, struct buf *out)
 {
-    static const char port[] = "meta l4proto . th dport",
-                      dns[] = "meta l4proto { 6, 17 } th dport 53";
-    static const char *const hooks[] = {"prerouting", "output"};
+    static const char port[] = "meta l4proto . th dport";
     struct address gateway;
     subnet_gateway(s, &gateway);
     buf_printf(out, "chain mapped {\n"
                     "ip6 daddr ::1 return\n");
     buf_printf(out, "dnat ip to ip daddr . %s map @address_ports4\n", port);
-    buf_printf(out, "ip daddr 127.0.0.2-127.255.255.255 %s return\n", dns);
+    buf_printf(out, "ip daddr { 127.0.0.2-127.255.255.255, %s } th dport 53 return\n", gateway.ip);
     buf_printf(out, "dnat ip to %s map @ports4\n", port);
     buf_printf(out, "dnat ip6 to ip6 daddr . %s map @address_ports6\n", port);
     buf_printf(out, "dnat ip6 to %s map @ports6\n}\n", port);
-    for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
-        buf_printf(out,
-                   "chain %s { type nat hook %s priority -100;\n"
-                   "fib daddr type local jump mapped\n}\n",
-                   hooks[i], hooks[i]);
-    for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
-        buf_printf(out,
-                   "chain dns_%s { type nat hook %s priority -101;\n"
-                   "ip daddr %s %s dnat ip to %s\n}\n",
-                   hooks[i], hooks[i], gateway.ip, dns, gateway.ip);
+    buf_printf(out, "chain prerouting { type nat hook prerouting priority dstnat;\n"
+                    "fib daddr type local jump mapped\n}\n");
+    buf_printf(out, "chain output { type nat hook output priority -100;\n"
+                    "fib daddr type local jump mapped\n}\n");
 }
 
 /* Connection tracking takes every packet that mirrors an outgoing flow for its answer. A task that
@@ -134,11 +127,13 @@ static void add_interface_closure(const char *family, const struct strs *names, 
     buf_printf(out, " } drop\n");
 }
 
-static void add_closure(const char *bridge, const struct rules_closure *c, struct buf *out)
+static void add_closure(const struct rules_closure *c, struct buf *out)
 {
     static const char *const families[RULES_FAMILIES] = {"ipv4", "ipv6"};
     buf_printf(out, "chain forward { type filter hook forward priority filter;\n");
-    buf_printf(out, "iifname \"%s\" accept\noifname \"%s\" accept\n", bridge, bridge);
+    for (size_t i = 0; i < c->bridges.n; i++)
+        buf_printf(out, "iifname \"%s\" accept\noifname \"%s\" accept\n", c->bridges.items[i],
+                   c->bridges.items[i]);
     for (size_t i = 0; i < RULES_FAMILIES; i++)
         if (c->is_global[i])
             add_global_closure(families[i], out);
@@ -170,39 +165,50 @@ void rules_print(const struct helper_bridge *b, const struct subnet *s,
     add_translation(b, out);
     add_sources(b, s, out);
     add_guard(b->name, out);
-    add_closure(b->name, closure, out);
+    add_closure(closure, out);
     buf_printf(out, "}\n");
     if (s->bits6)
         add_link_table(t.z, out);
 }
 
+/* The first NAT rule that matches decides, so an address is translated to itself before the rule of
+ * a CNI plugin sees it. */
+static void add_dns_exemptions(const struct strs *addresses, struct buf *out)
+{
+    static const char *const hooks[] = {"prerouting", "output"};
+    for (size_t k = 0; k < ARRAY_LEN(hooks); k++) {
+        buf_printf(out, "chain nat_%s { type nat hook %s priority -101;\n", hooks[k], hooks[k]);
+        for (size_t i = 0; i < addresses->n; i++)
+            buf_printf(out, "ip daddr %s " TO_DNS " dnat to %s\n", addresses->items[i],
+                       addresses->items[i]);
+        buf_addz(out, "}\n");
+    }
+}
+
 /* Queries change their port after all other chains, and responses before them. So the host's
- * firewall and connection tracking see port 53 only, and the table itself needs no tracking. On the
- * loopback interface nothing is tracked, which keeps the NAT rules of others off these queries. */
-void rules_print_dns(const struct helper_request *q, struct buf *out)
+ * firewall and connection tracking see port 53 only, and the table itself needs no tracking. */
+void rules_print_dns(const struct helper_request *q, bool has_rivals, struct buf *out)
 {
     static const char table[] = "table ip nomad_dns";
+    cleanup_buf struct buf input = {0}, output = {0};
     buf_printf(out, "add %s\ndelete %s\n", table, table);
     if (!q->dns_addresses.n)
         return;
-    buf_printf(out,
-               "%s {\nchain input { type filter hook input priority 2000000000; }\n"
-               "chain output { type filter hook output priority -450; }\n}\n",
-               table);
     for (size_t i = 0; i < q->dns_addresses.n * ARRAY_LEN(protocols); i++) {
         const char *address = nonull(q->dns_addresses.items[i / ARRAY_LEN(protocols)]),
                    *p = protocols[i % ARRAY_LEN(protocols)];
-        const bool is_loopback = has_prefix(address, "127.");
         const long long port = q->dns_port;
-        buf_printf(out, "add rule ip nomad_dns input ip daddr %s %s dport 53 %s dport set %lld\n",
-                   address, p, p, port);
-        buf_printf(out,
-                   "add rule ip nomad_dns output ip saddr %s %s sport %lld %s sport set 53%s\n",
-                   address, p, port, p, is_loopback ? " notrack" : "");
-        if (is_loopback)
-            buf_printf(out, "add rule ip nomad_dns output ip daddr %s %s dport 53 notrack\n",
-                       address, p);
+        buf_printf(&input, "ip daddr %s %s dport 53 %s dport set %lld\n", address, p, p, port);
+        buf_printf(&output, "ip saddr %s %s sport %lld %s sport set 53\n", address, p, port, p);
     }
+    out->failed |= input.failed || output.failed;
+    buf_printf(out,
+               "%s {\nchain input { type filter hook input priority 2000000000;\n%s}\n"
+               "chain output { type filter hook output priority -450;\n%s}\n",
+               table, nonull(input.p), nonull(output.p));
+    if (has_rivals)
+        add_dns_exemptions(&q->dns_addresses, out);
+    buf_addz(out, "}\n");
 }
 
 void rules_change_link(const char *verb, const char *table, const struct address *at,

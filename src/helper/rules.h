@@ -15,6 +15,7 @@ enum { RULES_FAMILIES = 2 }; /* These are IPv4 and IPv6. */
 
 /* Says where only the bridge has needed forwarding, so that other packets must still be dropped. */
 struct rules_closure {
+    struct strs bridges; /* The packets of all our bridges pass. */
     struct strs interfaces[RULES_FAMILIES];
     bool is_global[RULES_FAMILIES]; /* It has been turned on for the whole machine. */
 };
@@ -23,8 +24,10 @@ struct rules_closure {
 void rules_print(const struct helper_bridge *b, const struct subnet *s,
                  const struct rules_closure *closure, struct buf *out);
 
-/* Replaces the table that redirects DNS queries as a HELPER_DNS request says. */
-void rules_print_dns(const struct helper_request *q, struct buf *out);
+/* Replaces the table that redirects DNS queries as a HELPER_DNS request says. With
+ * `has_rivals`, it also protects them from the NAT rules of others, which takes connection
+ * tracking. */
+void rules_print_dns(const struct helper_request *q, bool has_rivals, struct buf *out);
 
 /* Ties an allocation's link to its IPv6 address, if it has one. `verb` is "add" or "delete". A link
  * is named after its address, so elements that are left behind do no harm. */

@@ -24,6 +24,13 @@ ExecStart=/usr/bin/env dockerd --host unix://{SOCKET} --pidfile /run/dockerd.pid
 KillMode=process
 Delegate=yes
 """
+# As packaged, dockerd has no live-restore, and its unit's name orders it at shutdown.
+AS_PACKAGED = """
+cd /etc/systemd/system
+sed -i 's/--live-restore//' dockerd.service
+ln -sf dockerd.service docker.service
+systemctl daemon-reload
+"""
 # Waits before the step that {BLOCK} names, such as "start".
 BLOCK = "/run/runc-block"
 SLOW_RUNC = f"""#!/bin/sh

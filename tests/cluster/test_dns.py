@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The DNS responder with real clients and real upstream servers, and without its agent."""
 
+import json
 import subprocess
 
 import cluster
@@ -12,12 +13,17 @@ from jobs import job, purge, ready, start_agent
 
 # The first server refuses everything, nobody listens at the second, and the third answers.
 RESOLV_CONF = "nameserver 127.0.0.11\nnameserver 127.0.0.12\nnameserver 127.0.0.13\n"
+RESOLV_CONF += "search example\n"
 DNSMASQ = ["/usr/sbin/dnsmasq", "-k", "-C/dev/null", "--no-resolv", "--no-hosts", "--pid-file="]
 RECORDS = ["--local=/example/", "--host-record=db.example,192.0.2.77", "--edns-packet-max=4096"]
 RECORDS += ["--txt-record=big.example," + ",".join(["x" * 250] * 10)]
 INSTANCES = [("api", "192.0.2.1"), ("ext", "db.example"), ("hop", "ext.service.nomad")]
 INSTANCES += [("loop", "loop.service.nomad"), ("gone", "gone.example"), ("rare", "192.0.2.2")]
 INSTANCES += [("many", f"198.51.100.{i}") for i in range(50)]
+IPAM = {"type": "host-local", "subnet": "10.77.0.0/24", "routes": [{"dst": "0.0.0.0/0"}]}
+PLUGINS = [{"type": "bridge", "isGateway": True, "ipam": IPAM}]
+PLUGINS += [{"type": "portmap", "capabilities": {"portMappings": True}}]
+CNI_NETWORK = {"cniVersion": "1.0.0", "name": "mapped", "plugins": PLUGINS}
 GO = """package main
 import ("fmt"; "net")
 func main() {
@@ -88,6 +94,7 @@ def agent():
     need_binary()
     host = boot("dns")
     host.write("/etc/resolv.conf", RESOLV_CONF)
+    host.write("/opt/cni/config/mapped.conflist", json.dumps(CNI_NETWORK))
     start_upstream(host)
     agent = start_agent(host)
     app = agent.put("/v1/jobs/parse", {"JobHCL": bridged_job()})
@@ -151,8 +158,29 @@ def test_the_loopback_address_serves_only_its_domain(agent):
 
 def test_glibc_passes_over_servers_that_fail_and_follows_an_alias(agent):
     options = "RES_OPTIONS=timeout:1 attempts:1"  # The responder waits longer for a silent server.
-    for name in "db.example", "ext.service.nomad":
+    for name in "db", "ext.service.nomad":
         assert "192.0.2.77" in in_task(agent, "env", options, "getent", "ahostsv4", name)
+
+
+def test_a_silent_server_is_passed_within_the_machines_timeout(agent):
+    host = agent.host
+    servers = "nameserver 127.0.0.11\nnameserver 127.0.0.13\n"
+    host.write("/etc/resolv.conf", servers + "options timeout:1\n")
+    host.run("systemctl", "kill", "--signal=STOP", "upstream11")
+    found = in_task(agent, "dig", "+short", "+tries=1", "+time=1", "db.example")
+    host.run("systemctl", "kill", "--signal=CONT", "upstream11")
+    host.write("/etc/resolv.conf", RESOLV_CONF)
+    assert found == "192.0.2.77\n"
+
+
+def test_a_second_agent_leaves_the_responder_alone(agent):
+    host = agent.host
+    config = 'ports {\n http = 5646\n rpc = 5647\n serf = 5648\n}\nclient { names_address = "" }'
+    host.write("/run/second.hcl", config)
+    host.start_unit("second", "/usr/bin/nomad", "agent", "-dev", "-config=/run/second.hcl")
+    wait_until(lambda: "serves another agent" in host.journal("second"), what="the refusal")
+    host.run("systemctl", "stop", "second")
+    assert address_of(agent, "api.service.nomad") == "192.0.2.1"
 
 
 def test_musl_resolves_names(agent):
@@ -195,6 +223,7 @@ def test_names_resolve_while_the_agent_is_stopped(agent):
         agent.host.run(*command.split())
         assert address_of(agent, "db.example") == "192.0.2.77"
         assert address_of(agent, "rare.service.nomad") == "192.0.2.2"
+        assert "NXDOMAIN" in dig(agent, "never.service.nomad")
     agent.host.run("nft", "flush", "ruleset")
     wait_until(lambda: address_of(agent, "api.service.nomad") == "192.0.2.1", what="the name")
     ready(agent.start())
@@ -212,7 +241,18 @@ def test_a_killed_agent_leaves_the_last_state_and_the_next_one_updates_it(agent)
     wait_until(lambda: not address_of(agent, "moving.service.nomad"), what="no address")
 
 
-@pytest.mark.parametrize("mode", ["host", "bridge"])
+def test_a_service_that_was_handed_over_does_not_come_back(agent):
+    service = 'service {\n name = "brief"\n provider = "nomad"\n address = "192.0.2.3"\n}'
+    agent.run_job(job("brief", in_group=service))
+    wait_until(lambda: agent.get("/v1/service/brief"), what="the service")
+    agent.stop()
+    purge(ready(agent.start()), "brief")
+    agent.kill()
+    assert "192.0.2.3" not in dig(agent, "brief.service.nomad")
+    ready(agent.start())
+
+
+@pytest.mark.parametrize("mode", ["host", "bridge", "cni/mapped"])
 def test_a_dns_server_runs_as_a_job(agent, mode):
     host = agent.host
     host.run("systemctl", "stop", "upstream11", "upstream13", check=False)

@@ -9,6 +9,7 @@ import pytest
 from cluster import Agent, wait_until
 from conftest import boot, drop, need_binary
 from jobs import CONFIG, job, purge, ready
+from test_networks import left
 
 DUAL_STACK = CONFIG.replace("meta {", 'bridge_network_subnet_ipv6 = "fd00:a::/64"\n meta {')
 # Each namespace has the addresses 10.N.0.2 and fd00:N::2. The VPN is a tunnel through "wan", and
@@ -150,6 +151,19 @@ def test_what_others_set_up_later_works_and_stays(gateway):
     purge(agent, "app")
     gateway.run("sh", "-ec", PURGE)
     assert wanted <= matrix(gateway)
+
+
+def test_a_saved_rule_set_brings_back_no_old_rule(gateway):
+    agent = run_bridged(gateway)
+    saved = "flush ruleset\n" + gateway.run("nft", "list", "ruleset").stdout
+    purge(agent, "app")
+    wait_until(lambda: not left(gateway), what="no network")
+    gateway.run("nft", "-f", "-", stdin=saved)
+    wait_until(lambda: not left(gateway), what="no mapping")
+    gateway.restart()
+    gateway.run("nft", "-f", "-", stdin=saved)
+    ready(agent.start())
+    wait_until(lambda: "inet nomad" not in gateway.run("nft", "list", "tables").stdout)
 
 
 def test_an_interface_that_comes_later_serves_the_bridge_alone(gateway):

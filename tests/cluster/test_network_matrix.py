@@ -43,13 +43,8 @@ table inet filter {
   chain input { type filter hook input priority 0; ct state invalid drop; }
 }
 """
-# As packaged, dockerd has no live-restore, and its unit's name orders it at shutdown.
-AS_PACKAGED = """
-cd /etc/systemd/system
-sed -i 's/--live-restore//' dockerd.service
-ln -sf dockerd.service docker.service
-systemctl daemon-reload
-"""
+# The helper's repairs fall between these steps.
+IPTABLES_RELOADS = "for i in $(seq 30); do iptables -F; iptables -t nat -F; done"
 
 
 def cni_network(dual):
@@ -89,7 +84,7 @@ def peer():
 @pytest.fixture(scope="module")
 def agent(request, peer):
     dual = request.param == "dual"
-    host = dockerd.docker_host("node", AS_PACKAGED, net=f"{cluster.BRIDGE}={NODE}/24")
+    host = dockerd.docker_host("node", dockerd.AS_PACKAGED, net=f"{cluster.BRIDGE}={NODE}/24")
     prepare_node(host)
     host.write("/etc/resolv.conf", f"nameserver {PEER}\n")
     host.write("/opt/cni/config/own.conflist", cni_network(dual))
@@ -110,6 +105,7 @@ def agent(request, peer):
 
 
 def wait_for_all(agent):
+    agent.peer.run("ip", "neigh", "flush", "all")  # The node has a new MAC address after each boot.
     stacks = [(NODE, "four.test"), (f"[{NODE6}]", "six.test")][: 1 + agent.dual]
     for (i, combination), (node, name) in product(enumerate(COMBINATIONS), stacks):
         argv = ["curl", "-sS", "--max-time", "4", f"http://{node}:{7100 + i}/cgi-bin/get?{name}"]
@@ -147,6 +143,8 @@ def restart_dockerd(agent):
 def reload_firewall(agent):
     agent.stop()
     agent.host.run("nft", "-f", "-", stdin=FIREWALL)
+    wait_for_all(agent)
+    agent.host.run("sh", "-ec", IPTABLES_RELOADS)
     wait_for_all(agent)
     ready(agent.start())
 

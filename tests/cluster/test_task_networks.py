@@ -7,7 +7,7 @@ import dockerd
 import pytest
 from cluster import Agent, wait_until
 from conftest import drop
-from jobs import CONFIG, purge, ready, restart_hard, said, task, task_state
+from jobs import CONFIG, LIFE, outages, purge, ready, restart_hard, said, task, task_state
 from test_checks import wait_status
 from test_networks import driver_is_well, has_network
 
@@ -15,6 +15,7 @@ SETTINGS = 'bridge_network_subnet_ipv6 = "fd0a::/64"\n meta {'
 GROUP = 'job "%s" {\n group "g" {\n %s\n }\n}'
 BRIDGE = 'network {\n mode = "bridge"\n port "http" { static = 7200 }\n}\n'
 SLEEP = "trap exit INT TERM; sleep 100000 & wait"
+EXEC = task("t", "exec", SLEEP)
 SERVER = "echo hello >/tmp/index.html; trap exit TERM; httpd -f -p %d -h /tmp & wait"
 TEMPLATE = 'template {\n data = "DB=192.0.2.8"\n destination = "local/env"\n env = true\n}'
 NETWORKS = {
@@ -25,7 +26,7 @@ NETWORKS = {
 
 @pytest.fixture(scope="module")
 def agent():
-    host = dockerd.docker_host("tn")
+    host = dockerd.docker_host("tn", dockerd.AS_PACKAGED)
     host.run("sh", "-c", "echo 192.0.2.7 dbhost >>/etc/hosts")
     host.write("/etc/resolv.conf", "nameserver 127.0.0.1\n")
     for i, (name, own) in enumerate(NETWORKS.items()):
@@ -66,7 +67,8 @@ def seen_by_process(agent, alloc, name, path):
 
 
 def test_each_task_resolves_its_own_name_and_the_machines_entries(agent):
-    first = container("first", config='extra_hosts = ["db:${DB}"]', more=TEMPLATE)
+    extra_hosts = 'extra_hosts = ["db:${DB}", "gw:host-gateway"]'
+    first = container("first", config=extra_hosts, more=TEMPLATE)
     second = container("second", config='extra_hosts = ["six:fd00::6"]\n dns_options = ["ndots:3"]')
     processes = [task(driver, driver, SLEEP) for driver in ("exec", "raw_exec")]
     alloc = run(agent, "names", BRIDGE, first, second, *processes)
@@ -75,7 +77,8 @@ def test_each_task_resolves_its_own_name_and_the_machines_entries(agent):
         assert address in sh(agent, alloc, name, "hostname -i").split(), name
         assert "192.0.2.7 dbhost\n" in sh(agent, alloc, name, "cat /etc/hosts"), name
     hosts = sh(agent, alloc, "first", "cat /etc/hosts")
-    assert "192.0.2.8 db\n" in hosts and agent.host.name not in hosts
+    assert "192.0.2.8 db\n" in hosts and "172.17.0.1 gw\n" in hosts
+    assert agent.host.name not in hosts
     files = sh(agent, alloc, "second", "cat /etc/hosts /etc/resolv.conf")
     assert "fd00::6 six\n" in files and files.endswith("nameserver 172.26.64.1\noptions ndots:3\n")
     purge(agent, "names")
@@ -89,6 +92,10 @@ def test_tasks_keep_their_files_when_the_machines_are_replaced(agent, link):
     drivers = ["exec", "raw_exec"]
     alloc = run(agent, "kept", BRIDGE, *(task(driver, driver, SLEEP) for driver in drivers))
     agent.stop()
+    if link:
+        agent.host.run("rm", "-r", "/run/dhcp")
+        agent.host.run("systemctl", "restart", "nomad-helper")
+        agent.host.write("/run/dhcp/resolv.conf", "nameserver 127.0.0.1\n")
     agent.host.run("sed", "-i", "--follow-symlinks", "s/a/a/", "/etc/resolv.conf", "/etc/hosts")
     own = {"/etc/resolv.conf": "172.26.64.1", "/etc/hosts": alloc["NetworkStatus"]["Address"]}
     for path, text in own.items():
@@ -162,16 +169,36 @@ def test_the_network_moves_if_the_new_holder_cannot_enter_it(agent):
     purge(agent, "held")
 
 
-def test_an_allocation_that_waits_for_dockerd_can_be_stopped(agent):
-    alloc = run(agent, "waits", BRIDGE, container("t"))
-    pid = dockerd.api(agent.host, f"/containers/{holder_id(agent, alloc)}/json")["State"]["Pid"]
-    agent.host.run("systemctl", "stop", "dockerd")
-    agent.host.run("kill", "-KILL", str(pid))
+def test_while_dockerd_is_away_nothing_counts_as_running_that_does_not(agent):
+    prestart = container("first", "true", more=LIFE % ("prestart", "false"))
+    agent.run_job(GROUP % ("after", 'network { mode = "bridge" }' + "\n" + prestart + EXEC))
+    alloc = run(agent, "waits", BRIDGE, container("t", more=service("waits", "driver")))
+    (after,) = agent.allocs("after")
+    wait_until(lambda: said(agent, after, "Task started") and registered(agent, "waits"))
+    agent.host.restart()
+    ready(agent.start())
+    agent.wait_allocs("waits", "pending")
+    wait_until(lambda: "Connection refused" in outages(agent, "waits"), what="the outage")
+    wait_until(lambda: not agent.get("/v1/service/waits"), what="no service")
+    wait_until(lambda: len(said(agent, after, "Task started")) == 2)
     agent.cli("job", "stop", "-detach", "waits")
-    dockerd.start_dockerd(agent.host)
     agent.wait_allocs("waits", "complete")
-    purge(agent, "waits")
-    wait_until(lambda: not dockerd.containers(agent.host) and driver_is_well(agent, "docker"))
+    dockerd.start_dockerd(agent.host)
+    wait_until(lambda: driver_is_well(agent, "docker"))
+    agent.cli("alloc", "restart", "-all-tasks", after["ID"])
+    wait_until(lambda: len(said(agent, after, "Task started")) == 3, what="the prestart task again")
+    assert not said(agent, alloc, "address_mode")
+    purge(agent, "waits", "after")
+
+
+def test_a_container_that_has_ended_with_dockerd_loses_its_service(agent):
+    run(agent, "ends", BRIDGE, container("t", more=service("ends", "host")))
+    registered(agent, "ends")
+    agent.host.run("systemctl", "stop", "dockerd")
+    wait_until(lambda: not agent.get("/v1/service/ends"), what="no service")
+    dockerd.start_dockerd(agent.host)
+    wait_until(lambda: driver_is_well(agent, "docker"))
+    purge(agent, "ends")
 
 
 def service(name, mode, more=""):

@@ -10,8 +10,8 @@
 #include "client/env/proc_read.h"
 #include "client/task/attempt.h"
 
-/* After this time without a holder, the tasks fail, so that they can move to another node. */
-#define FAILURE_TIME (2 * NSEC_MIN)
+/* After so many errors, a new holder gives up entering the namespace, and a setup fails. After
+ * twice as many, the tasks that wait for it fail. A daemon that is away is no error. */
 enum { ERRORS_TOLERATED = 2 };
 static const struct retry_policy retry = {250 * NSEC_MSEC, 5 * NSEC_SEC};
 
@@ -31,7 +31,6 @@ struct holder {
     alloc_held_cb cb;
     bool is_moving; /* The tasks have been stopped because the network changes its namespace. */
     unsigned failures, errors; /* The errors are the failures while the daemon answered. */
-    nsec_t failing_since;
     char hostname[HOST_NAME_MAX + 1];
 };
 static const char state_key;
@@ -55,11 +54,26 @@ static struct task_runner *find_task(const struct alloc_runner *ar)
     return NULL;
 }
 
+/* After a reboot, no task should wait for a daemon because of one that has ended or comes last. */
+static bool is_needed_now(const struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        const struct task_runner *tr = &ar->home.tasks[i];
+        if (needs_holder(tr) && tr->fsm.state != TFS_DEAD &&
+            !(ar->found && tr->fsm.state == TFS_WAIT && alloc_task_role(tr->task) == ROLE_POSTSTOP))
+            return true;
+    }
+    return false;
+}
+
+/* Until the allocation is set up, all its tasks wait. */
 static void set_outage(struct alloc_runner *ar, const char *text)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (needs_holder(&ar->home.tasks[i]) && ar->home.tasks[i].fsm.state != TFS_DEAD)
-            task_outage_set(&ar->home.tasks[i], OUTAGE_NETWORK, text);
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        struct task_runner *tr = &ar->home.tasks[i];
+        if (tr->fsm.state != TFS_DEAD && (!text || needs_holder(tr) || !alloc_runner_is_set_up(ar)))
+            task_outage_set(tr, OUTAGE_NETWORK, text);
+    }
 }
 
 /* ---- its process ---- */
@@ -119,7 +133,7 @@ static void note_end(struct alloc_runner *ar, struct holder *h)
 {
     h->watch = unit_watch_free(h->watch);
     h->phase = HOLDER_MISSING;
-    allocs_soon(ar->allocs, ar);
+    task_poll_soon(ar->home.tasks);
 }
 
 static void on_ended(void *runner, const struct unit_exit *ex unused_arg,
@@ -133,7 +147,6 @@ static void set_running(struct alloc_runner *ar, struct holder *h)
     h->phase = HOLDER_RUNNING;
     h->is_moving = false;
     h->failures = h->errors = 0;
-    h->failing_since = 0;
     /* Without a watch, its end is noticed before the next start of a container. */
     (void)unit_watch_attach(ar->home.env->units, h->unit.z, true, NULL, on_ended, ar, &h->watch);
     set_outage(ar, NULL);
@@ -154,30 +167,22 @@ void alloc_holder_forget(struct alloc_runner *ar)
 
 static void start_unit(void *runner);
 
-/* No other node would take over a system job, so that waits for any time. */
-static bool has_failed_for_long(const struct alloc_runner *ar, const struct holder *h)
-{
-    return h->failing_since && now_mono() - h->failing_since > FAILURE_TIME &&
-           ar->home.alloc->job->type != JOB_SYSTEM;
-}
-
 /* Returns false if the setup of the allocation is to fail. */
 static bool retry_later(struct alloc_runner *ar, struct holder *h, int r, const struct err *why)
 {
     const bool is_away = r == -EHOSTDOWN || r == -ECONNRESET || r == -ENOTCONN;
     struct err text;
     h->errors += !is_away;
-    h->failing_since = h->failing_since ?: now_mono();
     if (ar->steps.ends ||
-        (!alloc_runner_is_set_up(ar) &&
-         (task_error_is_final(r) || h->errors > ERRORS_TOLERATED || has_failed_for_long(ar, h))))
+        (!alloc_runner_is_set_up(ar) && (task_error_is_final(r) || h->errors > ERRORS_TOLERATED)))
         return false;
     err_set(&text, r, "Waiting for the container that holds the allocation's network: %s",
             *why->text ? why->text : strerror(-r));
     set_outage(ar, text.text);
     h->phase = HOLDER_BACKOFF;
+    ar->setup_is_delayed = true;
     env_timer_start(h->timer, start_unit, retry_delay_ms(&retry, &h->failures));
-    allocs_soon(ar->allocs, ar);
+    task_poll_soon(ar->home.tasks);
     return true;
 }
 
@@ -267,6 +272,8 @@ int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb)
     struct holder *h = steps_make_state(&ar->steps, &state_key, sizeof(*h));
     if (!h || (!h->timer && !(h->timer = env_timer_new(ar->home.env, ar))))
         return -ENOMEM;
+    if (!is_needed_now(ar))
+        return 0;
     h->cb = cb;
     h->phase = HOLDER_BACKOFF;
     env_timer_start(h->timer, start_unit, 0);
@@ -276,7 +283,7 @@ int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb)
 bool alloc_holder_finish(struct alloc_runner *ar, int r, const struct err *err)
 {
     struct holder *h = holder_of(ar);
-    if (h && r == 0)
+    if (h && r == 0 && h->phase == HOLDER_CONNECTING)
         set_running(ar, h);
     return h && r < 0 && alloc_runner_is_set_up(ar) && retry_later(ar, h, r, err);
 }
@@ -317,9 +324,11 @@ bool alloc_holder_needs_replacement(struct alloc_runner *ar)
 {
     const struct holder *h = holder_of(ar);
     if (!h || h->phase != HOLDER_MISSING || !alloc_runner_is_set_up(ar) || ar->home.env->stopping ||
-        !units_is_up(ar->home.env->units))
+        !units_is_up(ar->home.env->units) || !is_needed_now(ar))
         return false;
-    set_outage(ar, "The container that holds the allocation's network has ended, and is replaced");
+    if (*h->unit.z)
+        set_outage(ar,
+                   "The container that holds the allocation's network has ended, and is replaced");
     return true;
 }
 
@@ -334,7 +343,7 @@ static int await_holder(void *of, struct step_failure *f)
         note_end(ar, h);
     if (h->phase == HOLDER_RUNNING)
         return 0;
-    return has_failed_for_long(ar, h)
+    return h->errors > 2 * ERRORS_TOLERATED
                ? err_set(&f->err, -EIO,
                          "the container that holds the allocation's network cannot be started")
                : STEP_WAITS;

@@ -645,11 +645,12 @@ static bool nothing_began(const struct alloc_runner *ar)
     return true;
 }
 
-/* Their units went down with the host. Who is to stop needs nothing any more. */
+/* Their units went down with the host. Who is to stop needs nothing any more. If the setup is
+ * delayed, the servers should not take the tasks for running meanwhile. */
 static void go_on_tasks(struct alloc_runner *ar)
 {
     if (ar->phase != PHASE_RETURNING ||
-        (alloc_runner_awaits_setup(ar) && !alloc_runner_is_stopping(ar)))
+        (alloc_runner_awaits_setup(ar) && !alloc_runner_is_stopping(ar) && !ar->setup_is_delayed))
         return;
     ar->phase = PHASE_ACTIVE;
     for (size_t i = 0; i < ar->home.n_tasks; i++)
@@ -687,7 +688,7 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
     if (alloc_runner_awaits_setup(ar) && !answer.done &&
         !(alloc_runner_is_stopping(ar) && nothing_began(ar))) {
         set_up(ar);
-        if (alloc_runner_awaits_setup(ar))
+        if (alloc_runner_awaits_setup(ar) && !ar->setup_is_delayed)
             return;
     }
     if (!answer.done)

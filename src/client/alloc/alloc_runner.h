@@ -113,8 +113,9 @@ struct alloc_runner {
     nsec_t stopping_since; /* This agent saw the stop at that monotonic time, or it is 0. */
     nsec_t
         stalled_since; /* Its poststop tasks have waited since that monotonic time, or it is 0. */
-    bool found;        /* an earlier agent had it */
-    bool removed;      /* the servers forgot it: destroy once all is dead */
+    bool setup_is_delayed;  /* The setup waits for a daemon, which may take any time. */
+    bool found;             /* an earlier agent had it */
+    bool removed;           /* the servers forgot it: destroy once all is dead */
     bool previous_is_gone;  /* The wait has ended at an allocation whose disk is deleted. */
     bool data_taken;        /* A replacement on this node has its ephemeral disk. */
     nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */

@@ -14,13 +14,15 @@
 enum { MACHINE_HOSTS_MAX = 256 << 10 }; /* Each task gets a copy in memory. */
 
 /* systemd-resolved answers on the machine's loopback, and says here whom it asks. */
-static void read_machine(bool own_loopback, struct buf *ret)
+static void read_machine(bool needs_servers, struct buf *ret)
 {
+    cleanup_buf struct buf upstream = {0};
     proc_read("/etc/resolv.conf", ret);
-    if (!own_loopback || resolv_conf_serves(buf_str(ret)))
+    if (!needs_servers || resolv_conf_serves(buf_str(ret)))
         return;
-    buf_reset(ret);
-    proc_read("/run/systemd/resolve/resolv.conf", ret);
+    proc_read("/run/systemd/resolve/resolv.conf", &upstream);
+    if (resolv_conf_serves(buf_str(&upstream)))
+        buf_swap(ret, &upstream);
 }
 
 static void print_hosts(const struct network_files *f, struct buf *out)
@@ -44,13 +46,13 @@ static void print_resolv_conf(const struct client_env *env, const struct network
                               struct buf *out)
 {
     cleanup_buf struct buf machine = {0};
-    read_machine(f->network, &machine);
-    const struct resolv_conf c = {
-        .dns = {f->names ? &f->names->dns : NULL, f->block->dns,
-                f->network ? f->network->status.dns : NULL},
-        .server = f->network && streq(f->block->mode, "bridge") ? env->name_server : NULL,
-        .machine = buf_str(&machine),
-        .own_loopback = f->network};
+    const char *server = f->network && streq(f->block->mode, "bridge") ? env->name_server : NULL;
+    read_machine(f->network && isempty(server), &machine);
+    const struct resolv_conf c = {.dns = {f->names ? &f->names->dns : NULL, f->block->dns,
+                                          f->network ? f->network->status.dns : NULL},
+                                  .server = server,
+                                  .machine = buf_str(&machine),
+                                  .own_loopback = f->network};
     resolv_conf_print(&c, out);
 }
 

@@ -56,21 +56,6 @@ static void add_name(struct map *taken, struct str name, struct buf *names)
     buf_printf(names, " " STR_FMT, STR_ARG(name));
 }
 
-/* A task with the host's name also gets its qualified name, which `hostname -f` reads from here. */
-static void add_own_names(const struct hosts *h, struct map *taken, struct buf *names)
-{
-    struct str text = h->machine, address, rest, name;
-    if (isempty(h->names[0]) || !streq(h->names[0], h->machine_name))
-        text.n = 0;
-    while (next_entry(&text, &address, &rest))
-        while (is_loopback(address) && next_piece(&rest, " \t", &name))
-            if (is_machine_name(h, name))
-                add_name(taken, name, names);
-    for (size_t i = 0; i < ARRAY_LEN(h->names); i++)
-        if (!streq(h->names[i], "localhost"))
-            add_name(taken, str_of(h->names[i]), names);
-}
-
 static void print_entry(struct str address, const struct buf *names, struct buf *out)
 {
     out->failed |= names->failed;
@@ -99,7 +84,9 @@ void hosts_print(const struct hosts *h, struct buf *out)
     cleanup_map struct map taken = {0};
     cleanup_buf struct buf names = {0};
     struct str name;
-    add_own_names(h, &taken, &names);
+    for (size_t i = 0; i < ARRAY_LEN(h->names); i++)
+        if (!streq(h->names[i], "localhost"))
+            add_name(&taken, str_of(h->names[i]), &names);
     buf_printf(out, "127.0.0.1 localhost%s\n", isempty(address) ? nonull(names.p) : "");
     buf_addz(out, "::1 localhost ip6-localhost ip6-loopback\n");
     print_entry(str_of(address), &names, out);

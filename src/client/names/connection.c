@@ -55,7 +55,7 @@ static void close_channel(struct names *n)
 {
     dns_channel_close(&n->channel);
     names_unsubscribe_all(n);
-    n->is_accepted = false;
+    n->is_accepted = n->has_discarded = false;
     if (n->child.pid)
         (void)child_finish(&n->child, NULL, NULL);
 }
@@ -176,6 +176,13 @@ void names_configure(struct names *n, const struct objs *endpoints)
     buf_reset(&n->configuration);
     dns_control_encode(&m, &n->configuration);
     send_configuration(n);
+}
+
+void names_note_servers(struct names *n)
+{
+    if (n->channel.stream && !n->has_discarded)
+        dns_channel_send(&n->channel, &(struct dns_control){.verb = DNS_DISCARD});
+    n->has_discarded = n->channel.stream;
 }
 
 bool names_is_connected(const struct names *n)

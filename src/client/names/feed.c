@@ -57,8 +57,11 @@ void names_send_updates(struct names *n)
         send_update(s);
     }
     if (env_timer_is_set(n->handover.deadline) && !n->handover.catalog.watch && !n->n_unanswered &&
-        list_empty(&n->unsent))
+        list_empty(&n->unsent)) {
+        if (!n->handover.is_partial)
+            dns_channel_send(&n->channel, &(struct dns_control){.verb = DNS_COMPLETE});
         end_handover(n);
+    }
 }
 
 static void on_service_changed(struct watcher *w)
@@ -120,16 +123,19 @@ void names_unsubscribe_all(struct names *n)
         subscription_end(slot->value);
     map_free_with_values(&n->subscriptions);
     watch_end(&n->handover.catalog);
+    n->handover.is_partial = true;
 }
 
 static void on_catalog(struct watcher *w)
 {
     struct names *n = container_of(w, struct names, handover.catalog);
     const struct services_reply *reply = watch_answer(w);
+    dns_channel_send(&n->channel, &(struct dns_control){.verb = DNS_DISCARD});
     OBJS_FOR (const struct namespace_services, ns, reply->services)
         OBJS_FOR (const struct service_stub, service, ns->services)
             if (n->subscriptions.n < DNS_SERVICES_MAX)
                 names_subscribe(n, nonull(ns->ns), nonull(service->name));
+    n->handover.is_partial = n->subscriptions.n >= DNS_SERVICES_MAX;
     watch_end(w);
     names_send_updates(n);
 }

@@ -24,6 +24,8 @@ struct names *names_free(struct names *n);
 
 /* Tells the responder where to listen, now and after each reconnection. */
 void names_configure(struct names *n, const struct objs *endpoints);
+/* Tells the responder that the servers answer, so that it drops the data of an earlier agent. */
+void names_note_servers(struct names *n);
 /* Returns whether the responder has accepted this agent. */
 bool names_is_connected(const struct names *n);
 /* Sends the responder the services that it has not been queried for, because the agent is about to

@@ -13,6 +13,7 @@ struct names {
     struct client_timer *retry;
     unsigned failures;
     bool is_accepted;
+    bool has_discarded; /* DNS_DISCARD has been sent on this connection. */
 
     struct map subscriptions; /* It maps "NAMESPACE\nSERVICE" to a subscription of feed.c. */
     struct list unsent;       /* These wait until the responder has read earlier updates. */
@@ -20,7 +21,7 @@ struct names {
     struct {
         struct watcher catalog;
         struct client_timer *deadline;
-        bool has_begun;
+        bool has_begun, is_partial;
     } handover;
 };
 

@@ -46,7 +46,9 @@ struct client {
         int link;                /* systemd-resolved was last told of this interface, or it is 0. */
         bool has_asked_resolved; /* It has been asked whether it runs, and so needs the bridge. */
         bool binds_port_53;      /* The queries could not be redirected. */
-        bool is_stopping;
+        struct client_timer *removal;
+        bool was_there; /* Another agent has started the responder, and may still be using it. */
+        bool has_helper, is_stopping;
     } names;
     struct cpuset reserved_cores; /* by tasks of all allocations that may still run */
     struct list unconfined;       /* whose slices may have another limit than they should */
@@ -264,6 +266,7 @@ bool client_slice_has(const char *slice, const struct unit_limits *l);
 
 /* client_names.c: services by name */
 void client_names_start(struct client *c);
+void client_names_note_servers(struct client *c); /* They have answered. */
 /* Returns true while the stopping agent has to wait. A development agent stops the responder. */
 bool client_names_stop(struct client *c, bool has_servers);
 void client_names_end(struct client *c);

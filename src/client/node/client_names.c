@@ -111,7 +111,7 @@ static void configure(struct client *c)
     struct dns_endpoint all[2 * ARRAY_LEN(addresses)];
     void *items[ARRAY_LEN(all)];
     size_t n = 0;
-    for (size_t i = 0; i < ARRAY_LEN(addresses); i++) {
+    for (size_t i = 0; has_names(cf) && i < ARRAY_LEN(addresses); i++) {
         if (*addresses[i] && is_redirected(cf, addresses[i]))
             all[n++] = (struct dns_endpoint){addresses[i], DNS_REDIRECT_PORT, .forwards = i == 0};
         if (*addresses[i] && port_of(c, addresses[i]) == DNS_PORT)
@@ -120,22 +120,6 @@ static void configure(struct client *c)
     for (size_t i = 0; i < n; i++)
         items[i] = &all[i];
     names_configure(c->names.responder, &(struct objs){items, n});
-}
-
-static void on_listening(struct client_env *env, const struct objs *endpoints)
-{
-    const struct client *c = container_of(env, struct client, env);
-    *env->name_server = '\0';
-    for (size_t i = 0; endpoints && i < endpoints->n; i++) {
-        const struct dns_endpoint *e = endpoints->items[i];
-        if (e->port != port_of(c, e->address))
-            continue;
-        if (!isempty(e->error))
-            log_warn("client", "services have no DNS names %s: %s",
-                     e->forwards ? "on the bridge" : "on this machine", e->error);
-        else if (e->forwards)
-            memcpy(env->name_server, bridge_address(&env->config).ip, sizeof(env->name_server));
-    }
 }
 
 /* ---- the redirection of port 53 ---- */
@@ -181,8 +165,10 @@ static void on_responder_stopped(void *client, int r unused_arg, const struct er
     client_soon(c, NULL);
 }
 
-static void remove_responder(struct client *c)
+static void remove_responder(void *client)
 {
+    struct client *c = client;
+    client_names_end(c);
     const int link = (int)if_nametoindex(c->env.config.bridge.name);
     request_redirection(c, false);
     if (link)
@@ -191,19 +177,52 @@ static void remove_responder(struct client *c)
         units_stop(c->env.units, NAMES_SOCKET_UNIT, on_responder_stopped, c) == 0;
 }
 
-static void on_helper(struct client *c, bool has_helper)
+/* An agent that the responder has refused must not change the machine's redirection or routes. */
+static void claim_machine(struct client *c)
 {
-    const struct client_config *cf = &c->env.config;
-    char socket[PATH_MAX];
-    snprintf(socket, sizeof(socket), "%s/" DNS_CONTROL_SOCKET, cf->run_dir);
-    if (!has_helper)
-        set_redirected(c, false);
-    else if (has_names(cf) && !c->env.stopping)
-        request_redirection(c, true);
-    else if (!isempty(cf->dns_responder) && access(socket, F_OK) == 0 && !c->env.stopping)
-        remove_responder(c); /* An earlier configuration had names. */
+    const struct names *responder = c->names.responder;
+    if (!responder || !c->names.has_helper || c->env.stopping ||
+        (c->names.was_there && !names_is_connected(responder)))
+        return;
+    if (!has_names(&c->env.config)) {
+        c->names.has_helper = false;
+        env_timer_start(c->names.removal, remove_responder, 0);
+        return;
+    }
+    request_redirection(c, true);
+    c->networks.bridge_cb = on_bridge;
+    if (c->networks.possible)
+        on_bridge(c);
 }
 
+static void on_helper(struct client *c, bool is_there)
+{
+    c->names.has_helper = is_there;
+    if (is_there)
+        claim_machine(c);
+    else
+        set_redirected(c, false);
+}
+
+static void on_listening(struct client_env *env, const struct objs *endpoints)
+{
+    struct client *c = container_of(env, struct client, env);
+    *env->name_server = '\0';
+    if (endpoints)
+        claim_machine(c);
+    for (size_t i = 0; endpoints && i < endpoints->n; i++) {
+        const struct dns_endpoint *e = endpoints->items[i];
+        if (e->port != port_of(c, e->address))
+            continue;
+        if (!isempty(e->error))
+            log_warn("client", "services have no DNS names %s: %s",
+                     e->forwards ? "on the bridge" : "on this machine", e->error);
+        else if (e->forwards)
+            memcpy(env->name_server, bridge_address(&env->config).ip, sizeof(env->name_server));
+    }
+}
+
+/* Without names, it connects only to remove the responder of an earlier configuration. */
 void client_names_start(struct client *c)
 {
     const struct client_config *cf = &c->env.config;
@@ -211,27 +230,36 @@ void client_names_start(struct client *c)
                                     .watches = c->watches,
                                     .as_child = !runs_as_service(cf),
                                     .listening = on_listening};
-    c->networks.helper_cb = on_helper;
-    if (!has_names(cf) && !isempty(cf->names_address) && !isempty(cf->names_domain))
-        log_warn("client",
-                 "services have no DNS names on this machine: nomad-dns is not installed");
-    if (!has_names(cf) || !(c->names.responder = names_new(&o)))
+    char socket[PATH_MAX];
+    if (isempty(cf->dns_responder)) {
+        if (!isempty(cf->names_address) && !isempty(cf->names_domain))
+            log_warn("client", "services have no DNS names here: nomad-dns is not installed");
         return;
+    }
+    snprintf(socket, sizeof(socket), "%s/" DNS_CONTROL_SOCKET, cf->run_dir);
+    c->names.was_there = !o.as_child && access(socket, F_OK) == 0;
+    if ((!has_names(cf) && !c->names.was_there) ||
+        !(c->names.removal = env_timer_new(&c->env, c)) || !(c->names.responder = names_new(&o)))
+        return;
+    c->networks.helper_cb = on_helper;
     configure(c);
     /* The first tasks may start before the responder has confirmed its addresses. */
-    memcpy(c->env.name_server, bridge_address(cf).ip, sizeof(c->env.name_server));
-    c->networks.bridge_cb = on_bridge;
-    if (c->networks.possible)
-        on_bridge(c);
+    if (has_names(cf))
+        memcpy(c->env.name_server, bridge_address(cf).ip, sizeof(c->env.name_server));
+}
+
+void client_names_note_servers(struct client *c)
+{
+    if (c->names.responder)
+        names_note_servers(c->names.responder);
 }
 
 bool client_names_stop(struct client *c, bool has_servers)
 {
     if (!c->env.config.dev)
         return c->names.responder && has_servers && names_hand_over(c->names.responder);
-    const bool is_ours = c->names.responder && names_is_connected(c->names.responder);
-    client_names_end(c);
-    if (is_ours && runs_as_service(&c->env.config))
+    /* Tasks of the agent that has started the responder may still run. */
+    if (c->names.responder && !c->names.was_there && runs_as_service(&c->env.config))
         remove_responder(c);
     return c->names.is_stopping || !list_empty(&c->env.works);
 }
@@ -239,5 +267,6 @@ bool client_names_stop(struct client *c, bool has_servers)
 void client_names_end(struct client *c)
 {
     c->networks.bridge_cb = NULL;
+    c->names.removal = env_timer_free(c->names.removal);
     c->names.responder = names_free(c->names.responder);
 }

@@ -74,6 +74,7 @@ static void follow_ttl(struct client *c, const struct node_update_reply *reply)
 {
     nsec_t ttl = reply->heartbeat_ttl > 0 ? reply->heartbeat_ttl : 10 * NSEC_SEC;
     c->failures = c->heartbeat_failures = 0;
+    client_names_note_servers(c);
     client_learn_servers(c, reply);
     learn_identity(c, reply);
     c->last_heartbeat = now_mono();

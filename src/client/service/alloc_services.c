@@ -39,7 +39,8 @@ static bool group_is_up(const struct alloc_runner *ar)
 
 bool services_are_up(const struct alloc_runner *ar, const struct task_runner *tr)
 {
-    if (ar->removed)
+    /* A process that was lost with its host still counts as running for a moment. */
+    if (ar->removed || (tr && tr->lost && !tr->unit_started && task_fsm_has_unit(&tr->fsm)))
         return false;
     if (tr && tr->keeps_services)
         return tr->fsm.state != TFS_DEAD && !tr->fsm.killed;
@@ -170,7 +171,8 @@ static int fill(struct alloc_runner *ar, struct task_runner *tr, struct service_
     return r;
 }
 
-/* Replaces the owner's services with its present ones, or with none. */
+/* Replaces the owner's services with its present ones, or with none. An earlier agent may have
+ * registered a service with an address that is unknown now. */
 static void rebuild(const struct service_providers *p, struct alloc_runner *ar,
                     struct task_runner *tr, struct service_set *set, bool is_up)
 {
@@ -180,7 +182,7 @@ static void rebuild(const struct service_providers *p, struct alloc_runner *ar,
     set->entries = (struct objs){0};
     set->inputs = is_up && fill(ar, tr, set) == 0 ? services_inputs(ar, tr) : 0;
     OBJS_FOR (const struct service_entry, e, old.entries)
-        if (provider_of(p, e) && !e->is->problem &&
+        if (provider_of(p, e) && (!e->is->problem || old.is_found) &&
             !service_entry_find(ar, e->is->id, e->is->provider))
             provider_of(p, e)->drop(provider_of(p, e), ar, e->is->id);
     arena_free(old.arena);

@@ -73,7 +73,7 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
     case UNIT_END_EXIT:
         ev.code = e.code;
         ev.detail = e.error ? e.text : NULL;
-        /* A daemon's restart has ended it. No other node would replace it if it failed. */
+        /* It has ended with its daemon. No other node would replace it if it failed. */
         ev.lost = e.error == -ECONNABORTED && tr->home->alloc->job->type == JOB_SYSTEM;
         break;
     case UNIT_END_SIGNAL:

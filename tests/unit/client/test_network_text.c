@@ -78,7 +78,7 @@ static void a_task_has_the_machines_entries_but_keeps_its_own_names(void **state
                       .machine = str_of("# comment\r\n127.0.0.1 localhost\n127.0.1.1\tn1.lan n1\n"
                                         "10.0.0.5 db dbhost # old\r\n\n127.0.0.1 blocked"),
                       .machine_name = "n1"};
-    assert_hosts(&h, LOOPBACK "172.26.64.2 n1.lan n1\n10.0.0.5 db dbhost\n127.0.0.1 blocked\n");
+    assert_hosts(&h, LOOPBACK "172.26.64.2 n1\n10.0.0.5 db dbhost\n127.0.0.1 blocked\n");
     h.names[0] = "c7766a5ca466";
     h.extra = &(struct smap){extra, 1};
     assert_hosts(&h, LOOPBACK "172.26.64.2 c7766a5ca466\n10.0.0.9 db\n10.0.0.5 dbhost\n"

@@ -54,6 +54,10 @@ void client_learn_servers(struct client *c, const struct node_update_reply *repl
 {
 }
 
+void client_names_note_servers(struct client *c)
+{
+}
+
 void client_watch_silence(struct client *c)
 {
 }

@@ -135,7 +135,7 @@ static void only_an_allocations_missing_rules_are_restored(void **state unused_a
     assert_string_equal(missing.p,
                         "*filter\n-N CNI-FORWARD\n-A CNI-FORWARD -s 10.0.0.2/32 -j ACCEPT\n"
                         "COMMIT\n*nat\n-I OUTPUT -j CNI-HOSTPORT-DNAT\n-N " OURS "\n"
-                        "-A CNI-HOSTPORT-DNAT --comment \"id: one\" -j " OURS "\n"
+                        "-I CNI-HOSTPORT-DNAT --comment \"id: one\" -j " OURS "\n"
                         "-A " OURS " -j DNAT\nCOMMIT\n");
 }
 

@@ -211,6 +211,15 @@ static void what_was_flushed_comes_back(void **state unused_arg)
     repair();
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
     assert_int_not_equal(ask(HELPER_KEEP, &bridge, NULL).state, before);
+    assert_int_equal(system("test $(grep -c nmp /proc/net/dev) = 1"), 0);
+    struct helper_bridge other = {"other", "172.26.96.0/24"};
+    struct helper_network *two = network(2, 20081, 80);
+    assert_int_equal(ask(HELPER_ADD, &other, two).error, 0);
+    run_nft("flush ruleset");
+    repair();
+    assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
+    assert_int_equal(call(two, "172.26.96.1", 20080), 'x');
+    ask(HELPER_REMOVE, &other, two);
     end(server);
     ask(HELPER_REMOVE, &bridge, one);
 }
