@@ -125,7 +125,8 @@ static void evict(struct dns_responder *d)
         struct entry *e = list_item(it, struct entry, node);
         if (e->service && e->service->members.n)
             continue;
-        oldest_unused = oldest_unused ?: e;
+        if (!oldest_unused)
+            oldest_unused = e;
         if (++unused > DNS_SERVICES_MAX / UNUSED_SHARE)
             break;
     }

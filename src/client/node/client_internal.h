@@ -266,7 +266,6 @@ bool client_slice_has(const char *slice, const struct unit_limits *l);
 
 /* client_names.c: services by name */
 void client_names_start(struct client *c);
-void client_names_note_servers(struct client *c); /* They have answered. */
 /* Returns true while the stopping agent has to wait. A development agent stops the responder. */
 bool client_names_stop(struct client *c, bool has_servers);
 void client_names_end(struct client *c);

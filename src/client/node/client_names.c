@@ -248,12 +248,6 @@ void client_names_start(struct client *c)
         memcpy(c->env.name_server, bridge_address(cf).ip, sizeof(c->env.name_server));
 }
 
-void client_names_note_servers(struct client *c)
-{
-    if (c->names.responder)
-        names_note_servers(c->names.responder);
-}
-
 bool client_names_stop(struct client *c, bool has_servers)
 {
     if (!c->env.config.dev)

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/retry.h"
+#include "client/names/names.h"
 #include "client/node/client_internal.h"
 #include "client/node/client_node.h"
 
@@ -74,7 +75,8 @@ static void follow_ttl(struct client *c, const struct node_update_reply *reply)
 {
     nsec_t ttl = reply->heartbeat_ttl > 0 ? reply->heartbeat_ttl : 10 * NSEC_SEC;
     c->failures = c->heartbeat_failures = 0;
-    client_names_note_servers(c);
+    if (c->names.responder)
+        names_note_servers(c->names.responder);
     client_learn_servers(c, reply);
     learn_identity(c, reply);
     c->last_heartbeat = now_mono();

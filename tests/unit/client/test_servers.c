@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* When a client registers: client_servers.c with the timer and the servers of this file. */
+#include "client/names/names.h"
 #include "client/node/client_internal.h"
 #include "client/node/client_node.h"
 #include "tests/unit/cmocka_all.h"
@@ -54,7 +55,7 @@ void client_learn_servers(struct client *c, const struct node_update_reply *repl
 {
 }
 
-void client_names_note_servers(struct client *c)
+void names_note_servers(struct names *n)
 {
 }
 
