@@ -152,7 +152,8 @@ void dns_catalog_find(struct dns_responder *d, struct dns_request *r)
     const bool is_service = r->name.kind == DNS_NAME_SERVICE;
     struct entry *e = is_service ? entry_get(d, r->name.ns, r->name.service, expects_agent) : NULL;
     if (!e || e->n_waiting >= WAITING_MAX) {
-        r->found(r, !e && !expects_agent && d->is_complete ? &(struct dns_service){0} : NULL);
+        struct dns_service missing = {0};
+        r->found(r, !e && !expects_agent && d->is_complete ? &missing : NULL);
         return;
     }
     e->queried_ms = uv_now(d->loop);

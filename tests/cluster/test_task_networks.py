@@ -196,9 +196,10 @@ def test_a_container_that_has_ended_with_dockerd_loses_its_service(agent):
     registered(agent, "ends")
     agent.host.run("systemctl", "stop", "dockerd")
     wait_until(lambda: not agent.get("/v1/service/ends"), what="no service")
+    agent.cli("job", "stop", "-detach", "ends")
     dockerd.start_dockerd(agent.host)
     wait_until(lambda: driver_is_well(agent, "docker"))
-    purge(agent, "ends")
+    purge(agent, "ends")  # The holder's unit has failed, and must not stay either.
 
 
 def service(name, mode, more=""):

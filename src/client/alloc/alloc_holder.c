@@ -163,6 +163,14 @@ void alloc_holder_forget(struct alloc_runner *ar)
     steps_drop_state(&ar->steps, &state_key);
 }
 
+void alloc_holder_remove(struct alloc_runner *ar)
+{
+    struct holder *h = holder_of(ar);
+    if (h)
+        remove_unit(ar, h);
+    alloc_holder_forget(ar);
+}
+
 /* ---- its start ---- */
 
 static void start_unit(void *runner);

@@ -19,6 +19,8 @@ int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb);
 bool alloc_holder_finish(struct alloc_runner *ar, int r, const struct err *err);
 void alloc_holder_hurry(struct alloc_runner *ar);
 void alloc_holder_forget(struct alloc_runner *ar);
+/* Also removes the unit. The end of the slice would leave one that has failed. */
+void alloc_holder_remove(struct alloc_runner *ar);
 
 /* A new agent takes over the holder among these units. */
 void alloc_holder_adopt(struct alloc_runner *ar, const struct unit_item *items, size_t n);

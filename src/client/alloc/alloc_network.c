@@ -179,7 +179,7 @@ static void on_removed(struct client_env *env unused_arg, struct network_ask *as
 static int remove_network(void *of, struct err *err)
 {
     struct alloc_runner *ar = of;
-    alloc_holder_forget(ar);
+    alloc_holder_remove(ar);
     if (network_has_files(ar->home.group))
         network_files_remove(ar->home.env, &ar->home.id);
     return has_own(ar) ? ask(ar, HELPER_REMOVE, 0, on_removed, err) : 0;
