@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
 /* exec: a process with a root directory of its own, the task's directory, into which the host's
  * programs are mounted read-only; nothing is copied. What a task may see and reach is the table in
  * docs/exec.md. The launcher makes the mounts and namespaces; user, limits, capabilities and
@@ -198,14 +199,36 @@ size_t exec_host_binds(const struct smap *more, struct launch_bind *ret)
     return n;
 }
 
+/* A directory such as /run/NetworkManager also has secrets, so no sandbox gets all of it. */
+static bool leaves_host_dirs(const char *resolv_conf)
+{
+    char link[PATH_MAX] = "";
+    const bool is_link = readlink("/etc/resolv.conf", link, sizeof(link) - 1) > 0;
+    return is_link && !streq(resolv_conf, "/etc/resolv.conf") &&
+           (!below_host_dirs(resolv_conf) || (*link == '/' && !below_host_dirs(link)));
+}
+
 size_t exec_name_binds(struct arena *a, const char *etc_dir, bool own_network,
                        struct launch_bind ret[EXEC_NAME_BINDS])
 {
+    if (!etc_dir) {
+        ret[0] =
+            (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, driver_resolv_conf(a), "/etc/resolv.conf"};
+        return ret[0].source && leaves_host_dirs(ret[0].source);
+    }
     ret[0] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, arena_printf(a, "%s/resolv.conf", etc_dir),
                                   "/etc/resolv.conf"};
     ret[1] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, arena_printf(a, "%s/hosts", etc_dir),
                                   "/etc/hosts"};
     return 1 + own_network;
+}
+
+static bool below_chroot_env(const struct driver_host *h, const char *path)
+{
+    for (size_t i = 0; h->chroot_env && i < h->chroot_env->n; i++)
+        if (path_is_below(path, h->chroot_env->items[i].value))
+            return true;
+    return false;
 }
 
 static int add_binds(const struct driver_host *h, const struct driver_task *t,
@@ -221,7 +244,7 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
     b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->alloc_dir, "/alloc"};
     if (has_secrets_link(t)) /* where its link leads */
         b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->secrets_dir, t->secrets_dir};
-    if (t->etc_dir)
+    if (t->etc_dir || !below_chroot_env(h, nonull(driver_resolv_conf(a))))
         n += exec_name_binds(a, t->etc_dir, t->own_network, b + n);
     for (size_t i = 0; i < c->n_binds; i++)
         b[n++] = c->binds[i];
@@ -233,14 +256,6 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
     s->binds = b;
     s->n_binds = n;
     return 0;
-}
-
-static bool below_chroot_env(const struct driver_host *h, const char *path)
-{
-    for (size_t i = 0; h->chroot_env && i < h->chroot_env->n; i++)
-        if (path_is_below(path, h->chroot_env->items[i].value))
-            return true;
-    return false;
 }
 
 bool exec_has_volume(const struct driver_task *t, const char *path)

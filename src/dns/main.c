@@ -112,7 +112,9 @@ static void ensure_listener(struct arena *a, struct dns_endpoint *e)
 static void configure(const struct dns_control *m)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    ldns_rdf *domain = a ? ldns_dname_new_frm_str(nonull(m->domain)) : NULL;
+    /* Without a domain it only forwards, and "invalid" has no names anywhere (RFC 6761). */
+    const char *name = isempty(m->domain) || streq(m->domain, ".") ? "invalid" : m->domain;
+    ldns_rdf *domain = a ? ldns_dname_new_frm_str(name) : NULL;
     buf_reset(&configuration);
     dns_control_encode(m, &configuration);
     list_for_each_safe (it, &responder.listeners)

@@ -20,9 +20,9 @@ int networks_run_nft(struct networks *n, const struct buf *commands, struct err 
     return commands->failed ? -ENOMEM : commands->n ? nft_run(n->nft, commands->p, err) : 0;
 }
 
-static int check_routes(struct networks *n, const struct subnet *subnet, struct err *err)
+static int check_routes(struct networks *n, const struct bridge *b, struct err *err)
 {
-    const int r = routes_check(subnet, err);
+    const int r = routes_check(&b->subnet, (int)if_nametoindex(b->asked->name), err);
     if (r > 0) {
         log_warn("helper", "%s", err->text);
         n->overlap = *err;
@@ -31,22 +31,26 @@ static int check_routes(struct networks *n, const struct subnet *subnet, struct 
     return MIN(r, 0);
 }
 
-int bridge_ensure(struct networks *n, const struct helper_bridge *asked, struct bridge *b,
-                  struct err *err)
+int bridge_ensure(struct networks *n, const struct helper_bridge *asked, bool for_networks,
+                  struct bridge *b, struct err *err)
 {
+    const bool has_had_networks = desired_exists(n->dir, desired_name_of_table(asked->name).z);
     const struct helper_request record = {.verb = HELPER_KEEP, .bridge = (void *)asked};
     bool made = false;
     *b = (struct bridge){.asked = asked, .table = rules_table_of(asked->name)};
     b->applied = map_get_or_create(&n->tables, asked->name, sizeof(*b->applied));
-    if (!b->applied || (!b->applied->a && !(b->applied->a = arena_new(0))))
+    if (!b->applied)
         return -ENOMEM;
     int r = subnet_parse(asked->subnet, asked->subnet6, &b->subnet, err);
-    if (r == 0 && !if_nametoindex(asked->name))
-        r = check_routes(n, &b->subnet, err);
+    struct subnet routed = b->subnet;
+    if (!for_networks && !has_had_networks)
+        routed = (struct subnet){.base = b->subnet.base, .bits = 32};
+    else if (r == 0 && (!has_had_networks || !if_nametoindex(asked->name)))
+        r = check_routes(n, b, err);
     if (r == 0)
         r = desired_save(n->dir, desired_name_of_bridge(asked->name).z, &record, err);
     if (r == 0)
-        r = links_bridge(n->host, asked->name, &b->subnet, &b->index, &made, err);
+        r = links_bridge(n->host, asked->name, &routed, &b->index, &made, err);
     if (made) {
         links_remove_orphans(n->host);
         forwarding_ignore_routers(asked->name);
@@ -65,6 +69,23 @@ static uint64_t hash_handles(struct networks *n, const struct bridge *b)
     return hash_bytes(rules, strlen(rules), nft_table_handle(n->nft, b->table.z));
 }
 
+/* Running allocations get no event, so each new obstacle is logged. */
+static void open_doors(struct networks *n, const struct bridge *b)
+{
+    struct applied_table *t = b->applied;
+    cleanup_arena struct arena *a = arena_new(0);
+    struct strs found = {0};
+    if (!a)
+        return;
+    doors_open(n->nft, b->asked->name, a, &found);
+    for (size_t i = 0; i < found.n; i++)
+        if (!strs_has(&t->obstacles, found.items[i]))
+            log_warn("helper", "%s", found.items[i]);
+    arena_free(t->a);
+    t->a = take_ptr(a);
+    t->obstacles = found;
+}
+
 static int apply_rules(struct networks *n, const struct bridge *b, struct buf *rules,
                        struct err *err)
 {
@@ -79,9 +100,7 @@ static int apply_rules(struct networks *n, const struct bridge *b, struct buf *r
         return r;
     t->handles = hash_handles(n, b);
     t->was_replaced |= nft_state(n->nft) != state;
-    arena_reset(t->a);
-    t->obstacles = (struct strs){0};
-    doors_open(n->nft, b->asked->name, t->a, &t->obstacles);
+    open_doors(n, b);
     buf_swap(&t->rules, rules);
     t->state = state;
     return 0;
@@ -176,7 +195,7 @@ int networks_keep(struct networks *n, const struct helper_request *q, struct are
                   struct err *err)
 {
     struct bridge b;
-    int r = bridge_ensure(n, q->bridge, &b, err);
+    int r = bridge_ensure(n, q->bridge, q->networks.n, &b, err);
     if (r == 0 && q->networks.n)
         r = bridge_ensure_table(n, &b, false, err);
     for (size_t i = 0; r == 0 && i < q->networks.n; i++)

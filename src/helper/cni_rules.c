@@ -1,47 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
 #include "helper/cni_rules.h"
 
 #include <stdio.h>
 
 #include "base/hash.h"
+#include "helper/saved_rules.h"
 
 #define PREFIX "CNI-"
-
-/* A cursor over the lines of a text. */
-struct rule {
-    struct str rest, table, line;
-    struct str chain;  /* The line declares this chain, or appends to it. */
-    struct str target; /* It is empty in a declaration. */
-    bool is_declaration;
-};
-
-static struct str word_after(struct str line, const char *mark)
-{
-    const char *at = memmem(line.p, line.n, mark, strlen(mark));
-    if (!at)
-        return (struct str){0};
-    at += strlen(mark);
-    const char *end = memchr(at, ' ', (size_t)(line.p + line.n - at));
-    return str_n(at, (size_t)((end ?: line.p + line.n) - at));
-}
-
-static bool next_rule(struct rule *r)
-{
-    while (r->rest.n) {
-        const char *end = memchr(r->rest.p, '\n', r->rest.n);
-        r->line = str_n(r->rest.p, end ? (size_t)(end - r->rest.p) : r->rest.n);
-        r->rest = str_n(r->rest.p + r->line.n + !!end, r->rest.n - r->line.n - !!end);
-        r->is_declaration = str_has_prefix(r->line, ":");
-        if (str_has_prefix(r->line, "*"))
-            r->table = r->line;
-        if (!r->is_declaration && !str_has_prefix(r->line, "-A "))
-            continue;
-        r->chain = word_after(r->line, r->is_declaration ? ":" : "-A ");
-        r->target = word_after(r->line, " -j ");
-        return true;
-    }
-    return false;
-}
 
 /* The chains of one allocation end with a hash. */
 static bool is_private(struct str chain)
@@ -58,9 +25,10 @@ static bool is_shared(struct str chain)
     return str_has_prefix(chain, PREFIX) && !is_private(chain);
 }
 
-static bool names_address(const struct rule *r, const char *address)
+static bool names_address(const struct saved_rule *r, const char *address)
 {
-    const struct str words[] = {word_after(r->line, " -s "), word_after(r->line, " -d ")};
+    const struct str words[] = {saved_word_after(r->line, " -s "),
+                                saved_word_after(r->line, " -d ")};
     for (size_t i = 0; i < ARRAY_LEN(words); i++)
         if (address ? str_has_prefix(words[i], address) && words[i].n > strlen(address) &&
                           words[i].p[strlen(address)] == '/'
@@ -70,13 +38,13 @@ static bool names_address(const struct rule *r, const char *address)
 }
 
 /* The rules in CNI-ADMIN are the operator's. */
-static bool is_shared_rule(const struct rule *r)
+static bool is_shared_rule(const struct saved_rule *r)
 {
     return (is_shared(r->chain) || is_shared(r->target)) && !is_private(r->chain) &&
            !is_private(r->target) && !str_eqz(r->chain, PREFIX "ADMIN");
 }
 
-static bool is_own_rule(const struct rule *r, const char *id, const char *address)
+static bool is_own_rule(const struct saved_rule *r, const char *id, const char *address)
 {
     return memmem(r->line.p, r->line.n, id, strlen(id)) ||
            (is_shared_rule(r) && names_address(r, address));
@@ -87,13 +55,13 @@ void cni_rules_select(struct str all, const char *id, const char *address, struc
     cleanup_map struct map own_chains = {0};
     struct str table = {0};
     bool has_rules = false;
-    for (struct rule r = {.rest = all}; next_rule(&r);) {
+    for (struct saved_rule r = {.rest = all}; saved_rule_next(&r);) {
         if (!is_own_rule(&r, id, address))
             continue;
         has_rules = true;
         out->failed |= is_private(r.target) && map_put(&own_chains, r.target, out, NULL) < 0;
     }
-    for (struct rule r = {.rest = all}; has_rules && next_rule(&r);) {
+    for (struct saved_rule r = {.rest = all}; has_rules && saved_rule_next(&r);) {
         if (r.is_declaration || !(is_own_rule(&r, id, address) || map_get(&own_chains, r.chain) ||
                                   (is_shared_rule(&r) && !names_address(&r, NULL))))
             continue;
@@ -116,7 +84,7 @@ static bool note_present(struct map *present, struct str table, struct str item,
 
 /* The plugins put jumps to shared chains before other rules. A mapping goes there too, because a
  * saved rule set may have brought back that of the port's earlier owner. */
-static void add_rule(const struct rule *r, struct map *present, struct buf *out)
+static void add_rule(const struct saved_rule *r, struct map *present, struct buf *out)
 {
     const struct str chains[] = {r->chain, r->target};
     const bool is_first = (is_shared(r->target) && !is_private(r->chain)) ||
@@ -131,9 +99,9 @@ void cni_rules_missing(struct str wanted, struct str present, struct buf *out)
 {
     struct map items = {0};
     struct str table = {0};
-    for (struct rule r = {.rest = present}; next_rule(&r);)
+    for (struct saved_rule r = {.rest = present}; saved_rule_next(&r);)
         (void)note_present(&items, r.table, r.is_declaration ? r.chain : r.line, out);
-    for (struct rule r = {.rest = wanted}; next_rule(&r);) {
+    for (struct saved_rule r = {.rest = wanted}; saved_rule_next(&r);) {
         if (r.is_declaration || note_present(&items, r.table, r.line, out))
             continue;
         if (!str_eq(table, r.table))

@@ -1,143 +1,209 @@
 // SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
 #include "helper/doors.h"
 
 #include <errno.h>
 #include <stdio.h>
 
-/* Rules as iptables writes them, too, which else could not read its own table any more. */
-static const struct door {
-    const char *table, *chain; /* where rules of others belong */
-    const char *of;            /* the chain that drops; NULL: it is not about forwarding */
-} doors[] = {
-    {"ip filter", "DOCKER-USER", "FORWARD"},
-    {"ip6 filter", "DOCKER-USER", "FORWARD"},
-    {"ip filter", "ufw-user-forward", "FORWARD"},
-    {"ip6 filter", "ufw6-user-forward", "FORWARD"},
-    {"ip filter", "ufw-user-input", NULL},
-    {"ip6 filter", "ufw6-user-input", NULL},
-    {"inet firewalld", "filter_FORWARD", "filter_FORWARD"},
-    {"inet firewalld", "filter_INPUT", NULL},
+#include "helper/filter_rules.h"
+#include "helper/iptables.h"
+
+#define FIREWALLD "inet firewalld"
+
+struct search {
+    struct nft *nft;
+    const char *bridge;
+    struct arena *a;
+    struct strs *obstacles;
+    bool has_read_iptables[2];
 };
 
-static void add_rules(const struct door *d, const char *bridge, struct buf *out)
+static void report_failure(const struct search *s, const char *firewall, const struct err *err)
 {
-    static const char *const protocols[] = {"tcp", "udp"}, *const ways[] = {"i", "o"};
-    for (size_t i = 0; i < 2; i++) {
-        buf_printf(out, "insert rule %s %s ", d->table, d->chain);
-        if (d->of)
-            buf_printf(out, "%sifname \"%s\" counter accept\n", ways[i], bridge);
-        else /* the agent answers there */
-            buf_printf(out, "iifname \"%s\" %s dport 53 counter accept\n", bridge, protocols[i]);
-    }
+    (void)strs_add(s->a, s->obstacles,
+                   arena_printf(s->a,
+                                "%s takes no rule for interface %s (%s): packets of allocations "
+                                "may be dropped",
+                                firewall, s->bridge, err->text));
 }
 
-/* 1: it is open; 0: there is none. */
-static int open_door(struct nft *n, const struct door *d, const char *bridge, struct err *err)
+/* ---- dockerd and ufw ---- */
+
+static const char *const filter_tables[] = {"ip filter", "ip6 filter"};
+static const char *const programs[] = {"iptables", "ip6tables"};
+
+/* Returns false if there is no such table, or iptables cannot read it. */
+static bool read_filter_table(struct nft *n, bool six, struct buf *ret)
 {
-    char mark[40];
-    cleanup_buf struct buf list = {0}, rules = {0};
-    buf_printf(&list, "list chain %s %s", d->table, d->chain);
-    int r = list.failed ? -ENOMEM : nft_run(n, list.p, err);
-    if (r < 0)
-        return r == -ENOENT ? 0 : r;
-    snprintf(mark, sizeof(mark), "iifname \"%s\"", bridge);
-    if (strstr(nft_output(n), mark))
-        return 1;
-    add_rules(d, bridge, &rules);
-    r = rules.failed ? -ENOMEM : nft_run(n, rules.p, err);
-    return r < 0 ? r : 1;
+    char line[32];
+    snprintf(line, sizeof(line), "table %s\n", filter_tables[six]);
+    const bool exists = iptables_has_legacy_table(six, "filter") ||
+                        (nft_run(n, "list tables", NULL) == 0 && strstr(nft_output(n), line));
+    return exists && iptables_save(six, "filter", ret, NULL) == 0 &&
+           strstr(nonull(ret->p), "\n:FORWARD ");
+}
+
+static void open_iptables(struct search *s, bool six)
+{
+    cleanup_buf struct buf saved = {0}, changes = {0};
+    struct err err = {0};
+    if (!(s->has_read_iptables[six] = read_filter_table(s->nft, six, &saved)))
+        return;
+    if (filter_rules_open(buf_str(&saved), s->bridge, &changes))
+        (void)strs_add(s->a, s->obstacles,
+                       arena_printf(s->a,
+                                    "packets of allocations may be dropped by chain \"FORWARD\" of "
+                                    "%s: it should accept interface %s",
+                                    programs[six], s->bridge));
+    if (changes.n && !changes.failed && iptables_restore(six, buf_str(&changes), &err) < 0)
+        report_failure(s, programs[six], &err);
+}
+
+static void close_iptables(struct nft *n, bool six, const char *bridge)
+{
+    cleanup_buf struct buf saved = {0}, changes = {0};
+    if (read_filter_table(n, six, &saved))
+        filter_rules_close(buf_str(&saved), bridge, &changes);
+    if (changes.n && !changes.failed)
+        (void)iptables_restore(six, buf_str(&changes), NULL);
+}
+
+/* ---- firewalld ---- */
+
+/* Its zones end with a rejection, so these rules stand first. It accepts the packets of mapped
+ * ports and of established connections itself, so none is needed for packets to the bridge. */
+static const struct door {
+    const char *chain;
+    const char *matches[2];
+} doors[] = {
+    {"filter_FORWARD", {""}},
+    {"filter_INPUT", {"tcp dport 53 ", "udp dport 53 "}},
+};
+
+static void open_door(const struct search *s, const struct door *d)
+{
+    char list[64], mark[40];
+    cleanup_buf struct buf rules = {0};
+    struct err err = {0};
+    snprintf(list, sizeof(list), "list chain " FIREWALLD " %s", d->chain);
+    snprintf(mark, sizeof(mark), "iifname \"%s\"", s->bridge);
+    if (nft_run(s->nft, list, NULL) < 0 || strstr(nft_output(s->nft), mark))
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(d->matches) && d->matches[i]; i++)
+        buf_printf(&rules, "insert rule " FIREWALLD " %s %s %scounter accept\n", d->chain, mark,
+                   d->matches[i]);
+    if (!rules.failed && nft_run(s->nft, rules.p, &err) < 0)
+        report_failure(s, "firewalld", &err);
+}
+
+static bool is_own_match(const struct door *d, const char *rule)
+{
+    for (size_t i = 0; i < ARRAY_LEN(d->matches) && d->matches[i]; i++)
+        if (has_prefix(rule, d->matches[i]) && has_prefix(rule + strlen(d->matches[i]), "counter "))
+            return true;
+    return false;
 }
 
 static void close_door(struct nft *n, const struct door *d, const char *bridge)
 {
     static const char verdict[] = " accept # handle ";
-    char mark[40];
-    cleanup_buf struct buf list = {0}, rules = {0};
-    buf_printf(&list, "list chain %s %s", d->table, d->chain);
-    if (list.failed || nft_run_with_handles(n, list.p, NULL) < 0)
+    char list[64], mark[40];
+    cleanup_buf struct buf rules = {0};
+    snprintf(list, sizeof(list), "list chain " FIREWALLD " %s", d->chain);
+    if (nft_run_with_handles(n, list, NULL) < 0)
         return;
     snprintf(mark, sizeof(mark), "ifname \"%s\" ", bridge);
     for (const char *p = nft_output(n); (p = strstr(p, mark)); p += strcspn(p, "\n")) {
         const char *rest = p + strlen(mark);
         const char *handle = memmem(rest, strcspn(rest, "\n"), verdict, strlen(verdict));
-        const bool is_ours = p[-2] == '\t' && has_prefix(rest + (d->of ? 0 : strlen("udp ")),
-                                                         d->of ? "counter " : "dport 53 counter ");
-        if (handle && is_ours)
-            buf_printf(&rules, "delete rule %s %s handle %ld\n", d->table, d->chain,
+        if (handle && p[-2] == '\t' && is_own_match(d, rest))
+            buf_printf(&rules, "delete rule " FIREWALLD " %s handle %ld\n", d->chain,
                        strtol(handle + strlen(verdict), NULL, 10));
     }
     if (rules.n && !rules.failed)
         (void)nft_run(n, rules.p, NULL);
 }
 
-void doors_close(struct nft *n, const char *bridge)
-{
-    for (size_t i = 0; i < ARRAY_LEN(doors); i++)
-        close_door(n, &doors[i], bridge);
-}
+/* ---- other tables of nftables ---- */
 
-/* "table inet filter {" ... "chain forward {" and its type line. */
-bool doors_next_shut(const char **at, struct shut_chain *c)
+struct forward_chain {
+    struct str table, name; /* Examples are "inet filter" and "forward". */
+};
+
+/* Finds the next chain of the forward hook in the output of "list chains". */
+static bool next_forward_chain(const char **at, struct forward_chain *c)
 {
-    const char *line = *at;
-    for (const char *end; *line; line = *end ? end + 1 : end) {
-        end = line + strcspn(line, "\n");
-        struct str text = str_n(line, (size_t)(end - line));
-        while (text.n && (*text.p == ' ' || *text.p == '\t'))
-            text = str_n(text.p + 1, text.n - 1);
-        bool opens = text.n > 2 && text.p[text.n - 1] == '{';
-        if (str_has_prefix(text, "table ") && opens)
+    while (**at) {
+        const char *line = *at + strspn(*at, " \t");
+        const struct str text = str_n(line, strcspn(line, "\n"));
+        const bool opens = text.n > 8 && str_has_suffix(text, " {");
+        *at = line + text.n + (line[text.n] != '\0');
+        if (opens && str_has_prefix(text, "table "))
             c->table = str_n(text.p + 6, text.n - 8);
-        else if (str_has_prefix(text, "chain ") && opens)
+        else if (opens && str_has_prefix(text, "chain "))
             c->name = str_n(text.p + 6, text.n - 8);
-        else if (str_has_prefix(text, "type filter hook forward") &&
-                 memmem(text.p, text.n, "policy drop", 11)) {
-            *at = end;
+        else if (str_has_prefix(text, "type filter hook forward"))
             return true;
-        }
     }
-    *at = line;
     return false;
 }
 
-static bool is_opened(const struct shut_chain *c, uint64_t opened)
+static bool is_handled(const struct search *s, const struct forward_chain *c)
 {
-    for (size_t i = 0; i < ARRAY_LEN(doors); i++)
-        if (opened >> i & 1 && doors[i].of && str_eqz(c->table, doors[i].table) &&
-            str_eqz(c->name, doors[i].of))
+    for (size_t six = 0; six < ARRAY_LEN(filter_tables); six++)
+        if (s->has_read_iptables[six] && str_eqz(c->table, filter_tables[six]) &&
+            str_eqz(c->name, "FORWARD"))
             return true;
-    return false;
+    return str_eqz(c->table, FIREWALLD);
 }
 
-static void name_obstacles(struct nft *n, const char *bridge, uint64_t opened, struct arena *a,
-                           struct strs *ret)
+/* The default is the chain's policy, or a rule that has no condition. */
+static bool drops_by_default(const struct search *s, const struct forward_chain *c)
 {
-    struct shut_chain c = {0};
-    cleanup_free char *all = nft_run(n, "list chains", NULL) == 0 ? strdup(nft_output(n)) : NULL;
-    const char *at = nonull(all);
-    while (doors_next_shut(&at, &c))
-        if (!is_opened(&c, opened))
-            strs_add(a, ret,
-                     arena_printf(a,
-                                  "packets of allocations may be dropped by chain \"" STR_FMT
-                                  "\" of nftables' table \"" STR_FMT
-                                  "\": it should accept interface %s",
-                                  STR_ARG(c.name), STR_ARG(c.table), bridge));
+    const char *list =
+        arena_printf(s->a, "list chain " STR_FMT " " STR_FMT, STR_ARG(c->table), STR_ARG(c->name));
+    const char *accepted = arena_printf(s->a, "\tiifname \"%s\" accept", s->bridge);
+    const char *rules = list && nft_run(s->nft, list, NULL) == 0 ? nft_output(s->nft) : "";
+    if (!accepted || strstr(rules, accepted))
+        return false;
+    for (const char *p = rules; (p = strstr(p, "\n\t\t")); p++) {
+        int counter = 0;
+        (void)sscanf(p + 3, "counter packets %*[0-9] bytes %*[0-9] %n", &counter);
+        if (has_prefix(p + 3 + counter, "drop") || has_prefix(p + 3 + counter, "reject"))
+            return true;
+    }
+    return strstr(rules, "policy drop");
+}
+
+static void report_other_chains(const struct search *s)
+{
+    struct forward_chain c = {0};
+    cleanup_free char *all =
+        nft_run(s->nft, "list chains", NULL) == 0 ? strdup(nft_output(s->nft)) : NULL;
+    for (const char *at = nonull(all); next_forward_chain(&at, &c);)
+        if (!is_handled(s, &c) && drops_by_default(s, &c))
+            (void)strs_add(s->a, s->obstacles,
+                           arena_printf(s->a,
+                                        "packets of allocations may be dropped by chain \"" STR_FMT
+                                        "\" of nftables' table \"" STR_FMT
+                                        "\": it should accept interface %s",
+                                        STR_ARG(c.name), STR_ARG(c.table), s->bridge));
 }
 
 void doors_open(struct nft *n, const char *bridge, struct arena *a, struct strs *ret_obstacles)
 {
-    uint64_t opened = 0;
-    for (size_t i = 0; i < ARRAY_LEN(doors); i++) {
-        struct err err = {0};
-        int r = open_door(n, &doors[i], bridge, &err);
-        opened |= (uint64_t)(r > 0) << i;
-        if (r < 0)
-            strs_add(a, ret_obstacles,
-                     arena_printf(a,
-                                  "chain \"%s\" of nftables' table \"%s\" takes no rule for "
-                                  "interface %s (%s): packets of allocations may be dropped",
-                                  doors[i].chain, doors[i].table, bridge, err.text));
-    }
-    name_obstacles(n, bridge, opened, a, ret_obstacles);
+    struct search s = {.nft = n, .bridge = bridge, .a = a, .obstacles = ret_obstacles};
+    for (size_t six = 0; six < ARRAY_LEN(programs); six++)
+        open_iptables(&s, six);
+    for (size_t i = 0; i < ARRAY_LEN(doors); i++)
+        open_door(&s, &doors[i]);
+    report_other_chains(&s);
+}
+
+void doors_close(struct nft *n, const char *bridge)
+{
+    for (size_t six = 0; six < ARRAY_LEN(programs); six++)
+        close_iptables(n, six, bridge);
+    for (size_t i = 0; i < ARRAY_LEN(doors); i++)
+        close_door(n, &doors[i], bridge);
 }

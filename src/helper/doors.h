@@ -1,19 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Other programs' packet filters. What our table accepts another may still drop, so we ask for
- * passage where each lets others say so: dockerd's DOCKER-USER, ufw's user rules, firewalld's
- * table. */
+// SPDX-License-Identifier: Apache-2.0
+/* Other programs' packet filters may drop what our table accepts. So the bridge gets rules in those
+ * of dockerd, ufw and firewalld, and any other filter that drops by default is reported. */
 #pragma once
 #include "helper/nft.h"
 #include "model/schema.h"
 
-/* What they have forgotten since is said again. Obstacles are texts in `a`. */
+/* Adds the rules that are missing. The obstacles are texts in `a`. */
 void doors_open(struct nft *n, const char *bridge, struct arena *a, struct strs *ret_obstacles);
 /* Removes those rules again. */
 void doors_close(struct nft *n, const char *bridge);
-
-/* In nft's list of chains: the next that drops forwarded packets by default, from *at on; false at
- * the end. Zeroed at first, then handed in again. Pure. */
-struct shut_chain {
-    struct str table, name; /* "inet filter", "forward" */
-};
-bool doors_next_shut(const char **at, struct shut_chain *c);

@@ -17,8 +17,10 @@
 static const struct family {
     const char *directory, *interface_setting;
     const char *record; /* It lists the indexes of the interfaces that we have turned on. */
-} families[RULES_FAMILIES] = {{"ipv4", "forwarding", ".forwarding4"},
-                              {"ipv6", "force_forwarding", ".forwarding6"}};
+    /* IPv4 takes any number for "on". We write 2, so a 1 shows that somebody else wants it too. */
+    char own_value;
+} families[RULES_FAMILIES] = {{"ipv4", "forwarding", ".forwarding4", '2'},
+                              {"ipv6", "force_forwarding", ".forwarding6", '1'}};
 static const struct family *const ipv4 = &families[0], *const ipv6 = &families[1];
 
 /* Returns the value's first character, or 0 if it cannot be read. */
@@ -77,9 +79,11 @@ static int plan_interfaces(const char *dir, const struct family *f, const struct
     if (!all)
         return err_errno(err, -errno, "cannot list the network interfaces");
     for (const struct if_nameindex *i = all; i->if_index; i++) {
-        if (ranges_have(before.p, i->if_index) != 1 &&
-            (!bridges || !needs_forwarding(i->if_name, bridges) ||
-             get(f, i->if_name, f->interface_setting) != '0'))
+        const bool is_recorded = ranges_have(before.p, i->if_index) == 1;
+        if (!is_recorded && (!bridges || !needs_forwarding(i->if_name, bridges)))
+            continue;
+        const char value = get(f, i->if_name, f->interface_setting);
+        if (value != '0' && !(is_recorded && value == f->own_value))
             continue;
         const char *name = arena_strdup(a, i->if_name);
         buf_printf(&after, "%s%u", after.n ? "," : "", i->if_index);
@@ -164,7 +168,7 @@ int forwarding_enable(const struct rules_closure *plan, const char *bridge, bool
     for (size_t k = 0; k < RULES_FAMILIES; k++)
         for (size_t i = 0; i < plan->interfaces[k].n; i++) /* It may be gone by now. */
             (void)set(&families[k], plan->interfaces[k].items[i], families[k].interface_setting,
-                      '1', NULL);
+                      families[k].own_value, NULL);
     const int r = set(ipv4, bridge, ipv4->interface_setting, '1', err);
     if (r < 0 || !six || is_globally_on(ipv6))
         return r;

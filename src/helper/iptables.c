@@ -1,17 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "helper/iptables.h"
 
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <stdio.h>
+/* The kernel's headers have to follow those of the C library. */
+#include <linux/netfilter_ipv4/ip_tables.h>
+
 #include "base/child.h"
+#include "base/hash.h"
 
 #define TIMEOUT (10 * NSEC_SEC)
 enum { RULES_MAX = 64 << 20 };
 
-int iptables_save(bool six, struct buf *out, struct err *err)
+int iptables_save(bool six, const char *table, struct buf *out, struct err *err)
 {
-    const struct child_spec spec = {
-        .argv = (const char *[]){six ? "ip6tables-save" : "iptables-save", NULL},
-        .output_max = RULES_MAX,
-        .timeout = TIMEOUT};
+    const struct child_spec spec = {.argv =
+                                        (const char *[]){six ? "ip6tables-save" : "iptables-save",
+                                                         table ? "-t" : NULL, table, NULL},
+                                    .output_max = RULES_MAX,
+                                    .timeout = TIMEOUT};
     return child_run(&spec, out, NULL, err);
 }
 
@@ -24,4 +32,33 @@ int iptables_restore(bool six, struct str rules, struct err *err)
         .stderr_mode = CHILD_STDERR_INHERIT,
         .timeout = TIMEOUT};
     return child_run(&spec, NULL, NULL, err);
+}
+
+bool iptables_has_legacy_table(bool six, const char *table)
+{
+    char names[256] = "";
+    cleanup_fd int fd = open(six ? "/proc/net/ip6_tables_names" : "/proc/net/ip_tables_names",
+                             O_RDONLY | O_CLOEXEC);
+    return fd >= 0 && read(fd, names, sizeof(names) - 1) > 0 && strstr(names, table);
+}
+
+/* The request is the same for IPv6. It would create a table that does not exist. */
+static uint64_t hash_legacy_table(bool six, const char *table, uint64_t seed)
+{
+    struct ipt_getinfo info = {0};
+    socklen_t size = sizeof(info);
+    if (!iptables_has_legacy_table(six, table))
+        return seed;
+    snprintf(info.name, sizeof(info.name), "%s", table);
+    cleanup_fd int fd = socket(six ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);
+    (void)getsockopt(fd, six ? IPPROTO_IPV6 : IPPROTO_IP, IPT_SO_GET_INFO, &info, &size);
+    return hash_bytes(&info, sizeof(info), seed);
+}
+
+uint64_t iptables_legacy_state(void)
+{
+    uint64_t hash = 0;
+    for (int six = 0; six < 2; six++)
+        hash = hash_legacy_table(six, "nat", hash_legacy_table(six, "filter", hash));
+    return hash;
 }

@@ -158,8 +158,8 @@ static int check_bridge(const struct helper_bridge *b, struct err *err)
 static int check_plugins(const struct helper_request *q, struct err *err)
 {
     const struct helper_plugins *p = q->plugins;
-    if (q->verb != HELPER_ADD || q->bridge)
-        return err_set(err, -EINVAL, "plugins only add networks, and without a bridge");
+    if ((q->verb != HELPER_ADD && q->verb != HELPER_REMOVE) || q->bridge)
+        return err_set(err, -EINVAL, "plugins only add and remove networks, and without a bridge");
     if (!cni_name_is_valid(p->name))
         return err_set(err, -EINVAL, "\"%s\" is no name of a network", nonull(p->name));
     if (!has_prefix(p->config_dir, "/") || !has_prefix(p->path, "/"))

@@ -51,7 +51,7 @@ struct helper_bridge {
     const char *name, *subnet, *subnet6; /* "172.26.64.0/20"; subnet6 "": IPv4 alone */
     const char *source_ports;            /* See source_ports_parse(). */
 };
-struct helper_plugins {            /* HELPER_ADD: a network that CNI plugins make; no bridge then */
+struct helper_plugins {            /* a network that CNI plugins make; no bridge then */
     const char *name, *config_dir; /* ... which one of the owner's files there has */
     const char *path;              /* directories of programs, with ":" in between */
     const char *args;              /* "KEY=value;KEY=value" */

@@ -110,7 +110,7 @@ static int add(struct networks *n, const struct helper_request *q, struct arena 
     struct bridge b;
     int r = q->bridge ? listeners_check(w, true, NULL, err) : 0;
     if (r == 0 && q->bridge)
-        r = bridge_ensure(n, q->bridge, &b, err);
+        r = bridge_ensure(n, q->bridge, true, &b, err);
     if (r == 0 && q->bridge)
         r = bridge_ensure_table(n, &b, false, err);
     if (r == 0)
@@ -168,7 +168,7 @@ int networks_remove_one(struct networks *n, const struct helper_request *q, stru
 {
     const struct helper_network *w = q->networks.items[0];
     cleanup_fd int ns = -1;
-    int r = plugins_remove(n->dir, &w->alloc, err);
+    int r = plugins_remove(n->dir, q, err);
     if (r < 0)
         return r;
     desired_remove(n->dir, desired_name_of(&w->alloc).z);

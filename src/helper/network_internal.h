@@ -28,6 +28,7 @@ struct networks {
     struct map tables;       /* It maps the names of bridges to their applied_table. */
     struct err overlap;      /* The next network gets this warning of routes_check(). */
     uint64_t repaired_state; /* repair.c has restored everything at this nft_state(). */
+    uint64_t legacy_state;   /* This was iptables_legacy_state() at the last repair. */
 };
 
 struct bridge {
@@ -42,9 +43,10 @@ struct bridge {
 
 /* Runs the commands, if there are any, as one transaction. */
 int networks_run_nft(struct networks *n, const struct buf *commands, struct err *err);
-/* Creates the bridge's links if they are missing. */
-int bridge_ensure(struct networks *n, const struct helper_bridge *asked, struct bridge *ret,
-                  struct err *err);
+/* Creates the bridge's links if they are missing. Until it is needed for networks, it serves only
+ * systemd-resolved, and has its address without a route to its subnet. */
+int bridge_ensure(struct networks *n, const struct helper_bridge *asked, bool for_networks,
+                  struct bridge *ret, struct err *err);
 /* Lets the bridge carry networks: applies its table and turns forwarding on. Unless
  * `check_interfaces` is set, it does nothing while the firewall has not changed. */
 int bridge_ensure_table(struct networks *n, const struct bridge *b, bool check_interfaces,

@@ -36,7 +36,7 @@ void attachment_record_rules(struct attachment *j)
     for (size_t six = 0; a && six < ARRAY_LEN(rules_keys); six++) {
         cleanup_buf struct buf all = {0};
         const char *address = address_of(j, six, a);
-        if (address && iptables_save(six, &all, NULL) == 0)
+        if (address && iptables_save(six, NULL, &all, NULL) == 0)
             record_rules(j, six, address, buf_str(&all));
     }
 }
@@ -69,7 +69,7 @@ static void note_result(bool six, const struct buf *missing)
 static int find_missing(const struct buf *wanted, bool six, struct buf *ret, struct err *err)
 {
     cleanup_buf struct buf present = {0};
-    const int r = wanted->n ? iptables_save(six, &present, err) : 0;
+    const int r = wanted->n ? iptables_save(six, NULL, &present, err) : 0;
     buf_reset(ret);
     if (r == 0)
         cni_rules_missing(buf_str(wanted), buf_str(&present), ret);

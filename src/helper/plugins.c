@@ -183,10 +183,23 @@ bool plugins_have_record(const char *dir, const struct uuid *alloc)
     return access(j.file, F_OK) == 0;
 }
 
-int plugins_remove(const char *dir, const struct uuid *alloc, struct err *err)
+/* A reboot has removed the record, but the plugins may still hold an address. */
+static void release_unrecorded(struct attachment *j, const struct helper_request *q)
+{
+    cleanup_json json_t *list = NULL;
+    if (cni_dir_find(q->plugins->config_dir, q->plugins->name, &list, NULL) == 0 &&
+        (j->record = cni_record_new(list, q)))
+        (void)give_up(j);
+    (void)unlink(j->file);
+    json_decref(take_ptr(j->record));
+}
+
+int plugins_remove(const char *dir, const struct helper_request *q, struct err *err)
 {
     struct attachment j;
-    attachment_load(&j, dir, alloc);
+    attachment_load(&j, dir, &((const struct helper_network *)q->networks.items[0])->alloc);
+    if (!j.record && q->plugins && q->plugins->again && access(j.ns, F_OK) < 0)
+        release_unrecorded(&j, q);
     int r = j.record ? undo(&j, true, err) : 0;
     struct helper_answer was = {0};
     cleanup_arena struct arena *a = j.record ? arena_new(0) : NULL;

@@ -10,7 +10,7 @@
 int plugins_add(const char *dir, const struct helper_request *q, int ns, struct arena *a,
                 struct helper_answer *ret, struct err *err);
 /* None there is success. The record stays if it fails, so a later try finds it. */
-int plugins_remove(const char *dir, const struct uuid *alloc, struct err *err);
+int plugins_remove(const char *dir, const struct helper_request *q, struct err *err);
 /* Restores the iptables rules of these allocations, except for those of `workers` (workers.h). */
 void plugins_repair(const char *dir, const struct uuids *allocs, const struct list *workers);
 bool plugins_have_record(const char *dir, const struct uuid *alloc);

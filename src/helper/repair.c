@@ -7,6 +7,7 @@
 #include "helper/desired.h"
 #include "helper/flows.h"
 #include "helper/forwarding.h"
+#include "helper/iptables.h"
 #include "helper/links.h"
 #include "helper/network_internal.h"
 #include "helper/plugins.h"
@@ -38,7 +39,7 @@ static int repair_bridge(struct networks *n, const struct helper_bridge *asked,
     struct bridge b;
     if (!desired_exists(n->dir, desired_name_of_table(asked->name).z))
         return 0;
-    int r = bridge_ensure(n, asked, &b, err);
+    int r = bridge_ensure(n, asked, true, &b, err);
     if (r == 0)
         r = bridge_ensure_table(n, &b, true, err);
     return r == 0 && allocs ? restore_networks(n, &b, allocs, a, err) : r;
@@ -79,9 +80,18 @@ static void remove_stray_tables(struct networks *n, struct arena *a)
     }
 }
 
+static void notice_legacy_changes(struct networks *n)
+{
+    const uint64_t state = iptables_legacy_state();
+    if (state != n->legacy_state)
+        nft_forget(n->nft);
+    n->legacy_state = state;
+}
+
 int networks_repair(struct networks *n, const struct list *workers, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
+    notice_legacy_changes(n);
     const uint64_t state = nft_state(n->nft);
     const bool has_changed = state != n->repaired_state;
     struct uuids allocs = {0};

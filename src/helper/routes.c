@@ -14,6 +14,8 @@ enum { SHORTEST_PREFIX = 8, SHORTEST_PREFIX6 = 16 };
 struct search {
     struct nl_addr *subnet;
     const char *setting;
+    int bridge;
+    bool has_own_route;
     int result;
     struct err *err;
 };
@@ -24,6 +26,12 @@ static void report_overlap(struct search *s, struct rtnl_route *route)
     struct rtnl_nexthop *hop = rtnl_route_nexthop_n(route, 0);
     char theirs[64], ours[64], interface[2 * IF_NAMESIZE] = "another interface";
     const bool is_same = nl_addr_get_prefixlen(to) == nl_addr_get_prefixlen(s->subnet);
+    if (hop && s->bridge && rtnl_route_nh_get_ifindex(hop) == s->bridge) {
+        s->has_own_route |= is_same;
+        return;
+    }
+    if (s->result < 0)
+        return;
     if (hop)
         (void)if_indextoname((unsigned)rtnl_route_nh_get_ifindex(hop), interface);
     s->result = is_same ? -EADDRINUSE : 1;
@@ -39,7 +47,7 @@ static int compare_route_cb(struct nl_msg *m, void *search)
 {
     struct search *s = search;
     struct rtnl_route *route;
-    if (s->result < 0 || rtnl_route_parse(nlmsg_hdr(m), &route) < 0)
+    if (rtnl_route_parse(nlmsg_hdr(m), &route) < 0)
         return NL_SKIP;
     const struct nl_addr *to = rtnl_route_get_dst(route);
     const unsigned shortest =
@@ -68,12 +76,16 @@ static void search_family(struct search *s, int family, const void *base, unsign
     nl_socket_free(socket);
 }
 
-int routes_check(const struct subnet *subnet, struct err *err)
+int routes_check(const struct subnet *subnet, int bridge, struct err *err)
 {
-    struct search s = {.err = err};
+    struct err found = {0};
+    struct search s = {.bridge = bridge, .err = &found};
     const uint32_t base = htonl(subnet->base);
     search_family(&s, AF_INET, &base, subnet->bits);
     if (subnet->bits6)
         search_family(&s, AF_INET6, &subnet->base6, subnet->bits6);
+    if (s.has_own_route || !s.result)
+        return 0;
+    *err = found;
     return s.result;
 }

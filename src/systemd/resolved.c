@@ -9,12 +9,13 @@
 #include "base/str.h"
 
 #define TIMEOUT_USEC (5ULL * 1000 * 1000)
+#define SERVICE "org.freedesktop.resolve1"
+#define OBJECT "/org/freedesktop/resolve1"
+#define MANAGER SERVICE ".Manager"
 
 static int begin(sd_bus *bus, const char *method, sd_bus_message **ret)
 {
-    return sd_bus_message_new_method_call(bus, ret, "org.freedesktop.resolve1",
-                                          "/org/freedesktop/resolve1",
-                                          "org.freedesktop.resolve1.Manager", method);
+    return sd_bus_message_new_method_call(bus, ret, SERVICE, OBJECT, MANAGER, method);
 }
 
 /* Takes the message. */
@@ -82,27 +83,77 @@ bool resolved_is_there(void)
     sd_bus_message *m = NULL;
     if (sd_bus_open_system(&bus) >= 0 &&
         sd_bus_call_method(bus, "org.freedesktop.DBus", "/org/freedesktop/DBus",
-                           "org.freedesktop.DBus", "NameHasOwner", NULL, &m, "s",
-                           "org.freedesktop.resolve1") >= 0)
+                           "org.freedesktop.DBus", "NameHasOwner", NULL, &m, "s", SERVICE) >= 0)
         (void)sd_bus_message_read(m, "b", &there);
     sd_bus_message_unref(m);
     sd_bus_flush_close_unref(bus);
     return there;
 }
 
-int resolved_route(int link, const char *server, const char *domain, struct err *err)
+struct server_count {
+    size_t own, others;
+};
+
+/* The entries are told apart by address, because one on the loopback has the index of "lo". */
+static struct server_count count_servers(sd_bus *bus, const char *property, const char *own)
+{
+    struct server_count n = {0};
+    struct in6_addr wanted;
+    const size_t wanted_size = inet_pton(AF_INET, own, &wanted) == 1    ? sizeof(struct in_addr)
+                               : inet_pton(AF_INET6, own, &wanted) == 1 ? sizeof(wanted)
+                                                                        : 0;
+    sd_bus_message *m = NULL;
+    const void *address;
+    size_t size;
+    if (sd_bus_get_property(bus, SERVICE, OBJECT, MANAGER, property, NULL, &m, "a(iiay)") >= 0 &&
+        sd_bus_message_enter_container(m, 'a', "(iiay)") > 0)
+        while (sd_bus_message_enter_container(m, 'r', "iiay") > 0 &&
+               sd_bus_message_skip(m, "ii") >= 0 &&
+               sd_bus_message_read_array(m, 'y', &address, &size) >= 0 &&
+               sd_bus_message_exit_container(m) >= 0) {
+            const bool is_own = size == wanted_size && memcmp(address, &wanted, size) == 0;
+            n.own += is_own;
+            n.others += !is_own;
+        }
+    sd_bus_message_unref(m);
+    return n;
+}
+
+/* The server comes last, so that no other query reaches it meanwhile. */
+static int set_route(sd_bus *bus, int link, const char *server, const char *domain, struct err *err)
+{
+    int r = call_with(bus, err, "SetLinkDomains", "ia(sb)", link, 1, domain, true);
+    if (r == 0)
+        r = call_with(bus, err, "SetLinkDefaultRoute", "ib", link, false);
+    if (r < 0)
+        return r;
+    (void)call_with(bus, NULL, "SetLinkDNSSEC", "is", link, "no");
+    (void)call_with(bus, NULL, "SetLinkDNSOverTLS", "is", link, "no");
+    return set_server(bus, link, server, err);
+}
+
+int resolved_route(int link, const char *server, const char *domain, bool is_repeated,
+                   struct err *err)
 {
     sd_bus *bus = NULL;
+    if (is_repeated && !resolved_is_there())
+        return RESOLVED_HAS_FALLBACK;
     int r = sd_bus_open_system(&bus);
     if (r < 0)
         return err_errno(err, r, "cannot reach the system bus");
-    r = set_server(bus, link, server, err);
-    if (r == 0)
-        r = call_with(bus, err, "SetLinkDomains", "ia(sb)", link, 1, domain, true);
-    if (r == 0)
-        r = call_with(bus, err, "SetLinkDefaultRoute", "ib", link, false);
+    const bool has_fallback = count_servers(bus, "FallbackDNS", server).others;
+    const struct server_count servers = count_servers(bus, "DNS", server);
+    if (has_fallback && !servers.others) {
+        if (servers.own)
+            (void)call_with(bus, NULL, "RevertLink", "i", link);
+        r = err_set(err, -EBUSY,
+                    "systemd-resolved has only its fallback servers, and would stop using them; "
+                    "name a server with DNS= in /etc/systemd/resolved.conf");
+    } else {
+        r = is_repeated && servers.own ? 0 : set_route(bus, link, server, domain, err);
+    }
     sd_bus_flush_close_unref(bus);
-    return r;
+    return r == 0 && has_fallback ? RESOLVED_HAS_FALLBACK : r;
 }
 
 int resolved_forget(int link, struct err *err)

@@ -6,6 +6,12 @@
 
 bool resolved_is_there(void);
 /* The server is a numeric address, at port 53. Again with the same values is harmless. -ENOENT:
- * there is no systemd-resolved. */
-int resolved_route(int link, const char *server, const char *domain, struct err *err);
+ * there is no systemd-resolved.
+ *
+ * It uses its fallback servers only while no link has a server. If it depends on them, the route is
+ * removed and the result is -EBUSY. After that result or RESOLVED_HAS_FALLBACK, the caller repeats
+ * the call from time to time, because other links come and go. */
+enum { RESOLVED_HAS_FALLBACK = 1 };
+int resolved_route(int link, const char *server, const char *domain, bool is_repeated,
+                   struct err *err);
 int resolved_forget(int link, struct err *err);

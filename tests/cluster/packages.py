@@ -11,7 +11,7 @@ import subprocess
 
 from peers import CACHE
 
-PACKAGES = ["systemd-resolved", "unbound"]
+PACKAGES = ["systemd-resolved", "ufw", "unbound"]
 # Its files by way of /tmp: /lib and the like are links, which unpacking would replace.
 UNPACK = """
 set -e

@@ -175,3 +175,26 @@ def test_an_interface_that_comes_later_serves_the_bridge_alone(gateway):
     address = agent.end.split("=")[2].split(",")[0]
     wait_until(lambda: f"late {address}" in matrix(gateway), what="a way to the task")
     assert not {"late 10.2.0.2", "late fd00:2::2"} & matrix(gateway)
+
+
+def test_an_interface_that_its_owner_turns_on_later_forwards_and_stays_on(gateway):
+    run_bridged(gateway)
+    gateway.run("sh", "-ec", "echo 1 | tee /proc/sys/net/ipv4/conf/[lw]an/forwarding")
+    wait_until(lambda: "lan 10.2.0.2" in matrix(gateway), what="routing")
+    gateway.run("sh", "-ec", PURGE)
+    assert "lan 10.2.0.2" in matrix(gateway)
+
+
+def test_another_subnet_waits_for_the_running_allocations(gateway):
+    agent = run_bridged(gateway, CONFIG)
+    agent.stop()
+    agent.config = CONFIG.replace("meta {", 'bridge_network_subnet = "172.27.0.0/20"\n meta {')
+    ready(agent.start())
+    assert "the bridge keeps the subnet 172.26.64.0/20" in gateway.journal()
+    agent.run_job(job("new", in_group='network { mode = "bridge" }'))
+    agent.wait_allocs("new")
+    assert_task_reaches(gateway, agent, "10.2.0.2")
+    purge(agent, "app", "new")
+    wait_until(lambda: not left(gateway), what="no network")
+    agent.stop()
+    assert "=172.27." in run_bridged(gateway, agent.config).end

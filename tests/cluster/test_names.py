@@ -6,6 +6,7 @@ import pytest
 from cluster import wait_until
 from conftest import boot, drop, need_binary
 from jobs import CONFIG, job, purge, ready, restart_hard, start_agent
+from test_networks import left
 
 RESOLVED = """
 set -e
@@ -54,6 +55,30 @@ def agent():
 
 def get(host):
     return host.run("curl", "-sf", "--max-time", "9", URL, check=False).stdout
+
+
+def configure_resolved(host, settings):
+    host.write("/etc/systemd/resolved.conf", "[Resolve]\n" + settings)
+    host.run("systemctl", "restart", "systemd-resolved")
+
+
+def is_routed(host):
+    return "127.0.0.46" in host.run("resolvectl", "dns", "nomad", check=False).stdout
+
+
+def test_the_link_for_names_takes_no_subnet_from_the_host(agent):
+    wait_until(lambda: is_routed(agent.host))
+    assert "172.26.64.0/20" not in agent.host.run("ip", "route").stdout
+
+
+def test_resolved_keeps_its_fallback_servers(agent):
+    configure_resolved(agent.host, "FallbackDNS=127.0.0.99")
+    restart_hard(agent)
+    wait_until(lambda: "only its fallback servers" in agent.host.journal(), what="a warning")
+    assert not is_routed(agent.host)
+    # The other tests show that names resolve with these settings.
+    configure_resolved(agent.host, "DNS=127.0.0.99\nDNSSEC=yes\nDNSOverTLS=yes")
+    wait_until(lambda: is_routed(agent.host))
 
 
 def test_a_service_is_called_by_its_name_while_it_is_well(agent):
@@ -118,5 +143,9 @@ def test_names_outlast_the_agent_until_they_are_turned_off(agent):
     agent.config = CONFIG.replace("meta {", 'names_address = ""\n meta {')
     ready(agent.start())
     wait_until(lambda: "~nomad" not in host.run("resolvectl", "domain", "nomad").stdout)
+    assert "192.0.2.9" in host.run("dig", "+short", "@172.26.64.1", "own.service.nomad").stdout
+    purge(agent, "own")
+    wait_until(lambda: not left(host), what="no network")
+    restart_hard(agent)
     wait_until(lambda: "nomad_dns" not in host.run("nft", "list", "tables").stdout)
     wait_until(lambda: host.unit("nomad-dns", "MainPID")["MainPID"] == "0")

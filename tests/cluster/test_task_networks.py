@@ -105,6 +105,16 @@ def test_tasks_keep_their_files_when_the_machines_are_replaced(agent, link):
     purge(ready(agent.start()), "kept")
 
 
+def test_a_sandbox_has_the_machines_resolv_conf_wherever_it_leads(agent):
+    agent.host.write("/run/manager/resolv.conf", "nameserver 127.0.0.1\n")
+    agent.host.write("/run/manager/secret", "")
+    agent.host.run("ln", "-sf", "/var/run/manager/resolv.conf", "/etc/resolv.conf")
+    alloc = run(agent, "linked", EXEC)
+    seen = sh(agent, alloc, "t", "cat /etc/resolv.conf; ls /run/manager; true")
+    assert seen == "nameserver 127.0.0.1\n"
+    purge(agent, "linked")
+
+
 def test_a_dns_block_leaves_the_machines_hosts_in_place(agent):
     network = 'network {\n dns { servers = ["10.0.0.53"] }\n}'
     alloc = run(agent, "dns", network, task("t", "exec", SLEEP))
@@ -191,15 +201,45 @@ def test_while_dockerd_is_away_nothing_counts_as_running_that_does_not(agent):
     purge(agent, "waits", "after")
 
 
+def test_a_cni_address_is_released_if_its_job_was_stopped_during_a_reboot(agent):
+    alloc = run(agent, "away", 'network { mode = "cni/named" }', EXEC)
+    lease = f"/var/lib/cni/networks/named/{alloc['NetworkStatus']['Address']}"
+    agent.host.restart()
+    dockerd.start_dockerd(agent.host)
+    config = agent.config
+    agent.config = config.replace("client {\n  enabled = true", "client {\n  enabled = false")
+    agent.start().wait_leader()
+    agent.cli("job", "stop", "-detach", "away")
+    wait_until(lambda: agent.allocs("away")[0]["DesiredStatus"] == "stop")
+    agent.stop()
+    agent.host.run("test", "-e", lease)
+    agent.config = config
+    ready(agent.start())
+    wait_until(lambda: agent.host.run("test", "-e", lease, check=False).returncode, what="no lease")
+    wait_until(lambda: driver_is_well(agent, "docker"))
+    purge(agent, "away")
+
+
 def test_a_container_that_has_ended_with_dockerd_loses_its_service(agent):
     run(agent, "ends", BRIDGE, container("t", more=service("ends", "host")))
     registered(agent, "ends")
     agent.host.run("systemctl", "stop", "dockerd")
     wait_until(lambda: not agent.get("/v1/service/ends"), what="no service")
-    agent.cli("job", "stop", "-detach", "ends")
     dockerd.start_dockerd(agent.host)
     wait_until(lambda: driver_is_well(agent, "docker"))
-    purge(agent, "ends")  # The holder's unit has failed, and must not stay either.
+    purge(agent, "ends")
+
+
+def test_a_holder_that_fails_last_leaves_no_unit(agent):
+    alloc = run(agent, "last", BRIDGE, container("t"))
+    pid = dockerd.api(agent.host, f"/containers/{holder_id(agent, alloc)}/json")["State"]["Pid"]
+    agent.host.run("systemctl", "stop", "dockerd")
+    agent.host.run("kill", "-KILL", str(pid), check=False)
+    agent.cli("job", "stop", "-detach", "last")
+    dockerd.start_dockerd(agent.host)
+    agent.wait_allocs("last", "complete")
+    purge(agent, "last")
+    wait_until(lambda: driver_is_well(agent, "docker"))
 
 
 def service(name, mode, more=""):

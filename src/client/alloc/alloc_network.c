@@ -72,6 +72,8 @@ static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
         return r;
     }
     ((struct helper_network *)ask->q.networks.items[0])->process = process;
+    if (verb == HELPER_REMOVE && !ar->found) /* The helper has its own record of the plugins. */
+        ask->q.plugins = NULL;
     if (ask->q.plugins)
         ask->q.plugins->again = ar->found;
     if (has_prefix(network_mode_of(ar->home.group), "cni/"))

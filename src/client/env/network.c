@@ -257,7 +257,7 @@ int network_request(const struct client_env *env, struct arena *a, const struct 
     *ret = (struct helper_request){.verb = verb};
     if (streq(network_mode_of(g), "bridge"))
         ret->bridge = arena_memdup(a, &env->config.bridge, sizeof(env->config.bridge));
-    if (verb == HELPER_ADD && has_prefix(network_mode_of(g), "cni/")) {
+    if (has_prefix(network_mode_of(g), "cni/")) {
         ret->plugins = plugins_of(&env->config, a, alloc, g->networks.items[0]);
         w = ret->plugins ? w : NULL;
     }

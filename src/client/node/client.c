@@ -428,6 +428,7 @@ int client_start(struct client *c, struct err *err)
     user_cache_prefetch(&c->env, "nobody");
     client_on_gc_timer(c);
     client_look_at_drivers(c);
+    client_adopt_subnet(c);
     client_names_start(c);
     client_peers_start(c);
     client_plugins_start(c, client_look);

@@ -46,7 +46,8 @@ struct client {
         int link;                /* systemd-resolved was last told of this interface, or it is 0. */
         bool has_asked_resolved; /* It has been asked whether it runs, and so needs the bridge. */
         bool binds_port_53;      /* The queries could not be redirected. */
-        struct client_timer *removal;
+        int routing_result;      /* resolved_route() has last returned this. */
+        struct client_timer *removal, *routing;
         bool was_there; /* Another agent has started the responder, and may still be using it. */
         bool has_helper, is_stopping;
     } names;
@@ -74,6 +75,7 @@ struct client {
         struct uuids found;  /* allocations with a network, perhaps of nobody */
         uint64_t state;      /* of the kernel's, when all was there */
         uint64_t trouble;    /* hash of what was said last of files of CNI networks */
+        bool were_in_use;    /* The bridge had allocations when the agent started. */
         bool possible;       /* a bridge on this host */
         void (*bridge_cb)(struct client *c); /* it may have one, or another than before */
         void (*helper_cb)(struct client *c, bool is_there); /* nomad-helper's socket was started. */
@@ -263,6 +265,10 @@ void client_share_anew(struct client *c);
 void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret);
 /* They are in force, as far as this host has them at all. */
 bool client_slice_has(const char *slice, const struct unit_limits *l);
+
+/* client_subnet.c: keeps the bridge's subnet of an earlier configuration while allocations use it.
+ * It runs before anything reads that setting, and sets networks.were_in_use. */
+void client_adopt_subnet(struct client *c);
 
 /* client_names.c: services by name */
 void client_names_start(struct client *c);

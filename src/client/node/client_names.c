@@ -11,9 +11,12 @@
 #include "helper/address.h"
 #include "systemd/resolved.h"
 
+enum { FALLBACK_POLL_MS = 2000 };
+
 static bool has_names(const struct client_config *cf)
 {
-    return !isempty(cf->names_address) && !isempty(cf->names_domain) && !isempty(cf->dns_responder);
+    return !isempty(cf->names_address) && !isempty(cf->names_domain) &&
+           !streq(cf->names_domain, ".") && !isempty(cf->dns_responder);
 }
 
 /* ---- systemd-resolved, which sends the domain here by the link of the bridge ---- */
@@ -21,6 +24,7 @@ static bool has_names(const struct client_config *cf)
 struct routing {
     struct env_work work;
     int link, r;
+    bool is_repeated;
     const char *server, *domain; /* the configuration's; no server: the route is removed */
     struct err err;
 };
@@ -31,10 +35,12 @@ static void run_routing(struct env_work *w)
     if (!x->server)
         (void)resolved_forget(x->link, &x->err);
     else if (x->link)
-        x->r = resolved_route(x->link, x->server, x->domain, &x->err);
+        x->r = resolved_route(x->link, x->server, x->domain, x->is_repeated, &x->err);
     else
         x->r = resolved_is_there() ? 0 : err_set(&x->err, -ENOENT, "there is no systemd-resolved");
 }
+
+static void repeat_routing(void *client);
 
 static void on_routed(struct env_work *w, struct client_env *env)
 {
@@ -42,20 +48,26 @@ static void on_routed(struct env_work *w, struct client_env *env)
     struct client *c = env ? container_of(env, struct client, env) : NULL;
     if (c && !x->link && x->r == 0)
         client_make_bridge(c);
-    if (c && x->r < 0)
-        log_info("client", "names below \"%s\" are known at %s only: %s", x->domain, x->server,
-                 x->err.text);
+    if (c && x->r < 0 && x->r != c->names.routing_result)
+        log_at(x->r == -ENOENT ? LOGL_INFO : LOGL_WARN, "client",
+               "names below \"%s\" are known at %s only: %s", x->domain, x->server, x->err.text);
+    if (c)
+        c->names.routing_result = x->r;
+    if (c && c->names.routing && !env->stopping &&
+        (x->r == RESOLVED_HAS_FALLBACK || x->r == -EBUSY || (x->is_repeated && x->r < 0)))
+        env_timer_start(c->names.routing, repeat_routing, FALLBACK_POLL_MS);
     free(x);
 }
 
 /* link 0: there is none yet, and systemd-resolved may want one. */
-static void route(struct client *c, int link, const char *server)
+static void route(struct client *c, int link, const char *server, bool is_repeated)
 {
     struct routing *x = calloc(1, sizeof(*x));
     if (!x)
         return;
     *x = (struct routing){.work = {.run = run_routing, .done = on_routed, .own_thread = true},
                           .link = link,
+                          .is_repeated = is_repeated,
                           .server = server,
                           .domain = c->env.config.names_domain};
     c->names.link = link;
@@ -63,11 +75,25 @@ static void route(struct client *c, int link, const char *server)
     env_work_queue(&c->env, &x->work);
 }
 
+static void repeat_routing(void *client)
+{
+    struct client *c = client;
+    if (!c->env.stopping)
+        route(c, c->names.link, c->env.config.names_address, true);
+}
+
 static void on_bridge(struct client *c)
 {
     int link = (int)if_nametoindex(nonull(c->env.config.bridge.name));
     if (c->env.config.host.systemd && (link ? link != c->names.link : !c->names.has_asked_resolved))
-        route(c, link, c->env.config.names_address);
+        route(c, link, c->env.config.names_address, false);
+}
+
+static void remove_route(struct client *c)
+{
+    const int link = (int)if_nametoindex(c->env.config.bridge.name);
+    if (link)
+        route(c, link, NULL, false);
 }
 
 /* ---- the responder's addresses ---- */
@@ -101,17 +127,28 @@ static int64_t port_of(const struct client *c, const char *address)
                                                                              : DNS_PORT;
 }
 
+/* Running tasks have the bridge's address in their resolv.conf, even if names are off by now. */
+static bool serves_bridge(const struct client *c)
+{
+    return has_names(&c->env.config) || (c->names.was_there && c->networks.were_in_use);
+}
+
+static const char *host_address(const struct client_config *cf)
+{
+    return has_names(cf) && !streq(cf->names_address, bridge_address(cf).ip) ? cf->names_address
+                                                                             : "";
+}
+
 /* An earlier redirection may still exist when port 53 is bound, so both ports are served then. */
 static void configure(struct client *c)
 {
     const struct client_config *cf = &c->env.config;
     const struct address bridge = bridge_address(cf);
-    const char *const addresses[] = {bridge.ip,
-                                     streq(cf->names_address, bridge.ip) ? "" : cf->names_address};
+    const char *const addresses[] = {bridge.ip, host_address(cf)};
     struct dns_endpoint all[2 * ARRAY_LEN(addresses)];
     void *items[ARRAY_LEN(all)];
     size_t n = 0;
-    for (size_t i = 0; has_names(cf) && i < ARRAY_LEN(addresses); i++) {
+    for (size_t i = 0; serves_bridge(c) && i < ARRAY_LEN(addresses); i++) {
         if (*addresses[i] && is_redirected(cf, addresses[i]))
             all[n++] = (struct dns_endpoint){addresses[i], DNS_REDIRECT_PORT, .forwards = i == 0};
         if (*addresses[i] && port_of(c, addresses[i]) == DNS_PORT)
@@ -144,14 +181,14 @@ static void request_redirection(struct client *c, bool is_wanted)
 {
     const struct client_config *cf = &c->env.config;
     const struct address bridge = bridge_address(cf);
-    const char *const addresses[] = {bridge.ip, cf->names_address};
+    const char *const addresses[] = {bridge.ip, host_address(cf)};
     struct network_ask *ask = network_ask_new(&c->env, c, on_redirected);
     if (!ask)
         return;
     ask->q.verb = HELPER_DNS;
     ask->q.dns_port = DNS_REDIRECT_PORT;
     for (size_t i = 0; is_wanted && i < ARRAY_LEN(addresses); i++)
-        if (is_redirected(cf, addresses[i]) && !strs_has(&ask->q.dns_addresses, addresses[i]))
+        if (*addresses[i] && is_redirected(cf, addresses[i]))
             (void)strs_add(ask->a, &ask->q.dns_addresses, arena_strdup(ask->a, addresses[i]));
     network_ask_send(&c->env, ask);
 }
@@ -169,10 +206,8 @@ static void remove_responder(void *client)
 {
     struct client *c = client;
     client_names_end(c);
-    const int link = (int)if_nametoindex(c->env.config.bridge.name);
     request_redirection(c, false);
-    if (link)
-        route(c, link, NULL);
+    remove_route(c);
     c->names.is_stopping =
         units_stop(c->env.units, NAMES_SOCKET_UNIT, on_responder_stopped, c) == 0;
 }
@@ -184,12 +219,16 @@ static void claim_machine(struct client *c)
     if (!responder || !c->names.has_helper || c->env.stopping ||
         (c->names.was_there && !names_is_connected(responder)))
         return;
-    if (!has_names(&c->env.config)) {
+    if (!serves_bridge(c)) {
         c->names.has_helper = false;
         env_timer_start(c->names.removal, remove_responder, 0);
         return;
     }
     request_redirection(c, true);
+    if (!has_names(&c->env.config)) {
+        remove_route(c);
+        return;
+    }
     c->networks.bridge_cb = on_bridge;
     if (c->networks.possible)
         on_bridge(c);
@@ -217,7 +256,7 @@ static void on_listening(struct client_env *env, const struct objs *endpoints)
         if (!isempty(e->error))
             log_warn("client", "services have no DNS names %s: %s",
                      e->forwards ? "on the bridge" : "on this machine", e->error);
-        else if (e->forwards)
+        else if (e->forwards && has_names(&env->config))
             memcpy(env->name_server, bridge_address(&env->config).ip, sizeof(env->name_server));
     }
 }
@@ -236,10 +275,14 @@ void client_names_start(struct client *c)
             log_warn("client", "services have no DNS names here: nomad-dns is not installed");
         return;
     }
+    if (streq(nonull(cf->names_domain), "."))
+        log_warn("client",
+                 "services have no DNS names here: client.names_domain is the root domain");
     snprintf(socket, sizeof(socket), "%s/" DNS_CONTROL_SOCKET, cf->run_dir);
     c->names.was_there = !o.as_child && access(socket, F_OK) == 0;
     if ((!has_names(cf) && !c->names.was_there) ||
-        !(c->names.removal = env_timer_new(&c->env, c)) || !(c->names.responder = names_new(&o)))
+        !(c->names.removal = env_timer_new(&c->env, c)) ||
+        !(c->names.routing = env_timer_new(&c->env, c)) || !(c->names.responder = names_new(&o)))
         return;
     c->networks.helper_cb = on_helper;
     configure(c);
@@ -262,5 +305,6 @@ void client_names_end(struct client *c)
 {
     c->networks.bridge_cb = NULL;
     c->names.removal = env_timer_free(c->names.removal);
+    c->names.routing = env_timer_free(c->names.routing);
     c->names.responder = names_free(c->names.responder);
 }

@@ -24,6 +24,7 @@ client_sources += files(
   'client_route.c',
   'client_servers.c',
   'client_shares.c',
+  'client_subnet.c',
   'client_silence.c',
   'client_update.c',
   'client_volumes.c',

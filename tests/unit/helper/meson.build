@@ -1,5 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 test('cni', executable('test-cni', 'test_cni.c', dependencies: [helper, cmocka]), suite: 'unit')
+test(
+  'filter-rules',
+  executable('test-filter-rules', 'test_filter_rules.c', dependencies: [helper, cmocka]),
+  suite: 'unit',
+)
 test('helper', executable('test-helper', 'test_helper.c', dependencies: [helper, cmocka]), suite: 'unit')
 test(
   'helper-network',

@@ -238,15 +238,16 @@ static void what_dockerd_drops_goes_through(void **state unused_arg)
     ask(HELPER_ADD, &bridge, two);
     pid_t server = serve(one, 80, 'x');
     assert_int_equal(call(two, "172.26.64.1", 20080), 'x');
-    assert_int_equal(system("iptables -S DOCKER-USER | grep -q -- '-i nomad -j ACCEPT'"), 0);
-    assert_int_equal(system("iptables -F DOCKER-USER"), 0);
+    assert_int_equal(system("iptables -S FORWARD | tail -1 | grep -q -- '-o nomad .*-j ACCEPT'"),
+                     0);
+    assert_int_equal(system("iptables -F"), 0);
     repair();
     assert_int_equal(call(two, "172.26.64.1", 20080), 'x');
     end(server);
     ask(HELPER_REMOVE, &bridge, one);
     ask(HELPER_REMOVE, &bridge, two);
     assert_int_equal(ask(HELPER_CLEAR, &bridge, NULL).error, 0);
-    assert_int_not_equal(system("iptables -S DOCKER-USER | grep -q nomad"), 0);
+    assert_int_not_equal(system("iptables -S | grep -q nomad"), 0);
     run_nft("flush ruleset");
 }
 
@@ -258,7 +259,19 @@ static void who_may_drop_packets_is_named(void **state unused_arg)
     assert_int_equal(x.obstacles.n, 1);
     assert_non_null(strstr(x.obstacles.items[0], "chain \"gate\" of nftables' table \"inet own\""));
     ask(HELPER_REMOVE, &bridge, one);
+    run_nft("add rule inet own gate iifname nomad accept");
+    assert_int_equal(ask(HELPER_ADD, &bridge, one).obstacles.n, 0);
+    ask(HELPER_REMOVE, &bridge, one);
     run_nft("delete table inet own");
+    run_nft(
+        "table inet own { chain gate { type filter hook forward priority 0; counter reject; }; }");
+    assert_int_equal(ask(HELPER_ADD, &bridge, one).obstacles.n, 1);
+    ask(HELPER_REMOVE, &bridge, one);
+    run_nft("delete table inet own");
+    assert_int_equal(system("iptables -A FORWARD -j REJECT"), 0);
+    assert_int_equal(ask(HELPER_ADD, &bridge, one).obstacles.n, 1);
+    ask(HELPER_REMOVE, &bridge, one);
+    run_nft("delete table ip filter");
 }
 
 static void a_port_of_the_dead_is_taken_over(void **state unused_arg)

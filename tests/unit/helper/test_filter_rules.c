@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
+#include "helper/filter_rules.h"
+#include "tests/unit/cmocka_all.h"
+
+#define IN " -i nomad -m comment --comment nomad -j ACCEPT\n"
+#define OUT " -o nomad -m comment --comment nomad -j ACCEPT\n"
+#define DOCKER "*filter\n:FORWARD DROP [0:0]\n:DOCKER-USER - [0:0]\n-A FORWARD -j DOCKER-USER\n"
+#define OWN "-A FORWARD" IN "-A FORWARD" OUT
+#define DELETE "-D FORWARD" IN "-D FORWARD" OUT
+#define PLAN(changes) "*filter\n" changes "COMMIT\n"
+
+static void assert_plan(const char *saved, const char *expected, bool is_blocked)
+{
+    cleanup_buf struct buf plan = {0};
+    assert_int_equal(filter_rules_open(str_of(saved), "nomad", &plan), is_blocked);
+    assert_string_equal(nonull(plan.p), expected);
+}
+
+static void the_rules_follow_every_explicit_denial(void **state unused_arg)
+{
+    assert_plan(DOCKER, PLAN(OWN), false);
+    assert_plan(DOCKER OWN, "", false);
+    assert_plan(DOCKER OWN "-A FORWARD -i other -j ACCEPT\n", "", false);
+    assert_plan(DOCKER OWN "-A FORWARD -i wan -j DROP\n", PLAN(DELETE OWN), false);
+}
+
+static void the_rules_precede_the_default(void **state unused_arg)
+{
+    assert_plan(DOCKER "-A FORWARD -j REJECT --reject-with icmp-host-prohibited\n" OWN,
+                PLAN(DELETE "-I FORWARD 2" IN "-I FORWARD 3" OUT), false);
+    assert_plan(DOCKER "-A FORWARD -j own\n-A own -i lan -j ACCEPT\n-A own -j DROP\n",
+                PLAN("-I FORWARD 2" IN "-I FORWARD 3" OUT), false);
+    assert_plan(DOCKER OWN "-A FORWARD -j DROP\n", "", false);
+}
+
+static void an_administrators_firewall_is_only_reported(void **state unused_arg)
+{
+    assert_plan("*filter\n:FORWARD ACCEPT [0:0]\n", "", false);
+    assert_plan("*filter\n:FORWARD DROP [0:0]\n", "", true);
+    assert_plan("*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -j REJECT\n", "", true);
+    assert_plan("*filter\n:FORWARD DROP [0:0]\n-A FORWARD -i nomad -j ACCEPT\n", "", false);
+    assert_plan(DOCKER OWN "-A DOCKER-USER -j DROP\n", "", true);
+}
+
+static void the_rules_of_an_earlier_release_are_removed(void **state unused_arg)
+{
+    assert_plan(DOCKER "-A DOCKER-USER -o nomad -j ACCEPT\n-A DOCKER-USER -i nomad -j ACCEPT\n",
+                PLAN("-D DOCKER-USER -o nomad -j ACCEPT\n-D DOCKER-USER -i nomad -j ACCEPT\n" OWN),
+                false);
+    assert_plan(DOCKER "-A DOCKER-USER -i nomad -j ACCEPT\n", PLAN(OWN), false);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_rules_follow_every_explicit_denial),
+        cmocka_unit_test(the_rules_precede_the_default),
+        cmocka_unit_test(an_administrators_firewall_is_only_reported),
+        cmocka_unit_test(the_rules_of_an_earlier_release_are_removed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
