@@ -9,13 +9,14 @@
 #include "helper/iptables.h"
 
 #define FIREWALLD "inet firewalld"
+enum { FILTER_TABLES = 4, JUMPS_MAX = 2 };
 
 struct search {
     struct nft *nft;
     const char *bridge;
     struct arena *a;
     struct strs *obstacles;
-    bool has_read_iptables[2];
+    bool has_read_iptables[FILTER_TABLES];
 };
 
 static void report_failure(const struct search *s, const char *firewall, const struct err *err)
@@ -29,43 +30,54 @@ static void report_failure(const struct search *s, const char *firewall, const s
 
 /* ---- dockerd and ufw ---- */
 
-static const char *const filter_tables[] = {"ip filter", "ip6 filter"};
-static const char *const programs[] = {"iptables", "ip6tables"};
+/* A packet has to pass the tables of both backends. */
+static const struct filter_table {
+    const char *program;
+    bool six;
+    const char *nft_name; /* It is NULL for the legacy backend. */
+} filter_tables[FILTER_TABLES] = {
+    {"iptables-nft", false, "ip filter"},
+    {"ip6tables-nft", true, "ip6 filter"},
+    {"iptables-legacy", false, NULL},
+    {"ip6tables-legacy", true, NULL},
+};
 
 /* Returns false if there is no such table, or iptables cannot read it. */
-static bool read_filter_table(struct nft *n, bool six, struct buf *ret)
+static bool read_filter_table(struct nft *n, const struct filter_table *t, struct buf *ret)
 {
     char line[32];
-    snprintf(line, sizeof(line), "table %s\n", filter_tables[six]);
-    const bool exists = iptables_has_legacy_table(six, "filter") ||
-                        (nft_run(n, "list tables", NULL) == 0 && strstr(nft_output(n), line));
-    return exists && iptables_save(six, "filter", ret, NULL) == 0 &&
+    snprintf(line, sizeof(line), "table %s\n", nonull(t->nft_name));
+    const bool exists = t->nft_name
+                            ? nft_run(n, "list tables", NULL) == 0 && strstr(nft_output(n), line)
+                            : iptables_has_legacy_table(t->six, "filter");
+    return exists && iptables_save(t->program, "filter", ret, NULL) == 0 &&
            strstr(nonull(ret->p), "\n:FORWARD ");
 }
 
-static void open_iptables(struct search *s, bool six)
+static bool open_iptables(const struct search *s, const struct filter_table *t)
 {
     cleanup_buf struct buf saved = {0}, changes = {0};
     struct err err = {0};
-    if (!(s->has_read_iptables[six] = read_filter_table(s->nft, six, &saved)))
-        return;
+    if (!read_filter_table(s->nft, t, &saved))
+        return false;
     if (filter_rules_open(buf_str(&saved), s->bridge, &changes))
         (void)strs_add(s->a, s->obstacles,
                        arena_printf(s->a,
                                     "packets of allocations may be dropped by chain \"FORWARD\" of "
-                                    "%s: it should accept interface %s",
-                                    programs[six], s->bridge));
-    if (changes.n && !changes.failed && iptables_restore(six, buf_str(&changes), &err) < 0)
-        report_failure(s, programs[six], &err);
+                                    "%s: it should accept interface %s in both directions",
+                                    t->program, s->bridge));
+    if (changes.n && !changes.failed && iptables_restore(t->program, buf_str(&changes), &err) < 0)
+        report_failure(s, t->program, &err);
+    return true;
 }
 
-static void close_iptables(struct nft *n, bool six, const char *bridge)
+static void close_iptables(struct nft *n, const struct filter_table *t, const char *bridge)
 {
     cleanup_buf struct buf saved = {0}, changes = {0};
-    if (read_filter_table(n, six, &saved))
+    if (read_filter_table(n, t, &saved))
         filter_rules_close(buf_str(&saved), bridge, &changes);
     if (changes.n && !changes.failed)
-        (void)iptables_restore(six, buf_str(&changes), NULL);
+        (void)iptables_restore(t->program, buf_str(&changes), NULL);
 }
 
 /* ---- firewalld ---- */
@@ -150,26 +162,49 @@ static bool next_forward_chain(const char **at, struct forward_chain *c)
 
 static bool is_handled(const struct search *s, const struct forward_chain *c)
 {
-    for (size_t six = 0; six < ARRAY_LEN(filter_tables); six++)
-        if (s->has_read_iptables[six] && str_eqz(c->table, filter_tables[six]) &&
+    for (size_t i = 0; i < FILTER_TABLES; i++)
+        if (s->has_read_iptables[i] && str_eqz(c->table, nonull(filter_tables[i].nft_name)) &&
             str_eqz(c->name, "FORWARD"))
             return true;
     return str_eqz(c->table, FIREWALLD);
 }
 
-/* The default is the chain's policy, or a rule that has no condition. */
-static bool drops_by_default(const struct search *s, const struct forward_chain *c)
+/* Returns a rule's first part that is no counter and no log statement. */
+static const char *skip_bookkeeping(const char *rule)
+{
+    static const char *const parts[] = {"counter packets %*[0-9] bytes %*[0-9]%*[ ]%n",
+                                        "log%*[ ]%n", "prefix \"%*[^\"]\"%*[ ]%n",
+                                        "level %*[a-z]%*[ ]%n"};
+    for (size_t i = 0; i < 2 * ARRAY_LEN(parts); i++) {
+        int length = 0;
+        (void)sscanf(rule, parts[i % ARRAY_LEN(parts)], &length);
+        rule += length;
+    }
+    return rule;
+}
+
+/* The default is the chain's policy, or a rule that has no condition. An administrator who has
+ * thought of both directions needs no advice. */
+static bool drops_by_default(const struct search *s, const struct forward_chain *c, unsigned jumps)
 {
     const char *list =
         arena_printf(s->a, "list chain " STR_FMT " " STR_FMT, STR_ARG(c->table), STR_ARG(c->name));
-    const char *accepted = arena_printf(s->a, "\tiifname \"%s\" accept", s->bridge);
-    const char *rules = list && nft_run(s->nft, list, NULL) == 0 ? nft_output(s->nft) : "";
-    if (!accepted || strstr(rules, accepted))
+    const char *from = arena_printf(s->a, "iifname \"%s\"", s->bridge);
+    const char *to = arena_printf(s->a, "oifname \"%s\"", s->bridge);
+    const char *rules =
+        list && nft_run(s->nft, list, NULL) == 0 ? arena_strdup(s->a, nft_output(s->nft)) : NULL;
+    if (!from || !to || !rules ||
+        (strstr(rules, from) && (strstr(rules, to) || strstr(rules, "ct status dnat"))))
         return false;
     for (const char *p = rules; (p = strstr(p, "\n\t\t")); p++) {
-        int counter = 0;
-        (void)sscanf(p + 3, "counter packets %*[0-9] bytes %*[0-9] %n", &counter);
-        if (has_prefix(p + 3 + counter, "drop") || has_prefix(p + 3 + counter, "reject"))
+        const char *verdict = skip_bookkeeping(p + 3);
+        if (has_prefix(verdict, "drop") || has_prefix(verdict, "reject"))
+            return true;
+        if (!jumps || !(has_prefix(verdict, "jump ") || has_prefix(verdict, "goto ")))
+            continue;
+        const char *name = verdict + strlen("jump ");
+        const struct forward_chain next = {c->table, str_n(name, strcspn(name, " \n"))};
+        if (drops_by_default(s, &next, jumps - 1))
             return true;
     }
     return strstr(rules, "policy drop");
@@ -181,20 +216,20 @@ static void report_other_chains(const struct search *s)
     cleanup_free char *all =
         nft_run(s->nft, "list chains", NULL) == 0 ? strdup(nft_output(s->nft)) : NULL;
     for (const char *at = nonull(all); next_forward_chain(&at, &c);)
-        if (!is_handled(s, &c) && drops_by_default(s, &c))
+        if (!is_handled(s, &c) && drops_by_default(s, &c, JUMPS_MAX))
             (void)strs_add(s->a, s->obstacles,
                            arena_printf(s->a,
                                         "packets of allocations may be dropped by chain \"" STR_FMT
                                         "\" of nftables' table \"" STR_FMT
-                                        "\": it should accept interface %s",
+                                        "\": it should accept interface %s in both directions",
                                         STR_ARG(c.name), STR_ARG(c.table), s->bridge));
 }
 
 void doors_open(struct nft *n, const char *bridge, struct arena *a, struct strs *ret_obstacles)
 {
     struct search s = {.nft = n, .bridge = bridge, .a = a, .obstacles = ret_obstacles};
-    for (size_t six = 0; six < ARRAY_LEN(programs); six++)
-        open_iptables(&s, six);
+    for (size_t i = 0; i < FILTER_TABLES; i++)
+        s.has_read_iptables[i] = open_iptables(&s, &filter_tables[i]);
     for (size_t i = 0; i < ARRAY_LEN(doors); i++)
         open_door(&s, &doors[i]);
     report_other_chains(&s);
@@ -202,8 +237,8 @@ void doors_open(struct nft *n, const char *bridge, struct arena *a, struct strs 
 
 void doors_close(struct nft *n, const char *bridge)
 {
-    for (size_t six = 0; six < ARRAY_LEN(programs); six++)
-        close_iptables(n, six, bridge);
+    for (size_t i = 0; i < FILTER_TABLES; i++)
+        close_iptables(n, &filter_tables[i], bridge);
     for (size_t i = 0; i < ARRAY_LEN(doors); i++)
         close_door(n, &doors[i], bridge);
 }

@@ -7,37 +7,58 @@
 #include "helper/saved_rules.h"
 
 #define COMMENT " -m comment --comment nomad"
-enum { RULES_PER_CHAIN = 2, RULE_MAX = 128 };
+#define DOCKER_CHAIN "DOCKER-USER"
+enum { RULES_PER_CHAIN = 2, RULE_MAX = 160, NAMES_MAX = 3 };
 
 static const struct opening {
     const char *chain;
-    const char *owners[3];     /* With one of these chains, a known program has set the default. */
-    const char *old_chains[3]; /* Earlier releases put the rules there, in reverse order. */
+    bool is_dockers;
+    const char *ufw_defaults[NAMES_MAX]; /* With a jump to one of these, ufw's default begins. */
+    const char *old_chains[NAMES_MAX]; /* Earlier releases put the rules there, in reverse order. */
     struct {
         const char *direction, *match;
+        const char *ufw_match; /* Its default is the administrator's choice, so less passes. */
     } rules[RULES_PER_CHAIN];
 } openings[] = {
     {"FORWARD",
-     {"DOCKER-USER", "ufw-after-logging-forward", "ufw6-after-logging-forward"},
-     {"DOCKER-USER", "ufw-user-forward", "ufw6-user-forward"},
-     {{"-i", ""}, {"-o", ""}}},
+     true,
+     {"ufw-after-logging-forward", "ufw6-after-logging-forward"},
+     {DOCKER_CHAIN, "ufw-user-forward", "ufw6-user-forward"},
+     {{"-i", "", ""}, {"-o", "", " -m conntrack --ctstate RELATED,ESTABLISHED,DNAT"}}},
     {"INPUT",
+     false,
      {"ufw-after-logging-input", "ufw6-after-logging-input"},
      {"ufw-user-input", "ufw6-user-input"},
-     {{"-i", " -p tcp -m tcp --dport 53"}, {"-i", " -p udp -m udp --dport 53"}}},
+     {{"-i", " -p tcp -m tcp --dport 53", ""}, {"-i", " -p udp -m udp --dport 53", ""}}},
 };
+
+struct survey {
+    struct str saved;
+    const struct opening *opening;
+    const char *bridge;
+    bool has_docker, has_ufw;
+    bool is_named; /* The administrator has written a rule about the bridge. */
+    bool has_drop_policy;
+    bool has_default_rule; /* Our rules belong before it. */
+    bool has_barrier;      /* A rule that comes before ours rejects all that it does not accept. */
+    size_t foreign;        /* This many rules of others come before ours. */
+    size_t own;
+    bool is_outdated;
+};
+
+/* ---- rules ---- */
 
 struct rule_text {
     char z[RULE_MAX];
 };
 
 /* Returns what follows the name of the chain. */
-static struct rule_text text_of(const struct opening *o, size_t i, const char *bridge,
-                                const char *comment)
+static struct rule_text text_of(const struct survey *s, size_t i, bool is_old)
 {
     struct rule_text t;
-    snprintf(t.z, sizeof(t.z), " %s %s%s%s -j ACCEPT", o->rules[i].direction, bridge,
-             o->rules[i].match, comment);
+    snprintf(t.z, sizeof(t.z), " %s %s%s%s%s -j ACCEPT", s->opening->rules[i].direction, s->bridge,
+             s->opening->rules[i].match,
+             s->has_ufw && !is_old ? s->opening->rules[i].ufw_match : "", is_old ? "" : COMMENT);
     return t;
 }
 
@@ -47,12 +68,28 @@ static struct str body_of(const struct saved_rule *r)
     return str_n(start, (size_t)(r->line.p + r->line.n - start));
 }
 
-static bool is_one_of(struct str chain, const char *const names[static 3])
+static bool is_one_of(struct str chain, const char *const names[static NAMES_MAX])
 {
-    for (size_t i = 0; i < 3; i++)
+    for (size_t i = 0; i < NAMES_MAX; i++)
         if (names[i] && str_eqz(chain, names[i]))
             return true;
     return false;
+}
+
+static bool names_bridge(const struct survey *s, const struct saved_rule *r)
+{
+    return str_eqz(saved_word_after(r->line, " -i "), s->bridge) ||
+           str_eqz(saved_word_after(r->line, " -o "), s->bridge);
+}
+
+static bool has_comment(const struct saved_rule *r)
+{
+    return str_has_suffix(r->line, COMMENT " -j ACCEPT");
+}
+
+static bool is_own(const struct survey *s, const struct saved_rule *r)
+{
+    return str_eqz(r->chain, s->opening->chain) && has_comment(r) && names_bridge(s, r);
 }
 
 static bool rejects_all(const struct saved_rule *r)
@@ -60,60 +97,61 @@ static bool rejects_all(const struct saved_rule *r)
     return str_eqz(body_of(r), " -j DROP") || str_has_prefix(body_of(r), " -j REJECT");
 }
 
-static bool chain_rejects_all(struct str saved, struct str chain)
+static bool leads_to_rejection(struct str saved, const struct saved_rule *jump)
 {
-    for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);)
-        if (str_eq(r.chain, chain) && rejects_all(&r))
-            return true;
-    return false;
-}
-
-/* From such a rule on, the chain only carries out its default. DOCKER-USER belongs to the
- * administrator, whose rules there apply to allocations as they do to containers. */
-static bool starts_default(struct str saved, const struct opening *o, const struct saved_rule *r)
-{
-    if (!str_has_prefix(body_of(r), " -j ") || str_eqz(r->target, "DOCKER-USER"))
+    if (!str_has_prefix(body_of(jump), " -j "))
         return false;
-    return rejects_all(r) || is_one_of(r->target, o->owners) || chain_rejects_all(saved, r->target);
-}
-
-struct survey {
-    bool has_owner, drops;
-    bool has_default_rule;
-    size_t foreign; /* This many rules of others come before the default. */
-    size_t own;
-    bool is_misplaced;
-};
-
-static bool is_own(const struct opening *o, const char *bridge, const struct saved_rule *r)
-{
-    for (size_t i = 0; i < RULES_PER_CHAIN; i++)
-        if (str_eqz(r->chain, o->chain) && str_eqz(body_of(r), text_of(o, i, bridge, COMMENT).z))
+    for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);)
+        if (str_eq(r.chain, jump->target) && rejects_all(&r))
             return true;
     return false;
+}
+
+/* ---- the survey of one chain ---- */
+
+static void note_owners(struct survey *s, const struct saved_rule *r)
+{
+    s->has_docker |= s->opening->is_dockers && str_eqz(r->chain, DOCKER_CHAIN);
+    s->has_ufw |= is_one_of(r->chain, s->opening->ufw_defaults);
+    s->is_named |= !str_eqz(r->chain, "INPUT") && names_bridge(s, r) && !has_comment(r);
+}
+
+/* A final rejection ends an allow list once the administrator has named the bridge. Until then it
+ * is a default, which dockerd overrules for its containers too. */
+static bool starts_default(const struct survey *s, const struct saved_rule *r)
+{
+    return (rejects_all(r) && !s->is_named) || is_one_of(r->target, s->opening->ufw_defaults);
+}
+
+static void note_rule(struct survey *s, const struct saved_rule *r)
+{
+    if (r->is_declaration) {
+        s->has_drop_policy = str_has_prefix(body_of(r), " DROP");
+    } else if (is_own(s, r)) {
+        s->is_outdated |= s->has_default_rule || s->own >= RULES_PER_CHAIN ||
+                          !str_eqz(body_of(r), text_of(s, s->own, false).z);
+        s->own++;
+    } else if (s->has_default_rule || starts_default(s, r)) {
+        s->has_default_rule = true;
+    } else {
+        s->foreign++;
+        s->has_barrier |= leads_to_rejection(s->saved, r);
+        s->is_outdated |= s->own && !str_eqz(r->target, "ACCEPT");
+    }
 }
 
 static struct survey survey_of(struct str saved, const struct opening *o, const char *bridge)
 {
-    struct survey s = {0};
-    for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);) {
-        s.has_owner |= r.is_declaration && is_one_of(r.chain, o->owners);
-        if (!str_eqz(r.chain, o->chain))
-            continue;
-        if (r.is_declaration) {
-            s.drops = str_has_prefix(body_of(&r), " DROP");
-        } else if (is_own(o, bridge, &r)) {
-            s.own++;
-            s.is_misplaced |= s.has_default_rule;
-        } else if (s.has_default_rule || starts_default(saved, o, &r)) {
-            s.has_default_rule = s.drops = true;
-        } else {
-            s.foreign++;
-            s.is_misplaced |= s.own && !str_eqz(r.target, "ACCEPT");
-        }
-    }
+    struct survey s = {.saved = saved, .opening = o, .bridge = bridge};
+    for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);)
+        note_owners(&s, &r);
+    for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);)
+        if (str_eqz(r.chain, o->chain))
+            note_rule(&s, &r);
     return s;
 }
+
+/* ---- the plan ---- */
 
 static void delete_rule(const struct saved_rule *r, struct buf *out)
 {
@@ -121,66 +159,55 @@ static void delete_rule(const struct saved_rule *r, struct buf *out)
 }
 
 /* Those rules have no comment, so only their order tells them from an administrator's. */
-static void delete_old_rules(struct str saved, const struct opening *o, const char *bridge,
-                             struct buf *out)
+static void delete_old_rules(const struct survey *s, struct buf *out)
 {
     struct saved_rule before = {0};
-    for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r); before = r)
-        if (is_one_of(r.chain, o->old_chains) && str_eq(before.chain, r.chain) &&
-            str_eqz(body_of(&before), text_of(o, 1, bridge, "").z) &&
-            str_eqz(body_of(&r), text_of(o, 0, bridge, "").z)) {
+    for (struct saved_rule r = {.rest = s->saved}; saved_rule_next(&r); before = r)
+        if (is_one_of(r.chain, s->opening->old_chains) && str_eq(before.chain, r.chain) &&
+            str_eqz(body_of(&before), text_of(s, 1, true).z) &&
+            str_eqz(body_of(&r), text_of(s, 0, true).z)) {
             delete_rule(&before, out);
             delete_rule(&r, out);
         }
 }
 
-static void plan_chain(struct str saved, const struct opening *o, const char *bridge,
-                       bool is_wanted, struct buf *out)
+static void plan_chain(const struct survey *s, bool is_wanted, struct buf *out)
 {
-    const struct survey s = survey_of(saved, o, bridge);
-    const size_t wanted = is_wanted && s.has_owner ? RULES_PER_CHAIN : 0;
-    if (!s.own)
-        delete_old_rules(saved, o, bridge, out);
-    if (s.own == wanted && !s.is_misplaced)
+    const size_t wanted = is_wanted && (s->has_docker || s->has_ufw) ? RULES_PER_CHAIN : 0;
+    if (!s->own)
+        delete_old_rules(s, out);
+    if (s->own == wanted && !s->is_outdated)
         return;
-    for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);)
-        if (is_own(o, bridge, &r))
+    for (struct saved_rule r = {.rest = s->saved}; saved_rule_next(&r);)
+        if (is_own(s, &r))
             delete_rule(&r, out);
     for (size_t i = 0; i < wanted; i++) {
-        if (s.has_default_rule)
-            buf_printf(out, "-I %s %zu", o->chain, s.foreign + i + 1);
+        if (s->has_default_rule)
+            buf_printf(out, "-I %s %zu", s->opening->chain, s->foreign + i + 1);
         else
-            buf_printf(out, "-A %s", o->chain);
-        buf_printf(out, "%s\n", text_of(o, i, bridge, COMMENT).z);
+            buf_printf(out, "-A %s", s->opening->chain);
+        buf_printf(out, "%s\n", text_of(s, i, false).z);
     }
 }
 
 static void plan_table(struct str saved, const char *bridge, bool is_wanted, struct buf *out)
 {
     cleanup_buf struct buf changes = {0};
-    for (size_t i = 0; i < ARRAY_LEN(openings); i++)
-        plan_chain(saved, &openings[i], bridge, is_wanted, &changes);
+    for (size_t i = 0; i < ARRAY_LEN(openings); i++) {
+        const struct survey s = survey_of(saved, &openings[i], bridge);
+        plan_chain(&s, is_wanted, &changes);
+    }
     out->failed |= changes.failed;
     if (changes.n)
         buf_printf(out, "*filter\n%sCOMMIT\n", changes.p);
 }
 
-/* An administrator who has accepted the bridge anywhere needs no advice. */
-static bool names_bridge(struct str saved, const char *bridge)
-{
-    const struct rule_text accepted = text_of(&openings[0], 0, bridge, "");
-    for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);)
-        if (!str_eqz(r.chain, "INPUT") && str_eqz(body_of(&r), accepted.z))
-            return true;
-    return false;
-}
-
 bool filter_rules_open(struct str saved, const char *bridge, struct buf *out)
 {
-    const struct survey forward = survey_of(saved, &openings[0], bridge);
+    const struct survey s = survey_of(saved, &openings[0], bridge);
+    const bool has_default = s.has_drop_policy || s.has_default_rule;
     plan_table(saved, bridge, true, out);
-    return (forward.has_owner ? chain_rejects_all(saved, str_of("DOCKER-USER")) : forward.drops) &&
-           !names_bridge(saved, bridge);
+    return !s.is_named && (s.has_barrier || (has_default && !s.has_docker && !s.has_ufw));
 }
 
 void filter_rules_close(struct str saved, const char *bridge, struct buf *out)

@@ -71,7 +71,8 @@ static int plan_interfaces(const char *dir, const struct family *f, const struct
 {
     cleanup_buf struct buf before = {0}, after = {0};
     const bool has_record = desired_read(dir, f->record, &before);
-    if (is_globally_on(f) || (!bridges && !has_record)) {
+    /* In IPv4, the global setting only writes those of the interfaces. */
+    if ((f == ipv6 && is_globally_on(f)) || (!bridges && !has_record)) {
         desired_remove(dir, f->record);
         return 0;
     }
@@ -83,7 +84,7 @@ static int plan_interfaces(const char *dir, const struct family *f, const struct
         if (!is_recorded && (!bridges || !needs_forwarding(i->if_name, bridges)))
             continue;
         const char value = get(f, i->if_name, f->interface_setting);
-        if (value != '0' && !(is_recorded && value == f->own_value))
+        if (value != '0' && !(value == f->own_value && (is_recorded || f == ipv4)))
             continue;
         const char *name = arena_strdup(a, i->if_name);
         buf_printf(&after, "%s%u", after.n ? "," : "", i->if_index);

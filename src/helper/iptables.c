@@ -11,26 +11,27 @@
 #include "base/hash.h"
 
 #define TIMEOUT (10 * NSEC_SEC)
-enum { RULES_MAX = 64 << 20 };
+enum { RULES_MAX = 64 << 20, NAME_SIZE = 32 };
 
-int iptables_save(bool six, const char *table, struct buf *out, struct err *err)
+int iptables_save(const char *program, const char *table, struct buf *out, struct err *err)
 {
+    char name[NAME_SIZE];
+    snprintf(name, sizeof(name), "%s-save", program);
     const struct child_spec spec = {.argv =
-                                        (const char *[]){six ? "ip6tables-save" : "iptables-save",
-                                                         table ? "-t" : NULL, table, NULL},
+                                        (const char *[]){name, table ? "-t" : NULL, table, NULL},
                                     .output_max = RULES_MAX,
                                     .timeout = TIMEOUT};
     return child_run(&spec, out, NULL, err);
 }
 
-int iptables_restore(bool six, struct str rules, struct err *err)
+int iptables_restore(const char *program, struct str rules, struct err *err)
 {
-    const struct child_spec spec = {
-        .argv = (const char *[]){six ? "ip6tables-restore" : "iptables-restore", "--noflush",
-                                 "--wait", NULL},
-        .input = rules,
-        .stderr_mode = CHILD_STDERR_INHERIT,
-        .timeout = TIMEOUT};
+    char name[NAME_SIZE];
+    snprintf(name, sizeof(name), "%s-restore", program);
+    const struct child_spec spec = {.argv = (const char *[]){name, "--noflush", "--wait", NULL},
+                                    .input = rules,
+                                    .stderr_mode = CHILD_STDERR_INHERIT,
+                                    .timeout = TIMEOUT};
     return child_run(&spec, NULL, NULL, err);
 }
 

@@ -4,10 +4,11 @@
 #include "base/buf.h"
 #include "base/err.h"
 
-/* Appends the rules of IPv4 or IPv6 in a table, or in all of them if `table` is NULL. */
-int iptables_save(bool six, const char *table, struct buf *out, struct err *err);
+/* `program` is a name such as "ip6tables" or "iptables-legacy". Appends the rules of a table, or of
+ * all of them if `table` is NULL. */
+int iptables_save(const char *program, const char *table, struct buf *out, struct err *err);
 /* Adds rules, and keeps the existing ones. */
-int iptables_restore(bool six, struct str rules, struct err *err);
+int iptables_restore(const char *program, struct str rules, struct err *err);
 
 /* The legacy backend of iptables is invisible to nftables, and reports no changes. */
 bool iptables_has_legacy_table(bool six, const char *table);

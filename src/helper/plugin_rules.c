@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
 /* Records the iptables rules of CNI plugins, and restores them after a firewall reload. */
 #include <errno.h>
 
@@ -12,6 +13,7 @@
 #include "helper/workers.h"
 
 static const char *const rules_keys[] = {"Rules", "Rules6"};
+static const char *const programs[] = {"iptables", "ip6tables"};
 
 /* Returns the allocation's address of that IP version, or NULL. */
 static const char *address_of(const struct attachment *j, bool six, struct arena *a)
@@ -36,7 +38,7 @@ void attachment_record_rules(struct attachment *j)
     for (size_t six = 0; a && six < ARRAY_LEN(rules_keys); six++) {
         cleanup_buf struct buf all = {0};
         const char *address = address_of(j, six, a);
-        if (address && iptables_save(six, NULL, &all, NULL) == 0)
+        if (address && iptables_save(programs[six], NULL, &all, NULL) == 0)
             record_rules(j, six, address, buf_str(&all));
     }
 }
@@ -69,7 +71,7 @@ static void note_result(bool six, const struct buf *missing)
 static int find_missing(const struct buf *wanted, bool six, struct buf *ret, struct err *err)
 {
     cleanup_buf struct buf present = {0};
-    const int r = wanted->n ? iptables_save(six, NULL, &present, err) : 0;
+    const int r = wanted->n ? iptables_save(programs[six], NULL, &present, err) : 0;
     buf_reset(ret);
     if (r == 0)
         cni_rules_missing(buf_str(wanted), buf_str(&present), ret);
@@ -87,7 +89,7 @@ static int restore_rules(const struct objs *jobs, bool six, struct arena *a, str
         (now_mono() < futile[six].paused_until &&
          hash_bytes(missing.p, missing.n, 0) == futile[six].missing))
         return r;
-    if ((r = iptables_restore(six, buf_str(&missing), err)) < 0 ||
+    if ((r = iptables_restore(programs[six], buf_str(&missing), err)) < 0 ||
         (r = find_missing(&wanted, six, &missing, err)) < 0)
         return r;
     note_result(six, &missing);

@@ -137,7 +137,7 @@ int resolved_route(int link, const char *server, const char *domain, bool is_rep
 {
     sd_bus *bus = NULL;
     if (is_repeated && !resolved_is_there())
-        return RESOLVED_HAS_FALLBACK;
+        return 0;
     int r = sd_bus_open_system(&bus);
     if (r < 0)
         return err_errno(err, r, "cannot reach the system bus");

@@ -9,8 +9,8 @@ bool resolved_is_there(void);
  * there is no systemd-resolved.
  *
  * It uses its fallback servers only while no link has a server. If it depends on them, the route is
- * removed and the result is -EBUSY. After that result or RESOLVED_HAS_FALLBACK, the caller repeats
- * the call from time to time, because other links come and go. */
+ * removed and the result is -EBUSY. RESOLVED_HAS_FALLBACK is a success with such servers. The
+ * caller repeats the call from time to time, because other links come and go. */
 enum { RESOLVED_HAS_FALLBACK = 1 };
 int resolved_route(int link, const char *server, const char *domain, bool is_repeated,
                    struct err *err);

@@ -22,7 +22,6 @@ set -e
 systemctl stop dockerd
 nft flush ruleset
 update-alternatives --set iptables /usr/sbin/iptables-legacy
-update-alternatives --set ip6tables /usr/sbin/ip6tables-legacy
 """
 
 
@@ -46,6 +45,8 @@ def test_ufw_reloads_and_its_denials_hold(gateway):  # noqa: F811
         gateway.run("ufw", "reload")
         assert "Status: active" in gateway.run("ufw", "status").stdout
     wait_for_task(gateway, agent, ["10.1.0.2"], misses=["10.2.0.2"])
+    rules = gateway.run("iptables", "-S", "FORWARD").stdout
+    assert "-o nomad -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -m comment" in rules
     gateway.run("sh", "-ec", PURGE)
     assert "nomad" not in gateway.run("sh", "-c", "iptables-save; ip6tables-save").stdout
 
@@ -56,10 +57,12 @@ def test_dockers_default_is_overruled_and_docker_user_is_not(gateway, backend): 
     if backend == "legacy":
         gateway.run("sh", "-c", LEGACY)
         dockerd.start_dockerd(gateway)
-    gateway.run("iptables", "-P", "FORWARD", "DROP")
-    gateway.run("iptables", "-I", "DOCKER-USER", "-d", "10.2.0.2", "-j", "DROP")
+        gateway.run("update-alternatives", "--set", "iptables", "/usr/sbin/iptables-nft")
+    iptables = f"iptables-{backend}"
+    gateway.run(iptables, "-P", "FORWARD", "DROP")
+    gateway.run(iptables, "-I", "DOCKER-USER", "-d", "10.2.0.2", "-j", "DROP")
     agent = run_bridged(gateway)
     wait_for_task(gateway, agent, ["10.1.0.2"], misses=["10.2.0.2"])
-    gateway.run("sh", "-ec", "iptables -F; iptables -A FORWARD -d 10.1.0.2 -j DROP")
+    gateway.run("sh", "-ec", f"{iptables} -F; {iptables} -A FORWARD -d 10.1.0.2 -j DROP")
     wait_for_task(gateway, agent, ["10.2.0.2"], misses=["10.1.0.2"])
     purge(agent, "app")

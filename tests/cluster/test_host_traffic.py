@@ -93,12 +93,14 @@ def run_bridged(host, config=DUAL_STACK):
     status = agent.get(f"/v1/allocation/{alloc['ID']}")["NetworkStatus"]
     addresses = ",".join(filter(None, [status["Address"], status["AddressIPv6"]]))
     agent.end = f"task=/run/nomad/netns/{alloc['ID']}={addresses}"
+    agent.address = status["Address"]
     return agent
 
 
 def assert_task_reaches(host, agent, *addresses):
     host.ends.append(agent.end)
-    wait_until(lambda: {f"task {address}" for address in addresses} <= matrix(host))
+    wanted = {f"task {address}" for address in addresses} | {f"wan {agent.address}"}
+    wait_until(lambda: wanted <= matrix(host))
     host.ends.pop()
 
 
@@ -121,8 +123,9 @@ def check_whole_life(host, config=DUAL_STACK):
         (IPV4, DUAL_STACK, {"lan 10.2.0.2", "wan 10.1.0.2"}),
         (IPV6, CONFIG, {"lan fd00:2::2"}),
         ("echo 1 >/proc/sys/net/ipv4/conf/lan/forwarding", CONFIG, {"lan 10.2.0.2"}),
+        (IPV4 + "; echo 0 >/proc/sys/net/ipv4/conf/wan/forwarding", CONFIG, {"lan 10.2.0.2"}),
     ],
-    ids=["no router", "IPv4 router", "IPv6 router", "one interface"],
+    ids=["no router", "IPv4 router", "IPv6 router", "one interface", "all but one"],
 )
 def test_a_host_routes_what_it_did_before(gateway, setup, config, routed):
     gateway.run("sh", "-ec", setup)
@@ -172,8 +175,7 @@ def test_an_interface_that_comes_later_serves_the_bridge_alone(gateway):
     gateway.run("sh", "-ec", TOPOLOGY.split("plug lan")[0] + "plug late 6 2; gateway late 6")
     gateway.ends.append("late=/run/netns/late=10.6.0.2,fd00:6::2")
     gateway.ends.append(agent.end)
-    address = agent.end.split("=")[2].split(",")[0]
-    wait_until(lambda: f"late {address}" in matrix(gateway), what="a way to the task")
+    wait_until(lambda: f"late {agent.address}" in matrix(gateway), what="a way to the task")
     assert not {"late 10.2.0.2", "late fd00:2::2"} & matrix(gateway)
 
 

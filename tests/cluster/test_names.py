@@ -73,11 +73,16 @@ def test_the_link_for_names_takes_no_subnet_from_the_host(agent):
 
 def test_resolved_keeps_its_fallback_servers(agent):
     configure_resolved(agent.host, "FallbackDNS=127.0.0.99")
-    restart_hard(agent)
     wait_until(lambda: "only its fallback servers" in agent.host.journal(), what="a warning")
     assert not is_routed(agent.host)
+    configure_resolved(agent.host, "FallbackDNS=127.0.0.99\nDNS=127.0.0.98")
+    wait_until(lambda: is_routed(agent.host))
+    agent.stop()
+    assert not is_routed(agent.host)
+    ready(agent.start())
     # The other tests show that names resolve with these settings.
     configure_resolved(agent.host, "DNS=127.0.0.99\nDNSSEC=yes\nDNSOverTLS=yes")
+    agent.host.run("resolvectl", "revert", "nomad")
     wait_until(lambda: is_routed(agent.host))
 
 

@@ -49,7 +49,7 @@ struct client {
         int routing_result;      /* resolved_route() has last returned this. */
         struct client_timer *removal, *routing;
         bool was_there; /* Another agent has started the responder, and may still be using it. */
-        bool has_helper, is_stopping;
+        bool has_helper, is_stopping, is_removing_route;
     } names;
     struct cpuset reserved_cores; /* by tasks of all allocations that may still run */
     struct list unconfined;       /* whose slices may have another limit than they should */

@@ -11,7 +11,7 @@
 #include "helper/address.h"
 #include "systemd/resolved.h"
 
-enum { FALLBACK_POLL_MS = 2000 };
+enum { ROUTING_POLL_MS = 3000 };
 
 static bool has_names(const struct client_config *cf)
 {
@@ -51,11 +51,14 @@ static void on_routed(struct env_work *w, struct client_env *env)
     if (c && x->r < 0 && x->r != c->names.routing_result)
         log_at(x->r == -ENOENT ? LOGL_INFO : LOGL_WARN, "client",
                "names below \"%s\" are known at %s only: %s", x->domain, x->server, x->err.text);
-    if (c)
+    if (c) {
         c->names.routing_result = x->r;
-    if (c && c->names.routing && !env->stopping &&
-        (x->r == RESOLVED_HAS_FALLBACK || x->r == -EBUSY || (x->is_repeated && x->r < 0)))
-        env_timer_start(c->names.routing, repeat_routing, FALLBACK_POLL_MS);
+        c->names.is_removing_route &= x->server != NULL;
+    }
+    if (c && env->stopping)
+        client_soon(c, NULL);
+    else if (c && c->names.routing && x->link && x->server && (x->r != -ENOENT || x->is_repeated))
+        env_timer_start(c->names.routing, repeat_routing, ROUTING_POLL_MS);
     free(x);
 }
 
@@ -72,6 +75,7 @@ static void route(struct client *c, int link, const char *server, bool is_repeat
                           .domain = c->env.config.names_domain};
     c->names.link = link;
     c->names.has_asked_resolved = true;
+    c->names.is_removing_route |= !server;
     env_work_queue(&c->env, &x->work);
 }
 
@@ -293,8 +297,12 @@ void client_names_start(struct client *c)
 
 bool client_names_stop(struct client *c, bool has_servers)
 {
+    /* Without the agent, nobody would notice that the fallback servers are needed. */
+    if (c->names.routing_result == RESOLVED_HAS_FALLBACK && !c->names.is_removing_route)
+        remove_route(c);
     if (!c->env.config.dev)
-        return c->names.responder && has_servers && names_hand_over(c->names.responder);
+        return (c->names.responder && has_servers && names_hand_over(c->names.responder)) ||
+               c->names.is_removing_route;
     /* Tasks of the agent that has started the responder may still run. */
     if (c->names.responder && !c->names.was_there && runs_as_service(&c->env.config))
         remove_responder(c);

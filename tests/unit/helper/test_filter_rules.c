@@ -23,14 +23,21 @@ static void the_rules_follow_every_explicit_denial(void **state unused_arg)
     assert_plan(DOCKER OWN, "", false);
     assert_plan(DOCKER OWN "-A FORWARD -i other -j ACCEPT\n", "", false);
     assert_plan(DOCKER OWN "-A FORWARD -i wan -j DROP\n", PLAN(DELETE OWN), false);
+    assert_plan(DOCKER "-A FORWARD -j own\n-A own -s 10.2.0.2/32 -j DROP\n-A own -j DROP\n",
+                PLAN(OWN), true);
+    assert_plan(DOCKER "-A FORWARD -d 10.1.0.2/32 -i nomad -j ACCEPT\n-A FORWARD -j REJECT\n",
+                PLAN(OWN), false);
 }
 
 static void the_rules_precede_the_default(void **state unused_arg)
 {
     assert_plan(DOCKER "-A FORWARD -j REJECT --reject-with icmp-host-prohibited\n" OWN,
                 PLAN(DELETE "-I FORWARD 2" IN "-I FORWARD 3" OUT), false);
-    assert_plan(DOCKER "-A FORWARD -j own\n-A own -i lan -j ACCEPT\n-A own -j DROP\n",
-                PLAN("-I FORWARD 2" IN "-I FORWARD 3" OUT), false);
+    assert_plan(DOCKER OWN
+                "-A FORWARD -j ufw-after-logging-forward\n:ufw-after-logging-forward -\n",
+                PLAN(DELETE "-I FORWARD 2" IN "-I FORWARD 3 -o nomad -m conntrack --ctstate "
+                            "RELATED,ESTABLISHED,DNAT -m comment --comment nomad -j ACCEPT\n"),
+                false);
     assert_plan(DOCKER OWN "-A FORWARD -j DROP\n", "", false);
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
 /* Networks of the real kernel, in a network and mount namespace of this test's own. */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -260,11 +261,14 @@ static void who_may_drop_packets_is_named(void **state unused_arg)
     assert_non_null(strstr(x.obstacles.items[0], "chain \"gate\" of nftables' table \"inet own\""));
     ask(HELPER_REMOVE, &bridge, one);
     run_nft("add rule inet own gate iifname nomad accept");
+    assert_int_equal(ask(HELPER_ADD, &bridge, one).obstacles.n, 1);
+    ask(HELPER_REMOVE, &bridge, one);
+    run_nft("add rule inet own gate oifname nomad accept");
     assert_int_equal(ask(HELPER_ADD, &bridge, one).obstacles.n, 0);
     ask(HELPER_REMOVE, &bridge, one);
     run_nft("delete table inet own");
-    run_nft(
-        "table inet own { chain gate { type filter hook forward priority 0; counter reject; }; }");
+    run_nft("table inet own { chain deny { log prefix \"no: \" counter reject; }; "
+            "chain gate { type filter hook forward priority 0; jump deny; }; }");
     assert_int_equal(ask(HELPER_ADD, &bridge, one).obstacles.n, 1);
     ask(HELPER_REMOVE, &bridge, one);
     run_nft("delete table inet own");
