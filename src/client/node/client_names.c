@@ -295,6 +295,14 @@ void client_names_start(struct client *c)
         memcpy(c->env.name_server, bridge_address(cf).ip, sizeof(c->env.name_server));
 }
 
+/* A development agent that was killed has left its responder. One from the package stays,
+ * because the tasks of a stopped agent may query it. */
+static bool is_abandoned(const struct client *c)
+{
+    return names_is_connected(c->names.responder) &&
+           access("/run/systemd/transient/" NAMES_SOCKET_UNIT, F_OK) == 0;
+}
+
 bool client_names_stop(struct client *c, bool has_servers)
 {
     /* Without the agent, nobody would notice that the fallback servers are needed. */
@@ -303,8 +311,8 @@ bool client_names_stop(struct client *c, bool has_servers)
     if (!c->env.config.dev)
         return (c->names.responder && has_servers && names_hand_over(c->names.responder)) ||
                c->names.is_removing_route;
-    /* Tasks of the agent that has started the responder may still run. */
-    if (c->names.responder && !c->names.was_there && runs_as_service(&c->env.config))
+    if (c->names.responder && runs_as_service(&c->env.config) &&
+        (!c->names.was_there || is_abandoned(c)))
         remove_responder(c);
     return c->names.is_stopping || !list_empty(&c->env.works);
 }
