@@ -189,7 +189,7 @@ def test_a_new_agent_finishes_the_setup_that_followed_a_reboot(agent):
     for name in "calls", "wait-resumed":
         agent.host.write(f"/run/{name}", "")
     ready(agent.start())
-    wait_until(lambda: count_calls(agent, "ADD resumed") == 2, what="the slow plugins")
+    wait_until(lambda: count_calls(agent, "ADD resumed") == 4, what="the slow plugins")
     restart_with(agent, CONFIG)
     agent.host.run("rm", "/run/wait-resumed")
     wait_until(lambda: all(len(events(agent, a, "Started")) == 2 for a in allocs), what="the tasks")
