@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 /* exec: a process with a root directory of its own, the task's directory, into which the host's
  * programs are mounted read-only; nothing is copied. What a task may see and reach is the table in
  * docs/exec.md. The launcher makes the mounts and namespaces; user, limits, capabilities and

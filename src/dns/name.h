@@ -4,8 +4,10 @@
  *   SERVICE.service.DOMAIN               a service of the namespace "default"
  *   SERVICE.service.NAMESPACE.ns.DOMAIN
  *   TAG.SERVICE.service...               only the instances with that tag
- *   _SERVICE._TAG.service...             the same in the form of RFC 2782; _tcp and _udp are no
- * tags HEX.addr.DOMAIN                      that address, as the target of SRV records */
+ *   _SERVICE._TAG.service...             the same in the form of RFC 2782
+ *   HEX.addr.DOMAIN                      that address, as the target of SRV records
+ *
+ * The labels _tcp and _udp are not tags. */
 #pragma once
 #include <netinet/in.h>
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 /* Other programs' packet filters may drop what our table accepts. So the bridge gets rules in those
  * of dockerd, ufw and firewalld, and any other filter that drops by default is reported. */
 #pragma once

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 /* Plans the bridge's rules in the filter table of iptables, where dockerd and ufw drop packets by
  * default. The rules stand last, so they overrule only that default. They are in the built-in
  * chains, because ufw cannot reload while one of its own has a foreign rule. This code is pure. */

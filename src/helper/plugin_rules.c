@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 /* Records the iptables rules of CNI plugins, and restores them after a firewall reload. */
 #include <errno.h>
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 /* A cursor over the output of iptables-save. It starts with the whole text in `rest`. */
 #pragma once
 #include "base/str.h"

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-# SPDX-License-Identifier: Apache-2.0
 """The bridge beside ufw and dockerd: their defaults let it through, and their rules still hold."""
 
 import dockerd

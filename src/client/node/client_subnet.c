@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 /* The bridge's rules and its DNS responder serve one subnet, so a change of it would cut running
  * allocations off. The kernel knows which one they are in, because the bridge keeps its addresses
  * and each link is named after its allocation's. */

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 #include "helper/filter_rules.h"
 #include "tests/unit/cmocka_all.h"
 

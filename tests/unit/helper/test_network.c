@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 /* Networks of the real kernel, in a network and mount namespace of this test's own. */
 #include <arpa/inet.h>
 #include <errno.h>
