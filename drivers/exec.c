@@ -198,36 +198,39 @@ size_t exec_host_binds(const struct smap *more, struct launch_bind *ret)
     return n;
 }
 
-/* A directory such as /run/NetworkManager also has secrets, so no sandbox gets all of it. */
-static bool leaves_host_dirs(const char *resolv_conf)
+static bool below_chroot_env(const struct smap *chroot_env, const char *path)
 {
-    char link[PATH_MAX] = "";
-    const bool is_link = readlink("/etc/resolv.conf", link, sizeof(link) - 1) > 0;
-    return is_link && !streq(resolv_conf, "/etc/resolv.conf") &&
-           (!below_host_dirs(resolv_conf) || (*link == '/' && !below_host_dirs(link)));
+    for (size_t i = 0; chroot_env && i < chroot_env->n; i++)
+        if (path_is_below(path, chroot_env->items[i].value))
+            return true;
+    return false;
 }
 
-size_t exec_name_binds(struct arena *a, const char *etc_dir, bool own_network,
-                       struct launch_bind ret[EXEC_NAME_BINDS])
+/* Returns the host's resolv.conf if the link to it would lead nowhere, and otherwise NULL. A
+ * directory such as /run/NetworkManager also has secrets, so no sandbox gets all of it. */
+static const char *find_unshared_resolv_conf(struct arena *a, const struct smap *chroot_env)
+{
+    char link[PATH_MAX] = "";
+    const char *file =
+        readlink("/etc/resolv.conf", link, sizeof(link) - 1) > 0 ? driver_resolv_conf(a) : NULL;
+    if (!file || streq(file, "/etc/resolv.conf") || below_chroot_env(chroot_env, file))
+        return NULL;
+    return !below_host_dirs(file) || (*link == '/' && !below_host_dirs(link)) ? file : NULL;
+}
+
+size_t exec_name_binds(struct arena *a, const struct smap *more, const char *etc_dir,
+                       bool own_network, struct launch_bind ret[EXEC_NAME_BINDS])
 {
     if (!etc_dir) {
-        ret[0] =
-            (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, driver_resolv_conf(a), "/etc/resolv.conf"};
-        return ret[0].source && leaves_host_dirs(ret[0].source);
+        ret[0] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, find_unshared_resolv_conf(a, more),
+                                      "/etc/resolv.conf"};
+        return ret[0].source != NULL;
     }
     ret[0] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, arena_printf(a, "%s/resolv.conf", etc_dir),
                                   "/etc/resolv.conf"};
     ret[1] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, arena_printf(a, "%s/hosts", etc_dir),
                                   "/etc/hosts"};
     return 1 + own_network;
-}
-
-static bool below_chroot_env(const struct driver_host *h, const char *path)
-{
-    for (size_t i = 0; h->chroot_env && i < h->chroot_env->n; i++)
-        if (path_is_below(path, h->chroot_env->items[i].value))
-            return true;
-    return false;
 }
 
 static int add_binds(const struct driver_host *h, const struct driver_task *t,
@@ -243,8 +246,7 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
     b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->alloc_dir, "/alloc"};
     if (has_secrets_link(t)) /* where its link leads */
         b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->secrets_dir, t->secrets_dir};
-    if (t->etc_dir || !below_chroot_env(h, nonull(driver_resolv_conf(a))))
-        n += exec_name_binds(a, t->etc_dir, t->own_network, b + n);
+    n += exec_name_binds(a, h->chroot_env, t->etc_dir, t->own_network, b + n);
     for (size_t i = 0; i < c->n_binds; i++)
         b[n++] = c->binds[i];
     for (size_t i = 0; i < t->n_mounts; i++)
@@ -272,7 +274,7 @@ static bool is_elsewhere(const struct driver_host *h, const struct driver_task *
     for (size_t i = 0; i < c->n_binds; i++)
         if (streq(c->command, c->binds[i].target))
             return true;
-    return below_chroot_env(h, c->command) || exec_has_volume(t, c->command);
+    return below_chroot_env(h->chroot_env, c->command) || exec_has_volume(t, c->command);
 }
 
 static int not_there(const char *option, const char *path, struct err *err)
@@ -293,7 +295,7 @@ int exec_find_file(const struct driver_host *h, const struct driver_task *t, con
     const char *seen = path_clean(a, path);
     if (!seen)
         return -ENOMEM;
-    if (below_host_dirs(seen) || below_chroot_env(h, seen) || exec_has_volume(t, seen))
+    if (below_host_dirs(seen) || below_chroot_env(h->chroot_env, seen) || exec_has_volume(t, seen))
         return 0;
     bool shared = has_prefix(seen, "/alloc/");
     const char *rel = seen + (shared ? strlen("/alloc/") : 1);

@@ -68,10 +68,10 @@ size_t exec_host_binds(const struct smap *more, struct launch_bind *ret);
 bool exec_is_host_path(const char *path);
 /* Writes the mounts of a group's `hosts` and `resolv.conf`, which are in `etc_dir`, and returns
  * their number. In the host's network, the host's `hosts` stays. If `etc_dir` is NULL, it mounts
- * the host's `resolv.conf` if that is a link that would lead nowhere. */
+ * the host's `resolv.conf` if that is a link that would lead nowhere, even with `more`. */
 #define EXEC_NAME_BINDS 2
-size_t exec_name_binds(struct arena *a, const char *etc_dir, bool own_network,
-                       struct launch_bind ret[EXEC_NAME_BINDS]);
+size_t exec_name_binds(struct arena *a, const struct smap *more, const char *etc_dir,
+                       bool own_network, struct launch_bind ret[EXEC_NAME_BINDS]);
 
 /* The path, as the task sees it, is in a volume or is one. */
 bool exec_has_volume(const struct driver_task *t, const char *path);

@@ -32,11 +32,10 @@ static int index_sources(const struct docker_config *c, struct arena *a, struct 
 }
 
 /* A new rendering replaces the file, and a mount of the file keeps the old one. */
-static int warn_mounted_templates(const struct task *t, const struct docker_config *c,
-                                  struct arena *a, struct strs *ret)
+int docker_warn(const struct task *t, const void *config, struct arena *a, struct strs *ret)
 {
     cleanup_map struct map sources = {0};
-    if (index_sources(c, a, &sources) < 0)
+    if (index_sources(config, a, &sources) < 0)
         return -ENOMEM;
     OBJS_FOR (const struct template, x, t->templates) {
         if (!streq(x->change_mode, "signal") && !streq(x->change_mode, "script"))
@@ -54,9 +53,4 @@ static int warn_mounted_templates(const struct task *t, const struct docker_conf
         return text ? strs_add(a, ret, text) : -ENOMEM;
     }
     return 0;
-}
-
-int docker_warn(const struct task *t, const void *config, struct arena *a, struct strs *ret)
-{
-    return warn_mounted_templates(t, config, a, ret);
 }

@@ -17,6 +17,15 @@ bool str_has_suffix(struct str s, const char *suffix)
     return s.n >= n && memcmp(s.p + s.n - n, suffix, n) == 0;
 }
 
+struct str str_take_line(struct str *text)
+{
+    const char *end = memchr(text->p, '\n', text->n);
+    const struct str line = str_n(text->p, end ? (size_t)(end - text->p) : text->n);
+    const size_t used = line.n + (end != NULL);
+    *text = str_n(text->p + used, text->n - used);
+    return line;
+}
+
 bool has_suffix(const char *z, const char *suffix)
 {
     return str_has_suffix(str_of(nonull(z)), suffix);

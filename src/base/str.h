@@ -54,6 +54,8 @@ static inline bool has_prefix(const char *z, const char *prefix)
 }
 bool has_suffix(const char *z, const char *suffix);
 int str_cmp(struct str a, struct str b);
+/* Removes the first line from a text that is not empty, and returns it without its line feed. */
+struct str str_take_line(struct str *text);
 
 /* Returns the length of the C0 or C1 control character that begins at `p`, or 0. */
 size_t control_length(const char *p);

@@ -4,11 +4,8 @@
 bool resolv_conf_next(struct str *text, const char *keyword, struct str *ret)
 {
     while (text->n) {
-        const char *end = memchr(text->p, '\n', text->n);
-        struct str line = str_n(text->p, end ? (size_t)(end - text->p) : text->n);
-        const size_t used = line.n + (end != NULL);
+        struct str line = str_take_line(text);
         size_t n = strlen(keyword);
-        *text = str_n(text->p + used, text->n - used);
         line.n -= str_has_suffix(line, "\r");
         if (line.n <= n || !str_has_prefix(line, keyword) || !strchr(" \t", line.p[n]))
             continue;

@@ -2,12 +2,13 @@
 #include "helper/attachment.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
+
+#include "helper/desired.h"
 
 void attachment_init(struct attachment *j, const char *dir, const struct uuid *alloc)
 {
-    *j = (struct attachment){.alloc = *alloc, .until = now_mono() + PLUGINS_TIMEOUT};
+    *j = (struct attachment){.dir = dir, .alloc = *alloc, .until = now_mono() + PLUGINS_TIMEOUT};
     snprintf(j->ns, sizeof(j->ns), "%s/%s", dir, UUID_Z(alloc));
     snprintf(j->file, sizeof(j->file), "%s.cni", j->ns);
 }
@@ -18,13 +19,9 @@ void attachment_load(struct attachment *j, const char *dir, const struct uuid *a
     j->record = json_load_file(j->file, 0, NULL);
 }
 
-/* Whole or not at all. */
 int attachment_save(const struct attachment *j, struct err *err)
 {
-    char new[PATH_MAX + 16];
-    snprintf(new, sizeof(new), "%s.new", j->file);
-    cleanup_fd int fd = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0 || json_dumpfd(j->record, fd, JSON_COMPACT) < 0 || rename(new, j->file) < 0)
-        return err_errno(err, errno ? -errno : -EIO, "%s", j->file);
-    return 0;
+    cleanup_free char *text = json_dumps(j->record, JSON_COMPACT);
+    return text ? desired_write(j->dir, strrchr(j->file, '/') + 1, str_of(text), err)
+                : err_errno(err, -ENOMEM, "%s", j->file);
 }

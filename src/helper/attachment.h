@@ -8,6 +8,7 @@
 #define PLUGINS_TIMEOUT (25 * NSEC_SEC) /* The agent waits 30 seconds for a request. */
 
 struct attachment {
+    const char *dir; /* It belongs to the caller of attachment_init(). */
     char ns[PATH_MAX], file[PATH_MAX + 8];
     struct uuid alloc;
     nsec_t until;   /* The plugins have until this monotonic time. */

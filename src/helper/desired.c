@@ -51,8 +51,9 @@ int desired_bridges(const char *dir, struct arena *a, struct objs *ret)
 
 bool desired_exists(const char *dir, const char *name)
 {
-    cleanup_buf struct buf content = {0};
-    return desired_read(dir, name, &content);
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    return access(path, F_OK) == 0;
 }
 
 bool desired_read(const char *dir, const char *name, struct buf *out)
@@ -70,7 +71,7 @@ int desired_write(const char *dir, const char *name, struct str content, struct 
     if (desired_read(dir, name, &old) && str_eq(buf_str(&old), content))
         return 0;
     snprintf(path, sizeof(path), "%s/%s", dir, name);
-    snprintf(temporary, sizeof(temporary), "%s/.new", dir);
+    snprintf(temporary, sizeof(temporary), "%s/.new-%s", dir, name); /* Workers write too. */
     (void)mkdir(dir, 0755);
     cleanup_fd int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     errno = fd < 0 ? errno : ENOSPC;

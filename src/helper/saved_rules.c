@@ -16,9 +16,7 @@ struct str saved_word_after(struct str line, const char *mark)
 bool saved_rule_next(struct saved_rule *r)
 {
     while (r->rest.n) {
-        const char *end = memchr(r->rest.p, '\n', r->rest.n);
-        r->line = str_n(r->rest.p, end ? (size_t)(end - r->rest.p) : r->rest.n);
-        r->rest = str_n(r->rest.p + r->line.n + !!end, r->rest.n - r->line.n - !!end);
+        r->line = str_take_line(&r->rest);
         r->is_declaration = str_has_prefix(r->line, ":");
         if (str_has_prefix(r->line, "*"))
             r->table = r->line;

@@ -12,6 +12,7 @@
 #define SERVICE "org.freedesktop.resolve1"
 #define OBJECT "/org/freedesktop/resolve1"
 #define MANAGER SERVICE ".Manager"
+#define cleanup_bus __attribute__((cleanup(sd_bus_flush_close_unrefp)))
 
 static int begin(sd_bus *bus, const char *method, sd_bus_message **ret)
 {
@@ -76,18 +77,21 @@ static int call_with(sd_bus *bus, struct err *err, const char *method, const cha
 }
 
 /* It is not started for the question. */
-bool resolved_is_there(void)
+static bool is_running(sd_bus *bus)
 {
-    sd_bus *bus = NULL;
     int there = 0;
     sd_bus_message *m = NULL;
-    if (sd_bus_open_system(&bus) >= 0 &&
-        sd_bus_call_method(bus, "org.freedesktop.DBus", "/org/freedesktop/DBus",
+    if (sd_bus_call_method(bus, "org.freedesktop.DBus", "/org/freedesktop/DBus",
                            "org.freedesktop.DBus", "NameHasOwner", NULL, &m, "s", SERVICE) >= 0)
         (void)sd_bus_message_read(m, "b", &there);
     sd_bus_message_unref(m);
-    sd_bus_flush_close_unref(bus);
     return there;
+}
+
+bool resolved_is_there(void)
+{
+    cleanup_bus sd_bus *bus = NULL;
+    return sd_bus_open_system(&bus) >= 0 && is_running(bus);
 }
 
 struct server_count {
@@ -135,10 +139,10 @@ static int set_route(sd_bus *bus, int link, const char *server, const char *doma
 int resolved_route(int link, const char *server, const char *domain, bool is_repeated,
                    struct err *err)
 {
-    sd_bus *bus = NULL;
-    if (is_repeated && !resolved_is_there())
-        return 0;
+    cleanup_bus sd_bus *bus = NULL;
     int r = sd_bus_open_system(&bus);
+    if (is_repeated && (r < 0 || !is_running(bus)))
+        return 0;
     if (r < 0)
         return err_errno(err, r, "cannot reach the system bus");
     const bool has_fallback = count_servers(bus, "FallbackDNS", server).others;
@@ -152,17 +156,14 @@ int resolved_route(int link, const char *server, const char *domain, bool is_rep
     } else {
         r = is_repeated && servers.own ? 0 : set_route(bus, link, server, domain, err);
     }
-    sd_bus_flush_close_unref(bus);
     return r == 0 && has_fallback ? RESOLVED_HAS_FALLBACK : r;
 }
 
 int resolved_forget(int link, struct err *err)
 {
-    sd_bus *bus = NULL;
+    cleanup_bus sd_bus *bus = NULL;
     int r = sd_bus_open_system(&bus);
     if (r < 0)
         return err_errno(err, r, "cannot reach the system bus");
-    r = call_with(bus, err, "RevertLink", "i", link);
-    sd_bus_flush_close_unref(bus);
-    return r;
+    return call_with(bus, err, "RevertLink", "i", link);
 }

@@ -60,9 +60,13 @@ static int add_service(sd_bus_message *m, const struct socket_unit *s)
     const struct {
         const char *name, *value;
     } texts[] = {
-        {"Description", s->description}, {"Type", s->type},
-        {"NotifyAccess", "main"},        {"Restart", s->always ? "always" : "on-abnormal"},
-        {"CollectMode", "inactive"},     {"StandardInput", "null"},
+        {"Description", s->description},
+        {"Type", s->type},
+        {"NotifyAccess", "main"},
+        {"Restart", s->always ? "always" : "on-abnormal"},
+        {"CollectMode", "inactive"},
+        {"StandardInput", "null"},
+        {"KillMode", s->kill_mode ?: "control-group"},
     };
     static const struct {
         const char *name;

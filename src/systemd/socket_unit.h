@@ -9,6 +9,7 @@ struct socket_unit {
     const char *description;
     const char *program;   /* argv[0]; an option --dir follows if `dir` is set */
     const char *type;      /* "notify", "exec" */
+    const char *kill_mode; /* NULL means the default of systemd. */
     unsigned stored_max;   /* descriptors that systemd keeps for it */
     bool always;           /* it is started again whenever it ends */
     bool is_stream;        /* Otherwise the socket's type is SOCK_SEQPACKET. */

@@ -40,7 +40,7 @@ int fetch_sandbox_of(const struct client_config *cf, const struct fetch_unit_spe
         n += share_path(cf, fetch_extra_path(extra->items[i]), b + n);
     for (size_t i = 0; i < allowed->n; i++)
         n += share_path(cf, allowed->items[i], b + n);
-    n += exec_name_binds(a, spec->network.etc_dir, true, b + n);
+    n += exec_name_binds(a, NULL, spec->network.etc_dir, true, b + n);
     b[n++] = (struct launch_bind){LAUNCH_MOUNT_READ, cf->self, FETCH_SANDBOX_PROGRAM};
     b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, spec->target, FETCH_SANDBOX_TARGET};
     if (spec->content)

@@ -22,6 +22,7 @@ static const struct socket_unit unit = {
     .description = "Nomad's helper with the rights of root",
     .program = "nomad-helper",
     .type = "exec",
+    .kill_mode = "mixed",
     .file = HELPER_SOCKET,
     .usual_dir = "/run/nomad",
     .dir_mode = 0755,

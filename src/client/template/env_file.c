@@ -153,12 +153,9 @@ int env_file_parse(struct arena *a, struct str text, struct smap *m, struct err 
 {
     bool full = false;
     for (size_t line = 1; text.n && !full; line++) {
-        const char *nl = memchr(text.p, '\n', text.n);
-        size_t n = nl ? (size_t)(nl - text.p) : text.n;
-        const char *why = read_line(a, str_n(text.p, n), m, &full);
+        const char *why = read_line(a, str_take_line(&text), m, &full);
         if (why)
             return err_set(err, -EINVAL, "line %zu: %s", line, why);
-        text = nl ? str_n(nl + 1, text.n - n - 1) : str_n(text.p, 0);
     }
     return full ? -ENOMEM : map_sort(a, m);
 }

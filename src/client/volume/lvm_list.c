@@ -66,9 +66,7 @@ static int read_line(struct arena *a, struct str line, struct lvm_volume *ret)
 
 static struct str next_line(struct str *rest)
 {
-    const char *end = memchr(rest->p, '\n', rest->n);
-    struct str line = str_n(rest->p, end ? (size_t)(end - rest->p) : rest->n);
-    *rest = str_n(line.p + line.n + (end ? 1 : 0), rest->n - line.n - (end ? 1 : 0));
+    struct str line = str_take_line(rest);
     while (line.n && *line.p == ' ')
         line = str_n(line.p + 1, line.n - 1);
     return line;
