@@ -6,16 +6,21 @@
 #include <glob.h>
 #include <libgen.h>
 #include <limits.h>
+#include <linux/nsfs.h>
 #include <sched.h>
 #include <stdio.h>
 #include <sys/inotify.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 
 #include "base/log.h"
 #include "helper/message.h"
 
-static const char *const host_files[] = {"/etc/hosts", "/etc/resolv.conf"};
+#define RESOLV_CONF "/etc/resolv.conf"
+#define ALL_TASKS "/sys/fs/cgroup{,/unified}/nomad.slice/nomad-*.slice/nomad-*.service"
+
+static const char *const host_files[] = {"/etc/hosts", RESOLV_CONF};
 
 static void watch_host_files(int inotify)
 {
@@ -34,11 +39,30 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
     return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
 }
 
+/* Opens the place for a mount in the task's namespace, or returns -1 if it needs none. */
+typedef int (*open_target_cb)(const char *target, const struct stat *of_host);
+
 /* A process that sees anything but the host's file has its own, and is left alone. */
-static void mount_again(int ns, int home, const char *source, const char *target)
+static int open_host_file(const char *target, const struct stat *of_host)
+{
+    struct stat seen;
+    cleanup_fd int at = open(target, O_PATH | O_CLOEXEC);
+    return at >= 0 && fstat(at, &seen) == 0 && is_same_file(&seen, of_host) ? take_fd(&at) : -1;
+}
+
+/* The mount covers the link itself, so nothing is created in the task's directories. */
+static int open_dangling_link(const char *target, const struct stat *of_host unused_arg)
+{
+    return access(target, F_OK) < 0 && errno == ENOENT
+               ? open(target, O_PATH | O_NOFOLLOW | O_CLOEXEC)
+               : -1;
+}
+
+static void mount_again(int ns, int home, const char *source, const char *target,
+                        open_target_cb open_target)
 {
     struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY, .propagation = MS_PRIVATE};
-    struct stat of_host, seen;
+    struct stat of_host;
     cleanup_fd int tree = open_tree(AT_FDCWD, source, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
     if (tree < 0 || stat(target, &of_host) < 0)
         return;
@@ -47,41 +71,74 @@ static void mount_again(int ns, int home, const char *source, const char *target
         log_warn("helper", "cannot mount %s again: %s", source, strerror(errno));
         return;
     }
-    cleanup_fd int at = open(target, O_PATH | O_CLOEXEC);
+    cleanup_fd int at = open_target(target, &of_host);
     /* systemd makes a unit's mounts slaves of the host's, so this one does not propagate there. */
-    if (at >= 0 && fstat(at, &seen) == 0 && is_same_file(&seen, &of_host))
+    if (at >= 0)
         (void)move_mount(tree, "", at, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH);
     if (setns(home, CLONE_NEWNS) < 0)
         abort(); /* Anywhere else, the helper would change what is not its own. */
 }
 
+static bool is_same_namespace(int a, int b)
+{
+    struct stat of_a, of_b;
+    return fstat(a, &of_a) == 0 && fstat(b, &of_b) == 0 && is_same_file(&of_a, &of_b);
+}
+
 /* The task's namespace is that of its first process, unless that has entered the host's. */
-static void restore_task(const char *dir, int home)
+static int open_task_namespace(const char *cgroup, int home)
 {
     char path[PATH_MAX], text[32] = "";
-    struct stat ours, theirs;
-    snprintf(path, sizeof(path), "%s/" HELPER_NAME_FILES_CGROUP "/cgroup.procs", dir);
+    snprintf(path, sizeof(path), "%s/cgroup.procs", cgroup);
     cleanup_fd int processes = open(path, O_RDONLY | O_CLOEXEC);
     if (processes < 0 || read(processes, text, sizeof(text) - 1) <= 0)
-        return;
+        return -1;
     snprintf(path, sizeof(path), "/proc/%ld/ns/mnt", strtol(text, NULL, 10));
     cleanup_fd int ns = open(path, O_RDONLY | O_CLOEXEC);
-    if (ns < 0 || fstat(ns, &theirs) < 0 || fstat(home, &ours) < 0 || is_same_file(&ours, &theirs))
-        return;
+    return is_same_namespace(ns, home) ? -1 : take_fd(&ns);
+}
+
+/* The files are beside the link to the task's cgroup. */
+static void restore_own_files(const char *cgroup, int ns, int home)
+{
+    char path[PATH_MAX];
     for (size_t i = 0; i < ARRAY_LEN(host_files); i++) {
-        snprintf(path, sizeof(path), "%s%s", dir, strrchr(host_files[i], '/'));
-        mount_again(ns, home, path, host_files[i]);
+        snprintf(path, sizeof(path), "%.*s%s", (int)(strrchr(cgroup, '/') - cgroup), cgroup,
+                 strrchr(host_files[i], '/'));
+        mount_again(ns, home, path, host_files[i], open_host_file);
     }
 }
 
-/* A new file may have the inode number of the old one. */
+/* A task could make the mount writable in a namespace that it has created itself. */
+static void restore_resolv_conf(const char *cgroup unused_arg, int ns, int home)
+{
+    cleanup_fd int owner = ioctl(ns, NS_GET_USERNS), own = ioctl(home, NS_GET_USERNS);
+    if (is_same_namespace(owner, own))
+        mount_again(ns, home, RESOLV_CONF, RESOLV_CONF, open_dangling_link);
+}
+
+static void restore_tasks(const char *cgroups, void (*restore)(const char *, int ns, int home))
+{
+    glob_t found;
+    cleanup_fd int home = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+    if (home < 0 || glob(cgroups, GLOB_NOSORT | GLOB_BRACE, NULL, &found) != 0)
+        return;
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        cleanup_fd int ns = open_task_namespace(found.gl_pathv[i], home);
+        if (ns >= 0)
+            restore(found.gl_pathv[i], ns, home);
+    }
+    globfree(&found);
+}
+
+/* A new file may have the inode number of the old one, and a new link may lead to the old file. */
 static bool host_files_have_changed(void)
 {
-    static struct stat last[ARRAY_LEN(host_files)];
+    static struct stat last[2 * ARRAY_LEN(host_files)];
     bool has_changed = false;
-    for (size_t i = 0; i < ARRAY_LEN(host_files); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(last); i++) {
         struct stat now = {0};
-        (void)stat(host_files[i], &now);
+        (void)fstatat(AT_FDCWD, host_files[i / 2], &now, i % 2 ? AT_SYMLINK_NOFOLLOW : 0);
         has_changed |= !is_same_file(&now, &last[i]) ||
                        now.st_ctim.tv_sec != last[i].st_ctim.tv_sec ||
                        now.st_ctim.tv_nsec != last[i].st_ctim.tv_nsec;
@@ -96,13 +153,8 @@ void name_mounts_update(const char *run_dir, int inotify)
     if (!host_files_have_changed())
         return;
     char pattern[PATH_MAX];
-    glob_t links;
-    cleanup_fd int home = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
     snprintf(pattern, sizeof(pattern), "%s/" HELPER_NAME_FILES "/*/*/" HELPER_NAME_FILES_CGROUP,
              run_dir);
-    if (home < 0 || glob(pattern, GLOB_NOSORT, NULL, &links) != 0)
-        return;
-    for (size_t i = 0; i < links.gl_pathc; i++)
-        restore_task(dirname(links.gl_pathv[i]), home);
-    globfree(&links);
+    restore_tasks(pattern, restore_own_files);
+    restore_tasks(ALL_TASKS, restore_resolv_conf);
 }

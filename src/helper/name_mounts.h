@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* When the host's /etc/hosts or /etc/resolv.conf is replaced, the kernel removes the mounts on the
  * old file from all namespaces. Tasks that share the host's /etc then get their own mounted again.
- */
+ * A sandbox in which the link /etc/resolv.conf now leads nowhere gets the host's file. */
 #pragma once
 
-/* Serves the tasks below HELPER_NAME_FILES of `run_dir`, if the host's files have changed since the
- * last call. It lets the inotify descriptor watch them, but that misses a file whose directory is
- * missing, so call this periodically too. */
+/* Restores the mounts, from HELPER_NAME_FILES of `run_dir`, if the host's files have changed since
+ * the last call. It lets the inotify descriptor watch them, but that misses a file whose directory
+ * is missing, so call this periodically too. */
 void name_mounts_update(const char *run_dir, int inotify);

@@ -115,6 +115,20 @@ def test_a_sandbox_has_the_machines_resolv_conf_wherever_it_leads(agent):
     purge(agent, "linked")
 
 
+def test_a_sandbox_follows_a_link_that_the_machine_changes_later(agent):
+    agent.host.write("/run/resolvconf/resolv.conf", "nameserver 127.0.0.2\n")
+    agent.host.run("ln", "-sf", "/run/resolvconf/resolv.conf", "/etc/resolv.conf")
+    alloc = run(agent, "later", EXEC)
+    script = "rm -r /run/resolvconf; ln -sf /run/manager/resolv.conf /etc"
+    agent.host.write("/run/manager/resolv.conf", "nameserver 127.0.0.1\n", "0666")
+    agent.host.run("sh", "-ec", script)
+    script = "(echo changed >/etc/resolv.conf); cat /etc/resolv.conf; ls /run/manager; true"
+    wait_until(lambda: "127.0.0.1" in sh(agent, alloc, "t", "cat /etc/resolv.conf"), what="a file")
+    assert sh(agent, alloc, "t", script) == "nameserver 127.0.0.1\n"
+    assert agent.host.run("readlink", "/etc/resolv.conf").stdout == "/run/manager/resolv.conf\n"
+    purge(agent, "later")
+
+
 def test_a_dns_block_leaves_the_machines_hosts_in_place(agent):
     network = 'network {\n dns { servers = ["10.0.0.53"] }\n}'
     alloc = run(agent, "dns", network, task("t", "exec", SLEEP))
