@@ -77,7 +77,7 @@ static void open_doors(struct networks *n, const struct bridge *b)
     struct strs found = {0};
     if (!a)
         return;
-    doors_open(n->nft, b->asked->name, a, &found);
+    doors_open(n->nft, b->asked->name, desired_exists(n->dir, DESIRED_DNS), a, &found);
     for (size_t i = 0; i < found.n; i++)
         if (!strs_has(&t->obstacles, found.items[i]))
             log_warn("helper", "%s", found.items[i]);

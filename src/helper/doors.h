@@ -5,7 +5,9 @@
 #include "helper/nft.h"
 #include "model/schema.h"
 
-/* Adds the rules that are missing. The obstacles are texts in `a`. */
-void doors_open(struct nft *n, const char *bridge, struct arena *a, struct strs *ret_obstacles);
+/* Adds the rules that are missing. The obstacles are texts in `a`. Input chains are among them
+ * only if tasks query the DNS responder. */
+void doors_open(struct nft *n, const char *bridge, bool serves_dns, struct arena *a,
+                struct strs *ret_obstacles);
 /* Removes those rules again. */
 void doors_close(struct nft *n, const char *bridge);

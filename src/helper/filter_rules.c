@@ -12,20 +12,23 @@ enum { RULES_PER_CHAIN = 2, RULE_MAX = 160, NAMES_MAX = 3 };
 static const struct opening {
     const char *chain;
     bool is_dockers;
+    const char *unrelated_chains[NAMES_MAX]; /* These see none of its packets. */
     const char *ufw_defaults[NAMES_MAX]; /* With a jump to one of these, ufw's default begins. */
     const char *old_chains[NAMES_MAX]; /* Earlier releases put the rules there, in reverse order. */
     struct {
         const char *direction, *match;
         const char *ufw_match; /* Its default is the administrator's choice, so less passes. */
     } rules[RULES_PER_CHAIN];
-} openings[] = {
+} openings[FILTER_HOOKS] = {
     {"FORWARD",
      true,
+     {"INPUT", "OUTPUT"},
      {"ufw-after-logging-forward", "ufw6-after-logging-forward"},
      {DOCKER_CHAIN, "ufw-user-forward", "ufw6-user-forward"},
      {{"-i", "", ""}, {"-o", "", " -m conntrack --ctstate RELATED,ESTABLISHED,DNAT"}}},
     {"INPUT",
      false,
+     {"FORWARD", "OUTPUT", DOCKER_CHAIN},
      {"ufw-after-logging-input", "ufw6-after-logging-input"},
      {"ufw-user-input", "ufw6-user-input"},
      {{"-i", " -p tcp -m tcp --dport 53", ""}, {"-i", " -p udp -m udp --dport 53", ""}}},
@@ -112,7 +115,8 @@ static void note_owners(struct survey *s, const struct saved_rule *r)
 {
     s->has_docker |= s->opening->is_dockers && str_eqz(r->chain, DOCKER_CHAIN);
     s->has_ufw |= is_one_of(r->chain, s->opening->ufw_defaults);
-    s->is_named |= !str_eqz(r->chain, "INPUT") && names_bridge(s, r) && !has_comment(r);
+    s->is_named |=
+        !is_one_of(r->chain, s->opening->unrelated_chains) && names_bridge(s, r) && !has_comment(r);
 }
 
 /* A final rejection ends an allow list once the administrator has named the bridge. Until then it
@@ -189,27 +193,33 @@ static void plan_chain(const struct survey *s, bool is_wanted, struct buf *out)
     }
 }
 
-static void plan_table(struct str saved, const char *bridge, bool is_wanted, struct buf *out)
+static bool stays_closed(const struct survey *s)
+{
+    const bool has_default = s->has_drop_policy || s->has_default_rule;
+    return !s->is_named && (s->has_barrier || (has_default && !s->has_docker && !s->has_ufw));
+}
+
+static unsigned plan_table(struct str saved, const char *bridge, bool is_wanted, struct buf *out)
 {
     cleanup_buf struct buf changes = {0};
+    unsigned closed = 0;
     for (size_t i = 0; i < ARRAY_LEN(openings); i++) {
         const struct survey s = survey_of(saved, &openings[i], bridge);
         plan_chain(&s, is_wanted, &changes);
+        closed |= (unsigned)stays_closed(&s) << i;
     }
     out->failed |= changes.failed;
     if (changes.n)
         buf_printf(out, "*filter\n%sCOMMIT\n", changes.p);
+    return closed;
 }
 
-bool filter_rules_open(struct str saved, const char *bridge, struct buf *out)
+unsigned filter_rules_open(struct str saved, const char *bridge, struct buf *out)
 {
-    const struct survey s = survey_of(saved, &openings[0], bridge);
-    const bool has_default = s.has_drop_policy || s.has_default_rule;
-    plan_table(saved, bridge, true, out);
-    return !s.is_named && (s.has_barrier || (has_default && !s.has_docker && !s.has_ufw));
+    return plan_table(saved, bridge, true, out);
 }
 
 void filter_rules_close(struct str saved, const char *bridge, struct buf *out)
 {
-    plan_table(saved, bridge, false, out);
+    (void)plan_table(saved, bridge, false, out);
 }

@@ -5,9 +5,11 @@
 #pragma once
 #include "base/buf.h"
 
+enum filter_hook { FILTER_FORWARD, FILTER_INPUT, FILTER_HOOKS };
+
 /* `saved` is the output of "iptables-save -t filter". Appends the input of "iptables-restore
- * --noflush", or nothing if all is in place. Returns whether the table drops forwarded packets of
- * the bridge by a default that is not ours to overrule. */
-bool filter_rules_open(struct str saved, const char *bridge, struct buf *out);
+ * --noflush", or nothing if all is in place. Returns a bit for each hook at which the table
+ * drops packets of the bridge by a default that is not ours to overrule. */
+unsigned filter_rules_open(struct str saved, const char *bridge, struct buf *out);
 /* Plans the removal of those rules. */
 void filter_rules_close(struct str saved, const char *bridge, struct buf *out);

@@ -11,7 +11,8 @@ helper = declare_dependency(link_with: helper_lib, include_directories: root_inc
 # What only root can do.
 helper_root_lib = static_library(
   'helper-root',
-  'attachment.c', 'bridge.c', 'desired.c', 'doors.c', 'flows.c', 'forwarding.c', 'iptables.c', 'links.c', 'listeners.c', 'memory.c',
+  'attachment.c', 'bridge.c', 'desired.c', 'doors.c', 'filter_chains.c', 'firewalld.c', 'flows.c', 'forwarding.c',
+  'iptables.c', 'links.c', 'listeners.c', 'memory.c',
   'name_mounts.c', 'netns.c', 'network.c', 'nft.c', 'place.c', 'plugin_rules.c', 'plugins.c', 'repair.c', 'routes.c',
   'strays.c', 'unmap.c', 'volume.c', 'workers.c',
   include_directories: root_inc,

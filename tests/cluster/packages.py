@@ -11,7 +11,7 @@ import subprocess
 
 from peers import CACHE
 
-PACKAGES = ["systemd-resolved", "ufw", "unbound"]
+PACKAGES = ["firewalld", "systemd-resolved", "ufw", "unbound"]
 # Its files by way of /tmp: /lib and the like are links, which unpacking would replace.
 UNPACK = """
 set -e
@@ -34,7 +34,7 @@ def missing_libraries(package):
     """Returns the libraries that the package needs and this machine lacks."""
     argv = ["apt-get", "--simulate", "--no-install-recommends", "install", package]
     plan = subprocess.run(argv, capture_output=True, text=True).stdout
-    return re.findall(r"^Inst (lib\S+) \(", plan, re.M)
+    return re.findall(r"^Inst ((?:lib|python3-|gir1)\S+) \(", plan, re.M)
 
 
 def download():

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The bridge beside ufw and dockerd: their defaults let it through, and their rules still hold."""
+"""The bridge beside firewalls: their defaults let it through, and their rules still hold."""
+
+import re
+from pathlib import Path
 
 import dockerd
 import packages
 import pytest
-from cluster import wait_until
-from jobs import purge
+from cluster import ROOT, wait_until
+from jobs import purge, said
 from test_host_traffic import PURGE, gateway, matrix, run_bridged  # noqa: F401
 
 UFW = """
@@ -22,6 +25,55 @@ systemctl stop dockerd
 nft flush ruleset
 update-alternatives --set iptables /usr/sbin/iptables-legacy
 """
+FIREWALLD = """
+set -e
+ldconfig
+rm -f /usr/share/dbus-1/system-services/*PolicyKit*  # Without polkit, firewalld serves root.
+systemctl daemon-reload
+systemctl try-reload-or-restart dbus
+systemctl start firewalld
+firewall-cmd --state
+"""
+CLOSED_INPUT = """
+table inet own {
+  chain input {
+    type filter hook input priority filter; policy drop;
+    iif lo accept
+    ct state established,related accept
+  }
+}
+"""
+# One connection goes to the mapped port, and one comes from the task. The helper is stopped, so
+# both carry data before the bridge's rules are back.
+ACROSS_A_RELOAD = """
+import socket, subprocess, sys
+from cluster import Namespace
+task, wan, pairs = sys.argv[1], "/run/netns/wan", []
+for server, client, address in (task, wan, "10.2.0.1"), (wan, task, "10.2.0.2"):
+    Namespace.enter(server)
+    listener = socket.create_server(("", 7998))
+    Namespace.enter(client)
+    pairs.append((socket.create_connection((address, 7998)), listener.accept()[0]))
+Namespace.enter("/proc/1/ns/net")
+subprocess.run(["systemctl", "kill", "--signal=STOP", "nomad-helper"], check=True)
+subprocess.run(["nft", "-f", "-"], check=True)
+for sender, receiver in pairs + [pair[::-1] for pair in pairs]:
+    receiver.settimeout(30)
+    sender.send(b"x")
+    print(receiver.recv(1).decode(), end="")
+"""
+
+
+def from_manual(word):
+    """Returns the example of the manual that contains the word."""
+    blocks = re.findall(r"(?:^    .*\n)+", Path(ROOT, "docs/networking.md").read_text(), re.M)
+    (block,) = [block for block in blocks if word in block]
+    return block
+
+
+def task_resolves(host, agent):
+    query = ["dig", "+tries=1", "+time=1", "+short", "@172.26.64.1", "SOA", "nomad"]
+    return "hostmaster" in host.run("nsenter", f"--net={agent.netns}", *query, check=False).stdout
 
 
 def wait_for_task(host, agent, reaches, misses=()):
@@ -65,3 +117,31 @@ def test_dockers_default_is_overruled_and_docker_user_is_not(gateway, backend): 
     gateway.run("sh", "-ec", f"{iptables} -F; {iptables} -A FORWARD -d 10.1.0.2 -j DROP")
     wait_for_task(gateway, agent, ["10.2.0.2"], misses=["10.1.0.2"])
     purge(agent, "app")
+
+
+def test_firewalld_lets_the_bridge_through_until_it_has_a_zone(gateway):  # noqa: F811
+    packages.unpack(gateway, "firewalld")
+    gateway.run("sh", "-c", FIREWALLD)
+    agent = run_bridged(gateway)
+    assert not said(agent, agent.allocs("app")[0], "may be dropped")
+    agent.stop()
+    gateway.run("firewall-cmd", "--zone=drop", "--add-interface=nomad")
+    wait_until(lambda: not task_resolves(gateway, agent), what="the zone's verdict")
+    gateway.run("firewall-cmd", "--zone=drop", "--remove-interface=nomad")
+    gateway.run("firewall-cmd", "--reload")
+    wait_for_task(gateway, agent, ["10.2.0.2", "fd00:2::2"])
+    wait_until(lambda: task_resolves(gateway, agent), what="a response")
+    gateway.run("sh", "-ec", PURGE)
+    assert "nomad" not in gateway.run("nft", "list", "ruleset").stdout
+
+
+def test_the_manuals_rules_let_queries_and_connections_through(gateway):  # noqa: F811
+    gateway.run("nft", "-f", "-", stdin=CLOSED_INPUT)
+    agent = run_bridged(gateway)
+    assert not task_resolves(gateway, agent)
+    assert said(agent, agent.allocs("app")[0], "DNS queries of allocations may be dropped")
+    gateway.run("nft", "add rule inet own input " + from_manual("th dport 53"))
+    wait_until(lambda: task_resolves(gateway, agent), what="a response")
+    python = ["env", f"PYTHONPATH={ROOT}/tests/cluster", "python3", "-Bc", ACROSS_A_RELOAD]
+    rules = "flush ruleset\n" + from_manual("keep_nat")
+    assert gateway.run(*python, agent.netns, stdin=rules).stdout == "xxxx"

@@ -92,7 +92,8 @@ def run_bridged(host, config=DUAL_STACK):
     (alloc,) = agent.wait_allocs("app")
     status = agent.get(f"/v1/allocation/{alloc['ID']}")["NetworkStatus"]
     addresses = ",".join(filter(None, [status["Address"], status["AddressIPv6"]]))
-    agent.end = f"task=/run/nomad/netns/{alloc['ID']}={addresses}"
+    agent.netns = f"/run/nomad/netns/{alloc['ID']}"
+    agent.end = f"task={agent.netns}={addresses}"
     agent.address = status["Address"]
     return agent
 

@@ -9,52 +9,57 @@
 #define DELETE "-D FORWARD" IN "-D FORWARD" OUT
 #define PLAN(changes) "*filter\n" changes "COMMIT\n"
 
-static void assert_plan(const char *saved, const char *expected, bool is_blocked)
+enum { OPEN, NO_FORWARDING = 1 << FILTER_FORWARD, NO_INPUT = 1 << FILTER_INPUT };
+
+static void assert_plan(const char *saved, const char *expected, unsigned closed)
 {
     cleanup_buf struct buf plan = {0};
-    assert_int_equal(filter_rules_open(str_of(saved), "nomad", &plan), is_blocked);
+    assert_int_equal(filter_rules_open(str_of(saved), "nomad", &plan), closed);
     assert_string_equal(nonull(plan.p), expected);
 }
 
 static void the_rules_follow_every_explicit_denial(void **state unused_arg)
 {
-    assert_plan(DOCKER, PLAN(OWN), false);
-    assert_plan(DOCKER OWN, "", false);
-    assert_plan(DOCKER OWN "-A FORWARD -i other -j ACCEPT\n", "", false);
-    assert_plan(DOCKER OWN "-A FORWARD -i wan -j DROP\n", PLAN(DELETE OWN), false);
+    assert_plan(DOCKER, PLAN(OWN), OPEN);
+    assert_plan(DOCKER OWN, "", OPEN);
+    assert_plan(DOCKER OWN "-A FORWARD -i other -j ACCEPT\n", "", OPEN);
+    assert_plan(DOCKER OWN "-A FORWARD -i wan -j DROP\n", PLAN(DELETE OWN), OPEN);
     assert_plan(DOCKER "-A FORWARD -j own\n-A own -s 10.2.0.2/32 -j DROP\n-A own -j DROP\n",
-                PLAN(OWN), true);
+                PLAN(OWN), NO_FORWARDING);
     assert_plan(DOCKER "-A FORWARD -d 10.1.0.2/32 -i nomad -j ACCEPT\n-A FORWARD -j REJECT\n",
-                PLAN(OWN), false);
+                PLAN(OWN), OPEN);
 }
 
 static void the_rules_precede_the_default(void **state unused_arg)
 {
     assert_plan(DOCKER "-A FORWARD -j REJECT --reject-with icmp-host-prohibited\n" OWN,
-                PLAN(DELETE "-I FORWARD 2" IN "-I FORWARD 3" OUT), false);
+                PLAN(DELETE "-I FORWARD 2" IN "-I FORWARD 3" OUT), OPEN);
     assert_plan(DOCKER OWN
                 "-A FORWARD -j ufw-after-logging-forward\n:ufw-after-logging-forward -\n",
                 PLAN(DELETE "-I FORWARD 2" IN "-I FORWARD 3 -o nomad -m conntrack --ctstate "
                             "RELATED,ESTABLISHED,DNAT -m comment --comment nomad -j ACCEPT\n"),
-                false);
-    assert_plan(DOCKER OWN "-A FORWARD -j DROP\n", "", false);
+                OPEN);
+    assert_plan(DOCKER OWN "-A FORWARD -j DROP\n", "", OPEN);
 }
 
 static void an_administrators_firewall_is_only_reported(void **state unused_arg)
 {
-    assert_plan("*filter\n:FORWARD ACCEPT [0:0]\n", "", false);
-    assert_plan("*filter\n:FORWARD DROP [0:0]\n", "", true);
-    assert_plan("*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -j REJECT\n", "", true);
-    assert_plan("*filter\n:FORWARD DROP [0:0]\n-A FORWARD -i nomad -j ACCEPT\n", "", false);
-    assert_plan(DOCKER OWN "-A DOCKER-USER -j DROP\n", "", true);
+    assert_plan("*filter\n:FORWARD ACCEPT [0:0]\n", "", OPEN);
+    assert_plan("*filter\n:FORWARD DROP [0:0]\n", "", NO_FORWARDING);
+    assert_plan("*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -j REJECT\n", "", NO_FORWARDING);
+    assert_plan("*filter\n:FORWARD DROP [0:0]\n-A FORWARD -i nomad -j ACCEPT\n", "", OPEN);
+    assert_plan(DOCKER OWN "-A DOCKER-USER -j DROP\n", "", NO_FORWARDING);
+    assert_plan(DOCKER OWN ":INPUT DROP [0:0]\n", "", NO_INPUT);
+    assert_plan("*filter\n-A INPUT -j REJECT\n-A FORWARD -i nomad -j ACCEPT\n", "", NO_INPUT);
+    assert_plan("*filter\n:INPUT DROP [0:0]\n-A INPUT -i nomad -j ACCEPT\n", "", OPEN);
 }
 
 static void the_rules_of_an_earlier_release_are_removed(void **state unused_arg)
 {
     assert_plan(DOCKER "-A DOCKER-USER -o nomad -j ACCEPT\n-A DOCKER-USER -i nomad -j ACCEPT\n",
                 PLAN("-D DOCKER-USER -o nomad -j ACCEPT\n-D DOCKER-USER -i nomad -j ACCEPT\n" OWN),
-                false);
-    assert_plan(DOCKER "-A DOCKER-USER -i nomad -j ACCEPT\n", PLAN(OWN), false);
+                OPEN);
+    assert_plan(DOCKER "-A DOCKER-USER -i nomad -j ACCEPT\n", PLAN(OWN), OPEN);
 }
 
 int main(void)

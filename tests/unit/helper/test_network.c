@@ -277,6 +277,50 @@ static void who_may_drop_packets_is_named(void **state unused_arg)
     run_nft("delete table ip filter");
 }
 
+/* Returns the only obstacle that a new network is told of, or "". */
+static const char *find_obstacle(void)
+{
+    struct helper_network *one = network(1, 20080, 80);
+    const struct helper_answer x = ask(HELPER_ADD, &bridge, one);
+    ask(HELPER_REMOVE, &bridge, one);
+    assert_int_equal(x.error, 0);
+    assert_in_range(x.obstacles.n, 0, 1);
+    return x.obstacles.n ? x.obstacles.items[0] : "";
+}
+
+static void rules_for_the_bridge_are_found_in_each_form(void **state unused_arg)
+{
+    static const char *const forms[] = {
+        "iifname { lan, nomad } accept; oifname vmap { nomad : accept }",
+        "iifname nomad accept; ct status dnat accept", "jump both"};
+    for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
+        run_nft(arena_printf(a,
+                             "table inet own { chain both { iif nomad accept; oif nomad accept; }; "
+                             "chain gate { type filter hook forward priority 0; %s; drop; }; }",
+                             forms[i]));
+        assert_string_equal(find_obstacle(), "");
+        run_nft("delete table inet own");
+    }
+}
+
+static void a_firewalld_that_owns_its_table_is_reported_until_it_has_a_zone(void **state unused_arg)
+{
+    struct nft *owner = NULL;
+    assert_int_equal(nft_new(&owner, NULL), 0);
+    assert_int_equal(
+        nft_run(owner,
+                "table inet firewalld { flags owner; chain filter_INPUT_POLICIES {}; "
+                "chain filter_FORWARD { type filter hook forward priority 10; reject; }; }",
+                NULL),
+        0);
+    assert_non_null(strstr(find_obstacle(), "--zone=trusted --add-interface=nomad"));
+    assert_int_equal(
+        nft_run(owner, "add rule inet firewalld filter_INPUT_POLICIES iifname nomad accept", NULL),
+        0);
+    assert_string_equal(find_obstacle(), "");
+    nft_free(owner);
+}
+
 static void a_port_of_the_dead_is_taken_over(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80), *two = network(2, 20080, 81);
@@ -436,6 +480,8 @@ int main(void)
         cmocka_unit_test(what_was_flushed_comes_back),
         cmocka_unit_test(what_dockerd_drops_goes_through),
         cmocka_unit_test(who_may_drop_packets_is_named),
+        cmocka_unit_test(rules_for_the_bridge_are_found_in_each_form),
+        cmocka_unit_test(a_firewalld_that_owns_its_table_is_reported_until_it_has_a_zone),
         cmocka_unit_test(a_port_of_the_dead_is_taken_over),
         cmocka_unit_test(no_allocation_reaches_the_loopback_of_the_host),
         cmocka_unit_test(a_listener_of_the_host_is_not_mapped_over),

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Finds the nftables chains of others that drop the bridge's packets by default. The result is an
+ * estimate that serves only for warnings. */
+#pragma once
+#include "base/arena.h"
+#include "helper/filter_rules.h"
+#include "helper/nft.h"
+
+struct filter_chain {
+    struct str rest;        /* The caller sets this to the output of "list chains". */
+    struct str table, name; /* Examples are "inet filter" and "forward". */
+    enum filter_hook hook;
+};
+
+/* Moves to the next chain that filters at one of the hooks. Returns false at the end. */
+bool filter_chain_next(struct filter_chain *c);
+/* Returns whether the chain's policy, or a rule without a condition, drops packets while the
+ * administrator has no rules for the bridge there. */
+bool filter_chain_drops(struct nft *n, const struct filter_chain *c, const char *bridge,
+                        struct arena *a);

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "helper/firewalld.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/buf.h"
+
+/* The zones end with a rejection, so these rules stand first. firewalld accepts the packets of
+ * mapped ports and of established connections itself, so none is needed for packets to the bridge.
+ */
+static const struct opening {
+    const char *chain;
+    const char *matches[2];
+} openings[] = {
+    {"filter_FORWARD", {""}},
+    {"filter_INPUT", {"tcp dport 53 ", "udp dport 53 "}},
+};
+
+/* Returns 1 if a rule of the chain matches packets from the bridge, 0, or a negative errno. */
+static int find_bridge(struct nft *n, const char *chain, const char *bridge)
+{
+    char list[64], mark[40];
+    snprintf(list, sizeof(list), "list chain " FIREWALLD_TABLE " %s", chain);
+    snprintf(mark, sizeof(mark), "iifname \"%s\"", bridge);
+    const int r = nft_run(n, list, NULL);
+    return r < 0 ? r : strstr(nft_output(n), mark) != NULL;
+}
+
+/* The chain is missing while firewalld reloads, and another repair follows that. */
+static int add_rules(struct nft *n, const struct opening *o, const char *bridge)
+{
+    cleanup_buf struct buf rules = {0};
+    if (find_bridge(n, o->chain, bridge) != 0)
+        return 0;
+    for (size_t i = 0; i < ARRAY_LEN(o->matches) && o->matches[i]; i++)
+        buf_printf(&rules, "insert rule " FIREWALLD_TABLE " %s iifname \"%s\" %scounter accept\n",
+                   o->chain, bridge, o->matches[i]);
+    const int r = rules.failed ? -ENOMEM : nft_run(n, rules.p, NULL);
+    return r == -ENOENT ? 0 : r;
+}
+
+static bool is_own_match(const struct opening *o, const char *rule)
+{
+    for (size_t i = 0; i < ARRAY_LEN(o->matches) && o->matches[i]; i++)
+        if (has_prefix(rule, o->matches[i]) && has_prefix(rule + strlen(o->matches[i]), "counter "))
+            return true;
+    return false;
+}
+
+static void remove_rules(struct nft *n, const struct opening *o, const char *bridge)
+{
+    static const char verdict[] = " accept # handle ";
+    char list[64], mark[40];
+    cleanup_buf struct buf rules = {0};
+    snprintf(list, sizeof(list), "list chain " FIREWALLD_TABLE " %s", o->chain);
+    if (nft_run_with_handles(n, list, NULL) < 0)
+        return;
+    snprintf(mark, sizeof(mark), "ifname \"%s\" ", bridge);
+    for (const char *p = nft_output(n); (p = strstr(p, mark)); p += strcspn(p, "\n")) {
+        const char *rest = p + strlen(mark);
+        const char *handle = memmem(rest, strcspn(rest, "\n"), verdict, strlen(verdict));
+        if (handle && p[-2] == '\t' && is_own_match(o, rest))
+            buf_printf(&rules, "delete rule " FIREWALLD_TABLE " %s handle %ld\n", o->chain,
+                       strtol(handle + strlen(verdict), NULL, 10));
+    }
+    if (rules.n && !rules.failed)
+        (void)nft_run(n, rules.p, NULL);
+}
+
+void firewalld_close(struct nft *n, const char *bridge)
+{
+    for (size_t i = 0; i < ARRAY_LEN(openings); i++)
+        remove_rules(n, &openings[i], bridge);
+}
+
+/* The chain that assigns interfaces to zones has the second name since version 2. */
+static bool has_zone(struct nft *n, const char *bridge)
+{
+    return find_bridge(n, "filter_INPUT_ZONES", bridge) > 0 ||
+           find_bridge(n, "filter_INPUT_POLICIES", bridge) > 0;
+}
+
+int firewalld_open(struct nft *n, const char *bridge, struct err *err)
+{
+    int r = 0;
+    if (!nft_table_handle(n, "firewalld"))
+        return 0;
+    if (has_zone(n, bridge)) {
+        firewalld_close(n, bridge);
+        return 0;
+    }
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(openings); i++)
+        r = add_rules(n, &openings[i], bridge);
+    if (r == 0)
+        return 0;
+    return err_set(
+        err, r,
+        "packets of allocations may be dropped by firewalld, which takes no rule for them (%s): "
+        "add the bridge to a zone, as with \"firewall-cmd --permanent --zone=trusted "
+        "--add-interface=%s && firewall-cmd --reload\"",
+        strerror(-r), bridge);
+}
