@@ -39,12 +39,45 @@ struct datagram {
     socklen_t client_size;
 };
 
+/* The responses that are ready while a batch of queries is read take one system call too. */
+static struct {
+    struct listener *listener; /* It is NULL between batches. */
+    unsigned n;
+    struct mmsghdr messages[BATCH];
+    struct iovec buffers[BATCH];
+    struct sockaddr_in6 clients[BATCH];
+    char bytes[BATCH][DNS_UDP_MAX];
+} batch;
+
+static bool batch_add(const struct datagram *d, struct str response)
+{
+    if (batch.listener != listener_of(&d->request) || batch.n == BATCH || response.n > DNS_UDP_MAX)
+        return false;
+    const unsigned i = batch.n++;
+    batch.clients[i] = d->client;
+    batch.buffers[i] = (struct iovec){memcpy(batch.bytes[i], response.p, response.n), response.n};
+    batch.messages[i].msg_hdr =
+        (struct msghdr){&batch.clients[i], d->client_size, &batch.buffers[i], 1};
+    return true;
+}
+
+/* A response that fails must not hold back those after it. */
+static void batch_send(void)
+{
+    for (unsigned i = 0; i < batch.n;) {
+        const int sent = sendmmsg(batch.listener->udp, &batch.messages[i], batch.n - i, 0);
+        i += sent > 0 ? (unsigned)sent : 1;
+    }
+    batch.listener = NULL;
+    batch.n = 0;
+}
+
 /* If the response cannot be sent now, the client repeats its query. */
 static void send_datagram(struct dns_request *r, struct str response)
 {
     struct datagram *d = container_of(r, struct datagram, request);
     struct listener *l = listener_of(r);
-    if (response.n && l->udp >= 0)
+    if (response.n && l->udp >= 0 && !batch_add(d, response))
         (void)sendto(l->udp, response.p, response.n, 0, (const void *)&d->client, d->client_size);
     free(d);
     listener_unref(l);
@@ -62,6 +95,7 @@ static void on_readable(uv_poll_t *poll, int status unused_arg, int events unuse
         m[i].msg_hdr = (struct msghdr){&clients[i], sizeof(clients[i]), &buffers[i], 1};
     }
     const int n = recvmmsg(l->udp, m, BATCH, 0, NULL);
+    batch.listener = l;
     for (int i = 0; i < n; i++) {
         struct datagram *d = m[i].msg_hdr.msg_flags & MSG_TRUNC ? NULL : malloc(sizeof(*d));
         if (!d)
@@ -72,6 +106,7 @@ static void on_readable(uv_poll_t *poll, int status unused_arg, int events unuse
         l->refs++;
         dns_resolve(&d->request, str_n(queries[i], m[i].msg_len));
     }
+    batch_send();
 }
 
 static int bind_udp(const struct dns_endpoint *at, struct err *err)
