@@ -248,6 +248,8 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
     assert "tasks go on running: 1;" in said
     assert main_pid(installed) == before
     assert "status: NOERROR" in installed.run("dig", "@127.0.0.46", "SOA", "nomad").stdout
+    installed.run("dpkg", "-i", "/root/newer.deb")
+    assert "status: NOERROR" in installed.run("dig", "@127.0.0.46", "SOA", "nomad").stdout
     installed.write("/etc/nomad.d/tls/global-server-nomad-key.pem", "secret", "0600")
     installed.run("dpkg", "-P", "nomad")
     wait_until(lambda: not installed.units("nomad-*"), 60, "no unit")
