@@ -77,7 +77,7 @@ static void open_doors(struct networks *n, const struct bridge *b)
     struct strs found = {0};
     if (!a)
         return;
-    doors_open(n->nft, b->asked->name, desired_exists(n->dir, DESIRED_DNS), a, &found);
+    doors_open(n->nft, b->asked, desired_exists(n->dir, DESIRED_DNS), a, &found);
     for (size_t i = 0; i < found.n; i++)
         if (!strs_has(&t->obstacles, found.items[i]))
             log_warn("helper", "%s", found.items[i]);
@@ -262,7 +262,7 @@ int bridges_remove(struct networks *n, const struct helper_bridge *also, struct 
     OBJS_FOR (const struct helper_bridge, b, all) {
         desired_remove(n->dir, desired_name_of_table(b->name).z);
         desired_remove(n->dir, desired_name_of_bridge(b->name).z);
-        doors_close(n->nft, b->name);
+        doors_close(n->nft, b);
         if (bridge_remove_table(n, rules_table_of(b->name).z, err) < 0 ||
             links_remove_bridge(n->host, b->name, err) < 0)
             r = -EIO;

@@ -11,7 +11,7 @@ enum { FILTER_TABLES = 4 };
 
 struct search {
     struct nft *nft;
-    const char *bridge;
+    const struct helper_bridge *bridge;
     bool serves_dns;
     struct arena *a;
     struct strs *obstacles;
@@ -24,7 +24,7 @@ static void report_failure(const struct search *s, const char *firewall, const s
                    arena_printf(s->a,
                                 "%s takes no rule for interface %s (%s): packets of allocations "
                                 "may be dropped",
-                                firewall, s->bridge, err->text));
+                                firewall, s->bridge->name, err->text));
 }
 
 /* Tasks query the responder by IPv4 only. */
@@ -42,7 +42,7 @@ static void report_chain(const struct search *s, enum filter_hook hook, struct s
                                 "%s of allocations may be dropped by chain \"" STR_FMT
                                 "\" of %s: it should accept interface %s %s",
                                 is_input ? "DNS queries" : "packets", STR_ARG(chain),
-                                nonull(firewall), s->bridge,
+                                nonull(firewall), s->bridge->name,
                                 is_input ? "at UDP and TCP port 53" : "in both directions"));
 }
 
@@ -89,7 +89,8 @@ static bool open_iptables(const struct search *s, const struct filter_table *t)
     return true;
 }
 
-static void close_iptables(struct nft *n, const struct filter_table *t, const char *bridge)
+static void close_iptables(struct nft *n, const struct filter_table *t,
+                           const struct helper_bridge *bridge)
 {
     cleanup_buf struct buf saved = {0}, changes = {0};
     if (read_filter_table(n, t, &saved))
@@ -116,13 +117,13 @@ static void report_other_chains(const struct search *s)
     for (struct filter_chain c = {.rest = str_of(nonull(all))}; filter_chain_next(&c);) {
         const bool sees_ipv4 = str_has_prefix(c.table, "ip ") || str_has_prefix(c.table, "inet ");
         if (is_needed(s, c.hook, sees_ipv4) && !is_handled(s, &c) &&
-            filter_chain_drops(s->nft, &c, s->bridge, s->a))
+            filter_chain_drops(s->nft, &c, s->bridge->name, s->a))
             report_chain(s, c.hook, c.name,
                          arena_printf(s->a, "nftables' table \"" STR_FMT "\"", STR_ARG(c.table)));
     }
 }
 
-void doors_open(struct nft *n, const char *bridge, bool serves_dns, struct arena *a,
+void doors_open(struct nft *n, const struct helper_bridge *bridge, bool serves_dns, struct arena *a,
                 struct strs *ret_obstacles)
 {
     struct search s = {
@@ -130,14 +131,14 @@ void doors_open(struct nft *n, const char *bridge, bool serves_dns, struct arena
     struct err err = {0};
     for (size_t i = 0; i < FILTER_TABLES; i++)
         s.has_read_iptables[i] = open_iptables(&s, &filter_tables[i]);
-    if (firewalld_open(n, bridge, &err) < 0)
+    if (firewalld_open(n, bridge->name, &err) < 0)
         (void)strs_add(a, ret_obstacles, arena_strdup(a, err.text));
     report_other_chains(&s);
 }
 
-void doors_close(struct nft *n, const char *bridge)
+void doors_close(struct nft *n, const struct helper_bridge *bridge)
 {
     for (size_t i = 0; i < FILTER_TABLES; i++)
         close_iptables(n, &filter_tables[i], bridge);
-    firewalld_close(n, bridge);
+    firewalld_close(n, bridge->name);
 }

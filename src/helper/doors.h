@@ -3,11 +3,11 @@
  * of dockerd, ufw and firewalld, and any other filter that drops by default is reported. */
 #pragma once
 #include "helper/nft.h"
-#include "model/schema.h"
+#include "helper/message.h"
 
 /* Adds the rules that are missing. The obstacles are texts in `a`. Input chains are among them
  * only if tasks query the DNS responder. */
-void doors_open(struct nft *n, const char *bridge, bool serves_dns, struct arena *a,
+void doors_open(struct nft *n, const struct helper_bridge *bridge, bool serves_dns, struct arena *a,
                 struct strs *ret_obstacles);
 /* Removes those rules again. */
-void doors_close(struct nft *n, const char *bridge);
+void doors_close(struct nft *n, const struct helper_bridge *bridge);

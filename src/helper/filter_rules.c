@@ -7,14 +7,12 @@
 
 #define COMMENT " -m comment --comment nomad"
 #define DOCKER_CHAIN "DOCKER-USER"
-enum { RULES_PER_CHAIN = 2, RULE_MAX = 160, NAMES_MAX = 3 };
+enum { RULES_PER_CHAIN = 2, RULE_MAX = 160, JUMPS_MAX = 3 };
 
 static const struct opening {
     const char *chain;
     bool is_dockers;
-    const char *unrelated_chains[NAMES_MAX]; /* These see none of its packets. */
-    const char *ufw_defaults[NAMES_MAX]; /* With a jump to one of these, ufw's default begins. */
-    const char *old_chains[NAMES_MAX]; /* Earlier releases put the rules there, in reverse order. */
+    const char *ufw_chain; /* It exists while ufw is enabled. */
     struct {
         const char *direction, *match;
         const char *ufw_match; /* Its default is the administrator's choice, so less passes. */
@@ -22,29 +20,31 @@ static const struct opening {
 } openings[FILTER_HOOKS] = {
     {"FORWARD",
      true,
-     {"INPUT", "OUTPUT"},
-     {"ufw-after-logging-forward", "ufw6-after-logging-forward"},
-     {DOCKER_CHAIN, "ufw-user-forward", "ufw6-user-forward"},
-     {{"-i", "", ""}, {"-o", "", " -m conntrack --ctstate RELATED,ESTABLISHED,DNAT"}}},
+     "user-forward",
+     {{" -i ", "", ""}, {" -o ", "", " -m conntrack --ctstate RELATED,ESTABLISHED,DNAT"}}},
     {"INPUT",
      false,
-     {"FORWARD", "OUTPUT", DOCKER_CHAIN},
-     {"ufw-after-logging-input", "ufw6-after-logging-input"},
-     {"ufw-user-input", "ufw6-user-input"},
-     {{"-i", " -p tcp -m tcp --dport 53", ""}, {"-i", " -p udp -m udp --dport 53", ""}}},
+     "user-input",
+     {{" -i ", " -p tcp -m tcp --dport 53", ""}, {" -i ", " -p udp -m udp --dport 53", ""}}},
 };
+
+/* A chain ends with rules that only log, and then perhaps with one that rejects everything. */
+enum section { EXPLICIT_RULES, CLOSING_LOGS, DEFAULT_RULE };
 
 struct survey {
     struct str saved;
     const struct opening *opening;
-    const char *bridge;
+    const struct helper_bridge *bridge;
     bool has_docker, has_ufw;
-    bool is_named; /* The administrator has written a rule about the bridge. */
+    bool is_named;                 /* A rule of the administrator accepts packets of the bridge. */
+    bool has_allow_list;           /* Such a rule accepts only some of them. */
+    bool is_open[RULES_PER_CHAIN]; /* Such a rule accepts all that ours would. */
     bool has_drop_policy;
-    bool has_default_rule; /* Our rules belong before it. */
-    bool has_barrier;      /* A rule that comes before ours rejects all that it does not accept. */
-    size_t foreign;        /* This many rules of others come before ours. */
-    size_t own;
+    bool has_final_rejection; /* It ends the administrator's rules, so it comes before ours. */
+    bool has_barrier; /* A chain that comes before ours rejects all that it does not accept. */
+    enum section section;
+    size_t foreign, own; /* This many rules have been seen. */
+    size_t place;        /* This many rules of others belong before ours. */
     bool is_outdated;
 };
 
@@ -58,92 +58,147 @@ struct rule_text {
 static struct rule_text text_of(const struct survey *s, size_t i, bool is_old)
 {
     struct rule_text t;
-    snprintf(t.z, sizeof(t.z), " %s %s%s%s%s -j ACCEPT", s->opening->rules[i].direction, s->bridge,
-             s->opening->rules[i].match,
+    snprintf(t.z, sizeof(t.z), "%s%s%s%s%s -j ACCEPT", s->opening->rules[i].direction,
+             s->bridge->name, s->opening->rules[i].match,
              s->has_ufw && !is_old ? s->opening->rules[i].ufw_match : "", is_old ? "" : COMMENT);
     return t;
 }
 
-static struct str body_of(const struct saved_rule *r)
+/* `start` is the part of the name that follows "ufw-" or "ufw6-". */
+static bool is_ufw_chain(struct str chain, const char *start)
 {
-    const char *start = r->chain.p + r->chain.n;
-    return str_n(start, (size_t)(r->line.p + r->line.n - start));
+    return str_has_prefix(chain, "ufw") && str_has_prefix(saved_word_after(chain, "-"), start);
 }
 
-static bool is_one_of(struct str chain, const char *const names[static NAMES_MAX])
+static bool has_option(const struct saved_rule *r, const char *option, const char *value)
 {
-    for (size_t i = 0; i < NAMES_MAX; i++)
-        if (names[i] && str_eqz(chain, names[i]))
-            return true;
-    return false;
+    return !isempty(value) && str_eqz(saved_rule_option(r, option), value);
 }
 
 static bool names_bridge(const struct survey *s, const struct saved_rule *r)
 {
-    return str_eqz(saved_word_after(r->line, " -i "), s->bridge) ||
-           str_eqz(saved_word_after(r->line, " -o "), s->bridge);
-}
-
-static bool has_comment(const struct saved_rule *r)
-{
-    return str_has_suffix(r->line, COMMENT " -j ACCEPT");
+    const struct helper_bridge *b = s->bridge;
+    return has_option(r, " -i ", b->name) || has_option(r, " -o ", b->name) ||
+           has_option(r, " -s ", b->subnet) || has_option(r, " -d ", b->subnet) ||
+           has_option(r, " -s ", b->subnet6) || has_option(r, " -d ", b->subnet6);
 }
 
 static bool is_own(const struct survey *s, const struct saved_rule *r)
 {
-    return str_eqz(r->chain, s->opening->chain) && has_comment(r) && names_bridge(s, r);
+    return str_eqz(r->chain, s->opening->chain) && str_has_suffix(r->line, COMMENT " -j ACCEPT") &&
+           (has_option(r, " -i ", s->bridge->name) || has_option(r, " -o ", s->bridge->name));
+}
+
+static bool accepts(const struct saved_rule *r)
+{
+    return str_eqz(r->target, "ACCEPT");
 }
 
 static bool rejects_all(const struct saved_rule *r)
 {
-    return str_eqz(body_of(r), " -j DROP") || str_has_prefix(body_of(r), " -j REJECT");
+    return (str_eqz(r->target, "DROP") || str_eqz(r->target, "REJECT")) &&
+           saved_rule_is_unconditional(r, NULL);
 }
 
-static bool leads_to_rejection(struct str saved, const struct saved_rule *jump)
+static bool only_logs(const struct saved_rule *r)
 {
-    if (!str_has_prefix(body_of(jump), " -j "))
-        return false;
-    for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);)
-        if (str_eq(r.chain, jump->target) && rejects_all(&r))
+    return str_eqz(r->target, "LOG") || str_eqz(r->target, "NFLOG") ||
+           is_ufw_chain(r->target, "after-logging-") || is_ufw_chain(r->target, "reject-") ||
+           is_ufw_chain(r->target, "track-");
+}
+
+static struct str destination_of(const struct saved_rule *r)
+{
+    return r->target.n ? r->target : saved_word_after(r->line, " -g ");
+}
+
+static bool leads_to(const struct survey *s, const struct saved_rule *jump,
+                     bool (*is_wanted)(const struct saved_rule *r))
+{
+    const struct str chain = destination_of(jump);
+    for (struct saved_rule r = {.rest = s->saved}; saved_rule_next(&r);)
+        if (str_eq(r.chain, chain) && is_wanted(&r))
             return true;
+    return false;
+}
+
+static bool is_reached(const struct survey *s, struct str chain, unsigned jumps)
+{
+    if (str_eqz(chain, s->opening->chain))
+        return true;
+    struct str last = {0};
+    for (struct saved_rule r = {.rest = s->saved}; jumps && saved_rule_next(&r);) {
+        if (!str_eq(destination_of(&r), chain) || str_eq(r.chain, last))
+            continue;
+        if (is_reached(s, r.chain, jumps - 1))
+            return true;
+        last = r.chain;
+    }
     return false;
 }
 
 /* ---- the survey of one chain ---- */
 
+/* A rule that accepts some packets of the bridge would be pointless beside ours, so it shows that
+ * the others are unwanted. In DOCKER-USER it is an exception from a denial there, and NOMAD-ADMIN
+ * is a leftover of Nomad. */
+static void note_permission(struct survey *s, const struct saved_rule *r)
+{
+    bool accepts_all = false;
+    if (!names_bridge(s, r) || is_own(s, r) || str_eqz(r->chain, "NOMAD-ADMIN") ||
+        !(accepts(r) || leads_to(s, r, accepts)) || !is_reached(s, r->chain, JUMPS_MAX))
+        return;
+    for (size_t i = 0; accepts(r) && i < RULES_PER_CHAIN; i++) {
+        const char *direction = s->opening->rules[i].direction;
+        if (saved_rule_is_unconditional(r, direction) ||
+            saved_rule_is_unconditional(r, streq(direction, " -i ") ? " -s " : " -d "))
+            accepts_all = s->is_open[i] = true;
+    }
+    s->is_named = true;
+    s->has_allow_list |= !accepts_all && !str_eqz(r->chain, DOCKER_CHAIN);
+}
+
 static void note_owners(struct survey *s, const struct saved_rule *r)
 {
     s->has_docker |= s->opening->is_dockers && str_eqz(r->chain, DOCKER_CHAIN);
-    s->has_ufw |= is_one_of(r->chain, s->opening->ufw_defaults);
-    s->is_named |=
-        !is_one_of(r->chain, s->opening->unrelated_chains) && names_bridge(s, r) && !has_comment(r);
+    s->has_ufw |= is_ufw_chain(r->chain, s->opening->ufw_chain);
+    note_permission(s, r);
 }
 
-/* A final rejection ends an allow list once the administrator has named the bridge. Until then it
- * is a default, which dockerd overrules for its containers too. */
-static bool starts_default(const struct survey *s, const struct saved_rule *r)
+/* Until the administrator has named the bridge, a final rejection is a default, which dockerd
+ * overrules for its containers too. */
+static void note_foreign_rule(struct survey *s, const struct saved_rule *r)
 {
-    return (rejects_all(r) && !s->is_named) || is_one_of(r->target, s->opening->ufw_defaults);
+    const bool is_barrier = saved_rule_is_unconditional(r, NULL) && leads_to(s, r, rejects_all);
+    s->foreign++;
+    if ((rejects_all(r) && !s->is_named) || (is_barrier && is_ufw_chain(r->target, "reject-"))) {
+        s->section = DEFAULT_RULE;
+    } else if (only_logs(r)) {
+        s->section = CLOSING_LOGS;
+    } else if (s->section == EXPLICIT_RULES || !accepts(r)) {
+        s->section = EXPLICIT_RULES;
+        s->place = s->foreign;
+        s->has_final_rejection |= rejects_all(r);
+        s->has_barrier |= is_barrier;
+        s->is_outdated |= s->own && !accepts(r);
+    }
 }
 
 static void note_rule(struct survey *s, const struct saved_rule *r)
 {
     if (r->is_declaration) {
-        s->has_drop_policy = str_has_prefix(body_of(r), " DROP");
+        s->has_drop_policy = str_has_prefix(saved_rule_body(r), " DROP");
     } else if (is_own(s, r)) {
-        s->is_outdated |= s->has_default_rule || s->own >= RULES_PER_CHAIN ||
-                          !str_eqz(body_of(r), text_of(s, s->own, false).z);
+        s->is_outdated |= s->section != EXPLICIT_RULES || s->own >= RULES_PER_CHAIN ||
+                          !str_eqz(saved_rule_body(r), text_of(s, s->own, false).z);
         s->own++;
-    } else if (s->has_default_rule || starts_default(s, r)) {
-        s->has_default_rule = true;
-    } else {
-        s->foreign++;
-        s->has_barrier |= leads_to_rejection(s->saved, r);
-        s->is_outdated |= s->own && !str_eqz(r->target, "ACCEPT");
+    } else if (s->section != DEFAULT_RULE) {
+        note_foreign_rule(s, r);
     }
 }
 
-static struct survey survey_of(struct str saved, const struct opening *o, const char *bridge)
+static struct survey survey_of(struct str saved, const struct opening *o,
+                               const struct helper_bridge *bridge)
 {
     struct survey s = {.saved = saved, .opening = o, .bridge = bridge};
     for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);)
@@ -158,25 +213,32 @@ static struct survey survey_of(struct str saved, const struct opening *o, const 
 
 static void delete_rule(const struct saved_rule *r, struct buf *out)
 {
-    buf_printf(out, "-D " STR_FMT STR_FMT "\n", STR_ARG(r->chain), STR_ARG(body_of(r)));
+    buf_printf(out, "-D " STR_FMT STR_FMT "\n", STR_ARG(r->chain), STR_ARG(saved_rule_body(r)));
 }
 
-/* Those rules have no comment, so only their order tells them from an administrator's. */
+/* Earlier releases put the rules into other chains. They have no comment there, so only their
+ * reverse order tells them from an administrator's. */
 static void delete_old_rules(const struct survey *s, struct buf *out)
 {
     struct saved_rule before = {0};
     for (struct saved_rule r = {.rest = s->saved}; saved_rule_next(&r); before = r)
-        if (is_one_of(r.chain, s->opening->old_chains) && str_eq(before.chain, r.chain) &&
-            str_eqz(body_of(&before), text_of(s, 1, true).z) &&
-            str_eqz(body_of(&r), text_of(s, 0, true).z)) {
+        if ((str_eqz(r.chain, DOCKER_CHAIN) || is_ufw_chain(r.chain, s->opening->ufw_chain)) &&
+            str_eq(before.chain, r.chain) &&
+            str_eqz(saved_rule_body(&before), text_of(s, 1, true).z) &&
+            str_eqz(saved_rule_body(&r), text_of(s, 0, true).z)) {
             delete_rule(&before, out);
             delete_rule(&r, out);
         }
 }
 
+static bool overrules_default(const struct survey *s)
+{
+    return s->has_ufw || (s->has_docker && !s->has_allow_list);
+}
+
 static void plan_chain(const struct survey *s, bool is_wanted, struct buf *out)
 {
-    const size_t wanted = is_wanted && (s->has_docker || s->has_ufw) ? RULES_PER_CHAIN : 0;
+    const size_t wanted = is_wanted && overrules_default(s) ? RULES_PER_CHAIN : 0;
     if (!s->own)
         delete_old_rules(s, out);
     if (s->own == wanted && !s->is_outdated)
@@ -185,21 +247,28 @@ static void plan_chain(const struct survey *s, bool is_wanted, struct buf *out)
         if (is_own(s, &r))
             delete_rule(&r, out);
     for (size_t i = 0; i < wanted; i++) {
-        if (s->has_default_rule)
-            buf_printf(out, "-I %s %zu", s->opening->chain, s->foreign + i + 1);
+        if (s->section != EXPLICIT_RULES)
+            buf_printf(out, "-I %s %zu", s->opening->chain, s->place + i + 1);
         else
             buf_printf(out, "-A %s", s->opening->chain);
         buf_printf(out, "%s\n", text_of(s, i, false).z);
     }
 }
 
+/* An administrator who has named the bridge needs no advice, unless that has taken the effect of
+ * our rules away. */
 static bool stays_closed(const struct survey *s)
 {
-    const bool has_default = s->has_drop_policy || s->has_default_rule;
-    return !s->is_named && (s->has_barrier || (has_default && !s->has_docker && !s->has_ufw));
+    const bool keeps_default =
+        s->has_final_rejection ||
+        ((s->has_drop_policy || s->section == DEFAULT_RULE) && !overrules_default(s));
+    if (!s->is_named)
+        return keeps_default || s->has_barrier;
+    return keeps_default && s->has_docker && !(s->is_open[0] && s->is_open[1]);
 }
 
-static unsigned plan_table(struct str saved, const char *bridge, bool is_wanted, struct buf *out)
+static unsigned plan_table(struct str saved, const struct helper_bridge *bridge, bool is_wanted,
+                           struct buf *out)
 {
     cleanup_buf struct buf changes = {0};
     unsigned closed = 0;
@@ -214,12 +283,12 @@ static unsigned plan_table(struct str saved, const char *bridge, bool is_wanted,
     return closed;
 }
 
-unsigned filter_rules_open(struct str saved, const char *bridge, struct buf *out)
+unsigned filter_rules_open(struct str saved, const struct helper_bridge *bridge, struct buf *out)
 {
     return plan_table(saved, bridge, true, out);
 }
 
-void filter_rules_close(struct str saved, const char *bridge, struct buf *out)
+void filter_rules_close(struct str saved, const struct helper_bridge *bridge, struct buf *out)
 {
     (void)plan_table(saved, bridge, false, out);
 }
