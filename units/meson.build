@@ -6,6 +6,7 @@ install_data(
   'nomad-dns.service', 'nomad-dns.socket', 'nomad-relay.service', 'nomad-relay.socket',
   install_dir: systemd_dir / 'system',
 )
+install_data('05-nomad.network', install_dir: systemd_dir / 'network')
 install_data('90-nomad.preset', install_dir: systemd_dir / 'system-preset')
 install_data('nomad.sysusers.conf', rename: 'nomad.conf', install_dir: 'lib/sysusers.d')
 install_data('nomad.tmpfiles.conf', rename: 'nomad.conf', install_dir: 'lib/tmpfiles.d')

@@ -182,10 +182,9 @@ bool forwarding_is_inherited(const char *dir)
     return desired_exists(dir, OLD_MARK);
 }
 
-void forwarding_end(const char *dir, bool six)
+void forwarding_end_interfaces(const char *dir)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    bool is_ours = false;
     for (const struct family *f = families; a && f < families + RULES_FAMILIES; f++) {
         struct strs names = {0};
         (void)plan_interfaces(dir, f, NULL, a, &names, NULL);
@@ -193,6 +192,12 @@ void forwarding_end(const char *dir, bool six)
             (void)set(f, names.items[i], f->interface_setting, '0', NULL);
         desired_remove(dir, f->record);
     }
+}
+
+void forwarding_end(const char *dir, bool six)
+{
+    bool is_ours = false;
+    forwarding_end_interfaces(dir);
     (void)plan_global6(dir, false, &is_ours, NULL);
     if (is_ours || (six && desired_exists(dir, OLD_MARK)))
         (void)set(ipv6, "all", "forwarding", '0', NULL);

@@ -16,6 +16,8 @@ int forwarding_enable(const struct rules_closure *plan, const char *bridge, bool
                       struct err *err);
 /* Turns off what has been turned on, unless somebody else wants it by now. */
 void forwarding_end(const char *dir, bool six);
+/* Does only the part that concerns single interfaces. */
+void forwarding_end_interfaces(const char *dir);
 /* Returns whether an earlier release has turned the global settings on. */
 bool forwarding_is_inherited(const char *dir);
 /* Keeps a task that may use raw sockets from changing the host's IPv6 routes. */

@@ -92,6 +92,27 @@ static int add_way_out(struct nl_sock *s, int index, const char *gateway)
     return r;
 }
 
+/* The kernel adds this route together with the address, but not again once it has been deleted. */
+static void restore_subnet_route(struct nl_sock *s, int index, int family, const void *base,
+                                 unsigned bits)
+{
+    enum { KERNEL_METRIC6 = 256 };
+    struct nl_addr *subnet = nl_addr_build(family, base, family == AF_INET ? 4 : 16);
+    struct rtnl_route *route = rtnl_route_alloc();
+    struct rtnl_nexthop *hop = subnet && route ? rtnl_route_nh_alloc() : NULL;
+    if (hop) {
+        nl_addr_set_prefixlen(subnet, (int)bits);
+        rtnl_route_nh_set_ifindex(hop, index);
+        rtnl_route_add_nexthop(route, hop);
+        rtnl_route_set_protocol(route, RTPROT_KERNEL);
+        rtnl_route_set_priority(route, family == AF_INET ? 0 : KERNEL_METRIC6);
+        if (rtnl_route_set_dst(route, subnet) == 0)
+            (void)rtnl_route_add(s, route, NLM_F_EXCL);
+    }
+    nl_addr_put(subnet);
+    rtnl_route_put(route);
+}
+
 /* ---- the bridge ---- */
 
 /* Of the link with that IP address (host byte order). Neighbours remember it for a while, also once
@@ -154,8 +175,10 @@ static int add_port(struct nl_sock *host, int bridge)
 {
     struct link_name port = port_of(bridge, 'p'), other = port_of(bridge, 'q');
     int index = index_of(host, other.z);
-    if (index > 0)
+    if (index > 0) {
+        (void)links_attach(host, bridge, port.z, NULL);
         return set_flags(host, index, IFF_UP | IFF_NOARP);
+    }
     struct rtnl_link *l = rtnl_link_veth_alloc();
     struct rtnl_link *peer = l ? rtnl_link_veth_get_peer(l) : NULL;
     int r = peer ? 0 : -NLE_NOMEM;
@@ -195,6 +218,10 @@ int links_bridge(struct nl_sock *host, const char *name, const struct subnet *s,
         r = set_up(host, *ret_index);
     if (r == 0)
         r = add_port(host, *ret_index);
+    if (r == 0 && s->bits < 32)
+        restore_subnet_route(host, *ret_index, AF_INET, &(uint32_t){htonl(s->base)}, s->bits);
+    if (r == 0 && s->bits6)
+        restore_subnet_route(host, *ret_index, AF_INET6, &s->base6, s->bits6);
     return r < 0 ? failed(err, r, "setting up bridge", name) : 0;
 }
 
@@ -249,7 +276,7 @@ int links_attach(struct nl_sock *host, int bridge, const char *name, struct err 
 {
     struct rtnl_link *l = NULL, *change = rtnl_link_alloc();
     int r = change ? rtnl_link_get_kernel(host, 0, name, &l) : -NLE_NOMEM;
-    if (r == 0 && rtnl_link_get_master(l) != bridge) {
+    if (r == 0 && (rtnl_link_get_master(l) != bridge || !(rtnl_link_get_flags(l) & IFF_UP))) {
         rtnl_link_set_master(change, bridge);
         rtnl_link_set_flags(change, IFF_UP);
         r = rtnl_link_change(host, l, change, 0);
@@ -334,6 +361,22 @@ void links_remove_orphans(struct nl_sock *host)
             (void)rtnl_link_delete(host, l);
     }
     nl_cache_free(all);
+}
+
+bool links_are_detached(struct nl_sock *host)
+{
+    char ip[INET_ADDRSTRLEN];
+    struct nl_cache *all = NULL;
+    bool found = false;
+    if (rtnl_link_alloc_cache(host, AF_UNSPEC, &all) < 0)
+        return true;
+    for (struct nl_object *o = nl_cache_get_first(all); o; o = nl_cache_get_next(o)) {
+        struct rtnl_link *l = (struct rtnl_link *)o;
+        found |= link_name_address(rtnl_link_get_name(l), ip) &&
+                 !(rtnl_link_get_master(l) && (rtnl_link_get_flags(l) & IFF_UP));
+    }
+    nl_cache_free(all);
+    return found;
 }
 
 int links_each(struct nl_sock *host, void (*cb)(void *ctx, const char *ip), void *ctx)

@@ -24,5 +24,7 @@ int links_inside(struct nl_sock *in, const struct subnet *s, const struct addres
 bool links_find(struct nl_sock *host, struct nl_sock *in, char ret_ip[INET_ADDRSTRLEN]);
 /* Inside, so that the host's end is gone too when this returns. */
 int links_remove(struct nl_sock *in, struct err *err);
+/* Returns whether the host's end of some pair may be down, or in no bridge. */
+bool links_are_detached(struct nl_sock *host);
 /* The host's ends. */
 int links_each(struct nl_sock *host, void (*cb)(void *ctx, const char *ip), void *ctx);

@@ -162,12 +162,21 @@ static void report(struct helper *h, int r, const struct err *err)
     h->last_error = r < 0 ? *err : (struct err){0};
 }
 
+/* Returns whether there were any. */
+static bool discard_notifications(int fd)
+{
+    bool has_any = false;
+    while (recv(fd, NULL, 0, MSG_TRUNC) >= 0 || errno == ENOBUFS)
+        has_any = true;
+    return has_any;
+}
+
 static void repair(struct helper *h)
 {
     struct err err = {0};
-    for (size_t i = FIREWALL; i < SOURCES; i++)
-        while (recv(h->sources[i].fd, NULL, 0, MSG_TRUNC) >= 0 || errno == ENOBUFS)
-            ;
+    (void)discard_notifications(h->sources[FIREWALL].fd);
+    if (discard_notifications(h->sources[INTERFACES].fd))
+        networks_check_links(h->networks);
     name_mounts_update(h->dir, h->sources[NAME_FILES].fd);
     (void)workers_reap(&h->workers);
     const int r = networks_repair(h->networks, &h->workers, &err);
@@ -246,6 +255,8 @@ int main(int argc, char **argv)
     }
     if (is_uninstalled())
         report(&h, networks_uninstall(h.networks, &err), &err);
+    else
+        networks_suspend(h.networks);
     free(room);
     networks_free(h.networks);
 }

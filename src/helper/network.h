@@ -15,6 +15,11 @@ int networks_do(struct networks *n, const struct helper_request *q, struct arena
 /* Restores the bridge, the rules and the forwarding settings that others have changed. It leaves
  * the allocations of `workers` (workers.h) alone. Returns 1 if it has to be called again. */
 int networks_repair(struct networks *n, const struct list *workers, struct err *err);
+/* Call this when an interface has changed. It lets the next repair attach links again. */
+void networks_check_links(struct networks *n);
+/* Call this before the helper stops. Without allocations it turns the interfaces' forwarding off,
+ * because nobody would restore the rule that limits it. */
+void networks_suspend(struct networks *n);
 /* Removes all networks and everything else that the helper has changed on the host. */
 int networks_uninstall(struct networks *n, struct err *err);
 /* Returns whether CNI plugins have something to remove for the allocation. */

@@ -32,7 +32,7 @@ static int restore_networks(struct networks *n, const struct bridge *b, const st
     return networks_unmap_lost(n, b->asked, a, err) < 0 ? -EIO : 0;
 }
 
-/* `allocs` is NULL unless the firewall has changed. */
+/* `allocs` is NULL unless the firewall or a link has changed. */
 static int repair_bridge(struct networks *n, const struct helper_bridge *asked,
                          const struct uuids *allocs, struct arena *a, struct err *err)
 {
@@ -88,6 +88,12 @@ static void notice_legacy_changes(struct networks *n)
     n->legacy_state = state;
 }
 
+void networks_check_links(struct networks *n)
+{
+    if (links_are_detached(n->host))
+        nft_forget(n->nft);
+}
+
 int networks_repair(struct networks *n, const struct list *workers, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -112,6 +118,13 @@ int networks_repair(struct networks *n, const struct list *workers, struct err *
     if (r == 0)
         n->repaired_state = state;
     return r < 0 ? r : nft_state(n->nft) != state;
+}
+
+void networks_suspend(struct networks *n)
+{
+    bool has_links = false;
+    if (links_each(n->host, note_link, &has_links) == 0 && !has_links)
+        forwarding_end_interfaces(n->dir);
 }
 
 int networks_uninstall(struct networks *n, struct err *err)

@@ -201,3 +201,30 @@ def test_another_subnet_waits_for_the_running_allocations(gateway):
     wait_until(lambda: not left(gateway), what="no network")
     agent.stop()
     assert "=172.27." in run_bridged(gateway, agent.config).end
+
+
+def test_links_and_routes_that_others_take_from_the_bridge_come_back(gateway):
+    agent = run_bridged(gateway)
+    agent.stop()
+    ports = gateway.run("ls", "/sys/class/net/nomad/brif").stdout
+    each = f"for port in {' '.join(ports.split())}; do ip link set $port %s; done"
+    routes = "ip route del 172.26.64.0/20; ip route del fd00:a::/64"
+    for damage in each % "nomaster", each % "down", routes:
+        gateway.run("sh", "-ec", damage)
+        assert_task_reaches(gateway, agent, "10.2.0.2", "fd00:2::2")
+        assert gateway.run("ls", "/sys/class/net/nomad/brif").stdout == ports
+    gateway.write("/etc/systemd/network/20-all.network", "[Match]\nName=nm*\n[Network]\n")
+    gateway.run("systemctl", "unmask", "systemd-networkd", "systemd-networkd.socket")
+    gateway.run("systemctl", "start", "systemd-networkd")
+    wait_until(lambda: gateway.run("networkctl", "list", "nm*").stdout.count("unmanaged") == 3)
+
+
+def test_a_helper_that_stops_without_networks_leaves_no_router(gateway):
+    before = settled_matrix(gateway)
+    agent = run_bridged(gateway, CONFIG)
+    purge(agent, "app")
+    wait_until(lambda: not left(gateway), what="no network")
+    agent.stop()
+    gateway.run("sh", "-ec", "systemctl stop nomad-helper; nft flush ruleset")
+    assert matrix(gateway) == before
+    assert_task_reaches(gateway, run_bridged(gateway, CONFIG), "10.2.0.2")
