@@ -218,8 +218,9 @@ int links_bridge(struct nl_sock *host, const char *name, const struct subnet *s,
         r = set_up(host, *ret_index);
     if (r == 0)
         r = add_port(host, *ret_index);
+    const uint32_t base = htonl(s->base);
     if (r == 0 && s->bits < 32)
-        restore_subnet_route(host, *ret_index, AF_INET, &(uint32_t){htonl(s->base)}, s->bits);
+        restore_subnet_route(host, *ret_index, AF_INET, &base, s->bits);
     if (r == 0 && s->bits6)
         restore_subnet_route(host, *ret_index, AF_INET6, &s->base6, s->bits6);
     return r < 0 ? failed(err, r, "setting up bridge", name) : 0;

@@ -40,7 +40,9 @@ struct str saved_rule_body(const struct saved_rule *r)
 struct str saved_rule_option(const struct saved_rule *r, const char *option)
 {
     const struct str value = saved_word_after(r->line, option);
-    return value.p && *(value.p - strlen(option) - 1) == '!' ? (struct str){0} : value;
+    if (value.p && *(value.p - strlen(option) - 1) == '!')
+        return (struct str){0};
+    return value;
 }
 
 /* Removes a prefix and the value after it, which may be quoted, and returns that value. */
