@@ -70,14 +70,15 @@ static uint64_t hash_handles(struct networks *n, const struct bridge *b)
 }
 
 /* Running allocations get no event, so each new obstacle is logged. */
-static void open_doors(struct networks *n, const struct bridge *b)
+void bridge_find_obstacles(struct networks *n, const struct bridge *b)
 {
     struct applied_table *t = b->applied;
-    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_arena struct arena *a = t->surveyed_state == t->state ? NULL : arena_new(0);
     struct strs found = {0};
     if (!a)
         return;
-    doors_open(n->nft, b->asked, desired_exists(n->dir, DESIRED_DNS), a, &found);
+    t->surveyed_state = t->state;
+    doors_survey(n->nft, b->asked, desired_exists(n->dir, DESIRED_DNS), a, &found);
     for (size_t i = 0; i < found.n; i++)
         if (!strs_has(&t->obstacles, found.items[i]))
             log_warn("helper", "%s", found.items[i]);
@@ -100,7 +101,7 @@ static int apply_rules(struct networks *n, const struct bridge *b, struct buf *r
         return r;
     t->handles = hash_handles(n, b);
     t->was_replaced |= nft_state(n->nft) != state;
-    open_doors(n, b);
+    doors_open(n->nft, b->asked);
     buf_swap(&t->rules, rules);
     t->state = state;
     return 0;
@@ -147,6 +148,8 @@ int bridge_map_ports(struct networks *n, const struct bridge *b, const struct he
     cleanup_buf struct buf add = {0};
     rules_change_link("add", b->table.z, at, &add);
     rules_add_ports(b->table.z, w, at, &add);
+    if (add.n) /* This makes a transaction even if all elements exist. */
+        buf_printf(&add, "add chain inet %s mapped\n", b->table.z);
     int r = desired_save(n->dir, desired_name_of(&w->alloc).z, &record, err);
     if (r == 0)
         r = networks_run_nft(n, &add, err);

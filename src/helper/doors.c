@@ -107,7 +107,7 @@ static bool is_handled(const struct search *s, const struct filter_chain *c)
         if (s->has_read_iptables[i] && str_eqz(c->table, nonull(filter_tables[i].nft_name)) &&
             str_eqz(c->name, iptables_chains[c->hook]))
             return true;
-    return str_eqz(c->table, FIREWALLD_TABLE);
+    return str_has_prefix(c->table, FIREWALLD_TABLE);
 }
 
 static void report_other_chains(const struct search *s)
@@ -117,22 +117,36 @@ static void report_other_chains(const struct search *s)
     for (struct filter_chain c = {.rest = str_of(nonull(all))}; filter_chain_next(&c);) {
         const bool sees_ipv4 = str_has_prefix(c.table, "ip ") || str_has_prefix(c.table, "inet ");
         if (is_needed(s, c.hook, sees_ipv4) && !is_handled(s, &c) &&
-            filter_chain_drops(s->nft, &c, s->bridge->name, s->a))
+            filter_chain_drops(s->nft, &c, s->bridge, s->a))
             report_chain(s, c.hook, c.name,
                          arena_printf(s->a, "nftables' table \"" STR_FMT "\"", STR_ARG(c.table)));
     }
 }
 
-void doors_open(struct nft *n, const struct helper_bridge *bridge, bool serves_dns, struct arena *a,
-                struct strs *ret_obstacles)
+static void open_all(struct search *s)
+{
+    struct err err = {0};
+    for (size_t i = 0; i < FILTER_TABLES; i++)
+        s->has_read_iptables[i] = open_iptables(s, &filter_tables[i]);
+    if (firewalld_open(s->nft, s->bridge, &err) < 0)
+        (void)strs_add(s->a, s->obstacles, arena_strdup(s->a, err.text));
+}
+
+void doors_open(struct nft *n, const struct helper_bridge *bridge)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct strs ignored = {0};
+    struct search s = {.nft = n, .bridge = bridge, .a = a, .obstacles = &ignored};
+    if (a)
+        open_all(&s);
+}
+
+void doors_survey(struct nft *n, const struct helper_bridge *bridge, bool serves_dns,
+                  struct arena *a, struct strs *ret_obstacles)
 {
     struct search s = {
         .nft = n, .bridge = bridge, .serves_dns = serves_dns, .a = a, .obstacles = ret_obstacles};
-    struct err err = {0};
-    for (size_t i = 0; i < FILTER_TABLES; i++)
-        s.has_read_iptables[i] = open_iptables(&s, &filter_tables[i]);
-    if (firewalld_open(n, bridge->name, &err) < 0)
-        (void)strs_add(a, ret_obstacles, arena_strdup(a, err.text));
+    open_all(&s);
     report_other_chains(&s);
 }
 

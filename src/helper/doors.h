@@ -5,9 +5,11 @@
 #include "helper/nft.h"
 #include "helper/message.h"
 
-/* Adds the rules that are missing. The obstacles are texts in `a`. Input chains are among them
- * only if tasks query the DNS responder. */
-void doors_open(struct nft *n, const struct helper_bridge *bridge, bool serves_dns, struct arena *a,
-                struct strs *ret_obstacles);
+/* Adds the rules that are missing. */
+void doors_open(struct nft *n, const struct helper_bridge *bridge);
+/* Does the same, and finds the obstacles, which are texts in `a`. Input chains are among them only
+ * if tasks query the DNS responder. */
+void doors_survey(struct nft *n, const struct helper_bridge *bridge, bool serves_dns,
+                  struct arena *a, struct strs *ret_obstacles);
 /* Removes those rules again. */
 void doors_close(struct nft *n, const struct helper_bridge *bridge);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #define STATUS_DNAT "ct status 0x20" /* Our listings are numeric. */
+#define STATE_NEW "0x8"
 enum { JUMPS_MAX = 2 };
 
 bool filter_chain_next(struct filter_chain *c)
@@ -48,48 +49,69 @@ static bool matches_interface(const char *rules, const char *key, const char *br
     for (const char *p = rules; (p = strstr(p, key)); p++) {
         const char *value = p + strcspn(p, "\"{\n");
         const size_t n = strcspn(value, *value == '{' ? "}" : " \n");
-        if (memmem(value, n, quoted, strlen(quoted)))
+        if (!memchr(p, '!', (size_t)(value - p)) && memmem(value, n, quoted, strlen(quoted)))
             return true;
     }
     return false;
 }
 
-static bool has_bridge_rules(const char *rules, enum filter_hook hook, const char *bridge)
+struct walk {
+    struct nft *nft;
+    const struct helper_bridge *bridge;
+    struct arena *a;
+    bool passes_from, passes_to; /* A rule has let some packets from or to the bridge pass. */
+};
+
+static bool matches_subnet(const struct walk *w, const char *rule, const char *key)
 {
-    return matches_interface(rules, "iif", bridge) &&
-           (hook == FILTER_INPUT || matches_interface(rules, "oif", bridge) ||
-            strstr(rules, STATUS_DNAT));
+    const char *value = nonull(strstr(rule, key));
+    return strstr(value, w->bridge->subnet) ||
+           (!isempty(w->bridge->subnet6) && strstr(value, w->bridge->subnet6));
 }
 
-enum outcome { CONTINUES, DROPS, IS_DECIDED };
+static void note_rule(struct walk *w, enum filter_hook hook, const char *rule)
+{
+    const char *states = strstr(rule, "ct state "), *ports = strstr(rule, "dport ");
+    if (!(strstr(rule, "accept") || strstr(rule, "jump ") || strstr(rule, "goto ")) ||
+        (states && !strstr(states, STATE_NEW)))
+        return;
+    const bool is_from =
+        matches_interface(rule, "iif", w->bridge->name) || matches_subnet(w, rule, "saddr ");
+    const bool is_for_all = !strstr(rule, "iif") && !strstr(rule, "addr ");
+    if (hook == FILTER_INPUT && ports)
+        w->passes_from |= (is_from || is_for_all) && list_has(ports, "53");
+    else
+        w->passes_from |= is_from;
+    w->passes_to |= matches_interface(rule, "oif", w->bridge->name) ||
+                    matches_subnet(w, rule, "daddr ") || strstr(rule, STATUS_DNAT);
+}
 
-static enum outcome follow_chain(struct nft *n, struct filter_chain c, const char *bridge,
-                                 struct arena *a, unsigned jumps)
+/* Notes the rules up to the first that drops everything. Returns whether there is one. */
+static bool walk_chain(struct walk *w, struct filter_chain c, unsigned jumps)
 {
     const char *list =
-        arena_printf(a, "list chain " STR_FMT " " STR_FMT, STR_ARG(c.table), STR_ARG(c.name));
-    const char *rules = list && nft_run(n, list, NULL) == 0 ? arena_strdup(a, nft_output(n)) : NULL;
-    if (!rules)
-        return CONTINUES;
-    if (has_bridge_rules(rules, c.hook, bridge))
-        return IS_DECIDED;
-    for (const char *p = rules; (p = strstr(p, "\n\t\t")); p++) {
-        const char *verdict = skip_bookkeeping(p + 3);
-        if (has_prefix(verdict, "drop") || has_prefix(verdict, "reject"))
-            return DROPS;
-        if (!jumps || !(has_prefix(verdict, "jump ") || has_prefix(verdict, "goto ")))
+        arena_printf(w->a, "list chain " STR_FMT " " STR_FMT, STR_ARG(c.table), STR_ARG(c.name));
+    char *rest =
+        list && nft_run(w->nft, list, NULL) == 0 ? arena_strdup(w->a, nft_output(w->nft)) : NULL;
+    const bool has_drop_policy = strstr(nonull(rest), "policy drop");
+    for (const char *line; (line = strsep(&rest, "\n"));) {
+        const char *rule = skip_bookkeeping(line + strspn(line, "\t"));
+        if (has_prefix(rule, "drop") || has_prefix(rule, "reject"))
+            return true;
+        note_rule(w, c.hook, rule);
+        if (!jumps || !(has_prefix(rule, "jump ") || has_prefix(rule, "goto ")))
             continue;
-        const char *name = verdict + strlen("jump ");
-        c.name = str_n(name, strcspn(name, " \n"));
-        const enum outcome outcome = follow_chain(n, c, bridge, a, jumps - 1);
-        if (outcome != CONTINUES)
-            return outcome;
+        const char *name = rule + strlen("jump ");
+        c.name = str_n(name, strcspn(name, " "));
+        if (walk_chain(w, c, jumps - 1))
+            return true;
     }
-    return strstr(rules, "policy drop") ? DROPS : CONTINUES;
+    return has_drop_policy;
 }
 
-bool filter_chain_drops(struct nft *n, const struct filter_chain *c, const char *bridge,
-                        struct arena *a)
+bool filter_chain_drops(struct nft *n, const struct filter_chain *c,
+                        const struct helper_bridge *bridge, struct arena *a)
 {
-    return follow_chain(n, *c, bridge, a, JUMPS_MAX) == DROPS;
+    struct walk w = {.nft = n, .bridge = bridge, .a = a, .passes_to = c->hook == FILTER_INPUT};
+    return walk_chain(&w, *c, JUMPS_MAX) && !(w.passes_from && w.passes_to);
 }

@@ -14,7 +14,7 @@ struct filter_chain {
 
 /* Moves to the next chain that filters at one of the hooks. Returns false at the end. */
 bool filter_chain_next(struct filter_chain *c);
-/* Returns whether the chain's policy, or a rule without a condition, drops packets while the
- * administrator has no rules for the bridge there. */
-bool filter_chain_drops(struct nft *n, const struct filter_chain *c, const char *bridge,
-                        struct arena *a);
+/* Returns whether the chain's policy, or a rule without a condition, drops packets before
+ * the administrator has let any of the bridge pass, in each direction that the hook has. */
+bool filter_chain_drops(struct nft *n, const struct filter_chain *c,
+                        const struct helper_bridge *bridge, struct arena *a);

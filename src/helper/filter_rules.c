@@ -15,7 +15,7 @@ static const struct opening {
     const char *ufw_chain; /* It exists while ufw is enabled. */
     struct {
         const char *direction, *match;
-        const char *ufw_match; /* Its default is the administrator's choice, so less passes. */
+        const char *narrow_match; /* Less passes if the default is the administrator's choice. */
     } rules[RULES_PER_CHAIN];
 } openings[FILTER_HOOKS] = {
     {"FORWARD",
@@ -39,7 +39,10 @@ struct survey {
     bool is_named;                 /* A rule of the administrator accepts packets of the bridge. */
     bool has_allow_list;           /* Such a rule accepts only some of them. */
     bool is_open[RULES_PER_CHAIN]; /* Such a rule accepts all that ours would. */
-    bool has_drop_policy;
+    bool passes[RULES_PER_CHAIN];  /* Any rule of others accepts some of what ours would. */
+    struct str
+        ended_chain; /* The remaining rules of this chain follow a rejection of everything. */
+    bool has_drop_policy, has_rejection;
     bool has_final_rejection; /* It ends the administrator's rules, so it comes before ours. */
     bool has_barrier; /* A chain that comes before ours rejects all that it does not accept. */
     enum section section;
@@ -60,7 +63,8 @@ static struct rule_text text_of(const struct survey *s, size_t i, bool is_old)
     struct rule_text t;
     snprintf(t.z, sizeof(t.z), "%s%s%s%s%s -j ACCEPT", s->opening->rules[i].direction,
              s->bridge->name, s->opening->rules[i].match,
-             s->has_ufw && !is_old ? s->opening->rules[i].ufw_match : "", is_old ? "" : COMMENT);
+             (s->has_ufw || s->has_rejection) && !is_old ? s->opening->rules[i].narrow_match : "",
+             is_old ? "" : COMMENT);
     return t;
 }
 
@@ -75,12 +79,16 @@ static bool has_option(const struct saved_rule *r, const char *option, const cha
     return !isempty(value) && str_eqz(saved_rule_option(r, option), value);
 }
 
-static bool names_bridge(const struct survey *s, const struct saved_rule *r)
+static const char *address_option(const char *direction)
 {
-    const struct helper_bridge *b = s->bridge;
-    return has_option(r, " -i ", b->name) || has_option(r, " -o ", b->name) ||
-           has_option(r, " -s ", b->subnet) || has_option(r, " -d ", b->subnet) ||
-           has_option(r, " -s ", b->subnet6) || has_option(r, " -d ", b->subnet6);
+    return streq(direction, " -i ") ? " -s " : " -d ";
+}
+
+static bool names_bridge(const struct survey *s, const struct saved_rule *r, const char *direction)
+{
+    return has_option(r, direction, s->bridge->name) ||
+           has_option(r, address_option(direction), s->bridge->subnet) ||
+           has_option(r, address_option(direction), s->bridge->subnet6);
 }
 
 static bool is_own(const struct survey *s, const struct saved_rule *r)
@@ -139,30 +147,47 @@ static bool is_reached(const struct survey *s, struct str chain, unsigned jumps)
 
 /* ---- the survey of one chain ---- */
 
-/* A rule that accepts some packets of the bridge would be pointless beside ours, so it shows that
- * the others are unwanted. In DOCKER-USER it is an exception from a denial there, and NOMAD-ADMIN
- * is a leftover of Nomad. */
-static void note_permission(struct survey *s, const struct saved_rule *r)
+/* NOMAD-ADMIN is a leftover of Nomad. */
+static bool is_permission(const struct survey *s, const struct saved_rule *r)
 {
-    bool accepts_all = false;
-    if (!names_bridge(s, r) || is_own(s, r) || str_eqz(r->chain, "NOMAD-ADMIN") ||
-        !(accepts(r) || leads_to(s, r, accepts)) || !is_reached(s, r->chain, JUMPS_MAX))
+    const bool leaves_docker_chain =
+        str_eqz(r->chain, DOCKER_CHAIN) && str_eqz(r->target, "RETURN");
+    return !is_own(s, r) && !str_eq(r->chain, s->ended_chain) &&
+           !str_eqz(r->chain, "NOMAD-ADMIN") &&
+           (accepts(r) || leaves_docker_chain || leads_to(s, r, accepts)) &&
+           is_reached(s, r->chain, JUMPS_MAX);
+}
+
+/* A rule that accepts some packets of the bridge would be pointless beside ours, so it shows that
+ * the others are unwanted. In DOCKER-USER it is an exception from a denial there. */
+static void note_permission(struct survey *s, const struct saved_rule *r, size_t i)
+{
+    const char *direction = s->opening->rules[i].direction;
+    if (!names_bridge(s, r, direction) || !is_permission(s, r))
         return;
-    for (size_t i = 0; accepts(r) && i < RULES_PER_CHAIN; i++) {
-        const char *direction = s->opening->rules[i].direction;
-        if (saved_rule_is_unconditional(r, direction) ||
-            saved_rule_is_unconditional(r, streq(direction, " -i ") ? " -s " : " -d "))
-            accepts_all = s->is_open[i] = true;
-    }
+    const struct str port = saved_rule_option(r, " --dport ");
+    const struct str own_port = saved_word_after(str_of(s->opening->rules[i].match), " --dport ");
+    const bool accepts_all =
+        accepts(r) && (saved_rule_is_unconditional(r, direction) ||
+                       saved_rule_is_unconditional(r, address_option(direction)));
+    s->passes[i] |= !port.n || !own_port.n || str_eq(port, own_port);
+    s->is_open[i] |= accepts_all;
+    if (str_eqz(r->chain, DOCKER_CHAIN))
+        return;
     s->is_named = true;
-    s->has_allow_list |= !accepts_all && !str_eqz(r->chain, DOCKER_CHAIN);
+    /* The jump to another chain may have a condition. */
+    s->has_allow_list |= !accepts_all || !str_eqz(r->chain, s->opening->chain);
 }
 
 static void note_owners(struct survey *s, const struct saved_rule *r)
 {
     s->has_docker |= s->opening->is_dockers && str_eqz(r->chain, DOCKER_CHAIN);
     s->has_ufw |= is_ufw_chain(r->chain, s->opening->ufw_chain);
-    note_permission(s, r);
+    for (size_t i = 0; i < RULES_PER_CHAIN; i++)
+        note_permission(s, r, i);
+    if (rejects_all(r))
+        s->ended_chain = r->chain;
+    s->has_rejection |= str_eqz(s->ended_chain, s->opening->chain);
 }
 
 /* Until the administrator has named the bridge, a final rejection is a default, which dockerd
@@ -255,14 +280,14 @@ static void plan_chain(const struct survey *s, bool is_wanted, struct buf *out)
     }
 }
 
-/* An administrator who has named the bridge needs no advice, unless that has taken the effect of
- * our rules away. */
+/* An administrator who has thought of both directions needs no advice, unless that has taken the
+ * effect of our rules away. */
 static bool stays_closed(const struct survey *s)
 {
     const bool keeps_default =
         s->has_final_rejection ||
         ((s->has_drop_policy || s->section == DEFAULT_RULE) && !overrules_default(s));
-    if (!s->is_named)
+    if (!s->passes[0] || !s->passes[1])
         return keeps_default || s->has_barrier;
     return keeps_default && s->has_docker && !(s->is_open[0] && s->is_open[1]);
 }

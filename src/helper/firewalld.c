@@ -17,21 +17,27 @@ static const struct opening {
     {"filter_INPUT", {"tcp dport 53 ", "udp dport 53 "}},
 };
 
-/* Returns 1 if a rule of the chain matches packets from the bridge, 0, or a negative errno. */
-static int find_bridge(struct nft *n, const char *chain, const char *bridge)
+/* Returns NULL if the chain is missing. The text is valid until the next command. */
+static const char *list_chain(struct nft *n, const char *chain)
 {
-    char list[64], mark[40];
+    char list[64];
     snprintf(list, sizeof(list), "list chain " FIREWALLD_TABLE " %s", chain);
+    return nft_run_with_handles(n, list, NULL) < 0 ? NULL : nft_output(n);
+}
+
+static bool has_interface(const char *rules, const char *bridge)
+{
+    char mark[40];
     snprintf(mark, sizeof(mark), "iifname \"%s\"", bridge);
-    const int r = nft_run(n, list, NULL);
-    return r < 0 ? r : strstr(nft_output(n), mark) != NULL;
+    return strstr(rules, mark);
 }
 
 /* The chain is missing while firewalld reloads, and another repair follows that. */
 static int add_rules(struct nft *n, const struct opening *o, const char *bridge)
 {
     cleanup_buf struct buf rules = {0};
-    if (find_bridge(n, o->chain, bridge) != 0)
+    const char *present = list_chain(n, o->chain);
+    if (!present || has_interface(present, bridge))
         return 0;
     for (size_t i = 0; i < ARRAY_LEN(o->matches) && o->matches[i]; i++)
         buf_printf(&rules, "insert rule " FIREWALLD_TABLE " %s iifname \"%s\" %scounter accept\n",
@@ -51,13 +57,11 @@ static bool is_own_match(const struct opening *o, const char *rule)
 static void remove_rules(struct nft *n, const struct opening *o, const char *bridge)
 {
     static const char verdict[] = " accept # handle ";
-    char list[64], mark[40];
+    char mark[40];
     cleanup_buf struct buf rules = {0};
-    snprintf(list, sizeof(list), "list chain " FIREWALLD_TABLE " %s", o->chain);
-    if (nft_run_with_handles(n, list, NULL) < 0)
-        return;
     snprintf(mark, sizeof(mark), "ifname \"%s\" ", bridge);
-    for (const char *p = nft_output(n); (p = strstr(p, mark)); p += strcspn(p, "\n")) {
+    for (const char *p = nonull(list_chain(n, o->chain)); (p = strstr(p, mark));
+         p += strcspn(p, "\n")) {
         const char *rest = p + strlen(mark);
         const char *handle = memmem(rest, strcspn(rest, "\n"), verdict, strlen(verdict));
         if (handle && p[-2] == '\t' && is_own_match(o, rest))
@@ -75,18 +79,22 @@ void firewalld_close(struct nft *n, const char *bridge)
 }
 
 /* The chain that assigns interfaces to zones has the second name since version 2. */
-static bool has_zone(struct nft *n, const char *bridge)
+static bool has_zone(struct nft *n, const struct helper_bridge *b)
 {
-    return find_bridge(n, "filter_INPUT_ZONES", bridge) > 0 ||
-           find_bridge(n, "filter_INPUT_POLICIES", bridge) > 0;
+    const char *rules = list_chain(n, "filter_INPUT_ZONES");
+    if (!rules)
+        rules = nonull(list_chain(n, "filter_INPUT_POLICIES"));
+    return has_interface(rules, b->name) || strstr(rules, b->subnet) ||
+           (!isempty(b->subnet6) && strstr(rules, b->subnet6));
 }
 
-int firewalld_open(struct nft *n, const char *bridge, struct err *err)
+int firewalld_open(struct nft *n, const struct helper_bridge *b, struct err *err)
 {
+    const char *bridge = b->name;
     int r = 0;
     if (!nft_table_handle(n, "firewalld"))
         return 0;
-    if (has_zone(n, bridge)) {
+    if (has_zone(n, b)) {
         firewalld_close(n, bridge);
         return 0;
     }

@@ -84,6 +84,7 @@ static int tell_obstacles(struct networks *n, const struct bridge *b, struct are
 {
     int r = *n->overlap.text ? strs_add(a, &ret->obstacles, arena_strdup(a, n->overlap.text)) : 0;
     *n->overlap.text = '\0';
+    bridge_find_obstacles(n, b);
     for (size_t i = 0; r == 0 && i < b->applied->obstacles.n; i++)
         r = strs_add(a, &ret->obstacles, arena_strdup(a, b->applied->obstacles.items[i]));
     return r;

@@ -17,7 +17,8 @@ struct applied_table {
     uint64_t handles;  /* This is a hash of the table's and some rules' handles afterwards. */
     bool was_replaced; /* It may have lacked its rules for a while, or have outdated mappings. */
     struct arena *a;
-    struct strs obstacles; /* They are in `a`. */
+    struct strs obstacles;   /* They are in `a`. */
+    uint64_t surveyed_state; /* They were found at this state. */
 };
 
 struct networks {
@@ -28,6 +29,7 @@ struct networks {
     struct map tables;       /* It maps the names of bridges to their applied_table. */
     struct err overlap;      /* The next network gets this warning of routes_check(). */
     uint64_t repaired_state; /* repair.c has restored everything at this nft_state(). */
+    nsec_t changed_at;       /* A repair has last seen a change at this monotonic time. */
     uint64_t legacy_state;   /* This was iptables_legacy_state() at the last repair. */
 };
 
@@ -51,6 +53,8 @@ int bridge_ensure(struct networks *n, const struct helper_bridge *asked, bool fo
  * `check_interfaces` is set, it does nothing while the firewall has not changed. */
 int bridge_ensure_table(struct networks *n, const struct bridge *b, bool check_interfaces,
                         struct err *err);
+/* Updates the obstacles if the table has been applied since. It is slow beside large sets. */
+void bridge_find_obstacles(struct networks *n, const struct bridge *b);
 /* Records a network, with its addresses, and maps its ports. */
 int bridge_map_ports(struct networks *n, const struct bridge *b, const struct helper_network *w,
                      const struct address *at, struct err *err);

@@ -17,7 +17,9 @@
 struct nft {
     struct nft_ctx *ctx;
     struct nl_sock *sock;
-    uint32_t generation; /* each transaction of anybody's adds one */
+    struct nl_sock *changes; /* It receives the notifications of all transactions. */
+    bool is_relevant;        /* The transaction that is being read may concern us. */
+    uint32_t generation;     /* each transaction of anybody's adds one */
     uint64_t state;
 };
 
@@ -122,11 +124,57 @@ static uint32_t generation(struct nft *n)
     return id;
 }
 
-/* own: how many transactions we have made since, at most. One that changes nothing is none. */
+static bool is_foreign_element(struct nlmsghdr *h)
+{
+    const int type = NFNL_MSG_TYPE(h->nlmsg_type);
+    if (type != NFT_MSG_NEWSETELEM && type != NFT_MSG_DELSETELEM)
+        return false;
+    const struct nlattr *table =
+        nlmsg_find_attr(h, sizeof(struct nfgenmsg), NFTA_SET_ELEM_LIST_TABLE);
+    return table && !has_prefix(nla_get_string(table), "nomad");
+}
+
+struct tally {
+    struct nft *nft;
+    uint32_t elapsed, harmless;
+};
+
+static int on_change(struct nl_msg *m, void *tally)
+{
+    struct tally *t = tally;
+    uint32_t id = 0;
+    if (NFNL_MSG_TYPE(nlmsg_hdr(m)->nlmsg_type) != NFT_MSG_NEWGEN) {
+        t->nft->is_relevant |= !is_foreign_element(nlmsg_hdr(m));
+        return NL_OK;
+    }
+    (void)on_generation(m, &id);
+    t->harmless += !t->nft->is_relevant && id - t->nft->generation - 1 < t->elapsed;
+    t->nft->is_relevant = false;
+    return NL_OK;
+}
+
+/* Counts the transactions among the next `elapsed` that only changed elements of other tables, as
+ * fail2ban does all day. If notifications were lost, none of them counts. */
+static uint32_t count_harmless(struct nft *n, uint32_t elapsed)
+{
+    struct tally t = {.nft = n, .elapsed = elapsed};
+    int r;
+    nl_socket_modify_cb(n->changes, NL_CB_VALID, NL_CB_CUSTOM, on_change, &t);
+    while ((r = nl_recvmsgs_default(n->changes)) == 0)
+        ;
+    if (r == -NLE_AGAIN)
+        return t.harmless;
+    while (recv(nl_socket_get_fd(n->changes), NULL, 0, MSG_TRUNC) >= 0)
+        ;
+    n->is_relevant = true;
+    return 0;
+}
+
+/* `own` is the number of transactions that we have made since the last call. */
 static void compare(struct nft *n, uint32_t own)
 {
-    uint32_t now = generation(n);
-    n->state += now - n->generation > own || now == 0;
+    const uint32_t now = generation(n), elapsed = now - n->generation;
+    n->state += (elapsed && elapsed > own + count_harmless(n, elapsed)) || now == 0;
     n->generation = now;
 }
 
@@ -158,7 +206,7 @@ int nft_run(struct nft *n, const char *commands, struct err *err)
     compare(n, 0);
     int r = nft_run_cmd_from_buffer(n->ctx, commands);
     const char *text = nonull(nft_ctx_get_error_buffer(n->ctx));
-    compare(n, 1);
+    compare(n, r == 0 && !has_prefix(commands, "list "));
     if (r == 0)
         return 0;
     text += has_prefix(text, "Error: ") ? strlen("Error: ") : 0;
@@ -183,8 +231,10 @@ struct nft *nft_free(struct nft *n)
 {
     if (n && n->ctx)
         nft_ctx_free(n->ctx);
-    if (n)
+    if (n) {
         nl_socket_free(n->sock);
+        nl_socket_free(n->changes);
+    }
     free(n);
     return NULL;
 }
@@ -198,12 +248,16 @@ int nft_new(struct nft **ret, struct err *err)
     n->state = (uint64_t)now_mono();
     n->ctx = nft_ctx_new(NFT_CTX_DEFAULT);
     n->sock = nl_socket_alloc();
-    if (!n->ctx || !n->sock || nl_connect(n->sock, NETLINK_NETFILTER) < 0 ||
+    n->changes = nl_socket_alloc();
+    if (!n->ctx || !n->sock || !n->changes || nl_connect(n->changes, NETLINK_NETFILTER) < 0 ||
+        nl_socket_set_nonblocking(n->changes) < 0 || nl_connect(n->sock, NETLINK_NETFILTER) < 0 ||
         nft_ctx_buffer_output(n->ctx) || nft_ctx_buffer_error(n->ctx)) {
         nft_free(n);
         return err_set(err, -EOPNOTSUPP, "this kernel has no nf_tables");
     }
     nl_socket_disable_auto_ack(n->sock);
+    nl_socket_disable_seq_check(n->changes);
+    (void)nl_socket_add_membership(n->changes, NFNLGRP_NFTABLES);
     nft_ctx_output_set_flags(n->ctx, NFT_CTX_OUTPUT_NUMERIC_ALL);
     n->generation = generation(n);
     *ret = n;

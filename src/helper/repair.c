@@ -12,6 +12,9 @@
 #include "helper/network_internal.h"
 #include "helper/plugins.h"
 
+/* A firewall that reloads drops everything for a moment, which deserves no warning. */
+#define RELOAD_TIME NSEC_SEC
+
 static int restore_networks(struct networks *n, const struct bridge *b, const struct uuids *allocs,
                             struct arena *a, struct err *err)
 {
@@ -42,6 +45,8 @@ static int repair_bridge(struct networks *n, const struct helper_bridge *asked,
     int r = bridge_ensure(n, asked, true, &b, err);
     if (r == 0)
         r = bridge_ensure_table(n, &b, true, err);
+    if (r == 0 && !allocs && now_mono() - n->changed_at > RELOAD_TIME)
+        bridge_find_obstacles(n, &b);
     return r == 0 && allocs ? restore_networks(n, &b, allocs, a, err) : r;
 }
 
@@ -112,6 +117,7 @@ int networks_repair(struct networks *n, const struct list *workers, struct err *
         r = MIN(r, one);
     }
     if (has_changed) {
+        n->changed_at = now_mono();
         remove_stray_tables(n, a);
         plugins_repair(n->dir, &allocs, workers);
     }

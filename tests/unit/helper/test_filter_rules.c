@@ -11,10 +11,11 @@
 #define UFW_TAIL                                                                                   \
     ":ufw-after-logging-forward - [0:0]\n-A FORWARD -j ufw-after-logging-forward\n-A FORWARD -j "  \
     "ufw-reject-forward\n"
-#define UFW_OUT                                                                                    \
+#define MAPPED                                                                                     \
     " -o nomad -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -m comment --comment nomad -j "     \
     "ACCEPT\n"
-#define UFW_OWN "-A FORWARD" IN "-A FORWARD" UFW_OUT
+#define NARROW "-A FORWARD" IN "-A FORWARD" MAPPED
+#define BOTH "-A FORWARD -i nomad -j ACCEPT\n-A FORWARD -o nomad -j ACCEPT\n"
 #define PLAN(changes) "*filter\n" changes "COMMIT\n"
 
 enum { OPEN, NO_FORWARDING = 1 << FILTER_FORWARD, NO_INPUT = 1 << FILTER_INPUT };
@@ -35,8 +36,8 @@ static void the_rules_follow_every_explicit_denial(void **state unused_arg)
     assert_plan(DOCKER OWN "-A FORWARD -i wan -j DROP\n", PLAN(DELETE OWN), OPEN);
     assert_plan(DOCKER "-A FORWARD -j own\n-A own -s 10.2.0.2/32 -j DROP\n-A own -j DROP\n",
                 PLAN(OWN), NO_FORWARDING);
-    assert_plan(UFW UFW_OWN UFW_TAIL "-A FORWARD -d 10.2.0.2/32 -j DROP\n",
-                PLAN("-D FORWARD" IN "-D FORWARD" UFW_OUT UFW_OWN), OPEN);
+    assert_plan(UFW NARROW UFW_TAIL "-A FORWARD -d 10.2.0.2/32 -j DROP\n",
+                PLAN("-D FORWARD" IN "-D FORWARD" MAPPED NARROW), OPEN);
 }
 
 static void an_allow_list_gets_no_rules_and_is_reported(void **state unused_arg)
@@ -46,15 +47,19 @@ static void an_allow_list_gets_no_rules_and_is_reported(void **state unused_arg)
                 NO_FORWARDING);
     assert_plan(DOCKER "-A FORWARD -i nomad -j tasks\n-A tasks -o lan -j ACCEPT\n", "",
                 NO_FORWARDING);
+    assert_plan(DOCKER "-A FORWARD -i lan -j LAN\n-A LAN -o nomad -j ACCEPT\n", "", NO_FORWARDING);
     assert_plan(DOCKER "-A FORWARD -s 172.26.64.0/20 -o lan -j ACCEPT\n-A FORWARD -j DROP\n", "",
                 NO_FORWARDING);
 }
 
 static void other_rules_about_the_bridge_are_no_allow_list(void **state unused_arg)
 {
-    assert_plan(DOCKER OWN "-A FORWARD -j REJECT\n-A DOCKER-USER -d 10.9.9.9/32 -i nomad -j DROP\n",
+    assert_plan(DOCKER NARROW
+                "-A FORWARD -j REJECT\n-A DOCKER-USER -d 10.9.9.9/32 -i nomad -j DROP\n",
                 "", OPEN);
-    assert_plan(DOCKER OWN "-A DOCKER-USER -d 10.9.9.9/32 -i nomad -j ACCEPT\n", "", OPEN);
+    assert_plan(DOCKER NARROW
+                "-A FORWARD -j DROP\n-A DOCKER-USER -d 10.9.9.9/32 -i nomad -j ACCEPT\n",
+                "", OPEN);
     assert_plan(DOCKER "-A FORWARD -j NOMAD-ADMIN\n" OWN
                        "-A NOMAD-ADMIN -d 172.26.64.0/20 -o nomad -j ACCEPT\n",
                 "", OPEN);
@@ -66,17 +71,17 @@ static void other_rules_about_the_bridge_are_no_allow_list(void **state unused_a
 static void the_rules_precede_the_default(void **state unused_arg)
 {
     assert_plan(DOCKER "-A FORWARD -j REJECT --reject-with icmp-host-prohibited\n" OWN,
-                PLAN(DELETE "-I FORWARD 2" IN "-I FORWARD 3" OUT), OPEN);
-    assert_plan(DOCKER UFW OWN UFW_TAIL, PLAN(DELETE "-I FORWARD 2" IN "-I FORWARD 3" UFW_OUT),
+                PLAN(DELETE "-I FORWARD 2" IN "-I FORWARD 3" MAPPED), OPEN);
+    assert_plan(DOCKER UFW OWN UFW_TAIL, PLAN(DELETE "-I FORWARD 2" IN "-I FORWARD 3" MAPPED),
                 OPEN);
-    assert_plan(UFW UFW_OWN UFW_TAIL "-A FORWARD -j late\n-A ufw-reject-forward -j REJECT\n", "",
+    assert_plan(UFW NARROW UFW_TAIL "-A FORWARD -j late\n-A ufw-reject-forward -j REJECT\n", "",
                 OPEN);
-    assert_plan(DOCKER OWN "-A FORWARD -m comment --comment \"999 \\\"drop\\\" all\" -j DROP\n", "",
-                OPEN);
-    assert_plan(DOCKER OWN "-A FORWARD -m conntrack --ctstate NEW -j REJECT\n", "", OPEN);
+    assert_plan(DOCKER NARROW "-A FORWARD -m comment --comment \"999 \\\"drop\\\" all\" -j DROP\n",
+                "", OPEN);
+    assert_plan(DOCKER NARROW "-A FORWARD -m conntrack --ctstate NEW -j REJECT\n", "", OPEN);
     assert_plan(DOCKER "-A FORWARD -m limit --limit 5/min -j LOG\n-A FORWARD -j REJECT\n",
-                PLAN("-I FORWARD 2" IN "-I FORWARD 3" OUT), OPEN);
-    assert_plan(DOCKER OWN "-A FORWARD -j DROP\n", "", OPEN);
+                PLAN("-I FORWARD 2" IN "-I FORWARD 3" MAPPED), OPEN);
+    assert_plan(DOCKER NARROW "-A FORWARD -j DROP\n", "", OPEN);
 }
 
 static void an_administrators_firewall_is_only_reported(void **state unused_arg)
@@ -84,7 +89,15 @@ static void an_administrators_firewall_is_only_reported(void **state unused_arg)
     assert_plan("*filter\n:FORWARD ACCEPT [0:0]\n", "", OPEN);
     assert_plan("*filter\n:FORWARD DROP [0:0]\n", "", NO_FORWARDING);
     assert_plan("*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -j REJECT\n", "", NO_FORWARDING);
-    assert_plan("*filter\n:FORWARD DROP [0:0]\n-A FORWARD -i nomad -j ACCEPT\n", "", OPEN);
+    assert_plan("*filter\n:FORWARD DROP [0:0]\n-A FORWARD -i nomad -j ACCEPT\n", "", NO_FORWARDING);
+    assert_plan("*filter\n:FORWARD DROP [0:0]\n" BOTH, "", OPEN);
+    assert_plan("*filter\n-A FORWARD -j REJECT\n" BOTH, "", NO_FORWARDING);
+    assert_plan(":INPUT DROP [0:0]\n-A INPUT -i nomad -p tcp --dport 5432 -j ACCEPT\n", "",
+                NO_INPUT);
+    assert_plan(":INPUT DROP [0:0]\n-A INPUT -i nomad -p udp --dport 53 -j ACCEPT\n", "", OPEN);
+    assert_plan(DOCKER OWN "-A DOCKER-USER -i nomad -j RETURN\n-A DOCKER-USER -o nomad -j RETURN\n"
+                           "-A DOCKER-USER -j DROP\n",
+                "", OPEN);
     assert_plan(DOCKER OWN "-A DOCKER-USER -j DROP\n", "", NO_FORWARDING);
     assert_plan("*filter\n:FORWARD DROP [0:0]\n" UFW_TAIL, "",
                 NO_FORWARDING); /* ufw is disabled. */

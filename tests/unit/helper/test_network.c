@@ -224,6 +224,46 @@ static void what_was_flushed_comes_back(void **state unused_arg)
     ask(HELPER_REMOVE, &bridge, one);
 }
 
+static void a_change_during_the_helpers_own_commands_is_noticed(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80);
+    struct nft *reader = NULL;
+    one->address = ask(HELPER_ADD, &bridge, one).address;
+    assert_int_equal(nft_new(&reader, NULL), 0);
+    for (int i = 0; i < 10; i++) {
+        const uint64_t before = nft_state(reader);
+        const pid_t child = fork();
+        if (child == 0)
+            _exit(system("nft 'add table own; delete table own'"));
+        while (waitpid(child, NULL, WNOHANG) == 0)
+            (void)nft_run(reader, i % 2 ? "list ruleset" : "delete table missing", NULL);
+        assert_int_not_equal(nft_state(reader), before);
+    }
+    repair();
+    const uint64_t before = nft_state(reader); /* A repetition has to be a transaction too. */
+    assert_int_equal(ask(HELPER_KEEP, &bridge, one).error, 0);
+    assert_int_not_equal(nft_state(reader), before);
+    nft_free(reader);
+    ask(HELPER_REMOVE, &bridge, one);
+}
+
+static void elements_of_other_tables_need_no_repair(void **state unused_arg)
+{
+    struct nft *reader = NULL;
+    run_nft("table inet own { set banned { type ipv4_addr; }; }");
+    assert_int_equal(nft_new(&reader, NULL), 0);
+    const uint64_t before = nft_state(reader);
+    run_nft("add element inet own banned { 192.0.2.1, 192.0.2.2 }");
+    run_nft("delete element inet own banned { 192.0.2.1 }");
+    assert_int_equal(nft_state(reader), before);
+    run_nft("add chain inet own gate; add element inet own banned { 192.0.2.3 }");
+    assert_int_equal(nft_state(reader), before + 1);
+    run_nft("add element inet nomad senders4 { 192.0.2.1 . udp . 1 }");
+    assert_int_equal(nft_state(reader), before + 2);
+    run_nft("delete table inet own");
+    nft_free(reader);
+}
+
 /* As dockerd sets it up, with iptables. */
 static void what_dockerd_drops_goes_through(void **state unused_arg)
 {
@@ -288,19 +328,43 @@ static const char *find_obstacle(void)
     return x.obstacles.n ? x.obstacles.items[0] : "";
 }
 
+static void redirect_dns(bool is_wanted)
+{
+    const char *address = "172.26.64.1";
+    const struct helper_request q = {
+        .verb = HELPER_DNS, .dns_addresses = {&address, is_wanted}, .dns_port = 296};
+    assert_int_equal(networks_do(nets, &q, a, &(struct helper_answer){0}, NULL), 0);
+}
+
 static void rules_for_the_bridge_are_found_in_each_form(void **state unused_arg)
 {
-    static const char *const forms[] = {
-        "iifname { lan, nomad } accept; oifname vmap { nomad : accept }",
-        "iifname nomad accept; ct status dnat accept", "jump both"};
-    for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
+    static const struct {
+        const char *hook, *rules;
+        bool drops;
+    } rows[] = {
+        {"forward", "iifname { lan, nomad } accept; oifname vmap { nomad : accept }", false},
+        {"forward", "iifname nomad accept; ct status dnat accept", false},
+        {"forward", "jump both", false},
+        {"forward", "reject; iifname nomad accept; oifname nomad accept", true},
+        {"forward", "iifname nomad accept; oifname nomad ct state established accept", true},
+        {"input", "ip saddr 172.26.64.0/20 accept", false},
+        {"input", "udp dport { 53, 67 } accept", false},
+        {"input", "iifname lan udp dport 53 accept", true},
+        {"input", "iifname nomad udp dport 5353 accept", true},
+        {"input", "iifname != nomad accept; iifname nomad drop", true},
+    };
+    redirect_dns(true);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         run_nft(arena_printf(a,
                              "table inet own { chain both { iif nomad accept; oif nomad accept; }; "
-                             "chain gate { type filter hook forward priority 0; %s; drop; }; }",
-                             forms[i]));
-        assert_string_equal(find_obstacle(), "");
+                             "chain gate { type filter hook %s priority 0; %s; drop; }; }",
+                             rows[i].hook, rows[i].rules));
+        const bool is_reported = *find_obstacle();
         run_nft("delete table inet own");
+        if (is_reported != rows[i].drops)
+            fail_msg("%s", rows[i].rules);
     }
+    redirect_dns(false);
 }
 
 static void a_firewalld_that_owns_its_table_is_reported_until_it_has_a_zone(void **state unused_arg)
@@ -478,6 +542,8 @@ int main(void)
         cmocka_unit_test(a_mapped_port_answers_everywhere),
         cmocka_unit_test(a_repetition_gives_the_same),
         cmocka_unit_test(what_was_flushed_comes_back),
+        cmocka_unit_test(a_change_during_the_helpers_own_commands_is_noticed),
+        cmocka_unit_test(elements_of_other_tables_need_no_repair),
         cmocka_unit_test(what_dockerd_drops_goes_through),
         cmocka_unit_test(who_may_drop_packets_is_named),
         cmocka_unit_test(rules_for_the_bridge_are_found_in_each_form),
