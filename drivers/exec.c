@@ -206,31 +206,33 @@ static bool below_chroot_env(const struct smap *chroot_env, const char *path)
     return false;
 }
 
-/* Returns the host's resolv.conf if the link to it would lead nowhere, and otherwise NULL. A
- * directory such as /run/NetworkManager also has secrets, so no sandbox gets all of it. */
-static const char *find_unshared_resolv_conf(struct arena *a, const struct smap *chroot_env)
+/* Returns the file to which a link of the host leads if the sandbox would lack it, and otherwise
+ * NULL. A directory such as /run/NetworkManager also has secrets, so no sandbox gets all of it. */
+static const char *find_unshared_target(struct arena *a, const struct smap *chroot_env,
+                                        const char *path)
 {
-    char link[PATH_MAX] = "";
-    const char *file =
-        readlink("/etc/resolv.conf", link, sizeof(link) - 1) > 0 ? driver_resolv_conf(a) : NULL;
-    if (!file || streq(file, "/etc/resolv.conf") || below_chroot_env(chroot_env, file))
+    char link[PATH_MAX] = "", file[PATH_MAX];
+    if (readlink(path, link, sizeof(link) - 1) < 0 || !realpath(path, file) ||
+        below_chroot_env(chroot_env, file))
         return NULL;
-    return !below_host_dirs(file) || (*link == '/' && !below_host_dirs(link)) ? file : NULL;
+    return !below_host_dirs(file) || (*link == '/' && !below_host_dirs(link))
+               ? arena_strdup(a, file)
+               : NULL;
 }
 
 size_t exec_name_binds(struct arena *a, const struct smap *more, const char *etc_dir,
                        bool own_network, struct launch_bind ret[EXEC_NAME_BINDS])
 {
-    if (!etc_dir) {
-        ret[0] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, find_unshared_resolv_conf(a, more),
-                                      "/etc/resolv.conf"};
-        return ret[0].source != NULL;
+    static const char *const paths[EXEC_NAME_BINDS] = {"/etc/resolv.conf", "/etc/hosts"};
+    const bool is_own[EXEC_NAME_BINDS] = {etc_dir != NULL, etc_dir && own_network};
+    size_t n = 0;
+    for (size_t i = 0; i < EXEC_NAME_BINDS; i++) {
+        const char *source = is_own[i] ? arena_printf(a, "%s%s", etc_dir, strrchr(paths[i], '/'))
+                                       : find_unshared_target(a, more, paths[i]);
+        if (source || is_own[i])
+            ret[n++] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, source, paths[i]};
     }
-    ret[0] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, arena_printf(a, "%s/resolv.conf", etc_dir),
-                                  "/etc/resolv.conf"};
-    ret[1] = (struct launch_bind){LAUNCH_MOUNT_OWN_FILE, arena_printf(a, "%s/hosts", etc_dir),
-                                  "/etc/hosts"};
-    return 1 + own_network;
+    return n;
 }
 
 static int add_binds(const struct driver_host *h, const struct driver_task *t,

@@ -67,8 +67,8 @@ size_t exec_host_binds(const struct smap *more, struct launch_bind *ret);
 /* Whether every sandbox has that path of the host. */
 bool exec_is_host_path(const char *path);
 /* Writes the mounts of a group's `hosts` and `resolv.conf`, which are in `etc_dir`, and returns
- * their number. In the host's network, the host's `hosts` stays. If `etc_dir` is NULL, it mounts
- * the host's `resolv.conf` if that is a link that would lead nowhere, even with `more`. */
+ * their number. In the host's network, the host's `hosts` stays. If `etc_dir` is NULL, both do.
+ * A file of the host is mounted if it is a link that would lead nowhere, even with `more`. */
 #define EXEC_NAME_BINDS 2
 size_t exec_name_binds(struct arena *a, const struct smap *more, const char *etc_dir,
                        bool own_network, struct launch_bind ret[EXEC_NAME_BINDS]);

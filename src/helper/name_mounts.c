@@ -17,10 +17,9 @@
 #include "base/log.h"
 #include "helper/message.h"
 
-#define RESOLV_CONF "/etc/resolv.conf"
 #define ALL_TASKS "/sys/fs/cgroup{,/unified}/nomad.slice/nomad-*.slice/nomad-*.service"
 
-static const char *const host_files[] = {"/etc/hosts", RESOLV_CONF};
+static const char *const host_files[] = {"/etc/hosts", "/etc/resolv.conf"};
 
 static void watch_host_files(int inotify)
 {
@@ -110,11 +109,13 @@ static void restore_own_files(const char *cgroup, int ns, int home)
 }
 
 /* A task could make the mount writable in a namespace that it has created itself. */
-static void restore_resolv_conf(const char *cgroup unused_arg, int ns, int home)
+static void restore_linked_files(const char *cgroup unused_arg, int ns, int home)
 {
     cleanup_fd int owner = ioctl(ns, NS_GET_USERNS), own = ioctl(home, NS_GET_USERNS);
-    if (is_same_namespace(owner, own))
-        mount_again(ns, home, RESOLV_CONF, RESOLV_CONF, open_dangling_link);
+    if (!is_same_namespace(owner, own))
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(host_files); i++)
+        mount_again(ns, home, host_files[i], host_files[i], open_dangling_link);
 }
 
 static void restore_tasks(const char *cgroups, void (*restore)(const char *, int ns, int home))
@@ -156,5 +157,5 @@ void name_mounts_update(const char *run_dir, int inotify)
     snprintf(pattern, sizeof(pattern), "%s/" HELPER_NAME_FILES "/*/*/" HELPER_NAME_FILES_CGROUP,
              run_dir);
     restore_tasks(pattern, restore_own_files);
-    restore_tasks(ALL_TASKS, restore_resolv_conf);
+    restore_tasks(ALL_TASKS, restore_linked_files);
 }
