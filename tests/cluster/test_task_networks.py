@@ -129,6 +129,29 @@ def test_a_sandbox_follows_a_link_that_the_machine_changes_later(agent):
     purge(agent, "later")
 
 
+def test_a_sandbox_has_the_machines_hosts_wherever_it_leads(agent):
+    early = run(agent, "early", EXEC)
+    agent.host.run("sh", "-ec", "cp /etc/hosts /srv; ln -sf /srv/hosts /etc")
+    assert "dbhost" in sh(agent, run(agent, "late", EXEC), "t", "cat /etc/hosts")
+    wait_until(lambda: "dbhost" in sh(agent, early, "t", "cat /etc/hosts"), what="the file")
+    agent.host.run("mv", "/srv/hosts", "/etc")
+    purge(agent, "early", "late")
+
+
+def test_a_network_is_set_up_again_after_its_slice_was_stopped(agent):
+    """The failed unit of the task keeps the stopped slice in systemd's list."""
+    server = SERVER.replace("exit TERM;", "'exit 1' INT TERM; busybox") % 7200
+    alloc = run(agent, "stopped", BRIDGE, task("t", "exec", server))
+    wait_for_page(agent)
+    agent.stop()
+    script = "systemctl stop nomad.slice; systemctl daemon-reload; umount /run/nomad/netns/$0"
+    agent.host.run("sh", "-ec", script, alloc["ID"])
+    ready(agent.start())
+    wait_until(lambda: len(said(agent, alloc, "Task started")) == 2)
+    wait_for_page(agent)
+    purge(agent, "stopped")
+
+
 def test_a_dns_block_leaves_the_machines_hosts_in_place(agent):
     network = 'network {\n dns { servers = ["10.0.0.53"] }\n}'
     alloc = run(agent, "dns", network, task("t", "exec", SLEEP))

@@ -51,6 +51,10 @@ struct client {
         bool was_there; /* Another agent has started the responder, and may still be using it. */
         bool has_helper, is_stopping, is_removing_route;
     } names;
+    struct {
+        size_t pending;
+        bool were_reaped;
+    } remains; /* These are the failed units that the agent has found in stopped slices. */
     struct cpuset reserved_cores; /* by tasks of all allocations that may still run */
     struct list unconfined;       /* whose slices may have another limit than they should */
     unsigned confining;

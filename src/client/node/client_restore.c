@@ -111,7 +111,8 @@ static void report_strangers(const struct client *c, const struct unit_item *ite
 static bool has_slice(const struct alloc_runner *ar, const struct unit_item *items, size_t n)
 {
     struct unit_name slice = unit_name_slice(&ar->home.id);
-    return find_item(items, n, slice.z);
+    const struct unit_item *it = find_item(items, n, slice.z);
+    return it && !streq(it->state.active, "inactive"); /* A failed task keeps it in the list. */
 }
 
 static bool has_attempt(const struct task_runner *tr)
@@ -164,6 +165,32 @@ void client_let_go(struct client *c)
 }
 
 static void on_units(void *user, int r, const struct unit_item *items, size_t n,
+                     const struct err *err);
+
+static void on_remains_reaped(void *user, int r, const struct err *err)
+{
+    struct client *c = user;
+    ignore_answer(c, r, err);
+    if (--c->remains.pending == 0)
+        c->listing = units_list(c->env.units, on_units, c) == 0;
+}
+
+/* A stopped slice cannot be created again while a failed unit refers to it. Returns whether such
+ * units are being removed, after which the units are listed again. */
+static bool reap_remains(struct client *c, const struct unit_item *items, size_t n)
+{
+    for (size_t i = 0; !c->remains.were_reaped && i < n; i++) {
+        const struct alloc_runner *ar = client_find(c, &items[i].parts.alloc);
+        if (ar && streq(items[i].state.active, "failed") &&
+            uuid_eq(&items[i].state.node_id, &c->env.node_id) && !has_slice(ar, items, n))
+            c->remains.pending +=
+                units_reap(c->env.units, items[i].name, on_remains_reaped, c) == 0;
+    }
+    c->remains.were_reaped = true;
+    return c->remains.pending;
+}
+
+static void on_units(void *user, int r, const struct unit_item *items, size_t n,
                      const struct err *err)
 {
     struct client *c = user;
@@ -172,6 +199,8 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
         c->listing = false;
         return;
     }
+    if (reap_remains(c, items, n))
+        return;
     for (size_t i = 0; i < n; i++)
         judge(c, &items[i]);
     report_strangers(c, items, n);
