@@ -57,10 +57,7 @@ static void save_state(void)
     cleanup_buf struct buf state = {0};
     buf_add_str(&state, buf_str(&configuration));
     dns_catalog_save(&responder, &state);
-    if (state_fd < 0)
-        state_fd = memfd_create(STATE_NAME, MFD_CLOEXEC);
-    /* systemd ignores a duplicate, but empties its store while the package is removed. */
-    if (state_fd >= 0)
+    if (state_fd < 0 && (state_fd = memfd_create(STATE_NAME, MFD_CLOEXEC)) >= 0)
         notify_fd_store(STATE_NAME, state_fd);
     if (state.failed || pwrite(state_fd, state.p, state.n, 0) != (ssize_t)state.n ||
         ftruncate(state_fd, (off_t)state.n) < 0)

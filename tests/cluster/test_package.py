@@ -242,13 +242,34 @@ def test_after_a_reboot_the_job_runs_again_once(installed):
     wait_until(lambda: shells() == "1\n", 60, "one shell")
 
 
+def test_installed_again_its_services_restart_without_a_loss(installed):
+    installed.run("dpkg", "-r", "nomad")
+    assert installed.unit("nomad-helper", "KillMode") == {"KillMode": "mixed"}
+    installed.run("dpkg", "-i", "/root/nomad.deb")
+    assert "status: NOERROR" in installed.run("dig", "@127.0.0.46", "SOA", "nomad").stdout
+    installed.run("systemctl", "restart", "nomad-relay")
+    count = ["sh", "-c", "cat /var/lib/nomad/alloc/*/alloc/logs/main.stdout.* | wc -l"]
+    before = installed.run(*count).stdout
+    wait_until(lambda: installed.run(*count).stdout != before, what="more output")
+    assert not installed.unit("nomad-relay", "FragmentPath")["FragmentPath"].startswith("/run")
+
+
+def test_tasks_that_were_stopped_after_a_removal_start_again(installed):
+    installed.run("dpkg", "-r", "nomad")
+    installed.run("systemctl", "stop", "nomad.slice")
+    wait_until(lambda: installed.unit("nomad-dns", "MainPID")["MainPID"] == "0", what="no DNS")
+    installed.run("dpkg", "-i", "/root/nomad.deb")
+    installed.run("systemctl", "start", "nomad")
+    wait_until(lambda: main_pid(installed), what="the task")
+    (alloc,) = installed.http("GET", "/v1/job/web/allocations")[2]
+    assert alloc["ClientStatus"] != "failed"
+
+
 def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
     before = wait_until(lambda: main_pid(installed), what="the task")
     said = installed.run("dpkg", "-r", "nomad").stdout
     assert "tasks go on running: 1;" in said
     assert main_pid(installed) == before
-    assert "status: NOERROR" in installed.run("dig", "@127.0.0.46", "SOA", "nomad").stdout
-    installed.run("dpkg", "-i", "/root/newer.deb")
     assert "status: NOERROR" in installed.run("dig", "@127.0.0.46", "SOA", "nomad").stdout
     installed.write("/etc/nomad.d/tls/global-server-nomad-key.pem", "secret", "0600")
     installed.run("dpkg", "-P", "nomad")
