@@ -40,8 +40,7 @@ struct survey {
     bool has_allow_list;           /* Such a rule accepts only some of them. */
     bool is_open[RULES_PER_CHAIN]; /* Such a rule accepts all that ours would. */
     bool passes[RULES_PER_CHAIN];  /* Any rule of others accepts some of what ours would. */
-    struct str
-        ended_chain; /* The remaining rules of this chain follow a rejection of everything. */
+    struct str ended_chain;        /* The rest of this chain follows a rejection of all. */
     bool has_drop_policy, has_rejection;
     bool has_final_rejection; /* It ends the administrator's rules, so it comes before ours. */
     bool has_barrier; /* A chain that comes before ours rejects all that it does not accept. */
