@@ -15,7 +15,7 @@
 #include "helper/routes.h"
 #include "helper/unmap.h"
 
-int networks_run_nft(struct networks *n, const struct buf *commands, struct err *err)
+static int run_commands(struct networks *n, const struct buf *commands, struct err *err)
 {
     return commands->failed ? -ENOMEM : commands->n ? nft_run(n->nft, commands->p, err) : 0;
 }
@@ -96,7 +96,7 @@ static int apply_rules(struct networks *n, const struct bridge *b, struct buf *r
     if (str_eq(buf_str(rules), buf_str(&t->rules)) && t->state == state)
         return 0;
     t->was_replaced |= hash_handles(n, b) != t->handles;
-    const int r = networks_run_nft(n, rules, err);
+    const int r = run_commands(n, rules, err);
     if (r < 0)
         return r;
     t->handles = hash_handles(n, b);
@@ -145,19 +145,19 @@ int bridge_map_ports(struct networks *n, const struct bridge *b, const struct he
     void *items[] = {&mapped};
     const struct helper_request record = {
         .verb = HELPER_KEEP, .bridge = (void *)b->asked, .networks = {items, 1}};
-    cleanup_buf struct buf add = {0};
-    rules_change_link("add", b->table.z, at, &add);
-    rules_add_ports(b->table.z, w, at, &add);
-    if (add.n) /* This makes a transaction even if all elements exist. */
-        buf_printf(&add, "add chain inet %s mapped\n", b->table.z);
+    struct elements add = {0};
+    elements_add_link(&add, at);
+    elements_add_ports(&add, &w->ports, at);
     int r = desired_save(n->dir, desired_name_of(&w->alloc).z, &record, err);
     if (r == 0)
-        r = networks_run_nft(n, &add, err);
-    if (r != -EEXIST)
-        return r;
-    /* The mapping is a leftover, because the agent maps a port for one allocation at a time. */
-    unmap_ports(n->nft, b->table.z, &w->ports, NULL);
-    return networks_run_nft(n, &add, err);
+        r = nft_add_elements(n->nft, b->table.z, &add, err);
+    if (r == -EEXIST) {
+        /* The mapping is a leftover, because the agent maps a port for one allocation at a time. */
+        unmap_ports(n->nft, b->table.z, &w->ports, NULL);
+        r = nft_add_elements(n->nft, b->table.z, &add, err);
+    }
+    free(add.items);
+    return r;
 }
 
 /* A network that cannot be restored must not keep the others from it. */
@@ -172,8 +172,10 @@ void bridge_restore_network(struct networks *n, const struct bridge *b,
         return;
     subnet_address(&b->subnet, w->address, &at);
     unmap_outdated_ports(n->nft, b->table.z, w, &at);
-    if (links_attach(n->host, b->index, link_name_of(at.ip).z, &err) < 0 ||
-        bridge_map_ports(n, b, w, &at, &err) < 0)
+    int r = links_attach(n->host, b->index, link_name_of(at.ip).z, &err);
+    if (r == 0)
+        r = bridge_map_ports(n, b, w, &at, &err);
+    if (r < 0 && nft_state(n->nft) == b->applied->state) /* Otherwise another repair follows. */
         log_warn("helper", "network of allocation %s: %s", UUID_Z(&w->alloc), err.text);
 }
 
@@ -211,7 +213,7 @@ int networks_redirect_dns(struct networks *n, const struct helper_request *q, st
 {
     cleanup_buf struct buf rules = {0};
     rules_print_dns(q, desired_exists(n->dir, DESIRED_DNS_NAT), &rules);
-    const int r = networks_run_nft(n, &rules, err);
+    const int r = run_commands(n, &rules, err);
     if (r == 0 && q->dns_addresses.n)
         return desired_save(n->dir, DESIRED_DNS, q, err);
     if (r == 0)
@@ -226,7 +228,7 @@ int networks_restore_dns(struct networks *n, struct err *err)
     cleanup_buf struct buf rules = {.failed = !a};
     rules_print_dns(q ?: &(struct helper_request){0}, desired_exists(n->dir, DESIRED_DNS_NAT),
                     &rules);
-    return networks_run_nft(n, &rules, err);
+    return run_commands(n, &rules, err);
 }
 
 int bridge_remove_table(struct networks *n, const char *table, struct err *err)

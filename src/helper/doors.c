@@ -66,9 +66,9 @@ static const struct filter_table {
 static bool read_filter_table(struct nft *n, const struct filter_table *t, struct buf *ret)
 {
     char line[32];
-    snprintf(line, sizeof(line), "table %s\n", nonull(t->nft_name));
+    snprintf(line, sizeof(line), "table %s {", nonull(t->nft_name));
     const bool exists = t->nft_name
-                            ? nft_run(n, "list tables", NULL) == 0 && strstr(nft_output(n), line)
+                            ? nft_run(n, "list chains", NULL) == 0 && strstr(nft_output(n), line)
                             : iptables_has_legacy_table(t->six, "filter");
     return exists && iptables_save(t->program, "filter", ret, NULL) == 0 &&
            strstr(nonull(ret->p), "\n:FORWARD ");
@@ -107,7 +107,8 @@ static bool is_handled(const struct search *s, const struct filter_chain *c)
         if (s->has_read_iptables[i] && str_eqz(c->table, nonull(filter_tables[i].nft_name)) &&
             str_eqz(c->name, iptables_chains[c->hook]))
             return true;
-    return str_has_prefix(c->table, FIREWALLD_TABLE);
+    return str_eqz(c->table, "ip nomad_dns") || str_eqz(c->table, "inet nomad") ||
+           str_has_prefix(c->table, FIREWALLD_TABLE);
 }
 
 static void report_other_chains(const struct search *s)
@@ -117,7 +118,7 @@ static void report_other_chains(const struct search *s)
     for (struct filter_chain c = {.rest = str_of(nonull(all))}; filter_chain_next(&c);) {
         const bool sees_ipv4 = str_has_prefix(c.table, "ip ") || str_has_prefix(c.table, "inet ");
         if (is_needed(s, c.hook, sees_ipv4) && !is_handled(s, &c) &&
-            filter_chain_drops(s->nft, &c, s->bridge, s->a))
+            filter_chain_drops(s->nft, &c, s->bridge))
             report_chain(s, c.hook, c.name,
                          arena_printf(s->a, "nftables' table \"" STR_FMT "\"", STR_ARG(c.table)));
     }

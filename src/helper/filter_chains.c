@@ -56,7 +56,7 @@ static bool matches_interface(const char *rules, const char *key, const char *br
 }
 
 struct walk {
-    struct nft *nft;
+    const char *table; /* This is its listing. */
     const struct helper_bridge *bridge;
     struct arena *a;
     bool passes_from, passes_to; /* A rule has let some packets from or to the bridge pass. */
@@ -89,12 +89,12 @@ static void note_rule(struct walk *w, enum filter_hook hook, const char *rule)
 /* Notes the rules up to the first that drops everything. Returns whether there is one. */
 static bool walk_chain(struct walk *w, struct filter_chain c, unsigned jumps)
 {
-    const char *list =
-        arena_printf(w->a, "list chain " STR_FMT " " STR_FMT, STR_ARG(c.table), STR_ARG(c.name));
-    char *rest =
-        list && nft_run(w->nft, list, NULL) == 0 ? arena_strdup(w->a, nft_output(w->nft)) : NULL;
+    char *rest = nft_find_chain(w->table, c.name, w->a);
     const bool has_drop_policy = strstr(nonull(rest), "policy drop");
-    for (const char *line; (line = strsep(&rest, "\n"));) {
+    for (char *line; (line = strsep(&rest, "\n"));) {
+        char *handle = strrchr(line, '#');
+        if (handle)
+            *handle = '\0';
         const char *rule = skip_bookkeeping(line + strspn(line, "\t"));
         if (has_prefix(rule, "drop") || has_prefix(rule, "reject"))
             return true;
@@ -110,8 +110,14 @@ static bool walk_chain(struct walk *w, struct filter_chain c, unsigned jumps)
 }
 
 bool filter_chain_drops(struct nft *n, const struct filter_chain *c,
-                        const struct helper_bridge *bridge, struct arena *a)
+                        const struct helper_bridge *bridge)
 {
-    struct walk w = {.nft = n, .bridge = bridge, .a = a, .passes_to = c->hook == FILTER_INPUT};
+    cleanup_arena struct arena *a = arena_new(0);
+    if (!a)
+        return false;
+    struct walk w = {.table = nft_list_table(n, c->table, a),
+                     .bridge = bridge,
+                     .a = a,
+                     .passes_to = c->hook == FILTER_INPUT};
     return walk_chain(&w, *c, JUMPS_MAX) && !(w.passes_from && w.passes_to);
 }

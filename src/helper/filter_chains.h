@@ -2,7 +2,6 @@
 /* Finds the nftables chains of others that drop the bridge's packets by default. The result is an
  * estimate that serves only for warnings. */
 #pragma once
-#include "base/arena.h"
 #include "helper/filter_rules.h"
 #include "helper/nft.h"
 
@@ -17,4 +16,4 @@ bool filter_chain_next(struct filter_chain *c);
 /* Returns whether the chain's policy, or a rule without a condition, drops packets before
  * the administrator has let any of the bridge pass, in each direction that the hook has. */
 bool filter_chain_drops(struct nft *n, const struct filter_chain *c,
-                        const struct helper_bridge *bridge, struct arena *a);
+                        const struct helper_bridge *bridge);

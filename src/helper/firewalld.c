@@ -17,12 +17,11 @@ static const struct opening {
     {"filter_INPUT", {"tcp dport 53 ", "udp dport 53 "}},
 };
 
-/* Returns NULL if the chain is missing. The text is valid until the next command. */
-static const char *list_chain(struct nft *n, const char *chain)
+/* Returns NULL if firewalld has no table. */
+static const char *list_table(struct nft *n, struct arena *a)
 {
-    char list[64];
-    snprintf(list, sizeof(list), "list chain " FIREWALLD_TABLE " %s", chain);
-    return nft_run_with_handles(n, list, NULL) < 0 ? NULL : nft_output(n);
+    return a && nft_table_handle(n, "firewalld") ? nft_list_table(n, str_of(FIREWALLD_TABLE), a)
+                                                 : NULL;
 }
 
 static bool has_interface(const char *rules, const char *bridge)
@@ -33,10 +32,10 @@ static bool has_interface(const char *rules, const char *bridge)
 }
 
 /* The chain is missing while firewalld reloads, and another repair follows that. */
-static int add_rules(struct nft *n, const struct opening *o, const char *bridge)
+static int add_rules(struct nft *n, const struct opening *o, const char *present,
+                     const char *bridge)
 {
     cleanup_buf struct buf rules = {0};
-    const char *present = list_chain(n, o->chain);
     if (!present || has_interface(present, bridge))
         return 0;
     for (size_t i = 0; i < ARRAY_LEN(o->matches) && o->matches[i]; i++)
@@ -54,14 +53,14 @@ static bool is_own_match(const struct opening *o, const char *rule)
     return false;
 }
 
-static void remove_rules(struct nft *n, const struct opening *o, const char *bridge)
+static void remove_rules(struct nft *n, const struct opening *o, const char *present,
+                         const char *bridge)
 {
     static const char verdict[] = " accept # handle ";
     char mark[40];
     cleanup_buf struct buf rules = {0};
     snprintf(mark, sizeof(mark), "ifname \"%s\" ", bridge);
-    for (const char *p = nonull(list_chain(n, o->chain)); (p = strstr(p, mark));
-         p += strcspn(p, "\n")) {
+    for (const char *p = nonull(present); (p = strstr(p, mark)); p += strcspn(p, "\n")) {
         const char *rest = p + strlen(mark);
         const char *handle = memmem(rest, strcspn(rest, "\n"), verdict, strlen(verdict));
         if (handle && p[-2] == '\t' && is_own_match(o, rest))
@@ -74,16 +73,18 @@ static void remove_rules(struct nft *n, const struct opening *o, const char *bri
 
 void firewalld_close(struct nft *n, const char *bridge)
 {
-    for (size_t i = 0; i < ARRAY_LEN(openings); i++)
-        remove_rules(n, &openings[i], bridge);
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *table = list_table(n, a);
+    for (size_t i = 0; table && i < ARRAY_LEN(openings); i++)
+        remove_rules(n, &openings[i], nft_find_chain(table, str_of(openings[i].chain), a), bridge);
 }
 
 /* The chain that assigns interfaces to zones has the second name since version 2. */
-static bool has_zone(struct nft *n, const struct helper_bridge *b)
+static bool has_zone(const char *table, const struct helper_bridge *b, struct arena *a)
 {
-    const char *rules = list_chain(n, "filter_INPUT_ZONES");
+    const char *rules = nft_find_chain(table, str_of("filter_INPUT_ZONES"), a);
     if (!rules)
-        rules = nonull(list_chain(n, "filter_INPUT_POLICIES"));
+        rules = nonull(nft_find_chain(table, str_of("filter_INPUT_POLICIES"), a));
     return has_interface(rules, b->name) || strstr(rules, b->subnet) ||
            (!isempty(b->subnet6) && strstr(rules, b->subnet6));
 }
@@ -92,14 +93,16 @@ int firewalld_open(struct nft *n, const struct helper_bridge *b, struct err *err
 {
     const char *bridge = b->name;
     int r = 0;
-    if (!nft_table_handle(n, "firewalld"))
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *table = list_table(n, a);
+    if (!table)
         return 0;
-    if (has_zone(n, b)) {
+    if (has_zone(table, b, a)) {
         firewalld_close(n, bridge);
         return 0;
     }
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(openings); i++)
-        r = add_rules(n, &openings[i], bridge);
+        r = add_rules(n, &openings[i], nft_find_chain(table, str_of(openings[i].chain), a), bridge);
     if (r == 0)
         return 0;
     return err_set(

@@ -13,6 +13,9 @@
 #define TIMEOUT (10 * NSEC_SEC)
 enum { RULES_MAX = 64 << 20, NAME_SIZE = 32 };
 
+/* A reload that undoes our last change would otherwise bring back a state that we have seen. */
+static uint64_t own_changes;
+
 int iptables_save(const char *program, const char *table, struct buf *out, struct err *err)
 {
     char name[NAME_SIZE];
@@ -32,7 +35,9 @@ int iptables_restore(const char *program, struct str rules, struct err *err)
                                     .input = rules,
                                     .stderr_mode = CHILD_STDERR_INHERIT,
                                     .timeout = TIMEOUT};
-    return child_run(&spec, NULL, NULL, err);
+    const int r = child_run(&spec, NULL, NULL, err);
+    own_changes += r == 0;
+    return r;
 }
 
 bool iptables_has_legacy_table(bool six, const char *table)
@@ -58,7 +63,7 @@ static uint64_t hash_legacy_table(bool six, const char *table, uint64_t seed)
 
 uint64_t iptables_legacy_state(void)
 {
-    uint64_t hash = 0;
+    uint64_t hash = own_changes;
     for (int six = 0; six < 2; six++)
         hash = hash_legacy_table(six, "nat", hash_legacy_table(six, "filter", hash));
     return hash;

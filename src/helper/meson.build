@@ -2,7 +2,8 @@
 # What agents use: messages, and asking.
 helper_lib = static_library(
   'helper',
-  'address.c', 'ask.c', 'cni.c', 'cni_dir.c', 'cni_rules.c', 'filter_rules.c', 'message.c', 'rules.c', 'saved_rules.c',
+  'address.c', 'ask.c', 'cni.c', 'cni_dir.c', 'cni_rules.c', 'elements.c', 'filter_rules.c',
+  'message.c', 'rules.c', 'saved_rules.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model],

@@ -58,6 +58,21 @@ static int make_links(struct networks *n, const struct bridge *b, const struct u
     return r == -EEXIST ? err_set(err, -ENOSPC, "no address of %s is free", b->asked->subnet) : r;
 }
 
+/* A firewall reload may have removed the table since it was applied. */
+static int map_ports(struct networks *n, const struct bridge *b, const struct helper_network *w,
+                     const struct address *at, struct err *err)
+{
+    enum { RETRIES = 20 };
+    int r = bridge_map_ports(n, b, w, at, err);
+    for (int i = 0; r == -ENOENT && i < RETRIES; i++) {
+        *err = (struct err){0};
+        r = bridge_ensure_table(n, b, false, err);
+        if (r == 0)
+            r = bridge_map_ports(n, b, w, at, err);
+    }
+    return r;
+}
+
 static int connect_to(struct networks *n, const struct bridge *b, const struct helper_network *w,
                       int ns, struct nl_sock *in, struct address *at, struct err *err)
 {
@@ -75,7 +90,7 @@ static int connect_to(struct networks *n, const struct bridge *b, const struct h
         r = netns_run(ns, forwarding_enable_ipv6, NULL, err);
     if (r == 0)
         r = links_inside(in, &b->subnet, at, err);
-    return r < 0 ? r : bridge_map_ports(n, b, w, at, err);
+    return r < 0 ? r : map_ports(n, b, w, at, err);
 }
 
 /* Those of before may be gone with the next request. */
@@ -143,7 +158,7 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
     struct nl_sock *in = NULL;
     struct subnet subnet;
     struct address at;
-    cleanup_buf struct buf untie = {0};
+    struct elements untie = {0};
     int r = netns_socket(ns, &in, err);
     if (r < 0)
         return r;
@@ -152,15 +167,16 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
         subnet_address(&subnet, ip, &at);
         unmap_ports(n->nft, rules_table_of(q->bridge->name).z, &w->ports, &at);
         unmap_outdated_ports(n->nft, rules_table_of(q->bridge->name).z, w, &at);
-        rules_change_link("delete", rules_table_of(q->bridge->name).z, &at, &untie);
+        elements_add_link(&untie, &at);
         /* The search takes 10 ms or more. Without mapped ports, all flows are within the source
          * ports, and the next owner of the address removes them. */
         if (w->ports.n)
             flows_forget(at.ip, at.ip6, &w->ports);
     }
     r = links_remove(in, err);
-    if (r == 0)
-        (void)networks_run_nft(n, &untie, NULL);
+    if (r == 0 && q->bridge)
+        (void)nft_delete_elements(n->nft, rules_table_of(q->bridge->name).z, &untie);
+    free(untie.items);
     nl_socket_free(in);
     return r;
 }

@@ -43,8 +43,6 @@ struct bridge {
 
 /* ---- bridge.c ---- */
 
-/* Runs the commands, if there are any, as one transaction. */
-int networks_run_nft(struct networks *n, const struct buf *commands, struct err *err);
 /* Creates the bridge's links if they are missing. Until it is needed for networks, it serves only
  * systemd-resolved, and has its address without a route to its subnet. */
 int bridge_ensure(struct networks *n, const struct helper_bridge *asked, bool for_networks,

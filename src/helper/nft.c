@@ -10,6 +10,7 @@
 #include <netlink/msg.h>
 #include <netlink/netlink.h>
 #include <nftables/libnftables.h>
+#include <stdio.h>
 
 #include "base/clock.h"
 #include "base/str.h"
@@ -44,8 +45,7 @@ static void request_run(struct nft *n, struct nl_msg *m, nl_recvmsg_msg_cb_t cb,
 /* ---- single elements ---- */
 
 struct lookup {
-    void *value;
-    size_t size;
+    struct element_data *value;
     bool found;
 };
 
@@ -57,27 +57,42 @@ static int on_element(struct nl_msg *m, void *user)
         nlmsg_find_attr(nlmsg_hdr(m), sizeof(struct nfgenmsg), NFTA_SET_ELEM_LIST_ELEMENTS);
     for (size_t i = 0; at && i < ARRAY_LEN(path); i++)
         at = nla_find(nla_data(at), nla_len(at), path[i]);
-    l->found = nla_memcpy(l->value, at, (int)l->size) == (int)l->size;
+    l->value->n = (uint8_t)nla_memcpy(l->value->bytes, at, sizeof(l->value->bytes));
+    l->found = true;
     return NL_STOP;
 }
 
-static bool put_key(struct nl_msg *m, struct str key)
+static bool put_data(struct nl_msg *m, int type, const struct element_data *d)
+{
+    struct nlattr *data = nla_nest_start(m, type);
+    return data && nla_put(m, NFTA_DATA_VALUE, d->n, d->bytes) == 0 && nla_nest_end(m, data) == 0;
+}
+
+static bool put_element(struct nl_msg *m, const struct element *e, bool with_value)
 {
     struct nlattr *list = nla_nest_start(m, NFTA_SET_ELEM_LIST_ELEMENTS);
     struct nlattr *element = nla_nest_start(m, NFTA_LIST_ELEM);
-    struct nlattr *data = nla_nest_start(m, NFTA_SET_ELEM_KEY);
-    return list && element && data && nla_put(m, NFTA_DATA_VALUE, (int)key.n, key.p) == 0 &&
-           nla_nest_end(m, data) == 0 && nla_nest_end(m, element) == 0 &&
-           nla_nest_end(m, list) == 0;
+    return list && element && put_data(m, NFTA_SET_ELEM_KEY, &e->key) &&
+           (!with_value || put_data(m, NFTA_SET_ELEM_DATA, &e->value)) &&
+           nla_nest_end(m, element) == 0 && nla_nest_end(m, list) == 0;
 }
 
-bool nft_lookup(struct nft *n, const char *table, const char *map, struct str key, void *ret_value,
-                size_t size)
+static struct nl_msg *element_request_new(int type, const char *table, const struct element *e)
 {
-    struct lookup l = {.value = ret_value, .size = size};
-    struct nl_msg *m = request_new(NFT_MSG_GETSETELEM, NFPROTO_INET);
+    struct nl_msg *m = request_new(type, e->in_bridge_table ? NFPROTO_BRIDGE : NFPROTO_INET);
     if (m && nla_put_string(m, NFTA_SET_ELEM_LIST_TABLE, table) == 0 &&
-        nla_put_string(m, NFTA_SET_ELEM_LIST_SET, map) == 0 && put_key(m, key))
+        nla_put_string(m, NFTA_SET_ELEM_LIST_SET, e->set) == 0 &&
+        put_element(m, e, type == NFT_MSG_NEWSETELEM && e->value.n))
+        return m;
+    nlmsg_free(m);
+    return NULL;
+}
+
+bool nft_lookup(struct nft *n, const char *table, struct element *e)
+{
+    struct lookup l = {.value = &e->value};
+    struct nl_msg *m = element_request_new(NFT_MSG_GETSETELEM, table, e);
+    if (m)
         request_run(n, m, on_element, &l);
     nlmsg_free(m);
     return l.found;
@@ -189,6 +204,78 @@ void nft_forget(struct nft *n)
     n->state++;
 }
 
+/* ---- transactions of elements ---- */
+
+/* Takes over the message, which may be NULL. */
+static void batch_add(struct buf *batch, struct nl_msg *m)
+{
+    if (m)
+        buf_add(batch, nlmsg_hdr(m), nlmsg_hdr(m)->nlmsg_len);
+    batch->failed |= !m;
+    nlmsg_free(m);
+}
+
+static void batch_add_boundary(struct buf *batch, uint16_t type)
+{
+    const struct nfgenmsg body = {.res_id = htons(NFNL_SUBSYS_NFTABLES)};
+    const struct nlmsghdr header = {NLMSG_LENGTH(sizeof(body)), type, NLM_F_REQUEST};
+    buf_add(batch, &header, sizeof(header));
+    buf_add(batch, &body, sizeof(body));
+}
+
+/* The update of a chain makes a transaction even if all elements exist. */
+static void batch_add_update(struct buf *batch, const char *table)
+{
+    struct nl_msg *m = request_new(NFT_MSG_NEWCHAIN, NFPROTO_INET);
+    batch->failed |= !m || nla_put_string(m, NFTA_CHAIN_TABLE, table) < 0 ||
+                     nla_put_string(m, NFTA_CHAIN_NAME, "mapped") < 0;
+    batch_add(batch, m);
+}
+
+/* The kernel has finished when send() returns, and responds only with errors. Returns the first. */
+static int batch_run(int fd, const struct buf *batch)
+{
+    enum { BUFFER_MIN = 1 << 16 };
+    const int size = (int)batch->n + BUFFER_MIN;
+    struct {
+        struct nlmsghdr header;
+        struct nlmsgerr body;
+    } response;
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof(size));
+    int r = send(fd, batch->p, batch->n, 0) < 0 ? -errno : 0;
+    for (ssize_t n;
+         (n = recv(fd, &response, sizeof(response), MSG_DONTWAIT)) >= 0 || errno == ENOBUFS;)
+        if (r == 0 && n == sizeof(response) && response.header.nlmsg_type == NLMSG_ERROR)
+            r = response.body.error;
+    return r == -EBUSY ? -EEXIST : r;
+}
+
+static int change_elements(struct nft *n, int type, const char *table, const struct elements *list)
+{
+    cleanup_buf struct buf batch = {.failed = list->failed};
+    if (!list->n && !list->failed)
+        return 0;
+    batch_add_boundary(&batch, NFNL_MSG_BATCH_BEGIN);
+    batch_add_update(&batch, table);
+    for (size_t i = 0; i < list->n; i++)
+        batch_add(&batch, element_request_new(type, table, &list->items[i]));
+    batch_add_boundary(&batch, NFNL_MSG_BATCH_END);
+    const int r = batch.failed ? -ENOMEM : batch_run(nl_socket_get_fd(n->sock), &batch);
+    compare(n, r == 0);
+    return r;
+}
+
+int nft_add_elements(struct nft *n, const char *table, const struct elements *list, struct err *err)
+{
+    const int r = change_elements(n, NFT_MSG_NEWSETELEM, table, list);
+    return r < 0 ? err_errno(err, r, "nftables: table %s", table) : 0;
+}
+
+int nft_delete_elements(struct nft *n, const char *table, const struct elements *list)
+{
+    return change_elements(n, NFT_MSG_DELSETELEM, table, list);
+}
+
 /* ---- commands ---- */
 
 /* "Error: Could not process rule: File exists", and where. */
@@ -213,18 +300,49 @@ int nft_run(struct nft *n, const char *commands, struct err *err)
     return err_set(err, code_of(text), "nftables: %.*s", (int)strcspn(text, "\n"), text);
 }
 
-int nft_run_with_handles(struct nft *n, const char *commands, struct err *err)
+static int run_with_flags(struct nft *n, const char *commands, unsigned more, struct err *err)
 {
     const unsigned flags = nft_ctx_output_get_flags(n->ctx);
-    nft_ctx_output_set_flags(n->ctx, flags | NFT_CTX_OUTPUT_HANDLE);
+    nft_ctx_output_set_flags(n->ctx, flags | more);
     const int r = nft_run(n, commands, err);
     nft_ctx_output_set_flags(n->ctx, flags);
     return r;
 }
 
+int nft_run_with_handles(struct nft *n, const char *commands, struct err *err)
+{
+    return run_with_flags(n, commands, NFT_CTX_OUTPUT_HANDLE, err);
+}
+
 const char *nft_output(const struct nft *n)
 {
     return nonull(nft_ctx_get_output_buffer(n->ctx));
+}
+
+/* Returns the part of a listing from the line that opens a block to the one that closes it. */
+static char *copy_block(struct arena *a, const char *text, const char *opening, const char *closing)
+{
+    const char *start = text && opening ? strstr(text, opening) : NULL;
+    const char *end = start ? strstr(start, closing) : NULL;
+    return end ? arena_strndup(a, start, (size_t)(end - start)) : NULL;
+}
+
+const char *nft_list_table(struct nft *n, struct str table, struct arena *a)
+{
+    char command[32];
+    const char *opening = arena_printf(a, "table " STR_FMT " {", STR_ARG(table));
+    if (!opening)
+        return NULL;
+    const char *family = opening + strlen("table ");
+    snprintf(command, sizeof(command), "list ruleset %.*s", (int)strcspn(family, " "), family);
+    if (run_with_flags(n, command, NFT_CTX_OUTPUT_HANDLE | NFT_CTX_OUTPUT_TERSE, NULL) < 0)
+        return NULL;
+    return copy_block(a, nft_output(n), opening, "\n}");
+}
+
+char *nft_find_chain(const char *table, struct str chain, struct arena *a)
+{
+    return copy_block(a, table, arena_printf(a, "\tchain " STR_FMT " {", STR_ARG(chain)), "\n\t}");
 }
 
 struct nft *nft_free(struct nft *n)

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The kernel's packet filter, by libnftables. */
 #pragma once
+#include "base/arena.h"
 #include "base/err.h"
 #include "base/str.h"
+#include "helper/elements.h"
 
 struct nft;
 
@@ -16,10 +18,20 @@ int nft_run(struct nft *n, const char *commands, struct err *err);
 int nft_run_with_handles(struct nft *n, const char *commands, struct err *err);
 /* What the last commands printed. */
 const char *nft_output(const struct nft *n);
-/* Reads the first `size` bytes of a key's value in a map of an inet table. The key is in the
- * kernel's encoding. Returns whether it was found. "get element" would read the whole map. */
-bool nft_lookup(struct nft *n, const char *table, const char *map, struct str key, void *ret_value,
-                size_t size);
+/* Returns the listing of a table such as "inet filter", with handles, or NULL. Use it, or "list
+ * chains", for the tables of others. In nftables 1.0.6, even "list tables" and "list chain" fetch
+ * the elements of all sets and start again at each change, so beside a blocklist they never end. */
+const char *nft_list_table(struct nft *n, struct str table, struct arena *a);
+/* Returns a copy of one chain in such a listing. It is NULL if the chain or the listing is missing.
+ */
+char *nft_find_chain(const char *table, struct str chain, struct arena *a);
+/* Returns whether the table has the element's key, and then fills in its value. */
+bool nft_lookup(struct nft *n, const char *table, struct element *e);
+/* These two make one transaction in a bridge's tables, and fail as nft_run() does. They use
+ * netlink, because the commands for elements fetch all sets too. */
+int nft_add_elements(struct nft *n, const char *table, const struct elements *list,
+                     struct err *err);
+int nft_delete_elements(struct nft *n, const char *table, const struct elements *list);
 /* Returns a number that changes when an inet table is created again, or 0 if it is missing. */
 uint64_t nft_table_handle(struct nft *n, const char *table);
 /* A number that differs once anybody else has changed anything, whatever we did since. Elements

@@ -75,7 +75,7 @@ static void remove_stray_tables(struct networks *n, struct arena *a)
 {
     static const char mark[] = "table inet nomad";
     const char *all =
-        nft_run(n->nft, "list tables", NULL) == 0 ? arena_strdup(a, nft_output(n->nft)) : NULL;
+        nft_run(n->nft, "list chains", NULL) == 0 ? arena_strdup(a, nft_output(n->nft)) : NULL;
     for (const char *p = nonull(all); (p = strstr(p, mark)); p += strlen(mark)) {
         const char *name = p + strlen("table inet ");
         const char *table = arena_strndup(a, name, strcspn(name, " \n"));

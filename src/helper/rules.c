@@ -211,56 +211,7 @@ void rules_print_dns(const struct helper_request *q, bool has_rivals, struct buf
     buf_addz(out, "}\n");
 }
 
-void rules_change_link(const char *verb, const char *table, const struct address *at,
-                       struct buf *out)
-{
-    const struct link_name link = link_name_of(at->ip);
-    if (!*at->ip6)
-        return;
-    buf_printf(out, "%s element bridge %s links { \"%s\" }\n", verb, table, link.z);
-    buf_printf(out, "%s element bridge %s addresses { %s . \"%s\" }\n", verb, table, at->ip6,
-               link.z);
-}
-
 /* ---- mapped ports ---- */
-
-/* Adds nothing if the port's address is of the other IP version. */
-static void add_port(const char *table, unsigned version, const struct helper_port *p,
-                     const char *ip, struct buf *out)
-{
-    bool one = !isempty(p->address);
-    if (one && version != (strchr(p->address, ':') ? 6 : 4))
-        return;
-    buf_printf(out, "add element inet %s %sports%u { ", table, one ? "address_" : "", version);
-    for (size_t i = 0; i < ARRAY_LEN(protocols); i++) {
-        buf_printf(out, "%s%s%s%s . %lld", i ? ", " : "", one ? p->address : "", one ? " . " : "",
-                   protocols[i], (long long)p->host);
-        buf_printf(out, " : %s . %lld", ip, (long long)p->inside);
-    }
-    buf_printf(out, " }\n");
-    if (!one && p->host == p->inside)
-        buf_printf(out, "add element inet %s senders%u { %s . udp . %lld }\n", table, version, ip,
-                   (long long)p->host);
-}
-
-/* The set and its elements are added first, because deleting a missing one is an error. */
-void rules_delete_senders(const char *table, unsigned version, const char *elements,
-                          struct buf *out)
-{
-    buf_printf(out, "add set inet %s " SENDERS, table, version, version);
-    buf_printf(out, "add element inet %s senders%u { %s }\n", table, version, elements);
-    buf_printf(out, "delete element inet %s senders%u { %s }\n", table, version, elements);
-}
-
-void rules_add_ports(const char *table, const struct helper_network *n, const struct address *at,
-                     struct buf *out)
-{
-    OBJS_FOR (const struct helper_port, p, n->ports) {
-        add_port(table, 4, p, at->ip, out);
-        if (*at->ip6)
-            add_port(table, 6, p, at->ip6, out);
-    }
-}
 
 /* "elements = { tcp . 80 : 172.26.64.2 . 8080,\n udp . 80 : ... }" */
 bool rules_next_element(const char **at, struct rules_element *ret)

@@ -29,19 +29,7 @@ void rules_print(const struct helper_bridge *b, const struct subnet *s,
  * tracking. */
 void rules_print_dns(const struct helper_request *q, bool has_rivals, struct buf *out);
 
-/* Ties an allocation's link to its IPv6 address, if it has one. `verb` is "add" or "delete". A link
- * is named after its address, so elements that are left behind do no harm. */
-void rules_change_link(const char *verb, const char *table, const struct address *at,
-                       struct buf *out);
-
 extern const char *const rules_maps[]; /* up to NULL */
-/* "add element ..." for the ports of an allocation with that address. */
-void rules_add_ports(const char *table, const struct helper_network *n, const struct address *at,
-                     struct buf *out);
-
-/* Withdraws the right to send from mapped UDP ports. `elements` is "ADDRESS . 17 . PORT, ...". */
-void rules_delete_senders(const char *table, unsigned version, const char *elements,
-                          struct buf *out);
 
 /* In nft's list of a map: where each element leads. */
 struct rules_element {

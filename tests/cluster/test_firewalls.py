@@ -8,7 +8,7 @@ import dockerd
 import packages
 import pytest
 from cluster import ROOT, wait_until
-from jobs import purge, said
+from jobs import job, purge, said
 from test_host_traffic import PURGE, gateway, matrix, run_bridged  # noqa: F401
 
 UFW = """
@@ -25,6 +25,20 @@ systemctl stop dockerd
 nft flush ruleset
 update-alternatives --set iptables /usr/sbin/iptables-legacy
 """
+RELOAD_AFTER_EACH_REPAIR = """
+for i in 1 2 3; do
+    $0-save | grep -v nomad | $0-restore
+    timeout 60 sh -c "until $0-save | grep -q 'o nomad'; do sleep 0.01; done"
+done
+"""
+BLOCKLIST = """
+flush ruleset
+table inet own {
+  set listed { type ipv4_addr; flags interval; elements = { %s } }
+  chain input { type filter hook input priority filter; ip saddr @listed drop; }
+}
+""" % ",".join(f"198.{18 + i // 32768}.{i // 128 % 256}.{i % 128 * 2}" for i in range(50000))
+CHANGES = "while sleep 0.02; do nft add chain inet own changing; done"
 FIREWALLD = """
 set -e
 ldconfig
@@ -116,6 +130,7 @@ def test_dockers_default_is_overruled_and_docker_user_is_not(gateway, backend): 
     wait_for_task(gateway, agent, ["10.1.0.2"], misses=["10.2.0.2"])
     gateway.run("sh", "-ec", f"{iptables} -F; {iptables} -A FORWARD -d 10.1.0.2 -j DROP")
     wait_for_task(gateway, agent, ["10.2.0.2"], misses=["10.1.0.2"])
+    gateway.run("sh", "-ec", RELOAD_AFTER_EACH_REPAIR, iptables)
     purge(agent, "app")
 
 
@@ -147,3 +162,18 @@ def test_the_manuals_rules_let_queries_and_connections_through(gateway):  # noqa
     python = ["env", f"PYTHONPATH={ROOT}/tests/cluster", "python3", "-Bc", ACROSS_A_RELOAD]
     rules = "flush ruleset\n" + from_manual("keep_nat")
     assert gateway.run(*python, agent.netns, stdin=rules).stdout == "xxxx"
+
+
+def test_networks_come_back_and_start_beside_a_busy_firewall(gateway):  # noqa: F811
+    agent = run_bridged(gateway)
+    bridged = 'network {\n mode = "bridge"\n port "p" {}\n}'
+    gateway.start_unit("flushes", "sh", "-c", "while sleep 0.03; do nft flush ruleset; done")
+    agent.run_job(job("during", in_group=bridged, count=20))
+    wait_until(lambda: sum(a["ClientStatus"] != "pending" for a in agent.allocs("during")) >= 20)
+    gateway.run("systemctl", "stop", "flushes")
+    assert {alloc["ClientStatus"] for alloc in agent.allocs("during")} == {"running"}
+    gateway.start_unit("changes", "sh", "-c", CHANGES)
+    gateway.run("nft", "-f", "-", stdin=BLOCKLIST)
+    agent.run_job(job("after", in_group=bridged))
+    agent.wait_allocs("after")
+    wait_until(lambda: "7998" in gateway.run("nft", "list map inet nomad ports4").stdout)

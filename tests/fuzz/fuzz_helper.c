@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Any bytes as a request to nomad-helper: what it would act on is made of words that nft takes as
  * one each. The same bytes as nft's list of a map. */
+#include "helper/elements.h"
 #include "helper/rules.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -8,22 +9,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 /* A text that ended its command would begin another. */
 static void check_rules(const struct helper_request *q)
 {
-    cleanup_buf struct buf b = {0};
     struct subnet s;
     struct address at;
-    size_t lines = 0;
     if (q->bridge && subnet_parse(q->bridge->subnet, q->bridge->subnet6, &s, NULL) < 0)
         abort();
     for (size_t i = 0; q->bridge && i < q->networks.n; i++) {
         const struct helper_network *w = q->networks.items[i];
         subnet_choose(&s, &w->alloc, 0, &at);
-        rules_add_ports(rules_table_of(q->bridge->name).z, w, &at, &b);
-        lines += 2 * w->ports.n;
-    }
-    for (const char *p = b.p; p && (p = strchr(p, '\n')); p++)
-        if (lines-- == 0)
+        struct elements list = {0};
+        elements_add_ports(&list, &w->ports, &at);
+        free(list.items);
+        if (list.n > 6 * w->ports.n || list.failed) /* Each IP version has three at most. */
             abort();
-    if (b.p && strpbrk(b.p, ";\"#$\\"))
+    }
+    if (q->bridge && strpbrk(rules_table_of(q->bridge->name).z, ";\"#$\\\n"))
         abort();
 }
 

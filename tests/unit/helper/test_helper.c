@@ -72,26 +72,6 @@ static void a_subnet_that_cannot_serve_is_refused(void **state unused_arg)
 
 /* ---- rules ---- */
 
-static void a_port_is_an_element(void **state unused_arg)
-{
-    cleanup_buf struct buf b = {0};
-    struct helper_port all = {NULL, 8080, 80}, one = {"10.0.0.1", 8081, 80},
-                       six = {"2001:db8::1", 8082, 80};
-    void *ports[] = {&all, &one, &six};
-    const struct helper_network w = {.alloc = alloc, .ports = {ports, 3}};
-    rules_add_ports("nomad", &w, &(struct address){"172.26.64.2", "fd00::2"}, &b);
-    assert_string_equal(
-        b.p,
-        "add element inet nomad ports4 { tcp . 8080 : 172.26.64.2 . 80, udp . 8080 : 172.26.64.2 . "
-        "80 }\n"
-        "add element inet nomad ports6 { tcp . 8080 : fd00::2 . 80, udp . 8080 : fd00::2 . 80 }\n"
-        "add element inet nomad address_ports4 { 10.0.0.1 . tcp . 8081 : 172.26.64.2 . 80, "
-        "10.0.0.1 "
-        ". udp . 8081 : 172.26.64.2 . 80 }\n"
-        "add element inet nomad address_ports6 { 2001:db8::1 . tcp . 8082 : fd00::2 . 80, "
-        "2001:db8::1 . udp . 8082 : fd00::2 . 80 }\n");
-}
-
 static void elements_are_read_back(void **state unused_arg)
 {
     const char *at = "table inet nomad {\n\tmap ports4 {\n\t\ttype inet_proto . inet_service : "
@@ -239,7 +219,6 @@ int main(void)
         cmocka_unit_test(each_address_is_tried_once),
         cmocka_unit_test(both_addresses_belong_together),
         cmocka_unit_test(a_subnet_that_cannot_serve_is_refused),
-        cmocka_unit_test(a_port_is_an_element),
         cmocka_unit_test(source_ports_are_one_range),
         cmocka_unit_test(elements_are_read_back),
         cmocka_unit_test(forwarding_is_closed_only_where_we_opened_it),

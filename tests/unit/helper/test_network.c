@@ -464,6 +464,49 @@ static void a_listener_of_the_host_is_not_mapped_over(void **state unused_arg)
     }
 }
 
+static void ports_become_elements_and_lost_ones_are_removed(void **state unused_arg)
+{
+    struct helper_port all = {NULL, 8080, 8080}, one = {"10.0.0.1", 8081, 80},
+                       six = {"2001:db8::1", 8082, 80};
+    void *ports[] = {&all, &one, &six, &one};
+    struct helper_network w = {.alloc = {{1}}, .ports = {ports, ARRAY_LEN(ports)}};
+    for (int is_lost = 0; is_lost < 2; is_lost++) {
+        const struct helper_answer x = ask(HELPER_ADD, &bridge, &w);
+        const char *const rows[][3] = {
+            {"map inet nomad ports4", "tcp . 8080 : %s . 8080", x.address},
+            {"map inet nomad ports6", "udp . 8080 : %s . 8080", x.address6},
+            {"map inet nomad address_ports4", "10.0.0.1 . udp . 8081 : %s . 80", x.address},
+            {"map inet nomad address_ports6", "2001:db8::1 . tcp . 8082 : %s . 80", x.address6},
+            {"set inet nomad senders6", "%s . udp . 8080", x.address6},
+            {"set bridge nomad links", "%s", arena_strdup(a, link_name_of(x.address).z)}};
+        for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+            assert_int_equal(system(arena_printf(a, "nft list %s | grep -qwF '%s'", rows[i][0],
+                                                 arena_printf(a, rows[i][1], rows[i][2]))),
+                             0);
+        assert_int_equal(system("test $(nft list table inet nomad | grep -c ' . 808') = 10"), 0);
+        w.ports.n = is_lost ? 0 : w.ports.n;
+        ask(HELPER_REMOVE, &bridge, &w);
+        if (is_lost)
+            ask(HELPER_LIST, &bridge, NULL);
+        assert_int_not_equal(system("nft list ruleset | grep -q ' . 808\\|\"nmd'"), 0);
+    }
+}
+
+static void thousands_of_ports_are_taken_over(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80), *two = network(2, 20080, 80);
+    for (int port = 21000; port < 24000; port++)
+        assert_int_equal(objs_add(a, &one->ports, network(1, port, 80)->ports.items[0]), 0);
+    two->ports = one->ports;
+    assert_int_equal(ask(HELPER_ADD, &bridge, one).error, 0);
+    assert_int_equal(ask(HELPER_ADD, &bridge, two).error, 0);
+    const pid_t server = serve(two, 80, 'y');
+    assert_int_equal(call(NULL, "127.0.0.1", 23999), 'y');
+    end(server);
+    ask(HELPER_REMOVE, &bridge, one);
+    ask(HELPER_REMOVE, &bridge, two);
+}
+
 static void a_withdrawn_port_is_unmapped(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
@@ -552,6 +595,8 @@ int main(void)
         cmocka_unit_test(no_allocation_reaches_the_loopback_of_the_host),
         cmocka_unit_test(a_listener_of_the_host_is_not_mapped_over),
         cmocka_unit_test(a_withdrawn_port_is_unmapped),
+        cmocka_unit_test(ports_become_elements_and_lost_ones_are_removed),
+        cmocka_unit_test(thousands_of_ports_are_taken_over),
         cmocka_unit_test(a_machine_is_left_as_it_was),
         cmocka_unit_test(a_subnet_that_the_host_routes_elsewhere_is_reported),
         cmocka_unit_test(without_a_bridge_there_is_a_loopback),
