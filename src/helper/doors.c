@@ -108,17 +108,27 @@ static bool is_handled(const struct search *s, const struct filter_chain *c)
             str_eqz(c->name, iptables_chains[c->hook]))
             return true;
     return str_eqz(c->table, "ip nomad_dns") || str_eqz(c->table, "inet nomad") ||
-           str_has_prefix(c->table, FIREWALLD_TABLE);
+           str_has_prefix(c->table, "inet nomad-") || str_has_prefix(c->table, FIREWALLD_TABLE);
 }
 
+/* If one listing takes too long, so would the next, and no warning is worth delaying a repair. */
 static void report_other_chains(const struct search *s)
 {
+    cleanup_arena struct arena *a = arena_new(0);
+    struct str listed = {0};
+    const char *table = NULL;
     cleanup_free char *all =
         nft_run(s->nft, "list chains", NULL) == 0 ? strdup(nft_output(s->nft)) : NULL;
-    for (struct filter_chain c = {.rest = str_of(nonull(all))}; filter_chain_next(&c);) {
+    for (struct filter_chain c = {.rest = str_of(nonull(all))}; a && filter_chain_next(&c);) {
         const bool sees_ipv4 = str_has_prefix(c.table, "ip ") || str_has_prefix(c.table, "inet ");
-        if (is_needed(s, c.hook, sees_ipv4) && !is_handled(s, &c) &&
-            filter_chain_drops(s->nft, &c, s->bridge))
+        if (!is_needed(s, c.hook, sees_ipv4) || is_handled(s, &c))
+            continue;
+        if (!str_eq(listed, c.table))
+            table = nft_list_table(c.table, NFT_LISTING_BY_FAMILY, a);
+        if (!table)
+            return;
+        listed = c.table;
+        if (filter_chain_drops(table, &c, s->bridge))
             report_chain(s, c.hook, c.name,
                          arena_printf(s->a, "nftables' table \"" STR_FMT "\"", STR_ARG(c.table)));
     }

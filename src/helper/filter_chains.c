@@ -109,15 +109,13 @@ static bool walk_chain(struct walk *w, struct filter_chain c, unsigned jumps)
     return has_drop_policy;
 }
 
-bool filter_chain_drops(struct nft *n, const struct filter_chain *c,
+bool filter_chain_drops(const char *table, const struct filter_chain *c,
                         const struct helper_bridge *bridge)
 {
     cleanup_arena struct arena *a = arena_new(0);
     if (!a)
         return false;
-    struct walk w = {.table = nft_list_table(n, c->table, a),
-                     .bridge = bridge,
-                     .a = a,
-                     .passes_to = c->hook == FILTER_INPUT};
+    struct walk w = {
+        .table = table, .bridge = bridge, .a = a, .passes_to = c->hook == FILTER_INPUT};
     return walk_chain(&w, *c, JUMPS_MAX) && !(w.passes_from && w.passes_to);
 }

@@ -3,7 +3,7 @@
  * estimate that serves only for warnings. */
 #pragma once
 #include "helper/filter_rules.h"
-#include "helper/nft.h"
+#include "helper/nft_listing.h"
 
 struct filter_chain {
     struct str rest;        /* The caller sets this to the output of "list chains". */
@@ -14,6 +14,7 @@ struct filter_chain {
 /* Moves to the next chain that filters at one of the hooks. Returns false at the end. */
 bool filter_chain_next(struct filter_chain *c);
 /* Returns whether the chain's policy, or a rule without a condition, drops packets before
- * the administrator has let any of the bridge pass, in each direction that the hook has. */
-bool filter_chain_drops(struct nft *n, const struct filter_chain *c,
+ * the administrator has let any of the bridge pass, in each direction that the hook has.
+ * `table` is the listing of the chain's table. */
+bool filter_chain_drops(const char *table, const struct filter_chain *c,
                         const struct helper_bridge *bridge);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/buf.h"
+#include "helper/nft_listing.h"
 
 /* The zones end with a rejection, so these rules stand first. firewalld accepts the packets of
  * mapped ports and of established connections itself, so none is needed for packets to the bridge.
@@ -17,11 +18,16 @@ static const struct opening {
     {"filter_INPUT", {"tcp dport 53 ", "udp dport 53 "}},
 };
 
-/* Returns NULL if firewalld has no table. */
-static const char *list_table(struct nft *n, struct arena *a)
+static bool has_table(struct nft *n)
 {
-    return a && nft_table_handle(n, "firewalld") ? nft_list_table(n, str_of(FIREWALLD_TABLE), a)
-                                                 : NULL;
+    return nft_table_handle(n, "firewalld");
+}
+
+static const char *list_table(struct arena *a)
+{
+    const struct str name = str_of(FIREWALLD_TABLE);
+    const char *table = a ? nft_list_table(name, NFT_LISTING_BY_FAMILY, a) : NULL;
+    return table || !a ? table : nft_list_table(name, NFT_LISTING_BY_TABLE, a);
 }
 
 static bool has_interface(const char *rules, const char *bridge)
@@ -71,12 +77,17 @@ static void remove_rules(struct nft *n, const struct opening *o, const char *pre
         (void)nft_run(n, rules.p, NULL);
 }
 
+static void remove_all(struct nft *n, const char *table, const char *bridge, struct arena *a)
+{
+    for (size_t i = 0; table && i < ARRAY_LEN(openings); i++)
+        remove_rules(n, &openings[i], nft_find_chain(table, str_of(openings[i].chain), a), bridge);
+}
+
 void firewalld_close(struct nft *n, const char *bridge)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    const char *table = list_table(n, a);
-    for (size_t i = 0; table && i < ARRAY_LEN(openings); i++)
-        remove_rules(n, &openings[i], nft_find_chain(table, str_of(openings[i].chain), a), bridge);
+    if (has_table(n))
+        remove_all(n, list_table(a), bridge, a);
 }
 
 /* The chain that assigns interfaces to zones has the second name since version 2. */
@@ -92,13 +103,13 @@ static bool has_zone(const char *table, const struct helper_bridge *b, struct ar
 int firewalld_open(struct nft *n, const struct helper_bridge *b, struct err *err)
 {
     const char *bridge = b->name;
-    int r = 0;
-    cleanup_arena struct arena *a = arena_new(0);
-    const char *table = list_table(n, a);
-    if (!table)
+    if (!has_table(n))
         return 0;
-    if (has_zone(table, b, a)) {
-        firewalld_close(n, bridge);
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *table = list_table(a);
+    int r = table ? 0 : -ETIME;
+    if (table && has_zone(table, b, a)) {
+        remove_all(n, table, bridge, a);
         return 0;
     }
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(openings); i++)

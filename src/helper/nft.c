@@ -10,7 +10,6 @@
 #include <netlink/msg.h>
 #include <netlink/netlink.h>
 #include <nftables/libnftables.h>
-#include <stdio.h>
 
 #include "base/clock.h"
 #include "base/str.h"
@@ -300,49 +299,18 @@ int nft_run(struct nft *n, const char *commands, struct err *err)
     return err_set(err, code_of(text), "nftables: %.*s", (int)strcspn(text, "\n"), text);
 }
 
-static int run_with_flags(struct nft *n, const char *commands, unsigned more, struct err *err)
+int nft_run_with_handles(struct nft *n, const char *commands, struct err *err)
 {
     const unsigned flags = nft_ctx_output_get_flags(n->ctx);
-    nft_ctx_output_set_flags(n->ctx, flags | more);
+    nft_ctx_output_set_flags(n->ctx, flags | NFT_CTX_OUTPUT_HANDLE);
     const int r = nft_run(n, commands, err);
     nft_ctx_output_set_flags(n->ctx, flags);
     return r;
 }
 
-int nft_run_with_handles(struct nft *n, const char *commands, struct err *err)
-{
-    return run_with_flags(n, commands, NFT_CTX_OUTPUT_HANDLE, err);
-}
-
 const char *nft_output(const struct nft *n)
 {
     return nonull(nft_ctx_get_output_buffer(n->ctx));
-}
-
-/* Returns the part of a listing from the line that opens a block to the one that closes it. */
-static char *copy_block(struct arena *a, const char *text, const char *opening, const char *closing)
-{
-    const char *start = text && opening ? strstr(text, opening) : NULL;
-    const char *end = start ? strstr(start, closing) : NULL;
-    return end ? arena_strndup(a, start, (size_t)(end - start)) : NULL;
-}
-
-const char *nft_list_table(struct nft *n, struct str table, struct arena *a)
-{
-    char command[32];
-    const char *opening = arena_printf(a, "table " STR_FMT " {", STR_ARG(table));
-    if (!opening)
-        return NULL;
-    const char *family = opening + strlen("table ");
-    snprintf(command, sizeof(command), "list ruleset %.*s", (int)strcspn(family, " "), family);
-    if (run_with_flags(n, command, NFT_CTX_OUTPUT_HANDLE | NFT_CTX_OUTPUT_TERSE, NULL) < 0)
-        return NULL;
-    return copy_block(a, nft_output(n), opening, "\n}");
-}
-
-char *nft_find_chain(const char *table, struct str chain, struct arena *a)
-{
-    return copy_block(a, table, arena_printf(a, "\tchain " STR_FMT " {", STR_ARG(chain)), "\n\t}");
 }
 
 struct nft *nft_free(struct nft *n)

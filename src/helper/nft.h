@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The kernel's packet filter, by libnftables. */
 #pragma once
-#include "base/arena.h"
 #include "base/err.h"
 #include "base/str.h"
 #include "helper/elements.h"
@@ -18,17 +17,10 @@ int nft_run(struct nft *n, const char *commands, struct err *err);
 int nft_run_with_handles(struct nft *n, const char *commands, struct err *err);
 /* What the last commands printed. */
 const char *nft_output(const struct nft *n);
-/* Returns the listing of a table such as "inet filter", with handles, or NULL. Use it, or "list
- * chains", for the tables of others. In nftables 1.0.6, even "list tables" and "list chain" fetch
- * the elements of all sets and start again at each change, so beside a blocklist they never end. */
-const char *nft_list_table(struct nft *n, struct str table, struct arena *a);
-/* Returns a copy of one chain in such a listing. It is NULL if the chain or the listing is missing.
- */
-char *nft_find_chain(const char *table, struct str chain, struct arena *a);
 /* Returns whether the table has the element's key, and then fills in its value. */
 bool nft_lookup(struct nft *n, const char *table, struct element *e);
 /* These two make one transaction in a bridge's tables, and fail as nft_run() does. They use
- * netlink, because the commands for elements fetch all sets too. */
+ * netlink, because the commands for elements fetch all sets (nft_listing.h). */
 int nft_add_elements(struct nft *n, const char *table, const struct elements *list,
                      struct err *err);
 int nft_delete_elements(struct nft *n, const char *table, const struct elements *list);

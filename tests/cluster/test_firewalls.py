@@ -33,8 +33,9 @@ done
 """
 BLOCKLIST = """
 flush ruleset
+define addresses = { %s }
 table inet own {
-  set listed { type ipv4_addr; flags interval; elements = { %s } }
+  set listed { type ipv4_addr; flags interval; elements = $addresses }
   chain input { type filter hook input priority filter; ip saddr @listed drop; }
 }
 """ % ",".join(f"198.{18 + i // 32768}.{i // 128 % 256}.{i % 128 * 2}" for i in range(50000))
@@ -173,7 +174,8 @@ def test_networks_come_back_and_start_beside_a_busy_firewall(gateway):  # noqa: 
     gateway.run("systemctl", "stop", "flushes")
     assert {alloc["ClientStatus"] for alloc in agent.allocs("during")} == {"running"}
     gateway.start_unit("changes", "sh", "-c", CHANGES)
-    gateway.run("nft", "-f", "-", stdin=BLOCKLIST)
-    agent.run_job(job("after", in_group=bridged))
-    agent.wait_allocs("after")
-    wait_until(lambda: "7998" in gateway.run("nft", "list map inet nomad ports4").stdout)
+    for name, match in ("named", "@listed"), ("anonymous", "$addresses"):
+        gateway.run("nft", "-f", "-", stdin=BLOCKLIST.replace("@listed", match))
+        agent.run_job(job(name, in_group=bridged))
+        agent.wait_allocs(name)
+        wait_until(lambda: "7998" in gateway.run("nft", "list map inet nomad ports4").stdout)
