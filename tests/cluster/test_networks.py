@@ -384,6 +384,9 @@ def test_nothing_leaks_when_the_helper_dies_all_the_time(pair):
     agent.wait_allocs("one", "complete")
     wait_until(lambda: not left(host), what="no network")
     before, deaths, end = count_links(host), [], threading.Event()
+    # With its restart delay, the helper would be down at most kills instead of at work.
+    host.write("/run/systemd/system/nomad-helper.service.d/test.conf", "[Service]\nRestartSec=0\n")
+    host.run("systemctl", "daemon-reload")
 
     def kill():
         argv = ["systemctl", "kill", "--signal=KILL", "nomad-helper.service"]
