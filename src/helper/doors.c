@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/log.h"
 #include "helper/filter_chains.h"
 #include "helper/firewalld.h"
 #include "helper/iptables.h"
@@ -111,7 +112,7 @@ static bool is_handled(const struct search *s, const struct filter_chain *c)
            str_has_prefix(c->table, "inet nomad-") || str_has_prefix(c->table, FIREWALLD_TABLE);
 }
 
-/* If one listing takes too long, so would the next, and no warning is worth delaying a repair. */
+/* If one listing takes too long, so may the next, and no warning is worth delaying a repair. */
 static void report_other_chains(const struct search *s)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -125,8 +126,14 @@ static void report_other_chains(const struct search *s)
             continue;
         if (!str_eq(listed, c.table))
             table = nft_list_table(c.table, NFT_LISTING_BY_FAMILY, a);
-        if (!table)
+        if (!table) {
+            log_info("helper",
+                     "cannot read table \"" STR_FMT
+                     "\" in time, so it and those after it are not checked for rules that drop "
+                     "packets of allocations",
+                     STR_ARG(c.table));
             return;
+        }
         listed = c.table;
         if (filter_chain_drops(table, &c, s->bridge))
             report_chain(s, c.hook, c.name,

@@ -107,8 +107,14 @@ int firewalld_open(struct nft *n, const struct helper_bridge *b, struct err *err
         return 0;
     cleanup_arena struct arena *a = arena_new(0);
     const char *table = list_table(a);
-    int r = table ? 0 : -ETIME;
-    if (table && has_zone(table, b, a)) {
+    int r = 0;
+    if (!table && has_table(n))
+        return err_set(
+            err, -ETIME,
+            "the rules of firewalld are too large or change too often to be read, so those for "
+            "interface %s may be missing, or may overrule its zone until firewalld is reloaded",
+            bridge);
+    if (has_zone(table, b, a)) {
         remove_all(n, table, bridge, a);
         return 0;
     }
