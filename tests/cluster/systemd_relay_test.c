@@ -230,7 +230,8 @@ static void last_words_survive_task_relay_and_agent(struct rig *rig)
     CHECK(count_lines("fresh.stdout", 0).lines == 0, "somebody wrote it");
     CHECK(count_lines("known.stdout", 0).lines == 1, "somebody wrote it");
 
-    CHECK(umount(rig->relay) == 0, "umount: %s", strerror(errno));
+    /* systemd may be running the broken program at this moment. */
+    CHECK(umount2(rig->relay, MNT_DETACH) == 0, "umount: %s", strerror(errno));
     wait_drained("known.stdout");
     wait_drained("fresh.stdout");
     struct count c = count_lines("known.stdout", 0), d = count_lines("fresh.stdout", 0);
