@@ -144,13 +144,13 @@ int forwarding_plan(const char *dir, bool six, struct arena *a, struct rules_clo
 {
     const bool by_interface = six && has_interface_setting(ipv6);
     struct objs bridges = {0};
-    *ret = (struct rules_closure){0};
+    *ret = (struct rules_closure){.had_ip_forward = is_globally_on(ipv4)};
     if (desired_bridges(dir, a, &bridges) < 0)
         return -ENOMEM;
     OBJS_FOR (const struct helper_bridge, b, bridges)
         if (strs_add(a, &ret->bridges, b->name) < 0)
             return -ENOMEM;
-    if (!is_globally_on(ipv4))
+    if (!ret->had_ip_forward)
         desired_remove(dir, OLD_MARK);
     int r = plan_interfaces(dir, ipv4, &ret->bridges, a, &ret->interfaces[0], err);
     if (r == 0)
@@ -163,13 +163,27 @@ int forwarding_plan(const char *dir, bool six, struct arena *a, struct rules_clo
     return r;
 }
 
+/* Somebody may have turned an interface on since the plan, or may turn on the global setting
+ * between our read and our write. If our value replaced theirs, their packets would be dropped for
+ * good. */
+static void enable_interfaces(const struct rules_closure *plan)
+{
+    for (size_t k = 0; k < RULES_FAMILIES; k++)
+        for (size_t i = 0; i < plan->interfaces[k].n; i++) {
+            const struct family *f = &families[k];
+            const char *name = plan->interfaces[k].items[i];
+            if (get(f, name, f->interface_setting) != '0')
+                continue;
+            (void)set(f, name, f->interface_setting, f->own_value, NULL);
+            if (f == ipv4 && !plan->had_ip_forward && is_globally_on(f))
+                (void)set(f, name, f->interface_setting, '1', NULL);
+        }
+}
+
 int forwarding_enable(const struct rules_closure *plan, const char *bridge, bool six,
                       struct err *err)
 {
-    for (size_t k = 0; k < RULES_FAMILIES; k++)
-        for (size_t i = 0; i < plan->interfaces[k].n; i++) /* It may be gone by now. */
-            (void)set(&families[k], plan->interfaces[k].items[i], families[k].interface_setting,
-                      families[k].own_value, NULL);
+    enable_interfaces(plan);
     const int r = set(ipv4, bridge, ipv4->interface_setting, '1', err);
     if (r < 0 || !six || is_globally_on(ipv6))
         return r;

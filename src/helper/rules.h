@@ -18,6 +18,7 @@ struct rules_closure {
     struct strs bridges; /* The packets of all our bridges pass. */
     struct strs interfaces[RULES_FAMILIES];
     bool is_global[RULES_FAMILIES]; /* It has been turned on for the whole machine. */
+    bool had_ip_forward;            /* That setting was on before the interfaces were examined. */
 };
 
 /* The whole table in one transaction. What its maps hold stays. */

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "helper/forwarding.h"
 #include "helper/links.h"
 #include "helper/network.h"
 #include "helper/nft.h"
@@ -551,6 +552,23 @@ static void a_subnet_that_the_host_routes_elsewhere_is_reported(void **state unu
     assert_int_equal(system("ip link delete vpn"), 0);
 }
 
+/* dockerd and CNI plugins do this at boot, while the helper applies its rules. */
+static void forwarding_that_others_turn_on_during_a_repair_is_theirs(void **state unused_arg)
+{
+    static const char *const settings[] = {"conf/lan/forwarding", "ip_forward"};
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        struct rules_closure plan;
+        assert_int_equal(system("ip link add lan type bridge"), 0);
+        assert_int_equal(forwarding_plan(DIR_OF_RUN "/netns", false, a, &plan, NULL), 0);
+        assert_true(strs_has(&plan.interfaces[0], "lan"));
+        assert_int_equal(system(arena_printf(a, "echo 1 >/proc/sys/net/ipv4/%s", settings[i])), 0);
+        assert_int_equal(forwarding_enable(&plan, "nomad", false, NULL), 0);
+        assert_int_equal(forwarding_plan(DIR_OF_RUN "/netns", false, a, &plan, NULL), 0);
+        assert_int_equal(system("ip link delete lan && echo 0 >/proc/sys/net/ipv4/ip_forward"), 0);
+        assert_false(strs_has(&plan.interfaces[0], "lan"));
+    }
+}
+
 static void without_a_bridge_there_is_a_loopback(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
@@ -600,6 +618,7 @@ int main(void)
         cmocka_unit_test(a_machine_is_left_as_it_was),
         cmocka_unit_test(a_subnet_that_the_host_routes_elsewhere_is_reported),
         cmocka_unit_test(without_a_bridge_there_is_a_loopback),
+        cmocka_unit_test(forwarding_that_others_turn_on_during_a_repair_is_theirs),
     };
     if (unshare(CLONE_NEWNET | CLONE_NEWNS) < 0 ||
         mount(NULL, "/", NULL, MS_PRIVATE | MS_REC, NULL) < 0 ||
