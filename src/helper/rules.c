@@ -4,9 +4,6 @@
 #include <stdio.h>
 
 static const char *const protocols[] = {"tcp", "udp"};
-/* The sets senders4 and senders6 hold the UDP ports that have the same number inside and on all
- * addresses of the node. Their owners may send from them. */
-#define SENDERS "senders%u { type ipv%u_addr . inet_proto . inet_service; }\n"
 #define TO_DNS "meta l4proto { 6, 17 } th dport 53"
 #define ROUTABLE_SOURCE "ip6 saddr != { ::, fe80::/10 }"
 const char *const rules_maps[] = {"ports4", "ports6", "address_ports4", "address_ports6", NULL};
@@ -21,6 +18,8 @@ struct rules_table rules_table_of(const char *bridge)
 
 /* ---- the table ---- */
 
+/* The sets senders4 and senders6 hold the UDP ports that have the same number inside and on all
+ * addresses of the node. Their owners may send from them. */
 static void add_maps(struct buf *out)
 {
     static const char inside[] = "inet_proto . inet_service";
@@ -29,7 +28,7 @@ static void add_maps(struct buf *out)
         buf_printf(out,
                    "map address_ports%u { type ipv%u_addr . %s : ipv%u_addr . inet_service; }\n", v,
                    v, inside, v);
-        buf_printf(out, "set " SENDERS, v, v);
+        buf_printf(out, "set senders%u { type ipv%u_addr . %s; }\n", v, v, inside);
     }
 }
 

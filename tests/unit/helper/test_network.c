@@ -318,7 +318,7 @@ static void who_may_drop_packets_is_named(void **state unused_arg)
     run_nft("delete table ip filter");
 }
 
-/* Returns the only obstacle that a new network is told of, or "". */
+/* Returns the only obstacle that the helper reports for a new network, or "". */
 static const char *find_obstacle(void)
 {
     struct helper_network *one = network(1, 20080, 80);
