@@ -222,27 +222,82 @@ const char *nearest_name(struct str word, const char *const *names, size_t n_nam
     return found;
 }
 
+/* Removes the first character if it is this one, in either case. */
+static bool take_letter(struct str *s, char letter)
+{
+    if (!s->n || !same_letter(*s->p, letter))
+        return false;
+    *s = str_n(s->p + 1, s->n - 1);
+    return true;
+}
+
+static struct str take_digits(struct str *s)
+{
+    struct str digits = str_n(s->p, 0);
+    for (; s->n && isdigit((unsigned char)*s->p); digits.n++)
+        *s = str_n(s->p + 1, s->n - 1);
+    return digits;
+}
+
+/* Returns the bytes in a unit such as "G", "GB", "Gi" or "GiB", or 0 for any other text. */
+static uint64_t size_unit(struct str unit)
+{
+    static const char prefixes[] = "kmgtpe";
+    size_t power = 0;
+    uint64_t factor = 1;
+    while (take_letter(&unit, ' '))
+        continue;
+    while (unit.n && unit.p[unit.n - 1] == ' ')
+        unit.n--;
+    for (size_t i = 0; prefixes[i] && !power; i++)
+        power = take_letter(&unit, prefixes[i]) ? i + 1 : 0;
+    const bool binary = power && take_letter(&unit, 'i');
+    take_letter(&unit, 'b');
+    for (size_t i = 0; i < power; i++)
+        factor *= binary ? 1024 : 1000;
+    return unit.n ? 0 : factor;
+}
+
+/* A comma must separate thousands, so that "1,5GB" is not read as 15 GB. */
+static int take_whole_number(struct str *s, uint64_t *ret)
+{
+    uint64_t n = 0, group = 0;
+    int r = parse_u64(take_digits(s), &n);
+    while (r == 0 && take_letter(s, ',')) {
+        const struct str digits = take_digits(s);
+        if (!n || digits.n != 3 || parse_u64(digits, &group) < 0)
+            return -EINVAL;
+        if (n > INT64_MAX / 1000)
+            return -ERANGE;
+        n = n * 1000 + group;
+    }
+    if (r == 0)
+        *ret = n;
+    return r;
+}
+
 int parse_size(struct str s, int64_t *ret)
 {
-    static const char letters[] = "kmgtp";
-    uint64_t n;
-    int64_t factor = 1;
-    size_t digits = 0;
-    while (digits < s.n && isdigit((unsigned char)s.p[digits]))
-        digits++;
-    struct str unit = str_n(s.p + digits, s.n - digits);
-    while (unit.n && unit.p[0] == ' ')
-        unit.p++, unit.n--;
-    const char *letter = unit.n ? strchr(letters, tolower((unsigned char)unit.p[0])) : NULL;
-    bool binary = unit.n == 3 && letter && tolower((unsigned char)unit.p[1]) == 'i';
-    bool bytes = unit.n > 0 && tolower((unsigned char)unit.p[unit.n - 1]) == 'b';
-    if (unit.n &&
-        !(letter ? (bytes && (unit.n == 2 || binary)) || unit.n == 1 : bytes && unit.n == 1))
+    uint64_t whole = 0, part = 0;
+    int64_t bytes;
+    const bool has_whole = !str_has_prefix(s, ".");
+    int r = has_whole ? take_whole_number(&s, &whole) : 0;
+    if (r < 0)
+        return r;
+    const struct str fraction = take_letter(&s, '.') ? take_digits(&s) : str_of("");
+    const uint64_t factor = size_unit(s);
+    if (!factor || (!has_whole && !fraction.n))
         return -EINVAL;
-    int r = parse_u64(str_n(s.p, digits), &n);
-    for (const char *p = letters; letter && p <= letter; p++)
-        factor *= binary ? 1024 : 1000;
-    if (r == 0 && (n > INT64_MAX || __builtin_mul_overflow((int64_t)n, factor, ret)))
-        r = -ERANGE;
-    return r;
+    bool has_fraction = false;
+    for (size_t i = fraction.n; i > 0; i--) {
+        part = (part + (uint64_t)(fraction.p[i - 1] - '0') * factor) / 10;
+        has_fraction |= fraction.p[i - 1] != '0';
+    }
+    if (__builtin_mul_overflow(whole, factor, &bytes) ||
+        __builtin_add_overflow(bytes, part, &bytes))
+        return -ERANGE;
+    if (!bytes && has_fraction) /* Rounding it down to 0 would turn a limit off. */
+        return -EINVAL;
+    *ret = bytes;
+    return 0;
 }

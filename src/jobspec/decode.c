@@ -138,23 +138,28 @@ static int put_enum(struct decode *d, const struct field *f, const struct hcl_at
                      STR_ARG(at->name), STR_ARG(v.s), nonull(all.p));
 }
 
+static int put_bytes(struct decode *d, const struct hcl_attr *at, struct val v, int64_t *ret)
+{
+    int r = parse_size(v.s, ret);
+    return r < 0 ? hcl_error(d->err, hcl_expr_range(at->expr), "%.*s: \"%.*s\" is %s",
+                             STR_ARG(at->name), STR_ARG(v.s),
+                             r == -ERANGE ? "too large" : "not a size such as \"100 GiB\"")
+                 : 0;
+}
+
 /* "100 GiB"; without a unit it is a number of MB. */
 static int put_megabytes(struct decode *d, const struct hcl_attr *at, struct val v, int64_t *ret)
 {
     int64_t bytes;
     if (!v.s.n || strchr("-0123456789", v.s.p[v.s.n - 1]))
         return put_int(d, at, v, ret);
-    if (parse_size(v.s, &bytes) < 0)
-        return wants(d, at, "a size such as \"100 GiB\"", v);
+    int r = put_bytes(d, at, v, &bytes);
+    if (r < 0)
+        return r;
     if (bytes >> 20 == 0)
         return wants(d, at, "at least 1 MiB", v);
     *ret = bytes >> 20;
     return 0;
-}
-
-static int put_bytes(struct decode *d, const struct hcl_attr *at, struct val v, int64_t *ret)
-{
-    return parse_size(v.s, ret) < 0 ? wants(d, at, "a size such as \"100 GiB\"", v) : 0;
 }
 
 static int put_value(struct decode *d, const struct field *f, const struct hcl_attr *at,

@@ -233,9 +233,23 @@ static void sizes_are_read_and_written(void **state)
     static const struct {
         const char *text;
         int64_t n;
-    } good[] = {{"0", 0},       {"4096", 4096},    {"17B", 17},       {"100GB", 100000000000},
-                {"1 kb", 1000}, {"2MiB", 2 << 20}, {"3g", 3000000000}};
-    static const char *const bad[] = {"", "GB", "1XB", "1GBs", "-1", "1.5GB", "1iB", "9000000PB"};
+    } good[] = {{"0", 0},
+                {"4096", 4096},
+                {"17B", 17},
+                {"100GB", 100000000000},
+                {"1 kb", 1000},
+                {"2MiB", 2 << 20},
+                {"3g", 3000000000},
+                {"1.5GiB", 3 << 29},
+                {"10Gi", INT64_C(10) << 30},
+                {".5k", 500},
+                {"4.35 MB ", 4350000},
+                {"1,024 KiB", 1 << 20},
+                {"0.3Ki", 307},
+                {"7.5EiB", INT64_C(15) << 59},
+                {"9223372036854775807", INT64_MAX}};
+    static const char *const bad[] = {"",      "GB", "1XB", "1GBs", "-1",    "1,5GB", "0,500GB",
+                                      "1.2.3", ".",  "0.5", "8Ei",  "9.3EB", "1iB",   "9000000PB"};
     static const struct {
         uint64_t n;
         const char *text;
