@@ -205,31 +205,73 @@ static bool parse_marked(struct parser *p, struct pieces *t, bool *ret_done)
     return true;
 }
 
-static bool parse_unicode(struct parser *p, struct buf *b, unsigned n_digits)
+/* Reads an escape with a number: a backslash, a letter unless it is octal, and the digits. */
+static bool parse_code(struct parser *p, int base, unsigned n_digits, uint32_t *ret)
 {
+    const unsigned first = base == 8 ? 1 : 2;
     uint32_t c = 0;
-    struct hcl_range range = parser_range(p, p->pos, p->pos + 2 + n_digits);
     for (unsigned i = 0; i < n_digits; i++) {
-        char d = at(p, 2 + i);
+        char d = at(p, first + i);
         int v = d >= '0' && d <= '9'   ? d - '0'
                 : d >= 'a' && d <= 'f' ? d - 'a' + 10
                 : d >= 'A' && d <= 'F' ? d - 'A' + 10
                                        : -1;
-        if (v < 0)
-            return parser_fail(p, range, "\\%c needs %u hexadecimal digits", at(p, 1), n_digits);
-        c = c << 4 | (uint32_t)v;
+        if (v < 0 || v >= base)
+            return parser_fail(p, parser_range(p, p->pos, p->pos + first + n_digits),
+                               "\\%c needs %u %s digits", at(p, 1), n_digits,
+                               base == 8 ? "octal" : "hexadecimal");
+        c = c * (uint32_t)base + (uint32_t)v;
     }
-    if (!utf8_add(b, c))
-        return parser_fail(p, range, "there is no such character");
-    p->pos += 2 + n_digits;
+    p->pos += first + n_digits;
+    *ret = c;
     return true;
 }
 
+/* JSON writes a character beyond U+FFFF as a pair of UTF-16 surrogates. */
+static bool parse_unicode(struct parser *p, struct buf *b, unsigned n_digits)
+{
+    const uint32_t start = p->pos;
+    uint32_t c = 0, low = 0;
+    if (!parse_code(p, 16, n_digits, &c))
+        return false;
+    if (p->json && c >= 0xd800 && c < 0xdc00 && at(p, 0) == '\\' && at(p, 1) == 'u' &&
+        !parse_code(p, 16, 4, &low))
+        return false;
+    if (low >= 0xdc00 && low < 0xe000)
+        c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
+    if (!utf8_add(b, c))
+        return parser_fail(p, parser_range(p, start, p->pos), "there is no such character");
+    return true;
+}
+
+static bool at_byte_escape(struct parser *p)
+{
+    return p->hcl1 && at(p, 0) == '\\' && (at(p, 1) == 'x' || (at(p, 1) >= '0' && at(p, 1) <= '3'));
+}
+
+/* Reads a run of \xNN and \NNN, which together must form whole characters. */
+static bool parse_bytes(struct parser *p, struct buf *b)
+{
+    const uint32_t start = p->pos;
+    const size_t before = b->n;
+    do {
+        uint32_t c = 0;
+        if (!(at(p, 1) == 'x' ? parse_code(p, 16, 2, &c) : parse_code(p, 8, 3, &c)))
+            return false;
+        buf_addc(b, (char)c);
+    } while (at_byte_escape(p));
+    if (!b->failed && utf8_bad(str_n(b->p + before, b->n - before)) < b->n - before)
+        return parser_fail(p, parser_range(p, start, p->pos), "these bytes are not UTF-8");
+    return true;
+}
+
+/* HCL1 has the escapes of Go, which Nomad's `var get -out=hcl` prints. */
 static bool parse_escape(struct parser *p, struct buf *b)
 {
-    static const char from[] = "nrt\"\\", to[] = "\n\r\t\"\\";
+    static const char from[] = "nrt\"\\abfv/", to[] = "\n\r\t\"\\\a\b\f\v/";
+    const char *unknown = p->json ? "av" : p->hcl1 ? "/" : "abfv/";
     char c = at(p, 1);
-    const char *known = c ? strchr(from, c) : NULL;
+    const char *known = c && !strchr(unknown, c) ? strchr(from, c) : NULL;
     if (known) {
         buf_addc(b, to[known - from]);
         p->pos += 2;
@@ -237,6 +279,8 @@ static bool parse_escape(struct parser *p, struct buf *b)
     }
     if (c == 'u' || c == 'U')
         return parse_unicode(p, b, c == 'u' ? 4 : 8);
+    if (at_byte_escape(p))
+        return parse_bytes(p, b);
     return parser_fail(p, parser_range(p, p->pos, p->pos + 2),
                        "unknown escape sequence; known are \\n \\r \\t \\\" \\\\ \\uNNNN "
                        "\\UNNNNNNNN, and \\\\ is a backslash itself");
@@ -245,7 +289,7 @@ static bool parse_escape(struct parser *p, struct buf *b)
 static bool parse_quoted_char(struct parser *p, struct pieces *t, uint32_t open)
 {
     char c = at(p, 0);
-    bool done = false, marked = (c == '$' || c == '%') && !p->hcl1;
+    bool done = false, marked = (c == '$' || c == '%') && !p->hcl1 && !p->json;
     if (p->pos >= p->src->text.n || c == '\n')
         return parser_fail(p, parser_range(p, open, p->pos),
                            "this string is not closed on its line; a text of several lines is "

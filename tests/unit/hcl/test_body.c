@@ -24,6 +24,25 @@ static void blocks_have_types_labels_and_ranges(void **state)
     assert_null(hcl_body_attr(group->body, "m"));
 }
 
+static void json_strings_have_the_escapes_of_json_and_no_templates(void **state)
+{
+    static const char *const rows[][2] = {
+        {"\\/\\b\\f", "/\b\f"}, {"\\ud83d\\ude00", "😀"},  {"${a %{b} $${", "${a %{b} $${"},
+        {"\\ud83dx", NULL},     {"\\ud83d\\u0041", NULL}, {"\\ude00", NULL},
+        {"\\x41", NULL},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        cleanup_arena struct arena *a = arena_new(0);
+        const char *text = arena_printf(a, "{\"%s\": 1}", rows[i][0]);
+        struct hcl_body *body;
+        struct err err = {0};
+        int r = hcl_parse_json(a, "x.json", str_of(text), &body, &err);
+        assert_int_equal(r == 0, rows[i][1] != NULL);
+        if (r == 0)
+            assert_string_equal(body->attrs[0].name.p, rows[i][1]);
+    }
+}
+
 static void attributes_keep_the_order_of_the_source(void **state)
 {
     cleanup_run struct run run = run_load("b = 1\na = 2\nc = 3\n", NULL);
@@ -124,6 +143,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(blocks_have_types_labels_and_ranges),
+        cmocka_unit_test(json_strings_have_the_escapes_of_json_and_no_templates),
         cmocka_unit_test(attributes_keep_the_order_of_the_source),
         cmocka_unit_test(bodies_become_the_maps_drivers_expect),
         cmocka_unit_test(forms_of_hcl1_still_in_use_are_read),
