@@ -22,12 +22,20 @@ struct word {
     enum kind kind;
 };
 
+/* "$${" and "%%{" are plain text, so no closing brace has to follow. */
+static bool is_escaped_template(const char *p, const char *end)
+{
+    return end - p > 2 && (*p == '$' || *p == '%') && p[1] == *p && p[2] == '{';
+}
+
 const char *format_skip_quoted(const char *p, const char *end)
 {
     int depth = 0;
     for (p++; p < end; p++) {
         if (*p == '\\' && !depth)
             p++;
+        else if (!depth && is_escaped_template(p, end))
+            p += 2;
         else if ((*p == '$' || *p == '%') && p + 1 < end && p[1] == '{')
             depth++, p++;
         else if (*p == '{' && depth)
@@ -199,7 +207,7 @@ void format_template(struct str text, struct buf *out)
     for (const char *p = text.p, *end = p + text.n; p < end;) {
         bool opens = end - p > 1 && (*p == '$' || *p == '%') && p[1] == '{';
         const char *close = opens ? template_end(p, end) : end;
-        if (end - p > 2 && (*p == '$' || *p == '%') && p[1] == *p && p[2] == '{') {
+        if (is_escaped_template(p, end)) {
             buf_add(out, p, 3);
             p += 3;
         } else if (opens && close < end) {
