@@ -5,7 +5,7 @@ hcl_lib = static_library(
   'fn_crypto.c', 'fn_date.c', 'fn_encode.c', 'fn_file.c', 'fn_format.c', 'fn_number.c',
   'fn_regex.c', 'fn_set.c', 'fn_string.c', 'format.c', 'format_code.c', 'json.c', 'lex.c', 'names.c', 'number.c', 'object.c', 'ops.c',
   'parse.c', 'parse_expr.c', 'parse_template.c', 'site.c', 'source.c', 'type.c',
-  'variables.c', 'yaml.c', 'yaml_read.c',
+  'variables.c', 'write.c', 'yaml.c', 'yaml_read.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [base, pcre2, openssl, libyaml, libcrypt],

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Jobs in JSON: as the API has them, or as job files in the JSON form of HCL. That one is written
  * as a job file, whose reader then has the only word on what is in it. */
+#include <ctype.h>
 #include <errno.h>
 #include <jansson.h>
 #include <strings.h>
 
 #include "base/number.h"
+#include "hcl/write.h"
 #include "jobspec/jobspec.h"
 #include "model/json.h"
 
@@ -14,17 +16,10 @@ static void tree_free(json_t **j)
     json_decref(*j);
 }
 
-static void add_plain(struct buf *b, char c)
-{
-    if (c == '"' || c == '\\')
-        buf_printf(b, "\\%c", c);
-    else if (c == '\n')
-        buf_addz(b, "\\n");
-    else if ((unsigned char)c < 0x20)
-        buf_printf(b, "\\u%04x", (unsigned char)c);
-    else
-        buf_addc(b, c);
-}
+struct writer {
+    struct buf *out;
+    enum hcl_dialect dialect; /* Jobs are HCL2, and other specifications are HCL1. */
+};
 
 /* Behind the "}" of the ${…} or %{…} that starts at p; its texts may hold braces. */
 static const char *skip_template(const char *p)
@@ -44,65 +39,69 @@ static const char *skip_template(const char *p)
     return p;
 }
 
-/* A text is a template: what stands in ${…} is an expression as it is. */
-static void add_text(struct buf *b, const char *p)
+/* In HCL2 a string is a template, whose expressions in ${…} are copied without escapes. */
+static void add_text(const struct writer *w, const char *p)
 {
-    buf_addc(b, '"');
+    if (w->dialect == HCL_DIALECT_1) {
+        hcl_write_string(w->out, p, w->dialect);
+        return;
+    }
+    buf_addc(w->out, '"');
     while (*p) {
         bool opens = (*p == '$' || *p == '%') && p[1] == '{';
         if ((*p == '$' || *p == '%') && p[1] == *p && p[2] == '{') {
-            buf_add(b, p, 3);
+            buf_add(w->out, p, 3);
             p += 3;
         } else if (opens) {
             const char *end = skip_template(p);
-            buf_add(b, p, (size_t)(end - p));
+            buf_add(w->out, p, (size_t)(end - p));
             p = end;
         } else {
-            add_plain(b, *p++);
+            hcl_write_char(w->out, *p++);
         }
     }
-    buf_addc(b, '"');
+    buf_addc(w->out, '"');
 }
 
-static void add_value(struct buf *b, json_t *j)
+static void add_value(const struct writer *w, json_t *j)
 {
     const char *key;
     json_t *item;
     switch (json_typeof(j)) {
     case JSON_OBJECT:
-        buf_addz(b, "{");
+        buf_addz(w->out, "{");
         json_object_foreach(j, key, item)
         {
-            add_text(b, key);
-            buf_addz(b, " = ");
-            add_value(b, item);
-            buf_addz(b, ", ");
+            add_text(w, key);
+            buf_addz(w->out, " = ");
+            add_value(w, item);
+            buf_addz(w->out, ", ");
         }
-        buf_addz(b, "}");
+        buf_addz(w->out, "}");
         return;
     case JSON_ARRAY:
-        buf_addz(b, "[");
+        buf_addz(w->out, "[");
         for (size_t i = 0; i < json_array_size(j); i++) {
-            add_value(b, json_array_get(j, i));
-            buf_addz(b, ", ");
+            add_value(w, json_array_get(j, i));
+            buf_addz(w->out, ", ");
         }
-        buf_addz(b, "]");
+        buf_addz(w->out, "]");
         return;
     case JSON_STRING:
-        add_text(b, json_string_value(j));
+        add_text(w, json_string_value(j));
         return;
     case JSON_INTEGER:
-        number_add(b, val_int(json_integer_value(j)));
+        number_add(w->out, val_int(json_integer_value(j)));
         return;
     case JSON_REAL:
-        number_add(b, val_num(json_real_value(j)));
+        number_add(w->out, val_num(json_real_value(j)));
         return;
     default:
-        buf_addz(b, json_is_null(j) ? "null" : json_is_true(j) ? "true" : "false");
+        buf_addz(w->out, json_is_null(j) ? "null" : json_is_true(j) ? "true" : "false");
     }
 }
 
-static void add_body(struct buf *b, const struct schema *s, json_t *j);
+static void add_body(const struct writer *w, const struct schema *s, json_t *j);
 
 static bool is_labelled(const struct schema *s)
 {
@@ -113,37 +112,38 @@ static bool is_labelled(const struct schema *s)
 }
 
 /* An object is a block, a list one for each of its objects. */
-static void add_blocks(struct buf *b, const char *type, const char *label, const struct schema *s,
-                       json_t *j)
+static void add_blocks(const struct writer *w, const char *type, const char *label,
+                       const struct schema *s, json_t *j)
 {
     for (size_t i = 0; i < json_array_size(j); i++)
-        add_blocks(b, type, label, s, json_array_get(j, i));
+        add_blocks(w, type, label, s, json_array_get(j, i));
     if (json_is_array(j))
         return;
-    buf_addz(b, type);
+    buf_addz(w->out, type);
     if (label) {
-        buf_addc(b, ' ');
-        add_text(b, label);
+        buf_addc(w->out, ' ');
+        add_text(w, label);
     }
-    buf_addz(b, " {\n");
-    add_body(b, s, j);
-    buf_addz(b, "}\n");
+    buf_addz(w->out, " {\n");
+    add_body(w, s, j);
+    buf_addz(w->out, "}\n");
 }
 
-static void add_labelled(struct buf *b, const char *type, const struct schema *s, json_t *j)
+static void add_labelled(const struct writer *w, const char *type, const struct schema *s,
+                         json_t *j)
 {
     const char *label;
     json_t *item;
     for (size_t i = 0; i < json_array_size(j); i++)
-        add_labelled(b, type, s, json_array_get(j, i));
+        add_labelled(w, type, s, json_array_get(j, i));
     json_object_foreach(j, label, item)
     {
-        add_blocks(b, type, label, s, item);
+        add_blocks(w, type, label, s, item);
     }
 }
 
 /* A map of texts is an argument: its keys may be no names. */
-static void add_member(struct buf *b, const struct schema *s, const char *key, json_t *j)
+static void add_member(const struct writer *w, const struct schema *s, const char *key, json_t *j)
 {
     const struct field *f = NULL;
     for (size_t i = 0; s && i < s->n_fields && !f; i++)
@@ -153,72 +153,82 @@ static void add_member(struct buf *b, const struct schema *s, const char *key, j
         sub = &task_schema;
     bool blocks = json_is_object(j) || (json_array_size(j) && json_is_object(json_array_get(j, 0)));
     if (blocks && sub && is_labelled(sub)) {
-        add_labelled(b, key, sub, j);
+        add_labelled(w, key, sub, j);
     } else if (blocks && f && f->flags & FF_BLOCK && (f->type != FT_SMAP || json_is_array(j))) {
-        add_blocks(b, key, NULL, sub, j);
+        add_blocks(w, key, NULL, sub, j);
     } else {
-        buf_printf(b, "%s = ", key);
-        add_value(b, j);
-        buf_addc(b, '\n');
+        hcl_write_key(w->out, key, w->dialect);
+        buf_addz(w->out, " = ");
+        add_value(w, j);
+        buf_addc(w->out, '\n');
     }
 }
 
-static void add_body(struct buf *b, const struct schema *s, json_t *j)
+static void add_body(const struct writer *w, const struct schema *s, json_t *j)
 {
     const char *key;
     json_t *item;
     json_object_foreach(j, key, item)
     {
         if (!streq(key, "//")) /* a remark */
-            add_member(b, s, key, item);
+            add_member(w, s, key, item);
     }
 }
 
 /* The type is an expression, not a text. */
-static void add_variable(struct buf *b, const char *name, json_t *j)
+static void add_variable(const struct writer *w, const char *name, json_t *j)
 {
     const char *key;
     json_t *item;
-    buf_addz(b, "variable ");
-    add_text(b, name);
-    buf_addz(b, " {\n");
+    buf_addz(w->out, "variable ");
+    add_text(w, name);
+    buf_addz(w->out, " {\n");
     json_object_foreach(j, key, item)
     {
         if (streq(key, "type") && json_is_string(item))
-            buf_printf(b, "type = %s\n", json_string_value(item));
+            buf_printf(w->out, "type = %s\n", json_string_value(item));
         else if (streq(key, "validation"))
-            add_blocks(b, key, NULL, NULL, item);
+            add_blocks(w, key, NULL, NULL, item);
         else
-            add_member(b, NULL, key, item);
+            add_member(w, NULL, key, item);
     }
-    buf_addz(b, "}\n");
+    buf_addz(w->out, "}\n");
 }
 
-static void add_variables(struct buf *b, json_t *j)
+static void add_variables(const struct writer *w, json_t *j)
 {
     const char *name;
     json_t *item;
     json_object_foreach(j, name, item)
     {
-        add_variable(b, name, item);
+        add_variable(w, name, item);
     }
 }
 
-static void add_file(struct buf *b, json_t *root)
+static void add_file(const struct writer *w, json_t *root)
 {
     const char *key;
     json_t *item;
     json_object_foreach(root, key, item)
     {
         if (streq(key, "job"))
-            add_labelled(b, key, &job_schema, item);
+            add_labelled(w, key, &job_schema, item);
         else if (streq(key, "variable"))
-            add_variables(b, item);
+            add_variables(w, item);
         else if (streq(key, "variables") || streq(key, "locals"))
-            add_blocks(b, key, NULL, NULL, item);
+            add_blocks(w, key, NULL, NULL, item);
         else if (!streq(key, "//"))
-            add_member(b, NULL, key, item);
+            add_member(w, NULL, key, item);
     }
+}
+
+/* The API's names begin with a capital letter, and those of HCL never do. */
+static bool has_api_names(json_t *root)
+{
+    for (void *at = json_object_iter(root); at; at = json_object_iter_next(root, at))
+        if (isupper((unsigned char)*json_object_iter_key(at)))
+            return true;
+    return false;
 }
 
 int jobspec_spec_of_json(const char *filename, struct str text, const struct schema *s,
@@ -228,10 +238,13 @@ int jobspec_spec_of_json(const char *filename, struct str text, const struct sch
     json_error_t e;
     if (!(root = json_loadb(text.n ? text.p : "", text.n, 0, &e)))
         return err_set(err, -EINVAL, "%s:%d:%d: %s", filename, e.line, e.column, e.text);
+    if (!json_is_object(root))
+        return err_set(err, -EINVAL, "%s: a specification is one object, not a list", filename);
+    const struct writer w = {out, HCL_DIALECT_1};
     if (block && json_object_get(root, block))
-        add_labelled(out, block, s, json_object_get(root, block));
-    else if (!block && !json_object_get(root, "Name"))
-        add_body(out, s, root);
+        add_labelled(&w, block, s, json_object_get(root, block));
+    else if (!block && !has_api_names(root))
+        add_body(&w, s, root);
     return out->failed ? -ENOMEM : 0;
 }
 
@@ -268,7 +281,7 @@ int jobspec_parse_json(struct arena *a, const char *filename, struct str text,
     if (!(root = json_loadb(text.n ? text.p : "", text.n, 0, &e)))
         return err_set(err, -EINVAL, "%s:%d:%d: %s", filename, e.line, e.column, e.text);
     if (is_job_file(root)) {
-        add_file(&b, root);
+        add_file(&(struct writer){&b, HCL_DIALECT_2}, root);
         return b.failed ? -ENOMEM
                         : jobspec_parse_hcl(a, arena_printf(a, "%s, written as HCL", filename),
                                             buf_str(&b), opts, ret, err);

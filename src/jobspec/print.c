@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "base/number.h"
-#include "hcl/hcl.h"
+#include "hcl/write.h"
 #include "jobspec/jobspec.h"
 
 struct printer {
@@ -24,12 +24,6 @@ static size_t name_len(const char *z)
            (n && ((z[n] >= '0' && z[n] <= '9') || z[n] == '-')))
         n++;
     return n;
-}
-
-static bool is_word(const char *z)
-{
-    size_t n = name_len(z);
-    return n && z[n] == '\0';
 }
 
 /* The length of a ["name"], or 0. */
@@ -57,20 +51,6 @@ static size_t reference_len(const char *z)
     return known && z[at] == '}' ? at + 1 : 0;
 }
 
-static void add_char(struct printer *p, char c)
-{
-    if (c == '\n')
-        buf_addz(p->out, "\\n");
-    else if (c == '\r')
-        buf_addz(p->out, "\\r");
-    else if (c == '\t')
-        buf_addz(p->out, "\\t");
-    else if ((unsigned char)c < 0x20)
-        buf_printf(p->out, "\\u%04x", (unsigned)c);
-    else
-        buf_printf(p->out, c == '"' || c == '\\' ? "\\%c" : "%c", c);
-}
-
 static void add_text(struct printer *p, const char *text, bool quoted)
 {
     for (const char *c = text; *c;) {
@@ -83,7 +63,7 @@ static void add_text(struct printer *p, const char *text, bool quoted)
         if (has_prefix(c, "${") || has_prefix(c, "%{"))
             buf_addc(p->out, *c);
         if (quoted)
-            add_char(p, *c++);
+            hcl_write_char(p->out, *c++);
         else
             buf_addc(p->out, *c++);
     }
@@ -97,14 +77,6 @@ static void add_string(struct printer *p, const char *text)
     buf_addz(p->out, lines ? "<<EOT\n" : "\"");
     add_text(p, text, !lines);
     buf_addz(p->out, lines ? "EOT" : "\"");
-}
-
-static void add_key(struct printer *p, const char *key)
-{
-    if (is_word(key))
-        buf_addz(p->out, key);
-    else
-        add_string(p, key);
 }
 
 /* The end mark of a heredoc wants a line of its own. */
@@ -141,7 +113,7 @@ static void add_val(struct printer *p, struct val v)
         p->depth++;
         for (size_t i = 0; i < v.map.n; i++) {
             indent(p);
-            add_key(p, v.map.entries[i].key.p);
+            hcl_write_key(p->out, v.map.entries[i].key.p, HCL_DIALECT_2);
             buf_addz(p->out, " = ");
             add_val(p, v.map.entries[i].value);
             buf_addc(p->out, '\n');
@@ -161,7 +133,7 @@ static void open_block(struct printer *p, const char *type, const char *label)
     buf_addz(p->out, type);
     if (label) {
         buf_addc(p->out, ' ');
-        add_string(p, label);
+        hcl_write_string(p->out, label, HCL_DIALECT_2);
     }
     buf_addz(p->out, " {\n");
     p->depth++;
@@ -176,9 +148,15 @@ static void close_block(struct printer *p)
 
 static int print_fields(struct printer *p, const struct schema *s, const void *obj);
 
-/* An empty block without a name says nothing where there can be only one. */
+/* Every job gets these blocks with their defaults. Any other block has a meaning even when it is
+ * empty, as `parameterized` and `vault` have. */
+static bool is_implied(const struct schema *s)
+{
+    return s == &log_config_schema || s == &ephemeral_disk_schema || s == &resources_schema;
+}
+
 static int print_object(struct printer *p, const char *type, const struct schema *s,
-                        const void *obj, bool only_one)
+                        const void *obj)
 {
     size_t before = p->out->n;
     const char *label = NULL;
@@ -188,9 +166,7 @@ static int print_object(struct printer *p, const char *type, const struct schema
     open_block(p, type, label);
     size_t start = p->out->n;
     int r = print_fields(p, s, obj);
-    /* An empty `consul` or `vault` says that the task gets a token. */
-    bool moot =
-        only_one && !label && p->out->n == start && s != &consul_schema && s != &vault_schema;
+    const bool moot = p->out->n == start && is_implied(s);
     close_block(p);
     if (moot && !p->out->failed)
         p->out->n = before;
@@ -202,7 +178,7 @@ static void print_smap(struct printer *p, const char *type, const struct smap *m
     open_block(p, type, NULL);
     for (size_t i = 0; i < m->n; i++) {
         indent(p);
-        add_key(p, m->items[i].key);
+        hcl_write_key(p->out, m->items[i].key, HCL_DIALECT_2);
         buf_addz(p->out, " = ");
         add_string(p, m->items[i].value);
         buf_addc(p->out, '\n');
@@ -215,7 +191,7 @@ static void print_map(struct printer *p, const char *type, struct val v)
     open_block(p, type, NULL);
     for (size_t i = 0; i < v.map.n; i++) {
         indent(p);
-        add_key(p, v.map.entries[i].key.p);
+        hcl_write_key(p->out, v.map.entries[i].key.p, HCL_DIALECT_2);
         buf_addz(p->out, " = ");
         add_val(p, v.map.entries[i].value);
         buf_addc(p->out, '\n');
@@ -274,14 +250,14 @@ static int print_field(struct printer *p, const struct field *f, const void *obj
     int r = 0;
     switch ((enum ftype)f->type) {
     case FT_OBJ:
-        return *(void *const *)at ? print_object(p, f->hcl, f->sub, *(void *const *)at, true) : 0;
+        return *(void *const *)at ? print_object(p, f->hcl, f->sub, *(void *const *)at) : 0;
     case FT_OBJS:
         OBJS_FOR (void, o, *(const struct objs *)at)
-            r = r < 0 ? r : print_object(p, f->hcl, f->sub, o, false);
+            r = r < 0 ? r : print_object(p, f->hcl, f->sub, o);
         return r;
     case FT_OMAP:
         for (size_t i = 0; r == 0 && i < m->n; i++)
-            r = print_object(p, f->hcl, f->sub, m->items[i].value, false);
+            r = print_object(p, f->hcl, f->sub, m->items[i].value);
         return r;
     case FT_SMAP:
         if (!field_is_empty(f, obj))
@@ -313,10 +289,9 @@ static int print_fields(struct printer *p, const struct schema *s, const void *o
     }
     if (s == &network_resource_schema) /* static ports are a list of their own */
         OBJS_FOR (struct port, port, ((const struct network_resource *)obj)->reserved_ports)
-            r = r < 0 ? r : print_object(p, "port", &port_schema, port, false);
+            r = r < 0 ? r : print_object(p, "port", &port_schema, port);
     if (s == &task_schema && ((const struct task *)obj)->identity)
-        r = print_object(p, "identity", &identity_schema, ((const struct task *)obj)->identity,
-                         false);
+        r = print_object(p, "identity", &identity_schema, ((const struct task *)obj)->identity);
     for (size_t i = 0; r == 0 && i < s->n_fields; i++)
         if (s->fields[i].hcl && !(s->fields[i].flags & FF_LABEL))
             r = print_field(p, &s->fields[i], obj, plain);
@@ -327,6 +302,6 @@ int job_print_hcl(const struct job *j, struct buf *out)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct printer p = {.out = out, .arena = a};
-    int r = a ? print_object(&p, "job", &job_schema, j, false) : -ENOMEM;
+    int r = a ? print_object(&p, "job", &job_schema, j) : -ENOMEM;
     return r < 0 || out->failed ? -ENOMEM : 0;
 }
