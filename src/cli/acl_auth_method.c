@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "cli/acl_verbs.h"
+#include "cli/spec.h"
 #include "rpc/messages_login.h"
 
 static const char *duration_text(struct cli *c, nsec_t d)
@@ -86,22 +87,35 @@ static int put_method(struct cli *c, const char *path, const struct auth_method 
     return e ? e : say_method(c, made);
 }
 
+/* Takes all but the name from the output of `acl auth-method info -json`. That has no secrets, and
+ * the servers keep them only for an existing method. */
+static void take_printed_method(struct auth_method *m, struct auth_method *printed)
+{
+    const struct auth_config *g = printed->config;
+    if (!m->config && g && !isempty(g->client_id) && isempty(g->client_secret))
+        fprintf(stderr, "Warning: the new auth method has no OIDCClientSecret, because secrets are "
+                        "not printed\n");
+    printed->name = m->name;
+    *m = *printed;
+}
+
 /* "@file", "-" for standard input, or the JSON itself. 0; else the exit code. */
 static int read_config(struct cli *c, struct auth_method *m)
 {
     const char *given = flag_text(c, "config");
-    struct strs unknown = {0};
     struct str text = str_of(given);
-    void *config;
+    void *object;
     if ((given[0] == '@' || streq(given, "-")) &&
         read_text(c, given + (given[0] == '@'), &text) < 0)
         return fail(c, "Error loading configuration: %s", c->err.text);
-    if (model_from_json_noting(&auth_config_schema, c->arena, text, "", 0, &unknown, &config,
-                               &c->err) < 0)
+    const bool is_whole = spec_json_member(c, text, "Config");
+    if (spec_from_json_strict(c, is_whole ? &auth_method_schema : &auth_config_schema, text,
+                              &object) < 0)
         return fail(c, "Unable to parse config: %s", c->err.text);
-    if (unknown.n)
-        return fail(c, "Unable to parse config: %s", json_unknown_text(c->arena, &unknown));
-    m->config = config;
+    if (is_whole)
+        take_printed_method(m, object);
+    else
+        m->config = object;
     return 0;
 }
 
@@ -110,6 +124,8 @@ static int read_flags(struct cli *c, struct auth_method *m)
 {
     const char *type = flag_text(c, "type"), *locality = flag_text(c, "token-locality"),
                *ttl = flag_text(c, "max-token-ttl"), *format = flag_text(c, "token-name-format");
+    if (!isempty(flag_text(c, "config")) && read_config(c, m))
+        return 1;
     if (locality)
         m->locality = locality;
     if (type)
@@ -129,7 +145,7 @@ static int read_flags(struct cli *c, struct auth_method *m)
                        "for the server.");
     if (isempty(m->type))
         return fail(c, "ACL auth method type must be set to 'OIDC' or 'JWT'");
-    return isempty(flag_text(c, "config")) ? 0 : read_config(c, m);
+    return 0;
 }
 
 static int run_create(struct cli *c)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* acl policy ... */
 #include "cli/acl_verbs.h"
+#include "cli/spec.h"
 #include "rpc/messages_access.h"
 
 static const char *policy_path(struct cli *c, const char *name)
@@ -22,20 +23,41 @@ static int read_job_acl(struct cli *c, struct job_acl *ret)
     return 0;
 }
 
+/* The file holds the rules, or a whole policy as `acl policy info -json` prints it. */
+static int read_policy(struct cli *c, const char *path, struct acl_policy *ret)
+{
+    struct acl_policy *p;
+    struct str text;
+    int r = read_text(c, path, &text);
+    if (r < 0)
+        return r;
+    if (!spec_json_member(c, text, "Rules")) {
+        *ret = (struct acl_policy){.rules = arena_str(c->arena, text)};
+        return 0;
+    }
+    r = spec_from_json_strict(c, &acl_policy_schema, text, (void **)&p);
+    if (r == 0)
+        *ret = (struct acl_policy){
+            .description = p->description, .rules = p->rules, .job_acl = p->job_acl};
+    return r;
+}
+
 static int run_apply(struct cli *c)
 {
-    struct acl_policy p = {.name = c->args[0], .description = flag_text(c, "description")};
+    struct acl_policy p = {0};
     struct job_acl of;
-    struct str rules;
     cleanup_buf struct buf b = {0};
-    if (read_text(c, c->args[1], &rules) < 0)
+    if (read_policy(c, c->args[1], &p) < 0)
         return fail(c, "Failed to read %s: %s", streq(c->args[1], "-") ? "stdin" : "file",
                     c->err.text);
     int r = read_job_acl(c, &of);
     if (r)
         return r;
-    p.rules = arena_strndup(c->arena, rules.p, rules.n);
-    p.job_acl = isempty(of.ns) ? NULL : &of;
+    p.name = c->args[0];
+    if (flag_text(c, "description"))
+        p.description = flag_text(c, "description");
+    if (!isempty(of.ns))
+        p.job_acl = &of;
     model_json(&acl_policy_schema, &p, &b, 0);
     if (api_send(c, "PUT", policy_path(c, p.name), b.p, NULL, NULL))
         return fail_api(c, "writing ACL policy");
@@ -153,16 +175,18 @@ static const struct flag_def json_flag[] = {
 };
 static const struct flag_def no_flags[] = {{NULL}};
 
-const struct cli_command cmd_acl_policy_apply = {"acl policy apply",
-                                                 "<name> <path>",
-                                                 "Create or update an ACL policy",
-                                                 "Create or update an ACL policy from the rules in "
-                                                 "the file <path> (\"-\": standard input). With "
-                                                 "-namespace, all tasks there have the policy.",
-                                                 apply_flags,
-                                                 2,
-                                                 2,
-                                                 run_apply};
+const struct cli_command cmd_acl_policy_apply = {
+    "acl policy apply",
+    "<name> <path>",
+    "Create or update an ACL policy",
+    "Create or update an ACL policy from the rules in "
+    "the file <path> (\"-\": standard input). With "
+    "-namespace, all tasks there have the policy. The file may also be the output of `acl policy "
+    "info -json`.",
+    apply_flags,
+    2,
+    2,
+    run_apply};
 const struct cli_command cmd_acl_policy_delete = {
     "acl policy delete", "<name>", "Delete an existing ACL policy", NULL, no_flags, 1, 1,
     run_delete};

@@ -252,10 +252,6 @@ int monitor_change(struct cli *c, const struct uuid *eval_id);
 /* All of a file, "-" for standard input. -errno with c->err. */
 int read_bytes(struct cli *c, const char *path, struct str *ret);
 int read_text(struct cli *c, const char *path, struct str *ret); /* and it is text */
-/* The object of a file, "-" for standard input, in HCL or JSON, which need not be said. HCL has its
- * settings at the top, or in a block of the given name. 0 or negative errno with c->err. */
-int read_spec(struct cli *c, const char *path, const struct schema *s, const char *block,
-              void **ret);
 /* The job of a file, "-" for standard input, HCL or JSON. 0 or -errno with c->err. Its region and
  * namespace become those of what is asked next. */
 int read_job(struct cli *c, const char *path, struct job **ret);

@@ -33,6 +33,7 @@ void print_job(const struct job *j)
     jw_key(&w, "Job");
     jw_obj(&w, &job_schema, j);
     jw_obj_end(&w);
+    say_data_follows();
     say("%s", b.p);
     buf_free(&b);
 }

@@ -65,8 +65,10 @@ int named_apply(struct cli *c, const struct named_kind *k, const void *o)
 {
     const char *name = ((const struct described *)o)->name;
     struct buf b = {0};
+    if (isempty(name))
+        return fail(c, "Error applying %s: its name is missing", k->what);
     model_json(k->schema, o, &b, 0);
-    int r = api_send(c, "PUT", named_path(c, k, nonull(name)), b.p, NULL, NULL);
+    int r = api_send(c, "PUT", named_path(c, k, name), b.p, NULL, NULL);
     buf_free(&b);
     if (r)
         return fail_api(c, arena_printf(c->arena, "applying %s", k->what));

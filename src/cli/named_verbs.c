@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "cli/named.h"
+#include "cli/spec.h"
 
 static void print_meta(struct cli *c, const struct smap *meta)
 {
@@ -136,11 +137,12 @@ static int run_ns_status(struct cli *c)
 /* A file when there is one of that name, else the namespace's name. */
 static int run_ns_apply(struct cli *c)
 {
+    static const struct spec_format format = {.schema = &namespace_schema};
     const char *input = c->args[0], *text;
     struct namespace *n = NULL;
     struct stat st;
     if (streq(input, "-") || (stat(input, &st) == 0 && !S_ISDIR(st.st_mode))) {
-        if (read_spec(c, input, &namespace_schema, NULL, (void **)&n) < 0)
+        if (read_spec(c, input, &format, (void **)&n) < 0)
             return fail(c, "Error parsing namespace specification: %s", c->err.text);
         return named_apply(c, &namespace_kind, n);
     }
@@ -185,8 +187,9 @@ const struct cli_command cmd_namespace_apply = {
 
 static int run_pool_apply(struct cli *c)
 {
+    static const struct spec_format format = {.schema = &node_pool_schema, .block = "node_pool"};
     void *p;
-    if (read_spec(c, c->args[0], &node_pool_schema, "node_pool", &p) < 0)
+    if (read_spec(c, c->args[0], &format, &p) < 0)
         return fail(c, "Failed to parse input content: %s", c->err.text);
     return named_apply(c, &node_pool_kind, p);
 }

@@ -2,6 +2,7 @@
 /* quota ...: what namespaces may use, by region. */
 #include "base/base64.h"
 #include "cli/named.h"
+#include "cli/spec.h"
 
 /* NULL, with c->err: that region does not say what is used there. */
 static struct quota_usage *usage_in(struct cli *c, const struct quota *q, const char *region)
@@ -193,8 +194,9 @@ static int run_inspect(struct cli *c)
 
 static int run_apply(struct cli *c)
 {
+    static const struct spec_format format = {.schema = &quota_schema, .envelope = "Spec"};
     void *q;
-    if (read_spec(c, c->args[0], &quota_schema, NULL, &q) < 0)
+    if (read_spec(c, c->args[0], &format, &q) < 0)
         return fail(c, "Error parsing quota specification: %s", c->err.text);
     return named_apply(c, &quota_kind, q);
 }

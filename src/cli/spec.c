@@ -2,16 +2,60 @@
 /* Specification files: an object that somebody has written down. */
 #include <errno.h>
 
+#include "base/text.h"
 #include "base/text_file.h"
-#include "cli/internal.h"
+#include "cli/spec.h"
 #include "jobspec/decode.h"
 #include "model/cluster.h"
 
-static int read_api_json(struct cli *c, const char *name, struct str text, const struct schema *s,
-                         void **ret)
+const struct val *spec_json_member(struct cli *c, struct str text, const char *name)
+{
+    struct val v;
+    return text_is_json(text) && val_from_json(c->arena, text, &v, NULL) == 0
+               ? val_get(v, str_of(name))
+               : NULL;
+}
+
+int spec_from_json_strict(struct cli *c, const struct schema *s, struct str text, void **ret)
 {
     struct strs unknown = {0};
+    void *object;
+    int r = model_from_json_noting(s, c->arena, text, "", 0, &unknown, &object, &c->err);
+    if (r < 0)
+        return r;
+    if (unknown.n)
+        return err_set(&c->err, -EINVAL, "%s", json_unknown_text(c->arena, &unknown));
+    *ret = object;
+    return 0;
+}
+
+static void drop_status_fields(const struct schema *printed, struct strs *unknown)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < unknown->n; i++) {
+        const char *path = unknown->items[i]; /* A suggestion may follow it after a space. */
+        if (!schema_field(printed, str_n(path, strcspn(path, " "))))
+            unknown->items[kept++] = path;
+    }
+    unknown->n = kept;
+}
+
+static int read_api_json(struct cli *c, const char *name, struct str text,
+                         const struct spec_format *format, void **ret)
+{
+    const struct schema *s = format->schema;
+    const struct val *inner = format->envelope ? spec_json_member(c, text, format->envelope) : NULL;
+    cleanup_buf struct buf unwrapped = {0};
+    struct strs unknown = {0};
+    if (inner && inner->type == VAL_MAP) {
+        val_to_json(*inner, &unwrapped, 0);
+        if (unwrapped.failed)
+            return -ENOMEM;
+        text = buf_str(&unwrapped);
+    }
     int r = model_from_json_noting(s, c->arena, text, "", 0, &unknown, ret, &c->err);
+    if (format->printed)
+        drop_status_fields(format->printed, &unknown);
     if (r == 0 && s == &namespace_schema)
         r = jobspec_no_pools(c->arena, text, *ret);
     if (r == 0)
@@ -22,17 +66,30 @@ static int read_api_json(struct cli *c, const char *name, struct str text, const
     return r;
 }
 
-/* HCL with the object's settings at the top or in a block of the given name. */
-static int read_hcl(struct cli *c, const char *name, struct str text, const struct schema *s,
-                    const char *block, void **ret)
+static int check_type(struct decode *d, const struct hcl_body *root,
+                      const struct spec_format *format)
 {
+    const struct hcl_attr *attr = format->check_type ? hcl_body_attr(root, "type") : NULL;
+    struct val type;
+    if (!attr)
+        return 0;
+    int r = decode_eval(d, attr, &type);
+    return r == 0 && type.type == VAL_STR ? format->check_type(type.s.p, d->err) : r;
+}
+
+static int read_hcl(struct cli *c, const char *name, struct str text,
+                    const struct spec_format *format, void **ret)
+{
+    const struct schema *s = format->schema;
+    const char *block = format->block;
     struct hcl_body *root;
     struct decode d = {.arena = c->arena, .err = &c->err, .hcl1 = true};
     int r;
     if (!(*ret = model_new(s, c->arena)))
         return -ENOMEM;
     if ((r = hcl_parse_hcl1(c->arena, name, text, &root, &c->err)) < 0 ||
-        (r = hcl_load_variables(c->arena, NULL, NULL, &d.ctx, &c->err)) < 0)
+        (r = hcl_load_variables(c->arena, NULL, NULL, &d.ctx, &c->err)) < 0 ||
+        (r = check_type(&d, root, format)) < 0)
         return r;
     if (!block)
         return decode_body(&d, s, root, *ret);
@@ -41,8 +98,7 @@ static int read_hcl(struct cli *c, const char *name, struct str text, const stru
     return decode_block(&d, s, &root->blocks[0], *ret);
 }
 
-int read_spec(struct cli *c, const char *path, const struct schema *s, const char *block,
-              void **ret)
+int read_spec(struct cli *c, const char *path, const struct spec_format *format, void **ret)
 {
     cleanup_buf struct buf hcl = {0};
     const char *name = streq(path, "-") ? "<stdin>" : path;
@@ -50,11 +106,11 @@ int read_spec(struct cli *c, const char *path, const struct schema *s, const cha
     int r = read_text(c, path, &text);
     if (r < 0)
         return r;
-    if (!flag_on(c, "json") && !text_is_json(text))
-        return read_hcl(c, name, text, s, block, ret);
-    if ((r = jobspec_spec_of_json(name, text, s, block, &hcl, &c->err)) < 0)
+    if (!flag_on(c, "json") && !text_is_json(text) && !str_has_prefix(text_trim_left(text), "["))
+        return read_hcl(c, name, text, format, ret);
+    if ((r = jobspec_spec_of_json(name, text, format->schema, format->block, &hcl, &c->err)) < 0)
         return r;
-    return hcl.n ? read_hcl(c, arena_printf(c->arena, "%s, written as HCL", name), buf_str(&hcl), s,
-                            block, ret)
-                 : read_api_json(c, name, text, s, ret);
+    return hcl.n ? read_hcl(c, arena_printf(c->arena, "%s, written as HCL", name), buf_str(&hcl),
+                            format, ret)
+                 : read_api_json(c, name, text, format, ret);
 }

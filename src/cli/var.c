@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "cli/spec.h"
+#include "hcl/write.h"
 #include "template/template.h"
 
 /* --- output --- */
@@ -50,33 +52,19 @@ static void show_table(struct cli *c, const struct variable *v)
     say("%s", kv_format(c->arena, &items));
 }
 
-/* As HCL has it; a template's beginning would be one. */
-static const char *quoted(struct cli *c, const char *z)
+/* Specifications of variables are HCL1. */
+static const char *quoted(struct cli *c, const char *text)
 {
-    struct buf b = {0};
-    buf_addc(&b, '"');
-    for (const char *p = nonull(z); *p; p++) {
-        static const char special[] = "\n\r\t\"\\", names[] = "nrt\"\\";
-        const char *at = strchr(special, *p);
-        if (at)
-            buf_printf(&b, "\\%c", names[at - special]);
-        else if ((*p == '$' || *p == '%') && p[1] == '{')
-            buf_printf(&b, "%c%c", *p, *p);
-        else if ((unsigned char)*p < ' ')
-            buf_printf(&b, "\\u%04x", (unsigned)*p);
-        else
-            buf_addc(&b, *p);
-    }
-    buf_addc(&b, '"');
-    const char *text = arena_strndup(c->arena, b.p, b.n);
-    buf_free(&b);
-    return text;
+    cleanup_buf struct buf b = {0};
+    hcl_write_string(&b, text, HCL_DIALECT_1);
+    return arena_str(c->arena, buf_str(&b));
 }
 
-static bool is_identifier(const char *key)
+static const char *key_text(struct cli *c, const char *key)
 {
-    return !key[strspn(key, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-")] &&
-           *key && !strchr("0123456789-", *key);
+    cleanup_buf struct buf b = {0};
+    hcl_write_key(&b, key, HCL_DIALECT_1);
+    return arena_str(c->arena, buf_str(&b));
 }
 
 static void show_hcl(struct cli *c, const struct variable *v)
@@ -94,7 +82,7 @@ static void show_hcl(struct cli *c, const struct variable *v)
     for (int printing = 0; printing < 2; printing++)
         for (size_t i = 0; i < v->items.n; i++) {
             const struct skv *e = &v->items.items[i];
-            const char *key = is_identifier(e->key) ? e->key : quoted(c, e->key);
+            const char *key = key_text(c, e->key);
             if (printing)
                 say("  %*s = %s", (int)width, key, quoted(c, e->value));
             width = MAX(width, strlen(key));
@@ -188,8 +176,9 @@ int var_check_index(struct cli *c, uint64_t *ret, bool *ret_given)
 
 int var_read_spec(struct cli *c, const char *file, const char *path, struct variable **ret)
 {
+    static const struct spec_format format = {.schema = &variable_schema};
     struct variable *v;
-    if (file && read_spec(c, file, &variable_schema, NULL, (void **)&v) < 0)
+    if (file && read_spec(c, file, &format, (void **)&v) < 0)
         return fail(c, "Failed to parse variable data: %s", c->err.text);
     if (!file && !(v = model_new(&variable_schema, c->arena)))
         return fail(c, "out of memory");

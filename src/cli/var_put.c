@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <errno.h>
 
+#include "base/text.h"
 #include "cli/var.h"
 
 static void explain(struct cli *c, const char *fmt, const char *what)
@@ -68,6 +69,12 @@ static int set_item(struct cli *c, struct variable *v, const char *arg)
         remove_item(c, v, key);
         return 0;
     }
+    if (utf8_bad(str_of(key)) < strlen(key) || utf8_bad(str_of(value)) < strlen(value))
+        return fail(
+            c,
+            "Failed to parse K=V data: item \"%s\" is not UTF-8 text; convert it, or encode "
+            "binary data, as with base64",
+            key);
     warn_of_key(key);
     return smap_set(c->arena, &v->items, key, value) < 0 ? fail(c, "out of memory") : 0;
 }

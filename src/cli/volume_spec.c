@@ -2,6 +2,7 @@
 /* Specification files of volumes, in HCL or JSON. */
 #include <errno.h>
 
+#include "cli/spec.h"
 #include "cli/volume.h"
 #include "model/table.h"
 
@@ -47,11 +48,24 @@ static int find_place(struct cli *c, const struct spec *s, struct uuid *ret)
     return r;
 }
 
+static int check_type(const char *type, struct err *err)
+{
+    if (isempty(type) || streq(type, "host"))
+        return 0;
+    if (streq(type, "csi"))
+        return err_set(err, -EPROTOTYPE, "not supported: volumes of type \"csi\"");
+    return err_set(err, -EPROTOTYPE, "Error unknown volume type: %s", type);
+}
+
 int volume_read_spec(struct cli *c, const char *path, struct volume **ret)
 {
+    static const struct spec_format format = {
+        .schema = &spec_schema, .printed = &volume_view_schema, .check_type = check_type};
     struct spec *s;
     struct volume *v = model_new(&volume_schema, c->arena);
-    int r = v ? read_spec(c, path, &spec_schema, NULL, (void **)&s) : -ENOMEM;
+    int r = v ? read_spec(c, path, &format, (void **)&s) : -ENOMEM;
+    if (r == -EPROTOTYPE)
+        return fail(c, "%s", c->err.text);
     if (r < 0)
         return fail(c, "Error decoding the volume definition: %s", c->err.text);
     if (!isempty(s->type) && (r = volume_type(c, s->type)))
@@ -129,9 +143,5 @@ const char volume_example_json[] = "{\n"
 
 int volume_type(struct cli *c, const char *type)
 {
-    if (isempty(type) || streq(type, "host"))
-        return 0;
-    if (streq(type, "csi"))
-        return fail(c, "not supported: volumes of type \"csi\"");
-    return fail(c, "Error unknown volume type: %s", type);
+    return check_type(type, &c->err) < 0 ? fail(c, "%s", c->err.text) : 0;
 }

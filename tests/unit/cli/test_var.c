@@ -39,7 +39,7 @@ static void every_format_shows_the_variable(void **state)
         {"var get -out=json /a/b/", "\"ModifyIndex\": 7"},
         {"var get -out=table a/b", "Check Index = 7\n"},
         {"var get -out=hcl a/b", "modify_index = 7"},
-        {"var get -out=hcl a/b", "\"pass word\" = \"a\\\"$${b}\\n\""},
+        {"var get -out=hcl a/b", "\"pass word\" = \"a\\\"${b}\\n\""},
         {"var get -out=go-template -template={{.Items.user}} a/b", "bob\n"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
