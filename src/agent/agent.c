@@ -214,6 +214,7 @@ static struct client_config client_config_of(struct agent *a)
         .options = c->client.options,
         .artifact = {.http_read_timeout = c->client.artifact.http_read_timeout,
                      .git_timeout = c->client.artifact.git_timeout,
+                     .s3_timeout = c->client.artifact.s3_timeout,
                      .http_max_size = size_of(c->client.artifact.http_max_size),
                      .decompression_size_limit =
                          size_of(c->client.artifact.decompression_size_limit),

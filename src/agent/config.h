@@ -138,7 +138,7 @@ struct agent_config {
         int64_t gc_max_allocs, gc_disk_usage_threshold, gc_inode_usage_threshold,
             gc_parallel_destroys;
         struct {
-            nsec_t http_read_timeout, git_timeout;
+            nsec_t http_read_timeout, git_timeout, s3_timeout;
             const char *http_max_size, *decompression_size_limit, *cache_size; /* parse_size() */
             const char *set_environment_variables;
             int64_t decompression_file_count_limit;

@@ -15,7 +15,7 @@ struct client;
 
 /* What artifacts may take. Zero: no limit, and no cache. */
 struct artifact_limits {
-    nsec_t http_read_timeout, git_timeout;
+    nsec_t http_read_timeout, git_timeout, s3_timeout;
     int64_t http_max_size, decompression_size_limit, decompression_file_count_limit;
     const char *variables; /* of the agent, that downloads get too: "A,B" */
     int64_t cache_size;    /* bytes of checked downloads that are kept for the next allocation */

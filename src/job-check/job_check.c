@@ -98,6 +98,20 @@ static int warn_unseen(struct arena *a, const struct task_group *g, const struct
                             d->own_image ? ", only in local, secrets and alloc" : ""));
 }
 
+static int warn_unused_by_s3(struct arena *a, const struct task_group *g, const struct task *t,
+                             const struct artifact *x, const struct fetch_spec *spec,
+                             struct strs *warnings)
+{
+    const char *region = smap_get(&x->options, "region");
+    int r = 0;
+    if (x->headers.n && isempty(spec->digest_url))
+        r = add(a, warnings, g, t, "artifact \"headers\" have no effect on an S3 source");
+    if (r == 0 && !isempty(region) && !streq(region, spec->s3.region))
+        r = add(a, warnings, g, t,
+                "artifact option \"region\" has no effect, because the host name has a region");
+    return r;
+}
+
 static int check_artifacts(struct arena *a, const struct task_group *g, const struct task *t,
                            struct strs *errors, struct strs *warnings)
 {
@@ -107,8 +121,12 @@ static int check_artifacts(struct arena *a, const struct task_group *g, const st
         if (warn_unseen(a, g, t, x, warnings) < 0)
             return -ENOMEM;
         /* What is missing or only wrong in form is found with the rest of the job. */
-        if (!isempty(x->source) && !strstr(x->source, "${") && !text_awaits_value(x->source) &&
-            fetch_spec_of(a, x, &spec, &err) == -EOPNOTSUPP && add(a, errors, g, t, err.text) < 0)
+        if (isempty(x->source) || strstr(x->source, "${") || text_awaits_value(x->source))
+            continue;
+        int r = fetch_spec_of(a, x, &spec, &err);
+        if (r == -EOPNOTSUPP && add(a, errors, g, t, err.text) < 0)
+            return -ENOMEM;
+        if (r == 0 && fetch_is_s3(&spec) && warn_unused_by_s3(a, g, t, x, &spec, warnings) < 0)
             return -ENOMEM;
     }
     return 0;

@@ -156,7 +156,7 @@ def test_a_mistake_is_answered_with_its_status_and_text(agent, method, path, bod
     "changes, text",
     [
         ({"Config": {"comand": "date"}}, 'has no option "comand"; did you mean "command"?'),
-        ({"Artifacts": [{"GetterSource": "s3::https://h/x"}]}, 'artifact source "s3::"'),
+        ({"Artifacts": [{"GetterSource": "gcs::https://h/x"}]}, 'artifact source "gcs::"'),
         ({"KillSignal": "SIGFOO"}, 'kill_signal "SIGFOO" is no signal'),
         ({"RestartPolicy": {"Mode": "never"}}, 'Unsupported restart mode: "never"'),
     ],

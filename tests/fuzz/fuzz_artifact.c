@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Any text as an artifact's source: refused with a reason or understood. */
-#include "client/fetch/fetch.h"
+/* Any text as an artifact's source or as an S3 store's response is understood or refused. */
+#include "client/fetch/s3.h"
 #include "model/job.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -17,5 +17,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     } else if (strchr(s.file_name, '/')) {
         abort();
     }
+    const struct str xml = str_n((const char *)data, size);
+    struct s3_page page;
+    if (s3_parse_page(a, xml, &page, &err) == 0 && page.next_token && !*page.next_token)
+        abort();
+    (void)s3_error_text(a, xml, &(struct s3_credentials){.token = "token"});
     return 0;
 }

@@ -14,6 +14,18 @@ enum { FETCH_SPEC_MAX = 1 << 20 }; /* The size of an encoded fetch_spec. */
 
 enum fetch_mode { FETCH_ANY, FETCH_FILE, FETCH_DIR };
 
+struct s3_credentials {
+    const char *key_id, *secret, *token;
+};
+
+/* An object, or a prefix of objects, in an S3-compatible store. */
+struct s3_source {
+    const char *bucket_url; /* It is empty for other sources, and has no slash at its end. */
+    const char *key;        /* The key is not percent-encoded. */
+    const char *region, *version;
+    struct s3_credentials credentials; /* These are the job's own, if it has any. */
+};
+
 struct fetch_spec {
     const char *url;       /* http, https or file; without our own parameters */
     bool git;              /* it is a repository */
@@ -46,14 +58,20 @@ struct fetch_spec {
     /* The cache keeps downloads of different scopes apart. Empty for the default namespace in the
      * host's network. */
     const char *scope;
+    struct s3_source s3;
 };
 extern const struct schema fetch_spec_schema;
+
+static inline bool fetch_is_s3(const struct fetch_spec *s)
+{
+    return !isempty(s->s3.bucket_url);
+}
 
 struct artifact;
 
 /* An artifact block as Nomad reads it: parameters of the source (?checksum=, ?archive=, ...) and
  * `options` decide digest and unpacking. All texts are interpolated. target is left empty.
- * -EINVAL, -EOPNOTSUPP (s3::, ...) with a text for the job's author. */
+ * -EINVAL, -EOPNOTSUPP (gcs::, ...) with a text for the job's author. */
 int fetch_spec_of(struct arena *a, const struct artifact *art, struct fetch_spec *ret,
                   struct err *err);
 /* Returns the path of the node's file that a URL names, or NULL if it is no file URL. */
@@ -66,8 +84,8 @@ int fetch_check_path(const struct fetch_spec *s, const char *path, struct err *e
 /* What of an artifact the node may keep: the digest is strong, and the source is remote. */
 bool fetch_is_cacheable(const struct fetch_spec *s);
 /* The name under which it is kept: "sha256-<digest>-<hash of the request>". A digest vouches only
- * for a request whose answer had it, so URL, headers, `insecure` and the scope count. Pure.
- * -ENOMEM. */
+ * for a request whose answer had it, so URL, headers, `insecure`, the scope, and the version and
+ * credentials of an S3 object count. Pure. -ENOMEM. */
 #define FETCH_KEPT_NAME_MAX 240
 int fetch_kept_name(const struct fetch_spec *s, char ret[FETCH_KEPT_NAME_MAX]);
 bool fetch_is_kept_name(const char *name);

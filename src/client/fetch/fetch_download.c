@@ -10,7 +10,7 @@
 
 #include "base/retry.h"
 #include "client/fetch/pack.h"
-#include "client/fetch/parts.h"
+#include "client/fetch/s3.h"
 
 #define PROGRESS_STEP (INT64_C(1) << 20)
 #define STALL_SECONDS 60L
@@ -19,6 +19,7 @@
 #define FIRST_TRIES 3
 #define HEADERS_MAX_MIB 1 /* libcurl keeps all headers and trailers in memory. */
 #define HEADER_OVERHEAD 100
+#define S3_ERROR_MAX (64 << 10)
 
 struct transfer {
     const struct fetch_spec *spec;
@@ -39,6 +40,9 @@ struct transfer {
     char reason[ERR_TEXT_MAX / 2]; /* The beginning of a stream's error response. */
     int failure;                   /* ours, beside curl's */
     struct err *err;
+    struct s3_session *s3; /* It is NULL for other sources. */
+    struct buf *s3_error;  /* The body of the store's error response. */
+    bool is_signed;
 };
 
 int fetch_need_space(int fd, uint64_t bytes, struct err *err)
@@ -114,16 +118,21 @@ static int begin_body(struct transfer *t)
     return length > 0 ? fail(t, fetch_need_space(t->fd, (uint64_t)length, t->err)) : 0;
 }
 
-static bool is_refused_stream(const struct transfer *t)
+/* Returns true for an error response whose body is read for the reason. */
+static bool is_refusal(const struct transfer *t)
 {
     long status = 0;
     curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
-    return t->streams && status >= 400;
+    return t->s3 ? status >= 300 : t->streams && status >= 400;
 }
 
 /* Returns less than `n` once the buffer is full, which ends the response. */
 static size_t add_to_reason(struct transfer *t, const char *p, size_t n)
 {
+    if (t->s3) {
+        buf_add(t->s3_error, p, n);
+        return t->s3_error->failed ? 0 : n;
+    }
     const size_t used = strlen(t->reason);
     snprintf(t->reason + used, sizeof(t->reason) - used, "%.*s", (int)n, p);
     return strlen(t->reason) - used;
@@ -133,7 +142,7 @@ static size_t on_data(char *p, size_t size, size_t n, void *user)
 {
     struct transfer *t = user;
     size_t left = size * n;
-    if (is_refused_stream(t))
+    if (is_refusal(t))
         return add_to_reason(t, p, left);
     if (!t->begun && begin_body(t) < 0)
         return 0;
@@ -196,15 +205,34 @@ static void identify(CURL *c, const struct fetch_spec *s)
     }
 }
 
+static int sign_request(struct transfer *t, struct curl_slist **headers)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct smap added = {0};
+    int r = a ? s3_sign(t->s3, a, t->url, &added) : -ENOMEM;
+    if (r < 0)
+        return err_errno(t->err, r, "cannot sign the request");
+    for (size_t i = 0; i < added.n; i++)
+        *headers = add_header(*headers, added.items[i].key, added.items[i].value);
+    return 0;
+}
+
+/* S3 stores may ignore If-Range, and would then send the rest of a newer object. */
+static const char *resume_condition(const struct transfer *t)
+{
+    return !t->s3 ? "If-Range" : t->version[0] == '"' ? "If-Match" : "If-Unmodified-Since";
+}
+
 static void configure(CURL *c, struct transfer *t, struct curl_slist *headers)
 {
     curl_easy_setopt(c, CURLOPT_URL, t->url);
     identify(c, t->spec);
     curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(c, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, 1L);
+    /* libcurl would send the header with the session token to any host. */
+    curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, t->is_signed ? 0L : 1L);
     curl_easy_setopt(c, CURLOPT_MAXREDIRS, t->spec->moved.n ? 0L : 10L); /* No agent redirects. */
-    curl_easy_setopt(c, CURLOPT_FAILONERROR, t->streams ? 0L : 1L);
+    curl_easy_setopt(c, CURLOPT_FAILONERROR, t->streams || t->s3 ? 0L : 1L);
     curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT, 30L);
     curl_easy_setopt(c, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
@@ -248,6 +276,15 @@ static bool is_passing(CURLcode code, long status)
     }
 }
 
+static int explain_s3(const struct transfer *t, int error, long status)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *text = a ? s3_error_text(a, buf_str(t->s3_error), &t->s3->credentials) : NULL;
+    return err_set(t->err, error, "bad response code: %ld%s%s%s%s", status, text ? " (" : "",
+                   nonull(text), text ? ")" : "",
+                   status == 403 && !t->is_signed ? " for a request without credentials" : "");
+}
+
 static int explain(CURLcode code, const struct transfer *t)
 {
     long status = 0;
@@ -264,23 +301,28 @@ static int explain(CURLcode code, const struct transfer *t)
         return err_set(t->err, -EREMOTEIO, "%s", t->reason);
     int r = is_passing(code, status) ? -EHOSTUNREACH : -EREMOTEIO;
     if (code == CURLE_HTTP_RETURNED_ERROR)
-        return err_set(t->err, r, "bad response code: %ld", status);
+        return t->s3 ? explain_s3(t, r, status)
+                     : err_set(t->err, r, "bad response code: %ld", status);
     return err_set(t->err, r, "%s", curl_easy_strerror(code));
 }
 
-/* Only the end was missing when the connection broke, not a byte: from the start, then. */
-static bool is_out_of_range(const struct transfer *t)
+/* The download starts again if no byte was missing, or if the S3 object has been replaced. */
+static bool cannot_resume(const struct transfer *t)
 {
     long status = 0;
     curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
-    return status == 416 && t->done > 0;
+    return (status == 416 || (t->s3 && status == 412)) && t->done > 0;
 }
 
 static int try_once(struct transfer *t, nsec_t left)
 {
     struct curl_slist *headers = NULL, *to = NULL;
     char range[32], url[4096];
-    t->curl = curl_easy_init();
+    if (t->s3) {
+        curl_easy_reset(t->s3->curl);
+        buf_reset(t->s3_error);
+    }
+    t->curl = t->s3 ? t->s3->curl : curl_easy_init();
     if (!t->curl)
         return -ENOMEM;
     t->begun = t->has_stalled = false;
@@ -292,8 +334,10 @@ static int try_once(struct transfer *t, nsec_t left)
     if (t->done > 0 && t->version[0] && !t->streams) {
         snprintf(range, sizeof(range), "%lld-", (long long)t->done);
         curl_easy_setopt(t->curl, CURLOPT_RANGE, range);
-        headers = add_header(headers, "If-Range", t->version);
+        headers = add_header(headers, resume_condition(t), t->version);
     }
+    if (t->is_signed)
+        t->failure = sign_request(t, &headers);
     configure(t->curl, t, headers);
     if (!isempty(t->spec->connect_to)) {
         to = curl_slist_append(NULL, t->spec->connect_to);
@@ -306,15 +350,15 @@ static int try_once(struct transfer *t, nsec_t left)
     }
     if (left > 0)
         curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS, (long)(left / NSEC_MSEC + 1));
-    CURLcode code = curl_easy_perform(t->curl);
+    CURLcode code = t->failure < 0 ? CURLE_FAILED_INIT : curl_easy_perform(t->curl);
     if (t->has_stalled)
         code = CURLE_OPERATION_TIMEDOUT;
-    if (is_refused_stream(t))
+    if (is_refusal(t))
         code = CURLE_HTTP_RETURNED_ERROR;
     if (code == CURLE_OK && !t->begun) /* an empty one */
         code = begin_body(t) < 0 ? CURLE_WRITE_ERROR : CURLE_OK;
     int r = code == CURLE_OK ? 0 : explain(code, t);
-    if (r == -EREMOTEIO && is_out_of_range(t)) {
+    if (r == -EREMOTEIO && cannot_resume(t)) {
         t->done = 0;
         r = -EHOSTUNREACH;
     }
@@ -325,7 +369,8 @@ static int try_once(struct transfer *t, nsec_t left)
     }
     curl_slist_free_all(headers);
     curl_slist_free_all(to);
-    curl_easy_cleanup(t->curl);
+    if (!t->s3)
+        curl_easy_cleanup(t->curl);
     return r;
 }
 
@@ -365,6 +410,46 @@ int fetch_download(const struct fetch_spec *s, const char *url, int fd, fetch_pr
                                       .progress = progress,
                                       .user = user,
                                       .err = err ? err : &own});
+}
+
+static int transfer_s3(struct transfer t, int64_t max_bytes)
+{
+    cleanup_buf struct buf error = {.max = S3_ERROR_MAX};
+    const nsec_t deadline = t.s3->deadline;
+    struct fetch_spec spec = *t.s3->spec;
+    spec.headers = (struct smap){0}; /* They would be signed, perhaps with the agent's key. */
+    spec.max_download = max_bytes;
+    spec.timeout = deadline ? deadline - now_mono() : 0;
+    t.spec = &spec;
+    t.s3_error = &error;
+    int r = deadline && spec.timeout <= 0 ? -EHOSTUNREACH : transfer(t);
+    curl_easy_getinfo(t.s3->curl, CURLINFO_RESPONSE_CODE, &t.s3->status);
+    if (r == -EHOSTUNREACH && deadline && now_mono() + NSEC_MSEC >= deadline)
+        return err_set(t.err, r, "the download takes longer than client.artifact.s3_timeout");
+    return r;
+}
+
+int fetch_download_s3(struct s3_session *session, const char *url, int fd, int64_t max_bytes,
+                      fetch_progress_cb progress, void *user, struct err *err)
+{
+    struct transfer t = {.url = url,
+                         .fd = fd,
+                         .progress = progress,
+                         .user = user,
+                         .err = err,
+                         .s3 = session,
+                         .is_signed = !isempty(session->credentials.key_id)};
+    char *location = NULL;
+    int r = transfer_s3(t, max_bytes);
+    if (r == -EREMOTEIO && t.is_signed)
+        curl_easy_getinfo(session->curl, CURLINFO_REDIRECT_URL, &location);
+    if (!location)
+        return r;
+    cleanup_free char *target = strdup(location);
+    t.url = target;
+    t.is_signed = false;
+    r = target ? transfer_s3(t, max_bytes) : -ENOMEM;
+    return r < 0 ? err_wrap(err, r, "after a redirect") : 0;
 }
 
 int fetch_stream(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,

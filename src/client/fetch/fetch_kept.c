@@ -3,7 +3,7 @@
 #include <openssl/evp.h>
 #include <stdio.h>
 
-#include "client/fetch/parts.h"
+#include "client/fetch/s3.h"
 
 bool fetch_is_cacheable(const struct fetch_spec *s)
 {
@@ -25,6 +25,13 @@ int fetch_kept_name(const struct fetch_spec *s, char ret[FETCH_KEPT_NAME_MAX])
     if (!ctx || EVP_DigestInit_ex(ctx, EVP_sha256(), NULL) != 1) {
         EVP_MD_CTX_free(ctx);
         return -ENOMEM;
+    }
+    if (fetch_is_s3(s)) {
+        const struct s3_credentials c = s3_credentials_of(s);
+        const char *const parts[] = {"s3",     s->s3.region, s->s3.version,
+                                     c.key_id, c.secret,     c.token};
+        for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+            add(ctx, parts[i]);
     }
     add(ctx, s->url);
     add(ctx, s->insecure ? "insecure" : "");

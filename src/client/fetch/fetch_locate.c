@@ -2,12 +2,11 @@
 /* From what people write to a URL. Forms and short cuts are go-getter's, which Nomad uses. */
 #include <errno.h>
 
-#include "client/fetch/parts.h"
+#include "client/fetch/s3.h"
 
 static const struct {
     const char *name, *advice;
 } refused[] = {
-    {"s3", "Amazon S3; use the object's https URL"},
     {"gcs", "Google Cloud Storage; use the object's https URL"},
     {"hg", "Mercurial"},
 };
@@ -19,9 +18,9 @@ static int refuse(const char *source, struct str scheme, struct err *err)
             return err_set(err, -EOPNOTSUPP, "not supported: artifact source \"%s::\" (%s)",
                            refused[i].name, refused[i].advice);
     return err_set(err, -EOPNOTSUPP,
-                   "not supported: artifact source \"%s\" (http, https and file URLs are, and "
-                   "git::https)",
-                   source);
+                   "not supported: artifact source \"%.*s\" (http, https and file URLs are, and "
+                   "git::https and s3::https)",
+                   (int)strcspn(source, "?"), source);
 }
 
 /* "github.com/owner/name/rest" -> "https://github.com/owner/name.git//rest" */
@@ -45,7 +44,8 @@ static const char *expand_forge(struct arena *a, const char *source)
 }
 
 /* "https://host/a.zip//b/c?x=1" -> "https://host/a.zip?x=1" and "b/c". */
-static int split_subdir(struct arena *a, struct fetch_spec *s, struct err *err)
+static int split_subdir(struct arena *a, struct fetch_spec *s, bool has_directories,
+                        struct err *err)
 {
     const char *path = strstr(s->url, "://") + 3, *at = strstr(path, "//");
     size_t query = strcspn(path, "?");
@@ -56,7 +56,7 @@ static int split_subdir(struct arena *a, struct fetch_spec *s, struct err *err)
     const char *subdir = arena_strndup(a, at + 2, (size_t)(path + query - at - 2));
     if (!url || !before || !subdir)
         return -ENOMEM;
-    if (!s->git && !fetch_archive_of(before))
+    if (!has_directories && !fetch_archive_of(before))
         return 0; /* a path that holds an empty part, nothing more */
     for (const char *p = subdir; *(p += strspn(p, "/"));) {
         size_t n = strcspn(p, "/");
@@ -69,8 +69,18 @@ static int split_subdir(struct arena *a, struct fetch_spec *s, struct err *err)
     return 0;
 }
 
+static int locate_s3(struct arena *a, const char *source, struct fetch_spec *s, struct err *err)
+{
+    int r = s3_source_url(a, source, &s->url, err);
+    if (r == 0)
+        r = split_subdir(a, s, true, err);
+    return r < 0 ? r : s3_locate(a, s, err);
+}
+
 int fetch_locate(struct arena *a, const char *source, struct fetch_spec *s, struct err *err)
 {
+    if (s3_is_source(source))
+        return locate_s3(a, source, s, err);
     const char *forge = expand_forge(a, source);
     const char *url = forge ? forge : source, *forced = strstr(url, "::");
     size_t scheme = strcspn(url, ":/");
@@ -92,5 +102,5 @@ int fetch_locate(struct arena *a, const char *source, struct fetch_spec *s, stru
     if (!has_prefix(url, "http://") && !has_prefix(url, "https://") && !has_prefix(url, "file:///"))
         return refuse(source, str_n(url, strcspn(url, ":")), err);
     s->url = url;
-    return split_subdir(a, s, err);
+    return split_subdir(a, s, s->git, err);
 }

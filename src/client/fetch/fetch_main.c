@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/core.h"
-#include "client/fetch/parts.h"
+#include "client/fetch/s3.h"
 
 #define CHECKSUMS_MAX (1 << 20)
 #define TMP_NAME ".nomad-artifact.part"
@@ -17,6 +17,7 @@ struct fetch_run {
     int out_fd, dir_fd;
     int source_fd; /* The file that a file URL names, until it is taken; otherwise -1. */
     int64_t bytes;
+    struct s3_session s3;
 };
 
 static void say(const struct fetch_run *r, const char *fmt, ...) printf_like(2, 3);
@@ -41,24 +42,11 @@ static void on_progress(void *user, int64_t done, int64_t total)
     say(user, "P %lld %lld", (long long)done, (long long)total);
 }
 
-static int read_all(int fd, size_t max, struct buf *b)
-{
-    for (;;) {
-        char *p = buf_reserve(b, 65536);
-        ssize_t n = p ? read(fd, p, 65536) : -1;
-        if (n < 0 || b->n > max)
-            return p ? -EINVAL : -ENOMEM;
-        if (n == 0)
-            return 0;
-        b->n += (size_t)n;
-    }
-}
-
 static int read_spec(int fd, struct fetch_run *r, struct err *err)
 {
     cleanup_buf struct buf b = {0};
     void *obj = NULL;
-    int e = read_all(fd, FETCH_SPEC_MAX, &b);
+    int e = fetch_read_all(fd, FETCH_SPEC_MAX, &b);
     struct reader rd = reader_of(b.p, b.n);
     if (e == 0)
         e = model_decode(&fetch_spec_schema, r->a, &rd, &obj);
@@ -84,7 +72,7 @@ static int read_checksums(struct fetch_run *r, struct buf *b, struct err *err)
     int e = here ? 0 : fetch_download(&small, url, fd, NULL, NULL, err);
     if (e < 0)
         return err_wrap(err, e, "%s", url);
-    if (lseek(fd, 0, SEEK_SET) < 0 || read_all(fd, CHECKSUMS_MAX, b) < 0)
+    if (lseek(fd, 0, SEEK_SET) < 0 || fetch_read_all(fd, CHECKSUMS_MAX, b) < 0)
         return err_set(err, -EINVAL, "%s cannot be read", url);
     return 0;
 }
@@ -142,17 +130,26 @@ static int open_body(struct fetch_run *r, struct err *err)
                   : fd;
 }
 
+static int download_body(struct fetch_run *r, int fd, struct err *err)
+{
+    const struct fetch_spec *s = r->s;
+    if (!fetch_is_s3(s))
+        return fetch_download(s, s->url, fd, on_progress, r, err);
+    const char *url = s3_object_url(r->a, s->s3.bucket_url, s->s3.key, s->s3.version);
+    return url ? fetch_download_s3(&r->s3, url, fd, s->max_download, on_progress, r, err) : -ENOMEM;
+}
+
 static int fetch_body(struct fetch_run *r, const struct fetch_limits *l, struct err *err)
 {
     const struct fetch_spec *s = r->s;
-    bool archive = !isempty(s->archive) && !streq(s->archive, "false");
+    bool archive = fetch_is_archive(s);
     struct stat st;
     if (s->mode == FETCH_DIR && !archive)
         return err_set(err, -EINVAL, "mode is \"dir\", but the source is no archive");
     cleanup_fd int fd = open_body(r, err);
     int e = fd < 0 ? fd : 0;
     if (e == 0 && isempty(s->local))
-        e = fetch_download(s, s->url, fd, on_progress, r, err);
+        e = download_body(r, fd, err);
     if (e == 0)
         e = check(r, fd, err);
     if (e == 0 && fstat(fd, &st) == 0)
@@ -180,6 +177,22 @@ static int fetch_local(struct fetch_run *r, const struct fetch_limits *l, struct
                : fetch_copy_tree(real, r->dir_fd, l, err);
 }
 
+/* The object is tried before the prefix, so that it needs no permission to list the bucket. */
+static int fetch_s3(struct fetch_run *r, const struct fetch_limits *l, struct err *err)
+{
+    int e = s3_session_open(r->s, &r->s3, err);
+    if (e < 0)
+        return e;
+    if (r->s->mode == FETCH_DIR && !fetch_is_archive(r->s))
+        return s3_download_prefix(&r->s3, r->dir_fd, on_progress, r, &r->bytes, err);
+    e = fetch_body(r, l, err);
+    if (e == 0 || !s3_may_be_prefix(&r->s3))
+        return e;
+    const struct err of_object = *err;
+    e = s3_download_prefix(&r->s3, r->dir_fd, on_progress, r, &r->bytes, err);
+    return e == -ENOENT ? err_wrap(err, e, "%s; as a directory", of_object.text) : e;
+}
+
 static int fetch(struct fetch_run *r, struct err *err)
 {
     const struct fetch_spec *s = r->s;
@@ -188,6 +201,8 @@ static int fetch(struct fetch_run *r, struct err *err)
         return fetch_move(s, r->dir_fd, on_progress, r, err);
     if (s->git)
         return fetch_git(s, s->target, err);
+    if (fetch_is_s3(s))
+        return fetch_s3(r, &l, err);
     return fetch_local_path(r->a, s->url) ? fetch_local(r, &l, err) : fetch_body(r, &l, err);
 }
 
@@ -203,6 +218,7 @@ int fetch_main(int in_fd, int out_fd)
         r.dir_fd = open(r.s->target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         e = r.dir_fd < 0 ? err_errno(&err, -errno, "target directory") : fetch(&r, &err);
     }
+    s3_session_close(&r.s3);
     if (r.dir_fd >= 0)
         close(r.dir_fd);
     if (r.source_fd >= 0)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 
-#include "client/fetch/parts.h"
+#include "client/fetch/s3.h"
 #include "model/job.h"
 #include "model/table.h"
 
@@ -40,6 +40,13 @@ static const struct field fields[] = {
     F(31, scope, "Scope", NULL, FT_STR, CHG_NONE),
     F(32, other_name_url, "OtherNameUrl", NULL, FT_STR, CHG_NONE),
     F(33, max_silence, "MaxSilence", NULL, FT_DUR, CHG_NONE),
+    F(34, s3.bucket_url, "S3BucketUrl", NULL, FT_STR, CHG_NONE),
+    F(35, s3.key, "S3Key", NULL, FT_STR, CHG_NONE),
+    F(36, s3.region, "S3Region", NULL, FT_STR, CHG_NONE),
+    F(37, s3.version, "S3Version", NULL, FT_STR, CHG_NONE),
+    F(38, s3.credentials.key_id, "S3KeyID", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
+    F(39, s3.credentials.secret, "S3Secret", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
+    F(40, s3.credentials.token, "S3Token", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
 };
 SCHEMA(fetch_spec_schema, "FetchSpec", fields);
 #undef S
@@ -101,7 +108,7 @@ static int split_query(struct arena *a, struct fetch_spec *s, struct smap *ret_o
         const char *value = fetch_unescape(a, str_n(p + eq + (eq < n), n - eq - (eq < n)));
         if (!key || !value)
             return -ENOMEM;
-        if (is_ours(key, s->git)) {
+        if (fetch_is_s3(s) || is_ours(key, s->git)) {
             if (smap_set(a, ret_ours, key, value) < 0)
                 return -ENOMEM;
         } else {
@@ -169,18 +176,51 @@ static const struct {
     {"depth", true, take_depth},
 };
 
+/* Returns 1 if the option is one of S3's. An empty key, as from a missing value, must not make the
+ * download fall back on the agent's credentials. */
+static int take_s3_option(const struct skv *option, struct s3_source *s3, struct err *err)
+{
+    const struct {
+        const char *name, **field;
+        bool may_be_empty;
+    } known[] = {
+        {"aws_access_key_id", &s3->credentials.key_id, false},
+        {"aws_access_key_secret", &s3->credentials.secret, false},
+        {"aws_access_token", &s3->credentials.token, true},
+        {"region", &s3->region, true},
+        {"version", &s3->version, true},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(known); i++) {
+        if (!streq(option->key, known[i].name))
+            continue;
+        if (isempty(option->value) && !known[i].may_be_empty)
+            return err_set(err, -EINVAL, "artifact option \"%s\" is empty", option->key);
+        *known[i].field = option->value;
+        return 1;
+    }
+    return 0;
+}
+
 static int take_options(struct arena *a, const struct smap *given, struct fetch_spec *s,
                         struct err *err)
 {
     for (size_t i = 0; i < given->n; i++) {
         const char *key = given->items[i].key;
+        int r = fetch_is_s3(s) ? take_s3_option(&given->items[i], &s->s3, err) : 0;
+        if (r < 0)
+            return r;
+        if (r > 0)
+            continue;
         size_t k = 0;
         while (k < ARRAY_LEN(options) && !(streq(key, options[k].name) && options[k].git == s->git))
             k++;
         if (k == ARRAY_LEN(options))
             return err_set(err, -EOPNOTSUPP, "not supported: artifact option \"%s\"%s", key,
-                           s->git ? " of a git repository" : "");
-        int r = options[k].take(a, nonull(given->items[i].value), s, err);
+                           s->git                    ? " of a git repository"
+                           : fetch_is_s3(s)          ? " of an S3 source"
+                           : has_prefix(key, "aws_") ? " of a source without \"s3::\""
+                                                     : "");
+        r = options[k].take(a, nonull(given->items[i].value), s, err);
         if (r < 0)
             return r;
     }
@@ -228,6 +268,7 @@ int fetch_spec_of(struct arena *a, const struct artifact *art, struct fetch_spec
     if (isempty(art->source))
         return err_set(err, -EINVAL, "artifact has no source");
     int r = fetch_locate(a, art->source, &s, err);
+    const char *region_of_host = s.s3.region;
     if (r == 0)
         r = split_query(a, &s, &ours);
     if (r == 0)
@@ -238,9 +279,11 @@ int fetch_spec_of(struct arena *a, const struct artifact *art, struct fetch_spec
         r = take_options(a, &art->options, &s, err);
     if (r < 0)
         return r;
+    if (region_of_host)
+        s.s3.region = region_of_host;
     s.local = fetch_local_path(a, s.url);
     const char *name = base_name(a, s.url);
-    if (isempty(s.archive))
+    if (isempty(s.archive) && !(fetch_is_s3(&s) && s3_key_is_prefix(s.s3.key)))
         s.archive = fetch_archive_of(name);
     if (isempty(s.archive))
         s.archive = "false";
@@ -248,8 +291,20 @@ int fetch_spec_of(struct arena *a, const struct artifact *art, struct fetch_spec
         s.file_name = name;
     if (strchr(s.file_name, '/') || streq(s.file_name, "..") || streq(s.file_name, "."))
         return err_set(err, -EINVAL, "artifact file name \"%s\" is not a plain name", s.file_name);
+    if (fetch_is_s3(&s) && (r = s3_check_options(&s, err)) < 0)
+        return r;
     *ret = s;
     return 0;
+}
+
+bool fetch_is_archive(const struct fetch_spec *s)
+{
+    return !isempty(s->archive) && !streq(s->archive, "false");
+}
+
+bool fetch_has_checksum(const struct fetch_spec *s)
+{
+    return !isempty(s->digest_type) || !isempty(s->digest_url);
 }
 
 bool fetch_may_go_away(int error)

@@ -18,19 +18,18 @@
 
 struct unpack {
     struct archive *in;
-    int dir_fd;
+    struct fetch_tree tree;
     const struct fetch_limits *limits;
     int64_t bytes, files;
     const char *raw_name; /* the one file of a "gz" and its like */
     bool raw_is_empty;
     const char *only; /* the one file that is wanted; its name */
     size_t skip;      /* of each path: where a tree on disk begins */
-    int64_t implied;  /* These directories were made for paths, without entries of their own. */
 };
 
 static int refuse(struct err *err, const char *entry, const char *why)
 {
-    return err_set(err, -EPERM, "archive refused: entry \"%s\" %s", entry, why);
+    return err_set(err, -EPERM, "entry \"%s\" %s", entry, why);
 }
 
 /* "./a//b/" -> "a/b"; -EPERM for absolute paths and "..". "" is the target itself. */
@@ -89,23 +88,24 @@ static int open_beneath(int dir, const char *path, uint64_t flags, mode_t mode)
     return fd < 0 ? -errno : fd;
 }
 
-static int count_implied(struct unpack *u, struct err *err)
+static int count_implied(struct fetch_tree *tree, struct err *err)
 {
     enum { PER_FILE = 4 };
-    const int64_t max_files = u->limits->max_files;
-    if (max_files <= 0 || u->implied++ / PER_FILE < max_files)
+    const int64_t max_files = tree->max_files;
+    if (max_files <= 0 || tree->implied++ / PER_FILE < max_files)
         return 0;
     return err_set(err, -EPERM,
-                   "archive refused: its paths imply more than %lld directories (see "
+                   "its paths imply more than %lld directories (see "
                    "client.artifact.decompression_file_count_limit)",
                    (long long)max_files * PER_FILE);
 }
 
 /* Makes the directories above `path`; returns a descriptor of the last and where the name starts.
  */
-static int open_parent(struct unpack *u, const char *path, const char **ret_name, struct err *err)
+static int open_parent(struct fetch_tree *tree, const char *path, const char **ret_name,
+                       struct err *err)
 {
-    cleanup_fd int at = openat(u->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_fd int at = openat(tree->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     const char *p = path;
     for (const char *slash; at >= 0 && (slash = strchr(p, '/')); p = slash + 1) {
         char part[PATH_LEN_MAX + 1];
@@ -113,7 +113,7 @@ static int open_parent(struct unpack *u, const char *path, const char **ret_name
         const bool made = mkdirat(at, part, 0755) == 0;
         if (!made && errno != EEXIST)
             return err_errno(err, -errno, "cannot make \"%s\"", path);
-        if (made && count_implied(u, err) < 0)
+        if (made && count_implied(tree, err) < 0)
             return -EPERM;
         int next = open_beneath(at, part, O_RDONLY | O_DIRECTORY, 0);
         if (next == -ELOOP || next == -ENOTDIR)
@@ -127,11 +127,27 @@ static int open_parent(struct unpack *u, const char *path, const char **ret_name
     return take_fd(&at);
 }
 
+int fetch_tree_create_file(struct fetch_tree *tree, const char *path, struct err *err)
+{
+    char clean[PATH_LEN_MAX + 1];
+    const char *name = "";
+    int r = clean_path(path, clean, err);
+    if (r < 0)
+        return r;
+    if (!*clean)
+        return refuse(err, path, "has no name");
+    cleanup_fd int parent = open_parent(tree, clean, &name, err);
+    if (parent < 0)
+        return parent;
+    int fd = open_beneath(parent, name, O_WRONLY | O_CREAT | O_EXCL, 0644);
+    return fd < 0 ? err_errno(err, fd, "cannot write \"%s\"", clean) : fd;
+}
+
 static int count_bytes(struct unpack *u, int64_t n, struct err *err)
 {
     u->bytes += n;
     return u->limits->max_bytes > 0 && u->bytes > u->limits->max_bytes
-               ? err_set(err, -EPERM, "archive refused: it unpacks to more than %lld bytes",
+               ? err_set(err, -EPERM, "it unpacks to more than %lld bytes",
                          (long long)u->limits->max_bytes)
                : 0;
 }
@@ -178,7 +194,7 @@ static int copy_data(struct unpack *u, int fd, const char *path, struct err *err
 static int make_file(struct unpack *u, const char *path, mode_t mode, struct err *err)
 {
     const char *name;
-    cleanup_fd int parent = open_parent(u, path, &name, err);
+    cleanup_fd int parent = open_parent(&u->tree, path, &name, err);
     if (parent < 0)
         return parent;
     if (unlinkat(parent, name, 0) < 0 && errno != ENOENT)
@@ -198,7 +214,7 @@ static int make_directory(struct unpack *u, const char *path, mode_t mode, struc
     const char *name;
     if (!*path)
         return 0;
-    cleanup_fd int parent = open_parent(u, path, &name, err);
+    cleanup_fd int parent = open_parent(&u->tree, path, &name, err);
     if (parent < 0)
         return parent;
     if (mkdirat(parent, name, 0700) < 0 && errno != EEXIST)
@@ -216,7 +232,7 @@ static int make_symlink(struct unpack *u, const char *path, const char *target, 
     const char *name;
     if (!target || !link_stays_inside(path, target))
         return refuse(err, path, "is a link that leads out of the directory");
-    cleanup_fd int parent = open_parent(u, path, &name, err);
+    cleanup_fd int parent = open_parent(&u->tree, path, &name, err);
     if (parent < 0)
         return parent;
     (void)unlinkat(parent, name, 0);
@@ -245,11 +261,12 @@ static int make_hardlink(struct unpack *u, const char *path, struct archive_entr
     if (r < 0)
         return r;
     /* A link's other name may lie where the same words lead elsewhere. */
-    cleanup_fd int link = open_beneath(u->dir_fd, clean, O_PATH | O_NOFOLLOW, 0);
+    cleanup_fd int link = open_beneath(u->tree.dir_fd, clean, O_PATH | O_NOFOLLOW, 0);
     if (link >= 0 && readlinkat(link, "", text, sizeof(text) - 1) > 0)
         return make_symlink(u, path, text, err);
-    cleanup_fd int from = open_beneath(u->dir_fd, clean, O_RDONLY | O_NOFOLLOW | O_NONBLOCK, 0);
-    cleanup_fd int parent = open_parent(u, path, &name, err);
+    cleanup_fd int from =
+        open_beneath(u->tree.dir_fd, clean, O_RDONLY | O_NOFOLLOW | O_NONBLOCK, 0);
+    cleanup_fd int parent = open_parent(&u->tree, path, &name, err);
     struct stat st;
     if (parent < 0)
         return parent;
@@ -278,13 +295,13 @@ static int unpack_entry(struct unpack *u, struct archive_entry *e, struct err *e
     char path[PATH_LEN_MAX + 1];
     const char *raw = u->raw_name ? u->raw_name : archive_entry_pathname(e);
     if (++u->files > u->limits->max_files && u->limits->max_files > 0)
-        return err_set(err, -EPERM, "archive refused: it holds more than %lld files",
+        return err_set(err, -EPERM, "it holds more than %lld files",
                        (long long)u->limits->max_files);
     if (!raw)
         return refuse(err, "?", "has a name that cannot be read");
     if (archive_entry_size_is_set(e) && archive_entry_size(e) > 0 &&
         !archive_entry_sparse_count(e) &&
-        fetch_need_space(u->dir_fd, (uint64_t)archive_entry_size(e), err) < 0)
+        fetch_need_space(u->tree.dir_fd, (uint64_t)archive_entry_size(e), err) < 0)
         return -ENOSPC;
     if (u->only)
         return unpack_only(u, e, err);
@@ -328,7 +345,7 @@ static int unpack_all(struct unpack *u, struct err *err)
         if (r == 0 && u->skip && archive_entry_filetype(e) == AE_IFDIR)
             archive_read_disk_descend(u->in);
         if (r < 0)
-            return r;
+            return r == -EPERM ? err_wrap(err, r, "archive refused") : r;
     }
 }
 
@@ -351,7 +368,8 @@ int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool si
                  const struct fetch_limits *limits, struct err *err)
 {
     locale_t before = use_names_of(kind);
-    struct unpack u = {.in = archive_read_new(), .dir_fd = dir_fd, .limits = limits};
+    struct unpack u = {
+        .in = archive_read_new(), .tree = {dir_fd, limits->max_files}, .limits = limits};
     bool raw = false;
     int r = !u.in ? -ENOMEM : fetch_format_choose(u.in, kind, &raw) == ARCHIVE_OK ? 0 : -EOPNOTSUPP;
     if (raw)
@@ -375,7 +393,7 @@ int fetch_copy_tree(const char *path, int dir_fd, const struct fetch_limits *lim
                     struct err *err)
 {
     struct unpack u = {.in = archive_read_disk_new(),
-                       .dir_fd = dir_fd,
+                       .tree = {dir_fd, limits->max_files},
                        .limits = limits,
                        .skip = strlen(path) + !has_suffix(path, "/")};
     if (!u.in)

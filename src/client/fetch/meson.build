@@ -3,11 +3,12 @@ fetch_lib = static_library(
   'fetch',
   'fetch_copy.c', 'fetch_digest.c', 'fetch_download.c', 'fetch_format.c', 'fetch_git.c',
   'fetch_kept.c', 'fetch_local.c', 'fetch_locate.c', 'fetch_main.c', 'fetch_move.c', 'fetch_renew.c', 'fetch_spec.c', 'fetch_unpack.c', 'pack.c', 'xattrs.c',
+  's3_download.c', 's3_sign.c', 's3_source.c', 's3_xml.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [model, libcurl, libarchive, openssl, threads],
+  dependencies: [model, libcurl, libarchive, libxml, openssl, threads],
 )
-fetch = declare_dependency(link_with: fetch_lib, dependencies: [model, libcurl, libarchive, openssl])
+fetch = declare_dependency(link_with: fetch_lib, dependencies: [model, libcurl, libarchive, libxml, openssl])
 nomad_fetch = executable(
   'nomad-fetch',
   'main.c',

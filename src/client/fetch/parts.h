@@ -15,9 +15,14 @@ struct archive;
 /* What the library needs to read it. < 0: it cannot. */
 int fetch_format_choose(struct archive *in, const char *kind, bool *ret_single_file);
 
-/* Where a source is: scheme, detours ("git::", "github.com/..."), "//subdir". Fills url, git and
- * subdir. */
+/* Where a source is: scheme, detours ("git::", "github.com/..."), "//subdir". Fills url, git, s3
+ * and subdir. */
 int fetch_locate(struct arena *a, const char *source, struct fetch_spec *s, struct err *err);
+
+bool fetch_is_archive(const struct fetch_spec *s);
+bool fetch_has_checksum(const struct fetch_spec *s);
+/* Appends the rest of a file to the buffer. -EINVAL if it cannot be read or exceeds `max`. */
+int fetch_read_all(int fd, size_t max, struct buf *b);
 
 /* "a%20b" -> "a b". */
 const char *fetch_unescape(struct arena *a, struct str s);
@@ -54,6 +59,16 @@ int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress, 
 int fetch_move_from(const struct fetch_spec *s, int fd, int dir, struct err *err);
 /* A clone without its way to the server, into the directory. */
 int fetch_git(const struct fetch_spec *s, const char *dir, struct err *err);
+
+/* A directory that is being filled with files whose paths are not trusted. */
+struct fetch_tree {
+    int dir_fd;
+    int64_t max_files; /* It also bounds `implied`; 0 is no limit. */
+    int64_t implied;   /* These directories were made for paths, without entries of their own. */
+};
+/* Creates a new file and the directories above it, and returns its descriptor. The path is checked
+ * like that of an archive's entry. */
+int fetch_tree_create_file(struct fetch_tree *tree, const char *path, struct err *err);
 
 struct fetch_limits {
     int64_t max_bytes, max_files; /* 0: none */

@@ -20,6 +20,7 @@
 const struct artifact_limits artifact_limits_default = {
     .http_read_timeout = 30 * NSEC_MIN,
     .git_timeout = 30 * NSEC_MIN,
+    .s3_timeout = 30 * NSEC_MIN,
     .http_max_size = INT64_C(100000000000),
     .decompression_size_limit = INT64_C(100000000000),
     .decompression_file_count_limit = 4096,

@@ -124,7 +124,10 @@ static void fail(struct one *o, int error, const char *text)
     const struct artifact *raw = f->tr->task->artifacts.items[o->index];
     if (*f->text)
         return;
-    cleanup_free char *url = strdup(isempty(o->spec.url) ? nonull(raw->source) : o->spec.url);
+    /* A source that was refused may be no URL, so redact_urls() would not find its parameters. */
+    const char *source = nonull(raw->source);
+    cleanup_free char *url =
+        isempty(o->spec.url) ? strndup(source, strcspn(source, "?")) : strdup(o->spec.url);
     cleanup_free char *why = strdup(isempty(text) ? strerror(-error) : text);
     if (url && why) { /* before they are cut: half a password is none to look for */
         hide_secrets(f->tr, url);
@@ -382,7 +385,7 @@ static int make_spec(struct one *o, struct err *err)
     if (r < 0)
         return r;
     split_file(o->a, &o->rel, s);
-    s->timeout = s->git ? l->git_timeout : l->http_read_timeout;
+    s->timeout = s->git ? l->git_timeout : fetch_is_s3(s) ? l->s3_timeout : l->http_read_timeout;
     s->max_download = l->http_max_size;
     s->max_bytes = l->decompression_size_limit;
     s->max_files = l->decompression_file_count_limit;

@@ -73,6 +73,7 @@ test(
   executable('test-client-fetch', 'test_fetch.c', dependencies: [fetch, microhttpd, cmocka]),
   suite: 'unit',
 )
+test('client-s3', executable('test-client-s3', 'test_s3.c', dependencies: [fetch, cmocka]), suite: 'unit')
 test(
   'client-move',
   executable('test-client-move', 'test_move.c', dependencies: [fetch, microhttpd, cmocka], link_args: '-Wl,--wrap=archive_write_header'),

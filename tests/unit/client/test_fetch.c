@@ -97,7 +97,6 @@ static void bad_sources_are_refused_with_a_reason(void **state)
         const char *source, *words;
         int r;
     } rows[] = {
-        {"s3::https://x/y", "\"s3::\" (Amazon S3", -EOPNOTSUPP},
         {"gcs::https://x/y", "\"gcs::\"", -EOPNOTSUPP},
         {"hg::https://x/y", "Mercurial", -EOPNOTSUPP},
         {"git::ssh://git@x/y", "read over https", -EOPNOTSUPP},

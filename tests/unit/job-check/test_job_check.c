@@ -33,8 +33,8 @@ static void what_a_node_would_refuse_is_an_error(void **state)
         {"\"Driver\":\"exec\"",
          "Task group g: Task t: config of driver \"exec\": option \"command\" is missing"},
         {"\"Driver\":\"exec\",\"Config\":{\"command\":\"date\"},\"Artifacts\":[{\"GetterSource\":"
-         "\"s3::https://h/x\"}]",
-         "Task group g: Task t: not supported: artifact source \"s3::\""},
+         "\"gcs::https://h/x\"}]",
+         "Task group g: Task t: not supported: artifact source \"gcs::\""},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct said s = ask(cases[i][0]);
@@ -139,6 +139,18 @@ static void what_the_node_fills_in_is_left_to_it(void **state)
     arena_free(s.a);
 }
 
+static void settings_that_an_s3_source_ignores_are_warnings(void **state)
+{
+    struct said s = ask("\"Driver\":\"exec\",\"Config\":{\"command\":\"date\"},\"Artifacts\":[{"
+                        "\"GetterSource\":\"b.s3.eu-1.amazonaws.com/k\","
+                        "\"GetterHeaders\":{\"A\":\"b\"},\"GetterOptions\":{\"region\":\"r\"}}]");
+    assert_int_equal(s.errors.n, 0);
+    assert_int_equal(s.warnings.n, 2);
+    assert_non_null(strstr(s.warnings.items[0], "\"headers\""));
+    assert_non_null(strstr(s.warnings.items[1], "\"region\""));
+    arena_free(s.a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -147,6 +159,7 @@ int main(void)
         cmocka_unit_test(settings_that_do_not_work_as_they_seem_are_warnings),
         cmocka_unit_test(a_driver_that_another_agent_may_have_is_a_warning),
         cmocka_unit_test(what_the_node_fills_in_is_left_to_it),
+        cmocka_unit_test(settings_that_an_s3_source_ignores_are_warnings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Artifacts from S3-compatible object stores. */
+#pragma once
+#include <curl/curl.h>
+
+#include "client/fetch/parts.h"
+
+/* ---- s3_source.c: pure functions of a job's artifact block ---- */
+
+/* Returns true for "s3::...", "s3://..." and a host name of Amazon S3 without a scheme. */
+bool s3_is_source(const char *source);
+/* Returns such a source as an http or https URL. -EOPNOTSUPP. */
+int s3_source_url(struct arena *a, const char *source, const char **ret, struct err *err);
+/* Fills s->s3 from s->url, and rewrites the path in the encoding that is signed. The query stays.
+ * The region is set only if the host name contains one. -EINVAL. */
+int s3_locate(struct arena *a, struct fetch_spec *s, struct err *err);
+/* Applies defaults after the options were read, and refuses those that contradict. -EINVAL. */
+int s3_check_options(struct fetch_spec *s, struct err *err);
+/* Returns true if the key can only be a prefix: it is empty or ends with a slash. */
+bool s3_key_is_prefix(const char *key);
+/* Refuses a key with a "." or ".." segment. libcurl would remove it and request another object,
+ * and version 8.14 does not sign with CURLOPT_PATH_AS_IS. -EOPNOTSUPP. */
+int s3_check_key(const char *key, struct err *err);
+/* Returns the job's credentials, or else those in s->env. All are empty for anonymous access. */
+struct s3_credentials s3_credentials_of(const struct fetch_spec *s);
+/* Checks the result of s3_credentials_of(). The error names no value. -EINVAL. */
+int s3_check_credentials(const struct fetch_spec *s, struct err *err);
+/* libcurl 7.88 signs the path and the query as they are written, so these two return URLs in
+ * canonical form: strictly encoded, with sorted parameters. NULL means that memory is short. */
+const char *s3_object_url(struct arena *a, const char *bucket_url, const char *key,
+                          const char *version);
+const char *s3_list_url(struct arena *a, const char *bucket_url, const char *prefix,
+                        const char *token);
+
+/* ---- s3_xml.c: responses ---- */
+
+struct s3_page {
+    struct strs keys;
+    const char *next_token; /* It is NULL on the last page. */
+};
+/* Parses a response to ListObjectsV2. -EREMOTEIO. */
+int s3_parse_page(struct arena *a, struct str xml, struct s3_page *ret, struct err *err);
+/* Returns "Code: Message" of an error response, or NULL if the body is none. A message that repeats
+ * one of the credentials is left out. */
+const char *s3_error_text(struct arena *a, struct str xml, const struct s3_credentials *hidden);
+
+/* ---- s3_download.c ---- */
+
+/* The requests for one artifact share a connection and a deadline. */
+struct s3_session {
+    const struct fetch_spec *spec;
+    struct s3_credentials credentials;
+    CURL *curl;
+    nsec_t deadline; /* This is monotonic time, or 0 for no limit. */
+    long status;     /* The HTTP status of the last response. */
+};
+int s3_session_open(const struct fetch_spec *s, struct s3_session *ret, struct err *err);
+void s3_session_close(struct s3_session *session);
+/* Returns true if the download of an object has failed, but the source may still be a prefix. */
+bool s3_may_be_prefix(const struct s3_session *session);
+/* Downloads all objects below the source's key into a directory. Returns -ENOENT if there are none
+ * or the store refuses to list them, and -EPERM for too many or for a key that leads outside. */
+int s3_download_prefix(struct s3_session *session, int dir_fd, fetch_progress_cb progress,
+                       void *user, int64_t *ret_bytes, struct err *err);
+
+/* ---- s3_sign.c ---- */
+
+/* Prepares the session's handle for a signed request, and fills an empty map with the headers to
+ * send. The URL is from s3_object_url() or s3_list_url(). -ENOMEM, -EOPNOTSUPP. */
+int s3_sign(const struct s3_session *s, struct arena *a, const char *url, struct smap *headers);
+
+/* ---- fetch_download.c ---- */
+
+/* Works like fetch_download() with a signed request and without the job's headers. A redirect is
+ * followed without credentials. A `max_bytes` of 0 is no limit. */
+int fetch_download_s3(struct s3_session *session, const char *url, int fd, int64_t max_bytes,
+                      fetch_progress_cb progress, void *user, struct err *err);
