@@ -26,7 +26,7 @@ if lowdown.found()
   )
 endif
 install_data(
-  'access.md', 'batch.md', 'deletion.md', 'drains.md', 'from-cron.md', 'namespaces.md', 'web.md',
+  'access.md', 'artifacts.md', 'batch.md', 'deletion.md', 'drains.md', 'from-cron.md', 'namespaces.md', 'web.md',
   'architecture.md', 'certificates.md', 'configuration.md', 'deploying.md', 'differences.md', 'docker.md',
   'exec.md', 'getting-started.md', 'identity.md', 'interoperability.md', 'java.md', 'job-files.md', 'login.md', 'metrics.md', 'networking.md',
   'limits.md', 'qemu.md',
