@@ -57,7 +57,7 @@ def provide(host: Host, name: str) -> str:
     source, target = require(name), f"{HOST_BIN}/{name}"
     host.run("mkdir", "-p", HOST_BIN)
     host.run("ln", "-sf", source, target)
-    if host.run(target, "version", check=False).returncode != 0:
+    if host.run(target, "--version", check=False).returncode != 0:
         host.run("rm", target)
         shutil.copyfile(source, f"/proc/{host.leader}/root{target}")
         host.run("chmod", "0755", target)
@@ -76,11 +76,11 @@ def retry_during_startup(attempt: Callable[[], Any]) -> Any:
         time.sleep(0.1)
 
 
-def make_certificate(host: Host, prefix: str) -> None:
-    """Writes a self-signed certificate for 127.0.0.1 to PREFIX.crt and its key to PREFIX.key."""
+def make_certificate(host: Host, prefix: str, name: str = "IP:127.0.0.1") -> None:
+    """Writes a self-signed certificate for the name to PREFIX.crt and its key to PREFIX.key."""
     key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
     files = ["-out", f"{prefix}.crt", "-keyout", f"{prefix}.key"]
-    names = ["-subj", f"/CN={os.path.basename(prefix)}", "-addext", "subjectAltName=IP:127.0.0.1"]
+    names = ["-subj", f"/CN={os.path.basename(prefix)}", "-addext", f"subjectAltName={name}"]
     host.run("mkdir", "-p", os.path.dirname(prefix))
     host.run("openssl", "req", "-x509", *names, *key, *files)
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Finds and installs the real Vault and Consul programs that the cluster tests run against.
+"""Finds and installs the real Vault, Consul and MinIO that the cluster tests run against.
 
 A program on PATH is preferred; otherwise the pinned version in the cache is used. Run as a script,
 this file installs the missing programs into the cache from conda-forge. It does nothing where
@@ -14,7 +14,8 @@ import sys
 import tempfile
 
 CACHE = "/var/cache/nomad-tests"
-VERSIONS = {"vault": "2.0.1", "consul": "1.7.3"}
+VERSIONS = {"vault": "2.0.1", "consul": "1.7.3", "minio": "2025.01.20.14.49.07"}
+PACKAGES = {"minio": "minio-server"}  # The other packages have the name of their program.
 INSTALL_TIMEOUT_S = 900
 
 
@@ -39,14 +40,15 @@ def skip_reason(name: str) -> str:
 def install(name: str, micromamba: str) -> None:
     """Installs the pinned version into the cache.
 
-    Both programs are statically linked, so only the executable is kept. It is moved into place by
+    The programs are statically linked, so only the executable is kept. It is moved into place by
     one rename: an interrupted or concurrent installation never leaves half a program."""
     target = cached_path(name)
     os.makedirs(os.path.dirname(target), exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="install-", dir=CACHE) as work:
         argv = [micromamba, "create", "--yes", "--quiet"]
         argv += ["--root-prefix", f"{work}/root", "--prefix", f"{work}/env", "--always-copy"]
-        argv += ["--override-channels", "--channel", "conda-forge", f"{name}=={VERSIONS[name]}"]
+        argv += ["--override-channels", "--channel", "conda-forge"]
+        argv += [f"{PACKAGES.get(name, name)}=={VERSIONS[name]}"]
         done = subprocess.run(
             argv,
             stdin=subprocess.DEVNULL,

@@ -113,7 +113,7 @@ class Layers:
         if not self.has_builds_for_hosts():
             return
         self.download("Debian packages for hosts", PYTHON, "tests/cluster/packages.py")
-        self.download("Vault and Consul", PYTHON, "tests/cluster/peers.py")
+        self.download("Vault, Consul and MinIO", PYTHON, "tests/cluster/peers.py")
         files = [*(file for file in BUSY_FILES + LONG_FILES if file in files), *files]
         batches = [[file] for file in dict.fromkeys(files)]
         layer = hosts.Layer(ROOT / "tests/cluster", self.host_options, self.results)

@@ -24,6 +24,7 @@ CLUSTER_FILES = {
     "src/agent/": "test_config.py",
     "src/client/check/": "test_checks.py",
     "src/client/consul/": "test_consul.py",
+    "src/client/fetch/s3": "test_artifact_stores.py",
     "src/client/fetch/": "test_artifacts.py",
     "src/client/names/": "test_names.py",
     "src/client/render/": "test_templates.py",

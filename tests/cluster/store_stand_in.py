@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Stands in for Artifactory and Nexus, and for an S3 store that does what MinIO would not.
+
+It runs on a throwaway host, with a certificate's path without ".crt" and an archive as arguments.
+Redirects lead to STORAGE_PORT, which refuses every request that carries a credential."""
+
+import base64
+import hashlib
+import http.server
+import pathlib
+import ssl
+import sys
+import threading
+
+STORE_PORT, STORAGE_PORT = 8130, 8131
+TOKEN, PASSWORD = "repository-token", "repository pass:word"
+LOGINS = [f"Bearer {TOKEN}", "Basic " + base64.b64encode(f"deploy:{PASSWORD}".encode()).decode()]
+LISTINGS = {
+    "dotdot": ["d/../../evil"],
+    "dot": ["d/./x"],
+    "absolute": ["d//tmp/evil"],
+    "foreign": ["evil"],
+    "clash": ["d/a", "d/a/b"],
+    "twice": ["d/a/b", "d/a//b"],
+    "endless": [],
+    "crowded": [f"d/{i}" for i in range(2000)],
+}
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def respond(self, status, body=b"", headers=None):
+        self.send_response(status)
+        for name, value in ({"Content-Length": len(body)} | (headers or {})).items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+    def redirect(self):
+        self.respond(307, b"moved", {"Location": f"http://127.0.0.1:{STORAGE_PORT}/blob"})
+
+    def log_message(self, *_):
+        pass
+
+
+class Storage(Handler):
+    def do_GET(self):
+        leaked = any(name.lower().startswith(("authorization", "x-amz")) for name in self.headers)
+        self.respond(400 if leaked else 200, self.server.archive)
+
+
+class Repository(Handler):
+    def do_GET(self):
+        if self.headers["Authorization"] not in LOGINS:
+            self.respond(401)
+        elif self.path.endswith(".sha256"):
+            self.respond(200, hashlib.sha256(self.server.archive).hexdigest().encode())
+        else:
+            self.redirect()
+
+
+class Store(Handler):
+    """The bucket's name selects the behaviour."""
+
+    seen = set()
+
+    def do_GET(self):
+        bucket = self.path.split("/")[1]
+        is_first = bucket not in self.seen
+        self.seen.add(bucket)
+        if "X-Job" in self.headers:
+            self.respond(400)
+        elif "list-type=2" in self.path:
+            self.list_objects(bucket)
+        elif bucket == "redirect":
+            self.redirect()
+        elif bucket == "busy" and is_first:
+            self.respond(503, b"<Error><Code>SlowDown</Code></Error>")
+        elif bucket in ("resumed", "replaced") and is_first:
+            self.respond(200, b"old ", {"Content-Length": 8, "ETag": '"old"'})
+        elif bucket == "replaced" and self.headers["If-Match"]:
+            self.respond(412)
+        elif self.headers["Range"]:
+            self.respond(206, b"rest", {"Content-Range": "bytes 4-7/8"})
+        else:
+            self.respond(200, b"new data")
+
+    def list_objects(self, bucket):
+        xml = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in LISTINGS[bucket])
+        xml += "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"
+        self.respond(200, f"<ListBucketResult>{xml}</ListBucketResult>".encode())
+
+
+def main(certificate, archive):
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(f"{certificate}.crt", f"{certificate}.key")
+    for port, handler in [(443, Repository), (STORE_PORT, Store), (STORAGE_PORT, Storage)]:
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", port), handler)
+        server.archive = pathlib.Path(archive).read_bytes()
+        if port == 443:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+    threading.Event().wait()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
