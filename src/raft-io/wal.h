@@ -13,6 +13,9 @@ struct wal_options {
     const char *dir;
     struct uuid id;         /* zero: as found; a directory of another server is refused */
     uint64_t segment_bytes; /* 0: 64 MiB */
+    /* The directory is locked and checked, but nothing in it is created, repaired or deleted. Only
+     * wal_read() and wal_close() may be called on such a log. */
+    bool read_only;
 };
 /* Creates, locks, checks and reads the directory; cuts an unfinished last batch; deletes
  * left-overs. boot->snap_config is not filled (it is in the snapshot's file). *ret_id: the server's

@@ -19,7 +19,7 @@ struct wal {
     struct buf batch;
     struct wal_marks marks;
     uint64_t bytes, syncs;
-    bool broken;
+    bool broken, read_only;
     bool has_commit_file; /* Its name is known to be durable. */
 };
 

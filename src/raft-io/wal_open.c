@@ -196,6 +196,11 @@ static int replay_fd(struct replay *rp, int fd, const struct manifest_segment *s
         return r;
     w->seq = scan.seq;
     w->at = scan.end;
+    if (w->read_only) {
+        if (scan.torn)
+            log_warn("raft", "%s: ignoring an unfinished write at offset %zu", path, scan.end);
+        return 0;
+    }
     if (scan.torn)
         r = cut_tail(w, fd, scan.end, path, err);
     return r < 0 || s->end ? r : settle_tail(w, fd, &b, &scan, err);
@@ -205,7 +210,7 @@ static int replay_segment(struct replay *rp, const struct manifest_segment *s, s
 {
     struct wal *w = rp->w;
     struct raft_path path = raft_segment_path(w->dir, s->file);
-    int fd = w->fs->open(w->fs->ctx, path.z, O_RDWR);
+    int fd = w->fs->open(w->fs->ctx, path.z, w->read_only ? O_RDONLY : O_RDWR);
     if (fd < 0)
         return err_errno(err, fd, "%s", path.z);
     int r = replay_fd(rp, fd, s, path.z, err);
@@ -298,10 +303,12 @@ static int remove_left_overs(struct wal *w, bool fresh, struct err *err)
 static int lock_dir(struct wal *w, struct err *err)
 {
     struct raft_path path = raft_path_of(w->dir, "lock");
-    int r = w->fs->mkdir(w->fs->ctx, w->dir);
+    int r = w->read_only ? 0 : w->fs->mkdir(w->fs->ctx, w->dir);
     if (r < 0)
         return err_errno(err, r, "%s", w->dir);
-    w->lock_fd = w->fs->open(w->fs->ctx, path.z, O_RDWR | O_CREAT);
+    w->lock_fd = w->fs->open(w->fs->ctx, path.z, w->read_only ? O_RDONLY : O_RDWR | O_CREAT);
+    if (w->read_only && w->lock_fd == -ENOENT) /* A copy of the directory may lack the file. */
+        return 0;
     if (w->lock_fd < 0)
         return err_errno(err, w->lock_fd, "%s", path.z);
     r = w->fs->lock(w->fs->ctx, w->lock_fd);
@@ -352,6 +359,8 @@ static int open_log(struct wal *w, const struct uuid *id, struct raft_boot *boot
     if (r < 0)
         return r;
     r = manifest_read(w->fs, w->dir, &w->m, err);
+    if (w->read_only)
+        return r < 0 ? r : replay_all(w, boot, err);
     bool fresh = r == -ENOENT;
     if (r < 0 && !fresh)
         return r;
@@ -381,6 +390,7 @@ int wal_open(const struct wal_options *o, struct raft_boot *ret_boot, struct uui
         return err_errno(err, -ENOMEM, "log");
     w->fs = o->fs ? o->fs : &raft_fs_real;
     w->fd = w->lock_fd = -1;
+    w->read_only = o->read_only;
     wal_marks_init(&w->marks);
     w->segment_bytes = o->segment_bytes ? o->segment_bytes : UINT64_C(64) << 20;
     w->dir = strdup(o->dir);
