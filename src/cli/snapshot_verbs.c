@@ -3,75 +3,57 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
 #include <time.h>
 
 #include "base/hash.h"
+#include "cli/dump.h"
+#include "cli/stored_files.h"
 #include "cli/verbs.h"
 #include "raft-io/recover.h"
 #include "raft-io/snapshot.h"
 #include "raft-io/raft_host.h"
-#include "server/apply/entry.h"
-#include "state/image.h"
+#include "server/apply/restore.h"
+#include "state/offline.h"
 
 /* ---- a file, checked from end to end ---- */
 
 struct file {
     struct str bytes; /* mapped */
     struct raft_snapshot_info info;
-    char region[128]; /* It is empty if the snapshot does not tell. */
+    struct state_reader *reader;
+    struct snap *state;
 };
 
 static void file_close(struct file *f)
 {
-    if (f->bytes.p)
-        munmap((void *)(uintptr_t)f->bytes.p, f->bytes.n);
+    state_unpin(f->state);
+    state_reader_free(f->reader);
+    unmap_file(f->bytes);
 }
 
-static int map_file(const char *path, struct str *ret, struct err *err)
-{
-    struct stat st;
-    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || fstat(fd, &st) < 0)
-        return err_errno(err, -errno, "%s", path);
-    if (st.st_size == 0)
-        return err_set(err, -EBADMSG, "%s is empty", path);
-    void *p = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
-    if (p == MAP_FAILED)
-        return err_errno(err, -errno, "%s", path);
-    *ret = str_n(p, (size_t)st.st_size);
-    return 0;
-}
+/* A command that only checks or copies the file accepts the formats of later releases. One that
+ * prints or rewrites its objects would lose the fields that it does not know. */
+#define ANY_FORMAT UINT64_MAX
 
-static int read_all(struct file *f, const char *path, struct err *err)
+static int file_open(const char *path, uint64_t newest_format, struct file *ret, struct err *err)
 {
-    static char chunk[65536];
+    struct file f = {0};
     struct raft_source *source = NULL;
-    struct state_reader *state = state_reader_new();
-    ssize_t n = raft_source_bytes(&f->bytes, path, &f->info, &source, err);
-    while (n >= 0 && (n = raft_source_read(source, chunk, sizeof(chunk), err)) > 0)
-        if (state_reader_feed(state, chunk, (size_t)n, err) < 0)
-            n = -EBADMSG;
-    int r = n < 0 ? (int)n : state_reader_finish(state, err);
-    struct snap *snap = r == 0 ? state_reader_pin(state) : NULL;
-    if (snap) {
-        snprintf(f->region, sizeof(f->region), "%s", nonull(state_region(snap)));
-        state_unpin(snap);
-    }
-    state_reader_free(state);
+    int r = map_file(path, &f.bytes, err);
+    if (r < 0)
+        return r;
+    if (raft_source_bytes(&f.bytes, path, &f.info, &source, err) == 0)
+        f.reader = restore_read(source, newest_format, err);
     raft_source_free(source);
-    return r;
-}
-
-static int file_open(const char *path, struct file *ret, struct err *err)
-{
-    *ret = (struct file){0};
-    int r = map_file(path, &ret->bytes, err);
-    if (r == 0 && (r = read_all(ret, path, err)) < 0)
-        file_close(ret);
-    return r;
+    if (!f.reader) {
+        file_close(&f);
+        return -EBADMSG;
+    }
+    f.state = state_reader_pin(f.reader);
+    *ret = f;
+    return 0;
 }
 
 /* ---- save ---- */
@@ -112,7 +94,7 @@ static int run_save(struct cli *c)
     if (access(path, F_OK) == 0)
         return fail(c, "Destination file already exists: \"%s\"", path);
     int r = download(c, tmp);
-    if (r == 0 && file_open(tmp, &f, &c->err) < 0)
+    if (r == 0 && file_open(tmp, ANY_FORMAT, &f, &c->err) < 0)
         r = fail(c, "Failed to get snapshot file: %s", c->err.text);
     else if (r == 0)
         file_close(&f);
@@ -148,7 +130,7 @@ static int run_inspect(struct cli *c)
 {
     struct file f;
     struct table t = {{0}};
-    if (file_open(c->args[0], &f, &c->err) < 0)
+    if (file_open(c->args[0], ANY_FORMAT, &f, &c->err) < 0)
         return fail(c, "Error verifying snapshot: %s", c->err.text);
     table_row(&t, "ID",
               arena_printf(c->arena, "%llu-%llu", (unsigned long long)f.info.term,
@@ -157,8 +139,9 @@ static int run_inspect(struct cli *c)
     table_row(&t, "Index", number(c, (int64_t)f.info.index));
     table_row(&t, "Term", number(c, (int64_t)f.info.term));
     table_row(&t, "Version", number(c, f.info.version));
-    if (f.region[0])
-        table_row(&t, "Region", one_line(c->arena, f.region));
+    const char *region = state_region(f.state);
+    if (!isempty(region))
+        table_row(&t, "Region", one_line(c->arena, region));
     file_close(&f);
     say("%s", kv_format(c->arena, &t));
     return 0;
@@ -175,6 +158,98 @@ const struct cli_command cmd_operator_snapshot_inspect = {
     1,
     run_inspect};
 
+/* ---- state ---- */
+
+static int run_snapshot_state(struct cli *c)
+{
+    struct file f;
+    if (file_open(c->args[0], COMMAND_VERSION, &f, &c->err) < 0)
+        return fail_api(c, "opening snapshot file");
+    const struct state_dump dump = {.state = f.state,
+                                    .filter = flag_text(c, "filter"),
+                                    .snapshot = &f.info,
+                                    .snapshot_size = f.bytes.n};
+    int r = dump_state(c, &dump);
+    file_close(&f);
+    return r < 0 ? fail(c, "%s", c->err.text) : 0;
+}
+
+static const struct flag_def state_flags[] = {
+    {"filter", FLAG_TEXT, "<expression>", "Print only the objects that match: 'JobID == \"web\"'"},
+    {NULL},
+};
+const struct cli_command cmd_operator_snapshot_state = {
+    .name = "operator snapshot state",
+    .args = "<file>",
+    .synopsis = "Print the state in a snapshot file as JSON",
+    .help = "The output contains secrets, such as ACL tokens.",
+    .flags = state_flags,
+    .min_args = 1,
+    .max_args = 1,
+    .run = run_snapshot_state,
+};
+
+/* ---- redact ---- */
+
+static int sink_write_cb(void *sink, const void *p, size_t n)
+{
+    return raft_sink_write(sink, p, n);
+}
+
+/* Replaces the file at `path` atomically. */
+static int file_rewrite(struct cli *c, const struct file *f, const char *path)
+{
+    struct raft_path tmp;
+    struct raft_sink *sink;
+    uint64_t size;
+    if ((size_t)snprintf(tmp.z, sizeof(tmp.z), "%s.tmp", path) >= sizeof(tmp.z))
+        return err_errno(&c->err, -ENAMETOOLONG, "cannot create a temporary file");
+    int r = raft_sink_open_path(&raft_fs_real, &tmp, &f->info, &sink, &c->err);
+    if (r < 0)
+        return r;
+    r = state_write(f->state, sink_write_cb, sink);
+    r = r < 0 ? err_errno(&c->err, r, "%s", tmp.z) : raft_sink_finish(sink, &size, &c->err);
+    raft_sink_free(sink);
+    if (r == 0 && rename(tmp.z, path) < 0)
+        r = err_errno(&c->err, -errno, "%s", path);
+    if (r < 0) {
+        (void)unlink(tmp.z);
+        return r;
+    }
+    r = raft_fs_real.sync_dir(NULL, dirname(tmp.z));
+    return r < 0 ? err_errno(&c->err, r, "cannot sync the directory of %s", path) : 0;
+}
+
+static int run_redact(struct cli *c)
+{
+    struct file f;
+    /* Replacing a symbolic link would leave the keys in its target. */
+    cleanup_free char *path = realpath(c->args[0], NULL);
+    if (!path)
+        return fail(c, "Error opening snapshot file: %s: %s", c->args[0], strerror(errno));
+    if (file_open(path, COMMAND_VERSION, &f, &c->err) < 0)
+        return fail_api(c, "opening snapshot file");
+    state_reader_redact_keys(f.reader);
+    int r = file_rewrite(c, &f, path);
+    file_close(&f);
+    if (r < 0)
+        return fail(c, "Failed to redact snapshot: %s", c->err.text);
+    say("Snapshot redacted");
+    fail(c, "Warning: ACL tokens, the secret IDs of nodes and secrets in jobs remain in the file.");
+    return 0;
+}
+
+const struct cli_command cmd_operator_snapshot_redact = {
+    .name = "operator snapshot redact",
+    .args = "<file>",
+    .synopsis = "Remove the key material from a snapshot file",
+    .help = "Overwrites the file. Its variables can never be decrypted again, so redact a copy.",
+    .flags = no_flags,
+    .min_args = 1,
+    .max_args = 1,
+    .run = run_redact,
+};
+
 /* ---- restore ---- */
 
 const char *recovery_hint(long status)
@@ -190,7 +265,7 @@ const char *recovery_hint(long status)
 static int run_restore(struct cli *c)
 {
     struct file f;
-    if (file_open(c->args[0], &f, &c->err) < 0)
+    if (file_open(c->args[0], ANY_FORMAT, &f, &c->err) < 0)
         return fail(c, "Error opening snapshot file: %s", c->err.text);
     struct answer a =
         api_call_bytes(c, "PUT",
@@ -225,24 +300,13 @@ const struct cli_command cmd_operator_snapshot_restore = {
 
 /* ---- recover ---- */
 
-static const char *log_directory(struct cli *c)
-{
-    static const char *const below[] = {"server/raft", "raft", "."};
-    for (size_t i = 0; i < ARRAY_LEN(below); i++) {
-        const char *dir = arena_printf(c->arena, "%s/%s", c->args[0], below[i]);
-        if (access(arena_printf(c->arena, "%s/MANIFEST", dir), F_OK) == 0)
-            return dir;
-    }
-    return NULL;
-}
-
 static int run_recover(struct cli *c)
 {
-    const char *dir = log_directory(c);
+    const char *dir = find_raft_directory(c);
     struct raft_recovered found;
     bool yes = flag_on(c, "yes");
     if (!dir)
-        return fail(c, "%s holds no state of a server", c->args[0]);
+        return 1;
     if (raft_recover(&raft_fs_real, dir, yes, &found, &c->err) < 0)
         return fail(c, "Error recovering: %s", c->err.text);
     say("Server %s has the log up to index %llu, term %llu.", UUID_Z(&found.id),
@@ -278,10 +342,10 @@ static void show_entry(void *ctx, const struct raft_entry *e)
 
 static int run_repair(struct cli *c)
 {
-    const char *dir = log_directory(c);
+    const char *dir = find_raft_directory(c);
     bool yes = flag_on(c, "yes");
     if (!dir)
-        return fail(c, "%s holds no state of a server", c->args[0]);
+        return 1;
     int n = raft_leave_out(&raft_fs_real, dir, yes, command_check, show_entry, NULL, &c->err);
     if (n < 0)
         return fail(c, "Error repairing: %s", c->err.text);

@@ -61,9 +61,13 @@ extern const struct cli_command cmd_operator_gossip_generate, cmd_operator_gossi
 extern const struct cli_command cmd_operator_autopilot_get, cmd_operator_autopilot_health,
     cmd_operator_autopilot_set, cmd_operator_raft_list_peers, cmd_operator_raft_remove_peer,
     cmd_operator_raft_transfer, cmd_server_join;
+/* client_state.c, raft_dump.c */
+extern const struct cli_command cmd_operator_client_state, cmd_operator_raft_info,
+    cmd_operator_raft_logs, cmd_operator_raft_state;
 /* snapshot_verbs.c */
 extern const struct cli_command cmd_operator_raft_recover, cmd_operator_raft_repair,
-    cmd_operator_snapshot_inspect, cmd_operator_snapshot_restore, cmd_operator_snapshot_save;
+    cmd_operator_snapshot_inspect, cmd_operator_snapshot_restore, cmd_operator_snapshot_save,
+    cmd_operator_snapshot_redact, cmd_operator_snapshot_state;
 /* Returns what to add to the error of a step of disaster recovery with this HTTP status, or "". */
 const char *recovery_hint(long status);
 /* named_verbs.c */

@@ -26,7 +26,7 @@ server_lib = static_library(
   'event_feed.c', 'event_kinds.c', 'methods/event_endpoint.c',
   'methods/variable_endpoint.c', 'methods/variable_sent.c', 'outer_keys.c', 'seal.c', 'variable_rules.c',
   'signing.c', 'apply/volume_rules.c', 'volume_controller.c', 'volume_move.c',
-  'snapshot_files.c', 'snapshot_schedule.c', 'volume_recovery.c',
+  'replay.c', 'snapshot_files.c', 'snapshot_schedule.c', 'volume_recovery.c',
   'volume_work.c', 'methods/volume_endpoint.c', 'methods/volume_claim_endpoint.c',
   'apply/references.c', 'methods/region_check.c', 'token_links.c',
   'duties/shape.c',

@@ -40,9 +40,26 @@ static SCHEMA(job_ref_schema, "JobRef", job_ref_fields);
  * they are written. 1, 2 and 7 are the same in all. --- */
 
 static const struct enum_def types = {NULL, CMD_TYPE_MAX};
-static const struct enum_def variable_ops = {NULL, VARIABLE_OP_MAX};
-static const struct enum_def volume_ops = {NULL, VOLUME_OP_MAX};
-static const struct enum_def deployment_events = {NULL, DEPLOYMENT_EVENT_MAX};
+static const char *const variable_op_texts[VARIABLE_OP_MAX] = {
+    [VARIABLE_SET] = "set",           [VARIABLE_CAS] = "cas",
+    [VARIABLE_DELETE] = "delete",     [VARIABLE_DELETE_CAS] = "delete-cas",
+    [VARIABLE_LOCK] = "lock-acquire", [VARIABLE_RELEASE] = "lock-release",
+};
+static const struct enum_def variable_ops = {variable_op_texts, VARIABLE_OP_MAX};
+static const char *const volume_op_texts[VOLUME_OP_MAX] = {
+    [VOLUME_OP_NEW] = "new",       [VOLUME_OP_SET] = "set",       [VOLUME_OP_DOOM] = "mark-deleted",
+    [VOLUME_OP_FORGET] = "forget", [VOLUME_OP_FAILED] = "failed", [VOLUME_OP_LEFT] = "left",
+    [VOLUME_OP_FOUND] = "found",
+};
+static const struct enum_def volume_ops = {volume_op_texts, VOLUME_OP_MAX};
+static const char *const deployment_event_texts[DEPLOYMENT_EVENT_MAX] = {
+    [DEPLOYMENT_PAUSE] = "pause",     [DEPLOYMENT_RESUME] = "resume",
+    [DEPLOYMENT_PROMOTE] = "promote", [DEPLOYMENT_HEALTH] = "health",
+    [DEPLOYMENT_FAIL] = "fail",       [DEPLOYMENT_SUCCEED] = "succeed",
+    [DEPLOYMENT_CANCEL] = "cancel",   [DEPLOYMENT_START] = "start",
+    [DEPLOYMENT_BLOCK] = "block",     [DEPLOYMENT_UNBLOCK] = "unblock",
+};
+static const struct enum_def deployment_events = {deployment_event_texts, DEPLOYMENT_EVENT_MAX};
 
 #define S struct command
 #define EVALS F(7, evals, "Evals", NULL, FT_OBJS, B, .sub = &evaluation_schema)

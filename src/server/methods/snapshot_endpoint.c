@@ -7,6 +7,7 @@
 #include "raft-io/snapshot.h"
 #include "server/regions.h"
 #include "server/server_parts.h"
+#include "state/offline.h"
 
 enum { CHUNK = 64 * 1024, BURST = 16, PART = 256 * 1024 };
 #define PAUSE (NSEC_SEC / 10)
@@ -186,6 +187,17 @@ static bool is_of_neighbour(const struct upload *u)
     return is_known;
 }
 
+static int check_redaction(struct upload *u, struct state_reader *r)
+{
+    const struct snapshot_restore_args *args = u->call->args;
+    cleanup_snap struct snap *snap = state_reader_pin(r);
+    if (args->without_keys || !state_is_redacted(snap))
+        return 0;
+    return err_set(&u->err, -ENOKEY,
+                   "the snapshot is redacted, so its variables cannot be decrypted and its "
+                   "identities cannot be verified: -without-keys restores it anyway");
+}
+
 /* All of it, also what the checksums cannot know: whether it is a state that this version reads. */
 static void verify(void *ctx)
 {
@@ -198,7 +210,7 @@ static void verify(void *ctx)
         find_outer(u, r);
         find_region(u, r);
     }
-    u->n = r ? open_upload(u) : -EBADMSG;
+    u->n = r && check_redaction(u, r) == 0 ? open_upload(u) : -EBADMSG;
     state_reader_free(r);
 }
 

@@ -74,7 +74,7 @@ static void it_is_one_line_whatever_follows(void **state)
         {"plugin -help", "nomad plugin: not supported yet; there are no storage plugins"},
         {"help plugin", "nomad plugin: not supported yet; there are no storage plugins"},
         {"plugin status -type=x", "nomad plugin: not supported yet;"},
-        {"operator snapshot redact -x a", "nomad operator snapshot redact: not supported yet\n"},
+        {"operator utilization -x a", "nomad operator utilization: not supported yet;"},
         {"monitor export -logs-since 1h", "nomad monitor export: not supported yet; `journalctl"},
         {"volume detach x", "nomad volume detach: not supported yet; it is of CSI volumes"},
     };
