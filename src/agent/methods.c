@@ -4,6 +4,7 @@
 
 #include "agent/listen.h"
 #include "agent/parse.h"
+#include "agent/monitor.h"
 #include "agent/parts.h"
 #include "model/json.h"
 
@@ -315,6 +316,12 @@ static const struct rpc_method methods[] = {
      .flags = RPC_STREAM | RPC_SELF | RPC_CLIENT,
      .capability = CAP_AGENT_READ,
      .open = agent_monitor,
+     ON(NODE, "NodeID")},
+    {.name = "Agent.MonitorExport",
+     .args = &monitor_export_args_schema,
+     .flags = RPC_STREAM | RPC_SELF | RPC_CLIENT,
+     .capability = CAP_AGENT_READ,
+     .open = agent_monitor_export,
      ON(NODE, "NodeID")},
 };
 

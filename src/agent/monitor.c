@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Agent.Monitor: what this agent logs, as it happens, to whoever asks. */
+#include "agent/monitor.h"
+
 #include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -8,7 +10,7 @@
 #include "agent/parts.h"
 #include "base/base64.h"
 
-enum { KEPT_MAX = 512 * 1024, HEARTBEAT_MS = 1000 };
+enum { KEPT_MAX = 512 * 1024 };
 
 struct monitor {
     struct list link; /* of `monitors` */
@@ -104,15 +106,15 @@ static struct buf take(struct monitor *m)
     return b;
 }
 
-static int send_text(struct monitor *m, struct str text)
+int monitor_send(struct rpc_stream *to, bool plain, struct str text)
 {
-    if (m->plain)
-        return m->to->write(m->to, text.p, text.n);
+    if (plain)
+        return to->write(to, text.p, text.n) > 0;
     cleanup_buf struct buf frame = {0};
     buf_addz(&frame, "{\"Data\":\"");
     base64_encode(&frame, text);
     buf_addz(&frame, "\"}");
-    return frame.failed ? 1 : m->to->write(m->to, frame.p, frame.n);
+    return frame.failed ? -ENOMEM : to->write(to, frame.p, frame.n) > 0;
 }
 
 static void send_kept(struct monitor *m)
@@ -121,7 +123,7 @@ static void send_kept(struct monitor *m)
         return;
     cleanup_buf struct buf b = take(m);
     if (b.n && !b.failed)
-        m->paused = send_text(m, buf_str(&b)) <= 0; /* `resume` or `cancel` follows */
+        m->paused = monitor_send(m->to, m->plain, buf_str(&b)) == 0;
 }
 
 static void on_woken(uv_async_t *h)
@@ -169,7 +171,7 @@ void agent_monitor(void *impl, struct rpc_call *call, struct rpc_stream *to)
     uv_timer_init(a->loop, &m->beat);
     m->woken.data = m->beat.data = m;
     m->open_handles = 2;
-    uv_timer_start(&m->beat, on_beat, HEARTBEAT_MS, HEARTBEAT_MS);
+    uv_timer_start(&m->beat, on_beat, MONITOR_HEARTBEAT_MS, MONITOR_HEARTBEAT_MS);
     pthread_mutex_lock(&lock);
     list_add_tail(&monitors, &m->link);
     pthread_mutex_unlock(&lock);

@@ -44,8 +44,7 @@ static const char no_links[] = "the page has no label and no links to other prod
 static const char no_service_identities[] =
     "services are registered with the token of `consul.token`";
 static const char enterprise[] = "Nomad Enterprise";
-static const char monitor_export[] =
-    "there is no `monitor export`; `journalctl -u nomad` has the log";
+static const char monitor_export[] = "`monitor export` reads the top-level `log_file`";
 static const char no_such_metrics[] = "there are no such metrics";
 static const char asked_forever[] =
     "sources are asked until they answer, at most every half a minute";

@@ -12,7 +12,6 @@ static const struct {
     {"-autocomplete-uninstall", "complete -r nomad"},
     {"keyring", "it is `nomad operator gossip keyring`"},
     {"license", ENTERPRISE},
-    {"monitor export", "`journalctl -u nomad` has the log"},
     {"operator raft migrate-backend", "there is one kind of log"},
     {"operator utilization", ENTERPRISE},
     {"plugin", "there are no storage plugins"},

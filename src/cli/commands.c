@@ -77,6 +77,7 @@ const struct cli_command *const commands[] = {
     &cmd_job_validate,
     &cmd_login,
     &cmd_monitor,
+    &cmd_monitor_export,
     &cmd_namespace_apply,
     &cmd_namespace_delete,
     &cmd_namespace_inspect,

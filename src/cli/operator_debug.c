@@ -18,6 +18,7 @@ struct capture {
     struct archive *tar;
     struct buf index; /* the paths, for index.json */
     nsec_t duration, interval;
+    const char *export_query; /* It selects the past logs to include, or is NULL. */
 };
 
 /* ---- files ---- */
@@ -87,6 +88,7 @@ static const struct {
 struct log_source {
     const char *path; /* in the archive */
     const char *url;
+    const char *dir, *target; /* The agent's directory in the archive, and its query parameter. */
     struct buf text;
 };
 struct monitors {
@@ -115,10 +117,12 @@ static void add_monitor(struct monitors *m, const char *level, const char *kind,
 {
     struct arena *a = m->c.arena;
     bool client = streq(kind, "client");
-    struct log_source s = {.path = arena_printf(a, "%s/%s/monitor.log", kind, id),
-                           .url = arena_printf(a, "/v1/agent/monitor?plain=true&log_level=%s&%s=%s",
-                                               level, client ? "node_id" : "server_id",
-                                               url_escape(&m->c, id))};
+    struct log_source s = {
+        .dir = arena_printf(a, "%s/%s", kind, id),
+        .target = arena_printf(a, "%s=%s", client ? "node_id" : "server_id", url_escape(&m->c, id)),
+    };
+    s.path = arena_printf(a, "%s/monitor.log", s.dir);
+    s.url = arena_printf(a, "/v1/agent/monitor?plain=true&log_level=%s&%s", level, s.target);
     (void)vec_push(&m->all, s);
 }
 
@@ -191,6 +195,21 @@ static void capture_intervals(struct capture *k)
     }
 }
 
+static void capture_past_log(struct capture *k, const struct log_source *s)
+{
+    struct cli *c = k->c;
+    cleanup_buf struct buf text = {0};
+    const char *path = arena_printf(c->arena, "%s/monitor_export.log", s->dir);
+    const char *url = arena_printf(c->arena, "/v1/agent/monitor/export?plain=true&%s&%s",
+                                   k->export_query, s->target);
+    if (api_stream(c, url, keep, &text) || text.failed) {
+        const char *why = text.failed ? "out of memory" : c->err.text;
+        fail(c, "Warning: %s is incomplete: %s", path, why);
+        buf_printf(&text, "\nThe export failed: %s\n", why);
+    }
+    put(k, path, buf_str(&text));
+}
+
 static int capture(struct capture *k)
 {
     const char *level = flag_text(k->c, "log-level");
@@ -208,6 +227,8 @@ static int capture(struct capture *k)
         say("Capturing cluster data...");
         for (size_t i = 0; i < ARRAY_LEN(of_cluster); i++)
             take(k, arena_printf(k->c->arena, "cluster/%s", of_cluster[i].file), of_cluster[i].url);
+        for (size_t i = 0; k->export_query && i < m.all.n; i++)
+            capture_past_log(k, &m.all.items[i]);
         capture_intervals(k);
         pthread_join(m.thread, NULL);
     }
@@ -227,6 +248,22 @@ static int read_time(struct cli *c, const char *flag, nsec_t *value)
     return text && (duration_parse(str_of(text), value) < 0 || *value <= 0)
                ? fail(c, "Error parsing %s: %s: not a duration such as 30s", flag, text)
                : 0;
+}
+
+static int read_export_flags(struct capture *k)
+{
+    struct cli *c = k->c;
+    const char *text = flag_text(c, "log-lookback");
+    nsec_t lookback = 0;
+    if (text && flag_on(c, "log-file-export"))
+        return fail(
+            c, "Error parsing inputs, -log-file-export and -log-lookback cannot be used together.");
+    if (flag_on(c, "log-file-export"))
+        k->export_query = "on_disk=true";
+    else if (text)
+        k->export_query =
+            arena_printf(c->arena, "service_name=nomad&logs_since=%s", url_escape(c, text));
+    return read_time(c, "log-lookback", &lookback);
 }
 
 static int open_archive(struct capture *k, const char *file)
@@ -252,6 +289,8 @@ static int run_debug(struct cli *c)
     int r = read_time(c, "duration", &k.duration);
     if (r == 0)
         r = read_time(c, "interval", &k.interval);
+    if (r == 0)
+        r = read_export_flags(&k);
     if (r == 0 && k.dir && mkdir(k.dir, 0700) < 0 && errno != EEXIST)
         r = fail(c, "Error creating output directory: %s: %s", k.dir, strerror(errno));
     if (r == 0 && !k.dir)
@@ -275,6 +314,8 @@ static const struct flag_def debug_flags[] = {
     {"duration", FLAG_TEXT, "<time>", "How long logs are captured (default 5m)"},
     {"interval", FLAG_TEXT, "<time>", "Time between two looks at the state (default 30s)"},
     {"log-level", FLAG_TEXT, "<level>", "Lowest severity of the logs (default TRACE)"},
+    {"log-lookback", FLAG_TEXT, "<time>", "Include each agent's journal from this long ago"},
+    {"log-file-export", FLAG_BOOL, NULL, "Include each agent's log_file"},
     {"max-nodes", FLAG_TEXT, "<n>", "At most so many clients; 0 is no limit (default 10)"},
     {"node-id", FLAG_TEXT, "<nodes>",
      "Clients, by the beginning of their IDs, separated by commas"},

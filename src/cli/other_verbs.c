@@ -111,7 +111,14 @@ static const struct flag_def monitor_flags[] = {
     {NULL},
 };
 const struct cli_command cmd_monitor = {
-    "monitor", "", "Stream logs from a Nomad agent", NULL, monitor_flags, 0, 0, run_monitor};
+    "monitor",
+    "",
+    "Stream logs from a Nomad agent",
+    "`nomad monitor export` prints what the agent has logged in the past.",
+    monitor_flags,
+    0,
+    0,
+    run_monitor};
 
 /* ---- agent-info ---- */
 

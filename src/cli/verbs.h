@@ -61,6 +61,8 @@ extern const struct cli_command cmd_operator_gossip_generate, cmd_operator_gossi
 extern const struct cli_command cmd_operator_autopilot_get, cmd_operator_autopilot_health,
     cmd_operator_autopilot_set, cmd_operator_raft_list_peers, cmd_operator_raft_remove_peer,
     cmd_operator_raft_transfer, cmd_server_join;
+/* monitor_export.c */
+extern const struct cli_command cmd_monitor_export;
 /* client_state.c, raft_dump.c */
 extern const struct cli_command cmd_operator_client_state, cmd_operator_raft_info,
     cmd_operator_raft_logs, cmd_operator_raft_state;

@@ -30,7 +30,6 @@ static void no_acls(struct http_request *req, struct http_response *resp)
 
 const struct http_route http_absent_routes[] = {
     {ANY, "/v1/acl/*", .local = no_acls},
-    NOT_YET(HTTP_GET, "/v1/agent/monitor/export"),
     NOT_YET(HTTP_WRITE, "/v1/agent/schedulers/config"),
     NOT_YET(HTTP_GET, "/v1/agent/pprof/*"),
     NOT_YET(HTTP_WRITE, "/v1/volumes"),

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "http/endpoints.h"
 #include "rpc/messages.h"
+#include "rpc/messages_monitor.h"
 
 /* The body is the configuration itself; ?cas= names the version it replaces. */
 static int read_config(struct http_request *req, const struct schema *s, const char *what,
@@ -91,6 +92,14 @@ static int prepare_monitor(struct http_request *req, void *args, struct http_res
     return 0;
 }
 
+static int prepare_monitor_export(struct http_request *req, void *args, struct http_response *resp)
+{
+    struct err err;
+    nsec_t age;
+    int status = monitor_export_check(args, &age, &err);
+    return status ? http_error(resp, status, "%s", err.text) : 0;
+}
+
 const struct http_route http_agent_routes[] = {
     {HTTP_GET, "/v1/agent/self", "Agent.Self", .show = "HostStats"},
     {HTTP_GET, "/v1/agent/health", "Agent.Health", .params = "type=Type", .show = "HostStats"},
@@ -102,6 +111,10 @@ const struct http_route http_agent_routes[] = {
      .params = "log_level=LogLevel log_json=LogJSON node_id=NodeID server_id=ServerID "
                "plain=PlainText",
      .prepare = prepare_monitor},
+    {HTTP_GET, "/v1/agent/monitor/export", "Agent.MonitorExport",
+     .params = "service_name=ServiceName logs_since=LogsSince on_disk=OnDisk follow=Follow "
+               "node_id=NodeID server_id=ServerID plain=PlainText",
+     .prepare = prepare_monitor_export},
     {HTTP_GET, "/v1/metrics", "Agent.Metrics", .params = "format=Format", .show = "HostStats",
      .flags = ROUTE_TEXT},
     {HTTP_GET, "/v1/operator/scheduler/configuration", "Operator.SchedulerGetConfiguration"},

@@ -32,7 +32,6 @@ static const struct {
     {"Node.BatchDeregister", "purging several nodes at once"},
     {"Agent.Profile", "profiles of the agent"},
     {"Agent.Host", "the host of another agent"},
-    {"Agent.MonitorExport", "the journal of another agent"},
     {"Operator.SnapshotRestore", "restoring a state through another region"},
     {"Operator.UpgradeCheckVaultWorkloadIdentity", "vault"},
 };

@@ -52,7 +52,7 @@ static void every_command_explains_itself(void **state)
 {
     for (size_t i = 0; commands[i]; i++) {
         const struct cli_command *c = commands[i];
-        bool known = !strchr(c->name, ' ');
+        bool known = !strchr(c->name, ' ') || has_prefix(c->name, "monitor "); /* a command */
         if (i > 0 && strcmp(commands[i - 1]->name, c->name) >= 0)
             fail_msg("%s is not in order", c->name);
         if (!is_sentence(c->synopsis))

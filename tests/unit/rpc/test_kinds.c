@@ -197,7 +197,8 @@ static void every_method_of_nomads_is_answered_or_refused_by_name(void **state)
         const struct rpc_method *m = rpc_find(x->rpc, name);
         bool stream = streq(nomad_methods[i].reply, "stream");
         bool answered = m && !(m->flags & RPC_AGENT) && !(m->flags & RPC_STREAM) == !stream;
-        if (!answered && !rpc_absent(name) && !streq(name, "Agent.Monitor")) /* the agent has it */
+        /* The agent registers the monitor methods itself. */
+        if (!answered && !rpc_absent(name) && !has_prefix(name, "Agent.Monitor"))
             buf_printf(&x->wrong, "%s is neither answered nor refused by name\n", name);
     }
     none_is_wrong(x);

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The streams of an agent's log: Agent.Monitor and Agent.MonitorExport. */
+#pragma once
+#include "rpc/messages_monitor.h"
+
+enum { MONITOR_HEARTBEAT_MS = 1000 };
+
+/* Writes text as it is, or as one of Nomad's stream frames. Returns 1 if more may be written, 0 if
+ * the stream's `resume` or `cancel` must be awaited, or -ENOMEM if the text was not written. */
+int monitor_send(struct rpc_stream *to, bool plain, struct str text);
+
+void agent_monitor_export(void *impl, struct rpc_call *call, struct rpc_stream *to);

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The request of Agent.MonitorExport. */
+#pragma once
+#include "rpc/messages.h"
+
+struct monitor_export_args {
+    struct rpc_common c;
+    struct uuid node_id; /* These two select the agent as in struct monitor_args. */
+    const char *server_id;
+    const char *service_name; /* The systemd unit. Either this or `on_disk` is set. */
+    const char *logs_since;   /* A duration such as "1h". It applies only to the journal. */
+    bool on_disk, follow, plain_text;
+};
+
+extern const struct schema monitor_export_args_schema;
+
+/* Checks what does not depend on the target agent. Returns 0 and the age of the oldest journal
+ * entry to export, or an HTTP status with Nomad's text in `err`. */
+int monitor_export_check(const struct monitor_export_args *args, nsec_t *ret_age, struct err *err);
