@@ -17,7 +17,6 @@ static const struct {
     {"plugin", "there are no storage plugins"},
     {"recommendation", ENTERPRISE},
     {"sentinel", ENTERPRISE},
-    {"setup", "templates.md has the commands for Vault"},
     {"volume deregister", "`nomad volume delete` leaves the data of a registered volume"},
     {"volume detach", "it is of CSI volumes"},
     {"windows", "this is for Linux"},

@@ -147,6 +147,8 @@ const struct cli_command *const commands[] = {
     &cmd_service_delete,
     &cmd_service_info,
     &cmd_service_list,
+    &cmd_setup_consul,
+    &cmd_setup_vault,
     &cmd_status,
     &cmd_system_gc,
     &cmd_system_reconcile_summaries,

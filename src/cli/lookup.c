@@ -43,6 +43,7 @@ const struct command_group command_groups[] = {
     {"scaling", "Interact with scaling policies"},
     {"server", "Interact with servers"},
     {"service", "Interact with registered services"},
+    {"setup", "Set up Nomad and the systems that it works with"},
     {"system", "Interact with the system API"},
     {"tls", "Generate self signed TLS certificates for Nomad"},
     {"var", "Interact with variables"},

@@ -10,6 +10,7 @@ cli_lib = static_library(
   'operator_verbs.c', 'other_verbs.c', 'out.c', 'terminal.c', 'pages.c', 'plan_diff.c', 'proxy.c', 'quota_verbs.c', 'raft_verbs.c',
   'root_key_verbs.c', 'snapshot_verbs.c', 'spec.c', 'system_verbs.c', 'tls_verbs.c', 'var.c', 'var_lock.c', 'var_put.c', 'var_verbs.c', 'volume_claim.c', 'volume_snapshot.c', 'volume_spec.c', 'volume_status.c', 'volume_verbs.c', 'watch.c', 'web.c', 'websocket.c',
   'client_state.c', 'dump.c', 'monitor_export.c', 'raft_dump.c', 'stored_files.c',
+  'integration.c', 'setup_consul.c', 'setup_vault.c', 'setup_vault_check.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [agent, template, jobspec, rpc, net, libcurl, jansson, wslay],

@@ -86,6 +86,9 @@ extern const struct cli_command cmd_operator_root_export, cmd_operator_root_impo
 /* var*.c */
 extern const struct cli_command cmd_var_get, cmd_var_init, cmd_var_list, cmd_var_lock,
     cmd_var_purge, cmd_var_put;
+/* setup_*.c */
+extern const struct cli_command cmd_setup_consul, cmd_setup_vault;
+int setup_vault_check(struct cli *c); /* It returns the exit code. */
 /* system_verbs.c */
 extern const struct cli_command cmd_system_gc, cmd_system_reconcile_summaries;
 /* volume_*.c */
