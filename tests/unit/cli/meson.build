@@ -90,6 +90,25 @@ test(
   suite: 'unit',
 )
 test(
+  'cli-offline',
+  executable(
+    'test-cli-offline', 'test_offline.c',
+    include_directories: root_inc,
+    dependencies: [cli, cmocka],
+  ),
+  args: [meson.project_source_root() / 'tests' / 'golden'],
+  suite: 'unit',
+)
+test(
+  'cli-setup',
+  executable(
+    'test-cli-setup', 'test_setup.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
   'cli-absent',
   executable(
     'test-cli-absent', 'test_absent.c', 'fake.c',
