@@ -7,6 +7,7 @@
 #include "drivers/caps.h"
 #include "drivers/docker/request.h"
 #include "model/json.h"
+#include "base/read.h"
 
 #define PROFILE_MAX 262144
 
@@ -90,15 +91,18 @@ static int put_modes(const struct request_env *e)
 /* dockerd wants the profile itself. */
 static int read_profile(const struct request_env *e, const char *path, const char **ret)
 {
-    char *text = arena_alloc(e->a, PROFILE_MAX);
+    cleanup_buf struct buf text = {0};
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t n = fd < 0 || !text ? -1 : read(fd, text, PROFILE_MAX - 1);
+    int r = fd < 0 ? -errno : read_all(fd, PROFILE_MAX, &text);
     struct val v;
-    if (n < 0)
-        return err_errno(e->err, -errno, "security_opt: seccomp profile %s", path);
-    if (val_from_json(e->a, str_n(text, (size_t)n), &v, NULL) < 0)
+    if (r == -EFBIG)
+        return err_set(e->err, r, "security_opt: seccomp profile %s is larger than %d KiB", path,
+                       PROFILE_MAX >> 10);
+    if (r < 0)
+        return err_errno(e->err, r, "security_opt: seccomp profile %s", path);
+    if (val_from_json(e->a, buf_str(&text), &v, NULL) < 0)
         return err_set(e->err, -EINVAL, "security_opt: seccomp profile %s is no JSON", path);
-    *ret = arena_printf(e->a, "seccomp=%s", text);
+    *ret = arena_printf(e->a, "seccomp=%s", text.p);
     return *ret ? 0 : -ENOMEM;
 }
 

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "base/read.h"
 #include "model/json.h"
 
 enum { FILE_MAX = 64 << 10 };
@@ -16,10 +17,10 @@ int text_list_load(struct arena *a, const char *path, struct strs *ret, struct e
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return err_errno(err, -errno, "%s", path);
-    ssize_t n = buf_reserve(&text, FILE_MAX) ? read(fd, text.p, FILE_MAX) : -1;
-    if (n < 0)
-        return err_errno(err, text.failed ? -ENOMEM : -errno, "%s", path);
-    if (val_from_json(a, str_n(text.p, (size_t)n), &v, NULL) < 0 || v.type != VAL_LIST)
+    int r = read_all(fd, FILE_MAX, &text);
+    if (r < 0)
+        return err_errno(err, r, "%s", path);
+    if (val_from_json(a, buf_str(&text), &v, NULL) < 0 || v.type != VAL_LIST)
         return err_set(err, -EINVAL, "%s holds no list of texts", path);
     for (size_t i = 0; i < v.list.n; i++) {
         const struct val *one = &v.list.items[i];

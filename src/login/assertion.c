@@ -2,6 +2,7 @@
 /* How the cluster shows a provider who it is: a token of its own (RFC 7523), signed with a private
  * key or with the client's secret. */
 #include <errno.h>
+#include <fcntl.h>
 #include <jansson.h>
 #include <openssl/hmac.h>
 #include <openssl/pem.h>
@@ -9,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/base64.h"
+#include "base/read.h"
 #include "login/oidc.h"
 
 enum { FILE_LIMIT = 1 << 16, LIFE_S = 300 };
@@ -20,14 +22,15 @@ static int text_or_file(struct arena *a, const char *text, const char *path, str
     *ret = str_of(nonull(text));
     if (ret->n)
         return 0;
-    FILE *f = fopen(nonull(path), "re");
-    char *p = f ? arena_alloc(a, FILE_LIMIT) : NULL;
-    int r = f ? -ENOMEM : -errno;
-    if (p)
-        *ret = str_n(p, fread(p, 1, FILE_LIMIT, f));
-    if (f)
-        fclose(f);
-    return p ? 0 : err_errno(err, r, "%s", nonull(path));
+    cleanup_buf struct buf b = {0};
+    cleanup_fd int fd = open(nonull(path), O_RDONLY | O_CLOEXEC);
+    int r = fd < 0 ? -errno : read_all(fd, FILE_LIMIT, &b);
+    if (r == -EFBIG)
+        return err_set(err, r, "%s: larger than %d KiB", path, FILE_LIMIT >> 10);
+    if (r < 0)
+        return err_errno(err, r, "%s", nonull(path));
+    *ret = str_n(arena_str(a, buf_str(&b)), b.n);
+    return ret->p ? 0 : -ENOMEM;
 }
 
 /* Its digest is how the provider finds the certificate. */

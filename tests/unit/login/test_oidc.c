@@ -216,6 +216,8 @@ static void a_cluster_may_show_who_it_is_by_a_signature(void **state)
     assert_int_equal(oidc_assertion(a, &c, NULL, "id", NOW, &token, &err), 0);
     assert_true(jwt_is(str_of(token)));
     how.source = "private_key";
+    key.pem_file = "/dev/zero";
+    assert_int_equal(oidc_assertion(a, &c, NULL, "id", NOW, &token, &err), -EFBIG);
     key.pem_file = "/nonexistent";
     assert_int_equal(oidc_assertion(a, &c, NULL, "id", NOW, &token, &err), -ENOENT);
     assert_string_equal(err.text, "/nonexistent: No such file or directory");
