@@ -3,7 +3,6 @@
  * that follows from whom the kernel knows the caller as (rpc/neighbour.h). */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <grp.h>
 #include <stdio.h>
 
 #include "agent/group_member.h"
@@ -15,6 +14,7 @@
 #include "rpc/neighbour.h"
 #include "systemd/unit_name.h"
 #include "systemd/units.h"
+#include "client/env/user.h"
 
 struct agent_entrance {
     struct rpc_entrance rpc;
@@ -23,7 +23,7 @@ struct agent_entrance {
     bool closed; /* there is access control */
 };
 
-enum { GROUP_ROOM = 32 * 1024, MEMBER_TIMED_OUT = -2 };
+enum { MEMBER_TIMED_OUT = -2 };
 
 /* An HTTP thread waits for the answer, and its other connections wait with it. */
 #define MEMBER_TIMEOUT (2 * NSEC_SEC)
@@ -139,9 +139,8 @@ static void try_out(const struct cgroup_tree *cgroups)
 
 static bool group_exists(const char *name)
 {
-    char room[GROUP_ROOM];
-    struct group g, *found = NULL;
-    return getgrnam_r(name, &g, room, sizeof(room), &found) == 0 && found;
+    gid_t gid;
+    return group_find(name, &gid) == 0;
 }
 
 static bool wants_certificates(const struct agent_config *c)

@@ -2,14 +2,14 @@
 #include "agent/group_member.h"
 
 #include <errno.h>
-#include <grp.h>
 #include <pthread.h>
-#include <pwd.h>
 #include <stdio.h>
+
+#include "client/env/user.h"
 
 #define LATE_ANSWER_LIFETIME (10 * NSEC_SEC)
 
-enum { GROUP_BUFFER_SIZE = 32 * 1024, GROUPS_MAX = 1024, QUERIES_MAX = 16 };
+enum { QUERIES_MAX = 16 };
 
 /* These are static because a query that hangs outlives the agent's parts. */
 static struct query {
@@ -26,20 +26,18 @@ static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
 
 static bool query_database(const struct query *q)
 {
-    char buffer[GROUP_BUFFER_SIZE];
-    struct group g, *found = NULL;
-    struct passwd user, *known = NULL;
-    gid_t all[GROUPS_MAX];
-    int n = GROUPS_MAX;
-    if (getgrnam_r(q->group, &g, buffer, sizeof(buffer), &found) != 0 || !found)
+    char uid[16];
+    struct user_ids user;
+    gid_t wanted;
+    if (group_find(q->group, &wanted) < 0)
         return false;
-    const gid_t wanted = g.gr_gid;
     if (q->gid == wanted)
         return true;
-    if (getpwuid_r(q->uid, &user, buffer, sizeof(buffer), &known) != 0 || !known ||
-        getgrouplist(user.pw_name, user.pw_gid, all, &n) < 0)
+    snprintf(uid, sizeof(uid), "%u", q->uid);
+    if (user_find(uid, &user, NULL) < 0 || user_find_groups(&user) < 0)
         return false;
-    for (int i = 0; i < n; i++)
+    cleanup_free gid_t *all = user.groups;
+    for (size_t i = 0; i < user.n_groups; i++)
         if (all[i] == wanted)
             return true;
     return false;

@@ -7,13 +7,46 @@
 #include <pwd.h>
 #include <stdio.h>
 
+#include "base/buf.h"
 #include "base/hash.h"
 #include "base/str.h"
+
+enum { ENTRY_SIZE_MIN = 4096, ENTRY_SIZE_MAX = 64 << 20 };
+
+int user_id_parse(struct str text, uint32_t *ret)
+{
+    uint64_t id;
+    if (parse_u64(text, &id) < 0 || id >= UINT32_MAX)
+        return -EINVAL;
+    *ret = (uint32_t)id;
+    return 0;
+}
+
+/* Translates the result of a lookup that has returned no entry. */
+static int lookup_error(int r)
+{
+    return r == 0 || r == ESRCH ? -ENOENT : r == EAGAIN || r == ETIMEDOUT ? -EIO : -r;
+}
+
+int group_find(const char *name, gid_t *ret)
+{
+    cleanup_buf struct buf b = {0};
+    struct group g, *found = NULL;
+    int r = ERANGE;
+    for (size_t size = ENTRY_SIZE_MIN; r == ERANGE && size <= ENTRY_SIZE_MAX; size *= 2)
+        r = buf_reserve(&b, size) ? getgrnam_r(name, &g, b.p, size, &found) : ENOMEM;
+    if (!found)
+        return lookup_error(r);
+    *ret = g.gr_gid;
+    return 0;
+}
 
 int user_error(const char *user, int r, struct err *err)
 {
     if (r == -ENOENT)
         return err_set(err, r, "user \"%s\" does not exist on this node", user);
+    if (r == -ENAMETOOLONG)
+        return err_set(err, r, "the name or the home directory of user \"%s\" is too long", user);
     return err_set(err, r, "cannot look up user \"%s\": %s", user,
                    r == -EAGAIN ? "the user database has not answered yet" : strerror(-r));
 }
@@ -23,18 +56,19 @@ int user_find(const char *user, struct user_ids *ret, struct err *err)
     *ret = (struct user_ids){0};
     if (isempty(user))
         return 0;
-    char buf[4096];
+    cleanup_buf struct buf b = {0};
     struct passwd pw, *found = NULL;
-    uint64_t number;
-    int r = parse_u64(str_of(user), &number) == 0
-                ? getpwuid_r((uid_t)number, &pw, buf, sizeof(buf), &found)
-                : getpwnam_r(user, &pw, buf, sizeof(buf), &found);
+    uid_t uid;
+    const bool is_number = user_id_parse(str_of(user), &uid) == 0;
+    int r = ERANGE;
+    for (size_t size = ENTRY_SIZE_MIN; r == ERANGE && size <= ENTRY_SIZE_MAX; size *= 2)
+        r = !buf_reserve(&b, size) ? ENOMEM
+            : is_number            ? getpwuid_r(uid, &pw, b.p, size, &found)
+                                   : getpwnam_r(user, &pw, b.p, size, &found);
     if (!found)
-        return user_error(user,
-                          r == 0 || r == ESRCH            ? -ENOENT
-                          : r == EAGAIN || r == ETIMEDOUT ? -EIO
-                                                          : -r,
-                          err);
+        return user_error(user, lookup_error(r), err);
+    if (strlen(pw.pw_name) >= sizeof(ret->name) || strlen(pw.pw_dir) >= sizeof(ret->home))
+        return user_error(user, -ENAMETOOLONG, err);
     ret->uid = pw.pw_uid;
     ret->gid = pw.pw_gid;
     snprintf(ret->name, sizeof(ret->name), "%s", pw.pw_name);

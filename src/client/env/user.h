@@ -17,6 +17,10 @@ struct user_ids {
 /* By name or number; NULL or "": root, with empty name and home. -ENOENT: no such user. It may
  * block for any time, so the event loop and the thread pool use client/env/user_cache.h instead. */
 int user_find(const char *user, struct user_ids *ret, struct err *err);
+/* Looks up a group by name. Returns -ENOENT if there is none. It blocks like user_find(). */
+int group_find(const char *name, gid_t *ret);
+/* Parses a numeric user or group ID. Returns -EINVAL for other text and beyond 32 bits. */
+int user_id_parse(struct str text, uint32_t *ret);
 /* Adds the user's groups, which the caller frees. It blocks like user_find(). */
 int user_find_groups(struct user_ids *u);
 /* Explains the error of a lookup, and returns it. */

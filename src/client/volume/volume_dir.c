@@ -9,6 +9,7 @@
 #include <sys/statvfs.h>
 
 #include "client/env/tree_walk.h"
+#include "client/env/user.h"
 
 #define GARBAGE ".removed-"
 #define FILES_MAX 100000 /* looked at */
@@ -29,11 +30,9 @@ static int parse_mode(struct str s, mode_t *ret)
 
 static int parse_id(struct str s, uint32_t *ret)
 {
-    int64_t id;
-    int r = parse_i64(s, &id);
-    if (r < 0 || id < -1 || id >= UINT32_MAX)
-        return -EINVAL;
-    *ret = (uint32_t)id;
+    if (!str_eqz(s, "-1"))
+        return user_id_parse(s, ret);
+    *ret = UINT32_MAX;
     return 0;
 }
 

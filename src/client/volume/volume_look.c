@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -25,14 +24,13 @@ struct look {
 static int find_owner(const char *owner, uid_t *uid, gid_t *gid, struct err *err)
 {
     struct user_ids ids;
-    char user[64], room[4096];
-    struct group g, *found = NULL;
-    uint64_t number;
     size_t n = strcspn(owner, ":");
-    snprintf(user, sizeof(user), "%.*s", (int)n, owner);
-    if (parse_u64(str_of(user), &number) ==
+    cleanup_free char *user = strndup(owner, n);
+    if (!user)
+        return err_errno(err, -ENOMEM, "owner");
+    if (user_id_parse(str_of(user), uid) ==
         0) { /* a container's, perhaps, whom nobody here knows */
-        *uid = *gid = (uid_t)number;
+        *gid = *uid;
     } else {
         int r = user_find(user, &ids, err);
         if (r < 0)
@@ -42,13 +40,11 @@ static int find_owner(const char *owner, uid_t *uid, gid_t *gid, struct err *err
     }
     if (!owner[n])
         return 0;
-    if (parse_u64(str_of(owner + n + 1), &number) == 0)
-        *gid = (gid_t)number;
-    else if (getgrnam_r(owner + n + 1, &g, room, sizeof(room), &found) == 0 && found)
-        *gid = g.gr_gid;
-    else
-        return err_set(err, -ENOENT, "group \"%s\" does not exist on this node", owner + n + 1);
-    return 0;
+    const char *group = owner + n + 1;
+    int r = user_id_parse(str_of(group), gid) == 0 ? 0 : group_find(group, gid);
+    if (r == -ENOENT)
+        return err_set(err, r, "group \"%s\" does not exist on this node", group);
+    return r < 0 ? err_errno(err, r, "cannot look up group \"%s\"", group) : 0;
 }
 
 static int make(const struct volume_config *v, struct err *err)

@@ -3,6 +3,7 @@
  * change. */
 #include "client/env/user.h"
 #include "tests/unit/cmocka_all.h"
+#include <errno.h>
 
 static void every_namespace_has_a_valid_name_of_its_own(void **state)
 {
@@ -21,10 +22,18 @@ static void every_namespace_has_a_valid_name_of_its_own(void **state)
     }
 }
 
+static void a_number_beyond_32_bits_is_not_root(void **state)
+{
+    struct user_ids ids;
+    assert_int_equal(user_find("0", &ids, NULL), 0);
+    assert_int_equal(user_find("4294967296", &ids, NULL), -ENOENT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_namespace_has_a_valid_name_of_its_own),
+        cmocka_unit_test(a_number_beyond_32_bits_is_not_root),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
