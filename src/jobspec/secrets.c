@@ -58,3 +58,18 @@ void validate_secrets(struct findings *f, const struct task *t)
     OBJS_FOR (const struct secret_source, s, t->secrets)
         validate_secret(f, t, s);
 }
+
+void warn_secrets(struct findings *f, const struct task *t)
+{
+    OBJS_FOR (const struct secret_source, s, t->secrets) {
+        const char *known = streq(s->provider, "vault") ? "engine" : "namespace";
+        if (provider_is_program(s->provider) || s->config.type != VAL_MAP)
+            continue;
+        for (size_t i = 0; i < s->config.map.n; i++)
+            if (!str_eqz(s->config.map.entries[i].key, known))
+                find(f,
+                     "secret \"%.140s\": \"%.140s\" in its config has no effect; this provider "
+                     "takes only \"%s\"",
+                     nonull(s->name), s->config.map.entries[i].key.p, known);
+    }
+}

@@ -56,6 +56,8 @@ static void check_file(const struct place *p, const struct template *t)
         say(p, "destination escapes allocation directory");
     if (*end || strtoul(nonull(t->perms), NULL, 8) > 07777)
         say(p, "Failed to parse \"%s\" as octal", t->perms);
+    if (t->uid >= UINT32_MAX || t->gid >= UINT32_MAX)
+        say(p, "uid and gid must be less than %u", UINT32_MAX);
 }
 
 static void check_text(const struct place *p, const struct template *t)

@@ -134,6 +134,7 @@ static void warn_task(struct findings *f, const struct task *t)
 {
     warn_identities(f, t);
     warn_vault(f, t);
+    warn_secrets(f, t);
     warn_actions(f, t);
     if (t->resources && t->resources->networks.n)
         find(f,

@@ -46,6 +46,7 @@ int job_fill_checks(struct arena *a, struct service *s);
 /* A path that climbs from the task's directory out of the allocation's, which is just above. */
 bool path_escapes(const char *path);
 void validate_templates(struct findings *f, const struct task *t); /* templates.c */
+void warn_secrets(struct findings *f, const struct task *t);
 void warn_templates(struct findings *f, const struct task_group *g, const struct task *t);
 /* identities.c: the one named "default" goes to its own place; with the defaults of all; -ENOMEM.
  */
