@@ -62,23 +62,28 @@ static bool ends_a_process(int sig)
     return true;
 }
 
-/* The rest of the line that begins with `key`. */
-static const char *status_line(const char *text, const char *key)
+/* Copies the rest of the line that begins with `key`. Returns false unless it is complete. */
+static bool status_line(struct str status, const char *key, char *to, size_t size)
 {
-    const char *at = strstr(text, key);
-    return at ? at + strlen(key) : "";
+    const char *at = status.n ? memmem(status.p, status.n, key, strlen(key)) : NULL;
+    if (!at)
+        return false;
+    at += strlen(key);
+    const char *end = memchr(at, '\n', (size_t)(status.p + status.n - at));
+    return end && (size_t)snprintf(to, size, "%.*s", (int)(end - at), at) < size;
 }
 
 bool signal_is_withheld(struct str status, int sig)
 {
     static const char *const masks[] = {"\nSigBlk:", "\nSigIgn:", "\nSigCgt:"};
-    char text[4096];
+    char line[512];
     int outside, inside;
-    snprintf(text, sizeof(text), STR_FMT, STR_ARG(status));
-    if (sscanf(status_line(text, "\nNSpid:"), "%d%d", &outside, &inside) != 2 || inside != 1)
+    if (!status_line(status, "\nNSpid:", line, sizeof(line)) ||
+        sscanf(line, "%d%d", &outside, &inside) != 2 || inside != 1)
         return false;
     for (size_t i = 0; i < ARRAY_LEN(masks); i++)
-        if (strtoull(status_line(text, masks[i]), NULL, 16) >> (sig - 1) & 1)
+        if (!status_line(status, masks[i], line, sizeof(line)) ||
+            strtoull(line, NULL, 16) >> (sig - 1) & 1)
             return false;
     return ends_a_process(sig);
 }

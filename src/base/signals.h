@@ -13,3 +13,8 @@ const char *signal_name(int sig, char buf[24]);
 bool signal_is_withheld(struct str status, int sig);
 /* "SIGABRT,SIGALRM,..." as the node attribute os.signals. */
 void signal_list(struct buf *b);
+/* Returns the bit of a signal from 1 to 64 in a set of signals. */
+static inline uint64_t signal_bit(int sig)
+{
+    return UINT64_C(1) << (sig - 1);
+}

@@ -6,7 +6,7 @@
 
 struct notice {
     bool restarts;
-    uint64_t signals; /* Bits by number. */
+    uint64_t signals; /* See signal_bit(). */
     struct err reason;
 };
 
@@ -23,9 +23,9 @@ static bool add_change(struct notice *n, const char *mode, const char *signal)
     if (n->restarts)
         return false;
     n->restarts = streq(mode, "restart");
-    if (!streq(mode, "signal") || signal_parse(signal, &number) < 0 || number <= 0 || number > 63)
+    if (!streq(mode, "signal") || signal_parse(signal, &number) < 0 || number <= 0)
         return n->restarts;
-    n->signals |= UINT64_C(1) << number;
+    n->signals |= signal_bit(number);
     return true;
 }
 
@@ -78,9 +78,9 @@ bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, nsec_t 
                                                        .max_delay = MAX(time_left / 2, NSEC_MSEC)});
         return true;
     }
-    for (int number = 1; number < 64; number++)
-        if ((signals | n.signals) >> number & 1)
-            task_runner_signal(tr, number, n.signals >> number & 1 ? n.reason.text : reason);
+    for (int number = 1; number <= 64; number++)
+        if ((signals | n.signals) & signal_bit(number))
+            task_runner_signal(tr, number, n.signals & signal_bit(number) ? n.reason.text : reason);
     (void)task_save(tr, NULL);
     return false;
 }

@@ -141,7 +141,7 @@ void task_fix_node_values(struct task_runner *tr);
 void task_restore_node_values(struct task_runner *tr);
 
 /* task_notify.c */
-/* Restarts the task or sends it the signals (bits by number), together with what new tokens call
+/* Restarts the task or sends it the signals (signal_bit()), together with what new tokens call
  * for. A shutdown_delay takes at most half of the time that the process's credentials have left.
  * Returns whether the task is restarted. */
 bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, nsec_t time_left,

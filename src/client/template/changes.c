@@ -39,7 +39,7 @@ void changes_add(struct change_plan *p, const struct template *t)
     else if (streq(t->change_mode, "script"))
         p->scripts = true;
     else if (signal_parse(t->change_signal, &sig) == 0 && sig > 0)
-        p->signals |= UINT64_C(1) << sig;
+        p->signals |= signal_bit(sig);
     p->at_once |= !t->rolling;
     p->splay = MAX(p->splay, t->splay);
 }

@@ -16,7 +16,7 @@ nsec_t changes_due(const struct wait_config *w, nsec_t first, nsec_t last);
  * the new process reads everything anew. */
 struct change_plan {
     bool restart;
-    uint64_t signals; /* bits by number */
+    uint64_t signals; /* See signal_bit(). */
     bool scripts;     /* those of the changed templates */
     bool at_once;     /* one of them does not wait for a turn */
     nsec_t splay;     /* the longest: it is done at a random time within that */

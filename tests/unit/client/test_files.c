@@ -712,6 +712,15 @@ static void process_1_hears_only_what_it_listens_for(void **state)
 
 #define LOG_TEST(f) cmocka_unit_test_teardown(f, remove_logs)
 
+static void a_long_or_incomplete_status_does_not_hide_a_signal_handler(void **state)
+{
+    cleanup_buf struct buf b = {0};
+    buf_printf(&b, "Groups:%4070s\nNSpid:\t9\t1\nSigBlk:\t0\nSigIgn:\t0\nSigCgt:\t00004000\n", "");
+    assert_false(signal_is_withheld(buf_str(&b), SIGTERM));
+    assert_true(signal_is_withheld(buf_str(&b), SIGINT));
+    assert_false(signal_is_withheld(str_n(b.p, b.n - 3), SIGTERM));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -738,6 +747,7 @@ int main(void)
         cmocka_unit_test(ports_and_meta_are_found_by_both_spellings),
         cmocka_unit_test(signals_are_known_by_name_and_number),
         cmocka_unit_test(process_1_hears_only_what_it_listens_for),
+        cmocka_unit_test(a_long_or_incomplete_status_does_not_hide_a_signal_handler),
     };
     return cmocka_run_group_tests(tests, make_base, remove_base);
 }

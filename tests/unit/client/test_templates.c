@@ -102,7 +102,9 @@ static void a_restart_is_all_of_it_and_the_longest_splay_counts(void **state)
     assert_int_equal(p.splay, 0);
     changes_add(&p, &(struct template){.change_mode = "signal", .change_signal = "SIGHUP"});
     changes_add(&p, &(struct template){.change_mode = "signal", .change_signal = "SIGHUP"});
-    assert_true(p.signals == UINT64_C(1) << SIGHUP && !p.restart);
+    assert_true(p.signals == UINT64_C(1) << (SIGHUP - 1) && !p.restart);
+    changes_add(&p, &(struct template){.change_mode = "signal", .change_signal = "64"});
+    assert_true(p.signals >> 63);
     changes_add(&p, &(struct template){.change_mode = "script", .splay = NSEC_SEC});
     changes_add(&p, &(struct template){.change_mode = "restart", .splay = 5});
     assert_true(p.restart && p.scripts && p.splay == NSEC_SEC);
