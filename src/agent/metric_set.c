@@ -120,7 +120,11 @@ void metric_set_prometheus(const struct metric_set *s, struct buf *b)
         const struct metric *m = &s->all.items[i];
         if (!streq(last, m->name)) {
             last = m->name;
-            buf_addz(b, "# TYPE ");
+            buf_addz(b, "# HELP "); /* As in Nomad, the name serves as the description. */
+            add_name(b, m->name);
+            buf_addc(b, ' ');
+            add_name(b, m->name);
+            buf_addz(b, "\n# TYPE ");
             add_name(b, m->name);
             buf_addz(b, types[m->kind]);
         }

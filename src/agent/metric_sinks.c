@@ -16,8 +16,9 @@ enum { PACKET_MAX = 1400, PENDING_MAX = 1 << 20, SINKS = 3, LABELS_MAX = 80 };
 struct sink {
     const char *address; /* NULL: none */
     enum metric_form form;
-    int type;           /* SOCK_DGRAM or SOCK_STREAM */
-    struct buf pending; /* (lock) whole lines */
+    int type;            /* SOCK_DGRAM or SOCK_STREAM */
+    struct buf pending;  /* (lock) whole lines */
+    bool has_overflowed; /* (lock) Lines were dropped, and that was logged. */
     int fd;
     nsec_t retry_at;
     unsigned failures;
@@ -86,10 +87,21 @@ void metric_sinks_send(void *sinks, const struct metric *m)
     own.n_labels = metric_labels(s->rules, &own, labels);
     own.labels = labels;
     pthread_mutex_lock(&s->lock);
-    for (size_t i = 0; i < SINKS; i++)
-        if (s->all[i].address && s->all[i].pending.n < PENDING_MAX)
-            metric_line(&s->all[i].pending, s->all[i].form, &own, &s->rules->t->datadog_tags);
+    const char *overflowed = NULL;
+    for (struct sink *to = s->all; to < s->all + SINKS; to++) {
+        if (to->address && to->pending.n < PENDING_MAX) {
+            metric_line(&to->pending, to->form, &own, &s->rules->t->datadog_tags);
+        } else if (to->address && !to->has_overflowed && !overflowed) {
+            to->has_overflowed = true;
+            overflowed = to->address;
+        }
+    }
     pthread_mutex_unlock(&s->lock);
+    if (overflowed)
+        log_warn("agent",
+                 "metrics for %s are dropped whenever more than %d MiB are queued; "
+                 "telemetry.prefix_filter can reduce them",
+                 overflowed, PENDING_MAX >> 20);
 }
 
 /* ---- the thread ---- */

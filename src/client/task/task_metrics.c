@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/task/task_metrics.h"
 
+#include "base/log.h"
 #include "model/job.h"
 
-enum { LABELS_MAX = 64 };
+/* Eight labels are reserved for the task itself and for the parent of its job. */
+enum { META_LABELS_MAX = 64, LABELS_MAX = META_LABELS_MAX + 8 };
 
 struct labels {
     struct metric_label all[LABELS_MAX];
@@ -25,6 +27,17 @@ static bool is_asked_for(const struct metric_labels_config *c, const char *key)
     return c->keys.n == 0;
 }
 
+static void warn_of_dropped_meta(const struct task_runner *tr)
+{
+    static bool has_warned;
+    if (!has_warned)
+        log_warn("client",
+                 "only %d meta keys of a task become labels of its metrics, and job \"%s\" has "
+                 "more; select them with telemetry.allowed_metadata_keys_in_metrics",
+                 META_LABELS_MAX, nonull(tr->home->alloc->job_id));
+    has_warned = true;
+}
+
 /* The task's own wins over its group's and that over the job's. */
 static void add_meta(struct labels *l, const struct task_runner *tr)
 {
@@ -40,6 +53,10 @@ static void add_meta(struct labels *l, const struct task_runner *tr)
                 *p = '_';
             for (size_t k = first; !known && k < l->n; k++)
                 known = streq(l->all[k].key, key);
+            if (!known && l->n - first == META_LABELS_MAX) {
+                warn_of_dropped_meta(tr);
+                return;
+            }
             if (!known)
                 add(l, key, maps[m]->items[i].value);
         }

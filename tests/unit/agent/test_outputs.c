@@ -8,10 +8,12 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/resource.h>
+#include <netinet/in.h>
 
 #include "agent/log_file.h"
 #include "agent/log_outputs.h"
 #include "agent/metric_sinks.h"
+#include "base/log.h"
 
 static char dir[] = "/tmp/outputs-XXXXXX";
 
@@ -174,10 +176,13 @@ static void counters_and_samples_are_summed_up(void **state)
     metrics_recorded(metric_set_add, &s, now_mono());
     metric_set_sort(&s);
     metric_set_prometheus(&s, &b);
-    assert_string_equal(b.p, "# TYPE nomad_c counter\n"
+    assert_string_equal(b.p, "# HELP nomad_c nomad_c\n"
+                             "# TYPE nomad_c counter\n"
                              "nomad_c 5\n"
+                             "# HELP nomad_client_allocs_x nomad_client_allocs_x\n"
                              "# TYPE nomad_client_allocs_x gauge\n"
                              "nomad_client_allocs_x{job=\"we b\",task=\"t:1\",host=\"h\"} 1.5\n"
+                             "# HELP nomad_s nomad_s\n"
                              "# TYPE nomad_s summary\n"
                              "nomad_s{quantile=\"0.5\"} 2\n"
                              "nomad_s{quantile=\"0.9\"} 3\n"
@@ -213,6 +218,36 @@ static int tear_down(void **state)
     return system(command);
 }
 
+static unsigned n_warnings;
+
+static void count_warning_cb(enum log_level level, const char *subsystem, const char *message)
+{
+    if (strstr(message, "are dropped"))
+        n_warnings++;
+}
+
+static void dropped_metrics_are_reported_once(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_fd int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    assert_int_equal(bind(fd, (void *)&at, sizeof(at)), 0);
+    assert_int_equal(getsockname(fd, (void *)&at, &(socklen_t){sizeof(at)}), 0);
+    const struct telemetry t = {.filter_default = true,
+                                .statsd_address =
+                                    arena_printf(a, "127.0.0.1:%u", ntohs(at.sin_port))};
+    const struct metric_rules rules = {.t = &t, .host = "h"};
+    const struct metric large = {.name = arena_printf(a, "%0*d", 1 << 20, 0)};
+    struct metric_sinks *sinks;
+    log_tap(LOGL_WARN, count_warning_cb);
+    assert_int_equal(metric_sinks_new(&rules, &sinks), 0);
+    for (int i = 0; i < 20; i++)
+        metric_sinks_send(sinks, &large);
+    metric_sinks_free(sinks);
+    log_tap(LOGL_WARN, NULL);
+    assert_int_equal(n_warnings, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,6 +259,7 @@ int main(void)
         cmocka_unit_test(lines_are_what_statsd_and_datadog_read),
         cmocka_unit_test(prefixes_say_which_metrics_there_are),
         cmocka_unit_test(counters_and_samples_are_summed_up),
+        cmocka_unit_test(dropped_metrics_are_reported_once),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

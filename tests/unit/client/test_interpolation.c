@@ -13,6 +13,8 @@
 #include "model/json.h"
 #include "model/launch.h"
 #include "tests/unit/cmocka_all.h"
+#include "client/task/task_metrics.h"
+#include "tests/unit/repeat.h"
 
 /* Allocation 2 of job "shop", whose group "api" has the task "main". */
 struct world {
@@ -310,6 +312,27 @@ static void the_name_of_a_service_cannot_multiply_the_size_of_a_job(void **state
     assert_true(strlen(first_service(j)->name) < 1000);
 }
 
+static void find_parent_label_cb(void *ctx, const struct metric *m)
+{
+    for (size_t i = 0; i < m->n_labels; i++)
+        *(bool *)ctx |= streq(m->labels[i].key, "parent_id");
+}
+
+static void meta_does_not_displace_the_parent_label_of_metrics(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct job *j = submit(a, "", arena_printf(a, "meta {\n%s}", repeated(a, "k# = 1\n", 70)));
+    struct world *w = place(a, j);
+    bool found = false;
+    j->parent_id = "parent";
+    w->env.config.metric_labels.meta = true;
+    metric_tap(find_parent_label_cb, &found);
+    task_count(&w->tr,
+               &(struct task_fsm_effects){.what = TFX_RUN_STATE, .run_state = TASK_RUNNING});
+    metric_tap(NULL, NULL);
+    assert_true(found);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -317,6 +340,7 @@ int main(void)
         cmocka_unit_test(checks_and_child_jobs_get_the_replaced_name_of_a_service),
         cmocka_unit_test(a_node_replaces_the_names_in_a_job_that_was_stored_with_them),
         cmocka_unit_test(the_name_of_a_service_cannot_multiply_the_size_of_a_job),
+        cmocka_unit_test(meta_does_not_displace_the_parent_label_of_metrics),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
