@@ -86,15 +86,15 @@ static int watch_block(struct secret_values *v, const struct secret_source *s, s
                        struct err *err)
 {
     const struct val ns = val_at(s->config, "namespace");
-    char key[4096];
+    cleanup_buf struct buf key = {0};
     if (provider_is_program(s->provider))
-        snprintf(key, sizeof(key), "provider %s secret %s", s->provider, s->name);
+        buf_printf(&key, "provider %s secret %s", s->provider, s->name);
     else if (streq(s->provider, "vault"))
-        snprintf(key, sizeof(key), strchr(s->path, ' ') ? "secret `%s`" : "secret %s", s->path);
+        buf_printf(&key, strchr(s->path, ' ') ? "secret `%s`" : "secret %s", s->path);
     else
-        snprintf(key, sizeof(key), "nomadVar %s%s%s", s->path, ns.type == VAL_STR ? "@" : "",
-                 ns.type == VAL_STR ? ns.s.p : "");
-    return template_key_use(v->tr->home->env->template_keys, key, u, err);
+        buf_printf(&key, "nomadVar %s%s%s", s->path, ns.type == VAL_STR ? "@" : "",
+                   ns.type == VAL_STR ? ns.s.p : "");
+    return key.failed ? -ENOMEM : template_key_use(v->tr->home->env->template_keys, key.p, u, err);
 }
 
 /* Watches the blocks of the present state, or with ALL_READ those that are named. */

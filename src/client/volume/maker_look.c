@@ -160,14 +160,17 @@ static void ask_programs(struct maker_look *l)
     DIR *dir = isempty(path) ? NULL : opendir(path);
     if (!dir && !isempty(path) && errno != ENOENT)
         log_warn("client", "volume plugins: %s: %m", path);
-    for (struct dirent *e; dir && l->n < PROGRAMS_MAX && (e = readdir(dir));) {
+    for (struct dirent *e; dir && (e = readdir(dir));) {
         struct stat st;
         struct err err = {0};
         if (!plugin_name_is_valid(e->d_name) || volume_maker_find(e->d_name) ||
             fstatat(dirfd(dir), e->d_name, &st, 0) < 0 || !S_ISREG(st.st_mode) ||
             !(st.st_mode & 0111))
             continue;
-        if (ask(l, e->d_name, &err) < 0)
+        if (l->n == PROGRAMS_MAX)
+            log_warn("client", "volume plugin \"%s\" is ignored: the limit is %d plugins",
+                     e->d_name, PROGRAMS_MAX);
+        else if (ask(l, e->d_name, &err) < 0)
             log_warn("client", "volume plugin \"%s\": %s", e->d_name, err.text);
     }
     if (dir)

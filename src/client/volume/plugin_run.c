@@ -51,7 +51,7 @@ static void describe(void *user, struct unit_spec *s)
 static void on_output(void *user, struct str bytes)
 {
     struct plugin_run *r = user;
-    if (r->out.n < OUT_MAX)
+    if (r->out.n <= OUT_MAX)
         buf_add_str(&r->out, bytes);
 }
 
@@ -78,7 +78,10 @@ static void on_done(void *user, const struct errand_result *result)
     r->errand = NULL;
     if (result->error < 0)
         snprintf(text, sizeof(text), "%s%s%.500s", result->text, *words ? ": " : "", words);
-    r->cb(r->user, result->error, buf_str(&r->out), text);
+    const bool is_truncated = result->error == 0 && r->out.n > OUT_MAX;
+    if (is_truncated)
+        snprintf(text, sizeof(text), "its output is larger than %zu MiB", OUT_MAX >> 20);
+    r->cb(r->user, is_truncated ? -EFBIG : result->error, buf_str(&r->out), text);
     plugin_run_cancel(r);
 }
 

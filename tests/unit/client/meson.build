@@ -110,3 +110,8 @@ test(
   executable('test-client-template-peers', 'test_template_peers.c', dependencies: [client, cmocka]),
   suite: 'unit',
 )
+test(
+  'client-plugin-limits',
+  executable('test-client-plugin-limits', 'test_plugin_limits.c', dependencies: [client, cmocka]),
+  suite: 'unit',
+)

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Limits on volume plugins. This file replaces client/env/errand.c, so no unit is started. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+
+#include "base/log.h"
+#include "client/env/errand.h"
+#include "client/volume/keeper_parts.h"
+#include "tests/unit/cmocka_all.h"
+
+enum { N_PLUGINS = 66 };
+
+static char directory[] = "/tmp/nomad-plugins-XXXXXX";
+static const struct errand_ops *last_ops;
+static void *last_user;
+static unsigned n_ignored;
+
+int errand_start(struct client_env *env, const struct errand_spec *spec,
+                 const struct errand_ops *ops, void *user, struct errand **ret, struct err *err)
+{
+    last_ops = ops;
+    last_user = user;
+    return 0;
+}
+
+struct errand *errand_cancel(struct errand *e)
+{
+    return NULL;
+}
+
+struct errand *errand_discard(struct errand *e, char *path)
+{
+    free(path);
+    return NULL;
+}
+
+static const char *plugin_path(int number)
+{
+    static char path[64];
+    snprintf(path, sizeof(path), "%s/p%d", directory, number);
+    return path;
+}
+
+static int set_up(void **state)
+{
+    int r = mkdtemp(directory) ? 0 : -1;
+    for (int i = 0; r == 0 && i < N_PLUGINS; i++)
+        r = close(open(plugin_path(i), O_WRONLY | O_CREAT | O_CLOEXEC, 0700));
+    return r;
+}
+
+static int tear_down(void **state)
+{
+    for (int i = 0; i < N_PLUGINS; i++)
+        unlink(plugin_path(i));
+    return rmdir(directory);
+}
+
+static void store_error_cb(void *user, int error, struct str out, const char *text)
+{
+    *(int *)user = error;
+}
+
+static void truncated_output_is_an_error(void **state)
+{
+    static char megabyte[1 << 20];
+    const struct plugin_command command = {.dir = directory, .name = "p0", .operation = "create"};
+    struct client_env env = {0};
+    struct plugin_run *run;
+    int error = 0;
+    assert_int_equal(plugin_run_start(&env, &command, store_error_cb, &error, &run, NULL), 0);
+    last_ops->output(last_user, str_n(megabyte, sizeof(megabyte)));
+    last_ops->output(last_user, str_of("x"));
+    last_ops->done(last_user, &(struct errand_result){0});
+    assert_int_equal(error, -EFBIG);
+}
+
+static void count_ignored_cb(enum log_level level, const char *subsystem, const char *message)
+{
+    n_ignored += strstr(message, "is ignored") != NULL;
+}
+
+static void plugins_beyond_the_limit_are_logged(void **state)
+{
+    struct client_env env = {.config = {.volumes_dir = directory, .volume_plugin_dir = directory}};
+    struct volume_keeper keeper = {.env = &env};
+    log_tap(LOGL_WARN, count_ignored_cb);
+    maker_look_start(&keeper);
+    log_tap(LOGL_WARN, NULL);
+    maker_look_cancel(keeper.look);
+    assert_int_equal(n_ignored, 2);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(truncated_output_is_an_error),
+        cmocka_unit_test(plugins_beyond_the_limit_are_logged),
+    };
+    return cmocka_run_group_tests(tests, set_up, tear_down);
+}
