@@ -205,7 +205,7 @@ static void go_back(struct fsm_apply *f, const struct job *stable, const struct 
         state_upsert_job_submission(f->st, own);
     }
     f->result->reverted = true;
-    f->result->reverted_version = now->version;
+    f->result->reverted_version = stable->version;
 }
 
 /* What failed keeps the job only if there is nothing better. */

@@ -319,6 +319,23 @@ static void a_property_that_no_node_has_is_a_reason_and_no_success(void **state)
 
 #define T(name) cmocka_unit_test_setup_teardown(name, open_lead, close_lead)
 
+static void a_failed_deployment_reports_the_version_that_was_restored(void **state)
+{
+    struct lead *x = *state;
+    add_nodes(x);
+    register_job(x, system_job(x, 100));
+    report(x);
+    register_job(x, system_job(x, 200));
+    struct command *c = fx_command(x->l.f, CMD_DEPLOYMENT);
+    c->deployment.id = state_latest_deployment(fx_snap(x->l.f), "default", "web")->id;
+    c->deployment.event = DEPLOYMENT_FAIL;
+    c->deployment.why = "Failed";
+    c->deployment.revert = true;
+    const struct fsm_result *result = fx_apply(x->l.f, c);
+    assert_true(result->reverted);
+    assert_int_equal(result->reverted_version, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -335,6 +352,7 @@ int main(void)
         T(the_place_of_a_rack_goes_to_a_node_with_capacity),
         T(what_stays_on_a_closed_node_has_the_place_of_its_rack),
         T(a_property_that_no_node_has_is_a_reason_and_no_success),
+        T(a_failed_deployment_reports_the_version_that_was_restored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
