@@ -70,14 +70,18 @@ struct reasons {
     size_t n;
 };
 
-/* Reasons beyond those that there is room for say nothing new to anybody. */
+/* The last entry counts the nodes of all reasons that have no entry of their own. */
 static int note(struct run *r, struct reasons *all, const char *text, const char *node)
 {
     size_t i = 0;
     while (i < all->n && text && !streq(all->items[i].text, text))
         i++;
-    if (!text || i == ARRAY_LEN(all->items))
-        return text ? 0 : -ENOMEM;
+    if (!text)
+        return -ENOMEM;
+    if (i >= ARRAY_LEN(all->items) - 1) {
+        i = ARRAY_LEN(all->items) - 1;
+        text = "host volumes are unavailable for other reasons";
+    }
     struct reason *x = &all->items[i];
     if (i == all->n)
         *x = (struct reason){text, "", 0}, all->n++;

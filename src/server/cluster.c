@@ -82,9 +82,9 @@ static bool is_named(const char *name, const struct uuid *id, const char *own, c
 
 const char *cluster_find(const struct server *s, const char *name)
 {
-    struct peer seen[RAFT_SERVERS_MAX];
+    struct peer seen[CLUSTER_SEEN_MAX];
     struct uuid self = s->raft ? raft_host_id(s->raft) : (struct uuid){0};
-    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, RAFT_SERVERS_MAX) : 0;
+    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, CLUSTER_SEEN_MAX) : 0;
     if (streq(name, "leader"))
         return cluster_leader(s);
     if (is_named(name, &self, s->o.name, s->o.region))

@@ -247,6 +247,7 @@ struct look {
     struct drained_volumes *ret;
     struct drain_targets targets;
     const struct survey *survey;
+    size_t n_unlisted; /* These volumes stay, but exceed LEFT_MAX. */
 };
 
 static int order(struct look *l, const struct volume *v, struct volume *now)
@@ -363,8 +364,12 @@ static int look_at(struct look *l, const struct use *u)
         l->ret->moving = true;
         return 0;
     }
-    if (r < 0 || !why || l->ret->left.n >= LEFT_MAX)
+    if (r < 0 || !why)
         return r;
+    if (l->ret->left.n >= LEFT_MAX) {
+        l->n_unlisted++;
+        return 0;
+    }
     key = arena_printf(l->a, DRAIN_LEFT "%s (%.8s)", v->name, UUID_Z(&v->id));
     return key ? smap_set(l->a, &l->ret->left, key, why) : -ENOMEM;
 }
@@ -381,6 +386,11 @@ int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n
     *ret = (struct drained_volumes){0};
     for (size_t i = 0; r == 0 && i < s.uses.n; i++)
         r = look_at(&l, s.uses.items[i]);
+    if (r == 0 && l.n_unlisted) {
+        const char *text = arena_printf(a, "%zu more volumes; see `nomad volume status -node %.8s`",
+                                        l.n_unlisted, UUID_Z(&n->id));
+        r = text ? smap_set(a, &ret->left, DRAIN_LEFT "list truncated", text) : -ENOMEM;
+    }
     survey_clear(&s);
     drain_targets_clear(&l.targets);
     state_iter_all(&it, snap, TABLE_VOLUMES);

@@ -39,6 +39,7 @@ struct peers {
     struct list contacts;
     size_t n;
     struct env_timer *timer;
+    bool has_logged_limit;
     struct uuid rival; /* it says it lives where this server does, and that was logged */
 };
 
@@ -75,9 +76,19 @@ static void contact_free(struct contact *c)
 static struct contact *get(struct peers *p, const char *address)
 {
     struct contact *c = find(p, address);
-    if (c || strlen(address) >= sizeof(c->address) || p->n >= CONTACTS_MAX ||
-        !(c = calloc(1, sizeof(*c))))
+    if (c)
         return c;
+    if (strlen(address) >= sizeof(c->address) || p->n >= CONTACTS_MAX) {
+        if (!p->has_logged_limit)
+            log_warn(
+                "server",
+                "%.200s is not contacted: the limit is %d addresses of servers, of %zu bytes each",
+                address, CONTACTS_MAX, sizeof(c->address) - 1);
+        p->has_logged_limit = true;
+        return NULL;
+    }
+    if (!(c = calloc(1, sizeof(*c))))
+        return NULL;
     c->p = p;
     c->made = now_of(p);
     snprintf(c->address, sizeof(c->address), "%s", address);

@@ -234,6 +234,21 @@ static void a_volume_on_an_ineligible_node_is_named_without_a_claim(void **state
     assert_int_equal(named, 1);
 }
 
+static void nodes_are_counted_however_many_reasons_there_are(void **state unused_arg)
+{
+    WORLD(w, 20, 21);
+    for (unsigned i = 0; i < 20; i++)
+        volume_on(w, i, "data");
+    want(w, "data")->access_mode = VOLUME_SINGLE_WRITER;
+    feed(w);
+    ask_count(w, 21);
+    place(w);
+    int64_t nodes = 0;
+    for (size_t i = 0; i < failure(w)->volumes_missing.n; i++)
+        nodes += failure(w)->volumes_missing.items[i].value;
+    assert_int_equal(nodes, 20);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -246,6 +261,7 @@ int main(void)
         cmocka_unit_test(each_allocation_gets_its_own_volume),
         cmocka_unit_test(a_claim_leads_back_to_its_volume),
         cmocka_unit_test(a_claim_waits_for_its_node),
+        cmocka_unit_test(nodes_are_counted_however_many_reasons_there_are),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

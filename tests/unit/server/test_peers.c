@@ -3,13 +3,14 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "server/server_parts.h"
 #include "server/membership/peers.h"
 #include "server/uv_env.h"
 #include "tests/support/net/rig.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 
-enum { SIDES = 3 };
+enum { SIDES = 3, SIDES_MAX = 18 };
 
 struct side {
     struct rpc_table *rpc;
@@ -25,7 +26,8 @@ struct side {
 
 struct world {
     struct rig rig;
-    struct side sides[SIDES];
+    struct side sides[SIDES_MAX];
+    unsigned n_sides;
 };
 
 static struct server_intro *introduce(void *ctx, struct arena *a)
@@ -79,6 +81,7 @@ static void start(struct world *w, unsigned n)
                                      .looked = looked,
                                      .ctx = s};
     s->peers = peers_new(&po);
+    w->n_sides++;
 }
 
 static int open_world(void **state)
@@ -94,14 +97,14 @@ static int open_world(void **state)
 static int close_world(void **state)
 {
     struct world *w = *state;
-    for (unsigned i = 0; i < SIDES; i++) {
+    for (unsigned i = 0; i < w->n_sides; i++) {
         struct side *s = &w->sides[i];
         peers_free(s->peers);
         net_listener_free(s->listener);
         net_dispatcher_free(s->dispatcher);
         rpc_wire_free(s->wire);
     }
-    for (unsigned i = 0; i < SIDES; i++) {
+    for (unsigned i = 0; i < w->n_sides; i++) {
         uv_env_free(w->sides[i].env);
         rpc_table_free(w->sides[i].rpc);
     }
@@ -112,7 +115,7 @@ static int close_world(void **state)
 
 static bool knows(struct world *w, unsigned who, unsigned whom)
 {
-    struct peer seen[8];
+    struct peer seen[SIDES_MAX];
     size_t n = peers_all(w->sides[who].peers, seen, ARRAY_LEN(seen));
     for (size_t i = 0; i < n; i++)
         if (uuid_eq(&seen[i].said->id, &w->sides[whom].id))
@@ -209,12 +212,51 @@ static void each_reason_why_nobody_answers_is_told_once(void **state)
 
 #define T(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
+static unsigned n_warnings;
+
+static void count_warning_cb(enum log_level level, const char *subsystem, const char *message)
+{
+    if (strstr(message, "is not contacted"))
+        n_warnings++;
+}
+
+static void addresses_beyond_the_table_are_reported_once(void **state)
+{
+    struct side *s = &((struct world *)*state)->sides[0];
+    log_tap(LOGL_WARN, count_warning_cb);
+    for (int i = 0; i < 70; i++) {
+        char address[128]; /* Leading zeros give different spellings of the same listener. */
+        snprintf(address, sizeof(address), "127.0.0.1:%0*u", 5 + i, net_listener_port(s->listener));
+        (void)peers_add(s->peers, address);
+    }
+    log_tap(LOGL_WARN, NULL);
+    assert_int_equal(n_warnings, 1);
+}
+
+static void every_known_server_is_found_by_its_id(void **state)
+{
+    struct world *w = *state;
+    const struct server s = {.cluster.peers = w->sides[0].peers};
+    for (unsigned i = SIDES; i < SIDES_MAX; i++)
+        start(w, i);
+    for (unsigned i = 1; i < SIDES_MAX; i++)
+        peers_add(s.cluster.peers, w->sides[i].address);
+    for (unsigned i = 1; i < SIDES_MAX; i++) {
+        rig_wait(&w->rig, knows(w, 0, i));
+        assert_non_null(cluster_find(&s, UUID_Z(&w->sides[i].id)));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(one_address_is_enough_to_meet_everybody),      T(a_join_says_what_came_of_it),
-        T(a_server_counts_where_it_wants_to_be_reached), T(a_server_that_moved_is_known_once),
+        T(one_address_is_enough_to_meet_everybody),
+        T(a_join_says_what_came_of_it),
+        T(a_server_counts_where_it_wants_to_be_reached),
+        T(a_server_that_moved_is_known_once),
         T(each_reason_why_nobody_answers_is_told_once),
+        T(addresses_beyond_the_table_are_reported_once),
+        T(every_known_server_is_found_by_its_id),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -784,6 +784,9 @@ static void a_drain_does_not_multiply_volumes_by_their_users(void **state)
     struct drained_volumes result;
     assert_int_equal(drain_volumes(a, fx_snap(x->f), &n, x->v.now, &(struct objs){0}, &result), 0);
     assert_in_range(arena_used(a), 0, 1 << 20);
+    /* The event names 20 volumes and counts the others. */
+    assert_non_null(
+        strstr(nonull(smap_get(&result.left, "volume list truncated")), " more volumes"));
 }
 
 static void a_move_to_a_purged_node_ends_without_its_answer(void **state)
