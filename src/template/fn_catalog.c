@@ -180,25 +180,25 @@ static int add_meta(const struct call *c, struct any service, struct str meta, s
     struct str name = text_trim_suffix(meta, str_of("|int")), value = {0};
     const struct any *metas = any_field(service, "ServiceMeta");
     const struct any *found = metas ? any_get(*metas, any_str(name)) : NULL;
-    char none[300];
+    cleanup_buf struct buf none = {0};
     int64_t i = 0;
     if (found && any_is_text(*found))
         value = found->s;
     if (name.n < meta.n) {
         if (value.n && !number_from(value, 10, &i))
             return call_fail(c, "cannot parse " STR_FMT " as number", STR_ARG(value));
-        snprintf(none, sizeof(none), "%05lld", (long long)i);
-        value = str_of(none);
+        buf_printf(&none, "%05lld", (long long)i);
+        value = buf_str(&none);
     } else if (!value.n) {
-        snprintf(none, sizeof(none), "_no_" STR_FMT "_", STR_ARG(name));
-        value = str_of(none);
+        buf_printf(&none, "_no_" STR_FMT "_", STR_ARG(name));
+        value = buf_str(&none);
     }
     while (value.n) {
         uint32_t ch = utf8_next(&value);
         bool fine = ch < 0x80 && (rune_is_letter(ch) || (ch >= '0' && ch <= '9') || ch == '-');
         buf_addc(b, fine ? (char)ch : '_');
     }
-    return 0;
+    return none.failed ? -ENOMEM : 0;
 }
 
 static int fn_by_meta(const struct call *c, struct any *ret)

@@ -40,6 +40,8 @@ static void dump(struct buf *b, struct any v, int depth)
         buf_addz(b, any_len(v) ? ") {\n" : "{\n");
         if (depth < DEPTH_MAX)
             dump_items(b, v, depth + 1);
+        else if (any_len(v))
+            buf_printf(b, "%*s<nested too deeply>\n", depth + 1, "");
         buf_printf(b, "%*s}", depth, "");
     } else {
         any_print(b, v);

@@ -14,8 +14,8 @@ static int weigh(const struct call *c, struct any v, int depth)
 {
     enum { DEPTH_MAX = 100 }; /* any_same() looks no deeper */
     int r = call_steps(c, 1);
-    if (depth > DEPTH_MAX)
-        return r;
+    if (r == 0 && depth > DEPTH_MAX)
+        return call_fail(c, "the value is nested too deeply (the limit is %d levels)", DEPTH_MAX);
     for (size_t i = 0; r == 0 && any_kind(v) == ANY_LIST && i < v.list.n; i++)
         r = weigh(c, v.list.items[i], depth + 1);
     for (size_t i = 0; r == 0 && any_kind(v) == ANY_MAP && i < any_len(v); i++)

@@ -17,7 +17,8 @@ static void assert_has(const char *text, const char *part)
 /* Returns the output, "waits", or the error. */
 static const char *fill(struct arena *a, const char *text)
 {
-    static const char answers[] = "{\"nomadVar v\":{\"Items\":{\"pw\":\"hunter2\\\"x\"}}}";
+    static const char answers[] =
+        "{\"nomadVar v\":{\"Items\":{\"pw\":\"hunter2\\\"x\"}},\"service web\":[{\"ID\":\"a\"}]}";
     cleanup_buf struct buf out = {0};
     struct template_world w = {0};
     struct template *t;
@@ -103,6 +104,24 @@ static void an_error_shows_no_value_that_was_computed_from_a_secret(void **state
     }
 }
 
+#define DEEP_LIST "{{$v := sprig_list}}{{range loop 120}}{{$v = sprig_list $v}}{{end}}"
+
+static void a_value_that_is_too_deep_is_reported(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    assert_has(fill(a, DEEP_LIST "{{sprig_deepEqual $v $v}}"), "nested too deeply");
+    assert_has(fill(a, DEEP_LIST "{{spew_sdump $v}}"), "nested too deeply");
+}
+
+static void by_meta_keeps_a_long_key(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *text =
+        arena_printf(a, "{{range $k, $v := service `web` | byMeta `%s`}}{{len $k}}{{end}}",
+                     repeated(a, "k", 400));
+    assert_string_equal(fill(a, text), "405");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -112,6 +131,8 @@ int main(void)
         cmocka_unit_test(many_variables_and_definitions_keep_their_scopes),
         cmocka_unit_test(the_keys_of_a_template_are_limited),
         cmocka_unit_test(an_error_shows_no_value_that_was_computed_from_a_secret),
+        cmocka_unit_test(a_value_that_is_too_deep_is_reported),
+        cmocka_unit_test(by_meta_keeps_a_long_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
