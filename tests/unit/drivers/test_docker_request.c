@@ -357,6 +357,39 @@ static void the_allocations_own_files_are_held_by_mounts(void **state)
     assert_string_equal(q.sources.items[1], "alloc/data");
 }
 
+static void a_seccomp_profile_that_is_too_large_is_reported_as_such(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct docker_options o = {
+        .allow_security_opts = {(const char *[]){"seccomp=/dev/zero"}, 1}};
+    struct docker_request r;
+    assert_non_null(strstr(request(a, &o, "\"security_opt\":[\"seccomp=/dev/zero\"]", &r),
+                           "larger than 256 KiB"));
+}
+
+static void options_that_do_not_apply_are_warnings(void **state)
+{
+    static const char *const rows[][2] = {
+        {"\"mount\":[{\"target\":\"/t\",\"tmpfs_options\":{\"size\":1}}]", "tmpfs_options"},
+        {"\"mount\":[{\"type\":\"tmpfs\",\"tmpfs_options\":{\"size\":1}}]", NULL},
+        {"\"memory_hard_limit\":100", "memory_hard_limit"},
+        {"\"memory_hard_limit\":300", NULL},
+        {"\"cpu_cfs_period\":5000", "cpu_cfs_period"},
+        {"\"cpu_cfs_period\":5000,\"cpu_hard_limit\":true", NULL},
+        {"\"logging\":{\"type\":\"local\",\"driver\":\"gelf\"}", "logging.driver"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        cleanup_arena struct arena *a = arena_new(0);
+        struct task t = {.resources = &(struct resources){.memory_mb = 300}};
+        struct strs warnings = {0};
+        const char *json = arena_printf(a, "{\"image\":\"x\",%s}", rows[i][0]);
+        assert_int_equal(val_from_json(a, str_of(json), &t.config, NULL), 0);
+        assert_int_equal(driver_config_warnings(&docker_driver, a, &t, &warnings), 0);
+        assert_int_equal(warnings.n, !!rows[i][1]);
+        assert_true(!rows[i][1] || has_prefix(warnings.items[0], rows[i][1]));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +404,8 @@ int main(void)
         cmocka_unit_test(an_archive_of_images_needs_permission),
         cmocka_unit_test(what_the_agent_allows_is_done),
         cmocka_unit_test(the_allocations_own_files_are_held_by_mounts),
+        cmocka_unit_test(a_seccomp_profile_that_is_too_large_is_reported_as_such),
+        cmocka_unit_test(options_that_do_not_apply_are_warnings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
