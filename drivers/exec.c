@@ -35,7 +35,7 @@ static SCHEMA(exec_schema, "exec", fields);
 #define DRIVER "exec"
 static const struct setting rows[] = {
     EXEC_SETTINGS,
-    DRIVER_KNOWN("config.no_pivot_root", USE_MOOT,
+    DRIVER_FIXED("config.no_pivot_root", "false",
                  "the driver works with a root file system in memory, too"),
     DRIVER_ARGS,
 };

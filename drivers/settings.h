@@ -26,7 +26,12 @@
     {                                                                                              \
         .f = {.hcl = "plugin." DRIVER "." PATH}, .use = (USE), .text = (TEXT)                      \
     }
-#define DRIVER_ARGS DRIVER_KNOWN("args", USE_MOOT, "drivers are part of the agent")
+#define DRIVER_FIXED(PATH, VALUE, TEXT)                                                            \
+    {                                                                                              \
+        .f = {.hcl = "plugin." DRIVER "." PATH}, .use = USE_FIXED, .fixed = (VALUE),               \
+        .text = (TEXT)                                                                             \
+    }
+#define DRIVER_ARGS DRIVER_FIXED("args", "", "drivers are part of the agent")
 #define DRIVER_ALLOW_REALTIME                                                                      \
     DRIVER_SETTING(                                                                                \
         allow_realtime, "AllowRealtime", FT_BOOL, NULL,                                            \

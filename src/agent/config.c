@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "agent/config_parts.h"
+#include "base/read.h"
 #include "base/text_file.h"
 #include "jobspec/decode.h"
 
@@ -138,10 +139,13 @@ static int take_note(struct reading *r, const struct setting *s, const char *pat
         return hcl_error(r->d.err, range, "%s: %s", path, s->text);
     if (s->use == USE_MOOT || s->use == USE_REFUSED)
         return 0;
+    if (at && s->fixed && hcl_eval(r->d.ctx, at, &v, NULL) == 0 && setting_matches_fixed(s, v))
+        return 0;
     hcl_range_pos(range, &line, &col);
     const char *text = arena_printf(r->d.arena,
-                                    s->use == USE_NEVER ? "%s:%u:%u: not supported: %s (%s)"
-                                                        : "%s:%u:%u: %s has no effect yet: %s",
+                                    s->use == USE_NEVER   ? "%s:%u:%u: not supported: %s (%s)"
+                                    : s->use == USE_FIXED ? "%s:%u:%u: %s has no effect: %s"
+                                                          : "%s:%u:%u: %s has no effect yet: %s",
                                     hcl_range_file(range), line, col, path, s->text);
     return text ? strs_add(r->d.arena, &r->c->warnings, text) : -ENOMEM;
 }
@@ -236,6 +240,40 @@ static int read_vault(struct reading *r, const struct hcl_body *body)
     return q;
 }
 
+static void reset_group(struct agent_config *c, const char *group)
+{
+    for (size_t i = 0; i < n_settings; i++)
+        if (below(&settings[i], group) && setting_has_value(&settings[i])) {
+            memset(field_ptr(&settings[i].f, c), 0, settings[i].f.size);
+            field_set_default(&settings[i].f, c);
+            c->places[i] = (struct config_place){0};
+        }
+}
+
+/* The agent uses one Consul cluster: the default one, or else the first that is configured. */
+static int read_consul(struct reading *r, const struct hcl_body *body)
+{
+    const struct hcl_attr *at = hcl_body_attr(body, "name");
+    struct val v = val_null();
+    if (at && hcl_eval(r->d.ctx, at, &v, r->d.err) < 0)
+        return -EINVAL;
+    const char *name = v.type == VAL_STR && v.s.n ? v.s.p : CONSUL_CLUSTER;
+    const char *current = isempty(r->c->consul.name) ? CONSUL_CLUSTER : r->c->consul.name;
+    if (streq(name, current) || !agent_config_names(r->c, "consul."))
+        return read_body(r, "consul", body);
+    const bool replaces = streq(name, CONSUL_CLUSTER);
+    const char *text = arena_printf(
+        r->d.arena,
+        "the consul block with the name \"%s\" has no effect: only one Consul cluster is supported",
+        replaces ? current : name);
+    if (!text || strs_add(r->d.arena, &r->c->warnings, text) < 0)
+        return -ENOMEM;
+    if (!replaces)
+        return 0;
+    reset_group(r->c, "consul");
+    return read_body(r, "consul", body);
+}
+
 static int read_block(struct reading *r, const char *path, const struct hcl_block *b)
 {
     const struct setting *s = find_setting(path);
@@ -251,6 +289,8 @@ static int read_block(struct reading *r, const char *path, const struct hcl_bloc
                        : unknown(r, group, b->labels[i].text, b->labels[i].range);
         s = find_setting(path);
     }
+    if (streq(path, "consul"))
+        return read_consul(r, b->body);
     if (streq(path, "vault"))
         return read_vault(r, b->body);
     if (is_group(path))
@@ -341,19 +381,11 @@ static int read_text(struct arena *a, const char *path, struct str *ret, struct 
 {
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
     cleanup_buf struct buf b = {0};
-    if (fd < 0)
-        return err_errno(err, -errno, "%s", path);
-    for (;;) {
-        char *to = buf_reserve(&b, 65536);
-        ssize_t n = to ? read(fd, to, 65536) : -1;
-        if (n < 0)
-            return err_errno(err, !to ? -ENOMEM : -errno, "%s", path);
-        if (b.n > HCL_SOURCE_MAX)
-            return err_set(err, -EFBIG, "%s: larger than %u MiB", path, HCL_SOURCE_MAX >> 20);
-        if (n == 0)
-            break;
-        b.n += (size_t)n;
-    }
+    int r = fd < 0 ? -errno : read_all(fd, HCL_SOURCE_MAX, &b);
+    if (r == -EFBIG)
+        return err_set(err, r, "%s: larger than %u MiB", path, HCL_SOURCE_MAX >> 20);
+    if (r < 0)
+        return err_errno(err, r, "%s", path);
     *ret = str_n(arena_strndup(a, nonull(b.p), b.n), b.n);
     return ret->p ? text_file_check(path, ret, err) : -ENOMEM;
 }

@@ -175,6 +175,7 @@ struct agent_config {
             const char *filepath;
             nsec_t ttl;
         } task_identity;
+        const char *name;
     } consul;
     struct vault_settings vault; /* the one without a name, or "default" */
     struct omap other_vaults;    /* vault_settings by name: each from a block of its own */

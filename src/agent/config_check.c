@@ -8,11 +8,13 @@
 #include "agent/config_parts.h"
 #include "agent/listen.h"
 #include "agent/log_outputs.h"
+#include "base/address.h"
 #include "client/fetch/fetch.h"
 #include "client/volume_config.h"
 #include "drivers/command.h"
 #include "drivers/table.h"
 #include "model/cluster.h"
+#include "raft/types.h"
 #include "server/server.h"
 
 int config_refuse(const struct agent_config *c, const void *member, struct err *err,
@@ -145,6 +147,16 @@ static int check_ports(const struct agent_config *c, struct err *err)
     return 0;
 }
 
+static int check_raft_address(const struct agent_config *c, struct err *err)
+{
+    const size_t max = sizeof(((struct raft_server *)0)->address) - 1;
+    const char *address = nonull(c->advertise.rpc);
+    const size_t port = address_of(address).port.n ? 0 : strlen(":65535");
+    if (!c->server.enabled || strlen(address) + port <= max)
+        return 0;
+    return config_refuse(c, &c->advertise.rpc, err, "must not exceed %zu bytes with its port", max);
+}
+
 static int check_addresses(struct arena *a, const struct agent_config *c, struct err *err)
 {
     const char *const *single[] = {&c->bind_addr, &c->addresses.rpc, &c->addresses.serf};
@@ -164,7 +176,7 @@ static int check_addresses(struct arena *a, const struct agent_config *c, struct
     if (isempty(mode) || strspn(mode, "01234567") != strlen(mode) || strlen(mode) > 4)
         return config_refuse(c, &c->addresses.http_socket_mode, err,
                              "wants a mode in octal, such as \"0660\", found \"%s\"", nonull(mode));
-    return 0;
+    return check_raft_address(c, err);
 }
 
 static int check_tls(const struct agent_config *c, struct err *err)
@@ -223,7 +235,7 @@ static int check_options(struct arena *a, struct agent_config *c)
         size_t k = 0;
         while (k < ARRAY_LEN(known) && !streq(known[k], m->items[i].key))
             k++;
-        if (k < ARRAY_LEN(known))
+        if (k < ARRAY_LEN(known) || setting_by_legacy_option(m->items[i].key))
             continue;
         const char *near = nearest_name(str_of(m->items[i].key), known, ARRAY_LEN(known));
         const char *text =
@@ -336,6 +348,8 @@ int agent_config_finish(struct arena *a, struct agent_config *c, struct err *err
     }
     if (isempty(c->name))
         c->name = gethostname(host, sizeof(host)) == 0 ? arena_strdup(a, host) : "localhost";
+    if ((r = config_apply_legacy(a, c)) < 0)
+        return r;
     if ((r = check_log(c, err)) < 0 || (r = config_find_addresses(a, c, err)) < 0 ||
         (r = check_paths(c, err)) < 0 || (r = check_telemetry(c, err)) < 0 ||
         (r = check_roles(c, err)) < 0 || (r = check_servers(a, c, err)) < 0 ||

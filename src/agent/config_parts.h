@@ -26,3 +26,12 @@ int config_check_host(struct arena *a, const struct agent_config *c, struct err 
 int config_warn_addresses(struct arena *a, struct agent_config *c);
 /* Adds a warning if the dynamic or own ports overlap the source ports of the bridge. */
 int config_warn_source_ports(struct arena *a, struct agent_config *c);
+/* Sets a setting from text, as a flag does. `name` stands for the setting in errors. */
+int config_set_from_text(struct arena *a, struct agent_config *c, const struct setting *s,
+                         const char *name, const char *text, struct err *err);
+/* Returns whether the value of a USE_FIXED setting asks for what the agent does anyway. */
+bool setting_matches_fixed(const struct setting *s, struct val value);
+/* Returns the setting that a key of `client.options` stands for, or NULL. */
+const struct setting *setting_by_legacy_option(const char *key);
+/* Copies values that are written in an older form to the settings that the agent reads. */
+int config_apply_legacy(struct arena *a, struct agent_config *c);

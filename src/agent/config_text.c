@@ -173,6 +173,8 @@ static void add_row(const struct setting *s, struct buf *out)
     buf_printf(out, "%s%s", s->text, s->use == USE_LIVE ? ". Changes on reload" : "");
     if (s->flag)
         buf_printf(out, ". Flag `-%s`", s->flag);
+    if (s->legacy_options)
+        buf_printf(out, ". Legacy option `%s`", s->legacy_options);
     buf_addz(out, " |\n");
 }
 
@@ -185,6 +187,8 @@ static void add_reason(const struct setting *first, struct buf *out)
     for (const struct setting *s = first; s < end; s++)
         if (!setting_has_value(s) && s->use == first->use && streq(s->text, first->text)) {
             buf_printf(out, "%s`%s`", sep, s->f.hcl);
+            if (s->fixed)
+                buf_printf(out, " (no warning for `%s`)", *s->fixed ? s->fixed : "[]");
             sep = ", ";
         }
     buf_printf(out, " | %s |\n", first->use == USE_MOOT ? "" : "yes");
@@ -200,7 +204,7 @@ static bool has_row(const struct setting *s)
 
 void settings_reference(struct buf *out)
 {
-    static const enum setting_use uses[] = {USE_LATER, USE_NEVER, USE_MOOT};
+    static const enum setting_use uses[] = {USE_LATER, USE_NEVER, USE_FIXED, USE_MOOT};
     buf_addz(out, "## Settings\n\n| setting | type | default | what it does |\n"
                   "| --- | --- | --- | --- |\n");
     for (size_t i = 0; i < n_settings; i++)

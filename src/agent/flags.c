@@ -78,9 +78,8 @@ static int add_words(struct arena *a, struct strs *l, const char *list)
 
 static int set_bool(const struct given *g, bool *ret, struct err *err)
 {
-    if (g->value && !streq(g->value, "true") && !streq(g->value, "false"))
+    if (parse_bool(str_of(g->value ? g->value : "true"), ret) < 0)
         return err_set(err, -EINVAL, "-%s wants true or false, found \"%s\"", g->name, g->value);
-    *ret = !streq(g->value, "false");
     return 0;
 }
 
@@ -90,10 +89,12 @@ static int without_value(struct arena *a, struct agent_config *c, const struct g
     const struct setting *s = g->setting;
     if (s->use == USE_REFUSED && !streq(g->value, "false"))
         return err_set(err, -EINVAL, "-%s: %s", g->name, s->text);
-    if (s->use == USE_REFUSED || s->use == USE_MOOT)
+    if (s->use == USE_REFUSED || s->use == USE_MOOT ||
+        setting_matches_fixed(s, val_str(str_of(g->value ? g->value : "true"))))
         return 0;
     return strs_add(a, &c->warnings,
-                    arena_printf(a, "-%s has no effect yet: %s", g->name, s->text));
+                    arena_printf(a, "-%s has no effect%s: %s", g->name,
+                                 s->use == USE_FIXED ? "" : " yet", s->text));
 }
 
 static int apply(struct arena *a, struct agent_config *c, const struct given *g, struct err *err)
@@ -103,8 +104,15 @@ static int apply(struct arena *a, struct agent_config *c, const struct given *g,
         return streq(g->name, "dev") ? set_bool(g, &c->dev, err) : 0;
     if (!setting_has_value(s))
         return without_value(a, c, g, err);
-    void *p = field_ptr(&s->f, c);
     c->places[s - settings] = (struct config_place){.flag = g->name};
+    return config_set_from_text(a, c, s, g->name, g->value, err);
+}
+
+int config_set_from_text(struct arena *a, struct agent_config *c, const struct setting *s,
+                         const char *name, const char *text, struct err *err)
+{
+    const struct given *g = &(struct given){name, text, s};
+    void *p = field_ptr(&s->f, c);
     if (s->f.type == FT_BOOL)
         return set_bool(g, p, err);
     if (s->f.type == FT_SMAP)

@@ -13,8 +13,6 @@ struct patience {
 static struct patience patience_of(const struct agent_config *c)
 {
     const struct joining *j = c->server.enabled ? &c->server.server_join : &c->client.server_join;
-    if (!j->retry_max && c->server.enabled)
-        return (struct patience){c->server.retry_max, c->server.retry_interval};
     return (struct patience){j->retry_max, j->retry_interval};
 }
 

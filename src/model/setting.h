@@ -8,6 +8,7 @@ enum setting_use {
     USE_START,   /* read when the agent starts */
     USE_LIVE,    /* a reload changes it too */
     USE_MOOT,    /* accepted: switches off what is never done here */
+    USE_FIXED,   /* The behaviour cannot be changed; a value other than `fixed` gets a warning. */
     USE_LATER,   /* accepted with a warning: no effect yet */
     USE_NEVER,   /* accepted with a warning: not supported */
     USE_REFUSED, /* an error unless it is off: ignoring it would leave a door open */
@@ -23,4 +24,9 @@ struct setting {
     const char *flag; /* of `nomad agent`, NULL: none */
     const char *arg;  /* its value in the help: "<path>"; NULL: takes none */
     const char *text; /* what it does, or why it does nothing */
+    /* For USE_FIXED, the value that describes the agent's behaviour, or NULL if none does. The
+     * items of a list are separated by commas. */
+    const char *fixed;
+    /* The keys in `client.options` that also set it, separated by commas, or NULL. */
+    const char *legacy_options;
 };

@@ -730,6 +730,108 @@ static void a_client_without_servers_relies_on_the_local_consul(void **state)
     assert_non_null(strstr(c->warnings.items[0], "looks for servers in the Consul"));
 }
 
+static struct agent_config *finished_server(struct arena *a, const char *text)
+{
+    struct agent_config *c = agent_config_new(a);
+    assert_null(read_text(a, c, arena_printf(a, SERVER "%s", text)));
+    assert_int_equal(agent_config_finish(a, c, NULL), 0);
+    return c;
+}
+
+static void assert_one_warning(const struct agent_config *c, const char *part)
+{
+    assert_int_equal(c->warnings.n, 1);
+    assert_non_null(strstr(c->warnings.items[0], part));
+}
+
+static void only_a_value_that_differs_from_the_fixed_behaviour_is_a_warning(void **state)
+{
+    static const struct {
+        const char *block, *name, *matching, *differing;
+    } rows[] = {
+        {"telemetry", "prometheus_metrics", "\"1\"", "false"},
+        {"telemetry", "in_memory_collection_interval", "\"10000ms\"", "\"1s\""},
+        {"client", "no_host_uuid", "true", "0"},
+        {"client template vault_retry", "attempts", "0", "3"},
+        {"vault", "allow_unauthenticated", "true", "false"},
+        {"server", "enabled_schedulers", "[\"system\", \"batch\", \"sysbatch\", \"service\"]",
+         "[\"service\"]"},
+        {"plugin docker", "args", "[]", "[\"-x\"]"},
+    };
+    cleanup_arena struct arena *a = arena_new(0);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        const char *start = arena_printf(a, "%s { %s =", rows[i].block, rows[i].name);
+        assert_int_equal(
+            finished_server(a, arena_printf(a, "%s %s }", start, rows[i].matching))->warnings.n, 0);
+        assert_one_warning(finished_server(a, arena_printf(a, "%s %s }", start, rows[i].differing)),
+                           rows[i].name);
+    }
+    assert_one_warning(finished_server(a, "rpc { accept_backlog = 1 }"), "rpc has no effect");
+    struct agent_config *c = agent_config_new(a);
+    char *argv[] = {(char *)"-rejoin", (char *)"-log-include-location"};
+    assert_int_equal(agent_config_flags(a, c, 2, argv, NULL), 0);
+    assert_one_warning(c, "-log-include-location has no effect");
+}
+
+#define OTHER_CONSUL "consul { name = \"other\" address = \"b:1\" token = \"t\" }\n"
+#define DEFAULT_CONSUL "consul { address = \"a:1\" }\n"
+
+static void a_second_consul_cluster_does_not_change_the_default_one(void **state)
+{
+    static const char *const texts[] = {DEFAULT_CONSUL OTHER_CONSUL, OTHER_CONSUL DEFAULT_CONSUL};
+    cleanup_arena struct arena *a = arena_new(0);
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        const struct agent_config *c = finished_server(a, texts[i]);
+        assert_string_equal(c->consul.address, "a:1");
+        assert_true(isempty(c->consul.token));
+        assert_one_warning(c, "\"other\" has no effect");
+    }
+    assert_string_equal(finished_server(a, OTHER_CONSUL)->consul.address, "b:1");
+}
+
+static void both_forms_of_the_join_settings_are_merged(void **state)
+{
+    static const char *const texts[] = {
+        "server { retry_max = 3 server_join { retry_interval = \"5s\" } }",
+        "server { retry_interval = \"5s\" server_join { retry_max = 3 } }"};
+    cleanup_arena struct arena *a = arena_new(0);
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        const struct joining *j = &finished_server(a, texts[i])->server.server_join;
+        assert_int_equal(j->retry_max, 3);
+        assert_int_equal(j->retry_interval, 5 * NSEC_SEC);
+    }
+}
+
+static void legacy_docker_options_apply_unless_there_is_a_plugin_block(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct agent_config *c = finished_server(
+        a,
+        "client options { docker.privileged.enabled = \"1\"\n docker.cleanup.image.delay = \"1s\"\n"
+        "docker.caps.whitelist = \"all\"\n docker.caps.allowlist = \"chown,kill\" }");
+    assert_int_equal(c->warnings.n, 0);
+    assert_non_null(strstr(effective(a, c), "allow_privileged = true"));
+    assert_non_null(strstr(effective(a, c), "image_delay = \"1s\""));
+    assert_non_null(strstr(effective(a, c), "allow_caps = [\"chown\",\"kill\"]"));
+    c = finished_server(a, "client options { docker.privileged.enabled = \"1\" }\nplugin docker "
+                           "config { pids_limit = 1 }");
+    assert_null(strstr(effective(a, c), "allow_privileged"));
+    assert_one_warning(c, "plugin.docker.config.allow_privileged");
+    c = finished_server(a, "client options { docker.volumes.enabled = \"perhaps\" }");
+    assert_one_warning(c, "is not a valid value");
+}
+
+static void an_address_that_raft_would_truncate_is_refused(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct agent_config *c = agent_config_new(a);
+    struct err err = {0};
+    assert_null(
+        read_text(a, c, arena_printf(a, SERVER "advertise { rpc = \"a%060d.a%060d\" }", 0, 0)));
+    assert_int_equal(agent_config_finish(a, c, &err), -EINVAL);
+    assert_non_null(strstr(err.text, "127 bytes"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -756,6 +858,11 @@ int main(void)
         cmocka_unit_test(a_reload_knows_what_can_change_while_running),
         cmocka_unit_test(the_table_is_in_order),
         cmocka_unit_test(the_manual_holds_the_table),
+        cmocka_unit_test(only_a_value_that_differs_from_the_fixed_behaviour_is_a_warning),
+        cmocka_unit_test(a_second_consul_cluster_does_not_change_the_default_one),
+        cmocka_unit_test(both_forms_of_the_join_settings_are_merged),
+        cmocka_unit_test(legacy_docker_options_apply_unless_there_is_a_plugin_block),
+        cmocka_unit_test(an_address_that_raft_would_truncate_is_refused),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

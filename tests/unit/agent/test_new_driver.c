@@ -90,7 +90,7 @@ static void the_reference_has_it(void **state)
     settings_reference(&b);
     assert_non_null(
         strstr(b.p, "| `plugin.shelf.config.boards` | number | `3` | Boards of a shelf"));
-    assert_non_null(strstr(b.p, "| `plugin.shelf.args` |"));
+    assert_non_null(strstr(b.p, "| `plugin.shelf.args` (no warning for `[]`) |"));
     assert_null(strstr(b.p, "plugin.docker"));
 }
 

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Settings that exist for compatibility with Nomad: older forms of current settings, and settings
+ * for behaviour that cannot be changed here. */
+#include <errno.h>
+
+#include "agent/config_parts.h"
+#include "model/json.h"
+
+/* Further items do not count, such as Nomad's internal scheduler "_core". */
+static bool list_covers(struct val list, const char *words)
+{
+    for (const char *p = words; *p; p += strspn(p, ",")) {
+        const struct str word = str_n(p, strcspn(p, ","));
+        bool found = false;
+        for (size_t i = 0; i < list.list.n; i++)
+            found |= list.list.items[i].type == VAL_STR && str_eq(list.list.items[i].s, word);
+        if (!found)
+            return false;
+        p += word.n;
+    }
+    return *words || list.list.n == 0;
+}
+
+bool setting_matches_fixed(const struct setting *s, struct val value)
+{
+    cleanup_buf struct buf json = {0};
+    bool booleans[2];
+    nsec_t durations[2];
+    if (!s->fixed)
+        return false;
+    if (value.type == VAL_LIST)
+        return list_covers(value, s->fixed);
+    val_to_json(value, &json, 0);
+    const struct str given = value.type == VAL_STR ? value.s : buf_str(&json);
+    const struct str fixed = str_of(s->fixed);
+    if (parse_bool(given, &booleans[0]) == 0 && parse_bool(fixed, &booleans[1]) == 0)
+        return booleans[0] == booleans[1];
+    if (duration_parse(given, &durations[0]) == 0 && duration_parse(fixed, &durations[1]) == 0)
+        return durations[0] == durations[1];
+    return str_eq(given, fixed);
+}
+
+const struct setting *setting_by_legacy_option(const char *key)
+{
+    for (size_t i = 0; i < n_settings; i++)
+        if (settings[i].legacy_options && list_has(settings[i].legacy_options, key))
+            return &settings[i];
+    return NULL;
+}
+
+/* As in Nomad, a driver's plugin block replaces all of its legacy options. */
+static int apply_option(struct arena *a, struct agent_config *c, const struct setting *s,
+                        const struct skv *option)
+{
+    const char *path = s->f.hcl, *warning;
+    const char *block = arena_strndup(a, path, (size_t)(strstr(path, ".config.") - path) + 1);
+    if (!block)
+        return -ENOMEM;
+    if (agent_config_names(c, block)) {
+        warning = arena_printf(a,
+                               "client.options: \"%s\" has no effect because the driver has a "
+                               "plugin block; set %s instead",
+                               option->key, path);
+    } else if (s->f.type == FT_STRS && ((const struct strs *)field_ptr(&s->f, c))->n) {
+        return 0; /* Keys are sorted, so an "allowlist" takes precedence over a "whitelist". */
+    } else {
+        const int r = config_set_from_text(a, c, s, option->key, nonull(option->value), NULL);
+        if (r != -EINVAL)
+            return r;
+        field_set_default(&s->f, c);
+        warning =
+            arena_printf(a, "client.options: \"%s\" has no effect: \"%s\" is not a valid value",
+                         option->key, nonull(option->value));
+    }
+    return warning ? strs_add(a, &c->warnings, warning) : -ENOMEM;
+}
+
+int config_apply_legacy(struct arena *a, struct agent_config *c)
+{
+    int r = 0;
+    if (!c->server.server_join.retry_max)
+        c->server.server_join.retry_max = c->server.retry_max;
+    if (!agent_config_names(c, "server.server_join.retry_interval"))
+        c->server.server_join.retry_interval = c->server.retry_interval;
+    for (size_t i = 0; r == 0 && i < c->client.options.n; i++) {
+        const struct skv *option = &c->client.options.items[i];
+        const struct setting *s = setting_by_legacy_option(option->key);
+        r = s ? apply_option(a, c, s, option) : 0;
+    }
+    return r;
+}
