@@ -188,13 +188,21 @@ void time_format_local(struct buf *b, nsec_t t)
     time_t sec = (time_t)(t / NSEC_SEC);
     struct tm tm;
     localtime_r(&sec, &tm);
-    char z[40], zone[8];
+    time_format_offset(b, t, tm.tm_gmtoff);
+}
+
+void time_format_offset(struct buf *b, nsec_t t, long offset)
+{
+    time_t sec = (time_t)(t / NSEC_SEC + offset);
+    struct tm tm;
+    char z[40];
+    gmtime_r(&sec, &tm);
     strftime(z, sizeof(z), "%Y-%m-%dT%H:%M:%S", &tm);
-    strftime(zone, sizeof(zone), "%z", &tm);
-    if (tm.tm_gmtoff == 0)
+    if (offset == 0)
         buf_printf(b, "%sZ", z);
     else
-        buf_printf(b, "%s%.3s:%s", z, zone, zone + 3);
+        buf_printf(b, "%s%c%02ld:%02ld", z, offset < 0 ? '-' : '+', labs(offset) / 3600,
+                   labs(offset) / 60 % 60);
 }
 
 void time_format_ago(struct buf *b, nsec_t t, nsec_t now)

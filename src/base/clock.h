@@ -25,5 +25,7 @@ char *put_rfc3339(char *p, nsec_t t); /* the same: 30 characters at most; return
 int time_parse_rfc3339(struct str s, nsec_t *ret);
 /* "2026-11-20T12:25:00Z" in the local zone with numeric offset, seconds only (CLI tables). */
 void time_format_local(struct buf *b, nsec_t t);
+/* Uses the format of time_format_local() for a zone that is `offset` seconds east of UTC. */
+void time_format_offset(struct buf *b, nsec_t t, long offset);
 /* Difference in the CLI's words: "<1s ago", "3m12s ago", "1d2h ago", "5s from now". */
 void time_format_ago(struct buf *b, nsec_t t, nsec_t now);

@@ -91,6 +91,10 @@ static int run_update(struct cli *c)
             fail(c, "Please provide at least one update for the ACL binding rule");
             return misused(c->cmd);
         }
+        static const char *const flags[] = {"description", "selector", "bind-type", "bind-name"};
+        for (size_t i = 0; i < ARRAY_LEN(flags); i++)
+            if (isempty(flag_text(c, flags[i])))
+                flag_warn_ignored(c, flags[i], "with an empty value unless -no-merge is given");
         r = *old;
         read_flags(c, &r);
         if (streq(given.bind_type, "management") && !given.bind_name)

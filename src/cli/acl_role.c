@@ -100,8 +100,12 @@ static int run_update(struct cli *c)
         }
         if (!isempty(name))
             role.name = name;
+        else
+            flag_warn_ignored(c, "name", "with an empty value");
         if (!isempty(description))
             role.description = description;
+        else
+            flag_warn_ignored(c, "description", "with an empty value unless -no-merge is given");
         add_policies(c, &role.policies);
     }
     return put_role(c, role_path(c, c->args[0]), &role, "updating ACL role");

@@ -188,8 +188,12 @@ static int run_update(struct cli *c)
         return r;
     if (!isempty(name))
         t->name = name;
+    else
+        flag_warn_ignored(c, "name", "with an empty value");
     if (!isempty(type))
         t->type = type;
+    else
+        flag_warn_ignored(c, "type", "with an empty value");
     read_links(c, t);
     return put_token(c, token_path(c, c->args[0]), t, "updating token");
 }

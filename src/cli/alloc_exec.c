@@ -214,13 +214,15 @@ static const char *command_json(struct cli *c, const char **words, int n)
 static int session_of_flags(struct cli *c, struct session *ret)
 {
     const char *escape = flag_text(c, "e");
-    bool input = !flag_text(c, "i") || flag_on(c, "i") || flag_on(c, "it") || flag_on(c, "ti");
-    bool tty = flag_text(c, "t") ? flag_on(c, "t")
-                                 : flag_on(c, "it") || flag_on(c, "ti") || (isatty(0) && isatty(1));
+    bool it = flag_on(c, "it"), ti = flag_on(c, "ti");
+    bool input = !flag_text(c, "i") || flag_on(c, "i") || it || ti;
+    bool tty = flag_text(c, "t") ? flag_on(c, "t") : it || ti || (isatty(0) && isatty(1));
     if (tty && !input)
         return fail(c, "-i must be enabled if running with tty");
     if (escape && !streq(escape, "none") && strlen(escape) != 1)
         return fail(c, "-e requires 'none' or a single character");
+    if (!tty && !streq(escape, "none"))
+        flag_warn_ignored(c, "e", "without a terminal");
     *ret = (struct session){.c = c,
                             .tty = tty,
                             .input_open = input,

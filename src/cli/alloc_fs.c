@@ -40,6 +40,7 @@ static int list_dir(struct cli *c, const struct file *dir)
                      arena_printf(c->arena, "/v1/client/fs/ls/%s?path=%s", dir->id, dir->path),
                      &files))
         return fail_api(c, "listing alloc dir");
+    flag_accept(c, "H"); /* The directory may be empty. */
     table_head(&t, "Mode|Size|Modified Time|Name");
     OBJS_FOR (struct file_info, f, files)
         table_row(&t, f->file_mode, shown_size(c, f->size), time_text(c, f->mod_time),

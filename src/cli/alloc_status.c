@@ -244,6 +244,7 @@ int alloc_detail(struct cli *c, const char *prefix)
         say("%s", table_format(c->arena, &t));
         return 0;
     }
+    flag_accept(c, "stats"); /* Only running tasks have statistics. */
     print_ports(c, a);
     say_alloc_services(c, a);
     if (may_have_checks(a))

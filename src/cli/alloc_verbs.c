@@ -113,6 +113,10 @@ static int run_logs(struct cli *c)
     int r = by_job ? alloc_of_job(c, c->args[0], &a) : find_alloc(c, c->args[0], &a);
     if (r)
         return r;
+    if (!by_job)
+        flag_warn_ignored(c, "group", "without -job");
+    if (c->n_args > 1 && !streq(name, c->args[1]))
+        flag_warn_ignored(c, "task", "if an argument names the task");
     if ((r = pick_task(c, a, c->n_args > 1 ? c->args[1] : name, &task)))
         return r;
     bool tail = flag_on(c, "tail") || lines || bytes;
@@ -130,8 +134,10 @@ static int run_logs(struct cli *c)
         how = arena_printf(c->arena, "%s&offset=%lld&lines=%lld", how, (long long)n * 120,
                            (long long)n);
     const struct log_of l = {arena_strdup(c->arena, UUID_Z(&a->id)), url_escape(c, task), how};
-    bool error = flag_on(c, "stderr"),
-         both = flag_on(c, "f") && !tail && !error && !flag_on(c, "stdout");
+    bool error = flag_on(c, "stderr"), output = flag_on(c, "stdout"),
+         both = flag_on(c, "f") && !tail && error == output;
+    if (error && !both)
+        flag_warn_ignored(c, "stdout", "with -stderr");
     const struct api_source one = source_of(c, &l, error);
     if (both ? follow_both(c, &l) : api_stream(c, one.path, to_stdout, NULL))
         return fail(c, "Error reading file: %s", c->err.text);
@@ -205,6 +211,8 @@ static int send_action(struct cli *c, const struct allocation *a, const char *ve
 static int find_target(struct cli *c, struct allocation **ret, const char **ret_task)
 {
     const char *task = flag_text(c, "task");
+    if (task && c->n_args > 1 && !streq(task, c->args[1]))
+        argument_warn_ignored(c->args[1], "with -task");
     task = task || c->n_args < 2 ? task : c->args[1];
     int r = find_alloc(c, c->args[0], ret);
     *ret_task = NULL;
@@ -255,11 +263,12 @@ static int run_pause(struct cli *c)
 {
     struct allocation *a;
     struct pause_reply *reply;
-    const char *task, *state = flag_text(c, "state");
+    const char *task;
     int r = find_target(c, &a, &task);
     if (r || (r = pick_task(c, a, task, &task)))
         return r;
     if (!flag_on(c, "status")) {
+        const char *state = flag_text(c, "state");
         const char *body = arena_printf(c->arena, "{\"ScheduleState\":%s,\"Task\":%s}",
                                         json_text(c, state ? state : "pause"), json_text(c, task));
         return send_action(c, a, "pause", body, "Error setting task pause state: ");

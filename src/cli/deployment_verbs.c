@@ -62,8 +62,11 @@ static int run_status(struct cli *c)
     bool monitors = flag_on(c, "monitor");
     if (monitors && (flag_on(c, "json") || c->template))
         return fail(c, "The monitor flag cannot be used with the '-json' or '-t' flags");
-    if (!c->n_args)
+    flag_warn_ignored(c, "wait", "because changes are shown as they happen");
+    if (!c->n_args) {
+        flag_warn_ignored(c, "monitor", "without a deployment ID");
         return list_of(c, "/v1/deployments");
+    }
     int r = find_deployment(c, c->args[0], &d);
     if (r)
         return r;
@@ -301,7 +304,7 @@ static int run_job_deployments(struct cli *c)
         return fail_api(c, "retrieving deployment");
     if (d)
         return show(c, d);
-    say("No deployment found");
+    say("%s", flag_on(c, "json") && !c->template ? "null" : "No deployment found");
     return 0;
 }
 

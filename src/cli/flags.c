@@ -54,6 +54,22 @@ static void add_value(struct cli *c, const struct flag_def *d, const char *text)
     c->values[c->n_values++] = (struct flag_value){d, text};
 }
 
+/* In addition to Go's spellings, this accepts the words that YAML-based tools pass on. */
+static int add_boolean(struct cli *c, const struct flag_def *d, const char *text)
+{
+    static const char *const words[][2] = {{"no", "yes"}, {"n", "y"}, {"off", "on"}};
+    bool value = false, is_valid = parse_bool(str_of(text), &value) == 0;
+    for (size_t i = 0; !is_valid && i < ARRAY_LEN(words); i++) {
+        value = strcasecmp(text, words[i][1]) == 0;
+        is_valid = value || strcasecmp(text, words[i][0]) == 0;
+    }
+    if (!is_valid)
+        return err_set(&c->err, -EINVAL, "invalid boolean value \"%s\" for -%s: use true or false",
+                       text, d->name);
+    add_value(c, d, value ? "true" : "false");
+    return 0;
+}
+
 int flags_parse(struct cli *c, int argc, char **argv)
 {
     bool only_args = false;
@@ -78,18 +94,26 @@ int flags_parse(struct cli *c, int argc, char **argv)
         const struct flag_def *d = find(c->cmd, name);
         if (!d)
             return unknown(c, name);
-        if (d->kind == FLAG_BOOL || eq)
-            add_value(c, d, eq ? eq + 1 : "true");
-        else if (i + 1 < argc)
-            add_value(c, d, argv[++i]);
-        else
+        if (d->kind != FLAG_BOOL && !eq && i + 1 == argc)
             return err_set(&c->err, -EINVAL, "flag needs an argument: -%s", d->name);
+        if (d->kind != FLAG_BOOL)
+            add_value(c, d, eq ? eq + 1 : argv[++i]);
+        else if (add_boolean(c, d, eq ? eq + 1 : "true") < 0)
+            return -EINVAL;
     }
     return 0;
 }
 
+void flag_accept(const struct cli *c, const char *name)
+{
+    for (size_t i = 0; i < c->n_values; i++)
+        if (!name || streq(c->values[i].def->name, name))
+            c->values[i].was_read = true;
+}
+
 const char *flag_text(const struct cli *c, const char *name)
 {
+    flag_accept(c, name);
     for (size_t i = c->n_values; i-- > 0;)
         if (streq(c->values[i].def->name, name))
             return c->values[i].text;
@@ -109,7 +133,34 @@ const char **flag_list(struct cli *c, const char *name)
     for (size_t i = 0; i < c->n_values; i++)
         if (streq(c->values[i].def->name, name))
             l[n++] = c->values[i].text;
+    flag_accept(c, name);
     return l;
+}
+
+void flag_warn_ignored(const struct cli *c, const char *name, const char *reason)
+{
+    const struct flag_def *d = find(c->cmd, str_of(name));
+    if (!d || !flag_text(c, name) || (d->kind == FLAG_BOOL && !flag_on(c, name)))
+        return;
+    fflush(stdout);
+    fprintf(stderr, "Warning: -%s has no effect %s\n", name, reason);
+}
+
+void argument_warn_ignored(const char *argument, const char *reason)
+{
+    fprintf(stderr, "Warning: the argument \"%s\" has no effect %s\n", argument, reason);
+}
+
+void flags_warn_unread(const struct cli *c)
+{
+    /* A command that has not read one of these had nothing more to show, to ask or to wait for. */
+    static const char fulfilled[] = "verbose, yes, y, detach, early-return";
+    for (size_t i = 0; i < c->n_values; i++) {
+        const struct flag_value *v = &c->values[i];
+        if (!v->was_read && !isempty(v->text) && !list_has(fulfilled, v->def->name) &&
+            !find_in(global_flags, str_of(v->def->name)))
+            flag_warn_ignored(c, v->def->name, "in this use of the command");
+    }
 }
 
 static void print_flags(const struct flag_def *d, FILE *to)

@@ -98,7 +98,7 @@ static int run_members(struct cli *c)
     if (reply->members.n)
         qsort(reply->members.items, reply->members.n, sizeof(void *), by_name);
     struct smap leaders = {0};
-    if (!flag_on(c, "detailed"))
+    if (!flag_on(c, "detailed") || flag_on(c, "json"))
         leaders = ask_leaders(c, &reply->members, &missing);
     if (flag_on(c, "json")) {
         OBJS_FOR (struct member, m, reply->members)

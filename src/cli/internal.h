@@ -80,6 +80,7 @@ bool command_is_absent(int argc, char **argv, int used, const char **ret_name,
 struct flag_value {
     const struct flag_def *def;
     const char *text;
+    bool was_read; /* See flags_warn_unread(). */
 };
 struct cli {
     struct arena *arena;
@@ -113,6 +114,15 @@ bool flag_on(const struct cli *c, const char *name);          /* given, and not 
 const char *flag_text(const struct cli *c, const char *name); /* the last one, or NULL */
 /* All of a repeated flag, NULL-terminated. */
 const char **flag_list(struct cli *c, const char *name);
+/* The functions above mark a flag as read, so read a flag only where it has an effect. After a
+ * command has succeeded, this warns of each flag that was given but not read. */
+void flags_warn_unread(const struct cli *c);
+/* Warns immediately that the flag has no effect, if it was given and is not a false boolean.
+ * `reason` completes the sentence, as in "with -monitor". */
+void flag_warn_ignored(const struct cli *c, const char *name, const char *reason);
+void argument_warn_ignored(const char *argument, const char *reason);
+/* Prevents the warning for a flag whose request is met without reading it. NULL means all flags. */
+void flag_accept(const struct cli *c, const char *name);
 /* Consumes argv after the command's words. -EINVAL with text. */
 int flags_parse(struct cli *c, int argc, char **argv);
 void usage_print(const struct cli_command *cmd, FILE *to);
@@ -190,6 +200,7 @@ void table_end(struct table *t);
 #define table_row(t, ...) (table_cells(t, __VA_ARGS__), table_end(t))
 void table_head(struct table *t, const char *names);                          /* "ID|Name|Status" */
 const char *strs_text(struct cli *c, const struct strs *l, const char *glue); /* "a,b" */
+const char *shell_quote(struct cli *c, const char *text);
 const char *number(struct cli *c, int64_t n);
 const char *bytes_text(struct cli *c, double n); /* "1.5 MiB" */
 /* Columns by two spaces, empty cells as "<none>"; for `kv` by " = " with aligned keys. No newline
@@ -212,6 +223,8 @@ const char *print_json_list(struct cli *c, const struct schema *s, const struct 
 /* ---- pages.c: LIST_FLAGS ---- */
 const char *list_path(struct cli *c, const char *path); /* with what they ask for */
 void say_next_page(struct cli *c); /* below a table: how to see the rest, if there is one */
+/* Prints the next page's token to stderr if the output was for a program, as with -json. */
+void say_next_token(const struct cli *c);
 
 /* ---- shared pieces of the verbs ---- */
 void sort_newest_first(struct objs *l, size_t id, size_t index); /* offsets of both members */

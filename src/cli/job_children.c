@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/job_children.h"
 
+#include "calendar/tz.h"
+
 enum { SHOWN_MAX = 20 };
 
 static const char *when_text(struct cli *c, nsec_t t)
@@ -8,10 +10,21 @@ static const char *when_text(struct cli *c, nsec_t t)
     return arena_printf(c->arena, "%s (%s)", time_text(c, t), time_ago(c, t));
 }
 
+/* Returns the time in the job's time zone, or in the local one if that cannot be loaded. */
+static const char *launch_time_text(struct cli *c, const struct job *j, nsec_t t)
+{
+    cleanup_buf struct buf b = {0};
+    const struct tz *zone;
+    if (tz_load(c->arena, j->periodic->time_zone, &zone) < 0)
+        return when_text(c, t);
+    time_format_offset(&b, t, tz_at(zone, t / NSEC_SEC).offset);
+    return arena_printf(c->arena, "%s (%s)", nonull(b.p), time_ago(c, t));
+}
+
 const char *next_launch_text(struct cli *c, const struct job *j)
 {
     nsec_t at = job_next_launch(c->arena, j, now_wall());
-    return at                      ? when_text(c, at)
+    return at                      ? launch_time_text(c, j, at)
            : j->stop               ? "none (job stopped)"
            : !j->periodic->enabled ? "none (not enabled)"
                                    : "none";

@@ -36,19 +36,6 @@ static int exit_code(const struct job_plan_reply *p)
     return 0;
 }
 
-/* For a shell. */
-static const char *quoted(struct cli *c, const char *text)
-{
-    cleanup_buf struct buf b = {0};
-    if (*text && !strpbrk(text, " \t\n\"'\\$`!*?[](){}<>|&;~#"))
-        return text;
-    buf_addc(&b, '\'');
-    for (const char *p = text; *p; p++)
-        *p == '\'' ? buf_addz(&b, "'\\''") : buf_addc(&b, *p);
-    buf_addc(&b, '\'');
-    return arena_strndup(c->arena, b.p, b.n);
-}
-
 /* The flags that `job run` needs too, as they were given. */
 static const char *same_flags(struct cli *c)
 {
@@ -57,7 +44,7 @@ static const char *same_flags(struct cli *c)
     const char *all = "";
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
         for (const char **v = flag_list(c, names[i]); *v; v++)
-            all = arena_printf(c->arena, "%s-%s=%s ", all, names[i], quoted(c, *v));
+            all = arena_printf(c->arena, "%s-%s=%s ", all, names[i], shell_quote(c, *v));
     return all;
 }
 
@@ -74,7 +61,9 @@ static int plan(struct cli *c, const struct job *j)
         return PLAN_ERROR;
     }
     if (flag_on(c, "json-output")) {
-        say("%s", print_json(c, &job_plan_reply_schema, p));
+        struct job_plan_reply shown = *p;
+        shown.diff = diff ? p->diff : NULL;
+        say("%s", print_json(c, &job_plan_reply_schema, &shown));
         return exit_code(p);
     }
     if (diff && p->diff)
@@ -92,7 +81,7 @@ static int plan(struct cli *c, const struct job *j)
     say("To submit the job with version verification run:\n\nnomad job run -check-index %llu "
         "%s%s%s\n",
         (unsigned long long)p->job_modify_index, flag_on(c, "verbose") ? "-verbose " : "",
-        same_flags(c), quoted(c, c->args[0]));
+        same_flags(c), shell_quote(c, c->args[0]));
     say("When running the job with the check-index flag, the job will only be run if the\n"
         "job modify index given matches the server-side version. If the index has\n"
         "changed, another user has modified the job and the plan's results are\n"
@@ -104,6 +93,7 @@ static int run_plan(struct cli *c)
 {
     struct job *j;
     int code = 0;
+    flag_warn_ignored(c, "policy-override", "because Sentinel policies are not supported");
     if (read_job(c, c->args[0], &j) < 0) {
         fail(c, "Error getting job struct: %s", c->err.text);
         return PLAN_ERROR;

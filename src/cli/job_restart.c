@@ -13,7 +13,7 @@ struct restarting {
     const char **groups, **tasks; /* none: all */
     size_t batch;
     nsec_t wait;
-    bool reschedule, ask_always, may_ask;
+    bool reschedule, ask_always, may_ask, stops_on_error;
     size_t n_errors;
     const char *errors; /* a line each */
 };
@@ -204,7 +204,7 @@ static void restart_batch(struct cli *c, struct restarting *r, void *const *allo
 static bool goes_on(struct cli *c, struct restarting *r, bool failed)
 {
     int unused_code;
-    if (failed && !r->may_ask && !flag_on(c, "yes")) {
+    if (failed && r->stops_on_error) {
         tell(c, "Stopping job restart due to error");
         return false;
     }
@@ -272,7 +272,8 @@ static int read_options(struct cli *c, struct restarting *r)
         .tasks = flag_list(c, "task"),
         .reschedule = flag_on(c, "reschedule"),
         .ask_always = wait && streq(wait, "ask"),
-        .may_ask = !flag_on(c, "yes") && isatty(0) && !(on_error && streq(on_error, "fail")),
+        .may_ask = !flag_on(c, "yes") && isatty(0),
+        .stops_on_error = streq(on_error, "fail") || (!flag_on(c, "yes") && !isatty(0)),
         .errors = "",
     };
     if (on_error && !streq(on_error, "ask") && !streq(on_error, "fail"))
@@ -283,6 +284,14 @@ static int read_options(struct cli *c, struct restarting *r)
     if (*r->tasks && (flag_on(c, "all-tasks") || r->reschedule))
         return fail(c, "-task cannot be used with %s",
                     r->reschedule ? "-reschedule" : "-all-tasks");
+    if (r->ask_always && !r->may_ask && !flag_on(c, "yes"))
+        return fail(c, "Invalid -batch-wait value \"ask\": the terminal is not interactive");
+    /* These two are read for each allocation, and there may be none. */
+    flag_accept(c, r->reschedule ? "no-shutdown-delay" : "all-tasks");
+    if (r->reschedule)
+        flag_warn_ignored(c, "all-tasks", "with -reschedule");
+    else
+        flag_warn_ignored(c, "no-shutdown-delay", "without -reschedule");
     return 0;
 }
 
@@ -357,7 +366,7 @@ static const struct flag_def restart_flags[] = {
     {"on-error", FLAG_TEXT, "<ask|fail>", "After a batch with errors; without a terminal: fail"},
     {"reschedule", FLAG_BOOL, NULL, "Stop the allocations and wait for what replaces them"},
     {"task", FLAG_LIST, "<task>", "Only this task; may be repeated"},
-    {"yes", FLAG_BOOL, NULL, "Do not ask, and go on after errors"},
+    {"yes", FLAG_BOOL, NULL, "Do not ask, and go on after errors unless -on-error=fail is given"},
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };

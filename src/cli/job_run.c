@@ -80,7 +80,10 @@ static int run_run(struct cli *c)
         return fail(c, "Error parsing check-index value \"%s\": not a number", check);
     if (read_job(c, c->args[0], &j) < 0)
         return fail(c, "Error getting job struct: %s", c->err.text);
+    flag_warn_ignored(c, "policy-override", "because Sentinel policies are not supported");
     if (flag_on(c, "output")) {
+        flag_warn_ignored(c, "check-index", "with -output");
+        flag_warn_ignored(c, "eval-priority", "with -output");
         print_job(j);
         return 0;
     }

@@ -31,6 +31,8 @@ static int print_jobs_json(struct cli *c, const struct objs *jobs)
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, JSONF_PRETTY);
     int r = 0;
+    flag_accept(c, "evals"); /* JSON always includes them. */
+    flag_accept(c, "all-allocs");
     jw_arr_begin(&w);
     OBJS_FOR (const struct job_stub, j, *jobs) {
         jw_obj(&w, &job_stub_schema, j);
@@ -63,6 +65,7 @@ int job_list(struct cli *c)
 {
     struct objs jobs;
     if (!flag_on(c, "json")) {
+        flag_accept(c, "short");
         web_page(c, "View and manage Nomad jobs", "/jobs", NULL, NULL);
         return job_list_of(c, "/v1/jobs", "No running jobs");
     }
@@ -233,6 +236,7 @@ int job_detail(struct cli *c, const char *prefix)
     print_basic(c, j);
     if (flag_on(c, "short"))
         return 0;
+    flag_accept(c, "all-allocs"); /* A job that launches others has no allocations. */
     if (job_is_template(j))
         return say_children(c, j);
     const char *path = arena_printf(c->arena, "/v1/job/%s", url_escape(c, j->id));

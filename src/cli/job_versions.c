@@ -243,8 +243,9 @@ static const char *source_of(struct cli *c, const struct job *j)
                      url_escape(c, j->id), (unsigned long long)j->version, url_escape(c, j->ns));
     bool known = !api_get(c, &job_submission_schema, path, (void **)&s) && s;
     say_data_follows();
+    bool with_vars = flag_on(c, "with-vars");
     bool has_vars = known && (s->variable_flags.n || !isempty(s->variables));
-    if (!known || !streq(s->format, "hcl2") || (has_vars && !flag_on(c, "with-vars")))
+    if (!known || !streq(s->format, "hcl2") || (has_vars && !with_vars))
         return job_hcl(c, j);
     for (size_t i = 0; i < s->variable_flags.n; i++)
         print_var_flag(c, &s->variable_flags.items[i]);

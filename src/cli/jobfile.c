@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/read.h"
 #include "base/text_file.h"
 #include "cli/internal.h"
 #include "jobspec/jobspec.h"
@@ -16,30 +17,15 @@ int read_bytes(struct cli *c, const char *path, struct str *ret)
 {
     bool std = streq(path, "-");
     int fd = std ? 0 : open(path, O_RDONLY | O_CLOEXEC);
-    struct buf b = {0};
-    if (fd < 0)
-        return err_errno(&c->err, -errno, "%s", path);
-    for (;;) {
-        char *to = buf_reserve(&b, 65536);
-        ssize_t n = to ? read(fd, to, 65536) : -1;
-        if (n < 0 || b.n > HCL_SOURCE_MAX) {
-            bool large = b.n > HCL_SOURCE_MAX;
-            int r = !to ? -ENOMEM : -errno;
-            buf_free(&b);
-            if (!std)
-                close(fd);
-            return large ? err_set(&c->err, -EFBIG, "%s: larger than %u MiB", path,
-                                   HCL_SOURCE_MAX >> 20)
-                         : err_errno(&c->err, r, "%s", path);
-        }
-        if (n == 0)
-            break;
-        b.n += (size_t)n;
-    }
-    if (!std)
+    cleanup_buf struct buf b = {0};
+    int r = fd < 0 ? -errno : read_all(fd, HCL_SOURCE_MAX, &b);
+    if (!std && fd >= 0)
         close(fd);
-    *ret = str_n(arena_str(c->arena, str_n(nonull(b.p), b.n)), b.n);
-    buf_free(&b);
+    if (r == -EFBIG)
+        return err_set(&c->err, r, "%s: larger than %u MiB", path, HCL_SOURCE_MAX >> 20);
+    if (r < 0)
+        return err_errno(&c->err, r, "%s", path);
+    *ret = str_n(arena_str(c->arena, buf_str(&b)), b.n);
     return 0;
 }
 
@@ -144,6 +130,10 @@ const char *job_source(struct cli *c)
 /* "global" means the region of the agent that is asked, whatever its name is. */
 static void follow_job(struct cli *c, const struct job *j)
 {
+    if (!isempty(j->region) && !isempty(c->region) && !streq(j->region, c->region))
+        flag_warn_ignored(c, "region", "because the job file names another region");
+    if (!isempty(j->ns) && !isempty(c->ns) && !streq(j->ns, c->ns))
+        flag_warn_ignored(c, "namespace", "because the job file names another namespace");
     if (!isempty(j->region))
         c->region = streq(j->region, "global") ? "" : j->region;
     if (job_spans_regions(j))

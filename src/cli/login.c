@@ -86,6 +86,8 @@ static int run_login(struct cli *c)
     bool browser = streq(m->type, "OIDC");
     if (!browser && isempty(args.token))
         return fail(c, "You need to provide a login token.");
+    if (browser)
+        flag_warn_ignored(c, "login-token", "with an OIDC auth method");
     r = browser ? with_browser(c, &args, &t)
                 : send_args(c, "/v1/acl/login", &login_args_schema, &args, &acl_token_schema,
                             (void **)&t);

@@ -118,7 +118,7 @@ static int read_template(struct cli *c)
     if (template_parse(c->arena, str_of(text), &t, &c->err) < 0)
         return -EINVAL;
     c->template = t;
-    c->values[c->n_values++] = (struct flag_value){as, "true"};
+    c->values[c->n_values++] = (struct flag_value){as, "true", .was_read = true};
     return 0;
 }
 
@@ -148,8 +148,11 @@ static int run_command(struct arena *a, const struct cli_command *cmd, int argc,
     c.color = (isatty(1) || flag_on(&c, "force-color")) && !flag_on(&c, "no-color") &&
               isempty(getenv("NOMAD_CLI_NO_COLOR"));
     int code = cmd->run(&c);
-    if (code == 0)
+    if (code == 0) {
+        flags_warn_unread(&c);
+        say_next_token(&c);
         web_show(&c);
+    }
     curl_slist_free_all(c.connect_to);
     return c.template_failed ? 1 : code;
 }

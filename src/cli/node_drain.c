@@ -383,7 +383,11 @@ static int run_drain(struct cli *c)
     if (flag_on(c, "dry-run"))
         return drain_dry_run(c, n, &d);
     if (flag_on(c, "monitor")) {
+        static const char *const ignored[] = {"deadline", "force", "no-deadline", "ignore-system",
+                                              "m",        "meta",  "detach"};
         struct following f = {.c = c};
+        for (size_t i = 0; i < ARRAY_LEN(ignored); i++)
+            flag_warn_ignored(c, ignored[i], "with -monitor, which does not change the drain");
         if (!n->drain)
             return report_last_drain(c, n);
         tell(&f, "[green]",

@@ -69,7 +69,9 @@ static size_t add_pairs(struct cli *c, struct val_entry *to)
 
 static int run_apply(struct cli *c)
 {
-    const char *unset = nonull(flag_text(c, "unset")), *query;
+    const char *unset = "", *query;
+    for (const char **keys = flag_list(c, "unset"); *keys; keys++)
+        unset = arena_printf(c->arena, "%s,%s", unset, *keys);
     struct val_entry *all =
         arena_array(c->arena, struct val_entry, (size_t)c->n_args + strlen(unset) + 1);
     cleanup_buf struct buf body = {0};
@@ -94,7 +96,9 @@ static int run_apply(struct cli *c)
 }
 
 static const struct flag_def apply_flags[] = {
-    NODE_FLAG, {"unset", FLAG_TEXT, "<keys>", "Keys to remove, separated by commas"}, {NULL}};
+    NODE_FLAG,
+    {"unset", FLAG_LIST, "<keys>", "Keys to remove, separated by commas; may be repeated"},
+    {NULL}};
 const struct cli_command cmd_node_meta_apply = {
     "node meta apply",
     "[<key>=<value>...]",

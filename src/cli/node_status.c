@@ -94,6 +94,7 @@ int node_list(struct cli *c)
 {
     if (!flag_on(c, "quiet") && !flag_on(c, "json"))
         web_page(c, "View and manage Nomad clients", "/clients", NULL, NULL);
+    flag_accept(c, "short");
     return node_list_of(c, flag_on(c, "os") ? "/v1/nodes?os=true" : "/v1/nodes");
 }
 
@@ -404,7 +405,7 @@ static void print_long(struct cli *c, const struct node *n, const struct objs *a
     print_usage(c, n, allocs);
     if (s)
         print_host(c, n, s);
-    if (s && flag_on(c, "stats"))
+    if (flag_on(c, "stats") && s)
         print_stats(c, s);
 }
 
@@ -446,12 +447,14 @@ static int show_status(struct cli *c)
     int r = flag_on(c, "self") ? node_self(c, &prefix) : 0;
     if (r)
         return r;
+    if (c->n_args && !has_prefix(prefix, c->args[0]))
+        argument_warn_ignored(c->args[0], "with -self");
     return prefix ? node_detail(c, prefix) : node_list(c);
 }
 
 static int run_status(struct cli *c)
 {
-    bool allocs = c->n_args || flag_on(c, "self") || flag_on(c, "allocs");
+    bool allocs = flag_on(c, "allocs") || c->n_args || flag_on(c, "self");
     if (!flag_on(c, "watch"))
         return show_status(c);
     return watch_events(c, allocs ? "topic=Node&topic=Allocation&namespace=*" : "topic=Node",

@@ -30,6 +30,8 @@ static int run_eligibility(struct cli *c)
         return r;
     if (!prefix)
         return fail(c, "Node ID must be specified if -self isn't being used");
+    if (c->n_args && !has_prefix(prefix, c->args[0]))
+        return fail(c, "-self selects node \"%s\", but the argument is \"%s\"", prefix, c->args[0]);
     if ((r = find_node(c, prefix, &n)))
         return r;
     const char *body = arena_printf(c->arena, "{\"NodeID\":\"%s\",\"Eligibility\":\"%s\"}",
@@ -78,6 +80,8 @@ static int run_config(struct cli *c)
         return update_servers(c);
     if (!flag_on(c, "servers"))
         return fail(c, "The '-servers' or '-update-servers' flag(s) must be set");
+    for (int i = 0; i < c->n_args; i++)
+        argument_warn_ignored(c->args[i], "without -update-servers");
     struct val v;
     if (api_value(c, "/v1/agent/servers", &v))
         return fail_api(c, "querying server list");

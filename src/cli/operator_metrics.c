@@ -7,6 +7,9 @@ static int run_metrics(struct cli *c)
     const char *format = flag_text(c, "format");
     struct val metrics;
     if (flag_on(c, "json")) {
+        flag_accept(c, "pretty");
+        if (!streq(format, "json"))
+            flag_warn_ignored(c, "format", "with -json or -t");
         if (api_value(c, "/v1/metrics", &metrics))
             return fail_api(c, "querying metrics");
         say("%s", print_val(c, metrics));

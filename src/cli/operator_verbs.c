@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* operator api, scheduler; check. */
+#include <curl/curl.h>
 #include <errno.h>
 
 #include "cli/verbs.h"
@@ -21,20 +22,54 @@ static struct str read_stdin(struct cli *c)
     return r;
 }
 
+static const char *always_quoted(struct cli *c, const char *text)
+{
+    const char *quoted = shell_quote(c, text);
+    return quoted == text ? arena_printf(c->arena, "'%s'", text) : quoted;
+}
+
+static void print_curl_option(struct cli *c, const char *option, const char *value)
+{
+    if (!isempty(value))
+        printf("  %s %s \\\n", option, always_quoted(c, value));
+}
+
+/* Returns the URL to which a request for `path` would go, or NULL if memory is short. */
+static const char *request_url(struct cli *c, const char *path)
+{
+    struct curl_slist *headers = NULL;
+    char *url = NULL;
+    CURL *h = api_handle(c, path, &headers);
+    if (h && curl_easy_getinfo(h, CURLINFO_EFFECTIVE_URL, &url) == CURLE_OK)
+        url = arena_strdup(c->arena, url);
+    curl_easy_cleanup(h);
+    curl_slist_free_all(headers);
+    return url;
+}
+
 /* As curl would be told. */
 static int print_curl(struct cli *c, const char *method, const char *path, bool body)
 {
     const char *socket = has_prefix(c->address, "unix://") ? c->address + strlen("unix://") : NULL;
+    const char *url = request_url(c, path);
+    if (!url)
+        return fail(c, "out of memory");
     printf("curl \\\n  -X %s \\\n", method);
-    if (socket)
-        printf("  --unix-socket %s \\\n", socket);
+    print_curl_option(c, "--unix-socket", socket);
+    print_curl_option(c, "--cacert", c->tls.ca_cert);
+    print_curl_option(c, "--capath", c->tls.ca_path);
+    print_curl_option(c, "--cert", c->tls.client_cert);
+    print_curl_option(c, "--key", c->tls.client_key);
+    print_curl_option(c, "--connect-to", c->connect_to ? c->connect_to->data : NULL);
+    if (c->tls.skip_verify)
+        printf("  --insecure \\\n");
     if (!isempty(c->token))
-        printf("  -H 'X-Nomad-Token: ${NOMAD_TOKEN}' \\\n");
+        printf("  -H \"X-Nomad-Token: ${NOMAD_TOKEN}\" \\\n");
     for (const char **h = c->headers; *h; h++)
-        printf("  -H '%s' \\\n", *h);
+        print_curl_option(c, "-H", *h);
     if (body)
         printf("  --data-binary @- \\\n");
-    printf("  '%s%s'\n", socket ? "http://localhost" : c->address, path);
+    printf("  %s\n", always_quoted(c, url));
     return 0;
 }
 
@@ -262,6 +297,8 @@ static int run_check(struct cli *c)
         return HEALTH_CRITICAL;
     }
     bool server = val_get(*stats, str_of("nomad"));
+    flag_warn_ignored(c, server ? "min-servers" : "min-peers",
+                      server ? "on a server" : "on a client");
     int64_t have =
         server ? figure(*stats, "raft", "num_peers") : figure(*stats, "client", "known_servers");
     if (have >= (server ? min_peers : min_servers))

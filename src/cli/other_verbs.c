@@ -191,6 +191,8 @@ static int run_status(struct cli *c)
     for (size_t i = 0; c->n_args == 2 && i < ARRAY_LEN(kinds); i++)
         if (streq(c->args[0], kinds[i].word))
             return kinds[i].show(c, prefix);
+    if (c->n_args == 2)
+        argument_warn_ignored(c->args[0], "because it is not job, alloc, node or eval");
     if (api_search(c, prefix, "all", &found) || !found)
         return fail_api(c, "querying search with id");
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {

@@ -74,6 +74,18 @@ void table_head(struct table *t, const char *names)
     table_end(t);
 }
 
+const char *shell_quote(struct cli *c, const char *text)
+{
+    cleanup_buf struct buf b = {0};
+    if (*text && !strpbrk(text, " \t\n\"'\\$`!*?[](){}<>|&;~#"))
+        return text;
+    buf_addc(&b, '\'');
+    for (const char *p = text; *p; p++)
+        *p == '\'' ? buf_addz(&b, "'\\''") : buf_addc(&b, *p);
+    buf_addc(&b, '\'');
+    return arena_strndup(c->arena, b.p, b.n);
+}
+
 const char *number(struct cli *c, int64_t n)
 {
     return arena_printf(c->arena, "%lld", (long long)n);
@@ -94,6 +106,7 @@ bool confirmed(struct cli *c, const char *question, const char *canceled, int *r
     line[strcspn(line, "\r\n")] = '\0';
     if (streq(line, "y"))
         return true;
+    flag_accept(c, NULL); /* The user knows that a canceled command has no effect. */
     if (heard && (!*line || line[0] == 'n' || line[0] == 'N')) {
         say("%s", canceled);
         *ret_code = 0;
@@ -224,6 +237,7 @@ const char *print_text(struct cli *c, struct buf *b)
     say_data_follows();
     if (!c->template)
         return taken(c, b);
+    flag_accept(c, "t");
     int r = val_from_json(c->arena, buf_str(b), &v, &c->err);
     if (r == 0)
         r = template_render(c->arena, c->template, v, &out, &c->err);

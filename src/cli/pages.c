@@ -17,22 +17,6 @@ const char *list_path(struct cli *c, const char *path)
     return path;
 }
 
-/* For a shell. */
-static const char *quoted(struct cli *c, const char *z)
-{
-    struct buf b = {0};
-    if (strspn(z, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:@=") ==
-        strlen(z))
-        return z;
-    buf_addc(&b, '\'');
-    for (; *z; z++)
-        buf_addz(&b, *z == '\'' ? "'\\''" : (char[]){*z, 0});
-    buf_addc(&b, '\'');
-    const char *r = arena_strndup(c->arena, nonull(b.p), b.n);
-    buf_free(&b);
-    return r;
-}
-
 void say_next_page(struct cli *c)
 {
     if (isempty(c->next_token))
@@ -41,9 +25,18 @@ void say_next_page(struct cli *c)
     for (size_t i = 0; i < c->n_values; i++)
         if (!streq(c->values[i].def->name, "page-token") && !streq(c->values[i].def->name, "token"))
             line = arena_printf(c->arena, "%s -%s=%s", line, c->values[i].def->name,
-                                quoted(c, c->values[i].text));
+                                shell_quote(c, c->values[i].text));
     for (int i = 0; i < c->n_args; i++)
-        line = arena_printf(c->arena, "%s %s", line, quoted(c, c->args[i]));
+        line = arena_printf(c->arena, "%s %s", line, shell_quote(c, c->args[i]));
     say("\nResults have been paginated. To get the next page run:\n\n%s -page-token %s", line,
-        quoted(c, c->next_token));
+        shell_quote(c, c->next_token));
+}
+
+void say_next_token(const struct cli *c)
+{
+    if (isempty(c->next_token) || !flag_text(c, "per-page") ||
+        !(flag_on(c, "json") || flag_on(c, "quiet")))
+        return;
+    fflush(stdout);
+    fprintf(stderr, "Next page token: %s\n", c->next_token);
 }

@@ -14,31 +14,32 @@ struct outage_row {
     size_t count;
 };
 
-static void add_outage(struct cli *c, struct objs *rows, struct outage_row row)
+/* Returns false if the table is full. */
+static bool add_outage(struct cli *c, struct objs *rows, struct outage_row row)
 {
     enum { ROWS_MAX = 20 };
     OBJS_FOR (struct outage_row, other, *rows)
         if (streq(other->task, row.task) && streq(other->text, row.text)) {
             other->count++;
-            return;
+            return true;
         }
     struct outage_row *copy = rows->n < ROWS_MAX ? arena_memdup(c->arena, &row, sizeof(row)) : NULL;
-    if (copy)
-        (void)objs_add(c->arena, rows, copy);
+    return copy && objs_add(c->arena, rows, copy) == 0;
 }
 
 /* Allocations with the same outage share a row. */
 static void say_outages(struct cli *c, const struct objs *allocs)
 {
     struct objs rows = {0};
+    size_t omitted = 0;
     struct table t = {{0}};
     OBJS_FOR (const struct alloc_stub, a, *allocs)
         for (size_t i = 0; alloc_stub_is_live(a) && i < a->task_states.n; i++) {
             const struct task_state *s = a->task_states.items[i].value;
             for (size_t k = 0; s && k < s->outages.n; k++)
-                add_outage(c, &rows,
-                           (struct outage_row){a->task_states.items[i].key,
-                                               s->outages.items[k].value, a, 1});
+                omitted += !add_outage(c, &rows,
+                                       (struct outage_row){a->task_states.items[i].key,
+                                                           s->outages.items[k].value, a, 1});
         }
     if (!rows.n)
         return;
@@ -50,6 +51,8 @@ static void say_outages(struct cli *c, const struct objs *allocs)
                                                  id_short(c, &row->first->id), row->count - 1),
                   row->task, row->text);
     say("%s\n%s", colorize(c, "\n[bold]Outages[reset]"), table_format(c->arena, &t));
+    if (omitted)
+        say("and %zu more outages, which `nomad alloc status` shows", omitted);
 }
 
 static bool has_service_outage(const struct omap *task_states, const char *quoted_name)

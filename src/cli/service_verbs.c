@@ -41,7 +41,7 @@ static int run_list(struct cli *c)
         arena_printf(c->arena, "/v1/services?prefix=%s", url_escape(c, flag_text(c, "name")));
     if (api_get_list(c, &namespace_services_schema, path, &l))
         return fail_api(c, "listing service registrations");
-    if (l.n == 0)
+    if (l.n == 0 && !flag_on(c, "json"))
         say("No service registrations found");
     else
         say("%s", flag_on(c, "json") ? print_json_list(c, &namespace_services_schema, &l)
@@ -119,9 +119,9 @@ static const char *info_text(struct cli *c, const struct objs *l)
 static void say_map(struct table *t, const char *name, const struct smap *m)
 {
     for (size_t i = 0; i < m->n; i++) {
-        char key[300];
-        snprintf(key, sizeof(key), "%s %s", name, m->items[i].key);
-        table_row(t, key, m->items[i].value);
+        cleanup_buf struct buf key = {0};
+        buf_printf(&key, "%s %s", name, m->items[i].key);
+        table_row(t, key.p, m->items[i].value);
     }
 }
 
@@ -154,7 +154,7 @@ static int run_info(struct cli *c)
     const char *path = arena_printf(c->arena, "/v1/service/%s", url_escape(c, name));
     if (api_get_list(c, &service_registration_schema, list_path(c, path), &l))
         return fail_api(c, "listing service registrations");
-    if (l.n == 0) {
+    if (l.n == 0 && !flag_on(c, "json")) {
         say("No service registrations found");
         return 0;
     }

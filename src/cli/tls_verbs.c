@@ -76,7 +76,7 @@ static int run_ca_create(struct cli *c)
     cleanup_buf struct buf cert = {0}, key = {0};
     const char *cert_file = arena_printf(c->arena, "%s-agent-ca.pem", domain);
     const char *key_file = arena_printf(c->arena, "%s-agent-ca-key.pem", domain);
-    if (!streq(domain, "nomad") && !constrained)
+    if ((!streq(domain, "nomad") || !isempty(flag_text(c, "additional-domain"))) && !constrained)
         return fail(c,
                     "Please provide the -name-constraint flag to use a custom domain constraint");
     if (read_days(c, 1825, &q.days))

@@ -61,6 +61,8 @@ static enum MHD_Result answer(void *ctx, struct MHD_Connection *conn, const char
     const char *body = a ? a->body : "nothing here";
     struct MHD_Response *r =
         MHD_create_response_from_buffer(strlen(body), (void *)body, MHD_RESPMEM_PERSISTENT);
+    if (a && a->next_token)
+        MHD_add_response_header(r, "X-Nomad-NextToken", a->next_token);
     enum MHD_Result q = MHD_queue_response(conn, a ? a->status : 404, r);
     MHD_destroy_response(r);
     return q;

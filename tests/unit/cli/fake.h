@@ -7,6 +7,7 @@ struct canned {
     const char *method, *path; /* path without its query */
     unsigned status;
     const char *body;
+    const char *next_token; /* The token of the next page, or NULL. */
 };
 
 /* Answers by the first unused entry that fits, the last fitting one again and again; 404 for the

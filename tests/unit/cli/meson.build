@@ -63,6 +63,15 @@ test(
   suite: 'unit',
 )
 test(
+  'cli-flags',
+  executable(
+    'test-cli-flags', 'test_flags.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
   'cli-hollow',
   executable(
     'test-cli-hollow', 'test_hollow.c', 'fake.c',
