@@ -5,39 +5,39 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Drop a multi-byte sequence that the size limit cut in two. */
-static void trim_partial_utf8(char *s)
+/* Ends a text that fills its buffer with an ellipsis, after the last whole character that fits. */
+static void mark_as_cut(char text[ERR_TEXT_MAX])
 {
-    size_t n = strlen(s), back = 0;
-    if (n + 1 < ERR_TEXT_MAX)
-        return;
-    while (n > 0 && back < 3 && ((unsigned char)s[n - 1] & 0xc0) == 0x80)
-        n--, back++;
-    if (n > 0 && ((unsigned char)s[n - 1] & 0xc0) == 0xc0)
-        s[n - 1] = '\0';
+    static const char ellipsis[] = "…";
+    size_t n = ERR_TEXT_MAX - sizeof(ellipsis);
+    for (int back = 0; back < 3 && ((unsigned char)text[n] & 0xc0) == 0x80; back++)
+        n--;
+    memcpy(text + n, ellipsis, sizeof(ellipsis));
 }
 
-int err_set(struct err *err, int code, const char *fmt, ...)
+int err_vset(struct err *err, int code, const char *fmt, va_list ap)
 {
     if (!err)
         return code;
     char text[ERR_TEXT_MAX];
+    if (vsnprintf(text, sizeof(text), fmt, ap) >= ERR_TEXT_MAX)
+        mark_as_cut(text);
+    memcpy(err->text, text, sizeof(text));
+    return code;
+}
+
+int err_set(struct err *err, int code, const char *fmt, ...)
+{
     va_list ap;
     va_start(ap, fmt);
-    vsnprintf(text, sizeof(text), fmt, ap);
+    err_vset(err, code, fmt, ap);
     va_end(ap);
-    memcpy(err->text, text, sizeof(text));
-    trim_partial_utf8(err->text);
     return code;
 }
 
 static void join(struct err *err, const char *context, const char *text)
 {
-    char joined[2 * ERR_TEXT_MAX + 4];
-    snprintf(joined, sizeof(joined), "%s: %s", context, text);
-    memcpy(err->text, joined, ERR_TEXT_MAX - 1);
-    err->text[ERR_TEXT_MAX - 1] = '\0';
-    trim_partial_utf8(err->text);
+    err_set(err, 0, "%s: %s", context, text);
 }
 
 int err_wrap(struct err *err, int code, const char *fmt, ...)

@@ -3,16 +3,19 @@
  * what went wrong fills it; callers may add context on the way up. Reporting and returning are one
  * statement: `return err_set(err, -EINVAL, "...")`. Every function accepts err == NULL. */
 #pragma once
+#include <stdarg.h>
+
 #include "base/macros.h"
 
 #define ERR_TEXT_MAX 1024
 
 struct err {
-    char text[ERR_TEXT_MAX]; /* "" = no error; always NUL-terminated, cut on a UTF-8 boundary */
+    char text[ERR_TEXT_MAX]; /* "" = no error; always NUL-terminated; a cut text ends with "…" */
 };
 
 /* Replaces the text; returns code (negative errno) unchanged. */
 int err_set(struct err *err, int code, const char *fmt, ...) printf_like(3, 4);
+int err_vset(struct err *err, int code, const char *fmt, va_list ap) printf_like(3, 0);
 /* "<context>: <old text>"; returns code. With no old text: "<context>: <strerror(-code)>". */
 int err_wrap(struct err *err, int code, const char *fmt, ...) printf_like(3, 4);
 /* "<context>: <strerror(-code)>"; returns code. */

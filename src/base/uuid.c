@@ -3,6 +3,11 @@
 
 #include <errno.h>
 
+/* Zero bytes mean "no ID", and their text is "". The text of all zeros is an ID like any other to
+ * Nomad's users, so these arbitrary bytes stand for it. They are part of the stored formats. */
+static const struct uuid nil_uuid = {
+    {0, 0, 0, 0, 0, 0, 0, 0, 0x6e, 0x69, 0x6c, 0x9d, 0x31, 0xc4, 0x7a, 0xe2}};
+
 static int hexval(char c)
 {
     if (c >= '0' && c <= '9')
@@ -36,7 +41,7 @@ int uuid_parse(struct str s, struct uuid *ret)
         u.b[nibble / 2] |= (uint8_t)(nibble % 2 ? v : v << 4);
         nibble++;
     }
-    *ret = u;
+    *ret = uuid_is_zero(&u) ? nil_uuid : u;
     return 0;
 }
 
@@ -47,6 +52,9 @@ char *put_uuid(char *p, const struct uuid *u)
     static const char pairs[] = ROW("0") ROW("1") ROW("2") ROW("3") ROW("4") ROW("5") ROW("6")
         ROW("7") ROW("8") ROW("9") ROW("a") ROW("b") ROW("c") ROW("d") ROW("e") ROW("f");
 #undef ROW
+    static const struct uuid zeros;
+    if (uuid_eq(u, &nil_uuid))
+        u = &zeros;
     for (size_t i = 0; i < 16; i++, p += 2) {
         if (i == 4 || i == 6 || i == 8 || i == 10)
             *p++ = '-';
