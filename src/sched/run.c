@@ -756,6 +756,7 @@ int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *
     }
     r->ask = ask_of(r->plain);
     x->s.empty_first = in->empty_first;
+    x->s.has_affinities = r->f->n_affinities > 0;
     x->s.packed = r->n_spreads ? x->packed : NULL;
     x->s.rest = r->n_spreads ? x->rest : NULL;
     if (count_members(r) < 0) {

@@ -23,6 +23,7 @@ struct vask {
     vi cpu, mem, disk;
     vf fcpu, fmem;
     vf sign, shift; /* what becomes of the binpack score */
+    vf cosine_weight, free_starts;
 };
 
 always_inline_fn vi splat_i(int32_t x)
@@ -99,12 +100,13 @@ always_inline_fn struct vkey key_v(const struct ledger *l, const struct score_ar
     vf fcpu = to_float(ccpu - ucpu) * rcpu, fmem = to_float(cmem - umem) * rmem;
     vf len = (acpu * acpu + amem * amem) * (fcpu * fcpu + fmem * fmem);
     vf cosine = (acpu * fcpu + amem * fmem) * rsqrtv(len + 1e-20f);
-    vf rest = cosine - *(const vf *)&l->unstarted[i] * SCORE_UNSTARTED;
+    vf starts = max_v(*(const vf *)&l->unstarted[i] - ask->free_starts, splat(0));
+    vf rest = cosine * ask->cosine_weight - starts * SCORE_UNSTARTED;
     rest = select_v(misfit, splat(SCORE_NONE), rest + *(const vf *)&s->bias[i]);
     return (struct vkey){pack + *(const vf *)&s->extra[i], rest};
 }
 
-always_inline_fn struct vask ask_v(const struct score_ask *a, bool empty_first)
+always_inline_fn struct vask ask_v(const struct score_ask *a, const struct score_arrays *s)
 {
     return (struct vask){
         .cpu = splat_i(a->cpu),
@@ -112,8 +114,10 @@ always_inline_fn struct vask ask_v(const struct score_ask *a, bool empty_first)
         .disk = splat_i(a->disk),
         .fcpu = splat((float)a->cpu),
         .fmem = splat((float)a->mem),
-        .sign = splat(empty_first ? -1 : 1),
-        .shift = splat(empty_first ? 1 : 0),
+        .sign = splat(s->empty_first ? -1 : 1),
+        .shift = splat(s->empty_first ? 1 : 0),
+        .cosine_weight = splat(s->has_affinities ? 0 : 1),
+        .free_starts = splat(s->has_affinities ? SCORE_FREE_STARTS : 0),
     };
 }
 
@@ -123,7 +127,7 @@ clones void score_all(const struct ledger *ledger, const struct score_ask *ask,
 {
     const struct ledger l = *ledger;
     const struct score_arrays s = *arrays;
-    const struct vask a = ask_v(ask, s.empty_first);
+    const struct vask a = ask_v(ask, &s);
     for (size_t i = 0; i < l.cap; i += SCORE_BLOCK) {
         vf top = splat(SCORE_NONE * 4);
         for (size_t k = i; k < i + SCORE_BLOCK; k += LANES) {
@@ -147,7 +151,7 @@ clones void score_all(const struct ledger *ledger, const struct score_ask *ask,
 clones void score_slot(const struct ledger *l, const struct score_ask *ask,
                        const struct score_arrays *s, uint32_t slot, const struct score_ask *credit)
 {
-    struct vask a = ask_v(ask, s->empty_first);
+    struct vask a = ask_v(ask, s);
     size_t i = slot & ~(uint32_t)(LANES - 1), lane = slot % LANES;
     vi ucpu = *(const vi *)&l->used_cpu[i], umem = *(const vi *)&l->used_mem[i],
        udisk = *(const vi *)&l->used_disk[i];
