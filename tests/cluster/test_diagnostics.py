@@ -28,6 +28,7 @@ def agents(module_hosts):
     hosts = module_hosts(2)
     server = fleet.server(hosts[0], more=ACL + AUDIT).start()
     server.wait_leader()
+    wait_until(lambda: server.get("/.well-known/jwks.json")["keys"])
     client = fleet.client(hosts[1], hosts[:1], more=ACL + 'log_file = "/var/log/"').start()
     server.token = client.token = wait_until(lambda: server.put("/v1/acl/bootstrap"))["SecretID"]
     node = server.wait_nodes()[0]["ID"]
@@ -56,9 +57,8 @@ def test_the_journal_of_the_chosen_agent_is_exported_and_nothing_else(agents):
     server.host.run("logger", "--journald", stdin=forged)
     wait_until(lambda: "forged" in server.host.journal())
     assert "nomad-audit" in server.host.journal("nomad")
-    assert "is a client" in error_of(client, *JOURNAL, "-server-id=leader")
     assert "unknown Nomad server" in error_of(server, *JOURNAL, "-server-id=other")
-    of_server = server.cli(*JOURNAL, "-server-id=leader").stdout
+    of_server = client.cli(*JOURNAL, "-server-id=leader").stdout
     assert "[INFO] systemd[1]: Started" in of_server and "outer key" in of_server
     assert "forged" not in of_server and "nomad-audit" not in of_server
     of_client = server.cli(*JOURNAL, f"-node-id={node[:8]}").stdout

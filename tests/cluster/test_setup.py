@@ -30,7 +30,9 @@ def consul(host):
 @pytest.fixture(scope="module")
 def agent(host, vault):
     config = CONFIG + f'vault {{\n  enabled = true\n  address = "{vault.address}"\n}}\n'
-    return ready(cluster.Agent(host, args=[], config=config).start())
+    one = ready(cluster.Agent(host, args=[], config=config).start())
+    wait_until(lambda: one.get("/.well-known/jwks.json")["keys"])
+    return one
 
 
 def run_setup(peer, *args, code=0, typed=None, **env):

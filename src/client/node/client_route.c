@@ -32,11 +32,17 @@ static bool is_about_us(const struct client *c, const struct rpc_call *call)
     return !node || uuid_eq(node, &c->env.node_id);
 }
 
+static bool names_a_server(const struct rpc_call *call)
+{
+    const struct field *f = schema_field(call->method->args, str_of("ServerID"));
+    return f && !field_is_empty(f, call->args);
+}
+
 /* What a server asks is not sent back to it. */
 static bool here(void *ctx, const struct rpc_call *call)
 {
     return call->from || call->method->flags & RPC_AGENT ||
-           (call->method->flags & RPC_CLIENT && is_about_us(ctx, call));
+           (call->method->flags & RPC_CLIENT && !names_a_server(call) && is_about_us(ctx, call));
 }
 
 static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *ret)

@@ -162,14 +162,12 @@ static void assert_entries(struct str lines, uint64_t first, uint64_t last)
     assert_int_equal(lines.n, 0);
 }
 
-/* Allocations are only counted, because the status in their copy of a job depends on the history.
- */
-static void assert_same_tables(struct val a, struct val b)
+static void assert_same_tables(struct val a, struct val b, const char *only_counted)
 {
     assert_true(val_at(a, "Indexes").list.n > 0);
     for (const struct val_entry *e = a.map.entries; e < a.map.entries + a.map.n; e++) {
         assert_int_equal(e->value.list.n, val_at(b, e->key.p).list.n);
-        if (!str_eqz(e->key, "Allocs") && !val_eq(e->value, val_at(b, e->key.p)))
+        if (!list_has(only_counted, e->key.p) && !val_eq(e->value, val_at(b, e->key.p)))
             fail_msg("%s differs", e->key.p);
     }
 }
@@ -184,9 +182,12 @@ static void the_log_and_the_redacted_image_of_every_format_show_the_same_state(v
         wal_close(log.wal);
         write_snapshot(raft_path_of("raft", "saved"), contents(image), log.entries.n);
         assert_entries(run("raft logs .", NULL), 1, log.entries.n);
+        const struct val saved = parse(run("snapshot state raft/saved", NULL));
+        /* The status in an allocation's copy of its job depends on the history. */
+        assert_same_tables(parse(run("raft state .", NULL)), saved, "Allocs");
         run("snapshot redact raft/saved", NULL);
-        assert_same_tables(parse(run("raft state .", NULL)),
-                           parse(run("snapshot state raft/saved", NULL)));
+        assert_same_tables(saved, parse(run("snapshot state raft/saved", NULL)),
+                           "RootKeys SnapshotMeta");
         assert_int_equal(remove_tree("raft"), 0);
     }
     globfree(&all);
