@@ -368,8 +368,8 @@ static int session(const struct driver_host *h, const struct driver_task *t,
                                t->terminal ? "tty" : "pipes"};
     memcpy(argv, own, sizeof(own));
     memcpy(argv + ARRAY_LEN(own), t->command->items, t->command->n * sizeof(*argv));
-    ret->launch =
-        (struct launch){.path = h->own.program, .argv = argv, .env = session_env(a, t->env)};
+    ret->launch = (struct launch){
+        .path = h->own.program, .argv = argv, .env = session_env(a, t->env), .raw_terminal = true};
     ret->spec.limits = (struct unit_limits){0};
     return ret->launch.env ? 0 : -ENOMEM;
 }

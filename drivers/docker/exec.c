@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
-#include <termios.h>
 #include <unistd.h>
 
 #include "drivers/docker/attendant.h"
@@ -195,15 +194,6 @@ static int finish(struct exec *x)
     return NO_EXIT_CODE;
 }
 
-static void be_raw(void)
-{
-    struct termios t;
-    if (tcgetattr(0, &t) < 0)
-        return;
-    cfmakeraw(&t);
-    (void)tcsetattr(0, TCSANOW, &t);
-}
-
 int exec_run(const char *socket, const char *container, bool tty, char **command)
 {
     struct err err = {0};
@@ -218,12 +208,10 @@ int exec_run(const char *socket, const char *container, bool tty, char **command
     (void)sigaction(SIGHUP, &s, NULL);
     (void)sigaction(SIGTERM, &s, NULL);
     int r = x.a ? create(&x, container, command, &err) : -ENOMEM;
-    if (r == 0 && tty)
-        be_raw();
     if (r == 0)
         r = start(&x, &err);
     if (r < 0) {
-        dprintf(2, "nomad: %s\n", err.text);
+        dprintf(2, "nomad: %s%s", err.text, tty ? "\r\n" : "\n");
         return NO_EXIT_CODE;
     }
     pass(&x);

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/ioctl.h>
+#include <termios.h>
 
 #include "launcher/launcher.h"
 #include "relay/fd_pass.h"
@@ -40,7 +41,7 @@ static void give(const char *name, int fd)
         fail(LAUNCH_EXIT_SANDBOX, "giving the agent", name, -r);
 }
 
-static int open_terminal(void)
+static int open_terminal(bool raw)
 {
     int locked = 0, master = open("/dev/ptmx", O_RDWR | O_NOCTTY | O_CLOEXEC);
     if (master < 0 || ioctl(master, TIOCSPTLCK, &locked) < 0)
@@ -48,6 +49,12 @@ static int open_terminal(void)
     int fd = ioctl(master, TIOCGPTPEER, O_RDWR | O_NOCTTY | O_CLOEXEC);
     if (fd < 0)
         cannot("opening", "a terminal");
+    struct termios mode;
+    if (raw &&
+        tcgetattr(fd, &mode) == 0) { /* Input can arrive as soon as the agent has the master. */
+        cfmakeraw(&mode);
+        (void)tcsetattr(fd, TCSANOW, &mode);
+    }
     give(LAUNCH_STREAM_TERMINAL, master);
     setsid();
     if (ioctl(fd, TIOCSCTTY, 0) < 0 || dup2(fd, 1) < 0 || dup2(fd, 2) < 0)
@@ -70,5 +77,6 @@ static int open_pipes(void)
 
 int session_streams(uint32_t flags)
 {
-    return flags & LAUNCH_FLAG_TERMINAL ? open_terminal() : open_pipes();
+    return flags & LAUNCH_FLAG_TERMINAL ? open_terminal(flags & LAUNCH_FLAG_RAW_TERMINAL)
+                                        : open_pipes();
 }

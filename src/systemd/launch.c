@@ -22,7 +22,8 @@ static void add_sandbox(struct buf *b, const struct launch *l, struct launch_hea
 {
     const struct launch_sandbox *s = l->sandbox;
     if (l->session)
-        h->flags |= LAUNCH_FLAG_SESSION | (l->terminal ? LAUNCH_FLAG_TERMINAL : 0);
+        h->flags |= LAUNCH_FLAG_SESSION | (l->terminal ? LAUNCH_FLAG_TERMINAL : 0) |
+                    (l->raw_terminal ? LAUNCH_FLAG_RAW_TERMINAL : 0);
     if (s)
         h->caps = s->caps;
     if (s && l->session)
@@ -40,10 +41,28 @@ static void add_sandbox(struct buf *b, const struct launch *l, struct launch_hea
     }
 }
 
+/* The kernel would refuse the command without saying which text is too long. */
+static int check_lengths(const struct launch *l, struct err *err)
+{
+    const size_t max = 32 * (size_t)getpagesize();
+    for (size_t i = 0; l->argv[i]; i++)
+        if (strlen(l->argv[i]) >= max)
+            return err_set(err, -E2BIG, "argument %zu is too large (the kernel's limit is %zu KiB)",
+                           i, max >> 10);
+    for (const char *const *e = l->env; e && *e; e++)
+        if (strlen(*e) >= max)
+            return err_set(err, -E2BIG,
+                           "environment variable %.*s is too large (the kernel's limit is %zu KiB)",
+                           (int)MIN(strcspn(*e, "="), (size_t)200), *e, max >> 10);
+    return 0;
+}
+
 int launch_encode(const struct launch *l, struct buf *b, struct err *err)
 {
     if (!l->argv || !l->argv[0])
         return err_set(err, -EINVAL, "command: nothing to run");
+    if (check_lengths(l, err) < 0)
+        return -E2BIG;
     struct launch_header h = {.magic = LAUNCH_MAGIC, .flags = LAUNCH_FLAG_RESET_SIGNALS};
     h.flags |= l->more_files ? LAUNCH_FLAG_MORE_FILES : 0;
     h.flags |= l->keep_projects ? LAUNCH_FLAG_KEEP_PROJECTS : 0;

@@ -25,6 +25,7 @@ struct launch {
     const struct launch_sandbox *sandbox; /* NULL: none */
     bool session; /* beside a running task, whose sandbox it joins: src/launcher/session.c */
     bool terminal;
+    bool raw_terminal;       /* The program only passes the bytes on to another terminal. */
     const char *cwd;         /* NULL: the unit's own */
     const char *path;        /* program; NULL: argv[0] by the task's PATH */
     const char *const *argv; /* NULL-terminated, at least one */

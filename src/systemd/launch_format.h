@@ -28,6 +28,7 @@ enum launch_flags {
     LAUNCH_FLAG_MORE_FILES = 1 << 7, /* LAUNCH_FILES may be open, if the hard limit allows */
     LAUNCH_FLAG_KEEP_PROJECTS = 1 << 8, /* files stay in the project that counts them */
     LAUNCH_FLAG_KEEP_INPUT = 1 << 9,    /* the program reads descriptor 0 after the command */
+    LAUNCH_FLAG_RAW_TERMINAL = 1 << 10, /* The terminal neither echoes nor edits its input. */
 };
 
 #define LAUNCH_FILES 65536 /* what tasks of Nomad's package inherit */

@@ -431,6 +431,8 @@ def test_a_terminal_in_a_container_is_a_real_one(agent):
     terminal.wait("^C")
     terminal.type("exit 5\n")
     assert terminal.process.wait(20) == 5
+    early = agent.cli("alloc", "exec", "-i", "-t", alloc["ID"], "head", "-n1", stdin="once\n")
+    assert early.stdout.split() == ["once", "once"]  # These are the echo and the output.
     purge(agent, "terminal")
 
 
