@@ -3,7 +3,7 @@ subdir('docker')
 subdir('qemu')
 drivers_lib = static_library(
   'drivers',
-  'caps.c', 'command.c', 'config.c', 'cores.c', 'docker.c', 'docker/config.c', 'docker/options.c',
+  'caps.c', 'command.c', 'config.c', 'container_user.c', 'cores.c', 'docker.c', 'docker/config.c', 'docker/options.c',
   'docker/request.c', 'docker/request_files.c', 'docker/request_holder.c', 'docker/request_logging.c', 'docker/request_network.c',
   'docker/warnings.c',
   'docker/request_rights.c', 'driver.c', 'exec.c', 'java.c', 'limit_options.c', 'limits.c', 'mock.c', 'program.c', 'qemu.c',

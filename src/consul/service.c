@@ -135,6 +135,7 @@ void consul_service_write(const struct consul_service *s, struct buf *out)
     put_text(&w, "ID", s->id);
     put_text(&w, "Name", s->name);
     put_text(&w, "Namespace", s->ns);
+    put_text(&w, "Kind", s->kind);
     put_text(&w, "Address", s->address);
     put_number(&w, "Port", s->port);
     jw_key(&w, "Tags");
@@ -214,6 +215,7 @@ bool consul_service_is_there(struct val body, struct val there, struct val check
     struct val own = val_at(body, "Checks"), override = val_at(body, "EnableTagOverride");
     if (there.type != VAL_MAP || !is_same(val_at(body, "Name"), val_at(there, "Service")) ||
         !is_same(val_at(body, "Address"), val_at(there, "Address")) ||
+        !is_same(val_at(body, "Kind"), val_at(there, "Kind")) ||
         !is_same(val_at(body, "Port"), val_at(there, "Port")) ||
         !is_same(val_at(body, "Meta"), val_at(there, "Meta")) ||
         !is_same(override, val_at(there, "EnableTagOverride")) ||

@@ -24,6 +24,7 @@ struct consul_check {
 };
 struct consul_service {
     const char *id, *name, *address, *ns; /* ns: NULL or "": the agent's */
+    const char *kind;                     /* This is empty, or a gateway such as "api-gateway". */
     int64_t port;
     struct strs tags;
     struct smap meta, tagged_addresses;

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "client/fetch/fetch.h"
 #include "drivers/command.h"
+#include "drivers/container_user.h"
 #include "drivers/driver.h"
 
 static int add(struct arena *a, struct strs *to, const struct task_group *g, const struct task *t,
@@ -98,6 +99,37 @@ static int warn_unseen(struct arena *a, const struct task_group *g, const struct
                             d->own_image ? ", only in local, secrets and alloc" : ""));
 }
 
+static int warn_unknown_owner(struct arena *a, const struct task_group *g, const struct task *t,
+                              const struct artifact *x, struct strs *warnings)
+{
+    const struct driver *d = driver_find(t->driver);
+    uid_t uid;
+    if (!x->chown || !d || !d->own_image || container_uid(t->user, &uid))
+        return 0;
+    return add(a, warnings, g, t,
+               "chown of an artifact has no effect, because only the image knows the user's ID: "
+               "set the task's user to a number");
+}
+
+/* A container joins its group's network, unless it names another one. */
+static int warn_own_network(struct arena *a, const struct task_group *g, const struct task *t,
+                            struct strs *warnings)
+{
+    static const char *const options[] = {"port_map", "mac_address", "network_aliases",
+                                          "ipv4_address", "ipv6_address"};
+    const struct driver *d = driver_find(t->driver);
+    const struct network_resource *n = g->networks.n ? g->networks.items[0] : NULL;
+    int r = 0;
+    if (!d || !d->own_image || !n || isempty(n->mode) || streq(n->mode, "host") ||
+        *val_text_at(t->config, "network_mode"))
+        return 0;
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(options); i++)
+        if (val_at(t->config, options[i]).type != VAL_NULL)
+            r = add(a, warnings, g, t,
+                    arena_printf(a, "%s has no effect in the group's network", options[i]));
+    return r;
+}
+
 static int warn_unused_by_s3(struct arena *a, const struct task_group *g, const struct task *t,
                              const struct artifact *x, const struct fetch_spec *spec,
                              struct strs *warnings)
@@ -118,7 +150,7 @@ static int check_artifacts(struct arena *a, const struct task_group *g, const st
     OBJS_FOR (const struct artifact, x, t->artifacts) {
         struct fetch_spec spec;
         struct err err = {{0}};
-        if (warn_unseen(a, g, t, x, warnings) < 0)
+        if (warn_unseen(a, g, t, x, warnings) < 0 || warn_unknown_owner(a, g, t, x, warnings) < 0)
             return -ENOMEM;
         /* What is missing or only wrong in form is found with the rest of the job. */
         if (isempty(x->source) || strstr(x->source, "${") || text_awaits_value(x->source))
@@ -187,7 +219,7 @@ int job_check_tasks(struct arena *a, const struct job *j, struct strs *errors,
         OBJS_FOR (const struct task, t, g->tasks)
             if (check_driver(a, g, t, errors, warnings) < 0 ||
                 check_artifacts(a, g, t, errors, warnings) < 0 ||
-                warn_hidden(a, g, t, warnings) < 0)
+                warn_own_network(a, g, t, warnings) < 0 || warn_hidden(a, g, t, warnings) < 0)
                 return -ENOMEM;
     return 0;
 }

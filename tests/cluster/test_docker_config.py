@@ -231,6 +231,13 @@ def test_dockerd_dies_while_it_downloads(agent, registry):
     purge(agent, "rest")
 
 
+def test_chown_gives_an_artifact_to_the_user_of_a_container(agent, registry):
+    more = f'user = "123:456"\nartifact {{\n source = "http://{registry}/v2"\n chown = true\n}}'
+    alloc = run(agent, "owns", f"stat -c %u:%g /local/v2; {SLEEP}", in_task=more)
+    assert wait_until(lambda: output(agent, alloc)) == "123:456\n"
+    purge(agent, "owns")
+
+
 def test_artifacts_are_kept_when_the_agent_dies_while_an_image_comes(agent, registry):
     host = agent.host
     artifact = f'artifact {{\n source = "http://{registry}/v2"\n }}'

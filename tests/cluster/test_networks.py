@@ -278,10 +278,12 @@ def test_plugins_make_a_network(docked):
     remove at first it is asked for again."""
     agent, host = docked, docked.host
     wait_until(lambda: has_network(agent, "cni/own"), what="the network on the node")
-    text = JOB.replace('"bridge"', '"cni/own"\n cni { args = { COLOUR = "${meta.rack}" } }')
+    args = '{ COLOUR = "${meta.rack}", AT = "${NOMAD_ALLOC_DIR}" }'
+    text = JOB.replace('"bridge"', f'"cni/own"\n cni {{ args = {args} }}')
     agent.run_job(text % {"name": "plugged", "count": 2, "driver": "exec"})
     answers_of_plugged(agent, 2)
-    assert "IgnoreUnknown=true;COLOUR=r1;NOMAD_REGION=global;" in host.read("/run/args")
+    args = host.read("/run/args")
+    assert f"IgnoreUnknown=true;AT=/var/lib/nomad/alloc/{args[-36:]};COLOUR=r1;NOMAD_REGION=global;" in args
     restart_hard(agent)
     answers_of_plugged(agent, 2)
     host.write("/run/moody", "")

@@ -100,6 +100,7 @@ int checks_consul_body(const struct alloc_runner *ar, const struct service_insta
                                 .tags = is->tags,
                                 .meta = is->meta,
                                 .tagged_addresses = is->tagged_addresses,
+                                .kind = s->kind,
                                 .weights = s->weights,
                                 .enable_tag_override = s->enable_tag_override,
                                 .checks = list};

@@ -35,8 +35,8 @@ void check_wait(struct check *c, nsec_t now)
 
 /* ---- restarts ---- */
 
-/* Like a failure of the task: its restart policy decides. A group's check that names no task
- * restarts all that run. */
+/* Like a failure of the task: its restart policy decides. A group's check restarts all tasks that
+ * run, even if it names the one in which its script runs. */
 static void restart_tasks(struct check *c)
 {
     struct task_home *h = &c->of->ar->home;
@@ -46,7 +46,7 @@ static void restart_tasks(struct check *c)
     const struct task_fsm_event e = {.type = TFE_RESTART, .by_policy = true, .note = &n};
     for (size_t i = 0; i < h->n_tasks; i++) {
         struct task_fsm_event copy = e;
-        if (h->tasks[i].fsm.state == TFS_RUNNING && (!c->about || c->about == &h->tasks[i]))
+        if (h->tasks[i].fsm.state == TFS_RUNNING && (!c->tr || c->tr == &h->tasks[i]))
             task_runner_event(&h->tasks[i], &copy);
     }
 }

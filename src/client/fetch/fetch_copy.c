@@ -41,17 +41,3 @@ int fetch_copy_file(int from, int to, struct err *err)
     }
     return r;
 }
-
-int fetch_read_all(int fd, size_t max, struct buf *b)
-{
-    for (;;) {
-        char *p = buf_reserve(b, 65536);
-        ssize_t n = p ? read(fd, p, 65536) : -1;
-        if (n < 0 || b->n > max)
-            return p ? -EINVAL : -ENOMEM;
-        p[n] = '\0';
-        if (n == 0)
-            return 0;
-        b->n += (size_t)n;
-    }
-}

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/core.h"
+#include "base/read.h"
 #include "client/fetch/s3.h"
 
 #define CHECKSUMS_MAX (1 << 20)
@@ -46,7 +47,7 @@ static int read_spec(int fd, struct fetch_run *r, struct err *err)
 {
     cleanup_buf struct buf b = {0};
     void *obj = NULL;
-    int e = fetch_read_all(fd, FETCH_SPEC_MAX, &b);
+    int e = read_all(fd, FETCH_SPEC_MAX, &b);
     struct reader rd = reader_of(b.p, b.n);
     if (e == 0)
         e = model_decode(&fetch_spec_schema, r->a, &rd, &obj);
@@ -72,7 +73,7 @@ static int read_checksums(struct fetch_run *r, struct buf *b, struct err *err)
     int e = here ? 0 : fetch_download(&small, url, fd, NULL, NULL, err);
     if (e < 0)
         return err_wrap(err, e, "%s", url);
-    if (lseek(fd, 0, SEEK_SET) < 0 || fetch_read_all(fd, CHECKSUMS_MAX, b) < 0)
+    if (lseek(fd, 0, SEEK_SET) < 0 || read_all(fd, CHECKSUMS_MAX, b) < 0)
         return err_set(err, -EINVAL, "%s cannot be read", url);
     return 0;
 }

@@ -244,6 +244,16 @@ static const char *base_name(struct arena *a, const char *url)
                                                                                        : name;
 }
 
+/* A URL without a path gives its file no name, so in Nomad the destination is the file. That cannot
+ * be meant by a destination that is plainly a directory. */
+static bool destination_is_file(const struct fetch_spec *s, const char *destination)
+{
+    const char *host = strstr(s->url, "://") + 3, *slash = strrchr(nonull(destination), '/');
+    return s->mode == FETCH_ANY && !s->git && !fetch_is_s3(s) && !fetch_is_archive(s) &&
+           isempty(s->file_name) && host[strcspn(host, "/?#")] != '/' && slash && slash[1] &&
+           !list_has("local alloc secrets tmp data . ..", slash + 1);
+}
+
 static int take_mode(const char *mode, struct fetch_spec *s, struct err *err)
 {
     if (isempty(mode) || streq(mode, "any"))
@@ -287,6 +297,8 @@ int fetch_spec_of(struct arena *a, const struct artifact *art, struct fetch_spec
         s.archive = fetch_archive_of(name);
     if (isempty(s.archive))
         s.archive = "false";
+    if (destination_is_file(&s, art->destination))
+        s.mode = FETCH_FILE;
     if (isempty(s.file_name))
         s.file_name = name;
     if (strchr(s.file_name, '/') || streq(s.file_name, "..") || streq(s.file_name, "."))

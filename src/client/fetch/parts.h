@@ -21,8 +21,6 @@ int fetch_locate(struct arena *a, const char *source, struct fetch_spec *s, stru
 
 bool fetch_is_archive(const struct fetch_spec *s);
 bool fetch_has_checksum(const struct fetch_spec *s);
-/* Appends the rest of a file to the buffer. -EINVAL if it cannot be read or exceeds `max`. */
-int fetch_read_all(int fd, size_t max, struct buf *b);
 
 /* "a%20b" -> "a b". */
 const char *fetch_unescape(struct arena *a, struct str s);

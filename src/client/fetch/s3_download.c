@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
+#include "base/read.h"
 #include "client/fetch/s3.h"
 
 /* A page has 1000 keys of 1024 bytes at most, and encoding can triple their length. */
@@ -63,7 +64,7 @@ static int list_page(struct prefix_download *d, struct arena *a, const char *tok
     if (r == -EREMOTEIO && !token && found_nothing(d->session))
         return -ENOENT;
     if (r == 0)
-        r = lseek(fd, 0, SEEK_SET) < 0 ? -errno : fetch_read_all(fd, PAGE_BYTES_MAX, &xml);
+        r = lseek(fd, 0, SEEK_SET) < 0 ? -errno : read_all(fd, PAGE_BYTES_MAX, &xml);
     return r < 0 ? r : s3_parse_page(a, buf_str(&xml), ret, err);
 }
 

@@ -19,6 +19,19 @@ static int read_claims(struct arena *a, const char *identity, struct val *ret, s
                  : val_from_json(a, json, ret, err);
 }
 
+/* Leaves the claims that Nomad shows. The others only tie the identity to one registration. */
+static void drop_internal_claims(struct val *claims)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < claims->map.n; i++) {
+        const struct val_entry e = claims->map.entries[i];
+        if (!str_eqz(e.key, "nomad_node_secret_digest") && !str_eqz(e.key, "nomad_node_name") &&
+            (e.value.type != VAL_STR || e.value.s.n))
+            claims->map.entries[kept++] = e;
+    }
+    claims->map.n = kept;
+}
+
 void client_identity_get(void *impl, struct rpc_call *call)
 {
     struct client *c = impl;
@@ -26,6 +39,8 @@ void client_identity_get(void *impl, struct rpc_call *call)
     struct err err = {{0}};
     int r = reply ? read_claims(call->arena, c->credentials.identity, &reply->claims, &err)
                   : err_set(&err, -ENOMEM, "out of memory");
+    if (r == 0 && reply->claims.type == VAL_MAP)
+        drop_internal_claims(&reply->claims);
     if (r < 0)
         rpc_fail(call, r == -ENOENT ? 404 : 500, "%s", err.text);
     else

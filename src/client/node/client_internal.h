@@ -35,6 +35,7 @@ struct client {
     struct val meta_dynamic; /* and what of it was set while an agent ran: text or null by key */
     struct uuid secret_id;
     struct credentials credentials;
+    unsigned heartbeats_without_identity;
     bool renew_identity; /* with the next heartbeat */
     struct host_meter *meter;
     struct map gone;      /* 16 bytes -> its last index, of what was collected */

@@ -65,7 +65,10 @@ static void apply_verb(struct client *c, struct rpc_call *call, const struct uui
         n++;
     }
     if (n == 0) {
-        rpc_fail(call, 400, "Task not running");
+        const bool is_over =
+            (v->run == restart_each || v->run == restart_one) && alloc_runner_is_done(ar);
+        rpc_fail(call, 400, "%sTask not running",
+                 is_over ? "restart of an alloc that should not run: " : "");
         return;
     }
     rpc_reply(call);

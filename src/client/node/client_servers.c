@@ -86,6 +86,12 @@ static void follow_ttl(struct client *c, const struct node_update_reply *reply)
     client_watch_silence(c);
     /* A little before the end: the servers' grace is not ours to use up. */
     uint64_t ms = (uint64_t)(ttl / NSEC_MSEC * 9 / 10);
+    /* A new region has no signing key for a moment. Old servers never sign, so this ends. */
+    enum { EARLY_HEARTBEATS = 12, EARLY_STEP_MS = 50 };
+    if (!c->credentials.identity && c->heartbeats_without_identity < EARLY_HEARTBEATS) {
+        c->heartbeats_without_identity++;
+        ms = MIN(ms, (uint64_t)c->heartbeats_without_identity * EARLY_STEP_MS);
+    }
     retry(c, c->heartbeat, client_on_heartbeat_timer, has_news(c) ? 0 : ms);
 }
 

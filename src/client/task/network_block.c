@@ -107,13 +107,23 @@ int task_home_network(struct task_home *h, const struct task_env *task, struct a
         *w = *(const struct network_resource *)h->group->networks.items[0];
     const bool has_own_dns = dns_has_references(w->dns);
     const bool has_cni = w->cni && has_prefix(w->mode, "cni/");
-    int r = has_own_dns || has_cni || has_reference(w->hostname)
+    int r = has_own_dns || has_reference(w->hostname)
                 ? task_env_explain(task_home_group_env(h, a, &group), err)
                 : 0;
     if (r == 0 && has_reference(w->hostname))
         r = replace_hostname(&group, a, w, err);
+    /* The plugins run on the host. As in Nomad, they get the directory that holds the tasks' own.
+     */
+    struct task_env for_plugins = {0};
+    if (r == 0 && has_cni) {
+        const struct task_env_spec s = {.node = h->env->node,
+                                        .alloc = h->alloc,
+                                        .region = h->env->config.region,
+                                        .alloc_dir = h->dir.path};
+        r = task_env_explain(task_env_build(a, &s, &for_plugins), err);
+    }
     if (r == 0 && has_cni)
-        r = replace_cni(&group, a, w, err);
+        r = replace_cni(&for_plugins, a, w, err);
     if (r == 0 && has_own_dns)
         r = replace_dns(task ? task : &group, a, &b, err);
     if (r == 0)

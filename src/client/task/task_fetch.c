@@ -16,6 +16,7 @@
 #include "client/task/task_env.h"
 #include "client/task/task_runner.h"
 #include "client/env/user.h"
+#include "drivers/container_user.h"
 #include "drivers/secrets_tree.h"
 
 #define AT_A_TIME 3
@@ -224,6 +225,10 @@ static int place(struct task_fetch *f, struct one *o)
         .uid = f->user.uid,
         .gid = f->user.gid,
         .memory_mb = o->memory_mb};
+    const struct task *t = f->tr->task;
+    const struct artifact *artifact = t->artifacts.items[o->index];
+    if (artifact->chown && driver_find(t->driver)->own_image && container_uid(t->user, &p->uid))
+        (void)container_gid(t->user, &p->gid);
     const struct client_config *cf = &h->env->config;
     if (alloc_dir_of(cf->alloc_dir, cf->run_dir, &h->id, &p->root) < 0 || !p->from || !p->rel ||
         !p->subdir) {

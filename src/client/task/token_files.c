@@ -6,6 +6,7 @@
 #include "client/env/user.h"
 #include "client/task/task_runner.h"
 #include "client/task/tokens.h"
+#include "drivers/container_user.h"
 
 static const char *token_path(struct arena *a, const struct identity *i)
 {
@@ -33,18 +34,6 @@ int token_write(const struct task_home *h, const char *task, const struct identi
     const struct alloc_file_owner own = {user->uid, user->gid, for_all ? 0644 : 0600};
     r = alloc_file_write(&h->dir, task, rel, str_of(jwt), &own, err);
     return r < 0 ? err_wrap(err, r, "cannot write the token of identity \"%s\"", i->name) : 0;
-}
-
-/* An image has its own user database, so the host knows the ID behind "USER[:GROUP]" only if it is
- * a number or has a conventional value. */
-static bool container_uid(const char *user, uid_t *ret)
-{
-    const struct str name = str_n(nonull(user), strcspn(nonull(user), ":"));
-    uint64_t uid = str_eqz(name, "nobody") ? 65534 : 0;
-    if (!uid && !str_eqz(name, "root") && (parse_u64(name, &uid) < 0 || uid >= UINT32_MAX))
-        return false;
-    *ret = (uid_t)uid;
-    return true;
 }
 
 int token_write_identity(struct task_runner *tr, const struct identity *i, const char *jwt,

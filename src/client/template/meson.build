@@ -15,7 +15,7 @@ client_sources += files(
   'plugin.c',
   'program.c',
   'renderer.c',
-  'report.c',
+  'missing.c', 'report.c',
   'round.c',
   'secret_values.c',
   'service_lists.c',

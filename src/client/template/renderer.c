@@ -239,6 +239,14 @@ static int read_source(struct arena *a, const struct render_job *j, struct rende
     cleanup_buf struct buf b = {0};
     struct err err = {0};
     int r = read_named(a, j, f->source, &b, &err);
+    /* An absolute path is looked up in the task's directory, but its author may mean the host's. */
+    const bool may_mean_host =
+        r == -ENOENT && !j->any_file && *f->source == '/' && !has_prefix(f->source, j->root.alloc);
+    if (r == -EXDEV)
+        err_wrap(&err, r, "template source path escapes alloc directory");
+    else if (may_mean_host)
+        err_wrap(&err, r,
+                 "template source path escapes alloc directory, or the task has no such file");
     const char *copy = r < 0 ? arena_strdup(a, err.text) : arena_strndup(a, nonull(b.p), b.n);
     if (!copy)
         return -ENOMEM;

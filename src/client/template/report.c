@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The task events that say what templates wait for, and why their files are not up to date. */
+#include "client/template/missing.h"
 #include "client/template/parts.h"
 
 #define REPORT_WAIT_AFTER NSEC_SEC
@@ -21,6 +22,24 @@ static bool is_gone(const struct need *n)
     return n->waits && template_key_answer(&n->user).p && !n->of->first_news;
 }
 
+static bool blocks_start(const struct need *n)
+{
+    return n->waits || template_key_is_stale(&n->user);
+}
+
+static void add_waiting_event(struct task_templates *tt, const char *explanation)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct strs missing = {0};
+    for (size_t i = 0; a && i < tt->n; i++)
+        list_for_each (it, &tt->items[i].needs) {
+            const struct need *need = list_item(it, struct need, node);
+            if (blocks_start(need) && missing.n < NAMES_MAX)
+                (void)missing_add(a, &missing, template_key_name(&need->user), need->user.secret);
+        }
+    add_event(tt, missing_event(a, &missing, explanation));
+}
+
 /* Appends "nomadVar nomad/jobs/api (permission denied), service web and 2 more", and returns the
  * number of those keys. `*ret_is_unknown` tells whether another key has no response yet, or a
  * template has an error. */
@@ -32,7 +51,7 @@ static size_t list_keys(const struct task_templates *tt, struct buf *b, bool *re
         list_for_each (it, &tt->items[i].needs) {
             const struct need *need = list_item(it, struct need, node);
             const bool is_listed = tt->state == TEMPLATES_AWAITED
-                                       ? need->waits || template_key_is_stale(&need->user)
+                                       ? blocks_start(need)
                                        : *template_key_trouble(&need->user) || is_gone(need);
             *ret_is_unknown |= !template_key_answer(&need->user).p;
             if (!is_listed || n++ >= NAMES_MAX)
@@ -67,7 +86,7 @@ nsec_t templates_report_keys(struct task_templates *tt, nsec_t now)
     if (!is_awaited) {
         task_outage_set(tt->tr, OUTAGE_TEMPLATES, b.p);
     } else if (task_outage_set_quietly(tt->tr, OUTAGE_TEMPLATES, b.p)) {
-        add_event(tt, b.p);
+        add_waiting_event(tt, b.p);
         tt->has_reported_wait = true;
         tt->report_at = now + REPORT_WAIT_AGAIN;
     }

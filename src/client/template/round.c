@@ -107,8 +107,9 @@ static int find_path(const struct round *r, const struct task_env *host, const c
 {
     const char *path = task_env_replace(host, r->a, raw);
     int e = path ? task_path(&r->job.root, r->a, path, ret) : task_env_failure(host);
-    return e == -EXDEV ? err_set(err, e, "template path \"%s\" escapes the alloc directory", path)
-                       : e;
+    return e == -EXDEV
+               ? err_set(err, e, "template destination path escapes alloc directory: \"%s\"", path)
+               : e;
 }
 
 static int fill_file(const struct one_template *o, struct round *r, const struct task_env *host,

@@ -851,9 +851,30 @@ static void repositories_are_cloned(void **state)
     served[0] = 0;
 }
 
+static void a_url_without_a_path_is_saved_as_its_destination(void **state)
+{
+    static const struct {
+        const char *source, *destination;
+        int mode;
+    } rows[] = {
+        {"https://host?a=/", "local/page.html", FETCH_FILE},
+        {"https://host", "local/pages/", FETCH_ANY},
+        {"https://host", "/data/alloc/1/task/local", FETCH_ANY},
+        {"https://host/page", "local/pages", FETCH_ANY},
+    };
+    cleanup_arena struct arena *arena = arena_new(0);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        const struct artifact x = {.source = rows[i].source, .destination = rows[i].destination};
+        struct fetch_spec s;
+        assert_int_equal(fetch_spec_of(arena, &x, &s, NULL), 0);
+        assert_int_equal(s.mode, rows[i].mode);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_url_without_a_path_is_saved_as_its_destination),
         cmocka_unit_test(sources_are_understood),
         cmocka_unit_test(bad_sources_are_refused_with_a_reason),
         cmocka_unit_test(only_strong_digests_of_remote_content_are_kept),

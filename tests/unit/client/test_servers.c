@@ -88,6 +88,7 @@ static int set_up(void **state)
     w = (struct world){.arena = arena_new(0), .due_ms = NEVER};
     w.c.env.node = w.node = model_new(&node_schema, w.arena);
     w.node->name = "first";
+    w.c.heartbeats_without_identity = UINT_MAX; /* These servers are known to sign none. */
     list_init(&w.c.allocs.all);
     client_servers_start(&w.c);
     return 0;
@@ -149,6 +150,17 @@ static void a_change_is_told_at_once_and_holds_up_no_report(void **state)
     change("second");
     assert_true(w.c.registered);
     assert_at_rest_as("second");
+}
+
+static void a_node_without_identity_retries_soon_but_not_for_ever(void **state)
+{
+    w.c.heartbeats_without_identity = 0;
+    for (int i = 0; i < 12; i++) {
+        settle();
+        assert_in_range(w.due_ms, 1, 600);
+        ring();
+    }
+    assert_at_rest_as("first");
 }
 
 static void a_change_during_the_first_registration_is_told(void **state)
@@ -213,6 +225,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_change_is_told_at_once_and_holds_up_no_report),
         TEST(a_change_during_the_first_registration_is_told),
+        TEST(a_node_without_identity_retries_soon_but_not_for_ever),
         TEST(a_change_during_a_later_registration_waits_for_it),
         TEST(a_change_during_a_heartbeat_follows_it_at_once),
         TEST(a_change_that_did_not_arrive_is_told_again),

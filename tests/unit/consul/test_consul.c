@@ -102,6 +102,11 @@ static void what_consul_has_lost_or_changed_is_seen(void **state)
     consul_service_write(&s, &override);
     other = read_json(a, "{" THERE "\"EnableTagOverride\":true,\"Tags\":[\"b\"]}");
     assert_true(consul_service_is_there(read_json(a, override.p), other, all));
+    s.kind = "api-gateway";
+    buf_reset(&override);
+    consul_service_write(&s, &override);
+    assert_non_null(strstr(override.p, "\"Kind\":\"api-gateway\""));
+    assert_false(consul_service_is_there(read_json(a, override.p), other, all));
 }
 
 static void a_check_that_the_client_runs_replaces_the_one_that_consul_ran(void **state)
