@@ -140,7 +140,7 @@ static int run_self(struct cli *c)
     }
     if (api_get_list(c, &acl_policy_schema, "/v1/acl/policy/self", &l))
         return fail_api(c, "fetching WI policies");
-    if (l.n && flag_on(c, "json")) {
+    if (flag_on(c, "json")) {
         say("%s", print_json_list(c, &acl_policy_schema, &l));
         return 0;
     }

@@ -77,6 +77,8 @@ static const char *searched(struct cli *c)
         return "";
     if (namespace_is_missing(c))
         return arena_printf(c->arena, ": there is no namespace \"%s\"", c->ns);
+    if (!isatty(STDERR_FILENO)) /* Scripts compare the whole message. */
+        return "";
     return arena_printf(c->arena, "\nin namespace \"%s\"; -namespace='*' looks in all",
                         isempty(c->ns) ? "default" : c->ns);
 }
@@ -86,7 +88,7 @@ int find_job_stub(struct cli *c, const char *prefix, const struct job_stub **ret
     *ret = NULL;
     int r = match_job(c, prefix, ret);
     return r || *ret ? r
-                     : fail(c, "No job(s) with prefix or id \"%s\" found%s", prefix, searched(c));
+                     : fail(c, "No job(s) with prefix or ID \"%s\" found%s", prefix, searched(c));
 }
 
 int find_job(struct cli *c, const char *prefix, struct job **ret)

@@ -130,8 +130,25 @@ const struct cli_command cmd_server_members = {"server members",
 
 /* ---- server force-leave ---- */
 
+/* The API accepts any name. A token that may not list the members gets no such check. */
+static bool is_unknown_member(struct cli *c, const char *name)
+{
+    struct members_reply *reply;
+    if (api_get(c, &members_reply_schema, "/v1/agent/members", (void **)&reply) || !reply)
+        return false;
+    OBJS_FOR (const struct member, m, reply->members)
+        if (streq(m->name, name))
+            return false;
+    return true;
+}
+
 static int run_force_leave(struct cli *c)
 {
+    if (is_unknown_member(c, c->args[0]))
+        return fail(c,
+                    "Error force-leaving server %s: no server is called \"%s\"; `nomad server "
+                    "members` lists them",
+                    c->args[0], c->args[0]);
     const char *path =
         arena_printf(c->arena, "/v1/agent/force-leave?node=%s%s", url_escape(c, c->args[0]),
                      flag_on(c, "prune") ? "&prune=true" : "");

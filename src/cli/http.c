@@ -17,6 +17,16 @@ static size_t on_header(char *p, size_t size, size_t n, void *ctx)
     struct answer *a = ctx;
     struct str line = str_n(p, size * n);
     static const char name[] = "X-Nomad-Index:", next[] = "X-Nomad-NextToken:";
+    static const char warning[] = "X-Nomad-Warning: ";
+    if (line.n > sizeof(warning) && strncasecmp(line.p, warning, sizeof(warning) - 1) == 0) {
+        size_t end = sizeof(warning) - 1;
+        while (end < line.n && p[end] >= ' ' && p[end] <= '~')
+            end++;
+        fprintf(stderr, "Warning: the agent has %.*s\n", (int)(end - sizeof(warning) + 1),
+                p + sizeof(warning) - 1);
+    }
+    if (!a)
+        return line.n;
     if (line.n > sizeof(name) && strncasecmp(line.p, name, sizeof(name) - 1) == 0)
         a->index = strtoull(p + sizeof(name) - 1, NULL, 10);
     if (line.n > sizeof(next) && strncasecmp(line.p, next, sizeof(next) - 1) == 0) {
@@ -92,7 +102,10 @@ void *api_handle(struct cli *c, const char *path, struct curl_slist **headers)
         curl_easy_setopt(h, CURLOPT_UNIX_SOCKET_PATH, c->address + strlen("unix://"));
     curl_easy_setopt(h, CURLOPT_PROXY, proxy_for(c->address, getenv));
     curl_easy_setopt(h, CURLOPT_NOPROXY, ""); /* has been heeded */
+    curl_easy_setopt(h, CURLOPT_HEADERFUNCTION, on_header);
     set_tls(c, h);
+    if (!isempty(getenv("NOMAD_HTTP_AUTH"))) /* "user:password" for a proxy in front of the agent */
+        curl_easy_setopt(h, CURLOPT_USERPWD, getenv("NOMAD_HTTP_AUTH"));
     c->curl_error[0] = '\0';
     curl_easy_setopt(h, CURLOPT_ERRORBUFFER, c->curl_error);
     if (!isempty(c->token))
@@ -159,7 +172,6 @@ struct answer api_call_bytes(struct cli *c, const char *method, const char *path
     }
     curl_easy_setopt(h, CURLOPT_WRITEFUNCTION, on_body);
     curl_easy_setopt(h, CURLOPT_WRITEDATA, &a.body);
-    curl_easy_setopt(h, CURLOPT_HEADERFUNCTION, on_header);
     curl_easy_setopt(h, CURLOPT_HEADERDATA, &a);
     CURLcode r = curl_easy_perform(h);
     if (r == CURLE_OK) {

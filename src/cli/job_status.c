@@ -287,7 +287,7 @@ static const struct flag_def status_flags[] = {
     WATCH_FLAG,
     {"short", FLAG_BOOL, NULL, "Only the basic information"},
     {"evals", FLAG_BOOL, NULL, "The job's evaluations too"},
-    {"all-allocs", FLAG_BOOL, NULL, "Also those of a purged job of the same name"},
+    {"all-allocs", FLAG_BOOL, NULL, "Also those of a purged job of the same name that still run"},
     {"verbose", FLAG_BOOL, NULL, "Full IDs and exact times"},
     {"json", FLAG_BOOL, NULL, "As JSON"},
     TEMPLATE_FLAG,

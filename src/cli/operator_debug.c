@@ -146,11 +146,19 @@ static int choose_servers(struct capture *k, struct monitors *m, const char *lev
     if (api_value(k->c, "/v1/agent/members", &v))
         return fail_api(k->c, "retrieving server list");
     const struct val *l = val_get(v, str_of("Members"));
+    const char *wanted = flag_text(k->c, "server-id");
+    bool found = strstr(nonull(wanted), "leader") && is_chosen(wanted, "leader");
+    if (found)
+        add_monitor(m, level, "server", "leader");
     for (size_t i = 0; l && l->type == VAL_LIST && i < l->list.n; i++) {
         const struct val *name = val_get(l->list.items[i], str_of("Name"));
-        if (name && name->type == VAL_STR && is_chosen(flag_text(k->c, "server-id"), name->s.p))
+        if (name && name->type == VAL_STR && is_chosen(wanted, name->s.p)) {
             add_monitor(m, level, "server", name->s.p);
+            found = true;
+        }
     }
+    if (!found)
+        flag_warn_ignored(k->c, "server-id", "because it matches no server");
     return 0;
 }
 

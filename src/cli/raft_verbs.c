@@ -17,9 +17,9 @@ static int run_list_peers(struct cli *c)
 {
     struct raft_members_reply *reply;
     struct table t = {{0}};
-    if (api_get(c, &raft_members_reply_schema, "/v1/operator/raft/configuration",
-                (void **)&reply) ||
-        !reply)
+    const char *path = arena_printf(c->arena, "/v1/operator/raft/configuration%s",
+                                    flag_on(c, "stale") ? "?stale" : "");
+    if (api_get(c, &raft_members_reply_schema, path, (void **)&reply) || !reply)
         return fail(c, "Failed to retrieve raft configuration: %s", c->err.text);
     table_head(&t, "Node|ID|Address|State|Voter|RaftProtocol");
     OBJS_FOR (struct raft_member, m, reply->servers)

@@ -23,7 +23,8 @@ int spec_from_json_strict(struct cli *c, const struct schema *s, struct str text
     int r = model_from_json_noting(s, c->arena, text, "", 0, &unknown, &object, &c->err);
     if (r < 0)
         return r;
-    if (unknown.n)
+    /* The API derives that field from a policy's rules. */
+    if (unknown.n > 1 || (unknown.n && !has_prefix(unknown.items[0], "RulesJSON")))
         return err_set(&c->err, -EINVAL, "%s", json_unknown_text(c->arena, &unknown));
     *ret = object;
     return 0;

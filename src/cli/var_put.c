@@ -133,6 +133,8 @@ static int run_put(struct cli *c)
         return fail(c, "Invalid value for \"-in\"; valid values are [hcl, json]");
     if (!format || var_check_index(c, &index, &checks) || read_args(c, &v))
         return 1;
+    if (force)
+        flag_warn_ignored(c, "check-index", "with -force");
     if (checks)
         v->modify_index = index;
     index = v->modify_index;

@@ -24,6 +24,8 @@ static int run_get(struct cli *c)
     web_page(c, "View variable details", "/variables/var/", v->path, v->ns);
     if (isempty(item))
         return var_show(c, format, v);
+    flag_warn_ignored(c, "out", "with -item");
+    flag_warn_ignored(c, "template", "with -item");
     const char *value = smap_get(&v->items, item);
     if (!value)
         return fail(c, "Variable does not contain \"%s\" item", item);

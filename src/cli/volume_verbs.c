@@ -70,6 +70,7 @@ static int send_volume(struct cli *c, const char *verb, const struct volume *v,
     jw_obj(&w, &volume_schema, v);
     jw_key(&w, "PolicyOverride");
     jw_bool(&w, flag_on(c, "policy-override"));
+    flag_warn_ignored(c, "policy-override", "because Sentinel policies are not supported");
     jw_obj_end(&w);
     const char *path = arena_printf(c->arena, "/v1/volume/host/%s", verb);
     int r = api_send(c, "PUT", path, b.p, &volume_create_reply_schema, (void **)ret);

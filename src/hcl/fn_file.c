@@ -281,7 +281,12 @@ static int walk_entry(struct walk *w, const char *dir, const char *prefix, const
     if (S_ISDIR(st.st_mode)) {
         rel.z[m] = '/';
         rel.z[m + 1] = '\0';
-        return depth < DIRS_DEPTH_MAX ? walk_dir(w, full.z, rel.z, depth + 1) : 0;
+        if (depth < DIRS_DEPTH_MAX)
+            return walk_dir(w, full.z, rel.z, depth + 1);
+        return strstr(w->pattern, "**")
+                   ? fn_fail(w->c, 0, "directories are nested deeper than %d levels",
+                             DIRS_DEPTH_MAX)
+                   : 0;
     }
     if ((S_ISLNK(st.st_mode) && (stat(full.z, &st) < 0 || !S_ISREG(st.st_mode))) ||
         !glob(w->pattern, rel.z) || utf8_bad(str_of(rel.z)) < strlen(rel.z))

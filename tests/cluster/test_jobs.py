@@ -291,7 +291,7 @@ def test_stopped_runs_again_and_purged_is_forgotten(agent):
     assert field("Status", "running").search(agent.cli("job", "status", "twice").stdout)
     agent.cli("job", "stop", "-purge", "twice")
     gone = agent.cli("job", "status", "twice", check=False)
-    assert gone.returncode == 1 and 'No job(s) with prefix or id "twice" found' in said(gone)
+    assert gone.returncode == 1 and 'No job(s) with prefix or ID "twice" found' in said(gone)
     wait_until(lambda: main_pid(agent, second) is None, 60, "the task's end")
 
 

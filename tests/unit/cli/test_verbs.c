@@ -78,9 +78,8 @@ static void a_prefix_that_fits_nothing_or_several_is_refused(void **state)
         const char *line, *want;
     } cases[] = {
         {none, "alloc status abcd", "No allocation(s) with prefix or id \"abcd\" found\n"},
-        {none, "job status web", "No job(s) with prefix or id \"web\" found\n"},
-        {none, "job status web", "in namespace \"default\"; -namespace='*' looks in all\n"},
-        {none, "job status -namespace=blue web", "in namespace \"blue\"; "},
+        {none, "job status web", "No job(s) with prefix or ID \"web\" found\n"},
+        {none, "job status -namespace=blue web", "\"web\" found\n"},
         {none, "job status -namespace=green web", "found: there is no namespace \"green\"\n"},
         {none, "node status abcd", "No node(s) with prefix \"abcd\" found\n"},
         {none, "eval status abcd", "No evaluation(s) with prefix or id \"abcd\" found\n"},
@@ -180,7 +179,7 @@ static void each_job_named_is_stopped_in_its_namespace(void **state)
     struct ran r = run_with(list, "job stop -detach -namespace=* api gone web");
     assert_int_equal(r.code, 1);
     assert_string_equal(r.out, ID1 "\n" ID2 "\n");
-    has(r.err, "No job(s) with prefix or id \"gone\" found");
+    has(r.err, "No job(s) with prefix or ID \"gone\" found");
     has(fake_url, "/v1/job/web?purge=false&namespace=b");
 }
 
