@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 acl_lib = static_library(
   'acl',
-  'decide.c', 'rules.c',
+  'decide.c', 'rules.c', 'rules_json.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [hcl, model],

@@ -156,6 +156,7 @@ static int read_policy(struct reading *r, const char *where, const struct shorth
             return wrong(r, where, rule->name, "invalid policy '%s'", v.s.p);
         rule->caps |= known->caps;
     }
+    rule->policy = v.s.p;
     return 0;
 }
 
@@ -177,7 +178,7 @@ static int read_path(struct reading *r, const char *ns, struct str path, struct 
                 return q;
         }
     }
-    rule.caps = with_included(rule.about, rule.caps);
+    rule.written = rule.caps = with_included(rule.about, rule.caps);
     return add(r, &rule);
 }
 
@@ -238,6 +239,7 @@ static int read_one(struct reading *r, const struct named_block *b, const struct
         return wrong(r, b->name, e->key.p, "invalid name, or the name is missing");
     for (size_t i = 0; q == 0 && i < count(e->value); i++)
         q = read_settings(r, b, nth(e->value, i), &rule);
+    rule.written = rule.caps;
     rule.caps = with_included(rule.about, rule.caps);
     return q < 0 ? q : add(r, &rule);
 }
@@ -301,6 +303,10 @@ static int read_area(struct reading *r, const struct area *area, struct val v)
                 return q;
         }
     }
+    _Static_assert(ARRAY_LEN(areas) == ACL_AREAS, "each area has its place");
+    rule.name = area->name;
+    rule.written = rule.caps;
+    r->rules->area_blocks[area - areas] = rule;
     r->rules->area |= rule.caps;
     r->rules->area_denied |= rule.deny ? area->write : 0;
     return 0;
