@@ -184,7 +184,7 @@ static struct client_config client_config_of(struct agent *a)
         .node_pool = c->client.node_pool,
         .http_addr = a->http_addr,
         .intro_token = intro ? intro : c->client.intro_token,
-        .version = NOMAD_COMPATIBLE_CLIENT,
+        .version = NOMAD_COMPATIBLE,
         .release = NOMAD_RELEASE,
         .network_interface = c->client.network_interface,
         .network_speed = c->client.network_speed,

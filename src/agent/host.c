@@ -9,17 +9,23 @@
 #include <sys/utsname.h>
 
 #include "agent/parts.h"
+#include "base/read.h"
 #include "model/json.h"
 
 extern char **environ;
 
 static void write_file(struct json_writer *w, const char *key, const char *path)
 {
-    char text[16384];
+    enum { FILE_MIB_MAX = 8 };
+    cleanup_buf struct buf text = {0};
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd < 0 ? 0 : read(fd, text, sizeof(text));
+    int r = fd < 0 ? 0 : read_all(fd, FILE_MIB_MAX << 20, &text);
+    if (r < 0) {
+        buf_reset(&text);
+        buf_printf(&text, "cannot read %s: %s", path, strerror(-r));
+    }
     jw_key(w, key);
-    jw_strn(w, str_n(text, (size_t)MAX(n, (ssize_t)0)));
+    jw_strn(w, buf_str(&text));
 }
 
 static void write_network(struct json_writer *w)
@@ -88,11 +94,26 @@ static void write_disk(struct json_writer *w, const char *path)
         jw_obj_begin(w);
         jw_key(w, "DiskMB");
         jw_int(w, (int64_t)(v.f_blocks * v.f_frsize >> 20));
+        jw_key(w, "UsedMB");
+        jw_int(w, (int64_t)((v.f_blocks - v.f_bfree) * v.f_frsize >> 20));
         jw_key(w, "UsedPercent");
         jw_num(w, 100.0 * (double)(v.f_blocks - v.f_bfree) / (double)v.f_blocks);
         jw_obj_end(w);
     }
     jw_obj_end(w);
+}
+
+static bool targets_this_agent(struct agent *a, struct rpc_call *call)
+{
+    const struct monitor_args *args = call->args;
+    if (!uuid_is_zero(&args->node_id))
+        return a->client && uuid_eq(&client_node(a->client)->id, &args->node_id);
+    if (isempty(args->server_id) || !a->server)
+        return isempty(args->server_id);
+    return streq(args->server_id, "leader")
+               ? server_is_leader(a->server)
+               : streq(args->server_id,
+                       arena_printf(call->arena, "%s.%s", a->config->name, a->config->region));
 }
 
 void agent_handle_host(void *impl, struct rpc_call *call)
@@ -106,6 +127,12 @@ void agent_handle_host(void *impl, struct rpc_call *call)
         rpc_fail(call, 403,
                  "Permission denied: enable_debug is not set in this agent's "
                  "configuration");
+        return;
+    }
+    if (!targets_this_agent(a, call)) {
+        rpc_fail(
+            call, 501,
+            "not supported: node_id or server_id of another agent; send the request to that agent");
         return;
     }
     uname(&u);

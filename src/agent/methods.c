@@ -6,18 +6,32 @@
 #include "agent/parse.h"
 #include "agent/monitor.h"
 #include "agent/parts.h"
+#include "base/log.h"
 #include "model/json.h"
 
+/* A map that grows. If memory runs out, built() returns a value that also spoils each map that it
+ * is put into, so a response is never sent with a part missing. */
 struct obj_builder {
     struct arena *arena;
     struct val_entry *items;
     size_t n, cap;
+    bool failed;
 };
+static const struct val incomplete = {.type = VAL_TYPE_MAX};
 
 static void put(struct obj_builder *b, const char *key, struct val v)
 {
-    if (b->items && b->n < b->cap)
-        b->items[b->n++] = (struct val_entry){str_of(key), v};
+    if (b->n == b->cap) {
+        struct val_entry *items = arena_array(b->arena, struct val_entry, b->cap * 2 + 8);
+        if (!items) {
+            b->failed = true;
+            return;
+        }
+        b->items = b->n ? memcpy(items, b->items, b->n * sizeof(*items)) : items;
+        b->cap = b->cap * 2 + 8;
+    }
+    b->failed |= v.type == incomplete.type;
+    b->items[b->n++] = (struct val_entry){str_of(key), v};
 }
 
 static void put_text(struct obj_builder *b, const char *key, const char *text)
@@ -25,23 +39,34 @@ static void put_text(struct obj_builder *b, const char *key, const char *text)
     put(b, key, val_str(str_of(nonull(text))));
 }
 
-static struct obj_builder builder(struct arena *a, size_t cap)
+static struct obj_builder builder(struct arena *a)
 {
-    return (struct obj_builder){a, arena_array(a, struct val_entry, cap), 0, cap};
+    return (struct obj_builder){.arena = a};
 }
 
 static struct val built(struct obj_builder *b)
 {
-    return val_map_of(b->items, b->n);
+    return b->failed ? incomplete : val_map_of(b->items, b->n);
+}
+
+static void finish_with(struct rpc_call *call, struct obj_builder *b)
+{
+    struct stats_reply *reply = b->failed ? NULL : rpc_reply(call);
+    if (!reply) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    reply->stats = built(b);
+    rpc_finish(call);
 }
 
 /* The settings, and what Nomad shows beside them. */
 static struct val config_of(struct agent *a, struct arena *m)
 {
-    struct obj_builder b = builder(m, 32), version = builder(m, 5);
+    struct obj_builder b = builder(m), version = builder(m);
     struct val v;
     if (agent_config_value(m, a->now, &v) < 0)
-        return val_null();
+        return incomplete;
     for (size_t i = 0; i < v.map.n; i++)
         put(&b, v.map.entries[i].key.p, v.map.entries[i].value);
     put_text(&version, "Version", NOMAD_COMPATIBLE);
@@ -56,7 +81,7 @@ static struct val config_of(struct agent *a, struct arena *m)
 
 static struct val member_of(struct agent *a, struct arena *m)
 {
-    struct obj_builder b = builder(m, 8), tags = builder(m, 8);
+    struct obj_builder b = builder(m), tags = builder(m);
     put_text(&tags, "role", "nomad");
     put_text(&tags, "region", a->config->region);
     put_text(&tags, "dc", a->config->datacenter);
@@ -93,7 +118,7 @@ static const char *duration_text(struct arena *m, nsec_t d)
 
 static void put_client_stats(struct agent *a, struct arena *m, struct obj_builder *stats)
 {
-    struct obj_builder b = builder(m, 8);
+    struct obj_builder b = builder(m);
     struct strs servers = {0};
     nsec_t last;
     if (!a->client || servers_of(a, m, &servers) < 0)
@@ -109,7 +134,7 @@ static void put_client_stats(struct agent *a, struct arena *m, struct obj_builde
 
 static struct val stats_of(struct agent *a, struct arena *m)
 {
-    struct obj_builder stats = builder(m, 8), runtime = builder(m, 8);
+    struct obj_builder stats = builder(m), runtime = builder(m);
     struct val server = {0};
     if (a->server && server_info(a->server, m, &server) == 0)
         for (size_t i = 0; i < server.map.n; i++)
@@ -127,22 +152,16 @@ static struct val stats_of(struct agent *a, struct arena *m)
 static void handle_self(void *impl, struct rpc_call *call)
 {
     struct agent *a = impl;
-    struct stats_reply *reply = rpc_reply(call);
-    struct obj_builder b = builder(call->arena, 4);
-    if (!reply || !b.items) {
-        rpc_fail(call, 503, "out of memory");
-        return;
-    }
+    struct obj_builder b = builder(call->arena);
     put(&b, "config", config_of(a, call->arena));
     put(&b, "member", member_of(a, call->arena));
     put(&b, "stats", stats_of(a, call->arena));
-    reply->stats = built(&b);
-    rpc_finish(call);
+    finish_with(call, &b);
 }
 
 static struct val health_of(struct arena *m, bool ok, const char *message)
 {
-    struct obj_builder b = builder(m, 2);
+    struct obj_builder b = builder(m);
     put(&b, "ok", val_bool(ok));
     put_text(&b, "message", message);
     return built(&b);
@@ -153,15 +172,10 @@ static void handle_health(void *impl, struct rpc_call *call)
 {
     struct agent *a = impl;
     const struct agent_args *args = call->args;
-    struct stats_reply *reply = rpc_reply(call);
-    struct obj_builder b = builder(call->arena, 2);
+    struct obj_builder b = builder(call->arena);
     bool client = !streq(args->type, "server"), server = !streq(args->type, "client");
     bool leader = a->server && server_knows_leader(a->server), named = !isempty(args->type),
          ok = true;
-    if (!reply || !b.items) {
-        rpc_fail(call, 503, "out of memory");
-        return;
-    }
     if (client && (a->client || named)) {
         put(&b, "client",
             health_of(call->arena, a->client, a->client ? "ok" : "client not enabled"));
@@ -175,13 +189,12 @@ static void handle_health(void *impl, struct rpc_call *call)
                                   : "server not enabled"));
         ok = ok && leader;
     }
-    reply->stats = built(&b);
-    if (ok) {
-        rpc_finish(call);
+    if (ok || b.failed) {
+        finish_with(call, &b);
         return;
     }
     cleanup_buf struct buf text = {0};
-    val_to_json(reply->stats, &text, 0);
+    val_to_json(built(&b), &text, 0);
     rpc_fail(call, 500, "%s", nonull(text.p));
 }
 
@@ -216,6 +229,8 @@ static void handle_set_servers(void *impl, struct rpc_call *call)
             return;
         }
     /* One whose server is in the same process asks nobody else. */
+    if (a->client && a->server)
+        log_warn("agent", "the new list of servers has no effect: this client uses its own server");
     if (!a->client)
         rpc_fail(call, 501, "client not enabled");
     else if (!rpc_reply(call) ||
@@ -229,7 +244,7 @@ static void handle_set_servers(void *impl, struct rpc_call *call)
 
 static struct val list_of(struct val *items, size_t n)
 {
-    return items ? (struct val){.type = VAL_LIST, .list = {items, n}} : val_null();
+    return items ? (struct val){.type = VAL_LIST, .list = {items, n}} : incomplete;
 }
 
 static struct val kinds_of_work(struct arena *m)
@@ -243,7 +258,7 @@ static struct val kinds_of_work(struct arena *m)
 
 static struct val scheduler_of(struct agent *a, struct arena *m)
 {
-    struct obj_builder b = builder(m, 5);
+    struct obj_builder b = builder(m);
     struct val *one = arena_array(m, struct val, 1);
     cleanup_buf struct buf started = {0};
     bool leads = server_is_leader(a->server);
@@ -255,19 +270,14 @@ static struct val scheduler_of(struct agent *a, struct arena *m)
     put_text(&b, "workload_status", leads ? "Running" : "Paused");
     if (one)
         *one = built(&b);
-    return list_of(one, 1);
+    return b.failed ? incomplete : list_of(one, 1);
 }
 
 static void answer_schedulers(struct agent *a, struct rpc_call *call, bool config)
 {
-    struct stats_reply *reply = rpc_reply(call);
-    struct obj_builder b = builder(call->arena, 3);
+    struct obj_builder b = builder(call->arena);
     if (!a->server) {
         rpc_fail(call, 400, "Server only endpoint");
-        return;
-    }
-    if (!reply || !b.items) {
-        rpc_fail(call, 503, "out of memory");
         return;
     }
     put_text(&b, "server_id",
@@ -278,8 +288,7 @@ static void answer_schedulers(struct agent *a, struct rpc_call *call, bool confi
     } else {
         put(&b, "schedulers", scheduler_of(a, call->arena));
     }
-    reply->stats = built(&b);
-    rpc_finish(call);
+    finish_with(call, &b);
 }
 
 static void handle_schedulers(void *impl, struct rpc_call *call)
@@ -299,7 +308,7 @@ static const struct rpc_method methods[] = {
      ON(CLUSTER)},
     {"Agent.Reload", &empty_args_schema, &index_reply_schema, RPC_AGENT, CAP_AGENT_WRITE,
      handle_reload, ON(CLUSTER)},
-    {"Agent.Host", &empty_args_schema, &stats_reply_schema, RPC_AGENT, CAP_AGENT_READ,
+    {"Agent.Host", &monitor_args_schema, &stats_reply_schema, RPC_AGENT, CAP_AGENT_READ,
      agent_handle_host, ON(CLUSTER)},
     {"Agent.Metrics", &agent_args_schema, &stats_reply_schema, RPC_ANY_THREAD | RPC_AGENT, CAP_NONE,
      agent_handle_metrics, ON(CLUSTER)},

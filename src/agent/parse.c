@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "jobspec/jobspec.h"
+#include "model/json.h"
 #include "model/table.h"
 #include "rpc/messages_table.h"
 
@@ -26,24 +27,37 @@ static void handle_parse(void *impl unused_arg, struct rpc_call *call)
     struct hcl_options opts = {.var_files = &file,
                                .n_var_files = !isempty(args->variables),
                                .cancel = {rpc_is_abandoned, call}};
-    struct job_reply *reply = rpc_reply(call);
+    struct text_reply *reply = rpc_reply(call);
+    cleanup_buf struct buf json = {.max = MODEL_JSON_BYTES};
+    struct objs given = {0};
     struct err err = {{0}};
     struct job *job = NULL;
     if (isempty(args->hcl)) {
         rpc_fail(call, 400, "Job spec is empty");
         return;
     }
-    int r = jobspec_parse_hcl(call->arena, "job.nomad", str_of(args->hcl), &opts, &job, &err);
+    int r = jobspec_parse_hcl_noting(call->arena, "job.nomad", str_of(args->hcl), &opts, &given,
+                                     &job, &err);
     if (r == 0 && args->canonicalize)
         r = job_canonicalize(call->arena, job);
     if (r < 0 || !reply) {
         rpc_fail(call, r == -EINVAL ? 400 : 503, "%s", err.text[0] ? err.text : "out of memory");
         return;
     }
-    reply->job = job;
-    rpc_finish(call);
+    if (args->canonicalize)
+        model_json(&job_schema, job, &json, JSONF_AGENT);
+    else
+        job_json_as_given(job, &given, &json);
+    reply->text = json.failed ? NULL : arena_str(call->arena, buf_str(&json));
+    if (reply->text)
+        rpc_finish(call);
+    else if (json.is_full)
+        rpc_fail(call, 400, "the answer is too large (the limit is %zu MiB)",
+                 MODEL_JSON_BYTES >> 20);
+    else
+        rpc_fail(call, 503, "out of memory");
 }
 
 const struct rpc_method agent_parse_method = {
-    "Agent.ParseJob", &job_parse_args_schema, &job_reply_schema, RPC_ANY_THREAD | RPC_AGENT,
+    "Agent.ParseJob", &job_parse_args_schema, &text_reply_schema, RPC_ANY_THREAD | RPC_AGENT,
     CAP_PARSE_JOB,    handle_parse,           ON(NAMESPACE)};

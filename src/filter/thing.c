@@ -192,8 +192,10 @@ static int no_field(const struct schema *s, const char *name, struct err *err)
         if (!(s->fields[i].flags & (FF_LOCAL | FF_SECRET)))
             names[n++] = s->fields[i].name;
     const char *near = nearest_name(str_of(name), names, n);
-    return err_set(err, -EINVAL, "%s has no field \"%s\"%s%s%s", s->name, name,
-                   near ? "; did you mean \"" : "", nonull(near), near ? "\"?" : "");
+    return err_set(err, -EINVAL,
+                   "couldn't find key: struct field with name \"%s\": %s has no field \"%s\"%s%s%s",
+                   name, s->name, name, near ? "; did you mean \"" : "", nonull(near),
+                   near ? "\"?" : "");
 }
 
 static int object_part(const struct thing *t, const char *name, struct thing *ret, struct err *err)

@@ -22,6 +22,7 @@ struct gossip_member {
     enum member_status status;
     struct smap tags;
     uint8_t versions[GOSSIP_VERSIONS];
+    bool is_pruned; /* It was told to leave with `prune` before the pool saw it die. */
 };
 
 struct pool_timing {

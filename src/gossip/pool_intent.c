@@ -97,6 +97,7 @@ bool pool_leave_intent(struct pool *p, nsec_t now, const struct serf_intent *i)
         m->since = now;
     }
     m->news = true;
+    m->m.is_pruned = i->prune;
     if (i->prune && m->state >= SWIM_DEAD && m != p->self)
         pool_forget(p, m);
     return true;

@@ -13,7 +13,7 @@ static int read_config(struct http_request *req, const struct schema *s, const c
     const char *cas = uri_param(&req->uri, "cas");
     if (req->body.n == 0)
         return http_error(resp, 400, "Request body is empty");
-    if (model_from_json(s, req->arena, req->body, "", 0, ret, &err) < 0)
+    if (model_from_json_noting(s, req->arena, req->body, "", 0, &req->unknown, ret, &err) < 0)
         return http_error(resp, 400, "Error parsing %s config: %s", what, err.text);
     *ret_has_cas = cas != NULL;
     if (cas && parse_u64(str_of(cas), ret_cas) < 0)
@@ -69,7 +69,7 @@ static int read_addresses(struct http_request *req, struct join_args *a, const c
         if (streq(req->uri.params[i].key, "address") &&
             strs_add(req->arena, &a->addresses, req->uri.params[i].value) < 0)
             return http_error(resp, 503, "out of memory");
-    return a->addresses.n ? 0 : http_error(resp, 400, "%s", missing);
+    return uri_has(&req->uri, "address") ? 0 : http_error(resp, 400, "%s", missing);
 }
 
 static int prepare_join(struct http_request *req, void *args, struct http_response *resp)
@@ -80,6 +80,16 @@ static int prepare_join(struct http_request *req, void *args, struct http_respon
 static int prepare_servers(struct http_request *req, void *args, struct http_response *resp)
 {
     return read_addresses(req, args, "missing server address", resp);
+}
+
+/* ?type=client&type=server demands both. */
+static int prepare_health(struct http_request *req, void *args, struct http_response *resp)
+{
+    struct agent_args *a = args;
+    for (size_t i = 0; i < req->uri.n_params; i++)
+        if (streq(req->uri.params[i].key, "type") && !streq(req->uri.params[i].value, a->type))
+            a->type = "all";
+    return 0;
 }
 
 static int prepare_monitor(struct http_request *req, void *args, struct http_response *resp)
@@ -102,8 +112,10 @@ static int prepare_monitor_export(struct http_request *req, void *args, struct h
 
 const struct http_route http_agent_routes[] = {
     {HTTP_GET, "/v1/agent/self", "Agent.Self", .show = "HostStats"},
-    {HTTP_GET, "/v1/agent/health", "Agent.Health", .params = "type=Type", .show = "HostStats"},
-    {HTTP_GET, "/v1/agent/host", "Agent.Host", .show = "HostStats"},
+    {HTTP_GET, "/v1/agent/health", "Agent.Health", .params = "type=Type", .show = "HostStats",
+     .prepare = prepare_health},
+    {HTTP_GET, "/v1/agent/host", "Agent.Host", .params = "node_id=NodeID server_id=ServerID",
+     .show = "HostStats"},
     {HTTP_GET, "/v1/agent/schedulers", "Agent.Schedulers", .show = "HostStats"},
     {HTTP_GET, "/v1/agent/schedulers/config", "Agent.SchedulersConfig", .show = "HostStats"},
     {HTTP_WRITE, "/v1/agent/reload", "Agent.Reload", .flags = ROUTE_NO_ANSWER},

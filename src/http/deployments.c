@@ -18,6 +18,7 @@ const struct http_route http_deployment_routes[] = {
      .flags = ROUTE_BODY | ROUTE_OPTIONAL},
     {HTTP_WRITE, "/v1/deployment/allocation-health/*", "Deployment.SetAllocHealth",
      .id = "DeploymentID", .flags = ROUTE_BODY},
+    {HTTP_GET, "/v1/plugins", "CSIPlugin.List", .when = "type=csi", .show = "Plugins"},
     {HTTP_GET, "/v1/plugins", "CSIPlugin.List", .show = "Plugins"},
     {0},
 };

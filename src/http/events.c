@@ -33,10 +33,16 @@ static int prepare_stream(struct http_request *req, void *args, struct http_resp
     for (size_t i = 0; r == 0 && i < req->uri.n_params; i++) {
         if (n == TOPICS_MAX)
             return http_error(resp, 400, "Invalid topic query: there are not so many topics");
-        if (streq(req->uri.params[i].key, "topic"))
-            r = add_topic(req->arena, topics, &n, most, req->uri.params[i].value);
+        const char *topic = req->uri.params[i].value;
+        if (!streq(req->uri.params[i].key, "topic"))
+            continue;
+        if (strchr(topic, ':') != strrchr(topic, ':'))
+            return http_error(resp, 400,
+                              "Invalid topic query: Invalid key value pair for topic, topic: %s",
+                              topic);
+        r = add_topic(req->arena, topics, &n, most, topic);
     }
-    if (r < 0 || (!n && add_topic(req->arena, topics, &n, most, "*") < 0))
+    if (r < 0 || (!uri_has(&req->uri, "topic") && add_topic(req->arena, topics, &n, most, "*") < 0))
         return http_error(resp, 503, "out of memory");
     a->topics = val_map_of(topics, n);
     a->index = MIN(a->c.min_query_index, (uint64_t)INT64_MAX); /* signed for Nomad */
@@ -45,6 +51,7 @@ static int prepare_stream(struct http_request *req, void *args, struct http_resp
 }
 
 const struct http_route http_event_routes[] = {
-    {HTTP_GET, "/v1/event/stream", "Event.Stream", .prepare = prepare_stream},
+    {HTTP_GET, "/v1/event/stream", "Event.Stream", .flags = ROUTE_ENDLESS,
+     .prepare = prepare_stream},
     {0},
 };

@@ -183,6 +183,8 @@ static nsec_t deadline_of(const struct http_exchange *x)
 
 void exchange_add_headers(struct http_exchange *x, struct MHD_Response *m)
 {
+    if (x->req.warning)
+        MHD_add_response_header(m, "X-Nomad-Warning", x->req.warning);
     pthread_mutex_lock(&x->server->lock);
     for (size_t i = 0; i < x->server->headers.n; i++)
         MHD_add_response_header(m, x->server->headers.items[i].key,

@@ -27,7 +27,8 @@ static int place_job(struct http_request *req, struct rpc_common *c, struct job 
     if (!j)
         return http_error(resp, 400, "Job must be specified");
     struct err err;
-    if (job_check_limits(j, &err) < 0)
+    if (job_check_limits(j, &err) < 0 ||
+        jobspec_refuse_fields(&job_schema, &req->unknown, &err) < 0)
         return http_error(resp, 400, "%s", err.text);
     if (!has_priority(req))
         j->priority = 0;
@@ -199,6 +200,14 @@ static int prepare_statuses(struct http_request *req, void *args, struct http_re
     return req->body.n && !a->jobs.n ? http_error(resp, 400, "no jobs in request") : 0;
 }
 
+/* The reply is JSON already. */
+static void print_parsed(struct json_writer *w, const void *reply)
+{
+    struct buf scratch = {0}, *out = jw_compact_begin(w, &scratch);
+    buf_addz(out, ((const struct text_reply *)reply)->text);
+    jw_compact_end(w, out);
+}
+
 const struct http_route http_job_routes[] = {
     {HTTP_GET, "/v1/jobs", "Job.List", .params = "meta=Fields.Meta", .show = "Jobs",
      .flags = ROUTE_SHARED},
@@ -206,7 +215,7 @@ const struct http_route http_job_routes[] = {
      .params = "include_children=IncludeChildren", .show = "Jobs",
      .flags = ROUTE_SHARED | ROUTE_BODY | ROUTE_OPTIONAL, .prepare = prepare_statuses},
     {HTTP_WRITE, "/v1/jobs", "Job.Register", .flags = ROUTE_BODY, .prepare = prepare_register},
-    {HTTP_WRITE, "/v1/jobs/parse", "Agent.ParseJob", .flags = ROUTE_BODY, .show = "Job"},
+    {HTTP_WRITE, "/v1/jobs/parse", "Agent.ParseJob", .flags = ROUTE_BODY, .print = print_parsed},
     {HTTP_WRITE, "/v1/validate/job", "Job.Validate", .flags = ROUTE_BODY,
      .prepare = prepare_validate},
     {HTTP_GET, "/v1/job/*", "Job.GetJob", .id = "JobID", .show = "Job", .missing = "job not found",
@@ -255,6 +264,6 @@ const struct http_route http_job_routes[] = {
     {HTTP_GET, "/v1/scaling/policies", "Scaling.ListPolicies", .params = "job=Job type=Type",
      .show = "Policies"},
     {HTTP_GET, "/v1/scaling/policy/*", "Scaling.GetPolicy", .id = "ID", .show = "Policy",
-     .missing = "policy not found"},
+     .missing = "policy not found", .flags = ROUTE_ANY_ID},
     {0},
 };

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <errno.h>
 
+#include "acl/rules.h"
 #include "http/endpoints.h"
 #include "jobspec/jobspec.h"
 #include "rpc/messages.h"
@@ -43,12 +44,20 @@ static int prepare_delete(struct http_request *req, void *args, struct http_resp
                                                         : 0;
 }
 
+static void add_parsed_rules(struct json_writer *w, const void *policy)
+{
+    jw_key(w, "RulesJSON");
+    acl_write_rules_json(w, ((const struct acl_policy *)policy)->rules);
+}
+
 #define UPSERT(PATTERN, METHOD, PREPARE)                                                           \
     {                                                                                              \
         HTTP_WRITE, PATTERN, METHOD, .flags = ROUTE_NO_ANSWER, .prepare = (PREPARE)                \
     }
 
 const struct http_route http_named_routes[] = {
+    {HTTP_GET, "/v1/acl/policy/*", "ACL.GetPolicy", .id = "Name", .show = "Policy",
+     .missing = "ACL policy not found", .more = add_parsed_rules},
 #define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, Names, read,     \
              write, erase, many, one, none)                                                         \
     {HTTP_GET, "/v1/" many, Service "." List, .show = Many}, {HTTP_GET,           "/v1/" one "/*",  \

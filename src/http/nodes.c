@@ -31,7 +31,7 @@ const struct http_route http_node_routes[] = {
     {HTTP_GET, "/v1/node/*", "Node.GetNode", .id = "NodeID", .show = "Node",
      .missing = "node not found", .more = http_legacy_node},
     {HTTP_GET, "/v1/node/*/allocations", "Node.GetAllocs", .id = "NodeID", .show = "Allocs",
-     .more = http_legacy_alloc, .flags = ROUTE_SHARED},
+     .more = http_legacy_alloc, .flags = ROUTE_SHARED | ROUTE_ANY_ID},
     {HTTP_WRITE, "/v1/node/*/purge", "Node.Deregister", .id = "NodeID"},
     {HTTP_WRITE, "/v1/node/*/evaluate", "Node.Evaluate", .id = "NodeID"},
     {HTTP_WRITE, "/v1/node/*/eligibility", "Node.UpdateEligibility", .id = "NodeID",

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "http/ignored.h"
 #include "jobspec/jobspec.h"
 
 int http_error(struct http_response *resp, int status, const char *fmt, ...)
@@ -41,7 +42,7 @@ static bool is_when(const struct uri *u, const char *when)
     for (size_t i = 0; value && i < u->n_params; i++)
         if (str_eqz(str_n(when, (size_t)(value - when)), u->params[i].key) &&
             streq(u->params[i].value, value + 1))
-            return true;
+            return uri_has(u, u->params[i].key); /* This marks it as read. */
     return !value && uri_has(u, when);
 }
 
@@ -189,6 +190,18 @@ static int set_blocking(struct http_request *req, struct rpc_common *c, struct h
     return 0;
 }
 
+int http_switch(const struct http_request *req, const char *name, struct http_response *resp,
+                bool *ret)
+{
+    const char *text = uri_param(&req->uri, name);
+    if (isempty(text))
+        *ret = text != NULL;
+    else if (parse_bool(str_of(text), ret) < 0)
+        return http_error(resp, 400, "Expect `true` or `false` for `%s` query string parameter",
+                          name);
+    return 0;
+}
+
 static int set_page(struct http_request *req, struct rpc_common *c, struct http_response *resp)
 {
     const char *per_page = uri_param(&req->uri, "per_page");
@@ -197,8 +210,10 @@ static int set_page(struct http_request *req, struct rpc_common *c, struct http_
         return http_error(resp, 400, "Expect a number for `per_page` query string parameter");
     c->next_token = uri_param(&req->uri, "next_token");
     c->filter = uri_param(&req->uri, "filter");
-    c->reverse = streq(uri_param(&req->uri, "reverse"), "true");
-    return 0;
+    c->reverse = false;
+    return isempty(uri_param(&req->uri, "reverse"))
+               ? 0
+               : http_switch(req, "reverse", resp, &c->reverse);
 }
 
 void http_place_call(const struct http_request *req, struct rpc_common *c)
@@ -223,8 +238,9 @@ static int set_common(struct http_request *req, struct rpc_call *call, struct ht
     http_place_call(req, c);
     if (!isempty(prefix))
         c->prefix = prefix;
-    c->allow_stale = uri_has(&req->uri, "stale");
-    c->consistent = uri_has(&req->uri, "consistent");
+    if (http_switch(req, "stale", resp, &c->allow_stale) < 0 ||
+        http_switch(req, "consistent", resp, &c->consistent) < 0)
+        return -EINVAL;
     c->min_query_index = 0;
     c->max_query_time = 0;
     if (call->method->flags & RPC_WRITE)
@@ -246,13 +262,27 @@ static int read_body(const struct http_route *route, struct http_request *req,
     return 0;
 }
 
+static int set_id(const struct http_route *route, struct http_request *req, struct rpc_call *call,
+                  struct http_response *resp)
+{
+    const struct field *f = schema_field(call->method->args, str_of(route->id));
+    struct uuid id;
+    const bool is_uuid = uuid_parse(str_of(req->id), &id) == 0;
+    if (route->flags & ROUTE_ANY_ID && !is_uuid)
+        return 0;
+    if (f && f->type == FT_UUID && is_uuid && !field_is_empty(f, call->args) &&
+        !uuid_eq(field_ptr(f, call->args), &id))
+        return http_error(resp, 400, "%s in the body does not match the path", route->id);
+    return set_arg(req, call, str_of(route->id), "id", req->id, resp);
+}
+
 static int fill(const struct http_route *route, struct http_request *req, struct rpc_call *call,
                 struct http_response *resp)
 {
     if (read_body(route, req, call, resp) < 0 || set_common(req, call, resp) < 0 ||
         set_params(route, req, call, resp) < 0)
         return -EINVAL;
-    if (route->id && set_arg(req, call, str_of(route->id), "id", req->id, resp) < 0)
+    if (route->id && set_id(route, req, call, resp) < 0)
         return -EINVAL;
     return route->prepare ? route->prepare(req, call->args, resp) : 0;
 }
@@ -267,6 +297,7 @@ struct rpc_call *http_prepare(const struct http_route *route, struct http_reques
     }
     if (fill(route, req, call, resp) < 0)
         return rpc_call_free(call);
+    req->warning = http_ignored_input(req, call->method);
     rpc_normalize(call, false);
     req->secrets = call->method->flags & RPC_SECRETS;
     return call;

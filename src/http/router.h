@@ -20,6 +20,7 @@ struct http_request {
     const char *token;   /* X-Nomad-Token */
     const char *id;      /* what the pattern's `*` stood for */
     struct strs unknown; /* fields of the body that nobody knows */
+    const char *warning; /* The header X-Nomad-Warning names what has no effect; or NULL. */
     bool secrets;        /* The method's answer shows its FF_SECRET fields. */
     struct arena *arena;
     const struct http_api *api;
@@ -48,6 +49,8 @@ enum http_route_flags {
     ROUTE_UPLOAD = 1 << 7,    /* The body may be as large as a snapshot. */
     ROUTE_DIGEST = 1 << 8,    /* a stream with its checksum in the header Digest */
     ROUTE_SHARED = 1 << 9,    /* JSON that follows from address, rights and state alone */
+    ROUTE_ENDLESS = 1 << 10,  /* The stream is complete wherever it ends, so a stop is no error. */
+    ROUTE_ANY_ID = 1 << 11,   /* An ID that is no UUID is not refused; nothing has it. */
 };
 
 struct http_route {
@@ -86,6 +89,9 @@ int http_error(struct http_response *resp, int status, const char *fmt, ...) pri
 /* The most specific row for path and method, of equal ones the first; NULL with 404 or 405 in resp.
  * Fills req->id. */
 const struct http_route *http_route(struct http_request *req, struct http_response *resp);
+/* Reads a parameter that is true if it has no value. Returns -EINVAL after http_error(). */
+int http_switch(const struct http_request *req, const char *name, struct http_response *resp,
+                bool *ret);
 /* Sets the region, the namespace and the token of a call from the query and the headers. */
 void http_place_call(const struct http_request *req, struct rpc_common *c);
 /* The call with its arguments filled; NULL with an error in resp (400, 501). */

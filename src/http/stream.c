@@ -99,6 +99,8 @@ static ssize_t read_cb(void *cls, uint64_t pos, char *to, size_t max)
     pthread_mutex_lock(&x->server->lock);
     if (x->data.n)
         r = take_bytes(x, to, max, &low);
+    else if (x->server->stopping && x->route->flags & ROUTE_ENDLESS)
+        r = MHD_CONTENT_READER_END_OF_STREAM;
     else if (x->ended)
         r = x->broken || x->gone ? MHD_CONTENT_READER_END_WITH_ERROR
                                  : MHD_CONTENT_READER_END_OF_STREAM;

@@ -44,6 +44,8 @@ static int add_param(struct arena *a, struct str s, struct uri *u)
         r = unescape(a, value, true, &p->value);
     if (r == 0)
         u->n_params++;
+    else if (key.n)
+        u->malformed = key;
     return r == -ENOMEM ? r : 0;
 }
 
@@ -80,8 +82,11 @@ int uri_parse(struct arena *a, struct str raw, struct uri *ret)
 
 const char *uri_param(const struct uri *u, const char *key)
 {
+    const char *first = NULL;
     for (size_t i = 0; i < u->n_params; i++)
-        if (streq(u->params[i].key, key))
-            return u->params[i].value;
-    return NULL;
+        if (streq(u->params[i].key, key)) {
+            u->params[i].was_read = true;
+            first = first ?: u->params[i].value;
+        }
+    return first;
 }

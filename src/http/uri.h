@@ -5,11 +5,13 @@
 
 struct uri_param {
     const char *key, *value;
+    bool was_read; /* uri_param() was called with its key. */
 };
 struct uri {
     const char *path; /* %XX decoded, cut at '?' */
     struct uri_param *params;
     size_t n_params;
+    struct str malformed; /* This is the name of a parameter that was left out, if there is one. */
 };
 
 /* -EINVAL: bad %XX in the path, a NUL byte, or no leading '/'. Bad parameters are left out.

@@ -96,8 +96,7 @@ static int status_of_applied(const void *reply)
 
 static int prepare_rotate(struct http_request *req, void *args, struct http_response *resp)
 {
-    ((struct key_rotate_args *)args)->full = uri_has(&req->uri, "full");
-    return 0;
+    return http_switch(req, "full", resp, &((struct key_rotate_args *)args)->full);
 }
 
 const struct http_route http_variable_routes[] = {

@@ -5,11 +5,12 @@
 const struct http_route http_volume_routes[] = {
     {HTTP_GET, "/v1/volumes", "HostVolume.List", .when = "type=host",
      .params = "node_id=NodeID node_pool=NodePool", .show = "Volumes"},
+    {HTTP_GET, "/v1/volumes", "CSIVolume.List", .when = "type=csi", .show = "Volumes"},
     {HTTP_GET, "/v1/volumes", "CSIVolume.List", .show = "Volumes"},
     {HTTP_WRITE, "/v1/volume/host/create", "HostVolume.Create", .flags = ROUTE_BODY},
     {HTTP_WRITE, "/v1/volume/host/register", "HostVolume.Register", .flags = ROUTE_BODY},
     {HTTP_GET, "/v1/volume/host/*", "HostVolume.Get", .id = "ID", .show = "Volume",
-     .missing = "volume not found"},
+     .missing = "volume not found", .flags = ROUTE_ANY_ID},
     {HTTP_DELETE, "/v1/volume/host/*", "HostVolume.Delete", .id = "VolumeID",
      .params = "force=Force"},
     {HTTP_GET, "/v1/volume/host/*/usage", "HostVolume.Usage", .id = "ID"},

@@ -174,6 +174,29 @@ static int canonical_group(struct arena *a, struct task_group *g, const struct j
     return 0;
 }
 
+/* A job that was read from the API has Stagger and MaxParallel in its Update, and zeros in the
+ * other fields. If it has no update block, all are zero. */
+static bool is_update_summary(const struct update_strategy *u)
+{
+    return u->healthy_deadline == 0 &&
+           (u->max_parallel == 0 || (u->min_healthy_time == 0 && u->progress_deadline == 0 &&
+                                     u->canary == 0 && u->auto_revert == 0));
+}
+
+int job_expand_update(struct arena *a, struct job *j)
+{
+    if (!j->update || !is_update_summary(j->update))
+        return 0;
+    const struct update_strategy *summary = take_ptr(j->update);
+    if (summary->max_parallel == 0 && summary->stagger <= 0)
+        return 0;
+    if (!(j->update = model_new(&update_strategy_schema, a)))
+        return -ENOMEM;
+    j->update->stagger = summary->stagger;
+    j->update->max_parallel = summary->max_parallel;
+    return 0;
+}
+
 int job_canonicalize(struct arena *a, struct job *j)
 {
     FILL_TEXT(j->name, j->id);
@@ -182,14 +205,19 @@ int job_canonicalize(struct arena *a, struct job *j)
     FILL_TEXT(j->node_pool, "default");
     if (j->datacenters.n == 0 && strs_add(a, &j->datacenters, "*") < 0)
         return -ENOMEM;
-    /* Nomad's servers write down that there is no such block: all zero. */
-    if (j->update && j->update->max_parallel == 0 && j->update->healthy_deadline == 0)
-        j->update = NULL;
+    if (job_expand_update(a, j) < 0)
+        return -ENOMEM;
     OBJS_FOR (struct task_group, g, j->task_groups)
         if (canonical_group(a, g, j) < 0)
             return -ENOMEM;
+    if (!j->update && j->type == JOB_SERVICE &&
+        !(j->update = model_new(&update_strategy_schema, a)))
+        return -ENOMEM;
+    if (j->update) {
+        FILL(j->update->stagger, UPDATE_STAGGER);
+        FILL(j->update->max_parallel, 1);
+    }
     /* Now part of the groups. */
-    j->update = NULL;
     j->reschedule = NULL;
     j->migrate = NULL;
     if (j->multiregion && !j->multiregion->strategy &&

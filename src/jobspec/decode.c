@@ -235,6 +235,8 @@ int decode_attr(struct decode *d, const struct field *f, const struct hcl_attr *
                          "%.*s is a block: write \"%.*s { … }\" without \"=\"", STR_ARG(at->name),
                          STR_ARG(at->name));
     int r = decode_eval(d, at, &v);
+    if (r == 0 && d->given && v.type != VAL_NULL)
+        r = objs_add(d->arena, d->given, field_ptr(f, obj));
     return r < 0 ? r : put_value(d, f, at, v, obj);
 }
 

@@ -7,7 +7,8 @@ struct decode {
     struct arena *arena;
     struct hcl_ctx *ctx;
     struct err *err;
-    bool hcl1; /* 0, 1 and "TRUE" are booleans too */
+    bool hcl1;          /* 0, 1 and "TRUE" are booleans too */
+    struct objs *given; /* If it is set, it collects the addresses of the fields with a value. */
 };
 
 /* A block's labels and body into an object that already holds its defaults. */

@@ -12,6 +12,14 @@
 int jobspec_parse_hcl(struct arena *a, const char *filename, struct str text,
                       const struct hcl_options *opts, struct job **ret, struct err *err);
 
+/* Also adds the address of each field that the file sets to `given`, for job_json_as_given(). */
+int jobspec_parse_hcl_noting(struct arena *a, const char *filename, struct str text,
+                             const struct hcl_options *opts, struct objs *given, struct job **ret,
+                             struct err *err);
+/* Writes the job as Nomad's parser returns it, without the defaults of the fields that the file
+ * does not set. It sorts `given`. */
+void job_json_as_given(const struct job *j, struct objs *given, struct buf *out);
+
 /* The same of JSON: `{"Job": {…}}` or the job itself as the API has it, or the JSON form of a job
  * file, `{"job": {"name": {…}}}`. Fields that nobody knows are left out and noted. */
 int jobspec_parse_json(struct arena *a, const char *filename, struct str text,
@@ -46,9 +54,17 @@ int job_check_cost(const struct job *j, struct err *err);
 int job_check_child_cost(const struct job *j, int64_t count, const struct smap *meta,
                          struct err *err);
 
+/* Turns the Update of a job that was read from the API back into an update block, or into none. */
+int job_expand_update(struct arena *a, struct job *j);
+
 /* Fills in every default that depends on other fields: names, restart and reschedule policies by
  * job type, inherited update/migrate/restart blocks, artifact destinations. Idempotent. -ENOMEM. */
 int job_canonicalize(struct arena *a, struct job *j);
+
+/* Gives their defaults to the fields that Nomad's Go library sends empty, so that the job equals
+ * the one from its file. Earlier releases stored such fields empty. If `stored`, which may be NULL,
+ * is such a job, nothing is filled in: submitting it again must not replace its allocations. */
+void job_fill_blanks(struct job *j, const struct job *stored);
 
 /* Everything that is wrong with a canonical job, one text each, outermost first; after 100 texts,
  * one says that there are more. A job that exceeds the budget for validation gets a text that names
@@ -61,6 +77,8 @@ int job_check_priority(struct arena *a, const struct job *j, int64_t max, struct
 int job_warnings(struct arena *a, const struct job *j, struct strs *ret_warnings);
 /* "N error(s) occurred:\n\n\t* ...": how Nomad prints a list of errors. NULL for none. */
 const char *job_errors_text(struct arena *a, const struct strs *errors);
+/* Returns as many whole errors as fit into a struct err, and the number of the others. */
+const char *job_errors_summary(struct arena *a, const struct strs *errors);
 const char *job_warnings_text(struct arena *a, const struct strs *warnings);
 /* One more in such a text, which may be empty. */
 const char *job_warnings_add(struct arena *a, const char *text, const char *warning);

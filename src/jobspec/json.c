@@ -293,6 +293,11 @@ int jobspec_parse_json(struct arena *a, const char *filename, struct str text,
     free(own);
     if (r == 0)
         r = job_check_limits(*ret, err);
+    if (r == 0 && unknown)
+        r = jobspec_refuse_fields(&job_schema, unknown, err);
+    if (opts && opts->notes && (opts->n_var_files || (opts->vars && *opts->vars)))
+        buf_addz(opts->notes,
+                 "Warning: -var and -var-file have no effect on a job in the API's JSON\n");
     if (r < 0)
         return err_wrap(err, r, "%s", filename);
     drop_unset(inner ? inner : root, "Region", &(*ret)->region);

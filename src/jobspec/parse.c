@@ -40,9 +40,16 @@ static int find_job(const struct hcl_body *root, const struct hcl_block **ret, s
 int jobspec_parse_hcl(struct arena *a, const char *filename, struct str text,
                       const struct hcl_options *opts, struct job **ret, struct err *err)
 {
+    return jobspec_parse_hcl_noting(a, filename, text, opts, NULL, ret, err);
+}
+
+int jobspec_parse_hcl_noting(struct arena *a, const char *filename, struct str text,
+                             const struct hcl_options *opts, struct objs *given, struct job **ret,
+                             struct err *err)
+{
     struct hcl_body *root;
     const struct hcl_block *block = NULL;
-    struct decode d = {.arena = a, .err = err};
+    struct decode d = {.arena = a, .err = err, .given = given};
     int r = hcl_parse(a, filename, text, &root, err);
     if (r < 0)
         return r;

@@ -302,6 +302,8 @@ int job_print_hcl(const struct job *j, struct buf *out)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct printer p = {.out = out, .arena = a};
-    int r = a ? print_object(&p, "job", &job_schema, j) : -ENOMEM;
+    struct job copy = *j;
+    int r = a && job_expand_update(a, &copy) == 0 ? print_object(&p, "job", &job_schema, &copy)
+                                                  : -ENOMEM;
     return r < 0 || out->failed ? -ENOMEM : 0;
 }

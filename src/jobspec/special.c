@@ -10,14 +10,13 @@
 #include "model/cluster.h"
 #include "model/json.h"
 
-/* Blocks and attributes of Nomad that this product does not have, and why. Of jobs, the API takes
- * every field. */
+/* Blocks and attributes of Nomad that this product does not have, and why. */
 static const struct {
     const struct schema *where;
     const char *name, *why, *json; /* json: refused by the API too */
 } refused[] = {
-    {&task_schema, "csi_plugin", "CSI plugins"},
-    {&service_schema, "connect", "Consul Connect"},
+    {&task_schema, "csi_plugin", "CSI plugins", "CSIPluginConfig"},
+    {&service_schema, "connect", "Consul Connect", "Connect"},
     {&node_pool_schema, "scheduler_config", "a node pool's own scheduler settings (Enterprise)",
      "SchedulerConfiguration"},
     {&namespace_schema, "vault", "Vault clusters of a namespace (Enterprise)",
@@ -53,12 +52,21 @@ static int refuse(struct decode *d, const struct schema *s, struct str name, str
     return 0;
 }
 
+/* `path` is an entry of model_from_json_noting() for an object of `s`, or for a job's request. */
+static bool names_refused_field(const struct schema *s, const char *path, size_t row)
+{
+    const struct schema *where = refused[row].where;
+    const char *last = strrchr(path, '.');
+    if (s == &job_schema && (where == &task_schema || where == &service_schema))
+        return last && str_eqz(str_n(last + 1, strcspn(last + 1, " ")), refused[row].json);
+    return where == s && has_prefix(path, refused[row].json);
+}
+
 int jobspec_refuse_fields(const struct schema *s, const struct strs *unknown, struct err *err)
 {
     for (size_t k = 0; k < unknown->n; k++)
         for (size_t i = 0; i < ARRAY_LEN(refused); i++)
-            if (refused[i].where == s && refused[i].json &&
-                has_prefix(unknown->items[k], refused[i].json))
+            if (names_refused_field(s, unknown->items[k], i))
                 return err_set(err, -EOPNOTSUPP, "not supported: %s (\"%s\")", refused[i].why,
                                refused[i].json);
     return 0;
@@ -179,7 +187,6 @@ static int lone_task(struct decode *d, const struct hcl_block *b, struct job *j)
     if (r < 0)
         return r;
     g->name = t->name;
-    g->count = 1;
     if (objs_add(d->arena, &g->tasks, t) < 0 || objs_add(d->arena, &j->task_groups, g) < 0)
         return -ENOMEM;
     return 1;

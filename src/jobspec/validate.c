@@ -113,6 +113,20 @@ const char *job_errors_text(struct arena *a, const struct strs *errors)
     return list_text(a, errors, "%zu error%s occurred:\n", "\t* ");
 }
 
+const char *job_errors_summary(struct arena *a, const struct strs *errors)
+{
+    enum { LIST_BYTES_MAX = ERR_TEXT_MAX - 160 }; /* The caller adds its own context. */
+    cleanup_buf struct buf b = {0};
+    size_t n = 0;
+    for (; n < errors->n && (!n || b.n + strlen(errors->items[n]) < LIST_BYTES_MAX); n++)
+        buf_printf(&b, "\t* %s\n", errors->items[n]);
+    if (n == errors->n)
+        return job_errors_text(a, errors);
+    return arena_printf(
+        a, "%zu errors occurred:\n%s\t* and %zu more, which `nomad job validate` lists\n",
+        errors->n, nonull(b.p), errors->n - n);
+}
+
 const char *job_warnings_text(struct arena *a, const struct strs *warnings)
 {
     return list_text(a, warnings, "%zu warning%s:\n\n", "* ");
@@ -146,6 +160,7 @@ static void warn_task(struct findings *f, const struct task *t)
 static void warn_group(struct findings *f, const struct job *j, const struct task_group *g)
 {
     warn_services(f, g, NULL);
+    warn_ignored_fields(f, g);
     if (g->max_run_duration != INT_UNSET && !group_max_run(j, g))
         find(f, "max_run_duration has an effect only in batch and sysbatch jobs, and above zero");
     OBJS_FOR (struct network_resource, n, g->networks)

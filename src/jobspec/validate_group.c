@@ -117,6 +117,19 @@ static void validate_networks(struct findings *f, const struct task_group *g)
     validate_ports(f, &g->networks);
 }
 
+static void validate_scaling(struct findings *f, const struct scaling_policy *p, int64_t count)
+{
+    const char *flaw =
+        p->max < p->min ? "maximum count must not be less than minimum count"
+        : count > p->max
+            ? "task group count must not be greater than maximum count in scaling policy"
+        : count < p->min ? "task group count must not be less than minimum count in scaling policy"
+                         : NULL;
+    if (flaw)
+        find(f, "Scaling policy invalid: %s (min %lld, count %lld, max %lld)", flaw,
+             (long long)p->min, (long long)count, (long long)p->max);
+}
+
 void validate_group(struct findings *f, const struct job *j, const struct task_group *g)
 {
     size_t leaders = 0;
@@ -129,9 +142,8 @@ void validate_group(struct findings *f, const struct job *j, const struct task_g
         find(f, "Count cannot exceed 1 with system scheduler: every node gets one");
     if (g->tasks.n == 0)
         find(f, "Missing tasks for task group");
-    if (g->scaling && (g->scaling->min > g->scaling->max || g->count < g->scaling->min ||
-                       g->count > g->scaling->max))
-        find(f, "Scaling policy wants min <= count <= max");
+    if (g->scaling)
+        validate_scaling(f, g->scaling, g->count);
     if (g->ephemeral_disk && g->ephemeral_disk->size_mb < 10)
         find(f, "minimum DiskMB value is 10; got %lld", (long long)g->ephemeral_disk->size_mb);
     if (g->migrate && j->type != JOB_SERVICE)

@@ -70,7 +70,7 @@ static void check_object(struct findings *f, const struct schema *s, const void 
     for (size_t i = 0; i < s->n_fields; i++) {
         const struct field *field = &s->fields[i];
         const void *p = field_ptr(field, obj);
-        if (field->change == CHG_NONE) /* the servers' own */
+        if (field->change == CHG_NONE && !field->hcl) /* the servers' own */
             continue;
         if (field->type == FT_INT || field->type == FT_DUR) {
             check(f, s, &(struct path){above, field, NULL}, *(const int64_t *)p);

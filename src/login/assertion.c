@@ -155,3 +155,15 @@ const char *oidc_assertion_fault(const struct auth_config *c)
         return "KeyIDHeader is to be kid with a KeyID, else x5t#S256 or x5t";
     return NULL;
 }
+
+int oidc_assertion_fill_defaults(struct arena *a, struct auth_config *c)
+{
+    struct client_assertion *s = c ? c->assertion : NULL;
+    if (!s)
+        return 0;
+    if (isempty(s->algorithm))
+        s->algorithm = streq(s->source, "client_secret") ? "HS256" : "RS256";
+    if (s->key && isempty(s->key->cert_header))
+        s->key->cert_header = isempty(s->key->id) ? "x5t#S256" : "kid";
+    return s->audience.n ? 0 : strs_add(a, &s->audience, nonull(c->discovery_url));
+}

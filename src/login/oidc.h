@@ -42,6 +42,8 @@ const char *oidc_code_form(struct arena *a, const struct oidc_provider *p,
 int oidc_assertion(struct arena *a, const struct auth_config *c, const struct jwt_key *own,
                    const char *id, nsec_t now, const char **ret, struct err *err);
 const char *oidc_assertion_fault(const struct auth_config *c); /* NULL: it can work */
+/* Writes the defaults into a configuration, where Terraform reads them. Accepts NULL. */
+int oidc_assertion_fill_defaults(struct arena *a, struct auth_config *c);
 const char *oidc_basic(struct arena *a, const struct oidc_provider *p, const struct auth_config *c);
 /* -EINVAL with what the provider has against it; -EACCES: it does not know the client. Many do not
  * decode what stands in the header, though RFC 6749 wants it: the secret may be in the form then.

@@ -104,6 +104,8 @@ static const struct field node_pool_fields[] = {
     F(3, meta, "Meta", "meta", FT_SMAP, B, .flags = FF_BLOCK),
     F(4, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
     F(5, modify_index, "ModifyIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
+    F(6, identity_ttl, "NodeIdentityTTL", "node_identity_ttl", FT_DUR, B, .def = "24h",
+      .flags = FF_BLANK),
 };
 SCHEMA(node_pool_schema, "NodePool", node_pool_fields);
 #undef S

@@ -54,7 +54,9 @@ struct node_pool {
     const char *name, *description;
     struct smap meta;
     uint64_t create_index, modify_index;
+    nsec_t identity_ttl; /* The identities of its nodes are valid for this long. */
 };
+#define NODE_IDENTITY_TTL (24 * NSEC_HOUR)
 struct periodic_launch {
     const char *ns, *id;
     nsec_t launch; /* wall clock: its times until then are dealt with */

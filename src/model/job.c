@@ -141,7 +141,8 @@ static const struct field job_fields[] = {
     F(14, spreads, "Spreads", "spread", FT_OBJS, I, .flags = FF_BLOCK, .sub = &spread_schema),
     F(15, task_groups, "TaskGroups", "group", FT_OBJS, N, .flags = FF_BLOCK,
       .sub = &task_group_schema),
-    F(16, update, "Update", "update", FT_OBJ, N, .flags = FF_BLOCK, .sub = &update_strategy_schema),
+    /* It takes effect through the groups, which inherit it; the job only keeps it to show it. */
+    F(16, update, "Update", "update", FT_OBJ, B, .flags = FF_BLOCK, .sub = &update_strategy_schema),
     F(17, reschedule, "Reschedule", "reschedule", FT_OBJ, N, .flags = FF_BLOCK,
       .sub = &reschedule_policy_schema),
     F(18, migrate, "Migrate", "migrate", FT_OBJ, N, .flags = FF_BLOCK,

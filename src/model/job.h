@@ -164,6 +164,10 @@ struct scaling_policy {
     bool enabled;
     int64_t min, max;
     struct val policy;
+    /* These are not stored: server/methods/job_view.h derives them for responses. */
+    struct uuid id;
+    struct smap target;
+    uint64_t create_index, modify_index;
 };
 struct change_script {
     const char *command;

@@ -355,6 +355,10 @@ static const struct field scaling_fields[] = {
     F(3, min, "Min", "min", FT_INT, I, .flags = FF_OPT),
     F(4, max, "Max", "max", FT_INT, I),
     F(5, policy, "Policy", "policy", FT_VAL, I, .flags = FF_BLOCK),
+    F(6, id, "ID", NULL, FT_UUID, CHG_NONE, .flags = FF_WIRE | FF_OMIT),
+    F(7, target, "Target", NULL, FT_SMAP, CHG_NONE, .flags = FF_WIRE | FF_OMIT),
+    F(8, create_index, "CreateIndex", NULL, FT_UINT, CHG_NONE, .flags = FF_WIRE | FF_OMIT),
+    F(9, modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE, .flags = FF_WIRE | FF_OMIT),
 };
 SCHEMA(scaling_policy_schema, "ScalingPolicy", scaling_fields);
 #undef S

@@ -152,7 +152,7 @@ static int read_duration(const struct in *in, const struct at *at, const struct 
 {
     if (!json_is_string(j))
         return read_int(in, at, j, ret);
-    if (f->flags & FF_TEXT && !*json_string_value(j)) { /* how Nomad writes none */
+    if (f->flags & (FF_TEXT | FF_BLANK) && !*json_string_value(j)) { /* how Nomad writes none */
         *ret = 0;
         return 0;
     }

@@ -120,6 +120,7 @@ enum field_flags {
     FF_SERVER = 1 << 14,  /* Only the server that answers sets it; it is reset in every request. */
     FF_RELAYED = 1 << 15, /* Only a server that sends the request on sets it. */
     FF_ECHO = 1 << 16,    /* Servers set it, and a caller may only repeat the stored value. */
+    FF_BLANK = 1 << 17,   /* FT_DUR: in JSON, "" is read as zero. FF_TEXT implies it. */
 };
 
 struct enum_def {

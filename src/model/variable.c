@@ -48,6 +48,7 @@ static const struct field root_key_fields[] = {
     F(7, publish_time, "PublishTime", NULL, FT_INT, B),
     F(8, outer_id, "OuterKeyID", NULL, FT_UUID, B, .flags = FF_LOCAL),
     F(9, sealed, "Data", NULL, FT_BYTES, B, .flags = FF_LOCAL),
+    F(10, publishes_rsa_only, "PublishesRSAOnly", NULL, FT_BOOL, B, .flags = FF_LOCAL),
 };
 SCHEMA(root_key_schema, "RootKeyMeta", root_key_fields);
 #undef S

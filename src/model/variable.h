@@ -36,6 +36,9 @@ struct root_key {
     int32_t state;
     struct uuid outer_id; /* of the outer key that `sealed` opens with; both in the state alone */
     struct str sealed;    /* server/keyring.h */
+    /* Only the RSA key is published, and it signs every token that a task can read. Regions that
+     * earlier releases have begun also publish the Ed25519 key, so each key inherits this. */
+    bool publishes_rsa_only;
 };
 #define ROOT_KEY_ALGORITHM "aes256-gcm"
 

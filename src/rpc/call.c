@@ -73,7 +73,7 @@ void rpc_fail(struct rpc_call *call, int code, const char *fmt, ...)
 {
     va_list ap;
     va_start(ap, fmt);
-    vsnprintf(call->err.text, sizeof(call->err.text), fmt, ap);
+    err_vset(&call->err, code, fmt, ap);
     va_end(ap);
     call->code = code;
     rpc_finish(call);

@@ -38,6 +38,9 @@ bool caller_require(struct rpc_call *call, enum capability c, const char *ns, co
     if (!call->screening || call->learned) /* Until then the refusal is not final. */
         log_info("acl", "%s may not call %s: it needs %s", call->who ? call->who : "a caller",
                  call->method->name, need);
+    /* Terraform takes any error that contains "404" to mean that the object was deleted. */
+    if (strstr(need, "404"))
+        snprintf(need, sizeof(need), "%s%s", cap_kind(c), cap_name(c));
     err_set(&call->err, 0, "Permission denied: it needs %s", need);
     return false;
 }

@@ -1,10 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A region that has just begun has no root key for a moment, and what is secret cannot be stored
- * before. */
+/* Holds a write on the event loop until a condition that is about to change has done so. */
 #pragma once
 #include "server/server_parts.h"
 
-/* Holds a call until there is one: `again` has it then. It fails when that takes ten seconds. On
- * the loop. */
+/* Holds a call while `is_blocked` returns 1, but no longer than `timeout`, and then passes it to
+ * `next`. The condition is tested at once, and after each change of the table. */
+void server_await(struct server *s, struct rpc_call *call, enum state_table table,
+                  server_digest_cb is_blocked, nsec_t timeout,
+                  void (*next)(void *server, struct rpc_call *call));
+
+/* A deletion waits this long for the tasks of a purged job to end. */
+#define PURGE_WAIT (30 * NSEC_SEC)
+
+/* Holds a call until a new region has its first root key, and then passes it to `again`. The call
+ * fails if that takes ten seconds. */
 void server_await_root_key(struct server *s, struct rpc_call *call,
                            void (*again)(void *server, struct rpc_call *call));

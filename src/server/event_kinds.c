@@ -204,6 +204,12 @@ static void write_payload(struct json_writer *w, const struct event *e)
         struct acl_token t = *(const struct acl_token *)e->object;
         t.secret_id = (struct uuid){{0}};
         jw_obj(w, s, &t);
+    } else if (s == &node_schema) {
+        jw_obj(w, s, e->object);
+        jw_obj_reopen(w);
+        jw_key(w, "Drain");
+        jw_bool(w, ((const struct node *)e->object)->drain);
+        jw_obj_end(w);
     } else if (s == &variable_schema) {
         struct variable v = *(const struct variable *)e->object;
         v.lock = NULL;

@@ -123,6 +123,13 @@ static bool set_peer_claims(json_t *j, const struct identity_block *b)
     return true;
 }
 
+bool identity_is_exposed(const struct allocation *al, const struct identity_handle *of)
+{
+    struct identity_block block = {0};
+    return find_identity(al, of, &block, NULL) == 0 && block.identity &&
+           (block.identity->env || block.identity->file);
+}
+
 int identity_claims(const struct allocation *al, const struct identity_handle *of,
                     const struct identity_place *at, nsec_t now, json_t **ret, nsec_t *ret_end,
                     struct err *err)

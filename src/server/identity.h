@@ -17,6 +17,8 @@ struct identity_place {
 int identity_claims(const struct allocation *al, const struct identity_handle *of,
                     const struct identity_place *at, nsec_t now, struct json_t **ret,
                     nsec_t *ret_end, struct err *err);
+/* Returns whether the task gets the token, in its environment or in a file. */
+bool identity_is_exposed(const struct allocation *al, const struct identity_handle *of);
 /* extra_claims.c: sets what the namespace adds. -E2BIG, -ENOMEM. */
 int identity_add_extra(struct json_t *claims, const struct allocation *al,
                        const struct identity_handle *of, const struct identity *i,

@@ -64,6 +64,8 @@ static int make(struct look *l, int state, nsec_t publish_time)
         log_error("server", "making a root key: %s", err.text);
         return r;
     }
+    const struct root_key *active = state_active_root_key(l->snap);
+    k.publishes_rsa_only = active ? active->publishes_rsa_only : l->c->may_publish_rsa_only;
     k.create_time = l->now;
     k.publish_time = publish_time;
     return store(l, &k, state);

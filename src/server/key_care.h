@@ -14,8 +14,9 @@ struct key_care {
     /* So many servers have the outer key that it can only be lost with the log, and all of them
      * read entries about keys. Set by the loop. */
     _Atomic bool ready;
-    bool told;           /* that a key does not open */
-    nsec_t closed_since; /* when that was seen first; 0: it opens */
+    _Atomic bool may_publish_rsa_only; /* All servers store that field. Set by the loop. */
+    bool told;                         /* that a key does not open */
+    nsec_t closed_since;               /* when that was seen first; 0: it opens */
 };
 
 extern const struct duty_rules key_care_rules; /* for a struct key_care */

@@ -118,6 +118,7 @@ void server_share_keys(struct server *s, const char *leader, const struct peer *
         have += c->servers[i].voter && uuid_eq(&said->outer_key, &s->outer_key);
         share_with(s, said, streq(said->rpc_addr, leader), &need);
     }
+    s->key_care.may_publish_rsa_only = s->env->command_version >= 6;
     s->key_care.ready = s->env->command_version >= 5 && have * 2 > voters;
 }
 

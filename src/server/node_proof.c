@@ -130,6 +130,18 @@ bool server_welcomes_node(struct server *s, struct rpc_call *call, const struct 
     return !refused;
 }
 
+static nsec_t identity_ttl(const struct snap *snap, const struct node *n)
+{
+    const struct node_pool *pool = state_get_node_pool(snap, node_pool_of(n));
+    return pool && pool->identity_ttl > 0 ? pool->identity_ttl : NODE_IDENTITY_TTL;
+}
+
+/* An identity has to outlast the next heartbeat, and follows a TTL that was shortened. */
+static bool is_due(nsec_t left, nsec_t ttl)
+{
+    return left <= MAX(ttl / 3, NSEC_MIN) || left > ttl + NSEC_MIN;
+}
+
 /* What it shows says of it what is true and will for a while. */
 static bool is_up_to_date(struct server *s, struct rpc_call *call, const struct snap *snap,
                           const struct node *n)
@@ -139,7 +151,7 @@ static bool is_up_to_date(struct server *s, struct rpc_call *call, const struct 
     return has_identity(s, call, snap, n, &end) && old && streq(old->name, n->name) &&
            streq(old->node_pool, n->node_pool) && streq(old->node_class, n->node_class) &&
            streq(old->datacenter, n->datacenter) &&
-           end - s->env->now(s->env) > NODE_IDENTITY_TTL / 3;
+           !is_due(end - s->env->now(s->env), identity_ttl(snap, n));
 }
 
 /* Without keys, and beside older servers, a node goes on with its secret. */
@@ -151,7 +163,7 @@ const char *server_node_identity(struct server *s, struct rpc_call *call, const 
     if (s->env->command_version >= 5) {
         if (!anyway && node_shows_identity(call) && is_up_to_date(s, call, snap, n))
             return NULL;
-        if (server_sign_node(s, snap, call->arena, n, NODE_IDENTITY_TTL, &jwt, &err) == 0)
+        if (server_sign_node(s, snap, call->arena, n, identity_ttl(snap, n), &jwt, &err) == 0)
             return jwt;
     }
     return node_shows_identity(call) ? arena_strdup(call->arena, UUID_Z(&n->secret_id)) : NULL;

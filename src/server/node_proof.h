@@ -4,8 +4,6 @@
 #pragma once
 #include "server/server_parts.h"
 
-#define NODE_IDENTITY_TTL (24 * NSEC_HOUR)
-
 /* It shows something that was signed, here or by servers of Nomad, and not its secret. */
 bool node_shows_identity(const struct rpc_call *call);
 /* Returns whether the node may register as it describes itself. A new node, and one that changes

@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #include "rpc/gate.h"
-#include "server/apply/named.h"
 #include "server/await.h"
 
 enum { WAIT_MAX_S = 300, KEY_WAIT_S = 10 };
@@ -29,7 +28,7 @@ int read_error(struct rpc_call *call, int code, const char *fmt, ...)
 {
     va_list ap;
     va_start(ap, fmt);
-    vsnprintf(call->err.text, sizeof(call->err.text), fmt, ap);
+    err_vset(&call->err, code, fmt, ap);
     va_end(ap);
     return code;
 }
@@ -43,9 +42,14 @@ static void fill_contact(const struct server *s, struct rpc_meta *m)
     m->last_contact = leads || !heard ? 0 : MAX(s->env->mono(s->env) - heard, 0);
 }
 
+static const bool starts_at_zero[STATE_TABLE_MAX] = {
+    [TABLE_NODES] = true,  [TABLE_JOBS] = true,  [TABLE_JOB_SUMMARIES] = true,
+    [TABLE_ALLOCS] = true, [TABLE_EVALS] = true, [TABLE_DEPLOYMENTS] = true,
+};
+
 /* Of what was never written Nomad's index is 0, and a watcher that goes on from there is answered
  * at once, for ever. So who waits gets 1, which no change has; and always where Nomad says 1, too:
- * of the allocations of a node, and of tables that have rows from the start. */
+ * of the allocations of a node, and of all tables but those of jobs, nodes and their parts. */
 static uint64_t index_of(struct rpc_call *call, const struct snap *snap,
                          const struct state_key *key)
 {
@@ -53,8 +57,8 @@ static uint64_t index_of(struct rpc_call *call, const struct snap *snap,
     struct state_key table = state_key_table(key->table);
     bool waits = c->min_query_index || c->max_query_time;
     bool from_one = (key->table == TABLE_ALLOCS && key->index == ALLOCS_BY_NODE) ||
-                    key->table == TABLE_SCHEDULER_CONFIG || key->table == TABLE_AUTOPILOT_CONFIG ||
-                    named_rules[key->table].fixed[0];
+                    !starts_at_zero[key->table] ||
+                    call->method->reply == &scaling_list_reply_schema;
     uint64_t index = state_key_index(snap, key);
     return !index && (waits || from_one || state_key_index(snap, &table)) ? 1 : index;
 }
@@ -242,32 +246,53 @@ static void on_no_key(void *ctx)
     rpc_fail(stop_waiting(w), 500, "the region has no root key yet: its leader makes it");
 }
 
+static void hold(struct waiting how, nsec_t timeout, void (*timeout_cb)(void *ctx))
+{
+    struct server *s = how.s;
+    struct waiting *w = s->closing ? NULL : malloc(sizeof(*w));
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    if (!w) {
+        rpc_fail(how.call, 503, s->closing ? "agent is shutting down" : "out of memory");
+        return;
+    }
+    *w = how;
+    w->watch.cb = on_change;
+    list_add_tail(&s->waiting, &w->link);
+    w->call->waiter = w;
+    w->call->cancel = give_up;
+    w->timer = s->env->timer(s->env, timeout, timeout_cb, w);
+    if (state_watch(s->state, &w->watch, &w->key, state_key_index(snap, &w->key)) != 0)
+        rpc_fail(stop_waiting(w), 503, "out of memory");
+}
+
 void server_await_root_key(struct server *s, struct rpc_call *call,
                            void (*again)(void *server, struct rpc_call *call))
 {
-    struct waiting *w = s->closing ? NULL : calloc(1, sizeof(*w));
-    cleanup_snap struct snap *snap = state_pin(s->state);
-    if (!w) {
-        rpc_fail(call, 503, s->closing ? "agent is shutting down" : "out of memory");
-        return;
-    }
-    *w = (struct waiting){.s = s,
-                          .call = call,
-                          .key = state_key_table(TABLE_ROOT_KEYS),
-                          .watch.cb = on_change,
-                          .again = again};
-    list_add_tail(&s->waiting, &w->link);
-    call->waiter = w;
-    call->cancel = give_up;
-    w->timer = s->env->timer(s->env, KEY_WAIT_S * NSEC_SEC, on_no_key, w);
-    if (state_watch(s->state, &w->watch, &w->key, state_key_index(snap, &w->key)) != 0)
-        rpc_fail(stop_waiting(w), 503, "out of memory");
+    const struct waiting how = {
+        .s = s, .call = call, .key = state_key_table(TABLE_ROOT_KEYS), .again = again};
+    hold(how, KEY_WAIT_S * NSEC_SEC, on_no_key);
 }
 
 static uint64_t digest_now(struct server *s, struct rpc_call *call, server_digest_cb digest)
 {
     cleanup_snap struct snap *snap = digest ? state_pin(s->state) : NULL;
     return digest ? digest(call, snap) : 0;
+}
+
+void server_await(struct server *s, struct rpc_call *call, enum state_table table,
+                  server_digest_cb is_blocked, nsec_t timeout,
+                  void (*next)(void *server, struct rpc_call *call))
+{
+    const struct waiting how = {.s = s,
+                                .call = call,
+                                .key = state_key_table(table),
+                                .digest = is_blocked,
+                                .seen = 1,
+                                .again = next};
+    if (digest_now(s, call, is_blocked))
+        hold(how, timeout, on_deadline);
+    else
+        next(s, call);
 }
 
 /* ---- `consistent` ---- */

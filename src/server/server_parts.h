@@ -267,6 +267,7 @@ bool access_is_on(const struct server *s, struct rpc_call *call);
 struct alloc_listing {
     const char *ns;            /* only of this namespace */
     uint64_t job_create_index; /* only of this job, not of others that had its name */
+    bool with_ending;          /* Those of the others are listed until they have ended. */
     enum page_order order;
     bool resources, no_task_states;
 };

@@ -63,6 +63,14 @@ static int sign_claims(struct server *s, const struct snap *snap, struct arena *
     return r == 0 && !jwt ? -ENOMEM : r;
 }
 
+static bool uses_own_key(const struct snap *snap, const struct allocation *al,
+                         const struct identity_handle *of)
+{
+    const struct root_key *root = state_active_root_key(snap);
+    return streq(of->identity, IDENTITY_DEFAULT) &&
+           !(root && root->publishes_rsa_only && identity_is_exposed(al, of));
+}
+
 int server_sign(struct server *s, const struct snap *snap, struct arena *a,
                 const struct allocation *al, const struct identity_handle *of,
                 struct signed_token *ret, struct err *err)
@@ -77,7 +85,7 @@ int server_sign(struct server *s, const struct snap *snap, struct arena *a,
     };
     int r = identity_claims(al, of, &at, s->env->now(s->env), &claims, &end, err);
     if (r == 0)
-        r = sign_claims(s, snap, a, claims, streq(of->identity, IDENTITY_DEFAULT), &jwt, err);
+        r = sign_claims(s, snap, a, claims, uses_own_key(snap, al, of), &jwt, err);
     if (r == 0 && strlen(jwt) > JWT_MAX)
         r = -E2BIG;
     if (r == 0)

@@ -200,7 +200,8 @@ static void reserve(struct work *w)
 {
     struct volume grown = *w->before;
     *(grown.capacity ? &grown.capacity : &grown.capacity_max) =
-        MAX(w->v->capacity_min, w->v->capacity_max);
+        w->v->capacity > grown.capacity ? w->v->capacity
+                                        : MAX(w->v->capacity_min, w->v->capacity_max);
     propose(w, VOLUME_OP_SET, &grown);
 }
 
@@ -597,8 +598,9 @@ static bool grows_under_quota(const struct server *s, const struct snap *snap,
 {
     const struct quota *q = state_quota_of(snap, v->ns);
     return old && q && quota_volumes_max(q, s->o.region) < INT64_MAX &&
-           (v->capacity_min > old->capacity_min || v->capacity_max > old->capacity_max) &&
-           MAX(v->capacity_min, v->capacity_max) > volume_quota_bytes(old);
+           (v->capacity_min > old->capacity_min || v->capacity_max > old->capacity_max ||
+            v->capacity > old->capacity) &&
+           MAX(v->capacity, MAX(v->capacity_min, v->capacity_max)) > volume_quota_bytes(old);
 }
 
 /* Every entry about a volume contains all of it, and none may fail after the node has acted. */

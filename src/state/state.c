@@ -221,8 +221,8 @@ const void *state_get_named(const struct snap *v, enum state_table table, const 
                                         .create_index = 1,
                                         .modify_index = 1};
     static const struct node_pool pools[] = {
-        {"all", "Node pool with all nodes in the cluster.", {0}, 1, 1},
-        {"default", "Default node pool.", {0}, 1, 1},
+        {"all", "Node pool with all nodes in the cluster.", {0}, 1, 1, NODE_IDENTITY_TTL},
+        {"default", "Default node pool.", {0}, 1, 1, NODE_IDENTITY_TTL},
     };
     static const struct {
         enum state_table table;

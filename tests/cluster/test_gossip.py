@@ -103,10 +103,11 @@ def test_servers_of_a_region_gossip_by_themselves(hosts):
     )
 
     agents[2].kill()
-    wait_members(eu, everybody | {"h3.global": "failed"}, 90)
-    agents[1].cli("server", "force-leave", "h3.global")
+    agents[1].cli("server", "force-leave", "h3.global")  # Nobody has noticed its death yet.
     assert len(agents[0].get("/v1/operator/raft/configuration")["Servers"]) == 2
     wait_members(eu, everybody | {"h3.global": "left"})
+    agents[1].cli("server", "force-leave", "-prune", "h3.global")
+    assert "h3.global" not in members(agents[1])
 
 
 def serf(host, node, region, *more):

@@ -8,7 +8,7 @@ void fsm_refuse(struct fsm_apply *f, int code, const char *fmt, ...)
 {
     va_list ap;
     va_start(ap, fmt);
-    vsnprintf(f->result->err.text, sizeof(f->result->err.text), fmt, ap);
+    err_vset(&f->result->err, code, fmt, ap);
     va_end(ap);
     f->result->code = code;
 }

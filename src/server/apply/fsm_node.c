@@ -116,7 +116,7 @@ struct node *fsm_node_change(struct fsm_apply *f, const struct uuid *id)
 /* A pool begins with its first node. */
 static void make_pool(struct fsm_apply *f, const char *name)
 {
-    struct node_pool p = {.name = name};
+    struct node_pool p = {.name = name, .identity_ttl = NODE_IDENTITY_TTL};
     if (!isempty(name) && !state_get_node_pool(f->snap, name))
         state_upsert_named(f->st, TABLE_NODE_POOLS, &p);
 }

@@ -33,6 +33,28 @@ static bool namespace_is_sound(struct fsm_apply *f, const void *object)
     return false;
 }
 
+static const char *pool_refusal(const void *object)
+{
+    const nsec_t ttl = ((const struct node_pool *)object)->identity_ttl;
+    return ttl && ttl < 30 * NSEC_SEC
+               ? "node_identity_ttl must be at least 30s, because heartbeats renew the identity"
+           : ttl > 87600 * NSEC_HOUR ? "node_identity_ttl must be at most 87600h"
+                                     : NULL;
+}
+
+static uint8_t pool_version(const void *object)
+{
+    const nsec_t ttl = ((const struct node_pool *)object)->identity_ttl;
+    return ttl && ttl != NODE_IDENTITY_TTL ? 6 : 1;
+}
+
+static int complete_pool(struct arena *a unused_arg, void *object)
+{
+    struct node_pool *p = object;
+    p->identity_ttl = p->identity_ttl ?: NODE_IDENTITY_TTL;
+    return 0;
+}
+
 static const char *refusal_of_quota(const void *object)
 {
     return quota_refusal(object);
@@ -63,6 +85,9 @@ const struct named_rules named_rules[STATE_TABLE_MAX] = {
                           .version = namespace_version,
                           .is_sound = namespace_is_sound},
     [TABLE_ACL_POLICIES] = {.punctuation = "-", .access = true, .refusal = policy_refusal},
-    [TABLE_NODE_POOLS] = {.fixed = {"all", "default"}},
+    [TABLE_NODE_POOLS] = {.fixed = {"all", "default"},
+                          .refusal = pool_refusal,
+                          .version = pool_version,
+                          .complete = complete_pool},
     [TABLE_QUOTAS] = {.refusal = refusal_of_quota, .complete = complete_quota},
 };

@@ -15,14 +15,15 @@ static bool namespace_has_jobs(const struct snap *snap, const void *ns, struct e
     for (const struct job *j; (j = state_next(&it));)
         if (j->status != JOB_DEAD)
             return FOUND(why,
-                         "namespace \"%s\" contains at least one non-terminal job \"%s\". All jobs "
+                         "namespace \"%s\" has non-terminal jobs: it contains at least one "
+                         "non-terminal job \"%s\". All jobs "
                          "must be terminal in namespace before it can be deleted",
                          j->ns, j->id);
     return false;
 }
 
 /* The statistics also cover jobs that were purged. */
-static bool namespace_has_allocs(const struct snap *snap, const void *ns, struct err *why)
+static const struct allocation *first_live_alloc(const struct snap *snap, const char *ns)
 {
     struct state_iter jobs, allocs;
     state_iter_id_prefix(&jobs, snap, TABLE_JOB_STATS, ns, NULL);
@@ -30,10 +31,28 @@ static bool namespace_has_allocs(const struct snap *snap, const void *ns, struct
         state_allocs_by_job(&allocs, snap, ns, s->job_id);
         for (const struct allocation *a; (a = state_next(&allocs));)
             if (!alloc_client_terminal(a))
-                return FOUND(why, "namespace \"%s\" has non-terminal allocations of job \"%s\"",
-                             s->ns, s->job_id);
+                return a;
     }
-    return false;
+    return NULL;
+}
+
+static bool namespace_has_allocs(const struct snap *snap, const void *ns, struct err *why)
+{
+    const struct allocation *a = first_live_alloc(snap, ns);
+    return a && FOUND(why, "namespace \"%s\" has non-terminal allocations of job \"%s\"", a->ns,
+                      a->job_id);
+}
+
+bool alloc_outlives_job(const struct snap *snap, const struct allocation *a)
+{
+    return !alloc_client_terminal(a) && !state_get_job(snap, a->ns, a->job_id);
+}
+
+bool namespace_is_emptying(const struct snap *snap, const char *ns)
+{
+    const struct allocation *a =
+        namespace_has_jobs(snap, ns, NULL) ? NULL : first_live_alloc(snap, ns);
+    return a && alloc_outlives_job(snap, a);
 }
 
 static bool namespace_has_volumes(const struct snap *snap, const void *ns, struct err *why)

@@ -17,3 +17,10 @@ bool is_referenced(const struct snap *snap, enum state_table table, const void *
 
 /* Returns whether any kind of reference can keep an object of this table. */
 bool can_be_referenced(enum state_table table);
+
+/* Returns whether the allocation has not ended yet although its job was purged. Such a reference
+ * goes away by itself, so a deletion can wait for it. */
+bool alloc_outlives_job(const struct snap *snap, const struct allocation *a);
+
+/* Returns whether the namespace has no live job, but an allocation that outlives its job. */
+bool namespace_is_emptying(const struct snap *snap, const char *ns);

@@ -30,6 +30,7 @@ struct contact {
     nsec_t looked_up;
     peers_joined_cb joined; /* NULL: nobody waits */
     void *joined_ctx;
+    bool is_pruned;
     bool answered; /* the last question */
     int failed;    /* code of the failure that was logged last, 0 once it answered */
 };
@@ -146,6 +147,7 @@ static void learn(struct contact *c, const struct server_hello_reply *reply)
         return;
     forget_elsewhere(p, &said->id);
     c->heard = c->asked;
+    c->is_pruned = false;
     c->arena = arena_new(0);
     c->said = c->arena ? model_copy(&server_intro_schema, c->arena, said) : NULL;
 }
@@ -276,7 +278,7 @@ size_t peers_all(const struct peers *p, struct peer *ret, size_t max)
     list_for_each (it, &p->contacts) {
         const struct contact *c = list_item(it, struct contact, link);
         if (c->said && n < max)
-            ret[n++] = (struct peer){c->said, c->heard};
+            ret[n++] = (struct peer){c->said, c->heard, c->is_pruned};
     }
     return n;
 }
@@ -287,6 +289,14 @@ void peers_note_key(struct peers *p, const struct uuid *id, const struct uuid *o
         struct contact *c = list_item(it, struct contact, link);
         if (c->said && uuid_eq(&c->said->id, id))
             c->said->outer_key = *outer_key;
+    }
+}
+
+void peers_note_pruned(struct peers *p, const struct uuid *id)
+{
+    list_for_each (it, &p->contacts) {
+        struct contact *c = list_item(it, struct contact, link);
+        c->is_pruned |= c->said && uuid_eq(&c->said->id, id);
     }
 }
 

@@ -26,6 +26,7 @@ struct peers_options {
 struct peer {
     const struct server_intro *said; /* valid until the loop goes on */
     nsec_t heard;                    /* monotonic: when that question was sent */
+    bool is_pruned; /* An operator has removed it from the list of members since then. */
 };
 
 struct peers *peers_new(const struct peers_options *o); /* NULL: memory */
@@ -46,5 +47,6 @@ size_t peers_all(const struct peers *p, struct peer *ret, size_t max);
 /* It has taken that outer key, which it says itself the next time it is asked. */
 void peers_note_key(struct peers *p, const struct uuid *id, const struct uuid *outer_key);
 void peers_note_leaving(struct peers *p, const struct uuid *id);
+void peers_note_pruned(struct peers *p, const struct uuid *id);
 /* Server.Hello. */
 void peers_take_hello(struct peers *p, struct rpc_call *call);

@@ -67,9 +67,8 @@ static void handle_bootstrap(void *impl, struct rpc_call *call)
     }
     env_uuid(s->env, &t->accessor_id);
     env_uuid(s->env, &t->secret_id);
-    if (!isempty(args->secret) &&
-        (uuid_parse(str_of(args->secret), &t->secret_id) < 0 || uuid_is_zero(&t->secret_id))) {
-        rpc_fail(call, 400, "invalid acl token: the secret is to be a UUID");
+    if (!isempty(args->secret) && uuid_parse(str_of(args->secret), &t->secret_id) < 0) {
+        rpc_fail(call, 400, "invalid acl token"); /* Nomad's library compares the whole text. */
         return;
     }
     t->name = "Bootstrap Token";
@@ -105,14 +104,21 @@ static const char *refusal(const struct server *s, const struct acl_token *t,
         return "management token cannot be associated with policies or roles";
     if (old && old->global != t->global)
         return "cannot toggle global mode";
+    if (old && t->expiration_ttl != old->expiration_ttl)
+        return "cannot update expiration TTL; create a new token";
+    if (old && t->expiration_time != old->expiration_time)
+        return "cannot update expiration time; create a new token";
     if (old)
         return NULL;
     if (t->expiration_ttl < 0)
         return "token expiration TTL should not be negative";
     if (t->expiration_time && (life < s->o.token_min_ttl || life > s->o.token_max_ttl)) {
-        err_set(err, 0, "expiration time is to be %llds to %llds in the future",
-                (long long)(s->o.token_min_ttl / NSEC_SEC),
-                (long long)(s->o.token_max_ttl / NSEC_SEC));
+        const bool is_short = life < s->o.token_min_ttl;
+        cleanup_buf struct buf limit = {0};
+        duration_format(&limit, is_short ? s->o.token_min_ttl : s->o.token_max_ttl);
+        err_set(err, 0,
+                "expiration time cannot be %s than %s in the future (acl.token_%s_expiration_ttl)",
+                is_short ? "less" : "more", nonull(limit.p), is_short ? "min" : "max");
         return err->text;
     }
     return NULL;
@@ -138,8 +144,10 @@ static bool prepare(struct server *s, struct rpc_call *call, const struct snap *
     if (old) { /* given once */
         t->secret_id = old->secret_id;
         t->create_time = old->create_time;
-        t->expiration_time = old->expiration_time;
-        t->expiration_ttl = old->expiration_ttl;
+        /* Libraries that round a time do not mean to change it. */
+        if (!t->expiration_time || t->expiration_time / NSEC_SEC == old->expiration_time / NSEC_SEC)
+            t->expiration_time = old->expiration_time;
+        t->expiration_ttl = t->expiration_ttl ?: old->expiration_ttl;
     } else {
         t->create_time = now;
         if (!t->expiration_time && t->expiration_ttl)

@@ -52,7 +52,8 @@ static void keep_wanted(struct objs *list, struct alloc_listing l)
         objs_fetch_ahead(list, i, offsetof(struct allocation, ns), 1);
         objs_fetch_ahead(list, i, sizeof(*a), 1);
         if ((!l.ns || streq(l.ns, a->ns)) &&
-            (!l.job_create_index || l.job_create_index == a->job_create_index))
+            (!l.job_create_index || l.job_create_index == a->job_create_index ||
+             (l.with_ending && !alloc_client_terminal(a))))
             list->items[kept++] = list->items[i];
     }
     list->n = kept;

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "login/login.h"
+#include "login/oidc.h"
 #include "rpc/gate.h"
 #include "rpc/messages_login.h"
 #include "server/await.h"
@@ -13,6 +14,7 @@
 
 /* --- secrets go in and do not come out --- */
 
+/* Methods that return such a copy have RPC_SECRETS, or the encoder would drop the placeholders. */
 static struct auth_method *without_secrets(struct arena *a, const struct auth_method *m)
 {
     struct auth_method *copy = model_copy(&auth_method_schema, a, m);
@@ -101,7 +103,9 @@ static struct auth_method *prepare(struct server *s, struct rpc_call *call, nsec
         return NULL;
     }
     struct auth_method *ready = model_copy(&auth_method_schema, a, m);
-    r = ready ? login_seal(s->keys, snap, a, ready, &err) : err_set(&err, -ENOMEM, "out of memory");
+    r = ready && oidc_assertion_fill_defaults(a, ready->config) == 0
+            ? login_seal(s->keys, snap, a, ready, &err)
+            : err_set(&err, -ENOMEM, "out of memory");
     if (r == -ENOENT)
         server_await_root_key(s, call, handle_upsert);
     else if (r < 0)
@@ -197,13 +201,13 @@ ACCESS_READER(read_one)
 /* Who signs in has no token yet, and has to learn which methods there are. */
 const struct rpc_method auth_methods[] = {
     {"ACL.UpsertAuthMethods", &auth_methods_args_schema, &auth_methods_reply_schema,
-     RPC_WRITE | RPC_GLOBAL, CAP_MANAGEMENT, handle_upsert, ON(CLUSTER)},
+     RPC_WRITE | RPC_GLOBAL | RPC_SECRETS, CAP_MANAGEMENT, handle_upsert, ON(CLUSTER)},
     {"ACL.DeleteAuthMethods", &auth_names_args_schema, &index_reply_schema, RPC_WRITE | RPC_GLOBAL,
      CAP_MANAGEMENT, handle_delete, ON(CLUSTER)},
     {"ACL.ListAuthMethods", &empty_args_schema, &auth_method_list_reply_schema, READ_FLAGS,
      CAP_NONE, handle_read_list, ON(CLUSTER)},
-    {"ACL.GetAuthMethod", &auth_name_args_schema, &auth_method_reply_schema, READ_FLAGS,
-     CAP_MANAGEMENT, handle_read_one, ON(CLUSTER)},
+    {"ACL.GetAuthMethod", &auth_name_args_schema, &auth_method_reply_schema,
+     READ_FLAGS | RPC_SECRETS, CAP_MANAGEMENT, handle_read_one, ON(CLUSTER)},
     {"ACL.GetAuthMethods", &auth_method_set_args_schema, &auth_method_map_reply_schema,
      READ_FLAGS | RPC_SECRETS, CAP_MANAGEMENT, handle_read_set, ON(CLUSTER)},
     {"ACL.Login", &login_args_schema, &login_reply_schema, RPC_WRITE | RPC_SECRETS, CAP_NONE,

@@ -12,22 +12,32 @@ static int read_one(struct server *s, struct rpc_call *call, const struct snap *
     return 0;
 }
 
+/* A deployment is stored until it is collected, even if its job was purged. */
+static bool has_its_job(const struct snap *snap, const struct deployment *d)
+{
+    const struct job *j = state_get_job(snap, d->ns, d->job_id);
+    return j && j->create_index == d->job_create_index;
+}
+
 static int read_latest(struct server *s, struct rpc_call *call, const struct snap *snap,
                        struct state_key *ret_key)
 {
     const struct job_args *args = call->args;
     *ret_key = state_key_table(TABLE_DEPLOYMENTS);
-    ((struct deployment_reply *)call->reply)->deployment =
-        (struct deployment *)state_latest_deployment(snap, args->c.ns, args->job_id);
+    const struct deployment *d = state_latest_deployment(snap, args->c.ns, args->job_id);
+    /* Other regions and monitors still learn here that a purge has cancelled it. */
+    if (d && (has_its_job(snap, d) || !state_get_job(snap, d->ns, d->job_id)))
+        ((struct deployment_reply *)call->reply)->deployment = (struct deployment *)d;
     return 0;
 }
 
-static int add_all(struct rpc_call *call, struct state_iter *it, const char *ns)
+static int add_all(struct rpc_call *call, const struct snap *snap, struct state_iter *it,
+                   const char *ns, bool with_purged)
 {
     struct deployments_reply *reply = call->reply;
     const struct deployment *d;
     while ((d = state_next(it)))
-        if ((streq(ns, "*") || streq(d->ns, ns)) &&
+        if ((streq(ns, "*") || streq(d->ns, ns)) && (with_purged || has_its_job(snap, d)) &&
             objs_add(call->arena, &reply->deployments, (void *)d) < 0)
             return read_error(call, 503, "out of memory");
     return 0;
@@ -42,7 +52,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     if (state_iter_uuid_prefix(&it, snap, TABLE_DEPLOYMENTS, nonull(c->prefix)) < 0)
         return read_error(call, 400, "\"%s\" is not the beginning of an ID", c->prefix);
     read_skip_old(call, snap, ret_key, &it);
-    int code = add_all(call, &it, c->ns);
+    int code = add_all(call, snap, &it, c->ns, !isempty(c->prefix));
     struct objs *list = &((struct deployments_reply *)call->reply)->deployments;
     code = code ?: read_page(call, &deployment_schema, PAGE_BY_CREATION, list);
     return code ?: read_rows(call, &deployment_schema, list, (struct row_maker){0});
@@ -55,7 +65,7 @@ static int read_of_job(struct server *s, struct rpc_call *call, const struct sna
     struct state_iter it;
     *ret_key = state_key_table(TABLE_DEPLOYMENTS);
     state_deployments_by_job(&it, snap, args->c.ns, args->job_id);
-    return add_all(call, &it, args->c.ns);
+    return add_all(call, snap, &it, args->c.ns, args->all);
 }
 
 static int read_allocations(struct server *s, struct rpc_call *call, const struct snap *snap,

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "base/base64.h"
+#include "server/await.h"
 #include "server/regions.h"
 #include "server/server_parts.h"
 
@@ -57,27 +58,53 @@ static bool is_called(const struct server_intro *i, const char *node)
            streq(nonull(i->region), node + n + 1);
 }
 
-static void handle_force_leave(void *impl, struct rpc_call *call)
+static bool find_peer(const struct server *s, const struct rpc_call *call, struct peer *ret)
+{
+    struct peer seen[SEEN_MAX];
+    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, SEEN_MAX) : 0;
+    for (size_t i = 0; i < n; i++)
+        if (is_called(seen[i].said, ((const struct force_leave_args *)call->args)->node)) {
+            *ret = seen[i];
+            return true;
+        }
+    return false;
+}
+
+/* As in Nomad, a name that nobody has is no error. */
+static void force_leave(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct force_leave_args *args = call->args;
     struct gossip *g = regions_gossip(s);
-    struct peer seen[SEEN_MAX];
-    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, SEEN_MAX) : 0, i = 0;
-    if (isempty(args->node)) {
-        rpc_fail(call, 400, "missing node to force leave");
+    struct peer peer;
+    if (g)
+        (void)gossip_force_leave(g, args->node, args->prune);
+    if (!find_peer(s, call, &peer) || s->env->mono(s->env) - peer.heard < SILENT) {
+        finish_empty(call);
         return;
     }
-    bool known = g && gossip_force_leave(g, args->node, args->prune) == 0;
-    while (i < n && !is_called(seen[i].said, args->node))
-        i++;
-    if (i < n && s->env->mono(s->env) - seen[i].heard > SILENT)
-        remove_from_log(s, call, &seen[i].said->id);
-    else if (known || i < n)
-        finish_empty(call);
+    if (args->prune)
+        peers_note_pruned(s->cluster.peers, &peer.said->id);
+    remove_from_log(s, call, &peer.said->id);
+}
+
+static uint64_t always(const struct rpc_call *call unused_arg, const struct snap *snap unused_arg)
+{
+    return 1;
+}
+
+/* A server that was stopped a moment ago cannot be told from a live one yet. */
+static void handle_force_leave(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct peer peer;
+    const nsec_t left = find_peer(s, call, &peer) ? peer.heard + SILENT - s->env->mono(s->env) : 0;
+    if (isempty(((const struct force_leave_args *)call->args)->node))
+        rpc_fail(call, 400, "missing node to force leave");
+    else if (left > 0)
+        server_await(s, call, TABLE_AUTOPILOT_CONFIG, always, left + 100 * NSEC_MSEC, force_leave);
     else
-        rpc_fail(call, 404, "no server is called \"%s\"; `nomad server members` lists them",
-                 args->node);
+        force_leave(s, call);
 }
 
 /* ---- keys ---- */

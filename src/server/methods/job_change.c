@@ -185,7 +185,9 @@ static bool may_scale(struct rpc_call *call, const struct job *j, const struct t
 {
     const struct job_scale_args *args = call->args;
     const struct scaling_policy *p = g ? g->scaling : NULL;
-    if (!j)
+    if (isempty(smap_get(&args->target, "Group")))
+        rpc_fail(call, 400, "missing task group name for scaling action");
+    else if (!j)
         no_job(call, args->job_id);
     else if (!g)
         rpc_fail(call, 400, "task group \"%s\" specified for scaling does not exist in job",
@@ -198,6 +200,9 @@ static bool may_scale(struct rpc_call *call, const struct job *j, const struct t
         rpc_fail(call, 400, "scaling action count can't be negative");
     else if (args->error)
         rpc_fail(call, 400, "scaling action should not contain count if error is true");
+    else if (j->type == JOB_SYSTEM && args->count > 1)
+        rpc_fail(call, 400,
+                 "jobs of type \"system\" can only be scaled between 0 and 1: every node gets one");
     else if (p && args->count < p->min)
         rpc_fail(call, 400, "group count was less than scaling policy minimum: %lld < %lld",
                  (long long)args->count, (long long)p->min);

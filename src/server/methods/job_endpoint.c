@@ -7,6 +7,7 @@
 #include "server/apply/fsm_home.h"
 #include "server/methods/job_regions.h"
 #include "server/methods/job_submitted.h"
+#include "server/methods/job_view.h"
 #include "server/methods/plan_endpoint.h"
 #include "rpc/gate.h"
 #include "server/server_parts.h"
@@ -167,7 +168,7 @@ static bool prepare(struct server *s, struct rpc_call *call, struct job *j,
         return false;
     }
     if (errors.n) {
-        rpc_fail(call, 400, "%s", job_errors_text(call->arena, &errors));
+        rpc_fail(call, 400, "%s", job_errors_summary(call->arena, &errors));
         return false;
     }
     *ret_warnings = nonull(job_warnings_text(call->arena, &warnings));
@@ -232,6 +233,8 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     /* Scaling keeps the texts, so a change that they lack is still to be followed. */
     if (how->event)
         j->follows_index = followed_until;
+    if (s->env->command_version < 6) /* Older servers would take it for a change of the job. */
+        j->update = NULL;
     j->submit_time = server_stamp(s);
     struct evaluation *e =
         server_new_eval(s, call->arena, j->ns, j->id, j->type,
@@ -294,6 +297,16 @@ static size_t source_size(const struct job_submission *s)
     return n;
 }
 
+/* Returns a size as Nomad prints it: "512 B", "2.0 MB", "15 MB". */
+static const char *decimal_size(struct arena *a, double bytes)
+{
+    static const char *const units[] = {"B", "kB", "MB", "GB"};
+    size_t unit = 0;
+    for (; bytes >= 1000 && unit + 1 < ARRAY_LEN(units); unit++)
+        bytes /= 1000;
+    return nonull(arena_printf(a, "%.*f %s", unit && bytes < 9.95, bytes, units[unit]));
+}
+
 /* A file that is too large is not worth refusing the job. */
 static void drop_large_source(struct server *s, struct rpc_call *call, struct registration *how)
 {
@@ -302,10 +315,12 @@ static void drop_large_source(struct server *s, struct rpc_call *call, struct re
         return;
     how->submission = NULL;
     if (s->o.job_max_source_size > 0)
-        how->warning = arena_printf(
-            call->arena,
-            "the job file is not kept: it has %zu bytes, and server.job_max_source_size is %lld", n,
-            (long long)s->o.job_max_source_size);
+        how->warning =
+            arena_printf(call->arena,
+                         "job source size of %s exceeds maximum of %s and will be discarded: the "
+                         "job file is not kept (server.job_max_source_size)",
+                         decimal_size(call->arena, (double)n),
+                         decimal_size(call->arena, (double)s->o.job_max_source_size));
 }
 
 static void handle_register(void *impl, struct rpc_call *call)
@@ -540,9 +555,11 @@ static int read_job(struct server *s, struct rpc_call *call, const struct snap *
 {
     struct job_args *args = call->args;
     *ret_key = state_key_text(TABLE_JOBS, STATE_BY_ID, args->c.ns, args->job_id);
-    ((struct job_reply *)call->reply)->job =
-        (struct job *)state_get_job(snap, args->c.ns, args->job_id);
-    return 0;
+    struct job_reply *reply = call->reply;
+    const struct job *j = state_get_job(snap, args->c.ns, args->job_id);
+    call->shared = NULL; /* That cache knows only stored objects. */
+    reply->job = j ? job_view(call->arena, j) : NULL;
+    return j && !reply->job ? read_error(call, 503, "out of memory") : 0;
 }
 
 static int read_allocations(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -555,8 +572,9 @@ static int read_allocations(struct server *s, struct rpc_call *call, const struc
     state_allocs_by_job(&it, snap, args->c.ns, args->job_id);
     read_skip_old(call, snap, ret_key, &it);
     /* Those of a purged job of the same name are only shown when asked for. */
-    uint64_t only = j && !args->all ? j->create_index : 0;
-    return read_alloc_stubs(call, &it, (struct alloc_listing){.job_create_index = only});
+    const struct alloc_listing l = {.job_create_index = j ? j->create_index : 0,
+                                    .with_ending = args->all};
+    return read_alloc_stubs(call, &it, l);
 }
 
 static int read_evaluations(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -638,8 +656,11 @@ static int read_versions(struct server *s, struct rpc_call *call, const struct s
     int r = 0;
     *ret_key = state_key_text(TABLE_JOBS, STATE_BY_ID, args->c.ns, args->job_id);
     state_job_versions(&it, snap, args->c.ns, args->job_id);
-    while (r == 0 && (j = state_next(&it)))
-        r = objs_add(call->arena, &reply->versions, (void *)j);
+    call->shared = NULL;
+    while (r == 0 && (j = state_next(&it))) {
+        struct job *view = job_view(call->arena, j);
+        r = view ? objs_add(call->arena, &reply->versions, view) : -ENOMEM;
+    }
     if (r == 0 && reply->versions.n == 0)
         return read_error(call, 404, "job versions not found");
     if (r == 0 && args->diffs)

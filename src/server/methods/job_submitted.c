@@ -35,6 +35,7 @@ struct job *job_take_submitted(struct server *s, struct rpc_call *call)
         j->region = s->o.region;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct job *stored = state_get_job(snap, j->ns, nonull(j->id));
+    job_fill_blanks(j, stored);
     model_keep_echoes(&job_schema, j, stored);
     if (is_copy) /* Without an index, it would replace the jobs of the other regions. */
         j->create_index = stored ? stored->create_index : 1;

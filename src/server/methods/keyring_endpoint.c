@@ -61,7 +61,7 @@ static int read_public(struct server *s, struct rpc_call *call, const struct sna
         if (r < 0)
             return read_error(call, 500, "%s", err.text);
         if (add_public(call, k, k->rsa, "RS256") < 0 ||
-            add_public(call, k, k->ed25519, "EdDSA") < 0)
+            (!(root->publishes_rsa_only && k->rsa) && add_public(call, k, k->ed25519, "EdDSA") < 0))
             return read_error(call, 503, "out of memory");
     }
     return 0;
@@ -117,6 +117,9 @@ static void made(void *ctx)
     struct command *c = server_command(t.s, t.call, CMD_ROOT_KEYS);
     if (!c)
         return;
+    cleanup_snap struct snap *snap = state_pin(t.s->state);
+    const struct root_key *active = state_active_root_key(snap);
+    t.key->publishes_rsa_only = active && active->publishes_rsa_only;
     t.key->create_time = c->now;
     t.key->publish_time = args->publish_time;
     t.key->state = args->publish_time ? ROOT_KEY_PREPUBLISHED : ROOT_KEY_ACTIVE;

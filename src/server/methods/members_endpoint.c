@@ -53,6 +53,8 @@ static int add_heard(struct rpc_call *call, const struct gossip_member *m)
     struct members_reply *reply = call->reply;
     char ip[GOSSIP_ADDR_TEXT];
     struct smap tags = {0};
+    if (m->is_pruned && (m->status == MEMBER_LEAVING || m->status == MEMBER_LEFT))
+        return 0;
     gossip_ip_text(&m->addr, ip);
     for (size_t i = 0; i < m->tags.n; i++)
         if (smap_set(a, &tags, arena_strdup(a, m->tags.items[i].key),
@@ -84,7 +86,7 @@ static int list_members(struct server *s, struct rpc_call *call)
     if (r == 0 && !heard)
         r = add_asked(call, self, "alive");
     for (size_t i = 0; r == 0 && i < n; i++)
-        if (!is_listed(reply, &asked[i].said->id))
+        if (!asked[i].is_pruned && !is_listed(reply, &asked[i].said->id))
             r = add_asked(call, asked[i].said, status_of(&asked[i], s->env->mono(s->env)));
     return r;
 }

@@ -6,6 +6,7 @@
 #include "rpc/gate.h"
 #include "server/apply/named.h"
 #include "server/apply/references.h"
+#include "server/await.h"
 #include "server/methods/region_check.h"
 #include "server/regions.h"
 #include "server/server_parts.h"
@@ -151,9 +152,10 @@ static bool may_store(struct rpc_call *call, const struct kind *k, const struct 
     const char *refusal = rules->refusal ? rules->refusal(o) : NULL;
     if (!name_is_valid(str_of(o->name), punctuation))
         rpc_fail(call, 400,
-                 "invalid %s \"%s\": a name has 1 to %d characters, which are letters, digits and "
+                 "invalid %s \"%s\": invalid name \"%s\". A name has 1 to %d characters, which are "
+                 "letters, digits and "
                  "any of \"%s\"",
-                 k->text, nonull(o->name), NAME_MAX_LENGTH, punctuation);
+                 k->text, nonull(o->name), nonull(o->name), NAME_MAX_LENGTH, punctuation);
     else if (strlen(nonull(o->description)) > DESCRIPTION_MAX)
         rpc_fail(call, 400, "invalid %s \"%s\": description longer than %d", k->text, o->name,
                  DESCRIPTION_MAX);
@@ -239,6 +241,29 @@ static void write_deletion(struct server *s, struct rpc_call *call)
     server_write(s, call, c, NULL);
 }
 
+static void delete_if_unused(void *impl, struct rpc_call *call)
+{
+    const struct kind *k = kind_of(call);
+    if (!all_are_unused(impl, call))
+        return;
+    struct region_check check = {call, k->table, k->check_method, .unused_cb = write_deletion};
+    if (can_be_referenced(k->table) && regions_copying(impl, call->arena, &check.regions) < 0)
+        rpc_fail(call, 503, "out of memory");
+    else if (check.regions.n)
+        region_check_start(impl, &check);
+    else
+        write_deletion(impl, call);
+}
+
+static uint64_t is_emptying(const struct rpc_call *call, const struct snap *snap)
+{
+    const struct strs *names = &((const struct named_delete_args *)call->args)->names;
+    for (size_t i = 0; kind_of(call)->table == TABLE_NAMESPACES && i < names->n; i++)
+        if (namespace_is_emptying(snap, nonull(names->items[i])))
+            return 1;
+    return 0;
+}
+
 static void handle_delete(void *impl, struct rpc_call *call)
 {
     const struct kind *k = kind_of(call);
@@ -259,15 +284,7 @@ static void handle_delete(void *impl, struct rpc_call *call)
                          args->names.items[i]);
             return;
         }
-    if (!all_are_unused(impl, call))
-        return;
-    struct region_check check = {call, k->table, k->check_method, .unused_cb = write_deletion};
-    if (can_be_referenced(k->table) && regions_copying(impl, call->arena, &check.regions) < 0)
-        rpc_fail(call, 503, "out of memory");
-    else if (check.regions.n)
-        region_check_start(impl, &check);
-    else
-        write_deletion(impl, call);
+    server_await(impl, call, TABLE_ALLOCS, is_emptying, PURGE_WAIT, delete_if_unused);
 }
 
 #define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)

@@ -48,7 +48,7 @@ void handle_plan(void *impl, struct rpc_call *call)
         return;
     }
     if (errors.n) {
-        rpc_fail(call, 400, "%s", job_errors_text(call->arena, &errors));
+        rpc_fail(call, 400, "%s", job_errors_summary(call->arena, &errors));
         return;
     }
     reply->warnings = nonull(job_warnings_text(call->arena, &warnings));

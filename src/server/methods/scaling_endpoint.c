@@ -2,31 +2,20 @@
 /* Scaling.*: the scaling policies of jobs. They are where the jobs are; an autoscaler reads them
  * here by IDs that follow from what each is for. */
 #include "rpc/gate.h"
+#include "server/methods/job_view.h"
 #include "server/server_parts.h"
-
-static struct uuid id_of(const struct job *j, const struct task_group *g)
-{
-    struct uuid id;
-    for (size_t i = 0; i < 2; i++) {
-        uint64_t h = i + 1;
-        const char *const parts[] = {j->ns, j->id, g->name, g->scaling->type};
-        for (size_t k = 0; k < ARRAY_LEN(parts); k++)
-            h = hash_bytes(nonull(parts[k]), strlen(nonull(parts[k])) + 1, h);
-        memcpy(id.b + i * sizeof(h), &h, sizeof(h));
-    }
-    return id;
-}
 
 static struct scaling_view *view_of(struct arena *a, const struct job *j,
                                     const struct task_group *g)
 {
-    const struct scaling_policy *p = g->scaling;
+    const struct scaling_policy *p = job_scaling_view(a, j, g);
     struct scaling_view *v = arena_new_of(a, struct scaling_view);
-    if (!v)
+    if (!v || !p)
         return NULL;
     *v = (struct scaling_view){
-        .id = id_of(j, g),
-        .type = p->type,
+        .id = p->id,
+        .type = isempty(p->type) ? "horizontal" : p->type,
+        .target = p->target,
         .enabled = p->enabled && !j->stop,
         .policy = p->policy,
         .min = p->min == INT_UNSET ? g->count : p->min,
@@ -34,11 +23,7 @@ static struct scaling_view *view_of(struct arena *a, const struct job *j,
         .create_index = j->create_index,
         .modify_index = j->job_modify_index,
     };
-    return smap_push(a, &v->target, "Group", g->name) < 0 ||
-                   smap_push(a, &v->target, "Job", j->id) < 0 ||
-                   smap_push(a, &v->target, "Namespace", j->ns) < 0
-               ? NULL
-               : v;
+    return v;
 }
 
 static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -56,9 +41,12 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
             (!isempty(args->job) && !streq(args->job, j->id)))
             continue;
         OBJS_FOR (const struct task_group, g, j->task_groups) {
-            if (!g->scaling || (!isempty(args->type) && !streq(args->type, g->scaling->type)))
+            if (!g->scaling)
                 continue;
             struct scaling_view *v = view_of(call->arena, j, g);
+            if (v && (!has_prefix(v->type, nonull(args->type)) ||
+                      !has_prefix(UUID_Z(&v->id), nonull(args->c.prefix))))
+                continue;
             if (!v || objs_add(call->arena, &reply->policies, v) < 0)
                 return read_error(call, 503, "out of memory");
         }
@@ -76,7 +64,7 @@ static int read_one(struct server *s, struct rpc_call *call, const struct snap *
     state_iter_all(&it, snap, TABLE_JOBS);
     while ((j = state_next(&it)))
         OBJS_FOR (const struct task_group, g, j->task_groups) {
-            struct uuid id = g->scaling ? id_of(j, g) : (struct uuid){{0}};
+            struct uuid id = g->scaling ? job_scaling_id(j, g) : (struct uuid){{0}};
             if (!g->scaling || !uuid_eq(&id, &args->id) ||
                 !caller_may(call, CAP_READ_SCALING_POLICY, j->ns, NULL))
                 continue;

@@ -5,7 +5,9 @@
 #include "rpc/gate.h"
 #include "sched/volumes.h"
 #include "server/apply/fsm_volumes.h"
+#include "server/apply/references.h"
 #include "server/apply/volume_rules.h"
+#include "server/await.h"
 #include "server/methods/job_submitted.h"
 #include "server/volume_move.h"
 #include "server/volume_recovery.h"
@@ -102,6 +104,7 @@ static int check_users(struct rpc_call *call, const struct snap *snap, const str
     cleanup_buf struct buf ids = {0};
     grown.capacity_min = v->capacity_min;
     grown.capacity_max = v->capacity_max;
+    grown.capacity = v->capacity;
     if (model_equal(&volume_schema, &grown, v, true))
         return 0;
     if (volume_users(call->arena, snap, old, &users) < 0)
@@ -154,7 +157,12 @@ static int complete(struct server *s, struct rpc_call *call, struct volume *v, b
                        UUID_Z(&v->id));
     if (!registers && isempty(v->plugin_id) && !old)
         v->plugin_id = "mkdir";
+    const struct volume asked = *v;
     int r = volume_check(call->arena, snap, v, old, err);
+    if (r == 0 && old && registers) { /* No plugin reports these; the operator does. */
+        v->capacity = asked.capacity ?: old->capacity;
+        v->host_path = asked.host_path;
+    }
     if (r == 0 && old)
         r = check_users(call, snap, v, old, err);
     if (r == 0 && !old)
@@ -287,7 +295,7 @@ static bool node_is_gone(struct server *s, const struct volume *v)
     return !n || node_is_away(n);
 }
 
-static void handle_delete(void *impl, struct rpc_call *call)
+static void delete_volume(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct volume_args *args = call->args;
@@ -299,6 +307,24 @@ static void handle_delete(void *impl, struct rpc_call *call)
     else
         volume_work(s, call, v, &(struct volume_order){.job = VOLUME_REMOVE, .force = args->force},
                     NULL);
+}
+
+static uint64_t has_only_purged_users(const struct rpc_call *call, const struct snap *snap)
+{
+    const struct volume *v = find(call, snap, &((const struct volume_args *)call->args)->id);
+    cleanup_arena struct arena *a = arena_new(0);
+    struct objs users = {0};
+    if (!v || !a || volume_users(a, snap, v, &users) < 0)
+        return 0;
+    OBJS_FOR (const struct allocation, x, users)
+        if (!alloc_outlives_job(snap, x))
+            return 0;
+    return users.n > 0;
+}
+
+static void handle_delete(void *impl, struct rpc_call *call)
+{
+    server_await(impl, call, TABLE_ALLOCS, has_only_purged_users, PURGE_WAIT, delete_volume);
 }
 
 static void on_used(struct rpc_call *asked)

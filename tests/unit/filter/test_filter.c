@@ -183,7 +183,8 @@ static void what_no_object_has_is_refused_without_any_object(void **state)
 {
     struct fixture *x = *state;
     refused(x, "Foo == 1",
-            "error finding value in datum: /Foo at part 0: Job has no field \"Foo\"");
+            "error finding value in datum: /Foo at part 0: couldn't find key: struct field with "
+            "name \"Foo\": Job has no field \"Foo\"");
     refused(x, "ID == x or status == y", "did you mean \"Status\"?");
     refused(x, "any TaskGroups as g { g.Nam == x }", "did you mean \"Name\"?");
     refused(x, "Priority == high", "Priority is a number: it cannot be compared with \"high\"");

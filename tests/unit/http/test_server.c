@@ -422,7 +422,7 @@ static void one_address_holds_so_many_connections(void **state)
     /* The threads accept connections in any order, so each one is answered before the next. */
     for (size_t i = 0; i < 2; i++) {
         fds[i] = dial(&client, 0);
-        say(fds[i], "GET /v1/operator/license HTTP/1.1\r\nHost: x\r\n\r\n");
+        say(fds[i], "GET /v1/operator/utilization HTTP/1.1\r\nHost: x\r\n\r\n");
         assert_true(recv(fds[i], z, sizeof(z) - 1, 0) > 0);
         assert_non_null(strstr(z, "501 "));
     }

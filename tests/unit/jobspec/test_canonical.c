@@ -109,7 +109,7 @@ static void groups_inherit_field_by_field(void **state)
     assert_int_equal(t->restart->attempts, 0);
     assert_string_equal(t->restart->mode, "delay");
     assert_int_equal(g->restart->attempts, 5);
-    assert_null(j->update);
+    assert_non_null(j->update);
     assert_null(j->reschedule);
     assert_null(j->migrate);
 }
@@ -273,9 +273,24 @@ static void a_printed_job_says_its_region_and_namespace(void **state)
     assert_non_null(strstr(b.p, "namespace = \"default\""));
 }
 
+static void a_job_that_was_stored_with_blanks_keeps_them(void **state)
+{
+    static const char json[] =
+        "{\"TaskGroups\":[{\"Networks\":[{\"DynamicPorts\":[{\"HostNetwork\":\"\"}]}]}]}";
+    cleanup_arena struct arena *arena = arena_new(0);
+    struct job *stored;
+    assert_int_equal(jobspec_parse_json(arena, "j", str_of(json), NULL, NULL, &stored, NULL), 0);
+    struct job *again = model_copy(&job_schema, arena, stored);
+    job_fill_blanks(again, stored);
+    assert_int_equal(model_change(&job_schema, stored, again), 0);
+    job_fill_blanks(again, NULL);
+    assert_int_equal(model_change(&job_schema, stored, again), CHG_DESTROY);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_job_that_was_stored_with_blanks_keeps_them),
         cmocka_unit_test(a_canonical_job_is_the_same_after_printing),
         cmocka_unit_test(a_printed_job_says_its_region_and_namespace),
         cmocka_unit_test(a_service_job_gets_the_defaults_of_services),

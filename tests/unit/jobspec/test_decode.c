@@ -350,6 +350,7 @@ static void a_task_under_the_job_becomes_a_group_of_its_name(void **state)
     assert_int_equal(j->task_groups.n, 1);
     const struct task_group *g = j->task_groups.items[0];
     assert_string_equal(g->name, "one");
+    assert_int_equal(job_canonicalize(a, j), 0);
     assert_int_equal(g->count, 1);
     assert_non_null(group_find_task(g, "one"));
 }

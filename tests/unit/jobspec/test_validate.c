@@ -81,7 +81,7 @@ static const struct rule rules[] = {
      "target \"x\" wants a percent within [0, 100]"},
     {"", "count = -1", "", "Task group app: Task group count can't be negative"},
     {"", "count = 9\nscaling {\n min = 1\n max = 3\n}", "",
-     "Scaling policy wants min <= count <= max"},
+     "count must not be greater than maximum count in scaling policy"},
     {"", "ephemeral_disk {\n size = 9\n}", "", "minimum DiskMB value is 10; got 9"},
     {"", "service {\n provider = \"etcd\"\n}", "",
      "Task group app: service \"web-app\": provider must be \"consul\" or \"nomad\", not \"etcd\""},

@@ -158,7 +158,8 @@ static void what_cannot_work_is_not_stored(void **state)
           {"{\"AuthMethod\":\"x\",\"BindType\":\"management\",\"BindName\":\"x\"}",
            "bind name should be empty"},
           {"{\"AuthMethod\":\"x\",\"BindType\":\"management\",\"Selector\":\"values.x == 1\"}",
-           "selector is invalid: error finding value in datum: /values/x at part 0: Claims has no "
+           "selector is invalid: error finding value in datum: /values/x at part 0: couldn't find "
+           "key: struct field with name \"values\": Claims has no "
            "field \"values\"; did you mean \"value\"?"},
       };
     struct err err;

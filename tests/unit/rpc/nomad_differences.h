@@ -51,7 +51,7 @@ static const struct difference ours_alone[] = {
 static const struct difference absent[] = {
     {"Job", "ConsulNamespace NomadTokenID "
             "VaultNamespace"},
-    {"ScalingPolicy", "CreateIndex ID ModifyIndex Namespace Target"},
+    {"ScalingPolicy", "Namespace"},
     {"Task", "CSIPluginConfig"},
     {"Service", "Connect"},
     {"Template", "VaultGrace"},
@@ -74,7 +74,7 @@ static const struct difference absent[] = {
     {"PlanAnnotations", "PreemptedAllocs"},
     {"SchedulerConfiguration", "NodeLimitForFeasibilityChecks"},
     {"Namespace", "ConsulConfiguration Hash VaultConfiguration"},
-    {"NodePool", "Hash NodeIdentityTTL SchedulerConfiguration"},
+    {"NodePool", "Hash SchedulerConfiguration"},
     {"AllocsGetResponse", "SignedIdentities"},
     {"JobDeregisterRequest", "Eval SubmitTime"},
     {"JobRegisterRequest", "Deployment Eval"},
@@ -96,6 +96,6 @@ static const struct difference may_be_null[] = {
     {"JobEvaluateRequest", "EvalOptions"}, /* requests are not printed */
     {"AutopilotSetConfigRequest", "Config"},
     {"SchedulerSetConfigRequest", "Config"},
-    {"Job", "Update"}, /* an object without values would replace what groups take from it */
+    {"Job", "Update"}, /* server/methods/job_view.h fills it in where a job is read */
     {NULL, NULL},
 };

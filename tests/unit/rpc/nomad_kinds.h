@@ -283,7 +283,7 @@ static const struct {
     {"NodeNetworkResource",
      "Addresses []object, Device text, MacAddress text, Mode text, Speed number"},
     {"NodePool", "CreateIndex number, Description text, Hash bytes, Meta {}text, ModifyIndex "
-                 "number, Name text, NodeIdentityTTL rpc:number, NodeIdentityTTL http:text, "
+                 "number, Name text, NodeIdentityTTL number, "
                  "SchedulerConfiguration object"},
     {"NodePoolDeleteRequest", "Names []text"},
     {"NodePoolJobsRequest", "Fields object, Name text"},
