@@ -9,6 +9,7 @@ from pathlib import Path
 
 import cycles
 import lint
+import unread_fields
 from gate.builds import Builds
 from gate.changes import Graph, changed_since, git
 from gate.includes import forbidden_includes
@@ -176,5 +177,6 @@ def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> N
         check("manual pages", manual_page_warnings, release)
     if sanitized := builds.get("sanitized"):
         check("test suites", programs_without_layer, sanitized)
+        check("unread fields", unread_fields.findings, sanitized)
         check("call cycles", cycles.problems, sanitized.name)
         check("C linters", c_findings, changed, sanitized, is_pinned_version("cppcheck", results))
