@@ -13,7 +13,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 # Files in a circle, by directory; 0 where nothing is said.
 ALLOWED = {
     "drivers/docker": 4,
-    "src/agent": 7,
+    "src/agent": 4,
     "src/client/alloc": 4,
     "src/client/node": 5,
     "src/client/task": 3,

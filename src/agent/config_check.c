@@ -17,26 +17,6 @@
 #include "raft/types.h"
 #include "server/server.h"
 
-int config_refuse(const struct agent_config *c, const void *member, struct err *err,
-                  const char *fmt, ...)
-{
-    char text[512];
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(text, sizeof(text), fmt, ap);
-    va_end(ap);
-    for (size_t i = 0; i < n_settings; i++) {
-        const struct setting *s = &settings[i];
-        if (!setting_has_value(s) || field_ptr(&s->f, c) != member)
-            continue;
-        if (c->places[i].flag)
-            return err_set(err, -EINVAL, "-%s: %s", c->places[i].flag, text);
-        return hcl_error(err, c->places[i].range, "%s %s", s->f.hcl, text);
-    }
-    assert(!"no setting has that member");
-    return -EINVAL;
-}
-
 static int check_log(const struct agent_config *c, struct err *err)
 {
     if (log_level_of(c) < 0)

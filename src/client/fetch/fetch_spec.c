@@ -53,32 +53,6 @@ SCHEMA(fetch_spec_schema, "FetchSpec", fields);
 
 /* ---- parameters of the source ---- */
 
-static int hex_value(char c)
-{
-    return c >= '0' && c <= '9'   ? c - '0'
-           : c >= 'a' && c <= 'f' ? c - 'a' + 10
-           : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                  : -1;
-}
-
-const char *fetch_unescape(struct arena *a, struct str s)
-{
-    char *out = arena_strndup(a, s.p, s.n), *q = out;
-    for (const char *p = out; p && *p; p++) {
-        int hi = *p == '%' && p[1] ? hex_value(p[1]) : -1;
-        int lo = hi >= 0 ? hex_value(p[2]) : -1;
-        if (lo >= 0) {
-            *q++ = (char)(hi * 16 + lo);
-            p += 2;
-        } else {
-            *q++ = *p;
-        }
-    }
-    if (q)
-        *q = 0;
-    return out;
-}
-
 const char *fetch_local_path(struct arena *a, const char *url)
 {
     return has_prefix(nonull(url), "file://")
@@ -307,16 +281,6 @@ int fetch_spec_of(struct arena *a, const struct artifact *art, struct fetch_spec
         return r;
     *ret = s;
     return 0;
-}
-
-bool fetch_is_archive(const struct fetch_spec *s)
-{
-    return !isempty(s->archive) && !streq(s->archive, "false");
-}
-
-bool fetch_has_checksum(const struct fetch_spec *s)
-{
-    return !isempty(s->digest_type) || !isempty(s->digest_url);
 }
 
 bool fetch_may_go_away(int error)

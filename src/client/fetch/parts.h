@@ -19,8 +19,14 @@ int fetch_format_choose(struct archive *in, const char *kind, bool *ret_single_f
  * and subdir. */
 int fetch_locate(struct arena *a, const char *source, struct fetch_spec *s, struct err *err);
 
-bool fetch_is_archive(const struct fetch_spec *s);
-bool fetch_has_checksum(const struct fetch_spec *s);
+static inline bool fetch_is_archive(const struct fetch_spec *s)
+{
+    return !isempty(s->archive) && !streq(s->archive, "false");
+}
+static inline bool fetch_has_checksum(const struct fetch_spec *s)
+{
+    return !isempty(s->digest_type) || !isempty(s->digest_url);
+}
 
 /* "a%20b" -> "a b". */
 const char *fetch_unescape(struct arena *a, struct str s);
