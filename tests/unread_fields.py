@@ -28,6 +28,7 @@ Field = tuple[str, str]
 
 TABLE = re.compile(r"#define S struct (\w+)\n(.*?)#undef S", re.S)
 ROW = re.compile(r"\b(?:F|PART)\(\d+, ([\w.]+), (.*?)(?=\b(?:F|PART)\(\d|;)", re.S)
+SUBSCHEMA = re.compile(r"[& ]([a-z]\w+_schema)\b")
 ACCESS = re.compile(r"(%(\w+)) = getelementptr [a-z ]*%struct\.(\w+),")
 FUNCTION = re.compile(r"^define [^@]*@(\w+)\((.*?)^}", re.S | re.M)
 
@@ -65,14 +66,14 @@ def accepted_fields(sources: dict[Path, str], exceptions: set[Field]) -> set[Fie
         for member, rest in rows.pop(struct, []):
             if "FF_SERVER" not in rest and "FF_LOCAL" not in rest:
                 fields.add((struct, member.split(".")[0]))
-                pending += [struct_of[name] for name in re.findall(r"[& ]([a-z]\w+_schema)\b", rest)]
+                pending += [struct_of[name] for name in SUBSCHEMA.findall(rest)]
     return fields
 
 
 def include_options(build: Path) -> list[str]:
     commands = json.loads((build / "compile_commands.json").read_text())
     words = {word for entry in commands for word in entry["command"].split()}
-    system = sorted(word for word in words if word.startswith("-I/"))
+    system = sorted(word for word in words if word.startswith(("-I/", "-isystem/")))
     return [f"-I{ROOT}", f"-I{ROOT}/src", f"-I{build}", f"-I{build}/src", *system]
 
 

@@ -9,6 +9,7 @@ import pytest
 from conftest import need_binary
 from jobs import NO_RETRY, job, ready
 
+READ_ROUTE = re.compile(r"^(/v1/(?!event|agent|client|operator/snap)\S+) +GET", re.M)
 SOME_ID = "11111111-1111-1111-1111-111111111111"
 
 
@@ -46,7 +47,7 @@ def test_every_list_applies_a_filter_and_a_prefix_or_warns(agent):
     names = ["j", "j-g", "default", alloc["NodeID"], alloc["EvalID"]]
     names.append(agent.get("/v1/job/j/deployment")["ID"])
     with open(f"{cluster.ROOT}/tests/unit/server/access.txt", encoding="utf-8") as table:
-        routes = re.findall(r"^(/v1/(?!event|agent|client|operator/snap)\S+) +GET", table.read(), re.M)
+        routes = READ_ROUTE.findall(table.read())
     tried = 0
     for path in sorted({route.replace("*", name) for route in routes for name in names}):
         rows = agent.http("GET", path)[2]
@@ -98,7 +99,8 @@ def test_a_field_of_a_job_without_effect_is_named(agent, name, task):
     def warnings(fields):
         tasks = [{"Name": "t", "Driver": "docker", "Config": {"image": "i"}} | fields]
         group = {"Name": "g", "Networks": [{"Mode": "bridge"}], "Tasks": tasks}
-        return agent.put("/v1/validate/job", {"Job": {"ID": "w", "TaskGroups": [group]}})["Warnings"]
+        request = {"Job": {"ID": "w", "TaskGroups": [group]}}
+        return agent.put("/v1/validate/job", request)["Warnings"]
 
     assert name in warnings(task) and name not in warnings({})
 

@@ -283,7 +283,8 @@ def test_plugins_make_a_network(docked):
     agent.run_job(text % {"name": "plugged", "count": 2, "driver": "exec"})
     answers_of_plugged(agent, 2)
     args = host.read("/run/args")
-    assert f"IgnoreUnknown=true;AT=/var/lib/nomad/alloc/{args[-36:]};COLOUR=r1;NOMAD_REGION=global;" in args
+    directory = f"/var/lib/nomad/alloc/{args[-36:]}"
+    assert f"IgnoreUnknown=true;AT={directory};COLOUR=r1;NOMAD_REGION=global;" in args
     restart_hard(agent)
     answers_of_plugged(agent, 2)
     host.write("/run/moody", "")
