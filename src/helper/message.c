@@ -204,6 +204,9 @@ static int check(const struct helper_request *q, struct err *err)
     int r = 0;
     if (q->verb < 0 || q->verb >= HELPER_VERB_MAX)
         return err_set(err, -EINVAL, "this helper does not know request %d", q->verb);
+    if (q->bridge && (q->verb == HELPER_HIDE || q->verb == HELPER_SHOW || q->verb == HELPER_LIMIT ||
+                      q->verb == HELPER_DNS))
+        return err_set(err, -EINVAL, "request \"%s\" takes no bridge", verbs[q->verb]);
     if (q->verb == HELPER_HIDE || q->verb == HELPER_SHOW)
         return check_directories(q, err);
     if (q->directories.n)
