@@ -115,9 +115,9 @@ static int run_logs(struct cli *c)
         return r;
     if (!by_job)
         flag_warn_ignored(c, "group", "without -job");
-    if (c->n_args > 1 && !streq(name, c->args[1]))
-        flag_warn_ignored(c, "task", "if an argument names the task");
-    if ((r = pick_task(c, a, c->n_args > 1 ? c->args[1] : name, &task)))
+    if (name && c->n_args > 1 && !streq(name, c->args[1]))
+        argument_warn_ignored(c->args[1], "with -task");
+    if ((r = pick_task(c, a, name || c->n_args < 2 ? name : c->args[1], &task)))
         return r;
     bool tail = flag_on(c, "tail") || lines || bytes;
     int64_t offset = 0, n = 10;

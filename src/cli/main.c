@@ -148,6 +148,9 @@ static int run_command(struct arena *a, const struct cli_command *cmd, int argc,
     c.color = (isatty(1) || flag_on(&c, "force-color")) && !flag_on(&c, "no-color") &&
               isempty(getenv("NOMAD_CLI_NO_COLOR"));
     int code = cmd->run(&c);
+    errno = EIO; /* The cause of an earlier failed write is no longer known. */
+    if ((fflush(stdout) != 0 || ferror(stdout)) && code == 0 && errno != EPIPE)
+        code = fail(&c, "Error writing the output, which is incomplete: %s", strerror(errno));
     if (code == 0) {
         flags_warn_unread(&c);
         say_next_token(&c);

@@ -383,8 +383,9 @@ static int run_drain(struct cli *c)
     if (flag_on(c, "dry-run"))
         return drain_dry_run(c, n, &d);
     if (flag_on(c, "monitor")) {
-        static const char *const ignored[] = {"deadline", "force", "no-deadline", "ignore-system",
+        static const char *const ignored[] = {"deadline", "force", "no-deadline",
                                               "m",        "meta",  "detach"};
+        const bool ignore_system = flag_on(c, "ignore-system");
         struct following f = {.c = c};
         for (size_t i = 0; i < ARRAY_LEN(ignored); i++)
             flag_warn_ignored(c, ignored[i], "with -monitor, which does not change the drain");
@@ -396,7 +397,7 @@ static int run_drain(struct cli *c)
         if (n->last_drain && smap_get(&n->last_drain->meta, "message"))
             tell(&f, "",
                  arena_printf(c->arena, "Reason: %s", smap_get(&n->last_drain->meta, "message")));
-        return follow(c, n, n->drain->ignore_system_jobs);
+        return follow(c, n, ignore_system || n->drain->ignore_system_jobs);
     }
     const char *question =
         arena_printf(c->arena, "Are you sure you want to %s drain mode for node \"%s\"? [y/N]",

@@ -81,8 +81,6 @@ static int run_api(struct cli *c)
     c->headers = flag_list(c, "H");
     if (!method)
         method = text.n ? "POST" : "GET";
-    if (filter)
-        return fail(c, "not supported yet: -filter");
     if (has_prefix(path, "http://") || has_prefix(path, "https://")) {
         const char *rest = strchr(strstr(path, "//") + 2, '/');
         c->address = arena_strndup(c->arena, path, rest ? (size_t)(rest - path) : strlen(path));
@@ -90,6 +88,9 @@ static int run_api(struct cli *c)
     }
     if (path[0] != '/')
         path = arena_printf(c->arena, has_prefix(path, "v1/") ? "/%s" : "/v1/%s", path);
+    if (!isempty(filter))
+        path = arena_printf(c->arena, "%s%cfilter=%s", path, strchr(path, '?') ? '&' : '?',
+                            url_escape(c, filter));
     if (flag_on(c, "dryrun"))
         return print_curl(c, method, path, text.n > 0);
     if (streq(method, "GET")) /* may never end */
@@ -106,7 +107,7 @@ static const struct flag_def api_flags[] = {
     {"X", FLAG_TEXT, "<method>", "HTTP method; GET, or POST when standard input has a body"},
     {"H", FLAG_LIST, "<name: value>", "Another header; may be repeated"},
     {"dryrun", FLAG_BOOL, NULL, "Print the request as a curl command and send nothing"},
-    {"filter", FLAG_TEXT, "<expression>", "Not supported yet"},
+    {"filter", FLAG_TEXT, "<expression>", "List only the objects that match"},
     {NULL},
 };
 const struct cli_command cmd_operator_api = {
@@ -141,6 +142,19 @@ static const char *yes_no(bool b)
     return b ? "true" : "false";
 }
 
+/* Nomad has the fields below SchedulerConfig, and our earlier releases had them at the top. */
+static const char *config_json(struct cli *c, const struct scheduler_config *s)
+{
+    struct buf b = {0};
+    struct json_writer w = json_writer(&b, JSONF_PRETTY);
+    jw_obj(&w, &scheduler_config_schema, s);
+    jw_obj_reopen(&w);
+    jw_key(&w, "SchedulerConfig");
+    jw_obj(&w, &scheduler_config_schema, s);
+    jw_obj_end(&w);
+    return print_text(c, &b);
+}
+
 static int run_get_config(struct cli *c)
 {
     struct scheduler_config *s;
@@ -149,7 +163,7 @@ static int run_get_config(struct cli *c)
     if (r)
         return r;
     if (flag_on(c, "json")) {
-        say("%s", print_json(c, &scheduler_config_schema, s));
+        say("%s", config_json(c, s));
         return 0;
     }
     table_row(&t, "Scheduler Algorithm", enum_text(&scheduler_algorithm_texts, s->algorithm));

@@ -155,14 +155,34 @@ const struct cli_command cmd_agent_info = {
 
 /* ---- status: whatever the prefix is ---- */
 
+static int run_with_id(struct cli *c, const struct cli_command *cmd, const char *id)
+{
+    c->args[0] = (char *)id;
+    c->n_args = 1;
+    return cmd->run(c);
+}
+
+static int show_deployment(struct cli *c, const char *prefix)
+{
+    return run_with_id(c, &cmd_deployment_status, prefix);
+}
+
+static int show_namespace(struct cli *c, const char *prefix)
+{
+    return run_with_id(c, &cmd_namespace_status, prefix);
+}
+
 static const struct {
     const char *context, *word;
     int (*show)(struct cli *c, const char *prefix);
+    bool is_fallback; /* It counts only if nothing else matches. */
 } kinds[] = {
     {"jobs", "job", job_detail},
     {"allocs", "alloc", alloc_detail},
     {"nodes", "node", node_detail},
     {"evals", "eval", eval_detail},
+    {"deployment", "deployment", show_deployment, true},
+    {"namespaces", "namespace", show_namespace, true},
 };
 
 /* All contexts, those too that have no command to show them. */
@@ -192,12 +212,12 @@ static int run_status(struct cli *c)
         if (streq(c->args[0], kinds[i].word))
             return kinds[i].show(c, prefix);
     if (c->n_args == 2)
-        argument_warn_ignored(c->args[0], "because it is not job, alloc, node or eval");
+        argument_warn_ignored(c->args[0], "because it names no kind of object");
     if (api_search(c, prefix, "all", &found) || !found)
         return fail_api(c, "querying search with id");
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         const struct val *l = val_get(found->matches, str_of(kinds[i].context));
-        if (!l || l->type != VAL_LIST || l->list.n == 0)
+        if (!l || l->type != VAL_LIST || l->list.n == 0 || (hits && kinds[i].is_fallback))
             continue;
         /* A job of exactly this name is meant, whatever else begins like it. */
         for (size_t k = 0; k < l->list.n; k++)

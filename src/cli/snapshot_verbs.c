@@ -56,6 +56,49 @@ static int file_open(const char *path, uint64_t newest_format, struct file *ret,
     return 0;
 }
 
+static int sink_write_cb(void *sink, const void *p, size_t n)
+{
+    return raft_sink_write(sink, p, n);
+}
+
+/* Replaces the file at `path` atomically. */
+static int file_rewrite(struct cli *c, const struct file *f, const char *path)
+{
+    struct raft_path tmp;
+    struct raft_sink *sink;
+    uint64_t size;
+    if ((size_t)snprintf(tmp.z, sizeof(tmp.z), "%s.tmp", path) >= sizeof(tmp.z))
+        return err_errno(&c->err, -ENAMETOOLONG, "cannot create a temporary file");
+    int r = raft_sink_open_path(&raft_fs_real, &tmp, &f->info, &sink, &c->err);
+    if (r < 0)
+        return r;
+    r = state_write(f->state, sink_write_cb, sink);
+    r = r < 0 ? err_errno(&c->err, r, "%s", tmp.z) : raft_sink_finish(sink, &size, &c->err);
+    raft_sink_free(sink);
+    if (r == 0 && rename(tmp.z, path) < 0)
+        r = err_errno(&c->err, -errno, "%s", path);
+    if (r < 0) {
+        (void)unlink(tmp.z);
+        return r;
+    }
+    r = raft_fs_real.sync_dir(NULL, dirname(tmp.z));
+    return r < 0 ? err_errno(&c->err, r, "cannot sync the directory of %s", path) : 0;
+}
+
+static int redact_file(struct cli *c, const char *path)
+{
+    struct file f;
+    if (file_open(path, COMMAND_VERSION, &f, &c->err) < 0)
+        return fail_api(c, "opening snapshot file");
+    state_reader_redact_keys(f.reader);
+    int r = file_rewrite(c, &f, path);
+    file_close(&f);
+    if (r < 0)
+        return fail(c, "Failed to redact snapshot: %s", c->err.text);
+    fail(c, "Warning: ACL tokens, the secret IDs of nodes and secrets in jobs remain in the file.");
+    return 0;
+}
+
 /* ---- save ---- */
 
 static bool to_file(void *ctx, const char *p, size_t n)
@@ -98,6 +141,8 @@ static int run_save(struct cli *c)
         r = fail(c, "Failed to get snapshot file: %s", c->err.text);
     else if (r == 0)
         file_close(&f);
+    if (r == 0 && flag_on(c, "redact"))
+        r = redact_file(c, tmp);
     if (r == 0 && rename(tmp, path) < 0)
         r = fail(c, "Failed to finalize snapshot file: %s", strerror(errno));
     if (r) {
@@ -109,6 +154,7 @@ static int run_save(struct cli *c)
 }
 
 static const struct flag_def save_flags[] = {
+    {"redact", FLAG_BOOL, NULL, "Remove the key material, as `operator snapshot redact` does"},
     {"stale", FLAG_BOOL, NULL,
      "Save the state of the server that answers, which works without a leader"},
     {NULL},
@@ -126,12 +172,32 @@ const struct cli_command cmd_operator_snapshot_save = {
 
 /* ---- inspect ---- */
 
+static void print_meta(struct cli *c, const struct file *f)
+{
+    const char *id = arena_printf(c->arena, "%llu-%llu", (unsigned long long)f->info.term,
+                                  (unsigned long long)f->info.index);
+    struct val_entry meta[] = {
+        {str_of("ID"), val_str(str_of(id))},
+        {str_of("Size"), val_int((int64_t)f->bytes.n)},
+        {str_of("Index"), val_int((int64_t)f->info.index)},
+        {str_of("Term"), val_int((int64_t)f->info.term)},
+        {str_of("Version"), val_int(f->info.version)},
+    };
+    struct val_entry all = {str_of("Meta"), val_map_of(meta, ARRAY_LEN(meta))};
+    say("%s", print_val(c, val_map_of(&all, 1)));
+}
+
 static int run_inspect(struct cli *c)
 {
     struct file f;
     struct table t = {{0}};
     if (file_open(c->args[0], ANY_FORMAT, &f, &c->err) < 0)
         return fail(c, "Error verifying snapshot: %s", c->err.text);
+    if (flag_on(c, "json")) {
+        print_meta(c, &f);
+        file_close(&f);
+        return 0;
+    }
     table_row(&t, "ID",
               arena_printf(c->arena, "%llu-%llu", (unsigned long long)f.info.term,
                            (unsigned long long)f.info.index));
@@ -147,13 +213,15 @@ static int run_inspect(struct cli *c)
     return 0;
 }
 
+static const struct flag_def inspect_flags[] = {
+    {"json", FLAG_BOOL, NULL, "As JSON"}, TEMPLATE_FLAG, {NULL}};
 static const struct flag_def no_flags[] = {{NULL}};
 const struct cli_command cmd_operator_snapshot_inspect = {
     "operator snapshot inspect",
     "<file>",
     "Displays information about a Nomad snapshot file",
     "Checks the whole file and shows what is in it. Works without an agent.",
-    no_flags,
+    inspect_flags,
     1,
     1,
     run_inspect};
@@ -191,51 +259,15 @@ const struct cli_command cmd_operator_snapshot_state = {
 
 /* ---- redact ---- */
 
-static int sink_write_cb(void *sink, const void *p, size_t n)
-{
-    return raft_sink_write(sink, p, n);
-}
-
-/* Replaces the file at `path` atomically. */
-static int file_rewrite(struct cli *c, const struct file *f, const char *path)
-{
-    struct raft_path tmp;
-    struct raft_sink *sink;
-    uint64_t size;
-    if ((size_t)snprintf(tmp.z, sizeof(tmp.z), "%s.tmp", path) >= sizeof(tmp.z))
-        return err_errno(&c->err, -ENAMETOOLONG, "cannot create a temporary file");
-    int r = raft_sink_open_path(&raft_fs_real, &tmp, &f->info, &sink, &c->err);
-    if (r < 0)
-        return r;
-    r = state_write(f->state, sink_write_cb, sink);
-    r = r < 0 ? err_errno(&c->err, r, "%s", tmp.z) : raft_sink_finish(sink, &size, &c->err);
-    raft_sink_free(sink);
-    if (r == 0 && rename(tmp.z, path) < 0)
-        r = err_errno(&c->err, -errno, "%s", path);
-    if (r < 0) {
-        (void)unlink(tmp.z);
-        return r;
-    }
-    r = raft_fs_real.sync_dir(NULL, dirname(tmp.z));
-    return r < 0 ? err_errno(&c->err, r, "cannot sync the directory of %s", path) : 0;
-}
-
 static int run_redact(struct cli *c)
 {
-    struct file f;
     /* Replacing a symbolic link would leave the keys in its target. */
     cleanup_free char *path = realpath(c->args[0], NULL);
     if (!path)
         return fail(c, "Error opening snapshot file: %s: %s", c->args[0], strerror(errno));
-    if (file_open(path, COMMAND_VERSION, &f, &c->err) < 0)
-        return fail_api(c, "opening snapshot file");
-    state_reader_redact_keys(f.reader);
-    int r = file_rewrite(c, &f, path);
-    file_close(&f);
-    if (r < 0)
-        return fail(c, "Failed to redact snapshot: %s", c->err.text);
+    if (redact_file(c, path))
+        return 1;
     say("Snapshot redacted");
-    fail(c, "Warning: ACL tokens, the secret IDs of nodes and secrets in jobs remain in the file.");
     return 0;
 }
 
