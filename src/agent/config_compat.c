@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Applies the older forms of settings, which Nomad still accepts. */
+/* Applies the older forms of settings, which Nomad still accepts, and finds overridden ones. */
 #include <errno.h>
 
 #include "agent/config_parts.h"
@@ -52,4 +52,27 @@ int config_apply_legacy(struct arena *a, struct agent_config *c)
         r = s ? apply_option(a, c, s, option) : 0;
     }
     return r;
+}
+
+int config_warn_dependent(struct arena *a, struct agent_config *c)
+{
+    const struct {
+        const char *setting, *reason;
+        bool is_unused;
+    } rows[] = {
+        {"log_rotate_bytes", "without log_file", isempty(c->log_file)},
+        {"log_rotate_duration", "without log_file", isempty(c->log_file)},
+        {"log_rotate_max_files", "without log_file", isempty(c->log_file)},
+        {"syslog_facility", "without enable_syslog", !c->enable_syslog},
+        {"client.reserved.cores", "with client.reservable_cores",
+         agent_config_names(c, "client.reservable_cores")},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        if (!rows[i].is_unused || !agent_config_names(c, rows[i].setting))
+            continue;
+        const char *text = arena_printf(a, "%s has no effect %s", rows[i].setting, rows[i].reason);
+        if (!text || strs_add(a, &c->warnings, text) < 0)
+            return -ENOMEM;
+    }
+    return 0;
 }

@@ -35,3 +35,5 @@ bool setting_matches_fixed(const struct setting *s, struct val value);
 const struct setting *setting_by_legacy_option(const char *key);
 /* Copies values that are written in an older form to the settings that the agent reads. */
 int config_apply_legacy(struct arena *a, struct agent_config *c);
+/* Warns of the settings that another setting, or its absence, leaves without effect. */
+int config_warn_dependent(struct arena *a, struct agent_config *c);

@@ -158,6 +158,10 @@ static int check_artifacts(struct arena *a, const struct task_group *g, const st
         int r = fetch_spec_of(a, x, &spec, &err);
         if (r == -EOPNOTSUPP && add(a, errors, g, t, err.text) < 0)
             return -ENOMEM;
+        if (r == 0 && spec.mode == FETCH_FILE && smap_get(&x->options, "filename") &&
+            add(a, warnings, g, t, "artifact option \"filename\" has no effect in mode \"file\"") <
+                0)
+            return -ENOMEM;
         if (r == 0 && fetch_is_s3(&spec) && warn_unused_by_s3(a, g, t, x, &spec, warnings) < 0)
             return -ENOMEM;
     }

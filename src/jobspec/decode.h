@@ -8,6 +8,7 @@ struct decode {
     struct hcl_ctx *ctx;
     struct err *err;
     bool hcl1;          /* 0, 1 and "TRUE" are booleans too */
+    struct buf *notes;  /* If it is set, it gets a line for each warning. */
     struct objs *given; /* If it is set, it collects the addresses of the fields with a value. */
 };
 

@@ -49,7 +49,7 @@ int jobspec_parse_hcl_noting(struct arena *a, const char *filename, struct str t
 {
     struct hcl_body *root;
     const struct hcl_block *block = NULL;
-    struct decode d = {.arena = a, .err = err, .given = given};
+    struct decode d = {.arena = a, .err = err, .given = given, .notes = opts ? opts->notes : NULL};
     int r = hcl_parse(a, filename, text, &root, err);
     if (r < 0)
         return r;

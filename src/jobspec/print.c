@@ -261,7 +261,8 @@ static int print_field(struct printer *p, const struct field *f, const void *obj
         return r;
     case FT_SMAP:
         if (!field_is_empty(f, obj))
-            print_smap(p, f->hcl, at);
+            print_smap(p, f->flags & FF_BLOCK ? f->hcl : arena_printf(p->arena, "%s =", f->hcl),
+                       at);
         return 0;
     case FT_VAL:
         if (((const struct val *)at)->type == VAL_MAP)

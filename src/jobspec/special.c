@@ -159,6 +159,9 @@ int jobspec_no_pools(struct arena *a, struct str json, struct namespace *n)
 int special_attr(struct decode *d, const struct schema *s, const struct hcl_attr *at, void *obj)
 {
     int r = refuse(d, s, at->name, at->name_range);
+    if (d->notes && is_moot(s, at->name))
+        buf_printf(d->notes, "Warning: %.*s has no effect, and Nomad has removed it\n",
+                   STR_ARG(at->name));
     if (r < 0 || is_moot(s, at->name))
         return r < 0 ? r : 1;
     if (s == &log_config_schema && str_eqz(at->name, "enabled"))

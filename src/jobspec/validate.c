@@ -160,7 +160,7 @@ static void warn_task(struct findings *f, const struct task *t)
 static void warn_group(struct findings *f, const struct job *j, const struct task_group *g)
 {
     warn_services(f, g, NULL);
-    warn_ignored_fields(f, g);
+    warn_ignored_fields(f, j, g);
     if (g->max_run_duration != INT_UNSET && !group_max_run(j, g))
         find(f, "max_run_duration has an effect only in batch and sysbatch jobs, and above zero");
     OBJS_FOR (struct network_resource, n, g->networks)

@@ -28,7 +28,7 @@ void index_ports(struct findings *f, const struct objs *networks, struct map *la
 /* The place of the first one of this name, i if it is the first; `seen` is empty at first. */
 size_t first_named(struct findings *f, struct map *seen, const char *name, size_t i);
 /* Names stand in logs, in units and on terminals. */
-void warn_ignored_fields(struct findings *f, const struct task_group *g);
+void warn_ignored_fields(struct findings *f, const struct job *j, const struct task_group *g);
 void validate_name(struct findings *f, const char *what, const char *name);
 
 void validate_group(struct findings *f, const struct job *j, const struct task_group *g);

@@ -215,6 +215,11 @@ static int open_material(struct region_keys *r, const struct root_key *k, struct
                          struct err *err)
 {
     uint8_t secret[KEY_SIZE];
+    if (!k->sealed.n)
+        return err_set(
+            err, -ENOKEY,
+            "root key %s is from a redacted snapshot, so nothing can be decrypted with it",
+            UUID_Z(&k->id));
     if (!keyring_get_outer(r, &k->outer_id, secret))
         return err_set(err, -ENOKEY,
                        "root key %s is sealed with outer key %s, which this server does not have: "

@@ -7,7 +7,7 @@ import re
 import cluster
 import pytest
 from conftest import need_binary
-from jobs import NO_RETRY, job, ready
+from jobs import CONFIG, NO_RETRY, job, ready
 
 READ_ROUTE = re.compile(r"^(/v1/(?!event|agent|client|operator/snap)\S+) +GET", re.M)
 SOME_ID = "11111111-1111-1111-1111-111111111111"
@@ -16,7 +16,8 @@ SOME_ID = "11111111-1111-1111-1111-111111111111"
 @pytest.fixture(scope="module")
 def agent(host):
     need_binary()
-    one = cluster.Agent(host, args=["-dev", "-acl-enabled"], config="enable_debug = true").start()
+    args = ["-acl-enabled", "-consul-address=127.0.0.1:1"]
+    one = cluster.Agent(host, args=args, config=CONFIG + "enable_debug = true").start()
     one.wait_leader()
     one.token = one.put("/v1/acl/bootstrap")["SecretID"]
     ready(one)
@@ -91,6 +92,15 @@ def test_long_texts_are_complete_or_say_what_is_missing(agent):
         ("cluster of", {"Services": [{"Cluster": "other"}]}),
         ("enable_tag_override", {"Services": [{"Provider": "nomad", "EnableTagOverride": True}]}),
         ("advertise", {"Services": [{"Checks": [{"Advertise": "host"}]}]}),
+        ("hostname", {"Resources": {"Networks": [{"Hostname": "h"}]}}),
+        ("weights", {"Services": [{"Provider": "nomad", "Weights": {}}]}),
+        ("check_restart", {"Services": [{"CheckRestart": {}}]}),
+        ("path of", {"Services": [{"Checks": [{"Type": "tcp", "Path": "/"}]}]}),
+        ("data of", {"Templates": [{"SourcePath": "a", "EmbeddedTmpl": "b"}]}),
+        ("change_script", {"Templates": [{"ChangeScript": {}}]}),
+        ("change_signal", {"Templates": [{"ChangeSignal": "SIGHUP"}]}),
+        ("change_signal", {"Vault": {"ChangeSignal": "SIGUSR1"}}),
+        ("dispatch_payload", {"DispatchPayload": {"File": "f"}}),
         ("chown", {"User": "app", "Artifacts": [{"GetterSource": "http://a/b", "Chown": True}]}),
         ("mac_address", {"Config": {"image": "i", "mac_address": "02:00:00:00:00:01"}}),
     ],
@@ -127,3 +137,41 @@ def test_a_variable_that_the_kernel_would_refuse_is_named(agent):
     agent.run_job(job("large", in_group=NO_RETRY, in_task='env { BIG = "%s" }' % ("x" * 140000)))
     (alloc,) = agent.wait_allocs("large", "failed")
     assert "environment variable BIG is too large" in json.dumps(alloc["TaskStates"])
+
+
+def test_removed_options_and_overridden_settings_are_named(agent):
+    old = job("old", in_job='vault_token = "x"')
+    assert "vault_token" in agent.cli("job", "validate", "-", stdin=old).stderr
+    agent.host.write("/tmp/a.hcl", CONFIG + "log_rotate_bytes = 5")
+    done = agent.cli("config", "validate", "/tmp/a.hcl")
+    assert "log_rotate_bytes has no effect" in done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("command", ["node status", "operator api -X GET agent/self"])
+def test_output_that_cannot_be_written_fails_the_command(agent, command):
+    line = f"NOMAD_TOKEN={agent.token} nomad {command} >/dev/full"
+    assert agent.host.run("sh", "-c", line, check=False).returncode == 1
+
+
+def test_commands_take_the_forms_of_nomad(agent):
+    def out(*args):
+        return agent.cli(*args).stdout.strip()
+
+    assert agent.get("/v1/agent/self")["config"]["Consul"]["Addr"] == "127.0.0.1:1"
+    both = "{{.SchedulerConfig.SchedulerAlgorithm}} {{.SchedulerAlgorithm}}"
+    assert out("operator", "scheduler", "get-config", "-t", both) == "binpack binpack"
+    assert out("operator", "api", "-filter", 'Name == "a b"', "nodes") == "[]"
+    agent.run_job(job("shown"))
+    deployment = cluster.wait_until(lambda: agent.get("/v1/job/shown/deployment"))
+    assert "shown" in out("status", deployment["ID"]) and "Default shared" in out("status", "defa")
+    out("operator", "snapshot", "save", "-redact", "/tmp/s")
+    assert json.loads(out("operator", "snapshot", "inspect", "-json", "/tmp/s"))["Meta"]["Index"]
+    assert '"active"' not in out("operator", "snapshot", "state", "/tmp/s")
+
+
+def test_the_subdirectory_of_an_artifact_may_be_a_pattern(agent):
+    agent.host.run("sh", "-ec", "cd /srv; mkdir app-1.2; touch app-1.2/x; tar czf a.tgz app-1.2")
+    agent.host.start_unit("files", "busybox", "httpd", "-f", "-p", "127.0.0.1:8099", "-h", "/srv")
+    artifact = 'artifact { source = "http://127.0.0.1:8099/a.tgz//*" }'
+    agent.run_job(job("glob", "test -f local/x", kind="batch", in_task=artifact))
+    assert agent.wait_allocs("glob", "complete")

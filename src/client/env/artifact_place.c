@@ -4,10 +4,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/buf.h"
 #include "base/plain_file.h"
 #include "client/env/alloc_dir.h"
 #include "client/fetch/fetch.h"
@@ -145,6 +147,37 @@ static int merge_unless_link(int from, const char *name, void *arg, struct err *
     return agent_dirs_check(name, err) < 0 ? -EPERM : merge(from, name, arg, err);
 }
 
+struct top_match {
+    const char *pattern;
+    struct buf name;
+    size_t count;
+};
+
+static int match_top(int dir unused_arg, const char *name, void *arg, struct err *err unused_arg)
+{
+    struct top_match *m = arg;
+    if (fnmatch(m->pattern, name, 0) == 0 && !m->count++)
+        buf_addz(&m->name, name);
+    return 0;
+}
+
+/* The first part of the subdirectory may be a pattern, for an archive whose top directory has a
+ * version in its name. Returns a descriptor or a negative errno. */
+static int open_matching_subdir(const struct alloc_dir *root, const char *subdir)
+{
+    cleanup_free char *pattern = strndup(subdir, strcspn(subdir, "/"));
+    struct top_match m = {.pattern = pattern};
+    int r = pattern ? for_each(open_dir(AT_FDCWD, root->path), match_top, &m, NULL) : -ENOMEM;
+    buf_addz(&m.name, subdir + strcspn(subdir, "/"));
+    if (r == 0 && m.count != 1)
+        r = m.count ? -ENOTUNIQ : -ENOENT;
+    if (r == 0)
+        r = m.name.failed ? -ENOMEM
+                          : alloc_dir_open(root, m.name.p, O_RDONLY | O_DIRECTORY, 0, NULL);
+    buf_free(&m.name);
+    return r;
+}
+
 int artifact_place(const char *from, const char *subdir, const struct artifact_target *to,
                    struct err *err)
 {
@@ -154,6 +187,10 @@ int artifact_place(const char *from, const char *subdir, const struct artifact_t
     if (r < 0)
         return r;
     int fd = alloc_dir_open(&root, nonull(subdir), O_RDONLY | O_DIRECTORY, 0, NULL);
+    if (fd == -ENOENT)
+        fd = open_matching_subdir(&root, nonull(subdir));
+    if (fd == -ENOTUNIQ)
+        return err_set(err, -ENOENT, "\"%s\" matches several paths in the artifact", subdir);
     if (fd < 0)
         return err_set(err, fd, "the artifact has no directory \"%s\"", nonull(subdir));
     struct destination target = {.dir = to->dir};
