@@ -23,7 +23,7 @@ struct vask {
     vi cpu, mem, disk;
     vf fcpu, fmem;
     vf sign, shift; /* what becomes of the binpack score */
-    vf cosine_weight, free_starts;
+    vf rest_weight;
 };
 
 always_inline_fn vi splat_i(int32_t x)
@@ -100,8 +100,7 @@ always_inline_fn struct vkey key_v(const struct ledger *l, const struct score_ar
     vf fcpu = to_float(ccpu - ucpu) * rcpu, fmem = to_float(cmem - umem) * rmem;
     vf len = (acpu * acpu + amem * amem) * (fcpu * fcpu + fmem * fmem);
     vf cosine = (acpu * fcpu + amem * fmem) * rsqrtv(len + 1e-20f);
-    vf starts = max_v(*(const vf *)&l->unstarted[i] - ask->free_starts, splat(0));
-    vf rest = cosine * ask->cosine_weight - starts * SCORE_UNSTARTED;
+    vf rest = (cosine - *(const vf *)&l->unstarted[i] * SCORE_UNSTARTED) * ask->rest_weight;
     rest = select_v(misfit, splat(SCORE_NONE), rest + *(const vf *)&s->bias[i]);
     return (struct vkey){pack + *(const vf *)&s->extra[i], rest};
 }
@@ -116,8 +115,7 @@ always_inline_fn struct vask ask_v(const struct score_ask *a, const struct score
         .fmem = splat((float)a->mem),
         .sign = splat(s->empty_first ? -1 : 1),
         .shift = splat(s->empty_first ? 1 : 0),
-        .cosine_weight = splat(s->has_affinities ? 0 : 1),
-        .free_starts = splat(s->has_affinities ? SCORE_FREE_STARTS : 0),
+        .rest_weight = splat(s->has_affinities ? 0 : 1),
     };
 }
 

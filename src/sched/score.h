@@ -9,17 +9,14 @@
  * affinity, reschedule penalty), so the first term is Nomad's normalised score. The cosine keeps
  * the tighter of cpu and memory from being filled alone, the last term keeps a burst of starts off
  * one node (measurements: exact best fit without them packs worse than sampling and puts hundreds
- * of starts on one node).
- *
- * Those two terms must not outweigh what a job asks for. With affinities there is no cosine, and
- * only the starts beyond the first SCORE_FREE_STARTS count. */
+ * of starts on one node). Those two terms are left out for a group with affinities, because they
+ * would outweigh what the job asks for. */
 #pragma once
 #include "sched/ledger_impl.h"
 
 #define SCORE_BLOCK 64
 #define SCORE_NONE (-1e30f) /* does not fit, not feasible */
 #define SCORE_UNSTARTED 0.1f
-#define SCORE_FREE_STARTS 8.0f
 
 struct score_ask {
     int32_t cpu, mem, disk;

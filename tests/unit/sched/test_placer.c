@@ -772,7 +772,7 @@ static double naive_key(const struct shape *s, const struct naive *x, const int 
     double cosine = (ac * fc + am * fm) / (hypot(ac, am) * hypot(fc, fm));
     double wish = s->spread ? 1000 * (boost + x->affinity) : 0;
     if (s->affinity)
-        return wish + sum / n - 0.1 * fmax(x->unstarted - 8, 0);
+        return wish + sum / n;
     return wish + sum / n + cosine - 0.1 * x->unstarted;
 }
 
