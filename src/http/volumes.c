@@ -13,6 +13,8 @@ const struct http_route http_volume_routes[] = {
      .missing = "volume not found", .flags = ROUTE_ANY_ID},
     {HTTP_DELETE, "/v1/volume/host/*", "HostVolume.Delete", .id = "VolumeID",
      .params = "force=Force"},
+    {HTTP_DELETE, "/v1/volume/host/*/delete", "HostVolume.Delete", .id = "VolumeID",
+     .params = "force=Force"},
     {HTTP_GET, "/v1/volume/host/*/usage", "HostVolume.Usage", .id = "ID"},
     {HTTP_WRITE, "/v1/volume/host/*/snapshot", "HostVolume.Snapshot", .id = "VolumeID",
      .params = "name=Name"},

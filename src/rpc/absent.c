@@ -18,7 +18,6 @@ static const struct {
     {"Deployment.Reap", INNER},
     {"Alloc.UpdateDesiredTransition", INNER},
     {"Status.RaftStats", INNER},
-    {"Namespace.GetNamespaces", "a copy of another region's namespaces"},
     {"ACL.", "access control"},
     {"Keyring.Get", INNER},
     {"Keyring.Update", INNER},

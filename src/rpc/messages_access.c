@@ -115,11 +115,15 @@ MESSAGE(role_reply_schema, "ACLRoleByIDResponse", RPC_META_FIELDS,
 #undef S
 
 #define S struct access_names_args
+MESSAGE(namespace_set_args_schema, "NamespaceSetRequest", RPC_COMMON_FIELDS,
+        F(1, names, "Namespaces", NULL, FT_STRS, B));
 MESSAGE(policy_names_args_schema, "ACLPolicySetRequest", RPC_COMMON_FIELDS,
         F(1, names, "Names", NULL, FT_STRS, B));
 #undef S
 
 #define S struct access_map_reply
+MESSAGE(namespace_map_reply_schema, "NamespaceSetResponse", RPC_META_FIELDS,
+        F(1, items, "Namespaces", NULL, FT_OMAP, B, .sub = &namespace_schema));
 MESSAGE(policy_map_reply_schema, "ACLPolicySetResponse", RPC_META_FIELDS,
         F(1, items, "Policies", NULL, FT_OMAP, B, .sub = &acl_policy_schema));
 MESSAGE(token_map_reply_schema, "ACLTokenSetResponse", RPC_META_FIELDS,

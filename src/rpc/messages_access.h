@@ -84,5 +84,6 @@ extern const struct schema acl_token_stub_schema, acl_bootstrap_args_schema, tok
     token_args_schema, token_secret_args_schema, token_list_args_schema, token_reply_schema,
     token_map_reply_schema, roles_args_schema, roles_reply_schema, role_ids_args_schema,
     role_id_args_schema, role_name_args_schema, role_reply_schema, role_map_reply_schema,
-    policy_names_args_schema, policy_map_reply_schema, one_time_args_schema, one_time_reply_schema,
+    namespace_set_args_schema, namespace_map_reply_schema, policy_names_args_schema,
+    policy_map_reply_schema, one_time_args_schema, one_time_reply_schema,
     one_time_exchange_reply_schema, introduction_args_schema, introduction_reply_schema;

@@ -4,6 +4,7 @@
 
 #include "base/name.h"
 #include "rpc/gate.h"
+#include "rpc/messages_access.h"
 #include "server/apply/named.h"
 #include "server/apply/references.h"
 #include "server/await.h"
@@ -141,6 +142,26 @@ static void handle_list(void *impl, struct rpc_call *call)
 {
     if (is_on(impl, call))
         server_read(impl, call, read_list);
+}
+
+/* A region of Nomad's copies the namespaces of the authoritative region with this. */
+static int read_namespace_set(struct server *s, struct rpc_call *call, const struct snap *snap,
+                              struct state_key *ret_key)
+{
+    const struct strs *names = &((const struct access_names_args *)call->args)->names;
+    struct access_map_reply *reply = call->reply;
+    *ret_key = state_key_table(TABLE_NAMESPACES);
+    for (size_t i = 0; i < names->n; i++) {
+        const struct namespace *n = state_get_namespace(snap, nonull(names->items[i]));
+        if (n && omap_set(call->arena, &reply->items, n->name, (void *)n) < 0)
+            return read_error(call, 503, "out of memory");
+    }
+    return 0;
+}
+
+static void handle_namespace_set(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_namespace_set);
 }
 
 /* --- writes --- */
@@ -315,6 +336,8 @@ const struct rpc_method named_methods[] = {
          ON(NAMED, Names)},
     NAMED_KINDS(KIND)
 #undef KIND
+        READS("Namespace.GetNamespaces", namespace_set_args_schema, namespace_map_reply_schema,
+              CAP_MANAGEMENT, handle_namespace_set, CLUSTER),
 };
 const size_t n_named_methods = ARRAY_LEN(named_methods);
-_Static_assert(ARRAY_LEN(named_methods) == METHODS * ARRAY_LEN(kinds), "see kind_of()");
+_Static_assert(ARRAY_LEN(named_methods) == METHODS * ARRAY_LEN(kinds) + 1, "see kind_of()");
