@@ -25,7 +25,8 @@ static const struct {
     {"nomadServices", "nomad.services"},
 };
 
-int missing_add(struct arena *a, struct strs *missing, const char *key, bool is_secret)
+int missing_add(struct arena *a, struct strs *missing, const char *key, const char *home,
+                bool is_secret)
 {
     struct strs words = {0};
     int r = template_key_args(a, key, &words);
@@ -38,8 +39,11 @@ int missing_add(struct arena *a, struct strs *missing, const char *key, bool is_
             name = names[i].dependency;
     if (streq(name, "vault.read") && words.n > 2)
         name = "vault.write";
+    if (!has_prefix(name, "nomad.var.") || is_secret || strchr(key, '@'))
+        home = "";
     if (words.n > 1)
-        name = arena_printf(a, "%s(%s)", name, is_secret ? "[redacted]" : words.items[subject]);
+        name = arena_printf(a, "%s(%s%s)", name, is_secret ? "[redacted]" : words.items[subject],
+                            home);
     return name ? strs_add(a, missing, name) : -ENOMEM;
 }
 

@@ -31,11 +31,15 @@ static void add_waiting_event(struct task_templates *tt, const char *explanation
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct strs missing = {0};
-    for (size_t i = 0; a && i < tt->n; i++)
+    const struct task_home *h = tt->tr->home;
+    const char *home =
+        a ? arena_printf(a, "@%s.%s", nonull(h->alloc->ns), nonull(h->env->config.region)) : NULL;
+    for (size_t i = 0; home && i < tt->n; i++)
         list_for_each (it, &tt->items[i].needs) {
             const struct need *need = list_item(it, struct need, node);
             if (blocks_start(need) && missing.n < NAMES_MAX)
-                (void)missing_add(a, &missing, template_key_name(&need->user), need->user.secret);
+                (void)missing_add(a, &missing, template_key_name(&need->user), home,
+                                  need->user.secret);
         }
     add_event(tt, missing_event(a, &missing, explanation));
 }
