@@ -10,8 +10,7 @@ static const char *when_text(struct cli *c, nsec_t t)
     return arena_printf(c->arena, "%s (%s)", time_text(c, t), time_ago(c, t));
 }
 
-/* Returns the time in the job's time zone, or in the local one if that cannot be loaded. */
-static const char *launch_time_text(struct cli *c, const struct job *j, nsec_t t)
+const char *launch_time_text(struct cli *c, const struct job *j, nsec_t t)
 {
     cleanup_buf struct buf b = {0};
     const struct tz *zone;

@@ -9,3 +9,5 @@ const char *next_launch_text(struct cli *c, const struct job *j);
 /* These return 0; else the exit code, after saying why. Stubs, the newest first: */
 int children_of(struct cli *c, const char *job_id, struct objs *ret);
 int say_children(struct cli *c, const struct job *j);
+/* Returns the time in the job's time zone, or in the local one if that cannot be loaded. */
+const char *launch_time_text(struct cli *c, const struct job *j, nsec_t t);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* job plan: what a registration would do. Exit 0 nothing, 1 allocations change, 255 error. */
+#include "cli/job_children.h"
 #include "cli/verbs.h"
 #include "model/diff.h"
 #include "model/multiregion.h"
@@ -70,9 +71,9 @@ static int plan(struct cli *c, const struct job *j)
         say("%s\n", colorize(c, plan_diff_text(c->arena, p->diff, flag_on(c, "verbose"))));
     say("%s", colorize(c, "[bold]Scheduler dry-run:[reset]"));
     say("%s\n", colorize(c, dry_run_text(c, p)));
-    if (p->next_periodic_launch)
-        say("- If submitted now, next periodic launch would be at %s (%s).\n",
-            time_text(c, p->next_periodic_launch), time_ago(c, p->next_periodic_launch));
+    if (p->next_periodic_launch && j->periodic)
+        say("- If submitted now, next periodic launch would be at %s.\n",
+            launch_time_text(c, j, p->next_periodic_launch));
     say_warnings(c, p->warnings);
     if (job_spans_regions(j)) /* each has an index of its own */
         return exit_code(p);

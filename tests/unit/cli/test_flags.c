@@ -125,7 +125,7 @@ static void input_without_an_effect_gets_one_warning(void **state)
 {
     static const char *const rows[][2] = {
         {"alloc logs -stdout -stderr " ID, "-stdout"},
-        {"alloc logs -task x " ID " t", "-task"},
+        {"alloc logs -task t " ID " x", "the argument \"x\""},
         {"alloc logs -group g " ID, "-group"},
         {"alloc signal -task t " ID " x", "the argument \"x\""},
         {"alloc fs -tail " ID, "-tail"},
