@@ -44,10 +44,12 @@ static void handle_parse(void *impl unused_arg, struct rpc_call *call)
         rpc_fail(call, r == -EINVAL ? 400 : 503, "%s", err.text[0] ? err.text : "out of memory");
         return;
     }
-    if (args->canonicalize)
+    if (args->canonicalize) {
+        job_complete_update(job);
         model_json(&job_schema, job, &json, JSONF_AGENT);
-    else
+    } else {
         job_json_as_given(job, &given, &json);
+    }
     reply->text = json.failed ? NULL : arena_str(call->arena, buf_str(&json));
     if (reply->text)
         rpc_finish(call);

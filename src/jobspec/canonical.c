@@ -197,6 +197,12 @@ int job_expand_update(struct arena *a, struct job *j)
     return 0;
 }
 
+void job_complete_update(struct job *j)
+{
+    if (j->update)
+        fill_update(j->update, 0);
+}
+
 int job_canonicalize(struct arena *a, struct job *j)
 {
     FILL_TEXT(j->name, j->id);

@@ -61,6 +61,9 @@ int job_expand_update(struct arena *a, struct job *j);
  * job type, inherited update/migrate/restart blocks, artifact destinations. Idempotent. -ENOMEM. */
 int job_canonicalize(struct arena *a, struct job *j);
 
+/* Fills in the rest of a canonical job's own Update, for callers that expect every field. */
+void job_complete_update(struct job *j);
+
 /* Gives their defaults to the fields that Nomad's Go library sends empty, so that the job equals
  * the one from its file. Earlier releases stored such fields empty. If `stored`, which may be NULL,
  * is such a job, nothing is filled in: submitting it again must not replace its allocations. */

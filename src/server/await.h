@@ -9,8 +9,9 @@ void server_await(struct server *s, struct rpc_call *call, enum state_table tabl
                   server_digest_cb is_blocked, nsec_t timeout,
                   void (*next)(void *server, struct rpc_call *call));
 
-/* A deletion waits this long for the tasks of a purged job to end. */
-#define PURGE_WAIT (30 * NSEC_SEC)
+/* A deletion waits this long for the tasks of a purged job to end. That is more than the
+ * default max_kill_timeout, and less than the minute after which an HTTP request is given up. */
+#define PURGE_WAIT (50 * NSEC_SEC)
 
 /* Holds a call until a new region has its first root key, and then passes it to `again`. The call
  * fails if that takes ten seconds. */

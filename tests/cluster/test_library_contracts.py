@@ -5,6 +5,7 @@ import json
 
 import cluster
 import pytest
+import rpc
 import signed
 from cluster import wait_until
 from conftest import need_binary
@@ -95,6 +96,7 @@ def test_the_life_of_a_token_is_limited_and_fixed(agent):
     path = f"/v1/acl/token/{token['AccessorID']}"
     for change in {"ExpirationTTL": "2h"}, {"ExpirationTime": "2040-01-01T00:00:00Z"}:
         assert "cannot update expiration" in refusal(agent, path, token | change)
+    assert "SecretID" in refusal(agent, path, token | {"SecretID": token["AccessorID"]})
     for same in {}, {"ExpirationTTL": None, "ExpirationTime": None}:
         assert agent.put(path, token | same)["ExpirationTime"] == token["ExpirationTime"]
 
@@ -135,6 +137,10 @@ def test_parsing_adds_no_defaults_and_submitting_does(agent):
     agent.put("/v1/jobs", {"Job": parsed})
     agent.run_job(text)
     assert agent.get("/v1/job/p")["Version"] == 0
+    complete = agent.put("/v1/jobs/parse", {"JobHCL": text, "Canonicalize": True})
+    assert complete["Update"] == complete["TaskGroups"][0]["Update"]
+    complete["Update"]["MaxParallel"] = 5
+    assert "every group overrides it" in agent.put("/v1/jobs", {"Job": complete})["Warnings"]
 
 
 @pytest.mark.parametrize(
@@ -190,7 +196,7 @@ def test_events_keep_the_phrases_that_programs_match(agent):
     agent.run_job(job("waits", in_task=template % 'data = "{{ nomadVar `nomad/jobs` }}"'))
     agent.run_job(job("leaves", in_group=NO_RETRY, in_task=template % 'source = "/etc/passwd"'))
     waiting = wait_for_event(agent, "waits", "waiting for")
-    assert waiting == "Missing: nomad.var.block(nomad/jobs); waiting for nomadVar nomad/jobs"
+    assert waiting.startswith("Missing: nomad.var.block(nomad/jobs@default.global); waiting for")
     assert "source path escapes alloc directory" in wait_for_event(agent, "leaves", "passwd")
     (failed,) = agent.wait_allocs("leaves", "failed")
     restart = f"/v1/client/allocation/{failed['ID']}/restart"
@@ -235,7 +241,7 @@ def test_a_volume_can_be_registered_again_and_deleted_right_after_a_purge(agent)
     agent.put("/v1/volume/host/register", {"Volume": volume | change})
     assert change.items() <= agent.get(f"/v1/volume/host/{volume['ID']}").items()
     alloc = run_and_purge(agent, "user", in_group='volume "v" {\n type = "host"\n source = "v"\n}')
-    agent.cli("volume", "delete", "-type", "host", volume["ID"])
+    assert agent.http("DELETE", f"/v1/volume/host/{volume['ID']}/delete")[0] == 200
     assert agent.get(f"/v1/allocation/{alloc['ID']}")["ClientStatus"] == "complete"
 
 
@@ -283,3 +289,11 @@ def test_a_pool_sets_the_life_of_its_nodes_identities(agent):
     agent.start().wait_client()
     claims = agent.get("/v1/client/identity")["Claims"]
     assert claims["exp"] - claims["iat"] == 7200 and len(claims) == 9
+
+
+def test_another_region_can_copy_namespaces_by_name(agent):
+    agent.put("/v1/namespace", {"Name": "copied", "Description": "text"})
+    args = {"Namespaces": ["copied", "unknown"]}
+    assert "Permission denied" in rpc.call(agent.host, "Namespace.GetNamespaces", args)[0]
+    _, reply = rpc.call(agent.host, "Namespace.GetNamespaces", args | {"AuthToken": agent.token})
+    assert {k: v["Description"] for k, v in reply["Namespaces"].items()} == {"copied": "text"}

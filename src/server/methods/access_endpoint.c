@@ -104,6 +104,8 @@ static const char *refusal(const struct server *s, const struct acl_token *t,
         return "management token cannot be associated with policies or roles";
     if (old && old->global != t->global)
         return "cannot toggle global mode";
+    if (old && !uuid_eq(&t->secret_id, &old->secret_id))
+        return "cannot update SecretID; create a new token";
     if (old && t->expiration_ttl != old->expiration_ttl)
         return "cannot update expiration TTL; create a new token";
     if (old && t->expiration_time != old->expiration_time)
@@ -142,7 +144,8 @@ static bool prepare(struct server *s, struct rpc_call *call, const struct snap *
     if (old)
         token_drop_deleted_roles(snap, t, old);
     if (old) { /* given once */
-        t->secret_id = old->secret_id;
+        if (uuid_is_zero(&t->secret_id))
+            t->secret_id = old->secret_id;
         t->create_time = old->create_time;
         /* Libraries that round a time do not mean to change it. */
         if (!t->expiration_time || t->expiration_time / NSEC_SEC == old->expiration_time / NSEC_SEC)

@@ -91,6 +91,21 @@ static int check_updates(struct server *s, struct arena *a, const struct job *j,
     return 0;
 }
 
+/* The job's own update block makes a new version only through the groups that inherit it. */
+static int warn_unused_update(const struct snap *snap, struct arena *a, const struct job *j,
+                              struct strs *warnings)
+{
+    const struct job *old = j->id ? state_get_job(snap, j->ns, j->id) : NULL;
+    if (!old || !old->update || !j->update ||
+        (old->update->max_parallel == j->update->max_parallel &&
+         old->update->stagger == j->update->stagger) ||
+        !model_equal(&job_schema, old, j, false))
+        return 0;
+    return strs_add(a, warnings,
+                    "the change of the job's own update block has no effect and is not stored, "
+                    "because every group overrides it");
+}
+
 static int choose_pool(struct server *s, struct arena *a, struct job *j)
 {
     if (!isempty(j->node_pool))
@@ -143,7 +158,8 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         return -ENOMEM;
     cleanup_snap struct snap *snap = state_pin(s->state);
     if (fsm_check_leader_rules(snap, a, j, ret_errors) < 0 || check_cost(a, j, ret_errors) < 0 ||
-        check_canaries(a, j, max, ret_errors) < 0)
+        check_canaries(a, j, max, ret_errors) < 0 ||
+        warn_unused_update(snap, a, j, ret_warnings) < 0)
         return -ENOMEM;
     for (size_t i = 0; i < missing.n; i++)
         if (strs_add(a, ret_errors, missing.items[i]) < 0)

@@ -244,6 +244,7 @@ static void the_leader_makes_and_rotates_keys_and_seals_variables_anew(void **st
     assert_null(state_active_root_key(fx_snap(f))); /* the others lack the outer key */
     care.ready = true;
     venv_run(&v, NOW + 20 * NSEC_SEC);
+    care.may_publish_rsa_only = true; /* An upgrade does not change what the region publishes. */
     struct uuid first = state_active_root_key(fx_snap(f))->id;
     f->index = v.index;
     add_variables(f, care.ring, 1200);
@@ -255,6 +256,7 @@ static void the_leader_makes_and_rotates_keys_and_seals_variables_anew(void **st
     venv_run(&v, NOW + 101 * NSEC_HOUR);
     struct uuid second = state_active_root_key(fx_snap(f))->id;
     assert_false(uuid_eq(&second, &first));
+    assert_false(state_active_root_key(f->snap)->publishes_rsa_only);
     assert_int_equal(sealed_with(f, &first), 1200);
     /* A full rotation. */
     uint64_t index = state_get_variable(f->snap, "default", "v/7")->modify_index;
