@@ -63,12 +63,17 @@ static int sign_claims(struct server *s, const struct snap *snap, struct arena *
     return r == 0 && !jwt ? -ENOMEM : r;
 }
 
+static bool publishes_own_key(const struct snap *snap)
+{
+    const struct root_key *root = state_active_root_key(snap);
+    return !root || !root->publishes_rsa_only;
+}
+
 static bool uses_own_key(const struct snap *snap, const struct allocation *al,
                          const struct identity_handle *of)
 {
-    const struct root_key *root = state_active_root_key(snap);
     return streq(of->identity, IDENTITY_DEFAULT) &&
-           !(root && root->publishes_rsa_only && identity_is_exposed(al, of));
+           (publishes_own_key(snap) || !identity_is_exposed(al, of));
 }
 
 int server_sign(struct server *s, const struct snap *snap, struct arena *a,
@@ -105,7 +110,7 @@ int server_sign_introduction(struct server *s, const struct snap *snap, struct a
                              struct err *err)
 {
     json_t *claims = node_introduction_claims(name, pool, s->o.region, s->env->now(s->env), ttl);
-    return sign_claims(s, snap, a, claims, true, ret, err);
+    return sign_claims(s, snap, a, claims, publishes_own_key(snap), ret, err);
 }
 
 /* The RSA key, and the Ed25519 key under both of its IDs: the token says which has signed it. */

@@ -411,10 +411,10 @@ def test_a_management_token_registers_jobs_while_others_are_rejected(c):
 
 
 def test_each_published_key_has_its_own_id(c):
-    keys = c.leader.get("/.well-known/jwks.json")["keys"]
     token = c.leader.put("/v1/acl/identity/client-introduction-token", {})["JWT"]
+    keys = c.leader.get("/.well-known/jwks.json")["keys"]
     head = json.loads(base64.urlsafe_b64decode(token.split(".")[0] + "=="))
-    assert len(keys) == 2
+    assert len(keys) == 1
     assert [key["alg"] for key in keys if key["kid"] == head["kid"]] == [head["alg"]]
 
 

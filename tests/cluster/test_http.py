@@ -375,7 +375,7 @@ def test_names_are_found_by_any_part_of_them(agent, ticking):
 
 def test_the_key_set_has_a_key(agent):
     keys = wait_until(lambda: agent.get("/.well-known/jwks.json")["keys"], what="a key")
-    assert [len(key["x"]) for key in keys if key["kty"] == "OKP"] == [43]
+    assert [(key["kty"], len(key["n"])) for key in keys] == [("RSA", 342)]
 
 
 @pytest.mark.parametrize("path", ["/v1/volume/csi/x", "/v1/plugin/csi/x"])

@@ -4,6 +4,7 @@
 
 #include "base/budget.h"
 #include "rpc/messages_access.h"
+#include "server/await.h"
 #include "server/server_parts.h"
 #include "server/signing.h"
 #include "server/token_links.h"
@@ -123,7 +124,12 @@ static int read_introduction(struct server *s, struct rpc_call *call, const stru
 
 static void handle_introduction(void *impl, struct rpc_call *call)
 {
-    server_read(impl, call, read_introduction);
+    struct server *s = impl;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    if (state_active_root_key(snap))
+        server_read(s, call, read_introduction);
+    else
+        server_await_root_key(s, call, handle_introduction);
 }
 
 /* ACL.GetClaimPolicies: for agents that are no servers, where a task's token was shown. */
@@ -254,7 +260,7 @@ const struct rpc_method identity_methods[] = {
     {"Keyring.GetConfig", &empty_args_schema, &keyring_config_reply_schema, 0, CAP_NONE,
      handle_config, ON(CLUSTER)},
     {"ACL.CreateClientIntroductionToken", &introduction_args_schema, &introduction_reply_schema,
-     RPC_ANY_THREAD | RPC_SECRETS, CAP_NODE_WRITE, handle_introduction, ON(CLUSTER)},
+     RPC_SECRETS, CAP_NODE_WRITE, handle_introduction, ON(CLUSTER)},
     {"ACL.GetClaimPolicies", &empty_args_schema, &policy_map_reply_schema,
      RPC_ANY_THREAD | RPC_BLOCKING, CAP_NONE, handle_policies, ON(CLUSTER)},
     {"ACL.WhoAmI", &empty_args_schema, &whoami_reply_schema, RPC_ANY_THREAD | RPC_SECRETS, CAP_NONE,

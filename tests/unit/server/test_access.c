@@ -598,6 +598,14 @@ static void the_ed25519_key_has_its_own_id_and_old_tokens_stay_valid(void **stat
             server_find_node_claims(&x->s, fx_snap(x->f), x->f->a, str_of(token), &claims, &err),
             0);
     }
+    struct rpc_call *call = rpc_call_new(x->rpc, "Keyring.ListPublic");
+    call->done = answered;
+    call->method->handle(&x->s, call);
+    const struct objs *published = &((struct public_keys_reply *)call->reply)->keys;
+    assert_int_equal(published->n, 2);
+    OBJS_FOR (const struct public_key, key, *published)
+        assert_int_equal(uuid_eq(&key->id, &root), streq(key->algorithm, "RS256"));
+    rpc_call_free(call);
     keyring_free(x->s.keys);
 }
 
