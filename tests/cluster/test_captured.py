@@ -15,7 +15,7 @@ FIELDS = {
     "of features that are missing: always empty": "ConsulNamespace VaultNamespace NomadTokenID"
     " VolumeEvalID VolumeEvalIndex NextToken SecretsMB"
     " CSIControllerPlugins CSINodePlugins PrecisionGauges",
-    "no workload identity is signed": "Identity SigningKeyID IdentitySigningKeyID NodeIdentityTTL",
+    "no workload identity is signed": "Identity SigningKeyID IdentitySigningKeyID",
     "settings that are missing": "NodeLimitForFeasibilityChecks EnableRedundancyZones"
     " DisableUpgradeMigration EnableCustomUpgrades CgroupParent",
     "for Nomad's own servers and clients": "Hash LastAllocUpdateIndex LastMissedHeartbeatIndex"
@@ -34,7 +34,6 @@ FIELDS = {
 }
 # Other answers that differ on purpose: expressions that fit what differences() says.
 ANSWERS = {
-    "groups have it whole": [r"(?<!TaskGroups\[\])\.Update is missing$"],
     "a mistake of the caller is none of the server": [r" status: 40[04], not 500$"],
     "an error has its text": [r"^GET /v1/nope type: "],
     "a file that is not there is an error": [r"\?path=/alloc/nope status: 404"],

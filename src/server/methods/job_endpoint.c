@@ -161,6 +161,8 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         check_canaries(a, j, max, ret_errors) < 0 ||
         warn_unused_update(snap, a, j, ret_warnings) < 0)
         return -ENOMEM;
+    if (j->update && !(j->update = job_update_summary(a, j)))
+        return -ENOMEM;
     for (size_t i = 0; i < missing.n; i++)
         if (strs_add(a, ret_errors, missing.items[i]) < 0)
             return -ENOMEM;

@@ -34,7 +34,7 @@ struct scaling_policy *job_scaling_view(struct arena *a, const struct job *j,
 }
 
 /* Earlier releases kept a job's update block only in its groups. */
-static struct update_strategy *update_summary(struct arena *a, const struct job *j)
+struct update_strategy *job_update_summary(struct arena *a, const struct job *j)
 {
     const struct update_strategy *u = j->update;
     struct update_strategy *summary = arena_new_of(a, struct update_strategy);
@@ -62,7 +62,7 @@ struct job *job_view(struct arena *a, const struct job *j)
     struct job *view = arena_memdup(a, j, sizeof(*j));
     if (!view)
         return NULL;
-    view->update = update_summary(a, j);
+    view->update = job_update_summary(a, j);
     view->task_groups = (struct objs){0};
     OBJS_FOR (struct task_group, g, j->task_groups) {
         struct task_group *shown = group_view(a, j, g);

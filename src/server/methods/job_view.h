@@ -11,5 +11,8 @@ struct uuid job_scaling_id(const struct job *j, const struct task_group *g);
 struct scaling_policy *job_scaling_view(struct arena *a, const struct job *j,
                                         const struct task_group *g);
 
-/* Returns the job with such policies, and with an Update of only Stagger and MaxParallel. */
+/* Returns the job's own update block with Stagger and MaxParallel, and zero in the other fields. */
+struct update_strategy *job_update_summary(struct arena *a, const struct job *j);
+
+/* Returns the job with such policies and such an update block. */
 struct job *job_view(struct arena *a, const struct job *j);
