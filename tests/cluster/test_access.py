@@ -308,7 +308,7 @@ def test_a_conflict_does_not_stop_the_copying_between_regions(hosts):
         lambda: {n["Name"] for n in there.get("/v1/namespaces")} == remaining,
         what="the changes that are possible",
     )
-    wait_until(lambda: 'namespace "used" contains' in two.journal(), what="the warning")
+    wait_until(lambda: 'namespace "used" has non-terminal' in two.journal(), what="the warning")
 
     def postponed():
         return {g["Labels"]["kind"]: g["Value"] for g in there.get("/v1/metrics")["Gauges"]

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import signal
+import tty
 
 import cluster
 import pytest
@@ -431,8 +432,11 @@ def test_a_terminal_in_a_container_is_a_real_one(agent):
     terminal.wait("^C")
     terminal.type("exit 5\n")
     assert terminal.process.wait(20) == 5
-    early = agent.cli("alloc", "exec", "-i", "-t", alloc["ID"], "head", "-n1", stdin="once\n")
-    assert early.stdout.split() == ["once", "once"]  # These are the echo and the output.
+    early = Terminal(agent, alloc, "sh", "-c", "read line; echo done")
+    tty.setraw(early.master)  # Only the terminal in the container may echo.
+    early.type("once\n")
+    early.wait("done")
+    assert early.seen.split() == [b"once", b"done"] and early.process.wait(20) == 0
     purge(agent, "terminal")
 
 

@@ -525,7 +525,7 @@ def test_watched_values_take_a_limited_amount_of_memory(agent):
 
 def test_references_that_are_never_closed_take_linear_time(agent):
     """A search for the end from each of them took longer than the watchdog allows."""
-    assert "could not be executed" in run_to_end(agent, "unclosed", Env={"V": "${" * 1900000 + "}"})
+    assert "V is too large" in run_to_end(agent, "unclosed", Env={"V": "${" * 1900000 + "}"})
 
 
 def test_a_dispatch_is_limited_like_a_job(agent):

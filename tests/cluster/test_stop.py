@@ -166,5 +166,5 @@ def test_work_that_a_reboot_interrupts_is_not_done():
     host.restart()
     ready(agent.start())
     wait_until(lambda: len(host.read("/var/lib/runs").split()) == 2, what="the second run")
-    assert said(agent, alloc, "the host restarted")
+    wait_until(lambda: said(agent, alloc, "the host restarted"), what="the event")
     drop(host)

@@ -94,7 +94,8 @@ def test_a_task_waits_for_its_values_and_says_so(agent):
     both = template("WORD=" + VALUE % ("waits", "word"), "secrets/env", "env = true")
     agent.run_job(job("waits", SCRIPT, in_task=both))
     (alloc,) = agent.wait_allocs("waits", "pending")
-    waiting = ["waiting for nomadVar nomad/jobs/waits"]
+    path = "nomad/jobs/waits"
+    waiting = [f"Missing: nomad.var.block({path}@default.global); waiting for nomadVar {path}"]
     wait_until(lambda: messages(agent, alloc) == waiting, 60, "what it waits for")
     assert waiting[0] in agent.cli("alloc", "status", alloc["ID"]).stdout
     restart_hard(agent)
@@ -346,7 +347,7 @@ def test_a_secret_in_a_key_is_in_no_event(agent):
     shown = wait_until(
         lambda: [m for m in messages(agent, alloc) if "nomad/jobs" not in m], 60, "the second key"
     )
-    assert shown[0].startswith("waiting for nomadVar [redacted]")
+    assert shown[0] == "Missing: nomad.var.block([redacted]); waiting for nomadVar [redacted]"
     purge(agent, "hidden")
 
 

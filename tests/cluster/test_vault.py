@@ -657,7 +657,8 @@ def test_a_task_logs_in_through_new_tokens_a_restart_a_seal_and_a_failover(agent
         assert not [user for user, status in logins if status == "2"], rows(alloc, "errors")
         log = [line for line in agent.host.journal("nomad").splitlines() if alloc["ID"] in line]
         ended = "Recovered: the task has a valid Vault token"
-        reports = [SEALED in line for line in log if SEALED in line or ended in line]
+        began = SEALED.partition(":")[0]  # Vault gives another reason while it is being unsealed.
+        reports = [began in line for line in log if began in line or ended in line]
         assert reports in ([True, False], [True, False] * 2) and not outages(agent, mode)
     purge(agent, "renewed", *allocs)
     wait_until(lambda: not leases(second, "database/creds/app"), what="revocations by redirect")

@@ -148,7 +148,7 @@ def scale(walk):
     for _ in range(walk.dice.randint(1, 10)):
         body = {"Target": {"Group": "g"}, "Count": walk.dice.randint(0, 5)}
         if KINDS[name] == "system" and body["Count"] > 1:
-            refusal = "(?s)400 .*Count cannot exceed 1"
+            refusal = "(?s)400 .*can only be scaled between 0 and 1"
             assert walk.ask("PUT", walk.job(name, "/scale"), body, refusal) is None
         else:
             walk.ask("PUT", walk.job(name, "/scale"), body)
