@@ -346,3 +346,20 @@ def test_a_script_with_much_output_ends_with_its_result(agent):
     wait_status(agent, alloc, script="warning")
     assert results(agent, alloc)["script"]["Output"] == "y\n" * 1536
     purge(agent, "loud")
+
+
+def test_a_script_with_a_long_interval_does_not_delay_health(agent):
+    hourly = check("script", command="/bin/true", interval="1h", timeout="1m")
+    alloc = run(agent, "hourly", 8113, hourly, in_job='update {\n min_healthy_time = "1s"\n}')
+    wait_until(lambda: healthy(agent, alloc), what="a healthy allocation")
+    purge(agent, "hourly")
+
+
+def test_a_script_that_fails_at_the_start_does_not_count(agent):
+    text = "cd $NOMAD_TASK_DIR; echo >>runs; test $(wc -l <runs) -gt 1 || exit 2"
+    restart = 'check_restart {\n limit = 1\n grace = "0s"\n}'
+    slow = check("script", command="sh", args=["-c", text], timeout="1m", inner=restart)
+    alloc = run(agent, "slow", 8114, slow)
+    wait_status(agent, alloc, script="success")
+    assert agent.get(f"/v1/allocation/{alloc['ID']}")["TaskStates"]["t"]["Restarts"] == 0
+    purge(agent, "slow")

@@ -81,6 +81,16 @@ def test_a_service_is_in_consul_as_long_as_it_runs(agent, consul):
     wait_until(lambda: not consul.services("web"), what="the service to be gone")
 
 
+def test_an_ignored_check_does_not_delay_health(agent, consul):
+    """Consul first runs a check at a random time within its interval."""
+    service = SERVICE % ("ignored", 8121, check("tcp", interval="1000h", on_update="ignore"))
+    agent.run_job(job("ignored", in_group=service, in_job='update {\n min_healthy_time = "1s"\n}'))
+    (alloc,) = agent.wait_allocs("ignored")
+    wait_until(lambda: healthy(agent, alloc), what="a healthy allocation")
+    assert consul.check_states("ignored") == {"tcp": "critical"}
+    purge(agent, "ignored")
+
+
 def test_consul_is_not_given_checks_that_reach_more_than_the_task(agent, consul):
     """The client runs those checks itself and reports their results to Consul."""
     if not agent.host.units("consul.service"):

@@ -29,7 +29,7 @@ void check_wait(struct check *c, nsec_t now)
 {
     const bool polls = c->run_by_consul && !c->problem && check_counts(c) && c->subject.may_run &&
                        is_awaited(c->of->ar);
-    nsec_t at = ((polls ? now : MAX(c->due, now)) / TURN + 1) * TURN;
+    nsec_t at = ((polls || c->runs_early ? now : MAX(c->due, now)) / TURN + 1) * TURN;
     env_timer_start(c->timer, on_due, (uint64_t)((at - now) / NSEC_MSEC));
 }
 
@@ -133,6 +133,13 @@ void check_found(void *user, const struct check_finding *f)
     c->slot = slot_release(c->slot);
     c->probe = NULL;
     c->script = NULL;
+    if (c->runs_early) {
+        c->runs_early = false;
+        if (check_lets_pass(c->check, f->status))
+            check_take_result(c, f);
+        check_wait(c, now);
+        return;
+    }
     check_take_result(c, f);
     c->due = check_next_due(c->due, c->check->interval, now);
     check_wait(c, now);
@@ -191,6 +198,7 @@ static void on_due(void *user)
     }
     if (!check_counts(c) || !c->subject.may_run) {
         c->slot = slot_release(c->slot);
+        c->runs_early = false;
         if (c->due <= now_mono())
             c->due = check_next_due(c->due, c->check->interval, now_mono());
         check_wait(c, now_mono());
@@ -215,8 +223,10 @@ void check_begin(struct check *c)
     nsec_t now = now_mono(), ago = MAX(now_wall() - (c->subject.started ?: now_wall()), (nsec_t)0);
     nsec_t interval = MAX(c->check->interval, NSEC_SEC);
     uint64_t seed = hash_bytes(c->id, sizeof(c->id), 0);
-    if (!c->due)
+    if (!c->due) {
         c->due = check_first_due(now - MIN(ago, interval), interval, seed);
+        c->runs_early = streq(c->check->type, "script") && c->subject.started && !c->lets_since;
+    }
     if (c->due < now) /* it ran before this agent did, or was cut short by an update */
         c->due = now + (nsec_t)(seed % (uint64_t)(interval / 2));
     check_wait(c, now);

@@ -146,6 +146,7 @@ static void take_over(struct check *c, struct check *old)
     c->at = old->at;
     c->http_status = old->http_status;
     c->due = old->due;
+    c->runs_early = old->runs_early;
     c->text = take_ptr(old->text);
     c->restarts = old->restarts;
 }
@@ -359,10 +360,12 @@ nsec_t checks_passing_since(const struct alloc_runner *ar)
         const struct check *c = list_item(it, struct check, node);
         if (!check_counts(c) || c->subject.is_paused)
             continue;
+        is_unknown |= c->in_consul && !consul_has_service(c->of->all->consul, c->instance->id);
+        if (c->in_consul && check_lets_pass(c->check, CHECK_CRITICAL))
+            continue; /* Consul has no pending state, so Nomad does not wait for a first result. */
         if (!check_lets_pass(c->check, c->state.status))
             return 0;
-        is_unknown |= !c->lets_since || check_poll_is_late(c) ||
-                      (c->in_consul && !consul_has_service(c->of->all->consul, c->instance->id));
+        is_unknown |= !c->lets_since || check_poll_is_late(c);
         since = MAX(since, c->lets_since);
     }
     return is_unknown ? CHECKS_UNKNOWN : since;

@@ -64,6 +64,9 @@ struct check {
     nsec_t due;                  /* monotonic */
     bool in_consul;              /* it is registered there, too */
     bool run_by_consul;          /* Otherwise this agent runs it. */
+    /* Nomad runs a script as soon as its task has started, and deadlines in jobs rely on that. Here
+     * that is an extra run before `due` whose failure is dropped: the task may not be ready yet. */
+    bool runs_early;
 
     struct check_state state;
     bool has_result;  /* The status is more than the job's initial_status, or what Consul last said.
