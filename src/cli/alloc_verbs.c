@@ -219,15 +219,6 @@ static int find_target(struct cli *c, struct allocation **ret, const char **ret_
     return r || !task ? r : pick_task(c, *ret, task, ret_task);
 }
 
-static const char *json_text(struct cli *c, const char *z)
-{
-    struct buf b = {0};
-    val_to_json(val_str(str_of(nonull(z))), &b, 0);
-    const char *r = arena_strndup(c->arena, b.p, b.n);
-    buf_free(&b);
-    return r;
-}
-
 static int run_restart(struct cli *c)
 {
     struct allocation *a;

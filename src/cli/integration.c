@@ -19,11 +19,6 @@ int integration_env_bool(struct integration *s, const char *name, bool *value)
     return 0;
 }
 
-const char *integration_quote(const struct integration *s, const char *text)
-{
-    return format_val(s->c, val_str(str_of(nonull(text))));
-}
-
 const char *integration_jwks_conflict(const struct integration *s, const char *url, const char *ca)
 {
     if (flag_text(s->c, "jwks-url") && !streq(url, s->jwks_url))

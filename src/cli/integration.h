@@ -68,8 +68,6 @@ int integration_run(struct cli *c, const struct integration_peer *peer);
 int integration_get(struct integration *s, const char *ns, const char *path, struct val *ret);
 /* Returns the given JWKS flag that differs from these stored values, or NULL. */
 const char *integration_jwks_conflict(const struct integration *s, const char *url, const char *ca);
-/* Returns the text as a JSON string. */
-const char *integration_quote(const struct integration *s, const char *text);
 /* Returns an environment variable, or `fallback` if it is unset or empty. */
 const char *integration_env(const char *name, const char *fallback);
 /* Leaves `*value` unchanged if the variable is unset or empty. */

@@ -200,7 +200,8 @@ void table_end(struct table *t);
 #define table_row(t, ...) (table_cells(t, __VA_ARGS__), table_end(t))
 void table_head(struct table *t, const char *names);                          /* "ID|Name|Status" */
 const char *strs_text(struct cli *c, const struct strs *l, const char *glue); /* "a,b" */
-const char *shell_quote(struct cli *c, const char *text);
+const char *shell_quote(struct cli *c, const char *text); /* It quotes only if necessary. */
+const char *shell_quote_always(struct cli *c, const char *text);
 const char *number(struct cli *c, int64_t n);
 const char *bytes_text(struct cli *c, double n); /* "1.5 MiB" */
 /* Columns by two spaces, empty cells as "<none>"; for `kv` by " = " with aligned keys. No newline
@@ -213,6 +214,7 @@ const char *time_ago(struct cli *c, nsec_t t);
 /* These return JSON for the body of a request or for a part of a text. */
 const char *format_json(struct cli *c, const struct schema *s, const void *obj);
 const char *format_val(struct cli *c, struct val v);
+const char *json_text(struct cli *c, const char *text);
 /* These return the whole output of a command, as JSON or through -t. They call say_data_follows().
  */
 const char *print_val(struct cli *c, struct val v);

@@ -224,16 +224,6 @@ const struct cli_command cmd_job_tag_unset = {
 
 /* --- inspect --- */
 
-/* Prints the flag to standard error, quoted for a shell. */
-static void print_var_flag(struct cli *c, const struct skv *variable)
-{
-    cleanup_buf struct buf word = {0};
-    const char *text = arena_printf(c->arena, "%s=%s", variable->key, nonull(variable->value));
-    for (const char *p = nonull(text); *p; p++)
-        buf_add_str(&word, *p == '\'' ? str_of("'\\''") : str_n(p, 1));
-    fail(c, "-var '%s'", nonull(word.p));
-}
-
 /* As it was written, where that says all; else made from the job. */
 static const char *source_of(struct cli *c, const struct job *j)
 {
@@ -247,8 +237,11 @@ static const char *source_of(struct cli *c, const struct job *j)
     bool has_vars = known && (s->variable_flags.n || !isempty(s->variables));
     if (!known || !streq(s->format, "hcl2") || (has_vars && !with_vars))
         return job_hcl(c, j);
-    for (size_t i = 0; i < s->variable_flags.n; i++)
-        print_var_flag(c, &s->variable_flags.items[i]);
+    for (size_t i = 0; i < s->variable_flags.n; i++) {
+        const struct skv *v = &s->variable_flags.items[i];
+        fail(c, "-var %s",
+             shell_quote_always(c, arena_printf(c->arena, "%s=%s", v->key, nonull(v->value))));
+    }
     if (!isempty(s->variables))
         fail(c, "%.*s", (int)strlen(s->variables) - has_suffix(s->variables, "\n"), s->variables);
     return s->source;

@@ -22,16 +22,10 @@ static struct str read_stdin(struct cli *c)
     return r;
 }
 
-static const char *always_quoted(struct cli *c, const char *text)
-{
-    const char *quoted = shell_quote(c, text);
-    return quoted == text ? arena_printf(c->arena, "'%s'", text) : quoted;
-}
-
 static void print_curl_option(struct cli *c, const char *option, const char *value)
 {
     if (!isempty(value))
-        printf("  %s %s \\\n", option, always_quoted(c, value));
+        printf("  %s %s \\\n", option, shell_quote_always(c, value));
 }
 
 /* Returns the URL to which a request for `path` would go, or NULL if memory is short. */
@@ -69,7 +63,7 @@ static int print_curl(struct cli *c, const char *method, const char *path, bool 
         print_curl_option(c, "-H", *h);
     if (body)
         printf("  --data-binary @- \\\n");
-    printf("  %s\n", always_quoted(c, url));
+    printf("  %s\n", shell_quote_always(c, url));
     return 0;
 }
 

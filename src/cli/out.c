@@ -74,16 +74,20 @@ void table_head(struct table *t, const char *names)
     table_end(t);
 }
 
-const char *shell_quote(struct cli *c, const char *text)
+const char *shell_quote_always(struct cli *c, const char *text)
 {
     cleanup_buf struct buf b = {0};
-    if (*text && !strpbrk(text, " \t\n\"'\\$`!*?[](){}<>|&;~#"))
-        return text;
     buf_addc(&b, '\'');
     for (const char *p = text; *p; p++)
         *p == '\'' ? buf_addz(&b, "'\\''") : buf_addc(&b, *p);
     buf_addc(&b, '\'');
     return arena_strndup(c->arena, b.p, b.n);
+}
+
+const char *shell_quote(struct cli *c, const char *text)
+{
+    return *text && !strpbrk(text, " \t\n\"'\\$`!*?[](){}<>|&;~#") ? text
+                                                                   : shell_quote_always(c, text);
 }
 
 const char *number(struct cli *c, int64_t n)
@@ -228,6 +232,11 @@ const char *format_val(struct cli *c, struct val v)
     struct buf b = {0};
     val_to_json(v, &b, JSONF_PRETTY);
     return taken(c, &b);
+}
+
+const char *json_text(struct cli *c, const char *text)
+{
+    return format_val(c, val_str(str_of(nonull(text))));
 }
 
 const char *print_text(struct cli *c, struct buf *b)

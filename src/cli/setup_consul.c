@@ -112,8 +112,8 @@ static int lookup_namespace(struct integration *s, struct integration_object *o)
     r = integration_get(s, NULL, path, &stored);
     o->title = arena_printf(c->arena, "namespace \"%s\"", s->ns);
     o->create_path = "namespace";
-    o->body = arena_printf(c->arena, "{\"Name\":%s,\"Meta\":" CREATOR_JSON "}",
-                           integration_quote(s, s->ns));
+    o->body =
+        arena_printf(c->arena, "{\"Name\":%s,\"Meta\":" CREATOR_JSON "}", json_text(s->c, s->ns));
     o->exists = stored.type != VAL_NULL;
     if (streq(val_text_at(val_at(stored, "Meta"), CREATOR_KEY), CREATOR_VALUE))
         o->delete_path = path;
@@ -140,7 +140,7 @@ static const char *auth_method_body(const struct integration *s)
                         "\"ClaimMappings\":{\"consul_namespace\":\"consul_namespace\","
                         "\"nomad_namespace\":\"nomad_namespace\",\"nomad_job_id\":\"nomad_job_id\","
                         "\"nomad_task\":\"nomad_task\",\"nomad_service\":\"nomad_service\"}}%s}",
-                        integration_quote(s, s->jwks_url), integration_quote(s, s->jwks_ca),
+                        json_text(s->c, s->jwks_url), json_text(s->c, s->jwks_ca),
                         s->ns ? namespace_rules : "");
 }
 
@@ -171,7 +171,7 @@ static int lookup_binding_rule(struct integration *s, struct integration_object 
     o->body = arena_printf(s->c->arena,
                            "{\"AuthMethod\":\"" INTEGRATION_NAME "\","
                            "\"Selector\":%s,\"BindType\":\"%s\",\"BindName\":\"%s\"}",
-                           integration_quote(s, selector), type, name);
+                           json_text(s->c, selector), type, name);
     return lookup_in_list(s, o, "acl/binding-rules", keys);
 }
 
@@ -198,7 +198,7 @@ static int lookup_policy(struct integration *s, struct integration_object *o)
                  "node_prefix \"\" { policy = \"read\" }\n"
                  "service_prefix \"\" { policy = \"read\" }";
     o->body = arena_printf(s->c->arena, "{\"Name\":\"" POLICY_NAME "\",\"Rules\":%s}",
-                           integration_quote(s, o->preview));
+                           json_text(s->c, o->preview));
     return lookup_in_list(s, o, "acl/policies", by_name);
 }
 

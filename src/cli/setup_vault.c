@@ -138,7 +138,7 @@ static int lookup_auth_config(struct integration *s, struct integration_object *
                            "{\"jwks_url\":%s,\"jwks_ca_pem\":%s,"
                            "\"jwt_supported_algs\":[\"EdDSA\",\"RS256\"],"
                            "\"default_role\":\"" INTEGRATION_NAME "\"}",
-                           integration_quote(s, s->jwks_url), integration_quote(s, s->jwks_ca));
+                           json_text(s->c, s->jwks_url), json_text(s->c, s->jwks_ca));
     int r = read_object(s, o, &stored);
     o->conflict = integration_jwks_conflict(s, val_text_at(stored, "jwks_url"),
                                             val_text_at(stored, "jwks_ca_pem"));
@@ -170,7 +170,7 @@ static int lookup_policy(struct integration *s, struct integration_object *o)
     o->ns = s->ns;
     o->create_path = o->delete_path = "sys/policies/acl/" INTEGRATION_NAME;
     o->preview = policy_rules(c, accessor);
-    o->body = arena_printf(c->arena, "{\"policy\":%s}", integration_quote(s, o->preview));
+    o->body = arena_printf(c->arena, "{\"policy\":%s}", json_text(s->c, o->preview));
     r = read_object(s, o, &stored);
     const char *rules = val_text_at(stored, "policy");
     if (flag_text(c, "kv-path") &&
@@ -200,11 +200,11 @@ static int lookup_role(struct integration *s, struct integration_object *o)
 
 static void vault_print_agent_config(const struct integration *s)
 {
-    say("vault {\n  enabled = true\n  address = %s", integration_quote(s, s->config.address));
+    say("vault {\n  enabled = true\n  address = %s", json_text(s->c, s->config.address));
     if (!isempty(s->config.ca_file))
-        say("  ca_file = %s", integration_quote(s, s->config.ca_file));
+        say("  ca_file = %s", json_text(s->c, s->config.ca_file));
     if (s->ns)
-        say("  namespace = %s", integration_quote(s, s->ns));
+        say("  namespace = %s", json_text(s->c, s->ns));
     say("\n  default_identity {\n    aud = [\"vault.io\"]\n    ttl = \"1h\"\n  }\n}");
 }
 
