@@ -22,5 +22,6 @@ bool can_be_referenced(enum state_table table);
  * goes away by itself, so a deletion can wait for it. */
 bool alloc_outlives_job(const struct snap *snap, const struct allocation *a);
 
-/* Returns whether the namespace has no live job, but an allocation that outlives its job. */
+/* Returns whether the namespace has no live job, and its first live allocation outlives its job.
+ * That is the allocation for which a deletion would be refused. */
 bool namespace_is_emptying(const struct snap *snap, const char *ns);
