@@ -70,7 +70,7 @@ static uint64_t replay(const char *name, struct str log)
     return hash;
 }
 
-static uint64_t restore(const char *name, struct str image)
+static struct state *load_image(const char *name, struct str image)
 {
     struct state *st = state_new();
     struct state_reader *r = state_reader_new();
@@ -79,6 +79,12 @@ static uint64_t restore(const char *name, struct str image)
         fail_msg("%s: %s", name, err.text);
     state_install(st, r);
     state_reader_free(r);
+    return st;
+}
+
+static uint64_t restore(const char *name, struct str image)
+{
+    struct state *st = load_image(name, image);
     uint64_t hash = hash_of(st);
     drop(st);
     return hash;
@@ -119,10 +125,28 @@ static void logs_and_images_of_earlier_builds_give_the_states_they_gave(void **s
     assert_true(n > 0);
 }
 
+/* This pair holds the entries of a real server, with values that the simulation does not set. */
+static void the_fields_of_format_6_keep_their_values(void **state)
+{
+    cleanup_buf struct buf image = {0};
+    struct uuid zeros;
+    read_file("format-6-fields", ".image", &image);
+    struct state *st = load_image("format-6-fields", buf_str(&image));
+    struct snap *snap = state_pin(st);
+    assert_int_equal(uuid_parse(str_of("00000000-0000-0000-0000-000000000000"), &zeros), 0);
+    assert_non_null(state_get_token_by_secret(snap, &zeros));
+    assert_true(state_active_root_key(snap)->publishes_rsa_only);
+    assert_int_equal(state_get_node_pool(snap, "p")->identity_ttl, 2 * NSEC_HOUR);
+    assert_int_equal(state_get_job(snap, "default", "web")->update->max_parallel, 3);
+    state_unpin(snap);
+    drop(st);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(logs_and_images_of_earlier_builds_give_the_states_they_gave),
+        cmocka_unit_test(the_fields_of_format_6_keep_their_values),
     };
     assert(argc > 1);
     folder = argv[1];
