@@ -183,6 +183,17 @@ int parse_bool(struct str s, bool *ret)
     return -EINVAL;
 }
 
+int parse_switch(const char *text, bool *ret)
+{
+    static const char *const words[] = {"no", "n", "off", "yes", "y", "on"};
+    for (size_t i = 0; i < ARRAY_LEN(words); i++)
+        if (strcasecmp(text, words[i]) == 0) {
+            *ret = i >= ARRAY_LEN(words) / 2;
+            return 0;
+        }
+    return parse_bool(str_of(text), ret);
+}
+
 static bool same_letter(char a, char b)
 {
     return tolower((unsigned char)a) == tolower((unsigned char)b);

@@ -82,6 +82,8 @@ int parse_u64(struct str s, uint64_t *ret);
 int parse_double(struct str s, double *ret);
 /* As Go's programs take it: 1, t, T, true, True, TRUE and their opposites. */
 int parse_bool(struct str s, bool *ret);
+/* Also accepts the words that YAML-based tools pass on: yes, y, on and their opposites. */
+int parse_switch(const char *text, bool *ret);
 
 /* Letters to add, drop or change, and neighbours to swap; limit + 1 when it is more than limit. */
 size_t edit_distance(struct str a, struct str b, size_t limit);

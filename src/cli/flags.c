@@ -54,16 +54,10 @@ static void add_value(struct cli *c, const struct flag_def *d, const char *text)
     c->values[c->n_values++] = (struct flag_value){d, text};
 }
 
-/* In addition to Go's spellings, this accepts the words that YAML-based tools pass on. */
 static int add_boolean(struct cli *c, const struct flag_def *d, const char *text)
 {
-    static const char *const words[][2] = {{"no", "yes"}, {"n", "y"}, {"off", "on"}};
-    bool value = false, is_valid = parse_bool(str_of(text), &value) == 0;
-    for (size_t i = 0; !is_valid && i < ARRAY_LEN(words); i++) {
-        value = strcasecmp(text, words[i][1]) == 0;
-        is_valid = value || strcasecmp(text, words[i][0]) == 0;
-    }
-    if (!is_valid)
+    bool value;
+    if (parse_switch(text, &value) < 0)
         return err_set(&c->err, -EINVAL, "invalid boolean value \"%s\" for -%s: use true or false",
                        text, d->name);
     add_value(c, d, value ? "true" : "false");
@@ -210,4 +204,14 @@ int misused(const struct cli_command *cmd)
 {
     fprintf(stderr, "For additional help try 'nomad %s -help'\n", cmd->name);
     return streq(cmd->name, "job plan") ? 255 : 1;
+}
+
+int wrong_arguments(const struct cli_command *cmd)
+{
+    if (isempty(cmd->args))
+        fprintf(stderr, "This command takes no arguments\n");
+    else
+        fprintf(stderr, "This command takes %s: %s\n",
+                cmd->max_args == 1 ? "one argument" : "these arguments", cmd->args);
+    return misused(cmd);
 }

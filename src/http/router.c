@@ -196,7 +196,7 @@ int http_switch(const struct http_request *req, const char *name, struct http_re
     const char *text = uri_param(&req->uri, name);
     if (isempty(text))
         *ret = text != NULL;
-    else if (parse_bool(str_of(text), ret) < 0)
+    else if (parse_switch(text, ret) < 0)
         return http_error(resp, 400, "Expect `true` or `false` for `%s` query string parameter",
                           name);
     return 0;

@@ -64,6 +64,7 @@ def test_every_list_applies_a_filter_and_a_prefix_or_warns(agent):
 
 def test_parameters_are_read_whole(agent):
     assert agent.http("GET", "/v1/jobs?stale=junk")[0] == 400
+    assert agent.http("GET", "/v1/jobs?stale=yes&reverse=no")[0] == 200
     assert set(agent.get("/v1/agent/health?type=client&type=server")) == {"client", "server"}
     assert agent.http("GET", f"/v1/agent/host?node_id={SOME_ID}")[0] == 501
     other = {"DeploymentID": SOME_ID.replace("1", "2")}
