@@ -267,7 +267,15 @@ int alloc_detail(struct cli *c, const char *prefix)
 
 static int run_status(struct cli *c)
 {
-    return alloc_detail(c, c->args[0]);
+    struct objs all;
+    if (c->n_args)
+        return alloc_detail(c, c->args[0]);
+    if (!flag_on(c, "json"))
+        return wrong_arguments(c->cmd);
+    if (api_get_list(c, &alloc_stub_schema, "/v1/allocations", &all))
+        return fail_api(c, "querying allocations");
+    say("%s", print_json_list(c, &alloc_stub_schema, &all));
+    return 0;
 }
 
 static const struct flag_def status_flags[] = {
@@ -279,11 +287,12 @@ static const struct flag_def status_flags[] = {
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_alloc_status = {"alloc status",
-                                             "<allocation>",
-                                             "Display allocation status information and metadata",
-                                             NULL,
-                                             status_flags,
-                                             1,
-                                             1,
-                                             run_status};
+const struct cli_command cmd_alloc_status = {
+    "alloc status",
+    "<allocation>",
+    "Display allocation status information and metadata",
+    "With -json or -t and no argument, it lists all allocations.",
+    status_flags,
+    0,
+    1,
+    run_status};

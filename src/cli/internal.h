@@ -127,6 +127,8 @@ void flag_accept(const struct cli *c, const char *name);
 int flags_parse(struct cli *c, int argc, char **argv);
 void usage_print(const struct cli_command *cmd, FILE *to);
 int misused(const struct cli_command *cmd); /* says where help is; returns the exit code */
+/* Prints which arguments the command takes, and returns the exit code. */
+int wrong_arguments(const struct cli_command *cmd);
 
 /* ---- the API ---- */
 struct answer {
@@ -267,6 +269,16 @@ int monitor_change(struct cli *c, const struct uuid *eval_id);
 /* All of a file, "-" for standard input. -errno with c->err. */
 int read_bytes(struct cli *c, const char *path, struct str *ret);
 int read_text(struct cli *c, const char *path, struct str *ret); /* and it is text */
+/* read_job() reads these flags. */
+#define JOB_FILE_FLAGS                                                                             \
+    {"json", FLAG_BOOL, NULL, "The file is JSON (detected if not given)"},                         \
+        {"var", FLAG_LIST, "<key=value>", "Value of a variable; may be repeated"},                 \
+        {"vault-namespace", FLAG_TEXT, "<namespace>", "Namespace for vault blocks without one"},   \
+        {"var-file", FLAG_LIST, "<path>", "File of variables; may be repeated"},                   \
+    {                                                                                              \
+        "hcl2-strict", FLAG_BOOL, NULL,                                                            \
+            "A value for a variable that the file does not declare is an error (true)"             \
+    }
 /* The job of a file, "-" for standard input, HCL or JSON. 0 or -errno with c->err. Its region and
  * namespace become those of what is asked next. */
 int read_job(struct cli *c, const char *path, struct job **ret);

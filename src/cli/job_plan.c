@@ -40,8 +40,8 @@ static int exit_code(const struct job_plan_reply *p)
 /* The flags that `job run` needs too, as they were given. */
 static const char *same_flags(struct cli *c)
 {
-    static const char *const names[] = {"address", "region",   "namespace",
-                                        "var",     "var-file", "hcl2-strict"};
+    static const char *const names[] = {"address",  "region",      "namespace",      "var",
+                                        "var-file", "hcl2-strict", "vault-namespace"};
     const char *all = "";
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
         for (const char **v = flag_list(c, names[i]); *v; v++)
@@ -115,11 +115,7 @@ static const struct flag_def plan_flags[] = {
     {"json-output", FLAG_BOOL, NULL, "The plan as JSON"},
     TEMPLATE_FLAG,
     {"verbose", FLAG_BOOL, NULL, "Show all fields of what is added or removed"},
-    {"json", FLAG_BOOL, NULL, "The file is JSON (detected if not given)"},
-    {"var", FLAG_LIST, "<key=value>", "Value of a variable; may be repeated"},
-    {"var-file", FLAG_LIST, "<path>", "File of variables; may be repeated"},
-    {"hcl2-strict", FLAG_BOOL, NULL,
-     "A value for a variable that the file does not declare is an error (true)"},
+    JOB_FILE_FLAGS,
     {"policy-override", FLAG_BOOL, NULL, "Accepted for compatibility"},
     {NULL},
 };

@@ -9,15 +9,6 @@
 #include "job-check/job_check.h"
 #include "jobspec/jobspec.h"
 
-#define FILE_FLAGS                                                                                 \
-    {"json", FLAG_BOOL, NULL, "The file is JSON (detected if not given)"},                         \
-        {"var", FLAG_LIST, "<key=value>", "Value of a variable; may be repeated"},                 \
-        {"var-file", FLAG_LIST, "<path>", "File of variables; may be repeated"},                   \
-    {                                                                                              \
-        "hcl2-strict", FLAG_BOOL, NULL,                                                            \
-            "A value for a variable that the file does not declare is an error (true)"             \
-    }
-
 void say_warnings(struct cli *c, const char *warnings)
 {
     if (!isempty(warnings))
@@ -80,6 +71,7 @@ static int run_run(struct cli *c)
         return fail(c, "Error parsing check-index value \"%s\": not a number", check);
     if (read_job(c, c->args[0], &j) < 0)
         return fail(c, "Error getting job struct: %s", c->err.text);
+    flag_warn_ignored(c, "consul-namespace", "here or in Nomad; set it in a consul block");
     flag_warn_ignored(c, "policy-override", "because Sentinel policies are not supported");
     if (flag_on(c, "output")) {
         flag_warn_ignored(c, "check-index", "with -output");
@@ -131,8 +123,9 @@ static const struct flag_def run_flags[] = {
     {"preserve-counts", FLAG_BOOL, NULL, "Groups keep the counts they have been scaled to"},
     {"preserve-resources", FLAG_BOOL, NULL, "Tasks keep the resources they have"},
     {"eval-priority", FLAG_TEXT, "<n>", "Priority of the evaluation"},
+    {"consul-namespace", FLAG_TEXT, "<namespace>", "Accepted for compatibility"},
     {"policy-override", FLAG_BOOL, NULL, "Accepted for compatibility"},
-    FILE_FLAGS,
+    JOB_FILE_FLAGS,
     WEB_FLAG,
     {NULL},
 };
@@ -182,7 +175,7 @@ static int run_validate(struct cli *c)
     return 0;
 }
 
-static const struct flag_def validate_flags[] = {FILE_FLAGS, {NULL}};
+static const struct flag_def validate_flags[] = {JOB_FILE_FLAGS, {NULL}};
 const struct cli_command cmd_job_validate = {"job validate",
                                              "<path>",
                                              "Checks if a given job specification is valid",

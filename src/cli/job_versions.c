@@ -251,6 +251,8 @@ static int run_inspect(struct cli *c)
 {
     struct job *j;
     struct job_versions_reply *all;
+    if (!c->n_args)
+        return flag_on(c, "json") ? job_list_of(c, "/v1/jobs", "") : wrong_arguments(c->cmd);
     const char *version = flag_text(c, "version");
     int r = find_job(c, c->args[0], &j), at;
     if (r)
@@ -281,5 +283,11 @@ static const struct flag_def inspect_flags[] = {
     TEMPLATE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_inspect = {
-    "job inspect", "<job>", "Inspect a submitted job", NULL, inspect_flags, 1, 1, run_inspect};
+const struct cli_command cmd_job_inspect = {"job inspect",
+                                            "<job>",
+                                            "Inspect a submitted job",
+                                            "With -json or -t and no argument, it lists all jobs.",
+                                            inspect_flags,
+                                            0,
+                                            1,
+                                            run_inspect};

@@ -142,6 +142,14 @@ static void follow_job(struct cli *c, const struct job *j)
         c->ns = j->ns;
 }
 
+static void fill_vault_namespaces(const struct cli *c, struct job *j)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        OBJS_FOR (const struct task, t, g->tasks)
+            if (t->vault && isempty(t->vault->ns))
+                t->vault->ns = flag_text(c, "vault-namespace");
+}
+
 int read_job(struct cli *c, const char *path, struct job **ret)
 {
     struct str text;
@@ -151,6 +159,7 @@ int read_job(struct cli *c, const char *path, struct job **ret)
     r = read_text_as_job(c, path, text, ret);
     if (r == 0) {
         follow_job(c, *ret);
+        fill_vault_namespaces(c, *ret);
         c->source = text;
     }
     return r;

@@ -134,14 +134,8 @@ static int run_command(struct arena *a, const struct cli_command *cmd, int argc,
         fprintf(stderr, "%s\n", c.err.text);
         return misused(cmd);
     }
-    if (c.n_args < cmd->min_args || (cmd->max_args >= 0 && c.n_args > cmd->max_args)) {
-        if (isempty(cmd->args))
-            fprintf(stderr, "This command takes no arguments\n");
-        else
-            fprintf(stderr, "This command takes %s: %s\n",
-                    cmd->max_args == 1 ? "one argument" : "these arguments", cmd->args);
-        return misused(cmd);
-    }
+    if (c.n_args < cmd->min_args || (cmd->max_args >= 0 && c.n_args > cmd->max_args))
+        return wrong_arguments(cmd);
     if (read_template(&c) < 0)
         return fail(&c, "%s", c.err.text);
     cli_environment(&c);

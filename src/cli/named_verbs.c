@@ -26,6 +26,7 @@ static const struct flag_def list_flags[] = {
     {NULL},
 };
 static const struct flag_def no_flags[] = {{NULL}};
+static const struct flag_def inspect_flags[] = {TEMPLATE_FLAG, {NULL}};
 
 /* --- verbs that kinds have in common: NAME list, NAME delete; NAME info. Policies have their own
  * (acl_policy.c) --- */
@@ -167,7 +168,7 @@ static const struct flag_def ns_apply_flags[] = {
 };
 
 const struct cli_command cmd_namespace_inspect = {
-    "namespace inspect", "<namespace>", "Inspect a namespace", NULL, no_flags, 1, 1,
+    "namespace inspect", "<namespace>", "Inspect a namespace", NULL, inspect_flags, 1, 1,
     run_ns_inspect};
 const struct cli_command cmd_namespace_status = {
     "namespace status", "<namespace>", "Display a namespace's status", NULL, json_flag, 1, 1,

@@ -176,3 +176,25 @@ def test_the_subdirectory_of_an_artifact_may_be_a_pattern(agent):
     artifact = 'artifact { source = "http://127.0.0.1:8099/a.tgz//*" }'
     agent.run_job(job("glob", "test -f local/x", kind="batch", in_task=artifact))
     assert agent.wait_allocs("glob", "complete")
+
+
+def test_status_commands_list_without_an_argument(agent):
+    agent.run_job(job("listed"))
+    (alloc,) = agent.wait_allocs("listed")
+    ids = "{{range .}}{{.ID}} {{end}}"
+    for command, wanted in (("alloc", "status"), alloc["ID"]), (("job", "inspect"), "listed"):
+        assert wanted in agent.cli(*command, "-t", ids).stdout.split()
+        assert wanted in [row["ID"] for row in json.loads(agent.cli(*command, "-json").stdout)]
+        assert "takes one argument" in agent.cli(*command, check=False).stderr
+    assert agent.cli("namespace", "inspect", "-t", "{{.Name}}", "default").stdout == "default\n"
+
+
+@pytest.mark.parametrize("own, wanted", [("", "flag"), ('namespace = "own"', "own")])
+def test_a_flag_gives_vault_blocks_their_default_namespace(agent, own, wanted):
+    text = job("v", in_job=f"vault {{ {own} }}")
+    flags = "-output", "-vault-namespace=flag", "-consul-namespace=c"
+    done = agent.cli("job", "run", *flags, "-", stdin=text)
+    (task,) = json.loads(done.stdout)["Job"]["TaskGroups"][0]["Tasks"]
+    assert task["Vault"]["Namespace"] == wanted
+    assert ("-vault-namespace has no effect" in done.stderr) == bool(own)
+    assert "-consul-namespace has no effect" in done.stderr
