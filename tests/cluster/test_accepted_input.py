@@ -198,3 +198,16 @@ def test_a_flag_gives_vault_blocks_their_default_namespace(agent, own, wanted):
     assert task["Vault"]["Namespace"] == wanted
     assert ("-vault-namespace has no effect" in done.stderr) == bool(own)
     assert "-consul-namespace has no effect" in done.stderr
+
+
+def test_a_debug_archive_finds_the_leader_and_names_an_unknown_server(agent):
+    debug = "operator", "debug", "-duration=100ms", "-output=/tmp/debug"
+    assert "matches no server" in agent.cli(*debug, "-server-id=other").stderr
+    agent.cli(*debug, "-server-id=leader")
+    assert "server/leader/monitor.log" in agent.host.run("find", "/tmp/debug").stdout
+
+
+def test_fileset_does_not_skip_deep_directories(agent):
+    agent.host.run("mkdir", "-p", "/srv/deep" + "/d" * 40)
+    text = job("deep", in_job='meta { n = length(fileset("/srv/deep", "**")) }')
+    assert "nested deeper" in agent.cli("job", "validate", "-", stdin=text, check=False).stderr

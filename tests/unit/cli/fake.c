@@ -12,7 +12,7 @@
 #include "cli/cli.h"
 #include "tests/unit/cmocka_all.h"
 
-char fake_body[65536], fake_url[1024];
+char fake_body[65536], fake_url[1024], fake_authorization[256];
 
 static struct MHD_Daemon *daemon_;
 static const struct canned *answers;
@@ -46,6 +46,8 @@ static enum MHD_Result answer(void *ctx, struct MHD_Connection *conn, const char
                               size_t *upload_size, void **seen)
 {
     if (!*seen) {
+        const char *login = MHD_lookup_connection_value(conn, MHD_HEADER_KIND, "Authorization");
+        snprintf(fake_authorization, sizeof(fake_authorization), "%s", login ? login : "");
         *seen = fake_body;
         return MHD_YES;
     }

@@ -16,8 +16,8 @@ void fake_start(const struct canned *list);
 /* The same over TLS; both as PEM. */
 void fake_start_tls(const struct canned *list, const char *cert, const char *key);
 void fake_stop(void);
-/* The last request's body and URL with query. */
-extern char fake_body[65536], fake_url[1024];
+/* The last request's body, URL with query, and Authorization header. */
+extern char fake_body[65536], fake_url[1024], fake_authorization[256];
 
 struct ran {
     int code;

@@ -281,6 +281,14 @@ static void a_long_meta_key_of_a_service_is_shown_in_full(void **state)
     assert_has(run_against(responses, "service info -verbose s", 0).out, key);
 }
 
+static void the_login_for_a_proxy_is_sent(void **state)
+{
+    setenv("NOMAD_HTTP_AUTH", "a:b", 1);
+    run("job status", 0);
+    unsetenv("NOMAD_HTTP_AUTH");
+    assert_string_equal(fake_authorization, "Basic YTpi");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -300,6 +308,7 @@ int main(void)
         cmocka_unit_test(the_next_launch_is_shown_in_the_time_zone_of_the_job),
         cmocka_unit_test(outages_beyond_the_table_are_counted),
         cmocka_unit_test(a_long_meta_key_of_a_service_is_shown_in_full),
+        cmocka_unit_test(the_login_for_a_proxy_is_sent),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
