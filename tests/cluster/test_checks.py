@@ -363,3 +363,26 @@ def test_a_script_that_fails_at_the_start_does_not_count(agent):
     wait_status(agent, alloc, script="success")
     assert agent.get(f"/v1/allocation/{alloc['ID']}")["TaskStates"]["t"]["Restarts"] == 0
     purge(agent, "slow")
+
+
+@pytest.mark.parametrize("code, status", [(1, "warning"), (2, "pending")])
+def test_the_first_run_of_a_script_shows_its_output(agent, code, status):
+    args = ["-c", f"echo early; exit {code}"]
+    hourly = check("script", command="sh", args=args, interval="1h", timeout="1m")
+    alloc = run(agent, f"early{code}", 8115, hourly)
+    wait_until(lambda: [r["Output"] for r in results(agent, alloc).values()] == ["early\n"])
+    assert results(agent, alloc)["script"]["Status"] == status
+    purge(agent, f"early{code}")
+
+
+def test_an_update_in_place_runs_a_script_again(agent):
+    args = ["-c", "exit $(cat $NOMAD_TASK_DIR/code || echo 0)"]
+    hourly = check("script", command="sh", args=args, interval="1h", timeout="1m")
+    more = {"script": "exec sleep 100000", "in_job": 'update {\n min_healthy_time = "0s"\n}'}
+    alloc = run(agent, "again", 8116, hourly, **more)
+    wait_until(lambda: healthy(agent, alloc), what="a healthy allocation")
+    agent.host.write(alloc_path(agent, alloc, "t/local/code"), "2")
+    run(agent, "again", 8116, hourly + 'tags = ["new"]', **more)
+    wait_status(agent, alloc, script="failure")
+    assert not healthy(agent, alloc)
+    purge(agent, "again")

@@ -91,6 +91,17 @@ def test_an_ignored_check_does_not_delay_health(agent, consul):
     purge(agent, "ignored")
 
 
+def test_consul_gets_the_first_result_of_a_script_after_a_restart(agent, consul):
+    args = ["-c", "mkdir $NOMAD_TASK_DIR/ran || exit 2"]
+    hourly = check("script", command="sh", args=args, interval="1h", timeout="1m")
+    agent.run_job(job("hourly", in_group=SERVICE % ("hourly", 8122, hourly)))
+    (alloc,) = agent.wait_allocs("hourly")
+    wait_until(lambda: consul.check_states("hourly") == {"script": "passing"}, what="a pass")
+    agent.cli("alloc", "restart", alloc["ID"])
+    wait_until(lambda: consul.check_states("hourly") == {"script": "critical"}, what="a failure")
+    purge(agent, "hourly")
+
+
 def test_consul_is_not_given_checks_that_reach_more_than_the_task(agent, consul):
     """The client runs those checks itself and reports their results to Consul."""
     if not agent.host.units("consul.service"):

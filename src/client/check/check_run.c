@@ -126,6 +126,18 @@ void check_take_result(struct check *c, const struct check_finding *f)
     check_report_to_consul(c);
 }
 
+/* A task that has just started may not be ready, so its failing check stays pending. Consul has no
+ * such status, and would keep the result of an earlier process. */
+static void take_early_result(struct check *c, const struct check_finding *f)
+{
+    c->runs_early = false;
+    if (c->awaits_pass && !c->in_consul && f->status == CHECK_CRITICAL &&
+        !check_lets_pass(c->check, f->status))
+        set_text(c, f->text);
+    else
+        check_take_result(c, f);
+}
+
 void check_found(void *user, const struct check_finding *f)
 {
     struct check *c = user;
@@ -134,9 +146,7 @@ void check_found(void *user, const struct check_finding *f)
     c->probe = NULL;
     c->script = NULL;
     if (c->runs_early) {
-        c->runs_early = false;
-        if (check_lets_pass(c->check, f->status))
-            check_take_result(c, f);
+        take_early_result(c, f);
         check_wait(c, now);
         return;
     }

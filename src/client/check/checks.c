@@ -149,6 +149,10 @@ static void take_over(struct check *c, struct check *old)
     c->runs_early = old->runs_early;
     c->text = take_ptr(old->text);
     c->restarts = old->restarts;
+    if (streq(c->check->type, "script") && c->has_result && c->at < c->of->ar->received_at) {
+        c->lets_since = 0; /* The result is older than the deployment. */
+        c->runs_early = true;
+    }
 }
 
 /* Consul may have another result by now than the one that an earlier agent has recorded. */

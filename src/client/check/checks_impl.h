@@ -64,8 +64,8 @@ struct check {
     nsec_t due;                  /* monotonic */
     bool in_consul;              /* it is registered there, too */
     bool run_by_consul;          /* Otherwise this agent runs it. */
-    /* Nomad runs a script as soon as its task has started, and deadlines in jobs rely on that. Here
-     * that is an extra run before `due` whose failure is dropped: the task may not be ready yet. */
+    /* As in Nomad, a script runs as soon as its task has started or is updated in place. That run
+     * comes before `due`, and does not count for check_restart. */
     bool runs_early;
 
     struct check_state state;
