@@ -22,6 +22,9 @@ static bool has_pages(const char *method)
 
 static bool has_effect(const struct uri_param *p, const struct rpc_method *method)
 {
+    bool reverse;
+    if (streq(p->key, "reverse") && !isempty(p->value) && parse_switch(p->value, &reverse) < 0)
+        return false;
     if (list_has("filter per_page next_token reverse", p->key))
         return isempty(p->value) || has_pages(method->name);
     if (streq(p->key, "prefix"))

@@ -211,9 +211,8 @@ static int set_page(struct http_request *req, struct rpc_common *c, struct http_
     c->next_token = uri_param(&req->uri, "next_token");
     c->filter = uri_param(&req->uri, "filter");
     c->reverse = false;
-    return isempty(uri_param(&req->uri, "reverse"))
-               ? 0
-               : http_switch(req, "reverse", resp, &c->reverse);
+    (void)parse_switch(nonull(uri_param(&req->uri, "reverse")), &c->reverse);
+    return 0;
 }
 
 void http_place_call(const struct http_request *req, struct rpc_common *c)
