@@ -111,7 +111,7 @@ static int read_template(struct cli *c)
     for (size_t i = 0; i < c->n_values; i++)
         if (c->values[i].def->kind == FLAG_TEMPLATE)
             text = c->values[i].text;
-    if (!text)
+    if (isempty(text))
         return 0;
     if (flag_on(c, as->name))
         return err_set(&c->err, -EINVAL, "Both json and template formatting are not allowed");
