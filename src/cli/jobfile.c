@@ -119,6 +119,8 @@ static struct job_submission submission_of(struct cli *c)
 const char *job_source(struct cli *c)
 {
     struct buf b = {0};
+    if (!c->source.n)
+        return "";
     const struct job_submission s = submission_of(c);
     buf_addz(&b, ",\"Submission\":");
     model_json(&job_submission_schema, &s, &b, 0);
@@ -142,14 +144,6 @@ static void follow_job(struct cli *c, const struct job *j)
         c->ns = j->ns;
 }
 
-static void fill_vault_namespaces(const struct cli *c, struct job *j)
-{
-    OBJS_FOR (const struct task_group, g, j->task_groups)
-        OBJS_FOR (const struct task, t, g->tasks)
-            if (t->vault && isempty(t->vault->ns))
-                t->vault->ns = flag_text(c, "vault-namespace");
-}
-
 int read_job(struct cli *c, const char *path, struct job **ret)
 {
     struct str text;
@@ -157,12 +151,14 @@ int read_job(struct cli *c, const char *path, struct job **ret)
     if (r < 0)
         return r;
     r = read_text_as_job(c, path, text, ret);
-    if (r == 0) {
-        follow_job(c, *ret);
-        fill_vault_namespaces(c, *ret);
-        c->source = text;
-    }
-    return r;
+    if (r < 0)
+        return r;
+    follow_job(c, *ret);
+    if (job_fill_vault_namespaces(*ret, flag_text(c, "vault-namespace")))
+        return 0; /* The file is not submitted, because it no longer describes the job. */
+    flag_warn_ignored(c, "vault-namespace", "on the vault blocks of this job");
+    c->source = text;
+    return 0;
 }
 
 /* {"Job": …, <more>}; more starts with a comma or is empty. */

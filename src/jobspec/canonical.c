@@ -211,6 +211,7 @@ int job_canonicalize(struct arena *a, struct job *j)
     FILL_TEXT(j->node_pool, "default");
     if (j->datacenters.n == 0 && strs_add(a, &j->datacenters, "*") < 0)
         return -ENOMEM;
+    job_fill_vault_namespaces(j, take_ptr(j->vault_ns));
     if (job_expand_update(a, j) < 0)
         return -ENOMEM;
     OBJS_FOR (struct task_group, g, j->task_groups)

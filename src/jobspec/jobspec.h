@@ -54,6 +54,9 @@ int job_check_cost(const struct job *j, struct err *err);
 int job_check_child_cost(const struct job *j, int64_t count, const struct smap *meta,
                          struct err *err);
 
+/* Gives the namespace to the vault blocks without one. Returns whether it has changed the job. */
+bool job_fill_vault_namespaces(struct job *j, const char *ns);
+
 /* Turns the Update of a job that was read from the API back into an update block, or into none. */
 int job_expand_update(struct arena *a, struct job *j);
 

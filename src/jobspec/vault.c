@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/signals.h"
+#include "jobspec/jobspec.h"
 #include "jobspec/validate.h"
 
 enum { CLUSTER_MAX_LEN = 128 };
@@ -19,6 +20,18 @@ int canonical_vault(struct arena *a, struct vault_access *v)
         *p = (char)toupper((unsigned char)*p);
     v->change_signal = signal;
     return signal ? 0 : -ENOMEM;
+}
+
+bool job_fill_vault_namespaces(struct job *j, const char *ns)
+{
+    bool is_used = false;
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        OBJS_FOR (const struct task, t, g->tasks)
+            if (!isempty(ns) && t->vault && isempty(t->vault->ns)) {
+                t->vault->ns = ns;
+                is_used = true;
+            }
+    return is_used;
 }
 
 void validate_vault(struct findings *f, const struct task *t)

@@ -169,6 +169,7 @@ static const struct field job_fields[] = {
     F(40, follows, "Follows", NULL, FT_SMAP, I, .flags = FF_ECHO | FF_OMIT),
     F(41, follows_index, "FollowsIndex", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
     F(42, omitted_groups, "OmittedGroups", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
+    F(43, vault_ns, "VaultNamespace", NULL, FT_STR, B, .flags = FF_WIRE | FF_OMIT),
 };
 SCHEMA(job_schema, "Job", job_fields);
 #undef S

@@ -330,6 +330,7 @@ struct job {
     uint64_t follows_index; /* later changes of variables are news to it */
     struct version_tag *tag;
     uint64_t omitted_groups; /* A node's copy lacks this many groups; see job_with_group_only(). */
+    const char *vault_ns;    /* job_canonicalize() moves it to the tasks. */
 };
 
 extern const struct enum_def job_type_texts, job_status_texts;

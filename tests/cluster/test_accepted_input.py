@@ -17,6 +17,7 @@ SOME_ID = "11111111-1111-1111-1111-111111111111"
 def agent(host):
     need_binary()
     args = ["-acl-enabled", "-consul-address=127.0.0.1:1"]
+    args += ["-vault-enabled", "-vault-address=http://127.0.0.1:1"]
     one = cluster.Agent(host, args=args, config=CONFIG + "enable_debug = true").start()
     one.wait_leader()
     one.token = one.put("/v1/acl/bootstrap")["SecretID"]
@@ -65,6 +66,7 @@ def test_every_list_applies_a_filter_and_a_prefix_or_warns(agent):
 def test_parameters_are_read_whole(agent):
     assert agent.http("GET", "/v1/jobs?stale=junk")[0] == 400
     assert agent.http("GET", "/v1/jobs?stale=yes&reverse=no")[0] == 200
+    assert warning(agent, "GET", "/v1/jobs?reverse=junk") == "ignored: parameter reverse"
     assert set(agent.get("/v1/agent/health?type=client&type=server")) == {"client", "server"}
     assert agent.http("GET", f"/v1/agent/host?node_id={SOME_ID}")[0] == 501
     other = {"DeploymentID": SOME_ID.replace("1", "2")}
@@ -187,6 +189,7 @@ def test_status_commands_list_without_an_argument(agent):
         assert wanted in [row["ID"] for row in json.loads(agent.cli(*command, "-json").stdout)]
         assert "takes one argument" in agent.cli(*command, check=False).stderr
     assert agent.cli("namespace", "inspect", "-t", "{{.Name}}", "default").stdout == "default\n"
+    assert '"Name"' in agent.cli("namespace", "inspect", "-t", "", "default").stdout
 
 
 @pytest.mark.parametrize("own, wanted", [("", "flag"), ('namespace = "own"', "own")])
@@ -198,6 +201,17 @@ def test_a_flag_gives_vault_blocks_their_default_namespace(agent, own, wanted):
     assert task["Vault"]["Namespace"] == wanted
     assert ("-vault-namespace has no effect" in done.stderr) == bool(own)
     assert "-consul-namespace has no effect" in done.stderr
+
+
+def test_the_vault_namespace_of_a_job_is_stored_and_exported(agent):
+    text = job("vns", count=0, in_job="vault {}")
+    parsed = agent.put("/v1/jobs/parse", {"JobHCL": text})
+    agent.put("/v1/jobs", {"Job": parsed | {"VaultNamespace": "api"}})
+    assert '"api"' in agent.cli("job", "inspect", "-hcl", "vns").stdout
+    agent.cli("job", "run", "-detach", "-vault-namespace=flag", "-", stdin=text)
+    assert '"flag"' in agent.cli("job", "inspect", "-hcl", "vns").stdout
+    unused = agent.cli("job", "plan", "-vault-namespace=flag", "-", stdin=job("x"), check=False)
+    assert "-vault-namespace has no effect" in unused.stderr
 
 
 def test_a_debug_archive_finds_the_leader_and_names_an_unknown_server(agent):

@@ -49,8 +49,7 @@ static const struct difference ours_alone[] = {
  * rest: Node.Drain is written by http/legacy.c, JobUILink has Url for both spellings, and answers
  * add the allocations of a HostVolume (HostVolumeView). */
 static const struct difference absent[] = {
-    {"Job", "ConsulNamespace NomadTokenID "
-            "VaultNamespace"},
+    {"Job", "ConsulNamespace NomadTokenID"},
     {"ScalingPolicy", "Namespace"},
     {"Task", "CSIPluginConfig"},
     {"Service", "Connect"},

@@ -272,7 +272,7 @@ static void a_caller_sets_only_what_a_job_file_can_set(void **state)
     for (const struct field *f = job_schema.fields; f < job_schema.fields + job_schema.n_fields;
          f++)
         if (field_is_empty(f, args->job) ==
-            (f->hcl || streq(f->name, "Stop") || streq(f->name, "Payload")))
+            (f->hcl || list_has("Stop Payload VaultNamespace", f->name)))
             fail_msg("Job.%s is %s", f->name, f->hcl ? "lost" : "believed");
     assert_false(args->c.forwarded || args->this_region || args->joint);
     rpc_call_free(call);
