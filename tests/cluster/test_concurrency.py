@@ -68,8 +68,9 @@ def test_an_allocation_runs_a_limited_number_of_checks(agent, kind, limit):
         lambda: f"(the limit is {limit})" in results(agent, alloc)["quick"]["Output"],
         what="a check that found no slot",
     )
-    # The run of a script at its task's start shows its output, but only the next one counts.
-    wait_until(lambda: results(agent, alloc)["quick"]["Status"] == "failure", what="its failure")
+    if kind == "script":  # Its run at the start shows its output, but only the next one counts.
+        wait_until(lambda: results(agent, alloc)["quick"]["Status"] != "pending", what="a result")
+    assert results(agent, alloc)["quick"]["Status"] == "failure"
     other = run(agent, "other", PORT, waiting_check(kind, "ready"), "exec sleep 100000")
     wait_status(agent, other, **{kind: "success"})
     assert begun(agent, kind) == limit
