@@ -2,7 +2,7 @@
 /* namespace ..., node pool ... */
 #include <sys/stat.h>
 
-#include "cli/named.h"
+#include "cli/objects.h"
 #include "cli/spec.h"
 
 static void print_meta(struct cli *c, const struct smap *meta)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* quota ...: what namespaces may use, by region. */
 #include "base/base64.h"
-#include "cli/named.h"
+#include "cli/objects.h"
 #include "cli/spec.h"
 
 /* NULL, with c->err: that region does not say what is used there. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* var get, list, purge, init */
-#include "cli/named.h"
+#include "cli/objects.h"
 #include "cli/var.h"
 
 #define FORMATS "go-template, hcl, json, none, table"

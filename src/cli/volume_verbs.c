@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* volume create|register|init|delete: volumes that nodes make. */
-#include "cli/named.h"
+#include "cli/objects.h"
 #include "cli/volume.h"
 
 const char *volume_path(struct cli *c, const struct uuid *id, const char *more)

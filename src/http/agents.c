@@ -190,7 +190,7 @@ const struct http_route *const http_routes[] = {
     http_volume_routes,
     http_access_routes,
     http_variable_routes,
-    http_named_routes,
+    http_object_routes,
     http_keyring_routes,
     http_event_routes,
     http_ui_routes,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The kinds of stored objects that have a name, a row each. State, log entries, RPC messages and
  * methods, HTTP routes and the command line make their part of a kind from its row. What is special
- * to a kind is in the rows of server/apply/named.h. The struct begins with `name` and `description`
- * and has `create_index` and `modify_index`.
+ * to a kind is in the rows of server/apply/object_rules.h. The struct begins with `name` and
+ * `description` and has `create_index` and `modify_index`.
  *
  *   type      the struct, whose schema is type_schema
  *   ID        of TABLE_ID (state/state.h) and CMD_ID (server/apply/command.h)

@@ -3,7 +3,7 @@ rpc_lib = static_library(
   'rpc',
   'absent.c', 'answer.c', 'answer_stream.c', 'ask.c', 'ask_stream.c', 'bodies.c', 'call.c', 'entrance.c', 'envelope.c', 'gate.c',
   'measure.c', 'messages_monitor.c',
-  'messages_access.c', 'messages_alloc.c', 'messages_identity.c', 'messages_job.c', 'messages_launch.c', 'messages_login.c', 'messages_named.c', 'messages_node.c',
+  'messages_access.c', 'messages_alloc.c', 'messages_identity.c', 'messages_job.c', 'messages_launch.c', 'messages_login.c', 'messages_object.c', 'messages_node.c',
   'messages_operator.c', 'messages_plan.c', 'messages_query.c', 'messages_scaling.c', 'messages_service.c',
   'messages_statuses.c', 'messages_stub.c', 'messages_variable.c', 'messages_volume.c', 'move_token.c', 'neighbour.c', 'origin.c', 'post.c', 'route.c', 'rpc.c', 'stream_guard.c', 'subject.c', 'wire.c', 'witness.c',
   include_directories: root_inc,

@@ -597,23 +597,23 @@ struct alloc_update_args {
 };
 
 /* ---- Objects known by name (model/kinds.h): a schema for each kind, the same structs ---- */
-struct named_args {
+struct object_args {
     struct rpc_common c;
     const char *name;
 };
-struct named_reply {
+struct object_reply {
     struct rpc_meta m;
     void *object;
 };
-struct named_list_reply {
+struct object_list_reply {
     struct rpc_meta m;
     struct objs objects;
 };
-struct named_upsert_args {
+struct object_upsert_args {
     struct rpc_common c;
     struct objs objects;
 };
-struct named_delete_args {
+struct object_keys_args {
     struct rpc_common c;
     struct strs names;
 };
@@ -883,7 +883,7 @@ extern const struct schema job_stub_schema, alloc_stub_schema, node_stub_schema,
     keyring_args_schema, keyring_reply_schema, search_args_schema, search_reply_schema,
     fs_args_schema, fs_logs_args_schema, file_info_schema, fs_list_reply_schema,
     fs_stat_reply_schema, alloc_restart_args_schema, alloc_signal_args_schema, stats_reply_schema,
-    job_list_args_schema, named_args_schema, job_revert_args_schema, job_stable_args_schema,
+    job_list_args_schema, object_args_schema, job_revert_args_schema, job_stable_args_schema,
     job_tag_args_schema, job_tag_reply_schema, job_scale_args_schema, group_scale_status_schema,
     job_scale_status_schema, job_scale_reply_schema, scheduler_config_args_schema,
     scheduler_config_reply_schema, updated_reply_schema, raft_member_schema,

@@ -5,7 +5,7 @@
 
 #include "rpc/messages_access.h"
 #include "rpc/messages_login.h"
-#include "server/apply/named.h"
+#include "server/apply/object_rules.h"
 #include "server/apply/references.h"
 #include "server/login_secrets.h"
 #include "server/server_parts.h"
@@ -176,7 +176,7 @@ static struct str key_of(const struct copied *k, const void *o)
 
 static bool is_fixed(const struct copier *c, const void *own)
 {
-    const char *const *fixed = named_rules[c->what->table].fixed;
+    const char *const *fixed = object_rules[c->what->table].fixed;
     for (size_t i = 0; c->what->command != CMD_ACCESS && fixed[i]; i++)
         if (streq(fixed[i], name_of(own)))
             return true;
@@ -224,7 +224,7 @@ static void postpone(struct copier *c, struct str key, const char *reason)
 
 static bool all_servers_can_read(const struct copier *c, const void *o)
 {
-    const struct named_rules *rules = &named_rules[c->what->table];
+    const struct object_rules *rules = &object_rules[c->what->table];
     const uint8_t format = c->r->s->env->command_version;
     return command_kind(c->what->command)->since <= format &&
            (!rules->version || rules->version(o) <= format);
@@ -232,7 +232,7 @@ static bool all_servers_can_read(const struct copier *c, const void *o)
 
 static bool can_store(struct difference *d, const void *o)
 {
-    const struct named_rules *rules = &named_rules[d->c->what->table];
+    const struct object_rules *rules = &object_rules[d->c->what->table];
     if (!all_servers_can_read(d->c, o)) {
         fsm_refuse(&d->trial, 400, "not all servers of this region are upgraded");
         return false;
@@ -572,7 +572,7 @@ _Static_assert(offsetof(struct role_ids_args, ids) == offsetof(struct token_ids_
 
 static void use_list(struct copier *c, struct rpc_call *call)
 {
-    const struct objs *all = &((struct named_list_reply *)call->reply)->objects;
+    const struct objs *all = &((struct object_list_reply *)call->reply)->objects;
     c->seen = rpc_meta_of(call)->index;
     if (!c->what->get) {
         finish(c, call, all);
@@ -588,12 +588,12 @@ static void use_list(struct copier *c, struct rpc_call *call)
     }
     rpc_call_free(call);
 }
-_Static_assert(offsetof(struct named_list_reply, objects) == offsetof(struct roles_reply, roles) &&
-                   offsetof(struct named_list_reply, objects) ==
+_Static_assert(offsetof(struct object_list_reply, objects) == offsetof(struct roles_reply, roles) &&
+                   offsetof(struct object_list_reply, objects) ==
                        offsetof(struct tokens_reply, tokens) &&
-                   offsetof(struct named_list_reply, objects) ==
+                   offsetof(struct object_list_reply, objects) ==
                        offsetof(struct auth_methods_reply, methods) &&
-                   offsetof(struct named_list_reply, objects) ==
+                   offsetof(struct object_list_reply, objects) ==
                        offsetof(struct binding_rules_reply, rules),
                "see use_list()");
 

@@ -177,7 +177,7 @@ static void register_methods(struct rpc_table *rpc, struct server *s)
     rpc_register(rpc, members_methods, n_members_methods, s);
     rpc_register(rpc, gossip_methods, n_gossip_methods, s);
     rpc_register(rpc, system_methods, n_system_methods, s);
-    rpc_register(rpc, named_methods, n_named_methods, s);
+    rpc_register(rpc, object_methods, n_object_methods, s);
     rpc_register(rpc, quota_methods, n_quota_methods, s);
     rpc_register(rpc, deployment_methods, n_deployment_methods, s);
     rpc_register(rpc, told_methods, n_told_methods, s);
@@ -190,7 +190,7 @@ static void register_methods(struct rpc_table *rpc, struct server *s)
     rpc_register(rpc, variable_methods, n_variable_methods, s);
     rpc_register(rpc, identity_methods, n_identity_methods, s);
     rpc_register(rpc, scaling_methods, n_scaling_methods, s);
-    rpc_register(rpc, access_methods, n_access_methods, s);
+    rpc_register(rpc, token_methods, n_token_methods, s);
     rpc_register(rpc, one_time_methods, n_one_time_methods, s);
     rpc_register(rpc, role_methods, n_role_methods, s);
     rpc_register(rpc, auth_methods, n_auth_methods, s);

@@ -283,15 +283,15 @@ int server_named(struct arena *a, const struct snap *snap, enum state_table tabl
 
 extern const struct rpc_method gossip_methods[], job_methods[], eval_methods[], alloc_methods[],
     node_methods[], status_methods[], members_methods[], raft_methods[], snapshot_methods[],
-    system_methods[], named_methods[], job_change_methods[], operator_methods[], search_methods[],
-    access_methods[], role_methods[], auth_methods[], binding_methods[], deployment_methods[],
+    system_methods[], object_methods[], job_change_methods[], operator_methods[], search_methods[],
+    token_methods[], role_methods[], auth_methods[], binding_methods[], deployment_methods[],
     told_methods[], keyring_methods[], scaling_methods[], service_methods[], variable_methods[],
     deployment_change_methods[], quota_methods[], one_time_methods[], volume_methods[],
     volume_claim_methods[], launch_methods[], event_methods[];
 extern const size_t n_gossip_methods, n_job_methods, n_eval_methods, n_alloc_methods,
     n_node_methods, n_status_methods, n_members_methods, n_raft_methods, n_snapshot_methods,
-    n_system_methods, n_named_methods, n_job_change_methods, n_operator_methods, n_search_methods,
-    n_access_methods, n_role_methods, n_auth_methods, n_binding_methods, n_deployment_methods,
+    n_system_methods, n_object_methods, n_job_change_methods, n_operator_methods, n_search_methods,
+    n_token_methods, n_role_methods, n_auth_methods, n_binding_methods, n_deployment_methods,
     n_told_methods, n_keyring_methods, n_scaling_methods, n_service_methods, n_variable_methods,
     n_deployment_change_methods, n_quota_methods, n_one_time_methods, n_volume_methods,
     n_volume_claim_methods, n_launch_methods, n_event_methods;

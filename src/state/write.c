@@ -68,7 +68,7 @@ int state_delete_node(struct state *st, const struct uuid *id)
     return delete_plain(st, TABLE_NODES, &k);
 }
 
-int state_upsert_named(struct state *st, enum state_table table, const void *object)
+int state_upsert_object(struct state *st, enum state_table table, const void *object)
 {
     struct key k = key_of_text(*(char *const *)object); /* begins with its name */
     if (table == TABLE_NAMESPACES)

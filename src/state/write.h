@@ -64,7 +64,7 @@ int state_upsert_deployment(struct state *st, const struct deployment *d);
 int state_delete_deployment(struct state *st, const struct uuid *id);
 
 /* Of a kind of model/kinds.h. */
-int state_upsert_named(struct state *st, enum state_table table, const void *object);
+int state_upsert_object(struct state *st, enum state_table table, const void *object);
 int state_delete_named(struct state *st, enum state_table table, const char *name);
 int state_set_scheduler_config(struct state *st, const struct scheduler_config *c);
 int state_set_autopilot_config(struct state *st, const struct autopilot_config *c);

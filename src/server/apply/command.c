@@ -250,7 +250,7 @@ const struct command_kind command_kinds[CMD_TYPE_MAX] = {
     [CMD_ACCESS] = {"access", &access_change, fsm_access, 5},
     [CMD_ONE_TIME_TOKEN] = {"one-time-token", &one_time_token, fsm_one_time_token, 5},
 #define KIND(type, ID, text, table, entry, ...)                                                    \
-    [CMD_##ID] = {text, &type##_kind, fsm_named, (entry) < 29 ? 0 : 5},
+    [CMD_##ID] = {text, &type##_kind, fsm_object, (entry) < 29 ? 0 : 5},
     NAMED_KINDS(KIND)
 #undef KIND
 };

@@ -118,7 +118,7 @@ static void make_pool(struct fsm_apply *f, const char *name)
 {
     struct node_pool p = {.name = name, .identity_ttl = NODE_IDENTITY_TTL};
     if (!isempty(name) && !state_get_node_pool(f->snap, name))
-        state_upsert_named(f->st, TABLE_NODE_POOLS, &p);
+        state_upsert_object(f->st, TABLE_NODE_POOLS, &p);
 }
 
 bool fsm_node_differs_within_class(const struct node *a, const struct node *b)

@@ -25,7 +25,7 @@ void fsm_alloc_client(struct fsm_apply *f);
 void fsm_alloc_transition(struct fsm_apply *f);
 void fsm_plan(struct fsm_apply *f);
 void fsm_reap(struct fsm_apply *f);
-void fsm_named(struct fsm_apply *f);
+void fsm_object(struct fsm_apply *f);
 void fsm_node_evaluate(struct fsm_apply *f);
 void fsm_node_purge(struct fsm_apply *f);
 void fsm_node_drain(struct fsm_apply *f);

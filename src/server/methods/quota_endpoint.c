@@ -59,18 +59,18 @@ static struct quota_usage *usage_of(struct server *s, struct arena *a, const str
 static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
                     struct state_key *ret_key)
 {
-    const char *name = nonull(((const struct named_args *)call->args)->name);
+    const char *name = nonull(((const struct object_args *)call->args)->name);
     const struct quota *q = state_get_quota(snap, name);
     struct quota_usage *u = q ? usage_of(s, call->arena, snap, q) : NULL;
     *ret_key = state_key_text(TABLE_QUOTA_SUMS, STATE_BY_ID, NULL, name);
-    ((struct named_reply *)call->reply)->object = u;
+    ((struct object_reply *)call->reply)->object = u;
     return q && !u ? read_error(call, 503, "out of memory") : 0;
 }
 
 static int read_all(struct server *s, struct rpc_call *call, const struct snap *snap,
                     struct state_key *ret_key)
 {
-    struct objs *l = &((struct named_list_reply *)call->reply)->objects;
+    struct objs *l = &((struct object_list_reply *)call->reply)->objects;
     struct state_iter it;
     const struct quota *q;
     *ret_key = state_key_table(TABLE_QUOTA_SUMS);
@@ -96,7 +96,7 @@ static void handle_all(void *impl, struct rpc_call *call)
 }
 
 const struct rpc_method quota_methods[] = {
-    {"Quota.GetQuotaUsage", &named_args_schema, &quota_usage_reply_schema,
+    {"Quota.GetQuotaUsage", &object_args_schema, &quota_usage_reply_schema,
      RPC_ANY_THREAD | RPC_BLOCKING, CAP_QUOTA_READ, handle_one, ON(CLUSTER)},
     {"Quota.ListQuotaUsages", &empty_args_schema, &quota_usages_reply_schema,
      RPC_ANY_THREAD | RPC_BLOCKING, CAP_QUOTA_READ, handle_all, ON(CLUSTER)},

@@ -6,7 +6,7 @@
 #include "server/server_parts.h"
 
 struct region_check {
-    struct rpc_call *call; /* This is the deletion, and its arguments are named_delete_args. */
+    struct rpc_call *call; /* This is the deletion, and its arguments are object_keys_args. */
     enum state_table table;
     const char *method;  /* The regions answer this method, which takes the same arguments. */
     struct strs regions; /* The list lives in the call's arena. */

@@ -260,7 +260,7 @@ static const struct {
     {job_methods, &n_job_methods},           {job_change_methods, &n_job_change_methods},
     {launch_methods, &n_launch_methods},     {eval_methods, &n_eval_methods},
     {alloc_methods, &n_alloc_methods},       {node_methods, &n_node_methods},
-    {operator_methods, &n_operator_methods}, {named_methods, &n_named_methods},
+    {operator_methods, &n_operator_methods}, {object_methods, &n_object_methods},
     {search_methods, &n_search_methods},     {system_methods, &n_system_methods},
 };
 

@@ -431,10 +431,10 @@ static void change_names(struct world *w)
         call = world_call(pool ? "NodePool.UpsertNodePools" : "Namespace.UpsertNamespaces");
         const char **o = model_new(pool ? &node_pool_schema : &namespace_schema, call->arena);
         *o = name;
-        objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, o);
+        objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, o);
     } else {
         call = world_call(pool ? "NodePool.DeleteNodePools" : "Namespace.DeleteNamespaces");
-        strs_add(call->arena, &((struct named_delete_args *)call->args)->names, name);
+        strs_add(call->arena, &((struct object_keys_args *)call->args)->names, name);
     }
     ask(w, call);
 }

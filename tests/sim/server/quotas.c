@@ -19,7 +19,7 @@ static void set_limits(struct world *w)
             venv_roll(&w->v, 2) ? 0 : (int64_t)venv_roll(&w->v, i == QUOTA_CORES ? 6 : 5000);
     q->name = QUOTA;
     objs_add(call->arena, &q->limits, l);
-    objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, q);
+    objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, q);
     world_send(w, call);
 }
 
@@ -29,7 +29,7 @@ static void give(struct world *w, const char *ns, const char *quota)
     struct namespace *n = model_new(&namespace_schema, call->arena);
     n->name = ns;
     n->quota = quota;
-    objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, n);
+    objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, n);
     world_send(w, call);
 }
 
@@ -43,7 +43,7 @@ void people_change_quota(struct world *w)
         give(w, ns, venv_roll(&w->v, 3) ? QUOTA : NULL);
     } else {
         struct rpc_call *call = world_call("Quota.DeleteQuotaSpecs");
-        strs_add(call->arena, &((struct named_delete_args *)call->args)->names, QUOTA);
+        strs_add(call->arena, &((struct object_keys_args *)call->args)->names, QUOTA);
         world_send(w, call);
     }
 }

@@ -24,7 +24,7 @@ static void change_access(struct world *w)
     struct acl_policy *p = model_new(&acl_policy_schema, call->arena);
     p->name = "people";
     p->rules = venv_roll(&w->v, 2) ? "node { policy = \"read\" }" : "agent { policy = \"read\" }";
-    objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, p);
+    objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, p);
     call->done = ended;
     world_send(w, call);
     call = world_call("ACL.UpsertTokens");

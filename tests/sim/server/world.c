@@ -75,13 +75,13 @@ struct rpc_table *world_table(void)
     rpc_register(the_table, alloc_methods, n_alloc_methods, NULL);
     rpc_register(the_table, node_methods, n_node_methods, NULL);
     rpc_register(the_table, system_methods, n_system_methods, NULL);
-    rpc_register(the_table, named_methods, n_named_methods, NULL);
+    rpc_register(the_table, object_methods, n_object_methods, NULL);
     rpc_register(the_table, quota_methods, n_quota_methods, NULL);
     rpc_register(the_table, search_methods, n_search_methods, NULL);
     rpc_register(the_table, service_methods, n_service_methods, NULL);
     rpc_register(the_table, keyring_methods, n_keyring_methods, NULL);
     rpc_register(the_table, variable_methods, n_variable_methods, NULL);
-    rpc_register(the_table, access_methods, n_access_methods, NULL);
+    rpc_register(the_table, token_methods, n_token_methods, NULL);
     rpc_register(the_table, one_time_methods, n_one_time_methods, NULL);
     return the_table;
 }

@@ -8,7 +8,7 @@
 static int open_srv(void **state)
 {
     struct srv *x = srv_open();
-    rpc_register(x->rpc, named_methods, n_named_methods, &x->s);
+    rpc_register(x->rpc, object_methods, n_object_methods, &x->s);
     rpc_register(x->rpc, job_methods, n_job_methods, &x->s);
     rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
     rpc_register(x->rpc, search_methods, n_search_methods, &x->s);
@@ -34,7 +34,7 @@ static void answered(struct rpc_call *call)
     snprintf(x->text, sizeof(x->text), "%s", call->err.text);
     size_t n = 0;
     if (!call->code && strstr(call->method->name, ".List"))
-        OBJS_FOR (const char *const, name, ((struct named_list_reply *)call->reply)->objects)
+        OBJS_FOR (const char *const, name, ((struct object_list_reply *)call->reply)->objects)
             n += (size_t)snprintf(x->text + n, sizeof(x->text) - n, "%s ", *name);
     if (!call->code && call->reply && streq(call->method->name, "Search.PrefixSearch"))
         read_matches(x, call->reply);
@@ -63,14 +63,14 @@ static int put(struct srv *x, const char *method, const struct schema *s, const 
     struct rpc_call *call = begin(x, method);
     void *o = model_new(s, call->arena);
     *(const char **)o = name;
-    objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, o);
+    objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, o);
     return finish(x, call);
 }
 
 static int drop(struct srv *x, const char *method, const char *name)
 {
     struct rpc_call *call = begin(x, method);
-    strs_add(call->arena, &((struct named_delete_args *)call->args)->names, name);
+    strs_add(call->arena, &((struct object_keys_args *)call->args)->names, name);
     return finish(x, call);
 }
 
@@ -178,7 +178,7 @@ static void a_namespace_may_refuse_drivers(void **state)
     n->name = "safe";
     n->capabilities = model_new(&namespace_capabilities_schema, call->arena);
     strs_add(call->arena, &n->capabilities->disabled_task_drivers, "raw_exec");
-    objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, n);
+    objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, n);
     assert_int_equal(finish(x, call), 0);
     assert_int_equal(run_job(x, "safe", NULL, "web"), 400);
     assert_string_equal(x->text,
@@ -194,7 +194,7 @@ static int put_rules(struct srv *x, struct namespace_capabilities *c, struct nam
     n->quota = quota;
     n->capabilities = c;
     n->node_pools = p;
-    objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, n);
+    objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, n);
     return finish(x, call);
 }
 
@@ -292,7 +292,7 @@ static int put_limit(struct srv *x, const char *region, const char *device)
     }
     q->name = "few";
     objs_add(call->arena, &q->limits, l);
-    objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, q);
+    objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, q);
     return finish(x, call);
 }
 

@@ -9,7 +9,7 @@ static int open_srv(void **state)
     rpc_register(x->rpc, job_methods, n_job_methods, &x->s);
     rpc_register(x->rpc, eval_methods, n_eval_methods, &x->s);
     rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
-    rpc_register(x->rpc, named_methods, n_named_methods, &x->s);
+    rpc_register(x->rpc, object_methods, n_object_methods, &x->s);
     *state = x;
     return 0;
 }
@@ -32,7 +32,7 @@ static void answered(struct rpc_call *call)
     if (!call->code) {
         x->index = rpc_meta_of(call)->index;
         snprintf(x->next, sizeof(x->next), "%s", nonull(rpc_meta_of(call)->next_token));
-        OBJS_FOR (const void, o, ((struct named_list_reply *)call->reply)->objects)
+        OBJS_FOR (const void, o, ((struct object_list_reply *)call->reply)->objects)
             n += (size_t)snprintf(x->text + n, sizeof(x->text) - n, "%s ", name_in(call, o));
     }
     rpc_call_free(call);

@@ -73,7 +73,7 @@ static void add_one_of_each_kind(struct sample *s)
     state_upsert_role(st, &(struct acl_role){.id = new_id(s), .name = name});
     state_upsert_auth_method(st, &(struct auth_method){.name = name});
     state_upsert_binding_rule(st, &(struct binding_rule){.id = new_id(s), .method = name});
-#define KIND(type, ID, ...) state_upsert_named(st, TABLE_##ID, &(struct type){.name = name});
+#define KIND(type, ID, ...) state_upsert_object(st, TABLE_##ID, &(struct type){.name = name});
     NAMED_KINDS(KIND)
 #undef KIND
 }
@@ -83,9 +83,9 @@ static struct sample open_sample(uint64_t seed)
     struct srv *x = srv_open();
     struct sample s = {.x = x, .a = x->f->a, .seed = {seed, ~seed}};
 #define REGISTER(subject) rpc_register(x->rpc, subject##_methods, n_##subject##_methods, &x->s)
-    REGISTER(job), REGISTER(eval), REGISTER(alloc), REGISTER(node), REGISTER(named);
+    REGISTER(job), REGISTER(eval), REGISTER(alloc), REGISTER(node), REGISTER(object);
     REGISTER(deployment), REGISTER(variable), REGISTER(service), REGISTER(volume);
-    REGISTER(volume_claim), REGISTER(access), REGISTER(role), REGISTER(auth), REGISTER(binding);
+    REGISTER(volume_claim), REGISTER(token), REGISTER(role), REGISTER(auth), REGISTER(binding);
     REGISTER(quota);
     x->s.o.acl = true;
     x->s.o.region = "global";

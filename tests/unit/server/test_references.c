@@ -8,7 +8,7 @@ static int open_srv(void **state)
 {
     struct srv *x = *state = srv_open();
 #define REGISTER(subject) rpc_register(x->rpc, subject##_methods, n_##subject##_methods, &x->s)
-    REGISTER(named), REGISTER(job), REGISTER(access), REGISTER(role), REGISTER(keyring);
+    REGISTER(object), REGISTER(job), REGISTER(token), REGISTER(role), REGISTER(keyring);
     x->s.o.acl = true;
     x->s.o.region = "eu";
     return 0;
@@ -23,7 +23,7 @@ static struct state *begin(struct srv *x)
 
 #define CHANGE(x, function, ...)                                                                   \
     (assert_int_equal(function(begin(x), __VA_ARGS__), 0), state_commit((x)->f->st))
-#define PUT(x, TABLE, type, ...) CHANGE(x, state_upsert_named, TABLE, &(struct type){__VA_ARGS__})
+#define PUT(x, TABLE, type, ...) CHANGE(x, state_upsert_object, TABLE, &(struct type){__VA_ARGS__})
 
 static void ignore(struct rpc_call *call)
 {
@@ -56,7 +56,7 @@ static int apply_in_format(struct srv *x, struct command *c, uint8_t format)
 static int delete_named(struct srv *x, const char *method, const char *name)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, method);
-    strs_add(call->arena, &((struct named_delete_args *)call->args)->names, name);
+    strs_add(call->arena, &((struct object_keys_args *)call->args)->names, name);
     invoke(x, call);
     return x->code;
 }

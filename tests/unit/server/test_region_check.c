@@ -45,8 +45,8 @@ static int open_regions(void **state)
     x->s.o.region = "eu";
     list_init(&x->s.rounds);
 #define REGISTER(subject) rpc_register(x->rpc, subject##_methods, n_##subject##_methods, &x->s)
-    REGISTER(named), REGISTER(job), REGISTER(alloc), REGISTER(node), REGISTER(volume);
-    REGISTER(variable), REGISTER(access);
+    REGISTER(object), REGISTER(job), REGISTER(alloc), REGISTER(node), REGISTER(volume);
+    REGISTER(variable), REGISTER(token);
     fx_guard(&r->us->s, &r->gate);
     r->router = (struct rpc_router){.ctx = r, .here = here, .find = no_path};
     rpc_table_route(x->rpc, &r->router);
@@ -103,7 +103,7 @@ static int check(struct two_regions *r, enum state_table table)
     struct rpc_call *call = new_call(r->eu, method);
     const char *names[] = {"spare", "t"}, *regions[] = {"us"};
     rpc_common_of(call)->auth_token = r->token;
-    ((struct named_delete_args *)call->args)->names = (struct strs){names, 2};
+    ((struct object_keys_args *)call->args)->names = (struct strs){names, 2};
     region_check_start(&r->eu->s,
                        &(struct region_check){call, table, method, {regions, 1}, on_unused});
     srv_run_loop(r->eu);
@@ -130,7 +130,7 @@ static void each_kind_of_use_in_another_region_prevents_the_deletion(void **stat
     struct node *n = fx_node(us->f, 1);
     const struct volume v = {.id = fx_id('v', 1), .ns = "t", .name = "db"};
     j->ns = j->node_pool = x->ns = n->node_pool = "t";
-    CHANGE(us, state_upsert_named, TABLE_NODE_POOLS, &(struct node_pool){.name = "t"});
+    CHANGE(us, state_upsert_object, TABLE_NODE_POOLS, &(struct node_pool){.name = "t"});
     expect(r, TABLE_NAMESPACES, 0, NULL);
     expect(r, TABLE_NODE_POOLS, 0, NULL);
     CHANGE(us, state_upsert_job, j, JOB_NEW_VERSION);
@@ -162,7 +162,7 @@ static void a_token_that_sees_only_a_part_proves_nothing(void **state)
     struct two_regions *r = *state;
     const struct uuid secret = fx_id('s', 1);
     r->us->s.o.acl = true;
-    CHANGE(r->us, state_upsert_named, TABLE_ACL_POLICIES,
+    CHANGE(r->us, state_upsert_object, TABLE_ACL_POLICIES,
            &(struct acl_policy){.name = "anonymous",
                                 .rules = "namespace \"*\" { policy = \"read\" }\n"
                                          "node_pool \"*\" { policy = \"write\" }\n"

@@ -47,7 +47,7 @@ static struct state *begin(struct srv *x)
 
 #define CHANGE(x, function, ...)                                                                   \
     (assert_int_equal(function(begin(x), __VA_ARGS__), 0), state_commit((x)->f->st))
-#define PUT(x, TABLE, type, ...) CHANGE(x, state_upsert_named, TABLE, &(struct type){__VA_ARGS__})
+#define PUT(x, TABLE, type, ...) CHANGE(x, state_upsert_object, TABLE, &(struct type){__VA_ARGS__})
 
 static unsigned log_lines;
 
@@ -75,7 +75,7 @@ static int open_regions(void **state)
     home->keys = keyring_new(false);
     copy->keys = keyring_new(false);
 #define REGISTER(subject) rpc_register(copy->rpc, subject##_methods, n_##subject##_methods, home)
-    REGISTER(named), REGISTER(access), REGISTER(role), REGISTER(auth), REGISTER(binding);
+    REGISTER(object), REGISTER(token), REGISTER(role), REGISTER(auth), REGISTER(binding);
     fx_guard(home, &r->gate);
     r->router.here = answer_here;
     rpc_table_route(copy->rpc, &r->router);

@@ -530,7 +530,7 @@ static void a_token_of_all_regions_is_deleted_where_it_was_made(void **state)
     w->v.index = w->f->index;
     w->s.o.acl = true;
     w->s.o.authoritative_region = "eu";
-    rpc_register(w->table, access_methods, n_access_methods, &w->s);
+    rpc_register(w->table, token_methods, n_token_methods, &w->s);
     assert_string_equal(delete_token(w, 1).text,
                         "No path to region (the request went to the authoritative region \"eu\")");
     struct uuid own = fx_id('t', 0);

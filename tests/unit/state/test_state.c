@@ -829,8 +829,8 @@ static void what_is_used_of_a_quota_is_counted_again(void **state)
     begin();
     assert_int_equal(state_upsert_job(st, j, JOB_NEW_VERSION), 0);
     state_upsert_variable(st, &v);
-    state_upsert_named(st, TABLE_QUOTAS, &q);
-    state_upsert_named(st, TABLE_NAMESPACES, &ns);
+    state_upsert_object(st, TABLE_QUOTAS, &q);
+    state_upsert_object(st, TABLE_NAMESPACES, &ns);
     commit();
     put_alloc(fx_alloc(&f, 1, 1, 1));
     struct snap *before = state_pin(st);
@@ -878,20 +878,20 @@ static void limits_of_other_devices_count_what_runs_already(void **state)
     with.task.resources = &needs;
     begin();
     assert_int_equal(state_upsert_job(st, j, JOB_NEW_VERSION), 0);
-    state_upsert_named(st, TABLE_QUOTAS, &q);
-    state_upsert_named(st, TABLE_NAMESPACES, &ns);
+    state_upsert_object(st, TABLE_QUOTAS, &q);
+    state_upsert_object(st, TABLE_NAMESPACES, &ns);
     commit();
     put_alloc(fx_alloc(&f, 1, 1, 1));
     assert_int_equal(devices_used(0), 0);
     limits.devices.n = 2;
     begin();
-    state_upsert_named(st, TABLE_QUOTAS, &q);
+    state_upsert_object(st, TABLE_QUOTAS, &q);
     commit();
     assert_int_equal(devices_used(0), 0);
     assert_int_equal(devices_used(1), 2);
     limits.devices.n = 0;
     begin();
-    state_upsert_named(st, TABLE_QUOTAS, &q);
+    state_upsert_object(st, TABLE_QUOTAS, &q);
     commit();
     assert_int_equal(devices_used(1), 0);
 }

@@ -307,7 +307,7 @@ ACCESS_READER(read_own)
 ACCESS_READER(read_secret)
 ACCESS_READER(read_policies)
 
-const struct rpc_method access_methods[] = {
+const struct rpc_method token_methods[] = {
     {"ACL.Bootstrap", &acl_bootstrap_args_schema, &tokens_reply_schema,
      RPC_WRITE | RPC_GLOBAL | RPC_SECRETS, CAP_NONE, handle_bootstrap, ON(CLUSTER)},
     {"ACL.UpsertTokens", &tokens_args_schema, &tokens_reply_schema, RPC_WRITE | RPC_SECRETS,
@@ -327,4 +327,4 @@ const struct rpc_method access_methods[] = {
     {"ACL.GetPolicies", &policy_names_args_schema, &policy_map_reply_schema, READ_FLAGS,
      CAP_FILTERED, handle_read_policies, ON(CLUSTER)},
 };
-const size_t n_access_methods = ARRAY_LEN(access_methods);
+const size_t n_token_methods = ARRAY_LEN(token_methods);

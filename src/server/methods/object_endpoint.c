@@ -5,7 +5,7 @@
 #include "base/name.h"
 #include "rpc/gate.h"
 #include "rpc/messages_access.h"
-#include "server/apply/named.h"
+#include "server/apply/object_rules.h"
 #include "server/apply/references.h"
 #include "server/await.h"
 #include "server/methods/region_check.h"
@@ -39,18 +39,18 @@ static const struct kind {
 
 static const struct kind *kind_of(const struct rpc_call *call)
 {
-    return &kinds[(call->method - named_methods) / METHODS];
+    return &kinds[(call->method - object_methods) / METHODS];
 }
 
 /* Without access control there is nothing of what belongs to it. */
 static bool is_on(const struct server *s, struct rpc_call *call)
 {
-    return !named_rules[kind_of(call)->table].access || access_is_on(s, call);
+    return !object_rules[kind_of(call)->table].access || access_is_on(s, call);
 }
 
 static bool is_fixed(enum state_table table, const char *name)
 {
-    const struct named_rules *r = &named_rules[table];
+    const struct object_rules *r = &object_rules[table];
     for (size_t i = 0; i < ARRAY_LEN(r->fixed); i++)
         if (r->fixed[i] && streq(r->fixed[i], name))
             return true;
@@ -83,7 +83,7 @@ static int read_one(struct server *s, struct rpc_call *call, const struct snap *
                     struct state_key *ret_key)
 {
     const struct kind *k = kind_of(call);
-    const struct named_args *args = call->args;
+    const struct object_args *args = call->args;
     *ret_key = state_key_text(k->table, STATE_BY_ID, NULL, nonull(args->name));
     void *one = (void *)state_get_named(snap, k->table, args->name);
     struct objs l = {&one, one != NULL};
@@ -91,7 +91,7 @@ static int read_one(struct server *s, struct rpc_call *call, const struct snap *
         return read_error(call, 503, "out of memory");
     if (one && !l.n)
         return read_error(call, 403, "Permission denied");
-    ((struct named_reply *)call->reply)->object = one;
+    ((struct object_reply *)call->reply)->object = one;
     return 0;
 }
 
@@ -104,7 +104,7 @@ static int by_name(const void *pa, const void *pb)
 int server_named(struct arena *a, const struct snap *snap, enum state_table table,
                  const char *prefix, struct objs *ret)
 {
-    const char *const *fixed = named_rules[table].fixed;
+    const char *const *fixed = object_rules[table].fixed;
     struct state_iter it;
     const struct described *o;
     int r = 0;
@@ -124,7 +124,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
                      struct state_key *ret_key)
 {
     enum state_table table = kind_of(call)->table;
-    struct objs *l = &((struct named_list_reply *)call->reply)->objects;
+    struct objs *l = &((struct object_list_reply *)call->reply)->objects;
     *ret_key = state_key_table(table);
     if (server_named(call->arena, snap, table, nonull(rpc_common_of(call)->prefix), l) < 0 ||
         hide_policies(s, call, snap, l) < 0)
@@ -168,7 +168,7 @@ static void handle_namespace_set(void *impl, struct rpc_call *call)
 
 static bool may_store(struct rpc_call *call, const struct kind *k, const struct described *o)
 {
-    const struct named_rules *rules = &named_rules[k->table];
+    const struct object_rules *rules = &object_rules[k->table];
     const char *punctuation = rules->punctuation ? rules->punctuation : "-_";
     const char *refusal = rules->refusal ? rules->refusal(o) : NULL;
     if (!name_is_valid(str_of(o->name), punctuation))
@@ -193,7 +193,7 @@ static bool may_store(struct rpc_call *call, const struct kind *k, const struct 
 static bool all_servers_know(struct server *s, struct rpc_call *call, const struct kind *k,
                              const struct described *o)
 {
-    uint8_t (*version)(const void *) = named_rules[k->table].version;
+    uint8_t (*version)(const void *) = object_rules[k->table].version;
     if (!version || version(o) <= s->env->command_version)
         return true;
     rpc_fail(call, 400, "not before all servers of the region are upgraded: %s \"%s\"", k->text,
@@ -204,7 +204,7 @@ static bool all_servers_know(struct server *s, struct rpc_call *call, const stru
 static void handle_upsert(void *impl, struct rpc_call *call)
 {
     const struct kind *k = kind_of(call);
-    const struct named_upsert_args *args = call->args;
+    const struct object_upsert_args *args = call->args;
     if (!is_on(impl, call))
         return;
     if (!args->objects.n) {
@@ -212,7 +212,7 @@ static void handle_upsert(void *impl, struct rpc_call *call)
         return;
     }
     OBJS_FOR (struct described, o, args->objects) {
-        int (*complete)(struct arena *, void *) = named_rules[k->table].complete;
+        int (*complete)(struct arena *, void *) = object_rules[k->table].complete;
         if (!may_store(call, k, o) || !all_servers_know(impl, call, k, o))
             return;
         if (complete && complete(call->arena, o) < 0) {
@@ -230,7 +230,7 @@ static void handle_upsert(void *impl, struct rpc_call *call)
 /* Returns false after failing the call. */
 static bool all_are_unused(struct server *s, struct rpc_call *call)
 {
-    const struct strs *names = &((const struct named_delete_args *)call->args)->names;
+    const struct strs *names = &((const struct object_keys_args *)call->args)->names;
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct err why;
     for (size_t i = 0; i < names->n; i++)
@@ -258,7 +258,7 @@ static void write_deletion(struct server *s, struct rpc_call *call)
     struct command *c = server_command(s, call, kind_of(call)->command);
     if (!c)
         return;
-    c->named.names = ((const struct named_delete_args *)call->args)->names;
+    c->named.names = ((const struct object_keys_args *)call->args)->names;
     server_write(s, call, c, NULL);
 }
 
@@ -278,7 +278,7 @@ static void delete_if_unused(void *impl, struct rpc_call *call)
 
 static uint64_t is_emptying(const struct rpc_call *call, const struct snap *snap)
 {
-    const struct strs *names = &((const struct named_delete_args *)call->args)->names;
+    const struct strs *names = &((const struct object_keys_args *)call->args)->names;
     for (size_t i = 0; kind_of(call)->table == TABLE_NAMESPACES && i < names->n; i++)
         if (namespace_is_emptying(snap, nonull(names->items[i])))
             return 1;
@@ -288,7 +288,7 @@ static uint64_t is_emptying(const struct rpc_call *call, const struct snap *snap
 static void handle_delete(void *impl, struct rpc_call *call)
 {
     const struct kind *k = kind_of(call);
-    const struct named_delete_args *args = call->args;
+    const struct object_keys_args *args = call->args;
     if (!is_on(impl, call))
         return;
     if (!args->names.n) {
@@ -297,7 +297,7 @@ static void handle_delete(void *impl, struct rpc_call *call)
     }
     for (size_t i = 0; i < args->names.n; i++)
         if (is_fixed(k->table, args->names.items[i])) {
-            const char *text = named_rules[k->table].fixed_stays;
+            const char *text = object_rules[k->table].fixed_stays;
             if (text)
                 rpc_fail(call, 400, "%s", text);
             else
@@ -319,12 +319,12 @@ static void handle_delete(void *impl, struct rpc_call *call)
         NAME, &(ARGS), &index_reply_schema, RPC_WRITE | RPC_GLOBAL, CAPABILITY, HANDLE,            \
             ON(NAMED, FIELD)                                                                       \
     }
-const struct rpc_method named_methods[] = {
+const struct rpc_method object_methods[] = {
 #define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, Names, read,    \
              write, erase, ...)                                                                    \
     READS(Service "." List, empty_args_schema, type##_list_reply_schema, read, handle_list, ROWS), \
-        READS(Service ".Get" One, named_args_schema, type##_reply_schema, read, handle_get, NAMED, \
-              "Name"),                                                                             \
+        READS(Service ".Get" One, object_args_schema, type##_reply_schema, read, handle_get,       \
+              NAMED, "Name"),                                                                      \
         WRITES(Service ".Upsert" Many, type##_upsert_args_schema, write, handle_upsert, Many),     \
         WRITES(Service ".Delete" Many, type##_delete_args_schema, erase, handle_delete, Names),    \
         {Service ".CheckDelete" Many,                                                              \
@@ -339,5 +339,5 @@ const struct rpc_method named_methods[] = {
         READS("Namespace.GetNamespaces", namespace_set_args_schema, namespace_map_reply_schema,
               CAP_MANAGEMENT, handle_namespace_set, CLUSTER),
 };
-const size_t n_named_methods = ARRAY_LEN(named_methods);
-_Static_assert(ARRAY_LEN(named_methods) == METHODS * ARRAY_LEN(kinds) + 1, "see kind_of()");
+const size_t n_object_methods = ARRAY_LEN(object_methods);
+_Static_assert(ARRAY_LEN(object_methods) == METHODS * ARRAY_LEN(kinds) + 1, "see kind_of()");

@@ -3,7 +3,7 @@
 #pragma once
 #include "server/apply/fsm_parts.h"
 
-struct named_rules {
+struct object_rules {
     const char *punctuation; /* what names may hold beside letters and digits; NULL: "-_" */
     const char *fixed[3];    /* always there (state_get_named): cannot be deleted */
     bool fixed_changes;      /* but changed */
@@ -18,4 +18,4 @@ struct named_rules {
     /* Returns whether the object may be stored in this state, and false after fsm_refuse(). */
     bool (*is_sound)(struct fsm_apply *f, const void *object);
 };
-extern const struct named_rules named_rules[STATE_TABLE_MAX];
+extern const struct object_rules object_rules[STATE_TABLE_MAX];

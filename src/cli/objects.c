@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/named.h"
+#include "cli/objects.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -12,7 +12,7 @@
 static int prepare_upsert(struct http_request *req, void *args, const struct schema *s,
                           const char *text, struct http_response *resp)
 {
-    struct named_upsert_args *a = args;
+    struct object_upsert_args *a = args;
     struct err err = {{0}};
     void *o;
     if (req->body.n == 0)
@@ -39,7 +39,7 @@ NAMED_KINDS(KIND)
 
 static int prepare_delete(struct http_request *req, void *args, struct http_response *resp)
 {
-    struct named_delete_args *a = args;
+    struct object_keys_args *a = args;
     return strs_add(req->arena, &a->names, req->id) < 0 ? http_error(resp, 503, "out of memory")
                                                         : 0;
 }
@@ -55,7 +55,7 @@ static void add_parsed_rules(struct json_writer *w, const void *policy)
         HTTP_WRITE, PATTERN, METHOD, .flags = ROUTE_NO_ANSWER, .prepare = (PREPARE)                \
     }
 
-const struct http_route http_named_routes[] = {
+const struct http_route http_object_routes[] = {
     {HTTP_GET, "/v1/acl/policy/*", "ACL.GetPolicy", .id = "Name", .show = "Policy",
      .missing = "ACL policy not found", .more = add_parsed_rules},
 #define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, Names, read,     \

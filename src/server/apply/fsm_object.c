@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Changes of named objects (model/kinds.h). */
-#include "server/apply/named.h"
+#include "server/apply/object_rules.h"
 #include "server/apply/references.h"
 
-void fsm_named(struct fsm_apply *f)
+void fsm_object(struct fsm_apply *f)
 {
     static const struct {
         const char *text;
@@ -15,7 +15,7 @@ void fsm_named(struct fsm_apply *f)
     };
     const struct strs *names = &f->cmd->named.names;
     enum state_table table = kinds[f->cmd->type].table;
-    const struct named_rules *rules = &named_rules[table];
+    const struct object_rules *rules = &object_rules[table];
     for (size_t i = 0; i < names->n; i++) {
         if (!state_get_named(f->snap, table, names->items[i])) {
             fsm_refuse(f, 404, "%s \"%s\" not found", kinds[f->cmd->type].text, names->items[i]);
@@ -32,5 +32,5 @@ void fsm_named(struct fsm_apply *f)
     for (size_t i = 0; i < names->n; i++)
         state_delete_named(f->st, table, names->items[i]);
     OBJS_FOR (const void, o, f->cmd->named.objects)
-        state_upsert_named(f->st, table, o);
+        state_upsert_object(f->st, table, o);
 }

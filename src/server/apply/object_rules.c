@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The rules that are special to a kind of named object. See references.c for its deletion. */
 #include "acl/rules.h"
-#include "server/apply/named.h"
+#include "server/apply/object_rules.h"
 
 static const char *namespace_refusal(const void *object)
 {
@@ -76,7 +76,7 @@ static const char *policy_refusal(const void *object)
     return acl_parse(a, str_of(nonull(p->rules)), true, &rules, &err) < 0 ? err.text : NULL;
 }
 
-const struct named_rules named_rules[STATE_TABLE_MAX] = {
+const struct object_rules object_rules[STATE_TABLE_MAX] = {
     [TABLE_NAMESPACES] = {.punctuation = "-",
                           .fixed = {"default"},
                           .fixed_changes = true,

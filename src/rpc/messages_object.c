@@ -2,15 +2,15 @@
 /* Field tables of the messages about named objects: the same for each row of model/kinds.h. */
 #include "rpc/messages_table.h"
 
-#define S struct named_args
-static const struct field named_args_fields[] = {
+#define S struct object_args
+static const struct field object_args_fields[] = {
     RPC_COMMON_FIELDS,
     F(1, name, "Name", NULL, FT_STR, CHG_NONE),
 };
-SCHEMA(named_args_schema, "NamedRequest", named_args_fields);
+SCHEMA(object_args_schema, "NamedRequest", object_args_fields);
 #undef S
 
-#define S struct named_reply
+#define S struct object_reply
 #define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, Names, ...)     \
     static const struct field type##_reply_fields[] = {                                            \
         RPC_META_FIELDS, F(1, object, One, NULL, FT_OBJ, CHG_NONE, .sub = &type##_schema)};        \
@@ -19,7 +19,7 @@ NAMED_KINDS(KIND)
 #undef KIND
 #undef S
 
-#define S struct named_list_reply
+#define S struct object_list_reply
 #define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, Names, ...)     \
     static const struct field type##_list_reply_fields[] = {                                       \
         RPC_META_FIELDS, F(1, objects, Many, NULL, FT_OBJS, CHG_NONE, .sub = &type##_schema)};     \
@@ -28,7 +28,7 @@ NAMED_KINDS(KIND)
 #undef KIND
 #undef S
 
-#define S struct named_upsert_args
+#define S struct object_upsert_args
 #define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, Names, ...)     \
     static const struct field type##_upsert_args_fields[] = {                                      \
         RPC_COMMON_FIELDS, F(1, objects, Many, NULL, FT_OBJS, CHG_NONE, .sub = &type##_schema)};   \
@@ -37,7 +37,7 @@ NAMED_KINDS(KIND)
 #undef KIND
 #undef S
 
-#define S struct named_delete_args
+#define S struct object_keys_args
 #define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, Names, ...)     \
     static const struct field type##_delete_args_fields[] = {                                      \
         RPC_COMMON_FIELDS, F(1, names, Names, NULL, FT_STRS, CHG_NONE)};                           \
@@ -46,7 +46,7 @@ NAMED_KINDS(KIND)
 #undef KIND
 #undef S
 
-#define S struct named_reply
+#define S struct object_reply
 static const struct field quota_usage_reply_fields[] = {
     RPC_META_FIELDS,
     F(1, object, "Usage", NULL, FT_OBJ, CHG_NONE, .sub = &quota_usage_schema),
@@ -54,7 +54,7 @@ static const struct field quota_usage_reply_fields[] = {
 SCHEMA(quota_usage_reply_schema, "SingleQuotaUsageResponse", quota_usage_reply_fields);
 #undef S
 
-#define S struct named_list_reply
+#define S struct object_list_reply
 static const struct field quota_usages_reply_fields[] = {
     RPC_META_FIELDS,
     F(1, objects, "Usages", NULL, FT_OBJS, CHG_NONE, .sub = &quota_usage_schema),
