@@ -55,7 +55,7 @@ def accepted_fields(sources: dict[Path, str], exceptions: set[Field]) -> set[Fie
         for struct, table in TABLE.findall(text):
             rows[struct] += ROW.findall(table)
             struct_of |= dict.fromkeys(re.findall(r"(?:SCHEMA|MESSAGE)\((\w+),", table), struct)
-    kinds = re.findall(r"^ +\w+\((\w+), [A-Z_]+,", (ROOT / "src/model/kinds.h").read_text(), re.M)
+    kinds = re.findall(r"^KIND\((\w+),", (ROOT / "src/model/kinds.def").read_text(), re.M)
     pending = [struct for struct in rows if struct.endswith("_args")] + kinds
     fields: set[Field] = set()
     while pending:

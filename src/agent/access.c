@@ -75,7 +75,7 @@ static void finish_unknown(struct question *q, const char *why)
 
 static void on_policies(struct question *q)
 {
-    const struct access_map_reply *reply = q->ask->reply;
+    const struct object_map_reply *reply = q->ask->reply;
     const bool known = !isempty(rpc_common_of(q->call)->auth_token);
     struct objs policies = {0};
     struct acl *acl = NULL;
@@ -104,7 +104,7 @@ static int add_all(struct question *q, const struct acl_role *r)
 
 static void on_roles(struct question *q)
 {
-    const struct access_map_reply *reply = q->ask->reply;
+    const struct object_map_reply *reply = q->ask->reply;
     for (size_t i = 0; i < reply->items.n; i++)
         if (add_all(q, reply->items.items[i].value) < 0) {
             finish(q, NULL, 503, "out of memory");
@@ -115,7 +115,7 @@ static void on_roles(struct question *q)
 
 static void on_token(struct question *q)
 {
-    const struct acl_token *t = ((const struct token_reply *)q->ask->reply)->token;
+    const struct acl_token *t = ((const struct object_reply *)q->ask->reply)->object;
     int e = 0;
     if (!t) {
         finish_unknown(q, "Permission denied: ACL token not found");
@@ -178,19 +178,19 @@ static int fill(struct question *q, struct rpc_call *call, const struct rpc_call
         return 0;
     if (streq(method, "ACL.ResolveToken"))
         return uuid_parse(str_of(nonull(rpc_common_of(q->call)->auth_token)),
-                          &((struct token_args *)call->args)->secret_id);
+                          &((struct object_args *)call->args)->id);
     if (streq(method, "ACL.GetRolesByID")) {
-        struct role_ids_args *args = call->args;
-        const struct acl_token *t = ((const struct token_reply *)before->reply)->token;
+        struct object_keys_args *args = call->args;
+        const struct acl_token *t = ((const struct object_reply *)before->reply)->object;
         OBJS_FOR (const struct acl_link, l, t->roles) {
             struct uuid id;
             if (uuid_parse(str_of(nonull(l->id)), &id) == 0 &&
-                uuids_add(call->arena, &args->ids, &id) < 0)
+                uuids_add(call->arena, &args->keys.ids, &id) < 0)
                 return -ENOMEM;
         }
         return 0;
     }
-    ((struct access_names_args *)call->args)->names = q->policies;
+    ((struct object_keys_args *)call->args)->keys.names = q->policies;
     return 0;
 }
 

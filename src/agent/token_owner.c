@@ -64,7 +64,7 @@ static struct question *ask(struct agent *a, const struct uuid *secret)
     pthread_cond_init(&q->cond, NULL);
     rpc_common_of(call)->region = a->config->region;
     rpc_common_of(call)->allow_stale = true;
-    ((struct token_args *)call->args)->secret_id = *secret;
+    ((struct object_args *)call->args)->id = *secret;
     call->own = true;
     call->ctx = q;
     call->done = on_done;
@@ -81,8 +81,8 @@ void token_owner_find(struct agent *a, const char *secret, struct arena *arena,
         return;
     if (!callers_name(&a->access.callers, secret, arena, &who)) {
         struct question *q = ask(a, &id);
-        const struct token_reply *reply = q && !q->call->code ? q->call->reply : NULL;
-        const struct acl_token *t = reply ? reply->token : NULL;
+        const struct object_reply *reply = q && !q->call->code ? q->call->reply : NULL;
+        const struct acl_token *t = reply ? reply->object : NULL;
         if (t) {
             who = (struct caller){t->accessor_id, t->name, t->expiration_time, NULL};
             callers_keep(&a->access.callers, secret, &who);

@@ -2,16 +2,9 @@
 /* acl auth-method ... */
 #include <errno.h>
 
-#include "cli/acl_verbs.h"
+#include "cli/objects.h"
 #include "cli/spec.h"
 #include "rpc/messages_login.h"
-
-static const char *duration_text(struct cli *c, nsec_t d)
-{
-    cleanup_buf struct buf b = {0};
-    duration_format(&b, d);
-    return arena_strndup(c->arena, nonull(b.p), b.n);
-}
 
 static const char *map_text(struct cli *c, const struct smap *m)
 {
@@ -22,9 +15,12 @@ static const char *map_text(struct cli *c, const struct smap *m)
     return text;
 }
 
-static void say_config(struct cli *c, const struct auth_config *g)
+static void say_config(struct cli *c, const void *method)
 {
+    const struct auth_config *g = ((const struct auth_method *)method)->config;
     struct table t = {{0}};
+    if (!g)
+        return;
     table_row(&t, "JWT Validation Public Keys", strs_text(c, &g->public_keys, ","));
     table_row(&t, "JWKS URL", g->jwks_url);
     table_row(&t, "OIDC Discovery URL", g->discovery_url);
@@ -44,48 +40,32 @@ static void say_config(struct cli *c, const struct auth_config *g)
     table_row(&t, "Discovery CA pem", strs_text(c, &g->discovery_cas, ","));
     table_row(&t, "JWKS CA cert", g->jwks_ca);
     table_row(&t, "Signing algorithms", strs_text(c, &g->algorithms, ","));
-    table_row(&t, "Expiration Leeway", duration_text(c, g->expiration_leeway));
-    table_row(&t, "NotBefore Leeway", duration_text(c, g->not_before_leeway));
-    table_row(&t, "ClockSkew Leeway", duration_text(c, g->skew_leeway));
+    table_row(&t, "Expiration Leeway", go_duration_text(c, g->expiration_leeway));
+    table_row(&t, "NotBefore Leeway", go_duration_text(c, g->not_before_leeway));
+    table_row(&t, "ClockSkew Leeway", go_duration_text(c, g->skew_leeway));
     table_row(&t, "Claim mappings", map_text(c, &g->claims));
     table_row(&t, "List claim mappings", map_text(c, &g->list_claims));
     say("%s\n", colorize(c, "\n[bold]Auth Method Config[reset]"));
     say("%s", kv_format(c->arena, &t));
 }
 
-static int say_method(struct cli *c, const struct auth_method *m)
+static const char *method_cell(struct cli *c, const char *label, const void *object)
 {
-    struct table t = {{0}};
-    if (flag_on(c, "json")) {
-        say("%s", print_json(c, &auth_method_schema, m));
-        return 0;
-    }
-    table_row(&t, "Name", m->name);
-    table_row(&t, "Type", m->type);
-    table_row(&t, "Locality", m->locality);
-    table_row(&t, "Max Token TTL", duration_text(c, m->max_ttl));
-    table_row(&t, "Token Name Format", m->token_name);
-    table_row(&t, "Default", m->is_default ? "true" : "false");
-    table_row(&t, "Create Index", number(c, (int64_t)m->create_index));
-    table_row(&t, "Modify Index", number(c, (int64_t)m->modify_index));
-    say("%s", kv_format(c->arena, &t));
-    if (m->config)
-        say_config(c, m->config);
-    return 0;
+    const struct auth_method *method = object;
+    return streq(label, "Locality") ? nonull(method->locality) : NULL;
 }
 
-static const char *method_path(struct cli *c, const char *name)
-{
-    return arena_printf(c->arena, "/v1/acl/auth-method/%s", url_escape(c, name));
-}
-
-static int put_method(struct cli *c, const char *path, const struct auth_method *m,
-                      const char *doing)
-{
-    struct auth_method *made;
-    int e = acl_put(c, &auth_method_schema, path, m, doing, "method", (void **)&made);
-    return e ? e : say_method(c, made);
-}
+static const struct object_view method_view = {
+    .kind = &auth_method_kind,
+    .columns = "Name|Type|Default",
+    .details =
+        "Name|Type|Locality|Max Token TTL|Token Name Format|Default|Create Index|Modify Index",
+    .cell = method_cell,
+    .print_more = say_config,
+    .listing = "listing ACL auth methods",
+    .deleted = "ACL auth method %s successfully deleted",
+    .empty = "No ACL auth methods found",
+};
 
 /* Takes all but the name from the output of `acl auth-method info -json`. That has no secrets, and
  * the servers keep them only for an existing method. */
@@ -156,7 +136,7 @@ static int run_create(struct cli *c)
     int r = read_flags(c, &m);
     if (r)
         return r;
-    return m.config ? put_method(c, "/v1/acl/auth-method", &m, "creating ACL auth method")
+    return m.config ? object_put(c, &method_view, NULL, &m, "creating ACL auth method")
                     : fail(c, "Must provide ACL auth method config in JSON format");
 }
 
@@ -166,49 +146,16 @@ static int run_update(struct cli *c)
                                         "max-token-ttl", "config",         "default"};
     struct auth_method *m;
     bool any = false;
-    if (api_get(c, &auth_method_schema, method_path(c, c->args[0]), (void **)&m) || !m)
+    if (api_get(c, &auth_method_schema, object_path(c, &auth_method_kind, c->args[0]),
+                (void **)&m) ||
+        !m)
         return fail(c, "Error when retrieving ACL auth method: %s", c->err.text);
     for (size_t i = 0; i < ARRAY_LEN(flags); i++)
         any |= flag_text(c, flags[i]) != NULL;
     if (!any)
         return fail(c, "Please provide at least one flag to update the ACL auth method");
     int r = read_flags(c, m);
-    return r ? r : put_method(c, method_path(c, c->args[0]), m, "updating ACL auth method");
-}
-
-static int run_delete(struct cli *c)
-{
-    if (api_send(c, "DELETE", method_path(c, c->args[0]), NULL, NULL, NULL))
-        return fail_api(c, "deleting ACL auth method");
-    say("ACL auth method %s successfully deleted", c->args[0]);
-    return 0;
-}
-
-static int run_info(struct cli *c)
-{
-    struct auth_method *m;
-    if (api_get(c, &auth_method_schema, method_path(c, c->args[0]), (void **)&m) || !m)
-        return fail_api(c, "reading ACL auth method");
-    return say_method(c, m);
-}
-
-static void list_row(struct cli *c, struct table *t, const void *o)
-{
-    const struct auth_method *m = o;
-    table_row(t, m->name, m->type, m->is_default ? "true" : "false");
-}
-
-static int run_list(struct cli *c)
-{
-    static const struct acl_listing all = {
-        .path = "/v1/acl/auth-methods",
-        .doing = "listing ACL auth methods",
-        .none = "No ACL auth methods found",
-        .schema = &auth_method_stub_schema,
-        .head = "Name|Type|Default",
-        .row = list_row,
-    };
-    return acl_list(c, &all);
+    return r ? r : object_put(c, &method_view, c->args[0], m, "updating ACL auth method");
 }
 
 #define CONTENT_FLAGS                                                                              \
@@ -255,7 +202,8 @@ const struct cli_command cmd_acl_auth_method_delete = {
     no_flags,
     1,
     1,
-    run_delete};
+    object_delete,
+    .view = &method_view};
 const struct cli_command cmd_acl_auth_method_info = {
     "acl auth-method info",
     "<name>",
@@ -264,9 +212,11 @@ const struct cli_command cmd_acl_auth_method_info = {
     json_flag,
     1,
     1,
-    run_info};
+    object_info,
+    .view = &method_view};
 const struct cli_command cmd_acl_auth_method_list = {
-    "acl auth-method list", "", "List ACL auth methods", NULL, list_flags, 0, 0, run_list};
+    "acl auth-method list", "", "List ACL auth methods", NULL, list_flags, 0, 0, object_list,
+    .view = &method_view};
 const struct cli_command cmd_acl_auth_method_update = {
     "acl auth-method update",
     "<name>",

@@ -1,49 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /* acl binding-rule ... */
-#include "cli/acl_verbs.h"
+#include "cli/objects.h"
 #include "rpc/messages_login.h"
 
-static const char *quoted(struct cli *c, const char *text)
+static const char *rule_cell(struct cli *c, const char *label, const void *object)
 {
-    cleanup_buf struct buf b = {0};
-    struct json_writer w = json_writer(&b, 0);
-    jw_str(&w, nonull(text));
-    return arena_strndup(c->arena, b.p, b.n);
+    const struct binding_rule *rule = object;
+    return streq(label, "Selector") ? json_text(c, nonull(rule->selector)) : NULL;
 }
 
-static int say_rule(struct cli *c, const struct binding_rule *r)
-{
-    struct table t = {{0}};
-    if (flag_on(c, "json")) {
-        say("%s", print_json(c, &binding_rule_schema, r));
-        return 0;
-    }
-    table_row(&t, "ID", arena_strdup(c->arena, UUID_Z(&r->id)));
-    table_row(&t, "Description", r->description);
-    table_row(&t, "Auth Method", r->method);
-    table_row(&t, "Selector", quoted(c, r->selector));
-    table_row(&t, "Bind Type", r->bind_type);
-    table_row(&t, "Bind Name", r->bind_name);
-    table_row(&t, "Create Time", moment_text(c, r->create_time));
-    table_row(&t, "Modify Time", moment_text(c, r->modify_time));
-    table_row(&t, "Create Index", number(c, (int64_t)r->create_index));
-    table_row(&t, "Modify Index", number(c, (int64_t)r->modify_index));
-    say("%s", kv_format(c->arena, &t));
-    return 0;
-}
-
-static const char *rule_path(struct cli *c, const char *id)
-{
-    return arena_printf(c->arena, "/v1/acl/binding-rule/%s", url_escape(c, id));
-}
-
-static int put_rule(struct cli *c, const char *path, const struct binding_rule *r,
-                    const char *doing)
-{
-    struct binding_rule *made;
-    int e = acl_put(c, &binding_rule_schema, path, r, doing, "rule", (void **)&made);
-    return e ? e : say_rule(c, made);
-}
+static const struct object_view rule_view = {
+    .kind = &binding_rule_kind,
+    .columns = "ID|Description|Auth Method",
+    .details = "ID|Description|Auth Method|Selector|Bind Type|Bind Name|Create Time|Modify Time|"
+               "Create Index|Modify Index",
+    .cell = rule_cell,
+    .listing = "listing ACL binding rules",
+    .deleted = "ACL binding rule %s successfully deleted",
+    .empty = "No ACL binding rules found",
+};
 
 /* Each flag that is given, over what is there. */
 static void read_flags(struct cli *c, struct binding_rule *r)
@@ -70,13 +45,15 @@ static int run_create(struct cli *c)
                        "flag");
     if (isempty(r.bind_type))
         return fail(c, "ACL binding rule bind type must be specified using the -bind-type flag");
-    return put_rule(c, "/v1/acl/binding-rule", &r, "creating ACL binding rule");
+    return object_put(c, &rule_view, NULL, &r, "creating ACL binding rule");
 }
 
 static int run_update(struct cli *c)
 {
     struct binding_rule *old, r, given = {0};
-    if (api_get(c, &binding_rule_schema, rule_path(c, c->args[0]), (void **)&old) || !old)
+    if (api_get(c, &binding_rule_schema, object_path(c, &binding_rule_kind, c->args[0]),
+                (void **)&old) ||
+        !old)
         return fail(c, "Error when retrieving ACL binding rule: %s", c->err.text);
     read_flags(c, &given);
     if (flag_on(c, "no-merge")) {
@@ -100,42 +77,7 @@ static int run_update(struct cli *c)
         if (streq(given.bind_type, "management") && !given.bind_name)
             r.bind_name = NULL; /* it has none */
     }
-    return put_rule(c, rule_path(c, c->args[0]), &r, "updating ACL binding rule");
-}
-
-static int run_delete(struct cli *c)
-{
-    if (api_send(c, "DELETE", rule_path(c, c->args[0]), NULL, NULL, NULL))
-        return fail_api(c, "deleting ACL binding rule");
-    say("ACL binding rule %s successfully deleted", c->args[0]);
-    return 0;
-}
-
-static int run_info(struct cli *c)
-{
-    struct binding_rule *r;
-    if (api_get(c, &binding_rule_schema, rule_path(c, c->args[0]), (void **)&r) || !r)
-        return fail_api(c, "reading ACL binding rule");
-    return say_rule(c, r);
-}
-
-static void list_row(struct cli *c, struct table *t, const void *o)
-{
-    const struct binding_rule *r = o;
-    table_row(t, arena_strdup(c->arena, UUID_Z(&r->id)), r->description, r->method);
-}
-
-static int run_list(struct cli *c)
-{
-    static const struct acl_listing all = {
-        .path = "/v1/acl/binding-rules",
-        .doing = "listing ACL binding rules",
-        .none = "No ACL binding rules found",
-        .schema = &binding_rule_stub_schema,
-        .head = "ID|Description|Auth Method",
-        .row = list_row,
-    };
-    return acl_list(c, &all);
+    return object_put(c, &rule_view, c->args[0], &r, "updating ACL binding rule");
 }
 
 #define CONTENT_FLAGS                                                                              \
@@ -183,7 +125,8 @@ const struct cli_command cmd_acl_binding_rule_delete = {"acl binding-rule delete
                                                         no_flags,
                                                         1,
                                                         1,
-                                                        run_delete};
+                                                        object_delete,
+                                                        .view = &rule_view};
 const struct cli_command cmd_acl_binding_rule_info = {
     "acl binding-rule info",
     "<rule_id>",
@@ -192,9 +135,11 @@ const struct cli_command cmd_acl_binding_rule_info = {
     json_flag,
     1,
     1,
-    run_info};
+    object_info,
+    .view = &rule_view};
 const struct cli_command cmd_acl_binding_rule_list = {
-    "acl binding-rule list", "", "List ACL binding rules", NULL, list_flags, 0, 0, run_list};
+    "acl binding-rule list", "", "List ACL binding rules", NULL, list_flags, 0, 0, object_list,
+    .view = &rule_view};
 const struct cli_command cmd_acl_binding_rule_update = {"acl binding-rule update",
                                                         "<rule_id>",
                                                         "Update an existing ACL binding rule",

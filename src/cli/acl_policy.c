@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* acl policy ... */
-#include "cli/acl_verbs.h"
+#include "cli/objects.h"
 #include "cli/spec.h"
 #include "rpc/messages_access.h"
-
-static const char *policy_path(struct cli *c, const char *name)
-{
-    return arena_printf(c->arena, "/v1/acl/policy/%s", url_escape(c, name));
-}
 
 /* Whose tasks have the policy. 0; else the exit code. */
 static int read_job_acl(struct cli *c, struct job_acl *ret)
@@ -59,35 +54,16 @@ static int run_apply(struct cli *c)
     if (!isempty(of.ns))
         p.job_acl = &of;
     model_json(&acl_policy_schema, &p, &b, 0);
-    if (api_send(c, "PUT", policy_path(c, p.name), b.p, NULL, NULL))
+    if (api_send(c, "PUT", object_path(c, &acl_policy_kind, p.name), b.p, NULL, NULL))
         return fail_api(c, "writing ACL policy");
     say("Successfully wrote \"%s\" ACL policy!", p.name);
     return 0;
 }
 
-static int run_delete(struct cli *c)
+static void print_rules(struct cli *c, const void *object)
 {
-    if (api_send(c, "DELETE", policy_path(c, c->args[0]), NULL, NULL, NULL))
-        return fail_api(c, "deleting ACL policy");
-    say("Successfully deleted %s policy!", c->args[0]);
-    return 0;
-}
-
-static int run_info(struct cli *c)
-{
-    struct table t = {{0}}, of = {{0}};
-    struct acl_policy *p;
-    if (api_get(c, &acl_policy_schema, policy_path(c, c->args[0]), (void **)&p) || !p)
-        return fail_api(c, "fetching info on ACL policy");
-    if (flag_on(c, "json")) {
-        say("%s", print_json(c, &acl_policy_schema, p));
-        return 0;
-    }
-    table_row(&t, "Name", p->name);
-    table_row(&t, "Description", p->description);
-    table_row(&t, "CreateIndex", number(c, (int64_t)p->create_index));
-    table_row(&t, "ModifyIndex", number(c, (int64_t)p->modify_index));
-    say("%s", kv_format(c->arena, &t));
+    const struct acl_policy *p = object;
+    struct table of = {{0}};
     if (p->job_acl) {
         table_row(&of, "Namespace", p->job_acl->ns);
         table_row(&of, "JobID", p->job_acl->job_id);
@@ -97,27 +73,18 @@ static int run_info(struct cli *c)
         say("%s", kv_format(c->arena, &of));
     }
     say("%s\n\n%s", colorize(c, "\n[bold]Rules[reset]"), nonull(p->rules));
-    return 0;
 }
 
-static void list_row(struct cli *c, struct table *t, const void *o)
-{
-    const struct acl_policy *p = o;
-    table_row(t, p->name, p->description);
-}
-
-static int run_list(struct cli *c)
-{
-    static const struct acl_listing all = {
-        .path = "/v1/acl/policies",
-        .doing = "listing ACL policies",
-        .none = "No policies found",
-        .schema = &acl_policy_schema,
-        .head = "Name|Description",
-        .row = list_row,
-    };
-    return acl_list(c, &all);
-}
+static const struct object_view policy_view = {
+    .kind = &acl_policy_kind,
+    .columns = "Name|Description",
+    .details = "Name|Description|CreateIndex|ModifyIndex",
+    .print_more = print_rules,
+    .listing = "listing ACL policies",
+    .reading = "fetching info on ACL policy",
+    .deleted = "Successfully deleted %s policy!",
+    .empty = "No policies found",
+};
 
 static const char *given(const char *text)
 {
@@ -187,14 +154,27 @@ const struct cli_command cmd_acl_policy_apply = {
     2,
     2,
     run_apply};
-const struct cli_command cmd_acl_policy_delete = {
-    "acl policy delete", "<name>", "Delete an existing ACL policy", NULL, no_flags, 1, 1,
-    run_delete};
-const struct cli_command cmd_acl_policy_info = {
-    "acl policy info", "<name>", "Fetch info on an existing ACL policy", NULL, json_flag, 1, 1,
-    run_info};
+const struct cli_command cmd_acl_policy_delete = {"acl policy delete",
+                                                  "<name>",
+                                                  "Delete an existing ACL policy",
+                                                  NULL,
+                                                  no_flags,
+                                                  1,
+                                                  1,
+                                                  object_delete,
+                                                  .view = &policy_view};
+const struct cli_command cmd_acl_policy_info = {"acl policy info",
+                                                "<name>",
+                                                "Fetch info on an existing ACL policy",
+                                                NULL,
+                                                json_flag,
+                                                1,
+                                                1,
+                                                object_info,
+                                                .view = &policy_view};
 const struct cli_command cmd_acl_policy_list = {
-    "acl policy list", "", "List ACL policies", NULL, list_flags, 0, 0, run_list};
+    "acl policy list",   "", "List ACL policies", NULL, list_flags, 0, 0, object_list,
+    .view = &policy_view};
 const struct cli_command cmd_acl_policy_self = {
     "acl policy self",
     "",

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* acl role ... */
-#include "cli/acl_verbs.h"
+#include "cli/objects.h"
 #include "rpc/messages_access.h"
 
 static int by_text(const void *a, const void *b)
@@ -18,34 +18,21 @@ static const char *policies_text(struct cli *c, const struct objs *policies)
     return strs_text(c, &names, ",");
 }
 
-static int say_role(struct cli *c, const struct acl_role *r)
+static const char *role_cell(struct cli *c, const char *label, const void *object)
 {
-    struct table t = {{0}};
-    if (flag_on(c, "json")) {
-        say("%s", print_json(c, &acl_role_schema, r));
-        return 0;
-    }
-    table_row(&t, "ID", arena_strdup(c->arena, UUID_Z(&r->id)));
-    table_row(&t, "Name", r->name);
-    table_row(&t, "Description", r->description);
-    table_row(&t, "Policies", policies_text(c, &r->policies));
-    table_row(&t, "Create Index", number(c, (int64_t)r->create_index));
-    table_row(&t, "Modify Index", number(c, (int64_t)r->modify_index));
-    say("%s", kv_format(c->arena, &t));
-    return 0;
+    const struct acl_role *role = object;
+    return streq(label, "Policies") ? policies_text(c, &role->policies) : NULL;
 }
 
-static const char *role_path(struct cli *c, const char *id)
-{
-    return arena_printf(c->arena, "/v1/acl/role/%s", url_escape(c, id));
-}
-
-static int put_role(struct cli *c, const char *path, const struct acl_role *r, const char *doing)
-{
-    struct acl_role *made;
-    int e = acl_put(c, &acl_role_schema, path, r, doing, "role", (void **)&made);
-    return e ? e : say_role(c, made);
-}
+static const struct object_view role_view = {
+    .kind = &acl_role_kind,
+    .columns = "ID|Name|Description|Policies",
+    .details = "ID|Name|Description|Policies|Create Index|Modify Index",
+    .cell = role_cell,
+    .listing = "listing ACL roles",
+    .deleted = "ACL role %s successfully deleted",
+    .empty = "No ACL roles found",
+};
 
 /* Those of -policy, once each, behind what is there. */
 static void add_policies(struct cli *c, struct objs *ret)
@@ -78,7 +65,7 @@ static int run_create(struct cli *c)
 {
     struct acl_role role = {.name = NULL};
     int r = read_role(c, &role);
-    return r ? r : put_role(c, "/v1/acl/role", &role, "creating ACL role");
+    return r ? r : object_put(c, &role_view, NULL, &role, "creating ACL role");
 }
 
 static int run_update(struct cli *c)
@@ -86,7 +73,8 @@ static int run_update(struct cli *c)
     const char *name = flag_text(c, "name"), *description = flag_text(c, "description");
     struct acl_role *old, role;
     int r;
-    if (api_get(c, &acl_role_schema, role_path(c, c->args[0]), (void **)&old) || !old)
+    if (api_get(c, &acl_role_schema, object_path(c, &acl_role_kind, c->args[0]), (void **)&old) ||
+        !old)
         return fail(c, "Error when retrieving ACL role: %s", c->err.text);
     role = *old;
     if (flag_on(c, "no-merge")) {
@@ -108,46 +96,18 @@ static int run_update(struct cli *c)
             flag_warn_ignored(c, "description", "with an empty value unless -no-merge is given");
         add_policies(c, &role.policies);
     }
-    return put_role(c, role_path(c, c->args[0]), &role, "updating ACL role");
-}
-
-static int run_delete(struct cli *c)
-{
-    if (api_send(c, "DELETE", role_path(c, c->args[0]), NULL, NULL, NULL))
-        return fail_api(c, "deleting ACL role");
-    say("ACL role %s successfully deleted", c->args[0]);
-    return 0;
+    return object_put(c, &role_view, c->args[0], &role, "updating ACL role");
 }
 
 static int run_info(struct cli *c)
 {
     struct acl_role *role;
-    const char *path = flag_on(c, "by-name") ? arena_printf(c->arena, "/v1/acl/role/name/%s",
-                                                            url_escape(c, c->args[0]))
-                                             : role_path(c, c->args[0]);
+    if (!flag_on(c, "by-name"))
+        return object_info(c);
+    const char *path = arena_printf(c->arena, "/v1/acl/role/name/%s", url_escape(c, c->args[0]));
     if (api_get(c, &acl_role_schema, path, (void **)&role) || !role)
         return fail_api(c, "reading ACL role");
-    return say_role(c, role);
-}
-
-static void list_row(struct cli *c, struct table *t, const void *o)
-{
-    const struct acl_role *r = o;
-    table_row(t, arena_strdup(c->arena, UUID_Z(&r->id)), r->name, r->description,
-              policies_text(c, &r->policies));
-}
-
-static int run_list(struct cli *c)
-{
-    static const struct acl_listing all = {
-        .path = "/v1/acl/roles",
-        .doing = "listing ACL roles",
-        .none = "No ACL roles found",
-        .schema = &acl_role_schema,
-        .head = "ID|Name|Description|Policies",
-        .row = list_row,
-    };
-    return acl_list(c, &all);
+    return object_print(c, &role_view, role);
 }
 
 #define CONTENT_FLAGS                                                                              \
@@ -179,8 +139,8 @@ static const struct flag_def no_flags[] = {{NULL}};
 const struct cli_command cmd_acl_role_create = {
     "acl role create", "", "Create a new ACL role", NULL, create_flags, 0, 0, run_create};
 const struct cli_command cmd_acl_role_delete = {
-    "acl role delete", "<acl_role_id>", "Delete an existing ACL role", NULL, no_flags, 1, 1,
-    run_delete};
+    "acl role delete", "<acl_role_id>",   "Delete an existing ACL role", NULL, no_flags, 1, 1,
+    object_delete,     .view = &role_view};
 const struct cli_command cmd_acl_role_info = {"acl role info",
                                               "<acl_role_id>",
                                               "Fetch information on an existing ACL role",
@@ -188,9 +148,10 @@ const struct cli_command cmd_acl_role_info = {"acl role info",
                                               info_flags,
                                               1,
                                               1,
-                                              run_info};
+                                              run_info,
+                                              .view = &role_view};
 const struct cli_command cmd_acl_role_list = {
-    "acl role list", "", "List ACL roles", NULL, list_flags, 0, 0, run_list};
+    "acl role list", "", "List ACL roles", NULL, list_flags, 0, 0, object_list, .view = &role_view};
 const struct cli_command cmd_acl_role_update = {
     "acl role update", "<acl_role_id>", "Update an existing ACL role", NULL, update_flags, 1, 1,
     run_update};

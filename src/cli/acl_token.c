@@ -1,17 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* acl bootstrap, acl token ... */
-#include "cli/acl_verbs.h"
+#include "cli/objects.h"
 #include "rpc/messages_access.h"
-
-/* "2026-12-20 15:03:22.5 +0000 UTC" */
-const char *moment_text(struct cli *c, nsec_t t)
-{
-    cleanup_buf struct buf b = {0};
-    if (t == 0)
-        return "<none>";
-    time_format_rfc3339(&b, t);
-    return arena_printf(c->arena, "%.10s %.*s +0000 UTC", b.p, (int)b.n - 12, b.p + 11);
-}
 
 static const char *roles_text(struct cli *c, const struct objs *roles)
 {
@@ -24,45 +14,42 @@ static const char *roles_text(struct cli *c, const struct objs *roles)
     return table_format(c->arena, &t);
 }
 
-int say_token(struct cli *c, const struct acl_token *k)
+static const char *token_cell(struct cli *c, const char *label, const void *object)
 {
-    struct table t = {{0}};
-    bool management = streq(k->type, "management");
-    if (flag_on(c, "json")) {
-        say("%s", print_json(c, &acl_token_schema, k));
-        return 0;
-    }
-    table_row(&t, "Accessor ID", arena_strdup(c->arena, UUID_Z(&k->accessor_id)));
-    table_row(&t, "Secret ID", arena_strdup(c->arena, UUID_Z(&k->secret_id)));
-    table_row(&t, "Name", k->name);
-    table_row(&t, "Type", k->type);
-    table_row(&t, "Global", k->global ? "true" : "false");
-    table_row(&t, "Create Time", moment_text(c, k->create_time));
-    table_row(&t, "Expiry Time", moment_text(c, k->expiration_time));
-    table_row(&t, "Create Index", number(c, (int64_t)k->create_index));
-    table_row(&t, "Modify Index", number(c, (int64_t)k->modify_index));
-    table_row(&t, "Policies",
-              management ? "n/a" : arena_printf(c->arena, "[%s]", strs_text(c, &k->policies, " ")));
-    if (management)
-        table_row(&t, "Roles", "n/a");
-    say("%s", kv_format(c->arena, &t));
-    if (!management)
-        say("\nRoles\n%s", roles_text(c, &k->roles));
-    return 0;
+    const struct acl_token *t = object;
+    if (streq(label, "Expired"))
+        return t->expiration_time && t->expiration_time < now_wall() ? "true" : "false";
+    if (streq(label, "Expiry Time"))
+        return moment_text(c, t->expiration_time);
+    if (!streq(label, "Policies"))
+        return NULL;
+    return streq(t->type, "management")
+               ? "n/a"
+               : arena_printf(c->arena, "[%s]", strs_text(c, &t->policies, " "));
 }
 
-/* PUT, and show what the server made of it. */
-static int put_token(struct cli *c, const char *path, const struct acl_token *t, const char *doing)
+static void print_roles(struct cli *c, const void *object)
 {
-    struct acl_token *made;
-    int e = acl_put(c, &acl_token_schema, path, t, doing, "token", (void **)&made);
-    return e ? e : say_token(c, made);
+    const struct acl_token *t = object;
+    if (streq(t->type, "management"))
+        say("Roles        = n/a"); /* This is aligned with the details above it. */
+    else
+        say("\nRoles\n%s", roles_text(c, &t->roles));
 }
 
-static const char *token_path(struct cli *c, const char *accessor)
-{
-    return arena_printf(c->arena, "/v1/acl/token/%s", url_escape(c, accessor));
-}
+const struct object_view token_view = {
+    .kind = &acl_token_kind,
+    .columns = "Name|Type|Global|Accessor ID|Expired",
+    .details = "Accessor ID|Secret ID|Name|Type|Global|Create Time|Expiry Time|Create Index|"
+               "Modify Index|Policies",
+    .cell = token_cell,
+    .print_more = print_roles,
+    .listing = "listing ACL tokens",
+    .reading = "fetching token",
+    .deleting = "deleting token",
+    .deleted = "Token %s successfully deleted",
+    .empty = "No tokens found",
+};
 
 /* --- bootstrap --- */
 
@@ -92,7 +79,8 @@ static int run_bootstrap(struct cli *c)
     jw_obj_end(&w);
     if (api_send(c, "PUT", "/v1/acl/bootstrap", b.p, &acl_token_schema, (void **)&t))
         return fail_api(c, "bootstrapping");
-    return t ? say_token(c, t) : fail(c, "Error bootstrapping: no token in the answer");
+    return t ? object_print(c, &token_view, t)
+             : fail(c, "Error bootstrapping: no token in the answer");
 }
 
 /* --- create, update --- */
@@ -163,29 +151,21 @@ static int run_create(struct cli *c)
     for (size_t i = 0; i < t.policies.n; i++) { /* a policy may be made later */
         const char *name = t.policies.items[i];
         void *p;
-        if (api_get(c, &acl_policy_schema,
-                    arena_printf(c->arena, "/v1/acl/policy/%s", url_escape(c, name)), &p))
+        if (api_get(c, &acl_policy_schema, object_path(c, &acl_policy_kind, name), &p))
             fprintf(stderr, "Error fetching info on %s policy: %s\n", name, c->err.text);
     }
     if (uuid_is_zero(&t.accessor_id))
-        return put_token(c, "/v1/acl/token", &t, "creating token");
-    return put_token(c, token_path(c, flag_text(c, "accessor")), &t, "uploading token");
-}
-
-static int get_token(struct cli *c, const char *accessor, struct acl_token **ret)
-{
-    return api_get(c, &acl_token_schema, token_path(c, accessor), (void **)ret) || !*ret
-               ? fail_api(c, "fetching token")
-               : 0;
+        return object_put(c, &token_view, NULL, &t, "creating token");
+    return object_put(c, &token_view, flag_text(c, "accessor"), &t, "uploading token");
 }
 
 static int run_update(struct cli *c)
 {
     const char *name = flag_text(c, "name"), *type = flag_text(c, "type");
     struct acl_token *t;
-    int r = get_token(c, c->args[0], &t);
-    if (r)
-        return r;
+    if (api_get(c, &acl_token_schema, object_path(c, &acl_token_kind, c->args[0]), (void **)&t) ||
+        !t)
+        return fail_api(c, token_view.reading);
     if (!isempty(name))
         t->name = name;
     else
@@ -195,46 +175,10 @@ static int run_update(struct cli *c)
     else
         flag_warn_ignored(c, "type", "with an empty value");
     read_links(c, t);
-    return put_token(c, token_path(c, c->args[0]), t, "updating token");
+    return object_put(c, &token_view, c->args[0], t, "updating token");
 }
 
 /* --- the others --- */
-
-static int run_delete(struct cli *c)
-{
-    if (api_send(c, "DELETE", token_path(c, c->args[0]), NULL, NULL, NULL))
-        return fail_api(c, "deleting token");
-    say("Token %s successfully deleted", c->args[0]);
-    return 0;
-}
-
-static int run_info(struct cli *c)
-{
-    struct acl_token *t;
-    int r = get_token(c, c->args[0], &t);
-    return r ? r : say_token(c, t);
-}
-
-static void list_row(struct cli *c, struct table *t, const void *o)
-{
-    const struct acl_token *k = o;
-    table_row(t, k->name, k->type, k->global ? "true" : "false",
-              arena_strdup(c->arena, UUID_Z(&k->accessor_id)),
-              k->expiration_time && k->expiration_time < now_wall() ? "true" : "false");
-}
-
-static int run_list(struct cli *c)
-{
-    static const struct acl_listing all = {
-        .path = "/v1/acl/tokens",
-        .doing = "listing ACL tokens",
-        .none = "No tokens found",
-        .schema = &acl_token_stub_schema,
-        .head = "Name|Type|Global|Accessor ID|Expired",
-        .row = list_row,
-    };
-    return acl_list(c, &all);
-}
 
 /* What a task has instead of a token: policies. */
 static int say_identity(struct cli *c)
@@ -257,7 +201,7 @@ static int run_self(struct cli *c)
         return say_identity(c);
     if (api_get(c, &acl_token_schema, "/v1/acl/token/self", (void **)&t) || !t)
         return fail_api(c, "fetching self token");
-    return say_token(c, t);
+    return object_print(c, &token_view, t);
 }
 
 #define CONTENT_FLAGS                                                                              \
@@ -308,7 +252,7 @@ const struct cli_command cmd_acl_token_create = {
     "acl token create", "[<path>]", "Create a new ACL token", NULL, create_flags, 0, 1, run_create};
 const struct cli_command cmd_acl_token_delete = {
     "acl token delete", "<token_accessor_id>", "Delete an existing ACL token", NULL, no_flags, 1, 1,
-    run_delete};
+    object_delete,      .view = &token_view};
 const struct cli_command cmd_acl_token_info = {"acl token info",
                                                "<token_accessor_id>",
                                                "Fetch information on an existing ACL token",
@@ -316,9 +260,11 @@ const struct cli_command cmd_acl_token_info = {"acl token info",
                                                json_flag,
                                                1,
                                                1,
-                                               run_info};
+                                               object_info,
+                                               .view = &token_view};
 const struct cli_command cmd_acl_token_list = {
-    "acl token list", "", "List ACL tokens", NULL, list_flags, 0, 0, run_list};
+    "acl token list",   "", "List ACL tokens", NULL, list_flags, 0, 0, object_list,
+    .view = &token_view};
 const struct cli_command cmd_acl_token_self = {
     "acl token self", "", "Lookup self ACL token", NULL, json_flag, 0, 0, run_self};
 const struct cli_command cmd_acl_token_update = {"acl token update",

@@ -27,7 +27,8 @@ struct cli_command {
     const struct flag_def *flags; /* ended by a NULL name; global ones are added */
     int min_args, max_args;       /* -1: any */
     int (*run)(struct cli *c);
-    bool flags_first; /* what follows the first argument belongs to somebody else */
+    bool flags_first;               /* what follows the first argument belongs to somebody else */
+    const struct object_view *view; /* For the commands of cli/objects.h. */
 };
 extern const struct cli_command *const commands[]; /* sorted by name, NULL-terminated */
 extern const struct flag_def global_flags[];       /* of every command, ended by a NULL name */

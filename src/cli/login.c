@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* login: a token for who can show another party's, or signs in there with a browser. */
-#include "cli/verbs.h"
+#include "cli/objects.h"
 #include "rpc/messages_login.h"
 
 /* 0; else the exit code. */
@@ -95,7 +95,7 @@ static int run_login(struct cli *c)
         return fail_api(c, "performing login");
     if (!flag_on(c, "json"))
         say("Successfully logged in via %s and %s\n", m->type, m->name);
-    return say_token(c, t);
+    return object_print(c, &token_view, t);
 }
 
 static const struct flag_def login_flags[] = {

@@ -28,63 +28,50 @@ static const struct flag_def list_flags[] = {
 static const struct flag_def no_flags[] = {{NULL}};
 static const struct flag_def inspect_flags[] = {TEMPLATE_FLAG, {NULL}};
 
-/* --- verbs that kinds have in common: NAME list, NAME delete; NAME info. Policies have their own
- * (acl_policy.c) --- */
-
-static int info(struct cli *c, const struct named_kind *k)
+static void print_pool_meta(struct cli *c, const void *pool)
 {
-    const struct field *meta = schema_field(k->schema, str_of("Meta"));
-    struct described *o;
-    struct table t = {{0}};
-    int r = named_find(c, k, c->args[0], (void **)&o);
-    if (r)
-        return r;
-    if (flag_on(c, "json")) {
-        say("%s", print_json(c, k->schema, o));
-        return 0;
-    }
-    table_row(&t, "Name", o->name);
-    table_row(&t, "Description", nonull(o->description));
-    say("%s", kv_format(c->arena, &t));
-    if (meta)
-        print_meta(c, field_ptr(meta, o));
-    return 0;
+    print_meta(c, &((const struct node_pool *)pool)->meta);
 }
 
-#define LIST_AND_DELETE(type, NAME, ARG)                                                           \
-    static int run_##type##_list(struct cli *c)                                                    \
-    {                                                                                              \
-        return named_list(c, &type##_kind);                                                        \
-    }                                                                                              \
-    static int run_##type##_delete(struct cli *c)                                                  \
-    {                                                                                              \
-        return named_delete(c, &type##_kind);                                                      \
-    }                                                                                              \
-    const struct cli_command cmd_##type##_list = {                                                 \
-        NAME " list", "", "List " NAME "s", NULL, list_flags, 0, 0, run_##type##_list};            \
-    const struct cli_command cmd_##type##_delete = {                                               \
-        NAME " delete", ARG, "Delete a " NAME, NULL, no_flags, 1, 1, run_##type##_delete};
+const struct object_view quota_view = {&quota_kind, "Name|Description"};
+static const struct object_view namespace_view = {&namespace_kind, "Name|Description"};
+static const struct object_view node_pool_view = {&node_pool_kind, "Name|Description",
+                                                  "Name|Description", .print_more = print_pool_meta,
+                                                  .matches_prefix = true};
 
-#define INFO(type, NAME, ARG)                                                                      \
-    static int run_##type##_info(struct cli *c)                                                    \
-    {                                                                                              \
-        return info(c, &type##_kind);                                                              \
-    }                                                                                              \
-    const struct cli_command cmd_##type##_info = {                                                 \
-        NAME " info",     ARG, "Fetch information on an existing " NAME, NULL, json_flag, 1, 1,    \
-        run_##type##_info};
-
-LIST_AND_DELETE(namespace, "namespace", "<namespace>")
-LIST_AND_DELETE(node_pool, "node pool", "<pool>")
-LIST_AND_DELETE(quota, "quota", "<quota>")
-INFO(node_pool, "node pool", "<pool>")
+const struct cli_command cmd_namespace_list = {
+    "namespace list",       "", "List namespaces", NULL, list_flags, 0, 0, object_list,
+    .view = &namespace_view};
+const struct cli_command cmd_namespace_delete = {
+    "namespace delete", "<namespace>",          "Delete a namespace", NULL, no_flags, 1, 1,
+    object_delete,      .view = &namespace_view};
+const struct cli_command cmd_quota_list = {
+    "quota list", "", "List quotas", NULL, list_flags, 0, 0, object_list, .view = &quota_view};
+const struct cli_command cmd_quota_delete = {
+    "quota delete", "<quota>",          "Delete a quota", NULL, no_flags, 1, 1,
+    object_delete,  .view = &quota_view};
+const struct cli_command cmd_node_pool_list = {
+    "node pool list",       "", "List node pools", NULL, list_flags, 0, 0, object_list,
+    .view = &node_pool_view};
+const struct cli_command cmd_node_pool_delete = {
+    "node pool delete",     "<pool>", "Delete a node pool", NULL, no_flags, 1, 1, object_delete,
+    .view = &node_pool_view};
+const struct cli_command cmd_node_pool_info = {"node pool info",
+                                               "<pool>",
+                                               "Fetch information on an existing node pool",
+                                               NULL,
+                                               json_flag,
+                                               1,
+                                               1,
+                                               object_info,
+                                               .view = &node_pool_view};
 
 /* --- namespace --- */
 
 static int run_ns_inspect(struct cli *c)
 {
     void *n;
-    int r = named_find(c, &namespace_kind, c->args[0], &n);
+    int r = object_find(c, &namespace_view, c->args[0], &n);
     if (r == 0)
         say("%s", print_json(c, &namespace_schema, n));
     return r;
@@ -112,7 +99,7 @@ static int run_ns_status(struct cli *c)
     static const struct namespace_capabilities all;
     struct namespace *n;
     struct table t = {{0}};
-    int r = named_find(c, &namespace_kind, c->args[0], (void **)&n);
+    int r = object_find(c, &namespace_view, c->args[0], (void **)&n);
     if (r)
         return r;
     if (flag_on(c, "json")) {
@@ -145,9 +132,9 @@ static int run_ns_apply(struct cli *c)
     if (streq(input, "-") || (stat(input, &st) == 0 && !S_ISDIR(st.st_mode))) {
         if (read_spec(c, input, &format, (void **)&n) < 0)
             return fail(c, "Error parsing namespace specification: %s", c->err.text);
-        return named_apply(c, &namespace_kind, n);
+        return object_apply(c, &namespace_kind, n);
     }
-    int r = api_get(c, &namespace_schema, named_path(c, &namespace_kind, input), (void **)&n);
+    int r = api_get(c, &namespace_schema, object_path(c, &namespace_kind, input), (void **)&n);
     if (r && r != 404)
         return fail_api(c, "looking up namespace");
     if ((r || !n) && !(n = model_new(&namespace_schema, c->arena)))
@@ -157,7 +144,7 @@ static int run_ns_apply(struct cli *c)
         n->description = text;
     if ((text = flag_text(c, "quota")))
         n->quota = text;
-    return named_apply(c, &namespace_kind, n);
+    return object_apply(c, &namespace_kind, n);
 }
 
 static const struct flag_def ns_apply_flags[] = {
@@ -192,26 +179,26 @@ static int run_pool_apply(struct cli *c)
     void *p;
     if (read_spec(c, c->args[0], &format, &p) < 0)
         return fail(c, "Failed to parse input content: %s", c->err.text);
-    return named_apply(c, &node_pool_kind, p);
+    return object_apply(c, &node_pool_kind, p);
 }
 
 static int run_pool_jobs(struct cli *c)
 {
-    struct described *p;
-    int r = named_find(c, &node_pool_kind, c->args[0], (void **)&p);
+    struct node_pool *p;
+    int r = object_find(c, &node_pool_view, c->args[0], (void **)&p);
     return r ? r
              : job_list_of(
-                   c, arena_printf(c->arena, "%s/jobs", named_path(c, &node_pool_kind, p->name)),
+                   c, arena_printf(c->arena, "%s/jobs", object_path(c, &node_pool_kind, p->name)),
                    "No jobs");
 }
 
 static int run_pool_nodes(struct cli *c)
 {
-    struct described *p;
-    int r = named_find(c, &node_pool_kind, c->args[0], (void **)&p);
+    struct node_pool *p;
+    int r = object_find(c, &node_pool_view, c->args[0], (void **)&p);
     return r ? r
              : node_list_of(
-                   c, arena_printf(c->arena, "%s/nodes", named_path(c, &node_pool_kind, p->name)));
+                   c, arena_printf(c->arena, "%s/nodes", object_path(c, &node_pool_kind, p->name)));
 }
 
 static int run_pool_init(struct cli *c)
@@ -236,7 +223,7 @@ static int run_pool_init(struct cli *c)
     if (format && !json && !streq(format, "hcl"))
         return fail(c, "-out wants \"hcl\" or \"json\", found \"%s\"", format);
     const char *path = c->n_args ? c->args[0] : json ? "pool.nomad.json" : "pool.nomad.hcl";
-    int r = named_write_example(c, path, json ? in_json : example, 0644);
+    int r = write_example_file(c, path, json ? in_json : example, 0644);
     if (r)
         return r;
     if (!flag_on(c, "quiet"))

@@ -123,7 +123,7 @@ static int print_limits(struct cli *c, const struct quota *q)
 int quota_show_limits(struct cli *c, const char *name)
 {
     struct quota *q;
-    if (api_get(c, &quota_schema, named_path(c, &quota_kind, name), (void **)&q))
+    if (api_get(c, &quota_schema, object_path(c, &quota_kind, name), (void **)&q))
         return fail_api(c, "retrieving quota");
     return q ? print_limits(c, q) : 0;
 }
@@ -132,7 +132,7 @@ static int run_status(struct cli *c)
 {
     struct quota *q;
     struct table t = {{0}};
-    int r = named_find(c, &quota_kind, c->args[0], (void **)&q);
+    int r = object_find(c, &quota_view, c->args[0], (void **)&q);
     if (r)
         return r;
     if (flag_on(c, "json")) {
@@ -176,7 +176,7 @@ static int run_inspect(struct cli *c)
     struct quota *q;
     struct buf b = {0};
     struct json_writer w = json_writer(&b, JSONF_PRETTY);
-    int r = named_find(c, &quota_kind, c->args[0], (void **)&q);
+    int r = object_find(c, &quota_view, c->args[0], (void **)&q);
     if (r)
         return r;
     if (c->template || flag_on(c, "json")) {
@@ -198,7 +198,7 @@ static int run_apply(struct cli *c)
     void *q;
     if (read_spec(c, c->args[0], &format, &q) < 0)
         return fail(c, "Error parsing quota specification: %s", c->err.text);
-    return named_apply(c, &quota_kind, q);
+    return object_apply(c, &quota_kind, q);
 }
 
 static int run_init(struct cli *c)
@@ -242,7 +242,7 @@ static int run_init(struct cli *c)
                                   "}\n";
     bool json = flag_on(c, "json");
     const char *path = c->n_args ? c->args[0] : json ? "spec.json" : "spec.hcl";
-    int r = named_write_example(c, path, json ? in_json : example, 0644);
+    int r = write_example_file(c, path, json ? in_json : example, 0644);
     if (r == 0)
         say("Example quota specification written to %s", path);
     return r;

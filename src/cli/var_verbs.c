@@ -162,7 +162,7 @@ static int run_init(struct cli *c)
     if (format && !json && !streq(format, "hcl"))
         return fail(c, "-out wants \"hcl\" or \"json\", found \"%s\"", format);
     const char *path = c->n_args ? c->args[0] : json ? "spec.nv.json" : "spec.nv.hcl";
-    int r = named_write_example(c, path, json ? example_json : example_hcl, 0660);
+    int r = write_example_file(c, path, json ? example_json : example_hcl, 0660);
     if (r)
         return r;
     if (!flag_on(c, "quiet"))

@@ -22,9 +22,10 @@ void alloc_checks_summary(struct cli *c, const struct allocation *a);
 bool alloc_checks_pass(struct cli *c, const struct uuid *id);
 /* acl_policy.c, acl_role.c, acl_token.c; policies are a kind of model/kinds.h too */
 extern const struct cli_command cmd_acl_bootstrap, cmd_acl_policy_apply, cmd_acl_policy_self,
-    cmd_acl_role_create, cmd_acl_role_delete, cmd_acl_role_info, cmd_acl_role_list,
-    cmd_acl_role_update, cmd_acl_token_create, cmd_acl_token_delete, cmd_acl_token_info,
-    cmd_acl_token_list, cmd_acl_token_self, cmd_acl_token_update;
+    cmd_acl_policy_list, cmd_acl_policy_info, cmd_acl_policy_delete, cmd_acl_role_create,
+    cmd_acl_role_delete, cmd_acl_role_info, cmd_acl_role_list, cmd_acl_role_update,
+    cmd_acl_token_create, cmd_acl_token_delete, cmd_acl_token_info, cmd_acl_token_list,
+    cmd_acl_token_self, cmd_acl_token_update;
 /* acl_auth_method.c, acl_binding_rule.c, login.c */
 extern const struct cli_command cmd_acl_auth_method_create, cmd_acl_auth_method_delete,
     cmd_acl_auth_method_info, cmd_acl_auth_method_list, cmd_acl_auth_method_update,
@@ -39,10 +40,8 @@ const char *callback_nonce(struct cli *c);
 /* Fills in what the provider says. -errno with c->err: it refuses. */
 int callback_wait(struct cli *c, struct callback *cb, struct login_args *args);
 void callback_close(struct callback *cb);
-bool browser_open(const char *url); /* false: there is no program for it */
-struct acl_token;
-int say_token(struct cli *c, const struct acl_token *t); /* 0 */
-const char *moment_text(struct cli *c, nsec_t t);        /* as Nomad shows it there, in UTC */
+bool browser_open(const char *url);               /* false: there is no program for it */
+const char *moment_text(struct cli *c, nsec_t t); /* as Nomad shows it there, in UTC */
 /* job_launch.c, scaling_verbs.c */
 extern const struct cli_command cmd_job_dispatch, cmd_job_periodic_force, cmd_scaling_policy_info,
     cmd_scaling_policy_list;
@@ -73,13 +72,11 @@ extern const struct cli_command cmd_operator_raft_recover, cmd_operator_raft_rep
 /* Returns what to add to the error of a step of disaster recovery with this HTTP status, or "". */
 const char *recovery_hint(long status);
 /* named_verbs.c */
-#define KIND(type, ...)                                                                            \
-    extern const struct cli_command cmd_##type##_list, cmd_##type##_delete, cmd_##type##_info;
-NAMED_KINDS(KIND)
-#undef KIND
-extern const struct cli_command cmd_namespace_apply, cmd_namespace_inspect, cmd_namespace_status,
-    cmd_node_pool_apply, cmd_node_pool_init, cmd_node_pool_jobs, cmd_node_pool_nodes,
-    cmd_quota_apply, cmd_quota_init, cmd_quota_inspect, cmd_quota_status;
+extern const struct cli_command cmd_namespace_apply, cmd_namespace_list, cmd_namespace_delete,
+    cmd_node_pool_list, cmd_node_pool_delete, cmd_node_pool_info, cmd_quota_list, cmd_quota_delete,
+    cmd_namespace_inspect, cmd_namespace_status, cmd_node_pool_apply, cmd_node_pool_init,
+    cmd_node_pool_jobs, cmd_node_pool_nodes, cmd_quota_apply, cmd_quota_init, cmd_quota_inspect,
+    cmd_quota_status;
 /* root_key_verbs.c */
 extern const struct cli_command cmd_operator_root_export, cmd_operator_root_import,
     cmd_operator_root_list, cmd_operator_root_remove, cmd_operator_root_rotate;

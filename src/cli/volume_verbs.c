@@ -171,7 +171,7 @@ static int run_init(struct cli *c)
     const char *path = c->n_args ? c->args[0] : json ? "volume.json" : "volume.hcl";
     int r = volume_type(c, flag_text(c, "type"));
     if (r == 0)
-        r = named_write_example(c, path, json ? volume_example_json : volume_example_hcl, 0660);
+        r = write_example_file(c, path, json ? volume_example_json : volume_example_hcl, 0660);
     if (r == 0)
         say("Example volume specification written to %s", path);
     return r;

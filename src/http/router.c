@@ -294,6 +294,7 @@ struct rpc_call *http_prepare(const struct http_route *route, struct http_reques
         http_error(resp, 501, "not supported by this agent: %s", route->rpc);
         return NULL;
     }
+    req->route = route;
     if (fill(route, req, call, resp) < 0)
         return rpc_call_free(call);
     req->warning = http_ignored_input(req, call->method);
@@ -339,7 +340,10 @@ static void show_field(const struct http_route *route, const struct http_request
         http_error(resp, 404, "%s", route->missing);
         return;
     }
-    if (is_list(f) && field_is_empty(f, call->reply)) {
+    if (route->flags & ROUTE_FIRST) {
+        const struct objs *list = field_ptr(f, call->reply);
+        jw_obj(&w, f->sub, list->n ? list->items[0] : NULL);
+    } else if (is_list(f) && field_is_empty(f, call->reply)) {
         jw_arr_begin(&w);
         jw_arr_end(&w);
     } else if (route->more && !field_is_empty(f, call->reply)) {

@@ -24,6 +24,7 @@ struct http_request {
     bool secrets;        /* The method's answer shows its FF_SECRET fields. */
     struct arena *arena;
     const struct http_api *api;
+    const struct http_route *route; /* http_prepare() sets this. */
 };
 
 struct http_response {
@@ -51,6 +52,7 @@ enum http_route_flags {
     ROUTE_SHARED = 1 << 9,    /* JSON that follows from address, rights and state alone */
     ROUTE_ENDLESS = 1 << 10,  /* The stream is complete wherever it ends, so a stop is no error. */
     ROUTE_ANY_ID = 1 << 11,   /* An ID that is no UUID is not refused; nothing has it. */
+    ROUTE_FIRST = 1 << 12,    /* The response is the first object of the list in `show`. */
 };
 
 struct http_route {
@@ -73,6 +75,7 @@ struct http_route {
     int (*status)(const void *reply);
     /* Writes further keys into the object shown, or into each of the list. */
     void (*more)(struct json_writer *w, const void *obj);
+    const struct object_kind *kind; /* The row of model/kinds.def that the route comes from. */
 };
 
 /* What endpoints need of the agent. */

@@ -86,3 +86,15 @@ SCHEMA(acl_role_schema, "ACLRole", acl_role_fields);
 static const struct field acl_bootstrap_fields[] = {INDEXES(1)};
 SCHEMA(acl_bootstrap_schema, "ACLBootstrap", acl_bootstrap_fields);
 #undef S
+
+#define S struct acl_token
+MESSAGE(acl_token_stub_schema, "ACLTokenListStub",
+        F(1, accessor_id, "AccessorID", NULL, FT_UUID, B), F(3, name, "Name", NULL, FT_STR, B),
+        F(4, type, "Type", NULL, FT_STR, B), F(5, policies, "Policies", NULL, FT_STRS, B),
+        F(6, roles, "Roles", NULL, FT_OBJS, B, .sub = &acl_role_link_schema),
+        F(7, global, "Global", NULL, FT_BOOL, B), F(8, hash, "Hash", NULL, FT_BYTES, B),
+        F(9, create_time, "CreateTime", NULL, FT_TIME, B),
+        F(10, expiration_time, "ExpirationTime", NULL, FT_TIME, B, .flags = FF_OMIT),
+        F(12, create_index, "CreateIndex", NULL, FT_UINT, B),
+        F(13, modify_index, "ModifyIndex", NULL, FT_UINT, B));
+#undef S

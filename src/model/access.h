@@ -49,5 +49,5 @@ struct acl_bootstrap {
 };
 
 extern const struct schema job_acl_schema, acl_policy_schema, acl_role_link_schema,
-    acl_policy_link_schema, acl_token_schema, acl_role_schema, acl_bootstrap_schema,
-    one_time_token_schema;
+    acl_policy_link_schema, acl_token_schema, acl_token_stub_schema, acl_role_schema,
+    acl_bootstrap_schema, one_time_token_schema;

@@ -91,3 +91,18 @@ static const struct field binding_rule_fields[] = {
 };
 SCHEMA(binding_rule_schema, "ACLBindingRule", binding_rule_fields);
 #undef S
+
+#define S struct auth_method
+MESSAGE(auth_method_stub_schema, "ACLAuthMethodStub", F(1, name, "Name", NULL, FT_STR, B),
+        F(2, type, "Type", NULL, FT_STR, B), F(6, is_default, "Default", NULL, FT_BOOL, B),
+        F(8, hash, "Hash", NULL, FT_BYTES, B), F(11, create_index, "CreateIndex", NULL, FT_UINT, B),
+        F(12, modify_index, "ModifyIndex", NULL, FT_UINT, B));
+#undef S
+
+#define S struct binding_rule
+MESSAGE(binding_rule_stub_schema, "ACLBindingRuleListStub", F(1, id, "ID", NULL, FT_UUID, B),
+        F(2, description, "Description", NULL, FT_STR, B),
+        F(3, method, "AuthMethod", NULL, FT_STR, B), F(7, hash, "Hash", NULL, FT_BYTES, B),
+        F(10, create_index, "CreateIndex", NULL, FT_UINT, B),
+        F(11, modify_index, "ModifyIndex", NULL, FT_UINT, B));
+#undef S

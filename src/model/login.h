@@ -60,4 +60,4 @@ struct binding_rule {
 };
 
 extern const struct schema client_key_schema, client_assertion_schema, auth_config_schema,
-    auth_method_schema, binding_rule_schema;
+    auth_method_schema, auth_method_stub_schema, binding_rule_schema, binding_rule_stub_schema;

@@ -13,3 +13,7 @@
 #define SCHEMA(VAR, NAME, TABLE)                                                                   \
     const struct schema VAR = {                                                                    \
         .name = (NAME), .size = sizeof(S), .fields = (TABLE), .n_fields = ARRAY_LEN(TABLE)}
+/* Defines a schema together with its fields. */
+#define MESSAGE(VAR, NAME, ...)                                                                    \
+    static const struct field VAR##_fields[] = {__VA_ARGS__};                                      \
+    SCHEMA(VAR, NAME, VAR##_fields)

@@ -6,9 +6,9 @@
 #include "model/cluster.h"
 #include "model/eval.h"
 #include "model/job_history.h"
-#include "model/kinds.h"
 #include "model/registration.h"
 #include "model/variable.h"
+#include "rpc/messages_object.h"
 #include "rpc/rpc.h"
 
 struct job_diff;
@@ -596,28 +596,6 @@ struct alloc_update_args {
     struct objs allocs; /* allocation with the client's fields only */
 };
 
-/* ---- Objects known by name (model/kinds.h): a schema for each kind, the same structs ---- */
-struct object_args {
-    struct rpc_common c;
-    const char *name;
-};
-struct object_reply {
-    struct rpc_meta m;
-    void *object;
-};
-struct object_list_reply {
-    struct rpc_meta m;
-    struct objs objects;
-};
-struct object_upsert_args {
-    struct rpc_common c;
-    struct objs objects;
-};
-struct object_keys_args {
-    struct rpc_common c;
-    struct strs names;
-};
-
 /* ---- Status.*, Search.* ---- */
 struct member {
     const char *name, *addr, *status;
@@ -883,22 +861,22 @@ extern const struct schema job_stub_schema, alloc_stub_schema, node_stub_schema,
     keyring_args_schema, keyring_reply_schema, search_args_schema, search_reply_schema,
     fs_args_schema, fs_logs_args_schema, file_info_schema, fs_list_reply_schema,
     fs_stat_reply_schema, alloc_restart_args_schema, alloc_signal_args_schema, stats_reply_schema,
-    job_list_args_schema, object_args_schema, job_revert_args_schema, job_stable_args_schema,
-    job_tag_args_schema, job_tag_reply_schema, job_scale_args_schema, group_scale_status_schema,
-    job_scale_status_schema, job_scale_reply_schema, scheduler_config_args_schema,
-    scheduler_config_reply_schema, updated_reply_schema, raft_member_schema,
-    raft_members_reply_schema, snapshot_restore_args_schema, restore_part_args_schema,
-    raft_peer_args_schema, autopilot_config_args_schema, autopilot_config_reply_schema,
-    server_health_schema, servers_health_reply_schema, agent_args_schema, monitor_args_schema,
-    alloc_stats_reply_schema, host_stats_reply_schema, alloc_exec_args_schema,
-    alloc_stats_args_schema, exec_frame_schema, check_result_schema, alloc_checks_args_schema,
-    alloc_checks_reply_schema, node_events_args_schema, deployment_args_schema,
-    deployment_reply_schema, deployment_change_args_schema, deployment_change_reply_schema,
-    deployments_reply_schema, volumes_reply_schema, plugins_reply_schema, scaling_stub_schema,
-    scaling_view_schema, scaling_list_args_schema, scaling_list_reply_schema, scaling_args_schema,
-    scaling_reply_schema, submission_args_schema, submission_reply_schema,
-    node_identity_args_schema, node_identity_renew_args_schema, node_identity_reply_schema,
-    node_meta_args_schema, node_meta_reply_schema;
+    job_list_args_schema, job_revert_args_schema, job_stable_args_schema, job_tag_args_schema,
+    job_tag_reply_schema, job_scale_args_schema, group_scale_status_schema, job_scale_status_schema,
+    job_scale_reply_schema, scheduler_config_args_schema, scheduler_config_reply_schema,
+    updated_reply_schema, raft_member_schema, raft_members_reply_schema,
+    snapshot_restore_args_schema, restore_part_args_schema, raft_peer_args_schema,
+    autopilot_config_args_schema, autopilot_config_reply_schema, server_health_schema,
+    servers_health_reply_schema, agent_args_schema, monitor_args_schema, alloc_stats_reply_schema,
+    host_stats_reply_schema, alloc_exec_args_schema, alloc_stats_args_schema, exec_frame_schema,
+    check_result_schema, alloc_checks_args_schema, alloc_checks_reply_schema,
+    node_events_args_schema, deployment_args_schema, deployment_reply_schema,
+    deployment_change_args_schema, deployment_change_reply_schema, deployments_reply_schema,
+    volumes_reply_schema, plugins_reply_schema, scaling_stub_schema, scaling_view_schema,
+    scaling_list_args_schema, scaling_list_reply_schema, scaling_args_schema, scaling_reply_schema,
+    submission_args_schema, submission_reply_schema, node_identity_args_schema,
+    node_identity_renew_args_schema, node_identity_reply_schema, node_meta_args_schema,
+    node_meta_reply_schema;
 extern const struct schema services_upsert_args_schema, service_id_args_schema,
     services_of_node_args_schema, service_name_args_schema, services_reply_schema,
     service_stub_schema, namespace_services_schema,
@@ -914,10 +892,3 @@ extern const struct schema outer_key_args_schema, outer_key_reply_schema, root_k
 extern const struct schema eval_delete_args_schema, eval_delete_reply_schema, fuzzy_args_schema,
     public_key_schema, public_keys_reply_schema; /* messages_query.c */
 extern const struct rpc_input exec_input;
-extern const struct schema quota_usage_reply_schema,
-    quota_usages_reply_schema; /* messages_named.c */
-#define KIND(type, ...)                                                                            \
-    extern const struct schema type##_reply_schema, type##_list_reply_schema,                      \
-        type##_upsert_args_schema, type##_delete_args_schema;
-NAMED_KINDS(KIND)
-#undef KIND

@@ -67,6 +67,16 @@ struct rpc_method {
      * found the capability, with the subject if that is an allocation. Returns false with the
      * reason in call->err; see caller_require(). */
     bool (*also)(struct rpc_call *call, const struct allocation *alloc);
+    const void *context; /* Data for a handler that serves several methods. */
+};
+
+/* The flags of a method that reads the state and supports blocking queries. */
+#define RPC_READ (RPC_ANY_THREAD | RPC_BLOCKING)
+
+/* The methods that one source file implements. */
+struct rpc_endpoint {
+    const struct rpc_method *methods;
+    size_t n;
 };
 
 struct rpc_common {
@@ -176,6 +186,11 @@ struct rpc_table *rpc_table_free(struct rpc_table *t);
 /* Names must be new. `methods` is borrowed. impl NULL: known here and answered elsewhere
  * (rpc/route.h). */
 void rpc_register(struct rpc_table *t, const struct rpc_method *methods, size_t n, void *impl);
+static inline void rpc_register_endpoint(struct rpc_table *t, const struct rpc_endpoint *e,
+                                         void *impl)
+{
+    rpc_register(t, e->methods, e->n, impl);
+}
 
 /* Why a method of Nomad's, which nobody here answers, is missing: "volumes". NULL: it is
  * not one of those. */

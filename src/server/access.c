@@ -406,3 +406,12 @@ uint64_t server_access_epoch(struct server *s)
     cleanup_snap struct snap *snap = state_pin(s->state);
     return server_access_index(snap) + (uint64_t)(s->env->mono(s->env) / NSEC_SEC);
 }
+
+bool access_is_on(const struct server *s, struct rpc_call *call)
+{
+    if (!s->o.acl)
+        rpc_fail(call, 400, "ACL support disabled");
+    else
+        return true;
+    return false;
+}

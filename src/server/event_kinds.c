@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/event_kinds.h"
 
+#include <stdio.h>
+
 #include "model/json.h"
 #include "server/apply/command.h"
 
-const struct event_kind event_kinds[STATE_TABLE_MAX] = {
+static struct event_kind event_kinds[STATE_TABLE_MAX] = {
     [TABLE_JOBS] =
         {"Job", "Job", &job_schema, CAP_READ_JOB, {"ID", "ParentID"}, NULL, "JobDeregistered"},
     [TABLE_ALLOCS] = {"Allocation",
@@ -42,21 +44,26 @@ const struct event_kind event_kinds[STATE_TABLE_MAX] = {
                          {"Path"},
                          "VariableUpdated",
                          "VariableUpdated"},
-#define MANAGED(TOPIC, PAYLOAD, SCHEMA, ...)                                                       \
-    {                                                                                              \
-        TOPIC, PAYLOAD, &SCHEMA##_schema, CAP_MANAGEMENT, {__VA_ARGS__}, TOPIC "Upserted",         \
-            TOPIC "Deleted"                                                                        \
-    }
-    [TABLE_NODE_POOLS] = MANAGED("NodePool", "NodePool", node_pool, "Name"),
-    [TABLE_NAMESPACES] = MANAGED("Namespace", "Namespace", namespace, "Name"),
-    [TABLE_QUOTAS] = MANAGED("Quota", "Quota", quota, "Name"),
-    [TABLE_ACL_POLICIES] = MANAGED("ACLPolicy", "ACLPolicy", acl_policy, "Name"),
-    [TABLE_ACL_TOKENS] = MANAGED("ACLToken", "ACLToken", acl_token, "AccessorID"),
-    [TABLE_ACL_ROLES] = MANAGED("ACLRole", "ACLRole", acl_role, "ID", "Name"),
-    [TABLE_AUTH_METHODS] = MANAGED("ACLAuthMethod", "AuthMethod", auth_method, "Name"),
-    [TABLE_BINDING_RULES] =
-        MANAGED("ACLBindingRule", "ACLBindingRule", binding_rule, "ID", "AuthMethod"),
 };
+
+/* Adds the kinds of model/kinds.def. Those without a namespace need a management token. */
+__attribute__((constructor)) static void add_object_events(void)
+{
+    static char types[STATE_TABLE_MAX][2][48];
+    FOR_EACH_KIND (kind) {
+        char *stored = types[kind->table][0], *deleted = types[kind->table][1];
+        snprintf(stored, sizeof(types[0][0]), "%sUpserted", kind->events.topic);
+        snprintf(deleted, sizeof(types[0][0]), "%sDeleted", kind->events.topic);
+        event_kinds[kind->table] = (struct event_kind){
+            kind->events.topic,
+            kind->events.payload,
+            kind->schema,
+            kind->namespace_offset ? kind->methods[OBJECT_GET].capability : CAP_MANAGEMENT,
+            {kind->schema->fields[0].name, kind->events.filter_field},
+            stored,
+            deleted};
+    }
+}
 
 static const char *const entry_types[CMD_TYPE_MAX] = {
     [CMD_JOB_REGISTER] = "JobRegistered",

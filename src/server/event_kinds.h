@@ -12,7 +12,6 @@ struct event_kind {
     const char *keys[4];          /* fields: the key, then what else a topic's key may be */
     const char *stored, *deleted; /* types; NULL: as the entry says; nobody is told */
 };
-extern const struct event_kind event_kinds[STATE_TABLE_MAX]; /* without a topic: no events */
 
 struct event {
     const struct event_kind *kind;

@@ -71,7 +71,7 @@ static void loop_figures(struct server *s, const struct out *o)
     gauge(o, "nomad.raft.appliedIndex", (double)f.raft.applied_index);
     gauge(o, "nomad.raft.commitIndex", (double)f.raft.commit_index);
     gauge(o, "nomad.raft.lastSnapshotIndex", (double)f.raft.last_snapshot_index);
-    for (size_t i = 0; i < REPLICATED_KINDS; i++)
+    for (size_t i = 0; i < OBJECT_KINDS_MAX; i++)
         if (f.replication[i].kind)
             replication_figures(&f.replication[i], o);
 }

@@ -3,8 +3,6 @@
 
 #include <errno.h>
 
-#include "rpc/messages_access.h"
-#include "rpc/messages_login.h"
 #include "server/apply/object_rules.h"
 #include "server/apply/references.h"
 #include "server/login_secrets.h"
@@ -17,59 +15,6 @@
 #define SHORT_PAUSE (200 * NSEC_MSEC)
 #define CATCH_UP_TIMEOUT (4 * NSEC_SEC) /* A call that waits for it gives up after RPC_HOLD. */
 
-static const void *own_role(const struct snap *snap, const void *id)
-{
-    return state_get_role(snap, id);
-}
-
-static const void *own_token(const struct snap *snap, const void *id)
-{
-    return state_get_token(snap, id);
-}
-
-static const void *own_rule(const struct snap *snap, const void *id)
-{
-    return state_get_binding_rule(snap, id);
-}
-
-/* What is copied: listed over there; and where the list has only part of it, asked for by key. Each
- * begins with its key: its name; or, of kinds with `own`, its ID. */
-struct copied {
-    const char *list, *get;
-    const char *text, *label; /* These name the kind in the log and in the metrics. */
-    enum state_table table;
-    enum command_type command;
-    const struct schema *schema;
-    size_t fresh, dead; /* in the command: the objects, the keys of what is gone */
-    const void *(*own)(const struct snap *snap, const void *id);
-};
-#define NAMED offsetof(struct command, named.objects), offsetof(struct command, named.names), NULL
-#define ACCESS(FRESH, DEAD)                                                                        \
-    offsetof(struct command, access.FRESH), offsetof(struct command, access.DEAD)
-static const struct copied copied[] = {
-    {"Quota.ListQuotaSpecs", NULL, "quotas", "quotas", TABLE_QUOTAS, CMD_QUOTAS, &quota_schema,
-     NAMED},
-    {"Namespace.ListNamespaces", NULL, "namespaces", "namespaces", TABLE_NAMESPACES, CMD_NAMESPACES,
-     &namespace_schema, NAMED},
-    {"NodePool.List", NULL, "node pools", "node_pools", TABLE_NODE_POOLS, CMD_NODE_POOLS,
-     &node_pool_schema, NAMED},
-    {"ACL.ListPolicies", "ACL.GetPolicies", "policies", "policies", TABLE_ACL_POLICIES,
-     CMD_ACL_POLICIES, &acl_policy_schema, NAMED},
-    {"ACL.ListRoles", "ACL.GetRolesByID", "roles", "roles", TABLE_ACL_ROLES, CMD_ACCESS,
-     &acl_role_schema, ACCESS(roles, dead_roles), own_role},
-    {"ACL.ListTokens", "ACL.GetTokens", "global tokens", "global_tokens", TABLE_ACL_TOKENS,
-     CMD_ACCESS, &acl_token_schema, ACCESS(tokens, dead_tokens), own_token},
-    {"ACL.ListAuthMethods", "ACL.GetAuthMethods", "auth methods", "auth_methods",
-     TABLE_AUTH_METHODS, CMD_ACCESS, &auth_method_schema, ACCESS(methods, dead_methods), NULL},
-    {"ACL.ListBindingRules", "ACL.GetBindingRules", "binding rules", "binding_rules",
-     TABLE_BINDING_RULES, CMD_ACCESS, &binding_rule_schema, ACCESS(rules, dead_rules), own_rule},
-};
-_Static_assert(offsetof(struct acl_token, accessor_id) == 0 && offsetof(struct acl_role, id) == 0 &&
-                   offsetof(struct binding_rule, id) == 0 &&
-                   offsetof(struct auth_method, name) == 0,
-               "each begins with its key");
-_Static_assert(ARRAY_LEN(copied) == REPLICATED_KINDS, "there are statistics for each kind");
-
 /* These are the changes of one comparison that this region cannot apply yet. */
 struct postponed {
     size_t count;
@@ -79,7 +24,7 @@ struct postponed {
 
 struct copier {
     struct replication *r;
-    const struct copied *what;
+    const struct object_kind *kind;
     struct rpc_call *call; /* under way, or NULL */
     struct rpc_call *list; /* It has been answered, and waits for on_confirmed(). */
     struct env_timer *timer;
@@ -101,7 +46,7 @@ struct copier {
 };
 struct replication {
     struct server *s;
-    struct copier copiers[ARRAY_LEN(copied)];
+    struct copier copiers[OBJECT_KINDS_MAX];
     size_t calls; /* These calls and log entries are not answered yet, and keep this alive. */
     bool stopped;
 };
@@ -133,8 +78,8 @@ bool replication_is_outdated(const struct server *s)
 static void mark_current(struct copier *c)
 {
     c->is_current = true;
-    for (size_t i = 0; i < ARRAY_LEN(copied); i++) {
-        const enum state_table t = copied[i].table;
+    for (size_t i = 0; object_kinds[i]; i++) {
+        const enum state_table t = object_kinds[i]->table;
         if ((t == TABLE_ACL_POLICIES || t == TABLE_ACL_ROLES || t == TABLE_ACL_TOKENS) &&
             !c->r->copiers[i].is_current)
             return;
@@ -146,17 +91,7 @@ static void mark_current(struct copier *c)
 
 static bool is_token(const struct copier *c)
 {
-    return c->what->table == TABLE_ACL_TOKENS;
-}
-
-static const char *name_of(const void *o)
-{
-    return *(const char *const *)o;
-}
-
-static const void *own_one(const struct copied *k, const struct snap *snap, const void *o)
-{
-    return k->own ? k->own(snap, o) : state_get_named(snap, k->table, name_of(o));
+    return c->kind->table == TABLE_ACL_TOKENS;
 }
 
 static bool is_same(const struct schema *s, const void *own, void *o)
@@ -169,24 +104,9 @@ static bool is_same(const struct schema *s, const void *own, void *o)
     return own && model_equal(s, own, o, true);
 }
 
-static struct str key_of(const struct copied *k, const void *o)
+static struct str key_of(const struct object_kind *k, const void *o)
 {
-    return k->own ? uuid_key(o) : str_of(nonull(name_of(o)));
-}
-
-static bool is_fixed(const struct copier *c, const void *own)
-{
-    const char *const *fixed = object_rules[c->what->table].fixed;
-    for (size_t i = 0; c->what->command != CMD_ACCESS && fixed[i]; i++)
-        if (streq(fixed[i], name_of(own)))
-            return true;
-    return is_token(c) && !((const struct acl_token *)own)->global;
-}
-
-/* To a list of the kind's keys: struct uuids or struct strs. */
-static int add_key(const struct copied *k, struct arena *a, void *list, const void *o)
-{
-    return k->own ? uuids_add(a, list, o) : strs_add(a, list, arena_strdup(a, name_of(o)));
+    return k->has_id ? uuid_key(o) : str_of(object_key_of(k, o).name);
 }
 
 /* Secrets of auth methods come in clear, and are kept sealed. */
@@ -224,21 +144,20 @@ static void postpone(struct copier *c, struct str key, const char *reason)
 
 static bool all_servers_can_read(const struct copier *c, const void *o)
 {
-    const struct object_rules *rules = &object_rules[c->what->table];
+    const struct object_rules *rules = &object_rules[c->kind->table];
     const uint8_t format = c->r->s->env->command_version;
-    return command_kind(c->what->command)->since <= format &&
-           (!rules->version || rules->version(o) <= format);
+    return c->kind->log.since <= format && (!rules->min_format || rules->min_format(o) <= format);
 }
 
 static bool can_store(struct difference *d, const void *o)
 {
-    const struct object_rules *rules = &object_rules[d->c->what->table];
+    const struct object_rules *rules = &object_rules[d->c->kind->table];
     if (!all_servers_can_read(d->c, o)) {
         fsm_refuse(&d->trial, 400, "not all servers of this region are upgraded");
         return false;
     }
-    if (!is_token(d->c))
-        return !rules->is_sound || rules->is_sound(&d->trial, o);
+    if (!is_token(d->c)) /* References between ACL objects are not checked for copies. */
+        return d->c->kind->needs_acls || !rules->fits_state || rules->fits_state(&d->trial, o);
     const struct acl_token *t = o, *same = state_get_token_by_secret(d->trial.snap, &t->secret_id);
     if (!same || same->global || uuid_eq(&same->accessor_id, &t->accessor_id))
         return true;
@@ -258,11 +177,11 @@ static void displace_namesake(struct difference *d, const struct acl_role *role)
 static int compare(struct difference *d, void *o)
 {
     struct server *s = d->c->r->s;
-    const struct copied *k = d->c->what;
+    const struct object_kind *k = d->c->kind;
     const struct snap *snap = d->trial.snap;
     struct arena *a = d->trial.arena;
     struct err *why = &d->trial.result->err;
-    const void *own = own_one(k, snap, o);
+    const void *own = state_get_object(snap, k, object_key_of(k, o));
     bool sealed = k->table == TABLE_AUTH_METHODS;
     int r = sealed ? open_own(s, snap, a, &own) : 0;
     if (r < 0 || is_same(k->schema, own, o))
@@ -282,20 +201,15 @@ static int find_fresh(struct difference *d, const struct objs *all)
     size_t bytes = 0;
     int r = 0;
     for (size_t i = 0; r == 0 && i < all->n; i++)
-        r = map_put(&d->listed, key_of(d->c->what, all->items[i]), all->items[i], NULL);
+        r = map_put(&d->listed, key_of(d->c->kind, all->items[i]), all->items[i], NULL);
     for (size_t i = 0; r == 0 && !d->more && i < all->n; i++) {
         const size_t before = d->fresh.n;
         r = compare(d, all->items[i]);
-        bytes += d->fresh.n > before ? model_encoded_size(d->c->what->schema, all->items[i]) : 0;
+        bytes += d->fresh.n > before ? model_encoded_size(d->c->kind->schema, all->items[i]) : 0;
         if ((d->more = d->fresh.n > before && before > 0 && bytes > BYTES_MAX))
             d->fresh.n = before;
     }
     return r;
-}
-
-static bool is_access_kind(const struct copied *k)
-{
-    return k->command == CMD_ACCESS || k->command == CMD_ACL_POLICIES;
 }
 
 /* Returns this region's copy of the replication token, or NULL. */
@@ -313,29 +227,31 @@ static const struct acl_token *find_replication_token(const struct server *s,
  * is the replication token, whose old copy has to go because it has the same secret. */
 static bool can_delete(struct difference *d, const void *own, struct err *why)
 {
-    const struct copied *k = d->c->what;
-    if (is_access_kind(k)) {
+    const struct object_kind *k = d->c->kind;
+    if (k->needs_acls) {
         err_set(why, 0, "the copies are kept, because that region has only been bootstrapped");
         return !d->c->is_new_region ||
                (is_token(d->c) ? own == find_replication_token(d->c->r->s, d->trial.snap)
                                : d->c->seen > 1);
     }
-    if (is_referenced(d->trial.snap, k->table, name_of(own), COMMAND_VERSION, why))
+    const char *key = nonull(object_key_text(k, d->trial.arena, object_key_of(k, own)));
+    if (is_referenced(d->trial.snap, k->table, key, COMMAND_VERSION, why))
         return false;
-    err_set(why, 0, "\"%s\" is kept, because that region has never stored any", name_of(own));
+    err_set(why, 0, "\"%s\" is kept, because that region has never stored any", key);
     return d->c->seen > 1;
 }
 
 static int find_dead(struct difference *d)
 {
     enum { DEAD_MAX = 5000 };
-    const struct copied *k = d->c->what;
+    const struct object_kind *k = d->c->kind;
     struct state_iter it;
     struct err why;
     const void *own;
     state_iter_all(&it, d->trial.snap, k->table);
     while (d->dead.n < DEAD_MAX && (own = state_next(&it))) {
-        if (is_fixed(d->c, own) || map_get(&d->listed, key_of(k, own)))
+        if (!object_is_global(k, own) || object_is_builtin(k, object_key_of(k, own)) ||
+            map_get(&d->listed, key_of(k, own)))
             continue;
         if (!can_delete(d, own, &why))
             postpone(d->c, key_of(k, own), why.text);
@@ -390,14 +306,15 @@ static struct command *new_entry(struct server *s, struct arena *a, enum command
 static int write_entry(struct copier *c, struct arena *a, struct objs objects, bool deletes)
 {
     struct server_env *env = c->r->s->env;
-    struct command *cmd = new_entry(c->r->s, a, c->what->command);
+    struct command *cmd = new_entry(c->r->s, a, c->kind->entry);
     cleanup_buf struct buf entry = {0};
     if (!cmd)
         return -ENOMEM;
     if (!deletes)
-        *(struct objs *)((char *)cmd + c->what->fresh) = objects;
+        *command_objects(cmd, c->kind) = objects;
     for (size_t i = 0; deletes && i < objects.n; i++)
-        if (add_key(c->what, a, (char *)cmd + c->what->dead, objects.items[i]) < 0)
+        if (object_keys_add(c->kind, a, command_deleted_keys(cmd, c->kind),
+                            object_key_of(c->kind, objects.items[i])) < 0)
             return -ENOMEM;
     command_encode(cmd, env->command_version, &entry);
     const int r = entry.failed ? -ENOMEM : env->propose(env, entry.p, entry.n, on_applied, c);
@@ -461,7 +378,7 @@ static void fail(struct copier *c, const char *why)
 {
     const uint64_t failure = hash_bytes(why, strlen(why), 0) | 1;
     if (c->failure != failure)
-        log_warn("server", "the %s of region %s cannot be copied: %s", c->what->text,
+        log_warn("server", "the %s of region %s cannot be copied: %s", c->kind->replication.text,
                  c->r->s->o.authoritative_region, why);
     c->failure = failure;
     c->stats.is_healthy = false;
@@ -498,7 +415,7 @@ static void report_success(struct copier *c)
 {
     struct server *s = c->r->s;
     const struct postponed *p = &c->pass.postponed;
-    const char *kind = c->what->text, *region = s->o.authoritative_region;
+    const char *kind = c->kind->replication.text, *region = s->o.authoritative_region;
     const bool has_changed = p->digest != c->logged_digest;
     if (c->failure)
         log_info("server", "the %s of region %s are copied again", kind, region);
@@ -511,7 +428,8 @@ static void report_success(struct copier *c)
     c->wait = !p->count ? WAIT_MAX : has_changed ? WAIT_MIN : MIN(2 * c->wait, WAIT_MAX);
     c->failure = 0;
     c->logged_digest = p->digest;
-    c->stats = (struct replication_stats){c->what->label, true, p->count, s->env->now(s->env)};
+    c->stats =
+        (struct replication_stats){c->kind->replication.label, true, p->count, s->env->now(s->env)};
 }
 
 static void end_pass(struct copier *c)
@@ -541,7 +459,7 @@ static void on_objects(struct rpc_call *call)
     int r = 0;
     if (!came_back(c, call))
         return;
-    const struct access_map_reply *reply = call->reply;
+    const struct object_map_reply *reply = call->reply;
     for (size_t i = 0; !call->code && r == 0 && i < reply->items.n; i++)
         r = objs_add(call->arena, &all, reply->items.items[i].value);
     if (call->code || r < 0) {
@@ -555,30 +473,23 @@ static void on_objects(struct rpc_call *call)
 /* The keys of what was listed. */
 static int fill_keys(const struct copier *c, const struct objs *all, struct rpc_call *get)
 {
-    void *keys = c->what->own ? (void *)&((struct role_ids_args *)get->args)->ids
-                              : (void *)&((struct access_names_args *)get->args)->names;
+    union object_keys *keys = &((struct object_keys_args *)get->args)->keys;
     int r = 0;
     for (size_t i = 0; r == 0 && i < all->n; i++)
-        r = add_key(c->what, get->arena, keys, all->items[i]);
+        r = object_keys_add(c->kind, get->arena, keys, object_key_of(c->kind, all->items[i]));
     return r;
 }
-_Static_assert(offsetof(struct role_ids_args, ids) == offsetof(struct token_ids_args, ids) &&
-                   offsetof(struct role_ids_args, ids) == offsetof(struct binding_ids_args, ids) &&
-                   offsetof(struct access_names_args, names) ==
-                       offsetof(struct auth_names_args, names) &&
-                   offsetof(struct access_map_reply, items) ==
-                       offsetof(struct login_map_reply, items),
-               "see fill_keys()");
 
 static void use_list(struct copier *c, struct rpc_call *call)
 {
     const struct objs *all = &((struct object_list_reply *)call->reply)->objects;
     c->seen = rpc_meta_of(call)->index;
-    if (!c->what->get) {
+    /* Nomad lists only stubs of all ACL objects, so those are fetched by their keys. */
+    if (!c->kind->needs_acls && !c->kind->stub_schema) {
         finish(c, call, all);
         return;
     }
-    struct rpc_call *get = rpc_call_new(c->r->s->rpc, c->what->get);
+    struct rpc_call *get = rpc_call_new(c->r->s->rpc, c->kind->methods[OBJECT_GET_MANY].name);
     if (!get || fill_keys(c, all, get) < 0) {
         rpc_call_free(get);
         fail(c, "out of memory");
@@ -588,19 +499,11 @@ static void use_list(struct copier *c, struct rpc_call *call)
     }
     rpc_call_free(call);
 }
-_Static_assert(offsetof(struct object_list_reply, objects) == offsetof(struct roles_reply, roles) &&
-                   offsetof(struct object_list_reply, objects) ==
-                       offsetof(struct tokens_reply, tokens) &&
-                   offsetof(struct object_list_reply, objects) ==
-                       offsetof(struct auth_methods_reply, methods) &&
-                   offsetof(struct object_list_reply, objects) ==
-                       offsetof(struct binding_rules_reply, rules),
-               "see use_list()");
 
 /* A deletion, too, would have advanced the index of the list. */
-static bool has_only_first_token(const struct tokens_reply *reply)
+static bool has_only_first_token(const struct object_list_reply *reply)
 {
-    const struct acl_token *t = reply->tokens.n == 1 ? reply->tokens.items[0] : NULL;
+    const struct acl_token *t = reply->objects.n == 1 ? reply->objects.items[0] : NULL;
     return t && t->create_index == reply->m.index;
 }
 
@@ -642,7 +545,7 @@ static void on_list(struct rpc_call *call)
 static void ask_list(void *ctx)
 {
     struct copier *c = ctx;
-    struct rpc_call *call = rpc_call_new(c->r->s->rpc, c->what->list);
+    struct rpc_call *call = rpc_call_new(c->r->s->rpc, c->kind->methods[OBJECT_LIST].name);
     c->timer = NULL;
     if (!call) {
         fail(c, "out of memory");
@@ -650,8 +553,8 @@ static void ask_list(void *ctx)
     }
     rpc_common_of(call)->min_query_index = c->seen;
     rpc_common_of(call)->max_query_time = c->wait;
-    if (is_token(c))
-        ((struct token_list_args *)call->args)->global_only = true;
+    if (c->kind->replication.global_offset)
+        ((struct object_list_args *)call->args)->global_only = true;
     ask(c, call, on_list);
 }
 
@@ -664,13 +567,13 @@ struct replication *replication_start(struct server *s)
     if (replication_is_outdated(s))
         set_outdated_until(s, now_mono() + CATCH_UP_TIMEOUT);
     struct replication *r = calloc(1, sizeof(*r));
-    for (size_t i = 0; r && i < ARRAY_LEN(copied); i++) {
+    for (size_t i = 0; r && object_kinds[i]; i++) {
         struct copier *c = &r->copiers[i];
-        *c = (struct copier){.r = r, .what = &copied[i], .wait = WAIT_MAX};
+        *c = (struct copier){.r = r, .kind = object_kinds[i], .wait = WAIT_MAX};
         r->s = s;
-        if (is_access_kind(c->what) && !s->o.acl)
+        if (!c->kind->replication.text || (c->kind->needs_acls && !s->o.acl))
             continue;
-        c->stats.kind = c->what->label;
+        c->stats.kind = c->kind->replication.label;
         look_later(c, 0);
     }
     return r;
@@ -695,8 +598,8 @@ struct replication *replication_stop(struct replication *r)
     return NULL;
 }
 
-void replication_stats(const struct replication *r, struct replication_stats ret[REPLICATED_KINDS])
+void replication_stats(const struct replication *r, struct replication_stats ret[OBJECT_KINDS_MAX])
 {
-    for (size_t i = 0; r && i < REPLICATED_KINDS; i++)
+    for (size_t i = 0; r && i < OBJECT_KINDS_MAX; i++)
         ret[i] = r->copiers[i].stats;
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "model/kinds.h"
 
 struct server;
 struct replication;
@@ -13,7 +14,6 @@ struct replication;
 struct replication *replication_start(struct server *s);
 struct replication *replication_stop(struct replication *r); /* accepts NULL; returns NULL */
 
-enum { REPLICATED_KINDS = 8 };
 struct replication_stats {
     const char *kind; /* This is the label of the metrics. It is NULL if the kind is not copied. */
     bool is_healthy;  /* The last attempt to read and compare the objects has succeeded. */
@@ -21,7 +21,7 @@ struct replication_stats {
     nsec_t last_success; /* This is wall-clock time, or 0. */
 };
 /* `r` may be NULL, and then nothing is filled in. */
-void replication_stats(const struct replication *r, struct replication_stats ret[REPLICATED_KINDS]);
+void replication_stats(const struct replication *r, struct replication_stats ret[OBJECT_KINDS_MAX]);
 
 /* Notes that the copied tokens, roles and policies may be old, as after a start or a restore. They
  * count as outdated until the next replication_start() has compared them, or a few seconds later.

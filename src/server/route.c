@@ -117,13 +117,13 @@ static const char *server_meant(const struct rpc_call *call)
 /* The call makes, changes or deletes tokens of all regions. */
 static bool is_of_global_tokens(const struct server *s, const struct rpc_call *call)
 {
-    if (call->method->args == &tokens_args_schema) {
-        const struct objs *l = &((const struct tokens_args *)call->args)->tokens;
+    if (streq(call->method->name, acl_token_kind.methods[OBJECT_UPSERT].name)) {
+        const struct objs *l = &((const struct object_upsert_args *)call->args)->objects;
         return l->n && ((const struct acl_token *)l->items[0])->global;
     }
-    if (call->method->args != &token_ids_args_schema)
+    if (!streq(call->method->name, acl_token_kind.methods[OBJECT_DELETE].name))
         return false;
-    const struct uuids *ids = &((const struct token_ids_args *)call->args)->ids;
+    const struct uuids *ids = &((const struct object_keys_args *)call->args)->keys.ids;
     cleanup_snap struct snap *snap = state_pin(s->state);
     for (size_t i = 0; i < ids->n; i++) {
         const struct acl_token *t = state_get_token(snap, &ids->items[i]);

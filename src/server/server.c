@@ -163,38 +163,10 @@ static int open_raft(struct server *s, struct err *err)
 
 static void register_methods(struct rpc_table *rpc, struct server *s)
 {
-    rpc_register(rpc, job_methods, n_job_methods, s);
-    rpc_register(rpc, job_change_methods, n_job_change_methods, s);
-    rpc_register(rpc, launch_methods, n_launch_methods, s);
-    rpc_register(rpc, event_methods, n_event_methods, s);
-    rpc_register(rpc, operator_methods, n_operator_methods, s);
-    rpc_register(rpc, eval_methods, n_eval_methods, s);
-    rpc_register(rpc, alloc_methods, n_alloc_methods, s);
-    rpc_register(rpc, node_methods, n_node_methods, s);
-    rpc_register(rpc, status_methods, n_status_methods, s);
-    rpc_register(rpc, raft_methods, n_raft_methods, s);
-    rpc_register(rpc, snapshot_methods, n_snapshot_methods, s);
-    rpc_register(rpc, members_methods, n_members_methods, s);
-    rpc_register(rpc, gossip_methods, n_gossip_methods, s);
-    rpc_register(rpc, system_methods, n_system_methods, s);
-    rpc_register(rpc, object_methods, n_object_methods, s);
-    rpc_register(rpc, quota_methods, n_quota_methods, s);
-    rpc_register(rpc, deployment_methods, n_deployment_methods, s);
-    rpc_register(rpc, told_methods, n_told_methods, s);
-    rpc_register(rpc, volume_methods, n_volume_methods, s);
-    rpc_register(rpc, deployment_change_methods, n_deployment_change_methods, s);
-    rpc_register(rpc, volume_claim_methods, n_volume_claim_methods, s);
-    rpc_register(rpc, service_methods, n_service_methods, s);
-    rpc_register(rpc, search_methods, n_search_methods, s);
-    rpc_register(rpc, keyring_methods, n_keyring_methods, s);
-    rpc_register(rpc, variable_methods, n_variable_methods, s);
-    rpc_register(rpc, identity_methods, n_identity_methods, s);
-    rpc_register(rpc, scaling_methods, n_scaling_methods, s);
-    rpc_register(rpc, token_methods, n_token_methods, s);
-    rpc_register(rpc, one_time_methods, n_one_time_methods, s);
-    rpc_register(rpc, role_methods, n_role_methods, s);
-    rpc_register(rpc, auth_methods, n_auth_methods, s);
-    rpc_register(rpc, binding_methods, n_binding_methods, s);
+#define REGISTER(name) rpc_register_endpoint(rpc, &name##_endpoint, s);
+    SERVER_ENDPOINTS(REGISTER)
+    REGISTER(object)
+#undef REGISTER
 }
 
 void server_declare_methods(struct rpc_table *rpc)

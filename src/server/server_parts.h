@@ -21,6 +21,7 @@
 #include "server/apply/restore.h"
 #include "server/duties/scheduling.h"
 #include "server/duties/turns.h"
+#include "server/endpoints.h"
 #include "server/key_care.h"
 #include "server/replicate.h"
 #include "server/server.h"
@@ -31,7 +32,7 @@
 struct server_figures {
     struct scheduling_stats scheduling;
     struct raft_host_stats raft;
-    struct replication_stats replication[REPLICATED_KINDS];
+    struct replication_stats replication[OBJECT_KINDS_MAX];
     size_t nodes;
     bool leader;
 };
@@ -276,25 +277,6 @@ struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x
 /* For read callbacks whose reply is a struct allocs_reply: adds the stubs of the allocations that
  * are left in `it`. Returns like the callback. */
 int read_alloc_stubs(struct rpc_call *call, struct state_iter *it, struct alloc_listing l);
-
-/* Namespaces or node pools by name, with those that are always there. -ENOMEM. */
-int server_named(struct arena *a, const struct snap *snap, enum state_table table,
-                 const char *prefix, struct objs *ret);
-
-extern const struct rpc_method gossip_methods[], job_methods[], eval_methods[], alloc_methods[],
-    node_methods[], status_methods[], members_methods[], raft_methods[], snapshot_methods[],
-    system_methods[], object_methods[], job_change_methods[], operator_methods[], search_methods[],
-    token_methods[], role_methods[], auth_methods[], binding_methods[], deployment_methods[],
-    told_methods[], keyring_methods[], scaling_methods[], service_methods[], variable_methods[],
-    deployment_change_methods[], quota_methods[], one_time_methods[], volume_methods[],
-    volume_claim_methods[], launch_methods[], event_methods[];
-extern const size_t n_gossip_methods, n_job_methods, n_eval_methods, n_alloc_methods,
-    n_node_methods, n_status_methods, n_members_methods, n_raft_methods, n_snapshot_methods,
-    n_system_methods, n_object_methods, n_job_change_methods, n_operator_methods, n_search_methods,
-    n_token_methods, n_role_methods, n_auth_methods, n_binding_methods, n_deployment_methods,
-    n_told_methods, n_keyring_methods, n_scaling_methods, n_service_methods, n_variable_methods,
-    n_deployment_change_methods, n_quota_methods, n_one_time_methods, n_volume_methods,
-    n_volume_claim_methods, n_launch_methods, n_event_methods;
 
 /* The `release` function of a call whose `pin` is a snapshot. */
 static inline void server_release_snap(void *pin)

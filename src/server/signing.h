@@ -6,9 +6,6 @@
 
 struct server;
 
-extern const struct rpc_method identity_methods[];
-extern const size_t n_identity_methods;
-
 struct signed_token {
     const char *jwt; /* in the arena */
     nsec_t end;      /* 0: it does not end */

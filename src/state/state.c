@@ -280,6 +280,15 @@ const struct one_time_token *state_get_one_time_token_by_secret(const struct sna
     return first_of(v, TABLE_ONE_TIME_TOKENS, ONE_TIME_TOKENS_BY_SECRET, &k);
 }
 
+const void *state_get_object(const struct snap *v, const struct object_kind *kind,
+                             struct object_key key)
+{
+    if (!kind->has_id && !kind->namespace_offset)
+        return state_get_named(v, kind->table, key.name);
+    struct key k = key_of_object(kind, key);
+    return table_data(v, kind->table, &k);
+}
+
 const struct acl_role *state_get_role(const struct snap *v, const struct uuid *id)
 {
     struct key k = key_of_uuid(id);

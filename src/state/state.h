@@ -31,21 +31,16 @@ enum state_table {
     TABLE_JOB_SUBMISSIONS,
     TABLE_JOB_SCALING,
     TABLE_SERVICES,
-    TABLE_ACL_TOKENS = 18,
-    TABLE_ACL_ROLES,
-    TABLE_AUTH_METHODS = 20,
-    TABLE_BINDING_RULES,
-    TABLE_ONE_TIME_TOKENS,
+    TABLE_ONE_TIME_TOKENS = 22,
     TABLE_ACL_BOOTSTRAP = 26,
     TABLE_VARIABLES = 23,
     TABLE_ROOT_KEYS,
     TABLE_QUOTA_SUMS = 27, /* derived from what they count: struct quota_sum */
     TABLE_VOLUMES,
     TABLE_VOLUME_CLAIMS,
-#define KIND(type, ID, text, table, ...) TABLE_##ID = (table),
-    NAMED_KINDS(KIND)
-#undef KIND
-        STATE_TABLE_MAX = NEXT_TABLE
+#define KIND(type, NAME, table_name, table, ...) TABLE_##NAME = (table),
+#include "model/kinds.def"
+    STATE_TABLE_MAX = NEXT_TABLE
 };
 /* Index numbers within a table; 0 (STATE_BY_ID) is the primary key. */
 enum state_index {
@@ -157,6 +152,9 @@ const struct deployment *state_latest_deployment(const struct snap *v, const cha
 /* Of a kind of model/kinds.h. Some are always there: the namespace "default", the node pools
  * "default" and "all". */
 const void *state_get_named(const struct snap *v, enum state_table table, const char *name);
+/* Returns an object of any kind of model/kinds.h, whatever its type of key. */
+const void *state_get_object(const struct snap *v, const struct object_kind *kind,
+                             struct object_key key);
 static inline const struct namespace *state_get_namespace(const struct snap *v, const char *name)
 {
     return state_get_named(v, TABLE_NAMESPACES, name);

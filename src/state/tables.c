@@ -95,14 +95,10 @@ KEY_ID(service_by_id, service_registration, id)
 KEY_ID(service_by_name, service_registration, name)
 KEY_UUID(service_by_alloc, service_registration, alloc_id)
 KEY_ID(service_by_job, service_registration, job_id)
-KEY_UUID(token_by_accessor, acl_token, accessor_id)
 KEY_UUID(token_by_secret, acl_token, secret_id)
 KEY_UUID(one_time_token_by_accessor, one_time_token, accessor_id)
 KEY_UUID(one_time_token_by_secret, one_time_token, secret_id)
-KEY_UUID(role_by_id, acl_role, id)
 KEY_TEXT(role_by_name, acl_role, name)
-KEY_TEXT(method_by_name, auth_method, name)
-KEY_UUID(rule_by_id, binding_rule, id)
 KEY_ID(variable_by_path, variable, path)
 KEY_UUID(root_key_by_id, root_key, id)
 KEY_UUID(volume_by_id, volume, id)
@@ -110,9 +106,21 @@ KEY_UUID(volume_by_node, volume, node_id)
 KEY_UUID(claim_by_id, volume_claim, id)
 KEY_ID(claim_by_job, volume_claim, job_id)
 KEY_UUID(claim_by_volume, volume_claim, volume_id)
-#define KIND(type, ...) KEY_TEXT(type##_by_name, type, name)
-NAMED_KINDS(KIND)
-#undef KIND
+
+static size_t object_by_key(const struct object_kind *kind, const struct obj *o, char *out)
+{
+    const struct object_key key = object_key_of(kind, record_of(o)->data);
+    if (kind->has_id)
+        return uuid_is_zero(&key.id) ? STORE_NO_KEY : key_bytes(out, 0, key.id.b, sizeof(key.id.b));
+    return key_text(out, key.ns ? key_text(out, 0, key.ns) : 0, key.name);
+}
+
+#define KIND(type, ...)                                                                            \
+    static size_t type##_by_key(const struct obj *o, char *out)                                    \
+    {                                                                                              \
+        return object_by_key(&type##_kind, o, out);                                                \
+    }
+#include "model/kinds.def"
 
 static size_t job_everywhere(const struct obj *o, char *out)
 {
@@ -186,10 +194,6 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_JOB_SCALING] = {"scaling_event", scaling_by_job, NULL, 0},
     [TABLE_SERVICES] = {"service_registrations", service_by_id, service_indexes,
                         ARRAY_LEN(service_indexes)},
-    [TABLE_ACL_TOKENS] = {"acl_token", token_by_accessor, token_indexes, ARRAY_LEN(token_indexes)},
-    [TABLE_ACL_ROLES] = {"acl_roles", role_by_id, role_indexes, ARRAY_LEN(role_indexes)},
-    [TABLE_AUTH_METHODS] = {"acl_auth_methods", method_by_name, NULL, 0},
-    [TABLE_BINDING_RULES] = {"acl_binding_rules", rule_by_id, NULL, 0},
     [TABLE_ONE_TIME_TOKENS] = {"one_time_token", one_time_token_by_accessor, one_time_indexes,
                                ARRAY_LEN(one_time_indexes)},
     [TABLE_ACL_BOOTSTRAP] = {"acl_token_bootstrap", the_only_one, NULL, 0},
@@ -198,9 +202,12 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_VOLUMES] = {"host_volumes", volume_by_id, volume_indexes, ARRAY_LEN(volume_indexes)},
     [TABLE_VOLUME_CLAIMS] = {"task_group_host_volume_claim", claim_by_id, claim_indexes,
                              ARRAY_LEN(claim_indexes)},
-#define KIND(type, ID, text, ...) [TABLE_##ID] = {text, type##_by_name, NULL, 0},
-    NAMED_KINDS(KIND)
-#undef KIND
+#define KIND(type, NAME, table_name, ...) [TABLE_##NAME] = {table_name, type##_by_key},
+#include "model/kinds.def"
+    [TABLE_ACL_TOKENS].indexes = token_indexes,
+    [TABLE_ACL_TOKENS].n_indexes = ARRAY_LEN(token_indexes),
+    [TABLE_ACL_ROLES].indexes = role_indexes,
+    [TABLE_ACL_ROLES].n_indexes = ARRAY_LEN(role_indexes),
 };
 
 #define STORED(type)                                                                               \
@@ -224,19 +231,14 @@ const struct table_def table_defs[STATE_TABLE_MAX] = {
                                offsetof(struct job_submission, job_modify_index), false},
     [TABLE_JOB_SCALING] = {STORED(job_scaling)},
     [TABLE_SERVICES] = {STORED(service_registration)},
-    [TABLE_ACL_TOKENS] = {STORED(acl_token)},
-    [TABLE_ACL_ROLES] = {STORED(acl_role)},
-    [TABLE_AUTH_METHODS] = {STORED(auth_method)},
-    [TABLE_BINDING_RULES] = {STORED(binding_rule)},
     [TABLE_ONE_TIME_TOKENS] = {STORED(one_time_token)},
     [TABLE_ACL_BOOTSTRAP] = {STORED(acl_bootstrap)},
     [TABLE_VARIABLES] = {STORED(variable)},
     [TABLE_ROOT_KEYS] = {STORED(root_key)},
     [TABLE_VOLUMES] = {STORED(volume)},
     [TABLE_VOLUME_CLAIMS] = {STORED(volume_claim)},
-#define KIND(type, ID, ...) [TABLE_##ID] = {STORED(type)},
-    NAMED_KINDS(KIND)
-#undef KIND
+#define KIND(type, NAME, ...) [TABLE_##NAME] = {STORED(type), &type##_kind},
+#include "model/kinds.def"
 };
 
 struct record *table_get(const struct snap *v, enum state_table t, const struct key *k)

@@ -8,6 +8,7 @@ struct table_def {
     const struct schema *schema;
     uint16_t create_index, modify_index; /* offsets; 0: it has none */
     bool derived;
+    const struct object_kind *kind; /* NULL unless the table comes from model/kinds.def */
 };
 
 extern const struct table_def table_defs[STATE_TABLE_MAX];
@@ -46,6 +47,12 @@ static inline struct key key_of_version(const char *ns, const char *id, uint64_t
     struct key k = key_of_id(ns, id);
     k.n = key_be64(k.b, k.n, ~version); /* newest first */
     return k;
+}
+static inline struct key key_of_object(const struct object_kind *kind, struct object_key key)
+{
+    return kind->has_id             ? key_of_uuid(&key.id)
+           : kind->namespace_offset ? key_of_id(key.ns, key.name)
+                                    : key_of_text(key.name);
 }
 /* The object under the key; NULL: none. */
 struct record *table_get(const struct snap *v, enum state_table t, const struct key *k);

@@ -70,7 +70,8 @@ int state_delete_node(struct state *st, const struct uuid *id)
 
 int state_upsert_object(struct state *st, enum state_table table, const void *object)
 {
-    struct key k = key_of_text(*(char *const *)object); /* begins with its name */
+    const struct object_kind *kind = table_defs[table].kind;
+    struct key k = key_of_object(kind, object_key_of(kind, object));
     if (table == TABLE_NAMESPACES)
         move_quota(st, ((const struct namespace *)object)->name,
                    ((const struct namespace *)object)->quota);
@@ -83,11 +84,13 @@ int state_upsert_object(struct state *st, enum state_table table, const void *ob
     return r;
 }
 
-int state_delete_named(struct state *st, enum state_table table, const char *name)
+int state_delete_object(struct state *st, enum state_table table, struct object_key key)
 {
-    struct key k = key_of_text(name);
+    struct key k = key_of_object(table_defs[table].kind, key);
     if (table == TABLE_NAMESPACES)
-        move_quota(st, name, NULL);
+        move_quota(st, key.name, NULL);
+    if (table == TABLE_ACL_TOKENS)
+        state_delete_one_time_token(st, &key.id);
     return delete_plain(st, table, &k);
 }
 

@@ -63,9 +63,10 @@ int state_delete_eval(struct state *st, const struct uuid *id);
 int state_upsert_deployment(struct state *st, const struct deployment *d);
 int state_delete_deployment(struct state *st, const struct uuid *id);
 
-/* Of a kind of model/kinds.h. */
+/* These write an object of model/kinds.h. A token's secret and a role's name must not be in use by
+ * another object. Deleting a token also deletes its one-time token. */
 int state_upsert_object(struct state *st, enum state_table table, const void *object);
-int state_delete_named(struct state *st, enum state_table table, const char *name);
+int state_delete_object(struct state *st, enum state_table table, struct object_key key);
 int state_set_scheduler_config(struct state *st, const struct scheduler_config *c);
 int state_set_autopilot_config(struct state *st, const struct autopilot_config *c);
 /* In the job's summary, to be changed during this transaction; NULL: there is no such job. */
@@ -75,19 +76,10 @@ int state_upsert_launch(struct state *st, const struct periodic_launch *l);
 int state_upsert_service(struct state *st, const struct service_registration *r);
 int state_delete_service(struct state *st, const char *ns, const char *id);
 void state_delete_services_of_node(struct state *st, const struct uuid *node_id);
-/* Another secret or name must be free. */
-int state_upsert_token(struct state *st, const struct acl_token *t);
-int state_delete_token(struct state *st, const struct uuid *accessor); /* and its one-time token */
 int state_upsert_one_time_token(struct state *st, const struct one_time_token *t);
 int state_delete_one_time_token(struct state *st, const struct uuid *accessor);
-int state_upsert_role(struct state *st, const struct acl_role *r);
-int state_delete_role(struct state *st, const struct uuid *id);
-int state_upsert_auth_method(struct state *st, const struct auth_method *m);
 /* It says what it said: its indexes stay. */
 int state_reseal_auth_method(struct state *st, const struct auth_method *m);
-int state_delete_auth_method(struct state *st, const char *name);
-int state_upsert_binding_rule(struct state *st, const struct binding_rule *r);
-int state_delete_binding_rule(struct state *st, const struct uuid *id);
 int state_note_bootstrap(struct state *st);
 int state_upsert_variable(struct state *st, const struct variable *v);
 /* The same items, sealed with another key: it keeps its modify_index. */

@@ -206,15 +206,13 @@ RECORD(deployment_change, EVALS, F(65, deployment.versions_kept, "VersionsKept",
        F(117, deployment.unhealthy, "Unhealthy", NULL, FT_UUIDS, B),
        F(118, deployment.why, "Why", NULL, FT_STR, B),
        F(119, deployment.revert, "Revert", NULL, FT_BOOL, B));
-#define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, ...)            \
-    RECORD(type##_kind, EVALS,                                                                     \
-           F(number, named.objects, Many, NULL, FT_OBJS, B, .sub = &type##_schema),                \
-           F(32, named.names, "Names", NULL, FT_STRS, B));
-NAMED_KINDS(KIND)
-#undef KIND
+/* add_object_entries() adapts a copy of this record to each kind. */
+RECORD(object_change, EVALS, F(30, objects.stored, "", NULL, FT_OBJS, B),
+       F(32, objects.deleted, "Names", NULL, FT_STRS, B),
+       F(33, objects.ns, "Namespace", NULL, FT_STR, B));
 #undef S
 
-const struct command_kind command_kinds[CMD_TYPE_MAX] = {
+static struct command_kind command_kinds[CMD_TYPE_MAX] = {
     [CMD_NONE] = {"none", &plain, NULL},
     [CMD_JOB_REGISTER] = {"job-register", &job_register, fsm_job_register},
     [CMD_JOB_DEREGISTER] = {"job-deregister", &job_deregister, fsm_job_deregister},
@@ -249,11 +247,33 @@ const struct command_kind command_kinds[CMD_TYPE_MAX] = {
     [CMD_DEPLOYMENT] = {"deployment", &deployment_change, fsm_deployment, 5},
     [CMD_ACCESS] = {"access", &access_change, fsm_access, 5},
     [CMD_ONE_TIME_TOKEN] = {"one-time-token", &one_time_token, fsm_one_time_token, 5},
-#define KIND(type, ID, text, table, entry, ...)                                                    \
-    [CMD_##ID] = {text, &type##_kind, fsm_object, (entry) < 29 ? 0 : 5},
-    NAMED_KINDS(KIND)
-#undef KIND
 };
+
+/* Adds a row for each kind of model/kinds.def, unless the kind shares one of the entries above. */
+__attribute__((constructor)) static void add_object_entries(void)
+{
+    enum { STORED = 3, DELETED, NAMESPACE, FIELDS };
+    static struct {
+        struct schema schema;
+        struct field fields[FIELDS];
+    } records[OBJECT_KINDS_MAX], *record = records;
+    FOR_EACH_KIND (kind) {
+        struct field *f = record->fields;
+        if (command_kinds[kind->entry].record)
+            continue;
+        memcpy(f, object_change_fields, sizeof(object_change_fields));
+        f[STORED].num = kind->log.objects_field;
+        f[STORED].name = kind->methods[OBJECT_UPSERT].request.field;
+        f[STORED].sub = kind->schema;
+        f[DELETED].num = kind->log.keys_field;
+        f[DELETED].type = kind->has_id ? FT_UUIDS : FT_STRS;
+        record->schema = (struct schema){kind->text, object_change.size, f,
+                                         kind->namespace_offset ? FIELDS : NAMESPACE};
+        command_kinds[kind->entry] =
+            (struct command_kind){kind->text, &record->schema, fsm_object, kind->log.since};
+        record++;
+    }
+}
 
 /* A type without a row says and does nothing. */
 const struct command_kind *command_kind(int64_t type)
@@ -266,7 +286,7 @@ struct command *command_new(struct arena *a, enum command_type type)
 {
     struct command *c = arena_new_of(a, struct command);
     if (c)
-        *c = (struct command){.type = type};
+        *c = (struct command){.type = type, .record = command_kind(type)->record};
     return c;
 }
 
@@ -293,8 +313,10 @@ int command_decode(struct arena *a, const void *p, size_t n, struct command **re
     if (version > COMMAND_VERSION)
         return -EPROTONOSUPPORT;
     int q = model_decode(command_kind(type_of(r))->record, a, &r, (void **)ret);
-    if (q == 0)
+    if (q == 0) {
         (*ret)->version = version;
+        (*ret)->record = command_kind((*ret)->type)->record;
+    }
     return q;
 }
 

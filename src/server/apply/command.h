@@ -57,9 +57,8 @@ enum command_type {
     CMD_JOB_TAG,
     CMD_PERIODIC,
     CMD_DISPATCH,
-#define KIND(type, ID, text, table, entry, ...) CMD_##ID = (entry),
-    NAMED_KINDS(KIND) /* objects to store, names of others to delete */
-#undef KIND
+#define KIND(type, NAME, table_name, table, entry, ...) CMD_##NAME = (entry),
+#include "model/kinds.def"
     CMD_TYPE_MAX = NEXT_ENTRY
 };
 
@@ -98,10 +97,11 @@ enum volume_op { /* numbers are part of the log */
 };
 
 struct command {
-    uint8_t version;   /* of the entry it was read from */
-    int32_t type;      /* enum command_type: which record it has */
-    nsec_t now;        /* wall clock of the leader */
-    struct objs evals; /* evaluation */
+    uint8_t version;             /* of the entry it was read from */
+    int32_t type;                /* enum command_type: which record it has */
+    const struct schema *record; /* command_new() and command_decode() set this. */
+    nsec_t now;                  /* wall clock of the leader */
+    struct objs evals;           /* evaluation */
     union {
         struct {
             struct job *job;
@@ -261,10 +261,11 @@ struct command {
             bool revert;                     /* ... and the job goes back to its stable version */
             uint64_t versions_kept;
         } deployment;
-        struct {                 /* of all NAMED_KINDS */
-            struct objs objects; /* to store, of the type's kind */
-            struct strs names;   /* of others, to delete */
-        } named;
+        struct { /* This serves each kind of model/kinds.h that has its own type of entry. */
+            struct objs stored;
+            union object_keys deleted;
+            const char *ns; /* The namespace of the deleted keys, if the kind has one. */
+        } objects;
     };
 };
 
@@ -275,11 +276,15 @@ struct command_kind {
     void (*apply)(struct fsm_apply *f); /* NULL: changes nothing */
     uint8_t since;                      /* the version that servers need to read it; 0: all do */
 };
-extern const struct command_kind command_kinds[CMD_TYPE_MAX];
 const struct command_kind *command_kind(int64_t type);
 
 /* With an empty record; NULL when memory is short. */
 struct command *command_new(struct arena *a, enum command_type type);
+
+/* These return the lists of objects to store and of keys to delete. `c` has the type kind->entry.
+ */
+struct objs *command_objects(const struct command *c, const struct object_kind *kind);
+union object_keys *command_deleted_keys(const struct command *c, const struct object_kind *kind);
 
 /* Version byte and positional record. */
 void command_encode(const struct command *c, uint8_t version, struct buf *out);

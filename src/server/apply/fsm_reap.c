@@ -79,7 +79,7 @@ static void reap_tokens(struct fsm_apply *f)
         const struct uuid *id = &f->cmd->reap.tokens.items[i];
         const struct acl_token *t = state_get_token(f->snap, id);
         if (t && t->expiration_time && unchanged(f, t->modify_index))
-            state_delete_token(f->st, id);
+            state_delete_object(f->st, TABLE_ACL_TOKENS, (struct object_key){.id = *id});
     }
 }
 

@@ -1,21 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What is special to a kind of model/kinds.h. A kind without a row has none of it. */
+/* The validation rules that are specific to one kind of stored object (model/kinds.h). The RPC
+ * methods, the state machine and replication look them up by the kind's table. A kind needs no row,
+ * and each member is optional. The functions are pure, apart from the writes of `on_delete`. */
 #pragma once
 #include "server/apply/fsm_parts.h"
 
 struct object_rules {
-    const char *punctuation; /* what names may hold beside letters and digits; NULL: "-_" */
-    const char *fixed[3];    /* always there (state_get_named): cannot be deleted */
-    bool fixed_changes;      /* but changed */
-    const char *fixed_stays; /* the answer to who deletes one; NULL: the usual one */
-    bool access;             /* there are none without access control */
-    /* Why this object is not stored; NULL: it is. Until the next question of this thread. */
-    const char *(*refusal)(const void *object);
-    /* The version of log entries that says all of this object; NULL: whichever has the kind. */
-    uint8_t (*version)(const void *object);
-    /* Adds what the servers know better than who sends the object. -ENOMEM. */
-    int (*complete)(struct arena *a, void *object);
-    /* Returns whether the object may be stored in this state, and false after fsm_refuse(). */
-    bool (*is_sound)(struct fsm_apply *f, const void *object);
+    /* The characters that names may have besides letters and digits. The default is "-_". */
+    const char *punctuation;
+    const char *builtin[3]; /* The names of the objects that always exist and cannot be deleted. */
+    bool builtin_is_mutable;
+    const char *builtin_delete_error; /* This replaces the default message. */
+    /* The error for deleting a missing object, if it differs from the default. The format may have
+     * one %s for the key. */
+    struct {
+        int status;
+        const char *format;
+    } missing;
+    /* Returns why a submitted object is invalid, or NULL. The text is valid until this thread's
+     * next call. */
+    const char *(*validate)(const void *object);
+    /* Fills in the defaults of a submitted object. Returns 0 or -ENOMEM. */
+    int (*set_defaults)(struct arena *a, void *object);
+    /* Returns the oldest log format that can represent the whole object. */
+    uint8_t (*min_format)(const void *object);
+    /* Checks the object against the current state when its entry is applied. Returns false after
+     * calling fsm_refuse(). */
+    bool (*fits_state)(struct fsm_apply *f, const void *object);
+    /* Deletes the objects that depend on this one. */
+    void (*on_delete)(struct fsm_apply *f, struct object_key key);
 };
 extern const struct object_rules object_rules[STATE_TABLE_MAX];
+
+bool object_is_builtin(const struct object_kind *kind, struct object_key key);

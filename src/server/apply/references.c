@@ -36,6 +36,20 @@ static const struct allocation *first_live_alloc(const struct snap *snap, const 
     return NULL;
 }
 
+static bool namespace_has_objects(const struct snap *snap, const void *ns, struct err *why)
+{
+    struct state_iter it;
+    FOR_EACH_KIND (kind) {
+        if (!kind->namespace_offset)
+            continue;
+        state_iter_id_prefix(&it, snap, kind->table, ns, NULL);
+        if (state_next(&it))
+            return FOUND(why, "namespace \"%s\" contains at least one %s", (const char *)ns,
+                         kind->text);
+    }
+    return false;
+}
+
 static bool namespace_has_allocs(const struct snap *snap, const void *ns, struct err *why)
 {
     const struct allocation *a = first_live_alloc(snap, ns);
@@ -223,6 +237,7 @@ static const struct {
     {TABLE_NAMESPACES, 1, namespace_has_volumes},
     {TABLE_NAMESPACES, 6, namespace_has_variables},
     {TABLE_NAMESPACES, 6, namespace_has_tags},
+    {TABLE_NAMESPACES, 1, namespace_has_objects},
     {TABLE_NODE_POOLS, 1, pool_has_nodes},
     {TABLE_NODE_POOLS, 1, pool_has_jobs},
     {TABLE_NODE_POOLS, 6, pool_is_a_default},

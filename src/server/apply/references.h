@@ -7,8 +7,8 @@
 #include "state/state.h"
 
 /* Returns whether something in this region refers to the object, and describes the first such
- * reference in `ret_why`, which may be NULL. For the kinds in model/kinds.h, `object` is the name,
- * and it does not have to exist.
+ * reference in `ret_why`, which may be NULL. For the kinds in model/kinds.h, `object` is the key as
+ * text, and it does not have to exist.
  *
  * The state machine passes the format of the entry that it applies, because older entries were
  * applied with fewer rules. All other callers pass COMMAND_VERSION. */

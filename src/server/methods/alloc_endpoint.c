@@ -275,17 +275,14 @@ static void handle_stop(void *impl, struct rpc_call *call)
     server_write(s, call, c, NULL);
 }
 
-#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
-
-const struct rpc_method alloc_methods[] = {
-    {"Alloc.List", &alloc_list_args_schema, &allocs_reply_schema, READ_FLAGS, CAP_READ_JOB,
+static const struct rpc_method methods[] = {
+    {"Alloc.List", &alloc_list_args_schema, &allocs_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_list, ON(NAMESPACE)},
-    {"Alloc.GetAlloc", &alloc_args_schema, &alloc_reply_schema, READ_FLAGS | RPC_NODE_TOO,
+    {"Alloc.GetAlloc", &alloc_args_schema, &alloc_reply_schema, RPC_READ | RPC_NODE_TOO,
      CAP_READ_JOB, handle_get, ON(ALLOC, "AllocID")},
     {"Alloc.GetAllocs", &alloc_ids_args_schema, &full_allocs_reply_schema,
-     READ_FLAGS | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_get_many,
-     ON(OWN_ALLOCS, "AllocIDs")},
+     RPC_READ | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_get_many, ON(OWN_ALLOCS, "AllocIDs")},
     {"Alloc.Stop", &alloc_stop_args_schema, &eval_id_reply_schema, RPC_WRITE, CAP_ALLOC_LIFECYCLE,
      handle_stop, ON(ALLOC, "AllocID")},
 };
-const size_t n_alloc_methods = ARRAY_LEN(alloc_methods);
+const struct rpc_endpoint alloc_endpoint = {methods, ARRAY_LEN(methods)};

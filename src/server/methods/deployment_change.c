@@ -137,7 +137,7 @@ static void handle_health(void *impl, struct rpc_call *call)
     server_write(impl, call, c, applied);
 }
 
-const struct rpc_method deployment_change_methods[] = {
+static const struct rpc_method methods[] = {
     {"Deployment.Promote", &deployment_change_args_schema, &deployment_change_reply_schema,
      RPC_WRITE, CAP_PROMOTE_DEPLOYMENT, handle_promote, ON(DEPLOYMENT, "DeploymentID")},
     {"Deployment.Pause", &deployment_change_args_schema, &deployment_change_reply_schema, RPC_WRITE,
@@ -149,4 +149,4 @@ const struct rpc_method deployment_change_methods[] = {
     {"Deployment.SetAllocHealth", &deployment_change_args_schema, &deployment_change_reply_schema,
      RPC_WRITE, CAP_SET_ALLOC_HEALTH, handle_health, ON(DEPLOYMENT, "DeploymentID")},
 };
-const size_t n_deployment_change_methods = ARRAY_LEN(deployment_change_methods);
+const struct rpc_endpoint deployment_change_endpoint = {methods, ARRAY_LEN(methods)};

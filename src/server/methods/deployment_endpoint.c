@@ -99,22 +99,20 @@ READ(read_of_job)
 READ(read_allocations)
 READ(read_none)
 
-#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
-
-const struct rpc_method deployment_methods[] = {
-    {"Deployment.List", &empty_args_schema, &deployments_reply_schema, READ_FLAGS, CAP_READ_JOB,
+static const struct rpc_method methods[] = {
+    {"Deployment.List", &empty_args_schema, &deployments_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_read_list, ON(NAMESPACE)},
-    {"Deployment.GetDeployment", &deployment_args_schema, &deployment_reply_schema, READ_FLAGS,
+    {"Deployment.GetDeployment", &deployment_args_schema, &deployment_reply_schema, RPC_READ,
      CAP_READ_JOB, handle_read_one, ON(DEPLOYMENT, "DeploymentID")},
-    {"Deployment.Allocations", &deployment_args_schema, &allocs_reply_schema, READ_FLAGS,
+    {"Deployment.Allocations", &deployment_args_schema, &allocs_reply_schema, RPC_READ,
      CAP_READ_JOB, handle_read_allocations, ON(DEPLOYMENT, "DeploymentID")},
-    {"Job.Deployments", &job_args_schema, &deployments_reply_schema, READ_FLAGS, CAP_READ_JOB,
+    {"Job.Deployments", &job_args_schema, &deployments_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_read_of_job, ON(NAMESPACE)},
-    {"Job.LatestDeployment", &job_args_schema, &deployment_reply_schema, READ_FLAGS, CAP_READ_JOB,
+    {"Job.LatestDeployment", &job_args_schema, &deployment_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_read_latest, ON(NAMESPACE)},
-    {"CSIVolume.List", &empty_args_schema, &volumes_reply_schema, READ_FLAGS, CAP_CSI_LIST_VOLUME,
+    {"CSIVolume.List", &empty_args_schema, &volumes_reply_schema, RPC_READ, CAP_CSI_LIST_VOLUME,
      handle_read_none, ON(NAMESPACE)},
-    {"CSIPlugin.List", &empty_args_schema, &plugins_reply_schema, READ_FLAGS, CAP_PLUGIN_LIST,
+    {"CSIPlugin.List", &empty_args_schema, &plugins_reply_schema, RPC_READ, CAP_PLUGIN_LIST,
      handle_read_none, ON(CLUSTER)},
 };
-const size_t n_deployment_methods = ARRAY_LEN(deployment_methods);
+const struct rpc_endpoint deployment_endpoint = {methods, ARRAY_LEN(methods)};

@@ -122,18 +122,16 @@ static void handle_allocations(void *impl, struct rpc_call *call)
     server_read(impl, call, read_allocations);
 }
 
-#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
-
-const struct rpc_method eval_methods[] = {
-    {"Eval.GetEval", &eval_args_schema, &eval_reply_schema, READ_FLAGS, CAP_READ_JOB, handle_get,
+static const struct rpc_method methods[] = {
+    {"Eval.GetEval", &eval_args_schema, &eval_reply_schema, RPC_READ, CAP_READ_JOB, handle_get,
      ON(EVAL, "EvalID")},
-    {"Eval.List", &eval_list_args_schema, &evals_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_list, ON(NAMESPACE)},
-    {"Eval.Count", &empty_args_schema, &eval_delete_reply_schema, READ_FLAGS, CAP_READ_JOB,
+    {"Eval.List", &eval_list_args_schema, &evals_reply_schema, RPC_READ, CAP_READ_JOB, handle_list,
+     ON(NAMESPACE)},
+    {"Eval.Count", &empty_args_schema, &eval_delete_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_count, ON(NAMESPACE)},
     {"Eval.Delete", &eval_delete_args_schema, &eval_delete_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
      server_delete_evals, ON(CLUSTER)},
-    {"Eval.Allocations", &eval_args_schema, &allocs_reply_schema, READ_FLAGS, CAP_READ_JOB,
+    {"Eval.Allocations", &eval_args_schema, &allocs_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_allocations, ON(EVAL, "EvalID")},
 };
-const size_t n_eval_methods = ARRAY_LEN(eval_methods);
+const struct rpc_endpoint eval_endpoint = {methods, ARRAY_LEN(methods)};

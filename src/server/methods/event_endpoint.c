@@ -65,8 +65,8 @@ static void open_stream(void *impl, struct rpc_call *call, struct rpc_stream *st
     }
 }
 
-const struct rpc_method event_methods[] = {
+static const struct rpc_method methods[] = {
     {METHOD, &event_stream_args_schema, NULL, RPC_STREAM | RPC_SELF | RPC_EVENTS, CAP_FILTERED,
      NULL, open_stream, ON(CLUSTER)},
 };
-const size_t n_event_methods = ARRAY_LEN(event_methods);
+const struct rpc_endpoint event_endpoint = {methods, ARRAY_LEN(methods)};

@@ -183,10 +183,10 @@ static void handle_keyring(void *impl, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
 }
 
-const struct rpc_method gossip_methods[] = {
+static const struct rpc_method methods[] = {
     {"Server.ForceLeave", &force_leave_args_schema, &index_reply_schema, RPC_AGENT, CAP_AGENT_WRITE,
      handle_force_leave, ON(CLUSTER)},
     {"Server.Keyring", &keyring_args_schema, &keyring_reply_schema, RPC_AGENT | RPC_SECRETS,
      CAP_AGENT_WRITE, handle_keyring, ON(CLUSTER)},
 };
-const size_t n_gossip_methods = ARRAY_LEN(gossip_methods);
+const struct rpc_endpoint gossip_endpoint = {methods, ARRAY_LEN(methods)};

@@ -136,7 +136,7 @@ static void handle_introduction(void *impl, struct rpc_call *call)
 static int read_policies(struct server *s, struct rpc_call *call, const struct snap *snap,
                          struct state_key *ret_key)
 {
-    struct access_map_reply *reply = call->reply;
+    struct object_map_reply *reply = call->reply;
     const char *token = nonull(rpc_common_of(call)->auth_token);
     struct objs policies = {0};
     struct workload w;
@@ -253,17 +253,17 @@ static void handle_config(void *impl, struct rpc_call *call)
         rpc_finish(call);
 }
 
-const struct rpc_method identity_methods[] = {
+static const struct rpc_method methods[] = {
     {"Alloc.SignIdentities", &sign_identities_args_schema, &sign_identities_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_sign,
+     RPC_READ | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_sign,
      ON(OWN_ALLOCS, "Identities", "AllocID")},
     {"Keyring.GetConfig", &empty_args_schema, &keyring_config_reply_schema, 0, CAP_NONE,
      handle_config, ON(CLUSTER)},
     {"ACL.CreateClientIntroductionToken", &introduction_args_schema, &introduction_reply_schema,
      RPC_SECRETS, CAP_NODE_WRITE, handle_introduction, ON(CLUSTER)},
-    {"ACL.GetClaimPolicies", &empty_args_schema, &policy_map_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_NONE, handle_policies, ON(CLUSTER)},
+    {"ACL.GetClaimPolicies", &empty_args_schema, &policy_map_reply_schema, RPC_READ, CAP_NONE,
+     handle_policies, ON(CLUSTER)},
     {"ACL.WhoAmI", &empty_args_schema, &whoami_reply_schema, RPC_ANY_THREAD | RPC_SECRETS, CAP_NONE,
      handle_whoami, ON(CLUSTER)},
 };
-const size_t n_identity_methods = ARRAY_LEN(identity_methods);
+const struct rpc_endpoint identity_endpoint = {methods, ARRAY_LEN(methods)};

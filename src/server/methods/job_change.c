@@ -421,7 +421,7 @@ static void handle_evaluate(void *impl, struct rpc_call *call)
         server_write(s, call, c, evaluated);
 }
 
-const struct rpc_method job_change_methods[] = {
+static const struct rpc_method methods[] = {
     {"Job.Revert", &job_revert_args_schema, &job_register_reply_schema, RPC_WRITE, CAP_REVERT_JOB,
      handle_revert, ON(NAMESPACE)},
     {"Job.Stable", &job_stable_args_schema, &index_reply_schema, RPC_WRITE, CAP_STABLE_JOB,
@@ -430,9 +430,9 @@ const struct rpc_method job_change_methods[] = {
      handle_tag, ON(NAMESPACE)},
     {"Job.Scale", &job_scale_args_schema, &job_register_reply_schema, RPC_WRITE, CAP_SCALE_JOB,
      handle_scale, ON(NAMESPACE), .also = allows_scale_override},
-    {"Job.ScaleStatus", &job_args_schema, &job_scale_reply_schema, RPC_ANY_THREAD | RPC_BLOCKING,
-     CAP_READ_JOB_SCALING, handle_scale_status, ON(NAMESPACE)},
+    {"Job.ScaleStatus", &job_args_schema, &job_scale_reply_schema, RPC_READ, CAP_READ_JOB_SCALING,
+     handle_scale_status, ON(NAMESPACE)},
     {"Job.Evaluate", &job_evaluate_args_schema, &job_register_reply_schema, RPC_WRITE,
      CAP_EVALUATE_JOB, handle_evaluate, ON(NAMESPACE)},
 };
-const size_t n_job_change_methods = ARRAY_LEN(job_change_methods);
+const struct rpc_endpoint job_change_endpoint = {methods, ARRAY_LEN(methods)};

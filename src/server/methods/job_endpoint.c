@@ -705,9 +705,7 @@ static bool allows_pool(struct rpc_call *call, const struct allocation *alloc un
     return caller_require(call, CAP_READ_NODE_POOL, NULL, nonull(args->node_pool));
 }
 
-#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
-
-const struct rpc_method job_methods[] = {
+static const struct rpc_method methods[] = {
     {"Job.Register", &job_register_args_schema, &job_register_reply_schema, RPC_WRITE,
      CAP_REGISTER_JOB, handle_register, ON(SUBMITTED, "Job"), .also = job_allows_submission},
     {"Job.Deregister", &job_deregister_args_schema, &job_register_reply_schema, RPC_WRITE,
@@ -716,23 +714,23 @@ const struct rpc_method job_methods[] = {
      CAP_READ_JOB, handle_validate, ON(SUBMITTED, "Job")},
     {"Job.Plan", &job_plan_args_schema, &job_plan_reply_schema, RPC_WRITE, CAP_PLAN_JOB,
      handle_plan, ON(SUBMITTED, "Job"), .also = job_allows_plan},
-    {"Job.List", &job_list_args_schema, &job_list_reply_schema, READ_FLAGS, CAP_LIST_JOBS,
+    {"Job.List", &job_list_args_schema, &job_list_reply_schema, RPC_READ, CAP_LIST_JOBS,
      handle_read_list, ON(NAMESPACE)},
-    {"NodePool.ListJobs", &pool_jobs_args_schema, &job_list_reply_schema, READ_FLAGS, CAP_LIST_JOBS,
+    {"NodePool.ListJobs", &pool_jobs_args_schema, &job_list_reply_schema, RPC_READ, CAP_LIST_JOBS,
      handle_read_list, ON(NAMESPACE), .also = allows_pool},
-    {"Job.GetJob", &job_args_schema, &job_reply_schema, READ_FLAGS, CAP_READ_JOB, handle_read_job,
+    {"Job.GetJob", &job_args_schema, &job_reply_schema, RPC_READ, CAP_READ_JOB, handle_read_job,
      ON(NAMESPACE)},
-    {"Job.Allocations", &job_args_schema, &allocs_reply_schema, READ_FLAGS, CAP_READ_JOB,
+    {"Job.Allocations", &job_args_schema, &allocs_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_read_allocations, ON(NAMESPACE)},
-    {"Job.Evaluations", &job_args_schema, &evals_reply_schema, READ_FLAGS, CAP_READ_JOB,
+    {"Job.Evaluations", &job_args_schema, &evals_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_read_evaluations, ON(NAMESPACE)},
-    {"Job.Summary", &job_args_schema, &job_summary_reply_schema, READ_FLAGS, CAP_READ_JOB,
+    {"Job.Summary", &job_args_schema, &job_summary_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_read_summary, ON(NAMESPACE)},
-    {"Job.GetJobVersions", &job_args_schema, &job_versions_reply_schema, READ_FLAGS, CAP_READ_JOB,
+    {"Job.GetJobVersions", &job_args_schema, &job_versions_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_read_versions, ON(NAMESPACE)},
-    {"Job.GetJobSubmission", &submission_args_schema, &submission_reply_schema, READ_FLAGS,
+    {"Job.GetJobSubmission", &submission_args_schema, &submission_reply_schema, RPC_READ,
      CAP_READ_JOB, handle_read_submission, ON(NAMESPACE)},
-    {"Job.Statuses", &job_statuses_args_schema, &job_statuses_reply_schema, READ_FLAGS,
-     CAP_READ_JOB, server_job_statuses, ON(NAMESPACE)},
+    {"Job.Statuses", &job_statuses_args_schema, &job_statuses_reply_schema, RPC_READ, CAP_READ_JOB,
+     server_job_statuses, ON(NAMESPACE)},
 };
-const size_t n_job_methods = ARRAY_LEN(job_methods);
+const struct rpc_endpoint job_endpoint = {methods, ARRAY_LEN(methods)};

@@ -8,8 +8,6 @@
 #include "server/server_parts.h"
 #include "server/signing.h"
 
-#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
-
 /* --- the public halves of what identities are signed with --- */
 
 /* As Nomad's: 32 bytes of Ed25519, PKCS #1 of RSA. */
@@ -261,10 +259,10 @@ static void handle_find(void *impl, struct rpc_call *call)
 READ(read_public)
 READ(read_list)
 
-const struct rpc_method keyring_methods[] = {
-    {"Keyring.ListPublic", &empty_args_schema, &public_keys_reply_schema, READ_FLAGS, CAP_NONE,
+static const struct rpc_method methods[] = {
+    {"Keyring.ListPublic", &empty_args_schema, &public_keys_reply_schema, RPC_READ, CAP_NONE,
      handle_read_public, ON(CLUSTER)},
-    {"Keyring.List", &empty_args_schema, &root_keys_reply_schema, READ_FLAGS, CAP_KEYRING_READ,
+    {"Keyring.List", &empty_args_schema, &root_keys_reply_schema, RPC_READ, CAP_KEYRING_READ,
      handle_read_list, ON(CLUSTER)},
     {"Keyring.Rotate", &key_rotate_args_schema, &root_key_reply_schema, RPC_WRITE,
      CAP_KEYRING_ROTATE, handle_rotate, ON(CLUSTER)},
@@ -278,4 +276,4 @@ const struct rpc_method keyring_methods[] = {
     {"Keyring.ImportOuter", &outer_key_args_schema, &empty_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
      handle_import, ON(CLUSTER)},
 };
-const size_t n_keyring_methods = ARRAY_LEN(keyring_methods);
+const struct rpc_endpoint keyring_endpoint = {methods, ARRAY_LEN(methods)};

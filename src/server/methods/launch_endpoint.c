@@ -157,12 +157,12 @@ static void handle_actions(void *impl, struct rpc_call *call)
     server_read(impl, call, read_actions);
 }
 
-const struct rpc_method launch_methods[] = {
+static const struct rpc_method methods[] = {
     {"Periodic.Force", &job_args_schema, &force_reply_schema, RPC_WRITE, CAP_FORCE_PERIODIC_JOB,
      handle_force, ON(NAMESPACE)},
     {"Job.Dispatch", &dispatch_args_schema, &dispatch_reply_schema, RPC_WRITE, CAP_DISPATCH_JOB,
      handle_dispatch, ON(NAMESPACE)},
-    {"Job.GetActions", &job_args_schema, &actions_reply_schema, RPC_ANY_THREAD | RPC_BLOCKING,
-     CAP_READ_JOB, handle_actions, ON(NAMESPACE)},
+    {"Job.GetActions", &job_args_schema, &actions_reply_schema, RPC_READ, CAP_READ_JOB,
+     handle_actions, ON(NAMESPACE)},
 };
-const size_t n_launch_methods = ARRAY_LEN(launch_methods);
+const struct rpc_endpoint launch_endpoint = {methods, ARRAY_LEN(methods)};

@@ -155,7 +155,7 @@ static void handle_join(void *impl, struct rpc_call *call)
             on_joined(j, args->addresses.items[i], "cannot be asked now");
 }
 
-const struct rpc_method members_methods[] = {
+static const struct rpc_method methods[] = {
     {"Status.Members", &empty_args_schema, &members_reply_schema, RPC_SELF, CAP_NODE_READ,
      handle_members, ON(CLUSTER)},
     {"Server.Hello", &server_hello_args_schema, &server_hello_reply_schema, RPC_SELF, CAP_SERVER,
@@ -167,4 +167,4 @@ const struct rpc_method members_methods[] = {
     {"Server.Join", &join_args_schema, &join_reply_schema, RPC_AGENT, CAP_AGENT_WRITE, handle_join,
      ON(CLUSTER)},
 };
-const size_t n_members_methods = ARRAY_LEN(members_methods);
+const struct rpc_endpoint members_endpoint = {methods, ARRAY_LEN(methods)};

@@ -501,15 +501,13 @@ static bool allows_pool(struct rpc_call *call, const struct allocation *alloc un
     return caller_require(call, CAP_READ_NODE_POOL, NULL, nonull(args->node_pool));
 }
 
-#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
-
-const struct rpc_method node_methods[] = {
+static const struct rpc_method methods[] = {
     {"Node.Register", &node_register_args_schema, &node_update_reply_schema,
      RPC_WRITE | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_register, ON(NODE_SESSION, "Node")},
     {"Node.UpdateStatus", &node_status_args_schema, &node_update_reply_schema,
      RPC_WRITE | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_status, ON(NODE_SESSION, "NodeID")},
     {"Node.GetClientAllocs", &node_args_schema, &client_allocs_reply_schema,
-     READ_FLAGS | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_client_allocs,
+     RPC_READ | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_client_allocs,
      ON(NODE_SESSION, "NodeID")},
     {"Node.UpdateAlloc", &alloc_update_args_schema, &index_reply_schema, RPC_WRITE | RPC_NODE,
      CAP_NODE_SELF, server_take_report, ON(OWN_ALLOCS, "Alloc", "ID")},
@@ -524,13 +522,13 @@ const struct rpc_method node_methods[] = {
      handle_deregister, ON(NODE, "NodeID")},
     {"Node.Evaluate", &node_args_schema, &node_update_reply_schema, RPC_WRITE, CAP_NODE_WRITE,
      handle_evaluate, ON(NODE, "NodeID")},
-    {"Node.GetNode", &node_args_schema, &node_reply_schema, READ_FLAGS | RPC_NODE_TOO,
-     CAP_NODE_READ, handle_get, ON(NODE, "NodeID")},
-    {"Node.List", &node_list_args_schema, &node_list_reply_schema, READ_FLAGS, CAP_NODE_READ,
+    {"Node.GetNode", &node_args_schema, &node_reply_schema, RPC_READ | RPC_NODE_TOO, CAP_NODE_READ,
+     handle_get, ON(NODE, "NodeID")},
+    {"Node.List", &node_list_args_schema, &node_list_reply_schema, RPC_READ, CAP_NODE_READ,
      handle_list, ON(CLUSTER)},
-    {"NodePool.ListNodes", &pool_nodes_args_schema, &node_list_reply_schema, READ_FLAGS,
+    {"NodePool.ListNodes", &pool_nodes_args_schema, &node_list_reply_schema, RPC_READ,
      CAP_NODE_READ, handle_list, ON(CLUSTER), .also = allows_pool},
-    {"Node.GetAllocs", &node_args_schema, &full_allocs_reply_schema, READ_FLAGS, CAP_NODE_READ,
+    {"Node.GetAllocs", &node_args_schema, &full_allocs_reply_schema, RPC_READ, CAP_NODE_READ,
      handle_allocs, ON(NODE, "NodeID")},
 };
-const size_t n_node_methods = ARRAY_LEN(node_methods);
+const struct rpc_endpoint node_endpoint = {methods, ARRAY_LEN(methods)};

@@ -3,7 +3,7 @@
  * for long. */
 #include "rpc/messages_access.h"
 #include "server/duties/garbage.h"
-#include "server/methods/access_reads.h"
+#include "server/server_parts.h"
 #include "server/token_links.h"
 
 #define LIFE (10 * NSEC_MIN)
@@ -37,10 +37,11 @@ static void handle_make(void *impl, struct rpc_call *call)
 /* The token itself, which the call has kept the accessor of. */
 static void show_token(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {
-    struct token_reply *reply = call->reply;
+    struct object_reply *reply = call->reply;
     struct snap *snap = state_pin(s->state);
-    reply->token = token_with_current_roles(call->arena, snap,
-                                            state_get_token(snap, &reply->token->accessor_id));
+    const struct acl_token *token = reply->object;
+    reply->object =
+        token_with_current_roles(call->arena, snap, state_get_token(snap, &token->accessor_id));
     call->pin = snap;
     call->release = server_release_snap;
 }
@@ -69,7 +70,7 @@ static void handle_exchange(void *impl, struct rpc_call *call)
     c->one_time.token = *t;
     c->one_time.used = true;
     its->accessor_id = t->accessor_id;
-    ((struct token_reply *)call->reply)->token = its;
+    ((struct object_reply *)call->reply)->object = its;
     server_write(s, call, c, show_token);
 }
 
@@ -88,7 +89,7 @@ static void handle_expire(void *impl, struct rpc_call *call)
         server_write(s, call, c, NULL);
 }
 
-const struct rpc_method one_time_methods[] = {
+static const struct rpc_method methods[] = {
     {"ACL.UpsertOneTimeToken", &empty_args_schema, &one_time_reply_schema, RPC_WRITE | RPC_SECRETS,
      CAP_SIGNED_IN, handle_make, ON(CLUSTER)},
     {"ACL.ExchangeOneTimeToken", &one_time_args_schema, &one_time_exchange_reply_schema,
@@ -96,4 +97,4 @@ const struct rpc_method one_time_methods[] = {
     {"ACL.ExpireOneTimeTokens", &empty_args_schema, &index_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
      handle_expire, ON(CLUSTER)},
 };
-const size_t n_one_time_methods = ARRAY_LEN(one_time_methods);
+const struct rpc_endpoint one_time_endpoint = {methods, ARRAY_LEN(methods)};

@@ -114,9 +114,9 @@ static void handle_set_autopilot(void *impl, struct rpc_call *call)
     server_write(impl, call, c, autopilot_set);
 }
 
-const struct rpc_method operator_methods[] = {
+static const struct rpc_method methods[] = {
     {"Operator.SchedulerGetConfiguration", &empty_args_schema, &scheduler_config_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_OPERATOR_READ, handle_get_config, ON(CLUSTER)},
+     RPC_READ, CAP_OPERATOR_READ, handle_get_config, ON(CLUSTER)},
     {"Operator.SchedulerSetConfiguration", &scheduler_config_args_schema, &updated_reply_schema,
      RPC_WRITE, CAP_OPERATOR_WRITE, handle_set_config, ON(CLUSTER)},
     {"Operator.AutopilotGetConfiguration", &empty_args_schema, &autopilot_config_reply_schema,
@@ -124,4 +124,4 @@ const struct rpc_method operator_methods[] = {
     {"Operator.AutopilotSetConfiguration", &autopilot_config_args_schema, &updated_reply_schema,
      RPC_WRITE | RPC_BARE, CAP_OPERATOR_WRITE, handle_set_autopilot, ON(CLUSTER)},
 };
-const size_t n_operator_methods = ARRAY_LEN(operator_methods);
+const struct rpc_endpoint operator_endpoint = {methods, ARRAY_LEN(methods)};

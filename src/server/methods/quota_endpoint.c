@@ -95,10 +95,10 @@ static void handle_all(void *impl, struct rpc_call *call)
     server_read(impl, call, read_all);
 }
 
-const struct rpc_method quota_methods[] = {
-    {"Quota.GetQuotaUsage", &object_args_schema, &quota_usage_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_QUOTA_READ, handle_one, ON(CLUSTER)},
-    {"Quota.ListQuotaUsages", &empty_args_schema, &quota_usages_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_QUOTA_READ, handle_all, ON(CLUSTER)},
+static const struct rpc_method methods[] = {
+    {"Quota.GetQuotaUsage", &quota_usage_args_schema, &quota_usage_reply_schema, RPC_READ,
+     CAP_QUOTA_READ, handle_one, ON(CLUSTER)},
+    {"Quota.ListQuotaUsages", &empty_args_schema, &quota_usages_reply_schema, RPC_READ,
+     CAP_QUOTA_READ, handle_all, ON(CLUSTER)},
 };
-const size_t n_quota_methods = ARRAY_LEN(quota_methods);
+const struct rpc_endpoint quota_endpoint = {methods, ARRAY_LEN(methods)};

@@ -210,7 +210,7 @@ static void handle_health(void *impl, struct rpc_call *call)
     rpc_finish(call);
 }
 
-const struct rpc_method raft_methods[] = {
+static const struct rpc_method methods[] = {
     {"Operator.RaftGetConfiguration", &empty_args_schema, &raft_members_reply_schema, 0,
      CAP_MANAGEMENT, handle_configuration, ON(CLUSTER)},
     {"Operator.RaftRemovePeerByID", &raft_peer_args_schema, &empty_reply_schema, RPC_WRITE,
@@ -223,4 +223,4 @@ const struct rpc_method raft_methods[] = {
     {"Operator.ServerHealth", &empty_args_schema, &servers_health_reply_schema, RPC_WRITE,
      CAP_OPERATOR_READ, handle_health, ON(CLUSTER)},
 };
-const size_t n_raft_methods = ARRAY_LEN(raft_methods);
+const struct rpc_endpoint raft_endpoint = {methods, ARRAY_LEN(methods)};

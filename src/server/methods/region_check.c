@@ -162,7 +162,7 @@ void region_check_start(struct server *s, const struct region_check *check)
 {
     struct rpc_call *call = check->call;
     const struct progress begun = {.check = *check,
-                                   .names = &((struct object_keys_args *)call->args)->names,
+                                   .names = &((struct object_keys_args *)call->args)->keys.names,
                                    .token = token_for_regions(s, call)};
     struct progress *p = arena_memdup(call->arena, &begun, sizeof(begun));
     struct region_round *round =
@@ -172,6 +172,6 @@ void region_check_start(struct server *s, const struct region_check *check)
         return;
     }
     for (size_t i = 0; i < round->n; i++)
-        ((struct object_keys_args *)round->calls[i]->args)->names = *p->names;
+        ((struct object_keys_args *)round->calls[i]->args)->keys.names = *p->names;
     round_ask(round, TIMEOUT, on_checks, p);
 }

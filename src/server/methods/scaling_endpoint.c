@@ -85,10 +85,10 @@ static void handle_one(void *impl, struct rpc_call *call)
     server_read(impl, call, read_one);
 }
 
-const struct rpc_method scaling_methods[] = {
-    {"Scaling.ListPolicies", &scaling_list_args_schema, &scaling_list_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_LIST_SCALING_POLICIES, handle_list, ON(NAMESPACE)},
-    {"Scaling.GetPolicy", &scaling_args_schema, &scaling_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_READ_SCALING_POLICY, handle_one, ON(NAMESPACE)},
+static const struct rpc_method methods[] = {
+    {"Scaling.ListPolicies", &scaling_list_args_schema, &scaling_list_reply_schema, RPC_READ,
+     CAP_LIST_SCALING_POLICIES, handle_list, ON(NAMESPACE)},
+    {"Scaling.GetPolicy", &scaling_args_schema, &scaling_reply_schema, RPC_READ,
+     CAP_READ_SCALING_POLICY, handle_one, ON(NAMESPACE)},
 };
-const size_t n_scaling_methods = ARRAY_LEN(scaling_methods);
+const struct rpc_endpoint scaling_endpoint = {methods, ARRAY_LEN(methods)};

@@ -2,7 +2,7 @@
 /* Private to the search methods. */
 #pragma once
 #include "rpc/gate.h"
-#include "server/server_parts.h"
+#include "server/methods/object_endpoint.h"
 
 enum { MATCHES_MAX = 20 };
 enum { SEARCH_BYTES_MAX = 1024 }; /* The text or prefix is compared with every name. */

@@ -132,11 +132,12 @@ static int look_at_all(struct fuzzy *f, const struct snap *snap, size_t source)
     struct objs named = {0};
     const void *o;
     if (!sources[source].look) {
-        if (server_named(f->arena, snap, sources[source].table, "", &named) < 0)
+        const bool scoped = sources[source].context == IN_NODE_POOLS;
+        if (objects_with_prefix(f->arena, snap, scoped ? &node_pool_kind : &namespace_kind, "*", "",
+                                &named) < 0)
             return -ENOMEM;
         for (size_t i = 0; i < named.n; i++) {
             const char *name = *(char *const *)named.items[i];
-            bool scoped = sources[source].context == IN_NODE_POOLS;
             if (scoped ? caller_may(f->call, CAP_READ_NODE_POOL, NULL, name)
                        : caller_may(f->call, CAP_ANY_IN_NAMESPACE, name, NULL))
                 LOOK(f, sources[source].context, name, scoped ? name : NULL);

@@ -7,20 +7,19 @@
 enum search_by { BY_UUID, BY_JOB, BY_NAME, BY_NOTHING };
 
 /* All that clients ask for; of the last ones there are none. */
-static const struct context {
+static struct context {
     const char *name;
     enum state_table table;
     enum search_by by;
     size_t ns; /* where the object says its namespace; 0: it has none */
     enum capability need;
-} contexts[] = {
+    const struct object_kind *kind; /* The row in model/kinds.def, or NULL. */
+} contexts[10 + OBJECT_KINDS_MAX + 1] = {
     {"allocs", TABLE_ALLOCS, BY_UUID, offsetof(struct allocation, ns), CAP_READ_JOB},
     {"deployment", TABLE_DEPLOYMENTS, BY_UUID, offsetof(struct deployment, ns), CAP_READ_JOB},
     {"evals", TABLE_EVALS, BY_UUID, offsetof(struct evaluation, ns), CAP_READ_JOB},
     {"host_volumes", TABLE_VOLUMES, BY_UUID, offsetof(struct volume, ns), CAP_HOST_VOLUME_READ},
     {"jobs", TABLE_JOBS, BY_JOB, offsetof(struct job, ns), CAP_READ_JOB},
-    {"namespaces", TABLE_NAMESPACES, BY_NAME, 0, CAP_ANY_IN_NAMESPACE},
-    {"node_pools", TABLE_NODE_POOLS, BY_NAME, 0, CAP_READ_NODE_POOL},
     {"nodes", TABLE_NODES, BY_UUID, 0, CAP_NODE_READ},
     {"plugins", STATE_TABLE_MAX, BY_NOTHING, 0, CAP_NONE},
     {"scaling_policy", STATE_TABLE_MAX, BY_NOTHING, 0, CAP_NONE},
@@ -31,9 +30,23 @@ _Static_assert(offsetof(struct allocation, id) == 0 && offsetof(struct deploymen
                    offsetof(struct evaluation, id) == 0 && offsetof(struct node, id) == 0 &&
                    offsetof(struct volume, id) == 0,
                "what has a UUID begins with it");
-_Static_assert(offsetof(struct job, id) == 0 && offsetof(struct namespace, name) == 0 &&
-                   offsetof(struct node_pool, name) == 0 && offsetof(struct variable, path) == 0,
+_Static_assert(offsetof(struct job, id) == 0 && offsetof(struct variable, path) == 0,
                "what has a name begins with it");
+
+__attribute__((constructor)) static void add_object_contexts(void)
+{
+    struct context *c = contexts;
+    while (c->name)
+        c++;
+    FOR_EACH_KIND (kind)
+        if (kind->search_context)
+            *c++ = (struct context){kind->search_context,
+                                    kind->table,
+                                    kind->has_id ? BY_UUID : BY_NAME,
+                                    kind->namespace_offset,
+                                    kind->methods[OBJECT_LIST].capability,
+                                    kind};
+}
 
 /* Its prefix fits, but for jobs of all namespaces. -ENOMEM */
 static int take(struct matches *m, const struct context *c, const void *o)
@@ -65,7 +78,7 @@ static int search(struct matches *m, const struct snap *snap, const struct conte
     case BY_NOTHING:
         return 0;
     case BY_NAME:
-        r = server_named(m->arena, snap, c->table, m->prefix, &named);
+        r = objects_with_prefix(m->arena, snap, c->kind, m->ns, m->prefix, &named);
         for (size_t i = 0; r == 0 && i < named.n && m->n <= MATCHES_MAX; i++)
             r = take(m, c, named.items[i]);
         return r;
@@ -85,7 +98,7 @@ static int search(struct matches *m, const struct snap *snap, const struct conte
 
 int search_prefix(struct matches *m, const struct snap *snap, const char *context)
 {
-    for (size_t i = 0; i < ARRAY_LEN(contexts); i++)
+    for (size_t i = 0; contexts[i].name; i++)
         if (streq(contexts[i].name, context))
             return search(m, snap, &contexts[i]);
     return -ENOENT;
@@ -106,7 +119,7 @@ static int read_search(struct server *s, struct rpc_call *call, const struct sna
                           SEARCH_BYTES_MAX);
     if (!found || !cut)
         return read_error(call, 503, "out of memory");
-    for (size_t k = 0; k < ARRAY_LEN(contexts); k++) {
+    for (size_t k = 0; contexts[k].name; k++) {
         struct matches m = {.call = call,
                             .arena = call->arena,
                             .ns = nonull(args->c.ns),

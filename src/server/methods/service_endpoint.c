@@ -303,22 +303,20 @@ READ(read_service)
 READ(read_of_alloc)
 READ(read_of_job)
 
-#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
-
-const struct rpc_method service_methods[] = {
+static const struct rpc_method methods[] = {
     {"ServiceRegistration.Upsert", &services_upsert_args_schema, &index_reply_schema,
      RPC_WRITE | RPC_NODE, CAP_NODE_SELF, handle_upsert, ON(OWN_ALLOCS, "Services", "AllocID")},
     {"ServiceRegistration.DeleteByID", &service_id_args_schema, &index_reply_schema,
      RPC_WRITE | RPC_NODE_TOO, CAP_DELETE_SERVICE, handle_delete, ON(SERVICE, "ID")},
     {"ServiceRegistration.DeleteByNodeID", &services_of_node_args_schema, &index_reply_schema,
      RPC_WRITE, CAP_NODE_WRITE, handle_delete_of_node, ON(NODE, "NodeID")},
-    {"ServiceRegistration.List", &empty_args_schema, &services_list_reply_schema, READ_FLAGS,
+    {"ServiceRegistration.List", &empty_args_schema, &services_list_reply_schema, RPC_READ,
      CAP_READ_SERVICES, handle_read_list, ON(NAMESPACE)},
-    {"ServiceRegistration.GetService", &service_name_args_schema, &services_reply_schema,
-     READ_FLAGS, CAP_READ_SERVICES, handle_read_service, ON(NAMESPACE)},
-    {"Alloc.GetServiceRegistrations", &alloc_args_schema, &services_reply_schema, READ_FLAGS,
+    {"ServiceRegistration.GetService", &service_name_args_schema, &services_reply_schema, RPC_READ,
+     CAP_READ_SERVICES, handle_read_service, ON(NAMESPACE)},
+    {"Alloc.GetServiceRegistrations", &alloc_args_schema, &services_reply_schema, RPC_READ,
      CAP_READ_JOB, handle_read_of_alloc, ON(ALLOC, "AllocID")},
-    {"Job.GetServiceRegistrations", &job_args_schema, &services_reply_schema, READ_FLAGS,
+    {"Job.GetServiceRegistrations", &job_args_schema, &services_reply_schema, RPC_READ,
      CAP_READ_JOB, handle_read_of_job, ON(NAMESPACE)},
 };
-const size_t n_service_methods = ARRAY_LEN(service_methods);
+const struct rpc_endpoint service_endpoint = {methods, ARRAY_LEN(methods)};

@@ -350,7 +350,7 @@ static void handle_part(void *impl, struct rpc_call *call)
     server_write(impl, call, c, NULL);
 }
 
-const struct rpc_method snapshot_methods[] = {
+static const struct rpc_method methods[] = {
     {.name = "Operator.SnapshotSave",
      .args = &empty_args_schema,
      .flags = RPC_STREAM,
@@ -362,4 +362,4 @@ const struct rpc_method snapshot_methods[] = {
     {"Operator.SnapshotRestorePart", &restore_part_args_schema, &index_reply_schema, RPC_WRITE,
      CAP_SERVER, handle_part, ON(CLUSTER)},
 };
-const size_t n_snapshot_methods = ARRAY_LEN(snapshot_methods);
+const struct rpc_endpoint snapshot_endpoint = {methods, ARRAY_LEN(methods)};

@@ -60,7 +60,7 @@ static void handle_regions(void *impl, struct rpc_call *call)
         rpc_finish(call);
 }
 
-const struct rpc_method status_methods[] = {
+static const struct rpc_method methods[] = {
     {"Status.Ping", &empty_args_schema, &empty_reply_schema, RPC_SELF, CAP_NONE, handle_ping,
      ON(CLUSTER)},
     {"Status.Leader", &empty_args_schema, &text_reply_schema, RPC_BARE | RPC_SELF | RPC_ANY_THREAD,
@@ -72,7 +72,7 @@ const struct rpc_method status_methods[] = {
     {"Region.List", &empty_args_schema, &texts_reply_schema, RPC_BARE | RPC_SELF, CAP_NONE,
      handle_regions, ON(CLUSTER)},
 };
-const size_t n_status_methods = ARRAY_LEN(status_methods);
+const struct rpc_endpoint status_endpoint = {methods, ARRAY_LEN(methods)};
 
 /* --- agent-info --- */
 

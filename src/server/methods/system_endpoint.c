@@ -33,10 +33,10 @@ static void handle_summaries(void *impl, struct rpc_call *call)
     server_write(impl, call, c, NULL);
 }
 
-const struct rpc_method system_methods[] = {
+static const struct rpc_method methods[] = {
     {"System.GarbageCollect", &empty_args_schema, &index_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
      handle_gc, ON(CLUSTER)},
     {"System.ReconcileJobSummaries", &empty_args_schema, &index_reply_schema, RPC_WRITE,
      CAP_MANAGEMENT, handle_summaries, ON(CLUSTER)},
 };
-const size_t n_system_methods = ARRAY_LEN(system_methods);
+const struct rpc_endpoint system_endpoint = {methods, ARRAY_LEN(methods)};

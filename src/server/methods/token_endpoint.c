@@ -1,36 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* ACL.*: tokens, the first one among them. Policies are named objects (named_endpoint.c). */
+/* The parts of the RPC methods that are specific to ACL tokens, including the ACL bootstrap. */
 #include <errno.h>
 #include <stdio.h>
 
 #include "rpc/gate.h"
 #include "rpc/messages_access.h"
-#include "server/methods/access_reads.h"
 #include "server/grant.h"
-#include "server/server_parts.h"
+#include "server/methods/object_endpoint.h"
 #include "server/token_links.h"
-
-bool access_is_on(const struct server *s, struct rpc_call *call)
-{
-    if (!s->o.acl)
-        rpc_fail(call, 400, "ACL support disabled");
-    else
-        return true;
-    return false;
-}
-
-/* As they are now, in place of those that were sent. */
-static void show_stored(struct server *s, struct rpc_call *call, const struct fsm_result *res)
-{
-    struct objs *l = &((struct tokens_reply *)call->reply)->tokens;
-    struct snap *snap = state_pin(s->state);
-    for (size_t i = 0; i < l->n; i++) {
-        const struct acl_token *sent = l->items[i], *t = state_get_token(snap, &sent->accessor_id);
-        l->items[i] = (void *)(t ? t : sent);
-    }
-    call->pin = snap;
-    call->release = server_release_snap;
-}
 
 /* --- the first token --- */
 
@@ -77,8 +54,8 @@ static void handle_bootstrap(void *impl, struct rpc_call *call)
     t->create_time = c->now;
     c->access.bootstrap = true;
     c->access.reset_index = reset_index(s);
-    ((struct tokens_reply *)call->reply)->tokens = c->access.tokens;
-    server_write(s, call, c, show_stored);
+    ((struct object_list_reply *)call->reply)->objects = c->access.tokens;
+    server_write(s, call, c, object_reply_stored);
 }
 
 /* --- changes --- */
@@ -126,16 +103,23 @@ static const char *refusal(const struct server *s, const struct acl_token *t,
     return NULL;
 }
 
-/* Fills in what the server decides. False: the call has failed. */
-static bool prepare(struct server *s, struct rpc_call *call, const struct snap *snap, nsec_t now,
-                    struct acl_token *t, size_t i)
+static void *prepare_token(const struct object_upsert *u)
 {
+    struct server *s = u->server;
+    struct rpc_call *call = u->call;
+    const struct snap *snap = u->snap;
+    struct acl_token *t = u->object;
     const struct acl_token *old = state_get_token(snap, &t->accessor_id);
+    const struct acl_token *first = ((struct object_upsert_args *)call->args)->objects.items[0];
     struct err err;
+    if (t->global != first->global) { /* The first token has determined the region. */
+        rpc_fail(call, 400, "cannot upsert mixed global and non-global tokens");
+        return NULL;
+    }
     if (!old && !uuid_is_zero(&t->accessor_id) &&
         (uuid_is_zero(&t->secret_id) || streq(t->type, "management"))) {
         rpc_fail(call, 400, "cannot find token %s", UUID_Z(&t->accessor_id));
-        return false;
+        return NULL;
     }
     if (uuid_is_zero(&t->accessor_id)) {
         env_uuid(s->env, &t->accessor_id);
@@ -152,179 +136,63 @@ static bool prepare(struct server *s, struct rpc_call *call, const struct snap *
             t->expiration_time = old->expiration_time;
         t->expiration_ttl = t->expiration_ttl ?: old->expiration_ttl;
     } else {
-        t->create_time = now;
+        t->create_time = u->now;
         if (!t->expiration_time && t->expiration_ttl)
-            t->expiration_time = now + t->expiration_ttl;
+            t->expiration_time = u->now + t->expiration_ttl;
     }
-    const char *why = refusal(s, t, token_with_current_roles(call->arena, snap, old), now, &err);
+    const char *why = refusal(s, t, token_with_current_roles(call->arena, snap, old), u->now, &err);
     if (why)
-        rpc_fail(call, 400, "token %zu invalid: %s", i, why);
-    return !why;
-}
-
-static void handle_upsert(void *impl, struct rpc_call *call)
-{
-    struct server *s = impl;
-    const struct tokens_args *args = call->args;
-    if (!access_is_on(s, call))
-        return;
-    if (!args->tokens.n) {
-        rpc_fail(call, 400, "must specify as least one token");
-        return;
-    }
-    /* The first token has decided which region answers. */
-    OBJS_FOR (const struct acl_token, t, args->tokens)
-        if (t->global != ((const struct acl_token *)args->tokens.items[0])->global) {
-            rpc_fail(call, 400, "cannot upsert mixed global and non-global tokens");
-            return;
-        }
-    struct command *c = server_command(s, call, CMD_ACCESS);
-    if (!c)
-        return;
-    cleanup_snap struct snap *snap = state_pin(s->state);
-    for (size_t i = 0; i < args->tokens.n; i++)
-        if (!prepare(s, call, snap, c->now, args->tokens.items[i], i))
-            return;
-    c->access.tokens = args->tokens;
-    ((struct tokens_reply *)call->reply)->tokens = c->access.tokens;
-    server_write(s, call, c, show_stored);
-}
-
-static void handle_delete(void *impl, struct rpc_call *call)
-{
-    const struct token_ids_args *args = call->args;
-    if (!access_is_on(impl, call))
-        return;
-    if (!args->ids.n) {
-        rpc_fail(call, 400, "must specify as least one token");
-        return;
-    }
-    struct command *c = server_command(impl, call, CMD_ACCESS);
-    if (!c)
-        return;
-    c->access.dead_tokens = args->ids;
-    server_write(impl, call, c, NULL);
+        rpc_fail(call, 400, "token %zu invalid: %s", u->index, why);
+    return why ? NULL : t;
 }
 
 /* --- reads --- */
 
-static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
-                     struct state_key *ret_key)
+static int present_token(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         enum object_op op, void **token)
 {
-    const struct token_list_args *args = call->args;
-    struct tokens_reply *reply = call->reply;
-    struct state_iter it;
-    const struct acl_token *t;
+    *token = token_with_current_roles(call->arena, snap, *token);
+    return 0;
+}
+
+static int list_own_token(const struct snap *snap, struct arena *a, const struct acl_token *token,
+                          struct strs *ret)
+{
+    return token ? strs_add(a, ret, nonull(arena_strdup(a, UUID_Z(&token->accessor_id)))) : 0;
+}
+
+const struct object_hooks token_hooks = {.prepare = prepare_token,
+                                         .present = present_token,
+                                         .list_readable = list_own_token,
+                                         .hides_missing = true,
+                                         .order = PAGE_BY_CREATION};
+
+/* Reads the token whose secret is the request's argument, or else the caller's own token. */
+static int read_token_by_secret(struct server *s, struct rpc_call *call, const struct snap *snap,
+                                struct state_key *ret_key)
+{
+    const struct acl_token *t =
+        call->method->args == &token_secret_args_schema
+            ? state_get_token_by_secret(snap, &((const struct object_args *)call->args)->id)
+            : server_token_of(s, snap, call);
     *ret_key = state_key_table(TABLE_ACL_TOKENS);
-    if (state_iter_uuid_prefix(&it, snap, TABLE_ACL_TOKENS, nonull(args->c.prefix)) < 0)
-        return read_error(call, 400, "invalid prefix \"%s\"", args->c.prefix);
-    while ((t = state_next(&it)))
-        if ((t->global || !args->global_only) &&
-            objs_add(call->arena, &reply->tokens, token_with_current_roles(call->arena, snap, t)) <
-                0)
-            return read_error(call, 503, "out of memory");
-    return read_page(call, &acl_token_stub_schema, PAGE_BY_CREATION, &reply->tokens);
-}
-
-static int read_set(struct server *s, struct rpc_call *call, const struct snap *snap,
-                    struct state_key *ret_key)
-{
-    const struct token_ids_args *args = call->args;
-    struct access_map_reply *reply = call->reply;
-    *ret_key = state_key_table(TABLE_ACL_TOKENS);
-    for (size_t i = 0; i < args->ids.n; i++) {
-        const struct acl_token *t = state_get_token(snap, &args->ids.items[i]);
-        if (t &&
-            omap_set(call->arena, &reply->items, arena_strdup(call->arena, UUID_Z(&t->accessor_id)),
-                     token_with_current_roles(call->arena, snap, t)) < 0)
-            return read_error(call, 503, "out of memory");
-    }
+    ((struct object_reply *)call->reply)->object = token_with_current_roles(call->arena, snap, t);
     return 0;
 }
 
-/* One's own, or any with a management token. */
-static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
-                    struct state_key *ret_key)
+static void handle_get_by_secret(void *server, struct rpc_call *call)
 {
-    const struct token_args *args = call->args;
-    const struct acl_token *t = state_get_token(snap, &args->accessor_id),
-                           *own = server_token_of(s, snap, call);
-    *ret_key = state_key_uuid(TABLE_ACL_TOKENS, STATE_BY_ID, &args->accessor_id);
-    if (!caller_may(call, CAP_MANAGEMENT, NULL, NULL) && (!t || t != own))
-        return read_error(call, 403, "Permission denied");
-    ((struct token_reply *)call->reply)->token = token_with_current_roles(call->arena, snap, t);
-    return 0;
+    if (access_is_on(server, call))
+        server_read(server, call, read_token_by_secret);
 }
 
-static int read_own(struct server *s, struct rpc_call *call, const struct snap *snap,
-                    struct state_key *ret_key)
-{
-    const struct acl_token *t = server_token_of(s, snap, call);
-    *ret_key = state_key_table(TABLE_ACL_TOKENS);
-    ((struct token_reply *)call->reply)->token = token_with_current_roles(call->arena, snap, t);
-    return 0;
-}
-
-/* Whoever knows the secret has the token. */
-static int read_secret(struct server *s, struct rpc_call *call, const struct snap *snap,
-                       struct state_key *ret_key)
-{
-    const struct token_args *args = call->args;
-    *ret_key = state_key_table(TABLE_ACL_TOKENS);
-    if (!uuid_is_zero(&args->secret_id))
-        ((struct token_reply *)call->reply)->token = token_with_current_roles(
-            call->arena, snap, state_get_token_by_secret(snap, &args->secret_id));
-    return 0;
-}
-
-/* Those of the caller's own token; all with a management token. */
-static int read_policies(struct server *s, struct rpc_call *call, const struct snap *snap,
-                         struct state_key *ret_key)
-{
-    const struct access_names_args *args = call->args;
-    struct access_map_reply *reply = call->reply;
-    const struct acl_token *own = server_token_of(s, snap, call);
-    struct strs names = {0};
-    *ret_key = state_key_table(TABLE_ACL_POLICIES);
-    if (own && server_policies_of(snap, call->arena, own, &names) < 0)
-        return read_error(call, 503, "out of memory");
-    for (size_t i = 0; i < args->names.n; i++) {
-        const char *name = args->names.items[i];
-        const struct acl_policy *p = state_get_named(snap, TABLE_ACL_POLICIES, name);
-        if (p && !streq(name, "anonymous") && !strs_has(&names, name) &&
-            !caller_may(call, CAP_MANAGEMENT, NULL, NULL))
-            return read_error(call, 403, "Permission denied");
-        if (p && omap_set(call->arena, &reply->items, p->name, (void *)p) < 0)
-            return read_error(call, 503, "out of memory");
-    }
-    return 0;
-}
-
-ACCESS_READER(read_list)
-ACCESS_READER(read_set)
-ACCESS_READER(read_one)
-ACCESS_READER(read_own)
-ACCESS_READER(read_secret)
-ACCESS_READER(read_policies)
-
-const struct rpc_method token_methods[] = {
+static const struct rpc_method methods[] = {
     {"ACL.Bootstrap", &acl_bootstrap_args_schema, &tokens_reply_schema,
-     RPC_WRITE | RPC_GLOBAL | RPC_SECRETS, CAP_NONE, handle_bootstrap, ON(CLUSTER)},
-    {"ACL.UpsertTokens", &tokens_args_schema, &tokens_reply_schema, RPC_WRITE | RPC_SECRETS,
-     CAP_MANAGEMENT, handle_upsert, ON(CLUSTER)},
-    {"ACL.DeleteTokens", &token_ids_args_schema, &index_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
-     handle_delete, ON(CLUSTER)},
-    {"ACL.ListTokens", &token_list_args_schema, &token_list_reply_schema, READ_FLAGS,
-     CAP_MANAGEMENT, handle_read_list, ON(CLUSTER)},
-    {"ACL.GetTokens", &token_set_args_schema, &token_map_reply_schema, READ_FLAGS | RPC_SECRETS,
-     CAP_MANAGEMENT, handle_read_set, ON(CLUSTER)},
-    {"ACL.GetToken", &token_args_schema, &token_reply_schema, READ_FLAGS | RPC_SECRETS,
-     CAP_SIGNED_IN, handle_read_one, ON(CLUSTER)},
-    {"ACL.GetTokenSelf", &empty_args_schema, &token_reply_schema, READ_FLAGS | RPC_SECRETS,
-     CAP_SIGNED_IN, handle_read_own, ON(CLUSTER)},
-    {"ACL.ResolveToken", &token_secret_args_schema, &token_reply_schema, READ_FLAGS | RPC_SECRETS,
-     CAP_NONE, handle_read_secret, ON(CLUSTER)},
-    {"ACL.GetPolicies", &policy_names_args_schema, &policy_map_reply_schema, READ_FLAGS,
-     CAP_FILTERED, handle_read_policies, ON(CLUSTER)},
+     RPC_WRITE | RPC_GLOBAL | RPC_SECRETS, CAP_NONE, handle_bootstrap, ON(CLUSTER),
+     .context = &(const struct object_context){&acl_token_kind, &token_hooks}},
+    {"ACL.GetTokenSelf", &empty_args_schema, &token_reply_schema, RPC_READ | RPC_SECRETS,
+     CAP_SIGNED_IN, handle_get_by_secret, ON(CLUSTER)},
+    {"ACL.ResolveToken", &token_secret_args_schema, &token_reply_schema, RPC_READ | RPC_SECRETS,
+     CAP_NONE, handle_get_by_secret, ON(CLUSTER)},
 };
-const size_t n_token_methods = ARRAY_LEN(token_methods);
+const struct rpc_endpoint token_endpoint = {methods, ARRAY_LEN(methods)};

@@ -30,8 +30,8 @@ static void handle_events(void *impl, struct rpc_call *call)
     take(call);
 }
 
-const struct rpc_method told_methods[] = {
+static const struct rpc_method methods[] = {
     {"Node.EmitEvents", &node_events_args_schema, &index_reply_schema, RPC_SELF, CAP_NODE_SELF,
      handle_events, ON(OWN_NODE, "NodeEvents")},
 };
-const size_t n_told_methods = ARRAY_LEN(told_methods);
+const struct rpc_endpoint told_endpoint = {methods, ARRAY_LEN(methods)};

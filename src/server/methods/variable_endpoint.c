@@ -7,8 +7,6 @@
 #include "server/methods/variable_sent.h"
 #include "server/variable_rules.h"
 
-#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
-
 /* A copy for an answer. Who knows the ID of a lock could end it. */
 static struct variable *copy_of(struct rpc_call *call, const struct variable *stored)
 {
@@ -257,14 +255,14 @@ static void handle_list(void *impl, struct rpc_call *call)
     server_read(impl, call, read_list);
 }
 
-const struct rpc_method variable_methods[] = {
+static const struct rpc_method methods[] = {
     {"Variables.Apply", &variable_apply_args_schema, &variable_apply_reply_schema, RPC_WRITE,
      CAP_WRITE_VARIABLE, handle_apply, ON(SUBMITTED, "Var")},
     {"Variables.RenewLock", &variable_renew_args_schema, &variable_renew_reply_schema, RPC_WRITE,
      CAP_WRITE_VARIABLE, handle_renew, ON(VARIABLE, "Path")},
-    {"Variables.Read", &variable_args_schema, &variable_reply_schema, READ_FLAGS, CAP_READ_VARIABLE,
+    {"Variables.Read", &variable_args_schema, &variable_reply_schema, RPC_READ, CAP_READ_VARIABLE,
      handle_read, ON(VARIABLE, "Path")},
-    {"Variables.List", &empty_args_schema, &variables_reply_schema, READ_FLAGS, CAP_LIST_VARIABLE,
+    {"Variables.List", &empty_args_schema, &variables_reply_schema, RPC_READ, CAP_LIST_VARIABLE,
      handle_list, ON(ROWS)},
 };
-const size_t n_variable_methods = ARRAY_LEN(variable_methods);
+const struct rpc_endpoint variable_endpoint = {methods, ARRAY_LEN(methods)};

@@ -58,10 +58,10 @@ static void handle_delete(void *impl, struct rpc_call *call)
         server_write(s, call, c, NULL);
 }
 
-const struct rpc_method volume_claim_methods[] = {
+static const struct rpc_method methods[] = {
     {"TaskGroupHostVolumeClaim.List", &volume_claims_args_schema, &volume_claims_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_HOST_VOLUME_READ, handle_list, ON(NAMESPACE)},
+     RPC_READ, CAP_HOST_VOLUME_READ, handle_list, ON(NAMESPACE)},
     {"TaskGroupHostVolumeClaim.Delete", &volume_claim_args_schema, &volume_claim_reply_schema,
      RPC_WRITE, CAP_HOST_VOLUME_DELETE, handle_delete, ON(NAMESPACE)},
 };
-const size_t n_volume_claim_methods = ARRAY_LEN(volume_claim_methods);
+const struct rpc_endpoint volume_claim_endpoint = {methods, ARRAY_LEN(methods)};

@@ -437,12 +437,10 @@ static void handle_restore(void *impl, struct rpc_call *call)
                      (struct volume_order){.job = VOLUME_ROLLBACK, .method = "Restore"});
 }
 
-#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
-
-const struct rpc_method volume_methods[] = {
-    {"HostVolume.List", &volume_list_args_schema, &volume_list_reply_schema, READ_FLAGS,
+static const struct rpc_method methods[] = {
+    {"HostVolume.List", &volume_list_args_schema, &volume_list_reply_schema, RPC_READ,
      CAP_HOST_VOLUME_READ, handle_list, ON(NAMESPACE)},
-    {"HostVolume.Get", &volume_args_schema, &volume_reply_schema, READ_FLAGS, CAP_HOST_VOLUME_READ,
+    {"HostVolume.Get", &volume_args_schema, &volume_reply_schema, RPC_READ, CAP_HOST_VOLUME_READ,
      handle_get, ON(NAMESPACE)},
     {"HostVolume.Create", &volume_create_args_schema, &volume_create_reply_schema, RPC_WRITE,
      CAP_HOST_VOLUME_CREATE, handle_create, ON(SUBMITTED, "Volume"), .also = allows_override},
@@ -461,4 +459,4 @@ const struct rpc_method volume_methods[] = {
     {"HostVolume.Restore", &volume_snapshot_args_schema, &volume_create_reply_schema, RPC_WRITE,
      CAP_HOST_VOLUME_CREATE, handle_restore, ON(NAMESPACE)},
 };
-const size_t n_volume_methods = ARRAY_LEN(volume_methods);
+const struct rpc_endpoint volume_endpoint = {methods, ARRAY_LEN(methods)};

@@ -253,15 +253,9 @@ static void complete(struct sparse *s, const struct schema *schema, void *obj, c
 
 /* --- methods --- */
 
-static const struct {
-    const struct rpc_method *items;
-    const size_t *n;
-} tables[] = {
-    {job_methods, &n_job_methods},           {job_change_methods, &n_job_change_methods},
-    {launch_methods, &n_launch_methods},     {eval_methods, &n_eval_methods},
-    {alloc_methods, &n_alloc_methods},       {node_methods, &n_node_methods},
-    {operator_methods, &n_operator_methods}, {object_methods, &n_object_methods},
-    {search_methods, &n_search_methods},     {system_methods, &n_system_methods},
+static const struct rpc_endpoint *const tables[] = {
+    &job_endpoint,  &job_change_endpoint, &launch_endpoint, &eval_endpoint,   &alloc_endpoint,
+    &node_endpoint, &operator_endpoint,   &object_endpoint, &search_endpoint, &system_endpoint,
 };
 
 struct tried {
@@ -282,18 +276,18 @@ static bool is_out(const char *method)
 static const struct rpc_method *find_method(const char *name)
 {
     for (size_t t = 0; t < ARRAY_LEN(tables); t++)
-        for (size_t i = 0; i < *tables[t].n; i++)
-            if (streq(tables[t].items[i].name, name) && !is_out(name))
-                return &tables[t].items[i];
+        for (size_t i = 0; i < tables[t]->n; i++)
+            if (streq(tables[t]->methods[i].name, name) && !is_out(name))
+                return &tables[t]->methods[i];
     return NULL;
 }
 
 static void find_all(void)
 {
     for (size_t t = 0; t < ARRAY_LEN(tables); t++)
-        for (size_t i = 0; i < *tables[t].n; i++)
-            if (!is_out(tables[t].items[i].name))
-                vec_push(&all, ((struct tried){.method = &tables[t].items[i]}));
+        for (size_t i = 0; i < tables[t]->n; i++)
+            if (!is_out(tables[t]->methods[i].name))
+                vec_push(&all, ((struct tried){.method = &tables[t]->methods[i]}));
     for (size_t t = 0; http_routes[t]; t++)
         for (const struct http_route *r = http_routes[t]; r->pattern; r++)
             if (r->rpc && find_method(r->rpc))

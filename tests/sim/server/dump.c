@@ -149,7 +149,7 @@ void world_trace(const struct world *w, const struct command *c)
     if (!world_tracing)
         return;
     printf("%9.3f entry %llu: %s", (double)(w->v.now % (10000 * NSEC_SEC)) / NSEC_SEC,
-           (unsigned long long)w->v.index + 1, command_kinds[c->type].text);
+           (unsigned long long)w->v.index + 1, command_kind(c->type)->text);
     trace_record(w, c);
     OBJS_FOR (const struct evaluation, e, c->evals)
         printf("; eval %.8s of %s (%s) is %s", UUID_Z(&e->id), e->job_id, e->triggered_by,

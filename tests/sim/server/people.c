@@ -434,7 +434,7 @@ static void change_names(struct world *w)
         objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, o);
     } else {
         call = world_call(pool ? "NodePool.DeleteNodePools" : "Namespace.DeleteNamespaces");
-        strs_add(call->arena, &((struct object_keys_args *)call->args)->names, name);
+        strs_add(call->arena, &((struct object_keys_args *)call->args)->keys.names, name);
     }
     ask(w, call);
 }

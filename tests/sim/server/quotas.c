@@ -43,7 +43,7 @@ void people_change_quota(struct world *w)
         give(w, ns, venv_roll(&w->v, 3) ? QUOTA : NULL);
     } else {
         struct rpc_call *call = world_call("Quota.DeleteQuotaSpecs");
-        strs_add(call->arena, &((struct object_keys_args *)call->args)->names, QUOTA);
+        strs_add(call->arena, &((struct object_keys_args *)call->args)->keys.names, QUOTA);
         world_send(w, call);
     }
 }

@@ -31,7 +31,7 @@ static void change_access(struct world *w)
     struct acl_token *t = model_new(&acl_token_schema, call->arena);
     t->type = "client";
     strs_add(call->arena, &t->policies, "people");
-    objs_add(call->arena, &((struct tokens_args *)call->args)->tokens, t);
+    objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, t);
     call->done = ended;
     world_send(w, call);
 }

@@ -336,7 +336,7 @@ static bool run_seed(struct seed seed, void *ctx)
 static bool has_every_type(const struct totals *t)
 {
     for (int32_t i = CMD_NONE + 1; i < CMD_TYPE_MAX; i++)
-        if (command_kinds[i].text && i != CMD_RESTORE && !t->entries[i])
+        if (command_kind(i) != command_kind(CMD_NONE) && i != CMD_RESTORE && !t->entries[i])
             return false; /* a restore replaces the state and is no change of it */
     return true;
 }
@@ -357,8 +357,8 @@ int main(int argc, char **argv)
                        (unsigned long long)t.all, (unsigned long long)t.forks,
                        (unsigned long long)t.leads, (unsigned long long)t.drops);
     for (int32_t i = CMD_NONE + 1; i < CMD_TYPE_MAX; i++)
-        if (command_kinds[i].text && (coverage || verbose))
-            printf("  %-20s %llu\n", command_kinds[i].text, (unsigned long long)t.entries[i]);
+        if (command_kind(i) != command_kind(CMD_NONE) && (coverage || verbose))
+            printf("  %-20s %llu\n", command_kind(i)->text, (unsigned long long)t.entries[i]);
     bool ok =
         seed_range_report("a_server_killed_at_any_entry_goes_on_and_all_rules_hold", !range.failed);
     if (coverage)

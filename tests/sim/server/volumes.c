@@ -69,8 +69,8 @@ void volumes_register(struct world *w)
     the_world = w;
     if (rpc_find(t, "HostVolume.Create"))
         return;
-    rpc_register(t, volume_methods, n_volume_methods, NULL);
-    rpc_register(t, volume_claim_methods, n_volume_claim_methods, NULL);
+    rpc_register_endpoint(t, &volume_endpoint, NULL);
+    rpc_register_endpoint(t, &volume_claim_endpoint, NULL);
     rpc_register(t, of_hosts, ARRAY_LEN(of_hosts), t); /* anybody: without one nobody answers */
 }
 

@@ -66,23 +66,23 @@ struct rpc_table *world_table(void)
     rpc_table_guard(the_table, &gate);
     uv_prepare_init(&the_loop, &awake);
     uv_prepare_start(&awake, nothing); /* else the loop sees nothing to do */
-    rpc_register(the_table, job_methods, n_job_methods, NULL);
-    rpc_register(the_table, job_change_methods, n_job_change_methods, NULL);
-    rpc_register(the_table, launch_methods, n_launch_methods, NULL);
-    rpc_register(the_table, deployment_change_methods, n_deployment_change_methods, NULL);
-    rpc_register(the_table, operator_methods, n_operator_methods, NULL);
-    rpc_register(the_table, eval_methods, n_eval_methods, NULL);
-    rpc_register(the_table, alloc_methods, n_alloc_methods, NULL);
-    rpc_register(the_table, node_methods, n_node_methods, NULL);
-    rpc_register(the_table, system_methods, n_system_methods, NULL);
-    rpc_register(the_table, object_methods, n_object_methods, NULL);
-    rpc_register(the_table, quota_methods, n_quota_methods, NULL);
-    rpc_register(the_table, search_methods, n_search_methods, NULL);
-    rpc_register(the_table, service_methods, n_service_methods, NULL);
-    rpc_register(the_table, keyring_methods, n_keyring_methods, NULL);
-    rpc_register(the_table, variable_methods, n_variable_methods, NULL);
-    rpc_register(the_table, token_methods, n_token_methods, NULL);
-    rpc_register(the_table, one_time_methods, n_one_time_methods, NULL);
+    rpc_register_endpoint(the_table, &job_endpoint, NULL);
+    rpc_register_endpoint(the_table, &job_change_endpoint, NULL);
+    rpc_register_endpoint(the_table, &launch_endpoint, NULL);
+    rpc_register_endpoint(the_table, &deployment_change_endpoint, NULL);
+    rpc_register_endpoint(the_table, &operator_endpoint, NULL);
+    rpc_register_endpoint(the_table, &eval_endpoint, NULL);
+    rpc_register_endpoint(the_table, &alloc_endpoint, NULL);
+    rpc_register_endpoint(the_table, &node_endpoint, NULL);
+    rpc_register_endpoint(the_table, &system_endpoint, NULL);
+    rpc_register_endpoint(the_table, &object_endpoint, NULL);
+    rpc_register_endpoint(the_table, &quota_endpoint, NULL);
+    rpc_register_endpoint(the_table, &search_endpoint, NULL);
+    rpc_register_endpoint(the_table, &service_endpoint, NULL);
+    rpc_register_endpoint(the_table, &keyring_endpoint, NULL);
+    rpc_register_endpoint(the_table, &variable_endpoint, NULL);
+    rpc_register_endpoint(the_table, &token_endpoint, NULL);
+    rpc_register_endpoint(the_table, &one_time_endpoint, NULL);
     return the_table;
 }
 

@@ -258,7 +258,7 @@ int main(int argc, char **argv)
     struct seed_range range = seed_range_parse(argc, argv, flags);
     log_set_level(verbose ? LOGL_INFO : LOGL_ERROR + 1);
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
-    rpc_register(world_table(), identity_methods, n_identity_methods, NULL);
+    rpc_register_endpoint(world_table(), &identity_endpoint, NULL);
     seed_range_run(&range, run_seed, &totals);
     seed_range_summary(&range,
                        "%" PRIu64 " faults, %" PRIu64 " credentials, %" PRIu64 " starts, %" PRIu64

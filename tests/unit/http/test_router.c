@@ -17,6 +17,7 @@ struct fixture {
     const struct http_route *route;
 };
 
+static struct object_message_schema namespace_upsert, node_pool_upsert;
 static const struct rpc_method methods[] = {
     {"Job.List", &job_list_args_schema, &job_list_reply_schema, RPC_BLOCKING},
     {"Job.Statuses", &job_statuses_args_schema, &job_statuses_reply_schema, RPC_BLOCKING},
@@ -36,8 +37,8 @@ static const struct rpc_method methods[] = {
     {"Node.GetAllocs", &node_args_schema, &full_allocs_reply_schema, RPC_BLOCKING},
     {"Agent.Metrics", &agent_args_schema, &stats_reply_schema, 0},
     {"FileSystem.Logs", &fs_logs_args_schema, NULL, RPC_STREAM},
-    {"Namespace.UpsertNamespaces", &namespace_upsert_args_schema, NULL, RPC_WRITE},
-    {"NodePool.UpsertNodePools", &node_pool_upsert_args_schema, NULL, RPC_WRITE},
+    {"Namespace.UpsertNamespaces", &namespace_upsert.schema, NULL, RPC_WRITE},
+    {"NodePool.UpsertNodePools", &node_pool_upsert.schema, NULL, RPC_WRITE},
     {"Status.Leader", &empty_args_schema, &text_reply_schema, 0},
 };
 
@@ -46,6 +47,8 @@ static int setup(void **state)
     struct fixture *f = calloc(1, sizeof(*f));
     uv_loop_init(&f->loop);
     f->rpc = rpc_table_new(&f->loop);
+    object_request_schema(&namespace_kind, OBJECT_UPSERT, &namespace_upsert);
+    object_request_schema(&node_pool_kind, OBJECT_UPSERT, &node_pool_upsert);
     rpc_register(f->rpc, methods, ARRAY_LEN(methods), NULL);
     f->api = (struct http_api){.rpc = f->rpc, .region = "here", .routes = http_routes};
     *state = f;

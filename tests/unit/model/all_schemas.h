@@ -126,10 +126,11 @@ static const struct schema *const all_schemas[] = {
     &client_key_schema,
     &binding_rule_schema,
     &one_time_token_schema,
-#define KIND(type, ...) &type##_schema,
-    NAMED_KINDS(KIND)
-#undef KIND
-        & periodic_launch_schema,
+    &namespace_schema,
+    &node_pool_schema,
+    &acl_policy_schema,
+    &quota_schema,
+    &periodic_launch_schema,
     &job_diff_schema,
     &task_group_diff_schema,
     &task_diff_schema,

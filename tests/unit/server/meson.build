@@ -75,3 +75,16 @@ test(
   args: [meson.project_source_root() / 'tests' / 'golden'],
   suite: 'unit',
 )
+test(
+  'server-extra_kind',
+  executable(
+    'test-server-extra_kind', 'test_extra_kind.c', 'fixture.c', 'served.c',
+    '../../../src/model/kinds.c', '../../../src/state/tables.c',
+    c_args: [
+      '-iquote' + meson.current_source_dir() / 'extra_kind',
+      '-include', meson.current_source_dir() / 'extra_kind/memo.h',
+    ],
+    dependencies: [server_test, client, http, net_test, cmocka],
+  ),
+  suite: 'unit',
+)

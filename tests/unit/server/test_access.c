@@ -60,7 +60,7 @@ static void add_caller(struct fx *f, unsigned i)
         struct acl_policy *p = model_new(&acl_policy_schema, f->a);
         p->name = arena_printf(f->a, "policy-%u", i);
         p->rules = c->rules;
-        objs_add(f->a, &cmd->named.objects, p);
+        objs_add(f->a, &cmd->objects.stored, p);
         strs_add(f->a, &t->policies, p->name);
         assert_int_equal(fx_apply(f, cmd)->code, 0);
     }
@@ -311,7 +311,7 @@ static void a_changed_policy_counts_at_once(void **state)
     struct acl_policy *p = model_new(&acl_policy_schema, x->f->a);
     p->name = "policy-0";
     p->rules = callers[1].rules;
-    objs_add(x->f->a, &c->named.objects, p);
+    objs_add(x->f->a, &c->objects.stored, p);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     assert_int_equal(ask(x, "Job.Plan", UUID_Z(&secret)), 0);
     c = fx_command(x->f, CMD_ACCESS);

@@ -12,7 +12,7 @@ static int set_up(void **state)
 {
     open_srv(state);
     struct srv *x = *state;
-    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
+    rpc_register_endpoint(x->rpc, &node_endpoint, &x->s);
     fx_add_node(x->f, maker(x->f, 1));
     n_allocs = 0;
     return 0;

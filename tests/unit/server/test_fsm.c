@@ -376,8 +376,8 @@ static void nothing_is_placed_beyond_a_quota_of_devices(void **state)
     struct quota_limit l = {.region = "global", .region_limit = &r};
     void *limits[] = {&l};
     struct command *q = fx_command(f, CMD_QUOTAS), *n = fx_command(f, CMD_NAMESPACES);
-    objs_add(f->a, &q->named.objects, &(struct quota){.name = "few", .limits = {limits, 1}});
-    objs_add(f->a, &n->named.objects, &(struct namespace){.name = "default", .quota = "few"});
+    objs_add(f->a, &q->objects.stored, &(struct quota){.name = "few", .limits = {limits, 1}});
+    objs_add(f->a, &n->objects.stored, &(struct namespace){.name = "default", .quota = "few"});
     assert_int_equal(fx_apply(f, q)->code, 0);
     assert_int_equal(fx_apply(f, n)->code, 0);
     struct job *j = fx_job(f, "web", 2);

@@ -96,7 +96,7 @@ static void a_copied_method_without_a_configuration_refuses_logins(void **state)
     struct srv *x = *state = srv_open();
     struct err err = {0};
     x->s.o.acl = true;
-    rpc_register(x->rpc, auth_methods, n_auth_methods, &x->s);
+    rpc_register_endpoint(x->rpc, &auth_endpoint, &x->s);
     assert_int_equal(put_method(x->f, "bare", false), 0);
     struct rpc_call *call = rpc_call_new(x->rpc, "ACL.Login");
     struct login_args *args = call->args;

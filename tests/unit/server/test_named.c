@@ -8,10 +8,10 @@
 static int open_srv(void **state)
 {
     struct srv *x = srv_open();
-    rpc_register(x->rpc, object_methods, n_object_methods, &x->s);
-    rpc_register(x->rpc, job_methods, n_job_methods, &x->s);
-    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
-    rpc_register(x->rpc, search_methods, n_search_methods, &x->s);
+    rpc_register_endpoint(x->rpc, &object_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &job_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &node_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &search_endpoint, &x->s);
     *state = x;
     return 0;
 }
@@ -70,7 +70,7 @@ static int put(struct srv *x, const char *method, const struct schema *s, const 
 static int drop(struct srv *x, const char *method, const char *name)
 {
     struct rpc_call *call = begin(x, method);
-    strs_add(call->arena, &((struct object_keys_args *)call->args)->names, name);
+    strs_add(call->arena, &((struct object_keys_args *)call->args)->keys.names, name);
     return finish(x, call);
 }
 

@@ -6,10 +6,10 @@
 static int open_srv(void **state)
 {
     struct srv *x = srv_open();
-    rpc_register(x->rpc, job_methods, n_job_methods, &x->s);
-    rpc_register(x->rpc, eval_methods, n_eval_methods, &x->s);
-    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
-    rpc_register(x->rpc, object_methods, n_object_methods, &x->s);
+    rpc_register_endpoint(x->rpc, &job_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &eval_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &node_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &object_endpoint, &x->s);
     *state = x;
     return 0;
 }

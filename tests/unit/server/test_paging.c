@@ -67,26 +67,28 @@ static void add_one_of_each_kind(struct sample *s)
     state_upsert_variable(st, &(struct variable){.ns = PICK(s, odd_namespaces), .path = name});
     state_upsert_volume(st, &(struct volume){.id = new_id(s), .ns = ns, .name = name});
     state_upsert_volume_claim(st, &(struct volume_claim){.id = new_id(s), .ns = ns, .job_id = "a"});
-    state_upsert_token(st, &(struct acl_token){.accessor_id = new_id(s),
-                                               .secret_id = new_id(s),
-                                               .name = venv_roll(&s->x->v, 2) ? "same" : ""});
-    state_upsert_role(st, &(struct acl_role){.id = new_id(s), .name = name});
-    state_upsert_auth_method(st, &(struct auth_method){.name = name});
-    state_upsert_binding_rule(st, &(struct binding_rule){.id = new_id(s), .method = name});
-#define KIND(type, ID, ...) state_upsert_object(st, TABLE_##ID, &(struct type){.name = name});
-    NAMED_KINDS(KIND)
-#undef KIND
+    state_upsert_object(st, TABLE_ACL_TOKENS,
+                        &(struct acl_token){.accessor_id = new_id(s),
+                                            .secret_id = new_id(s),
+                                            .name = venv_roll(&s->x->v, 2) ? "same" : ""});
+    state_upsert_object(st, TABLE_ACL_ROLES, &(struct acl_role){.id = new_id(s), .name = name});
+    state_upsert_object(st, TABLE_AUTH_METHODS, &(struct auth_method){.name = name});
+    state_upsert_object(st, TABLE_BINDING_RULES,
+                        &(struct binding_rule){.id = new_id(s), .method = name});
+    state_upsert_object(st, TABLE_NAMESPACES, &(struct namespace){.name = name});
+    state_upsert_object(st, TABLE_NODE_POOLS, &(struct node_pool){.name = name});
+    state_upsert_object(st, TABLE_ACL_POLICIES, &(struct acl_policy){.name = name});
+    state_upsert_object(st, TABLE_QUOTAS, &(struct quota){.name = name});
 }
 
 static struct sample open_sample(uint64_t seed)
 {
     struct srv *x = srv_open();
     struct sample s = {.x = x, .a = x->f->a, .seed = {seed, ~seed}};
-#define REGISTER(subject) rpc_register(x->rpc, subject##_methods, n_##subject##_methods, &x->s)
+#define REGISTER(subject) rpc_register_endpoint(x->rpc, &subject##_endpoint, &x->s)
     REGISTER(job), REGISTER(eval), REGISTER(alloc), REGISTER(node), REGISTER(object);
     REGISTER(deployment), REGISTER(variable), REGISTER(service), REGISTER(volume);
-    REGISTER(volume_claim), REGISTER(token), REGISTER(role), REGISTER(auth), REGISTER(binding);
-    REGISTER(quota);
+    REGISTER(volume_claim), REGISTER(token), REGISTER(role), REGISTER(auth), REGISTER(quota);
     x->s.o.acl = true;
     x->s.o.region = "global";
     for (uint64_t i = 0; i < seed * 1000; i++) /* Each sample draws different names. */

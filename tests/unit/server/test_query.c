@@ -18,13 +18,13 @@ struct answer {
 static int open_srv(void **state)
 {
     struct srv *x = srv_open();
-    rpc_register(x->rpc, job_methods, n_job_methods, &x->s);
-    rpc_register(x->rpc, eval_methods, n_eval_methods, &x->s);
-    rpc_register(x->rpc, alloc_methods, n_alloc_methods, &x->s);
-    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
-    rpc_register(x->rpc, operator_methods, n_operator_methods, &x->s);
-    rpc_register(x->rpc, job_change_methods, n_job_change_methods, &x->s);
-    rpc_register(x->rpc, scaling_methods, n_scaling_methods, &x->s);
+    rpc_register_endpoint(x->rpc, &job_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &eval_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &alloc_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &node_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &operator_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &job_change_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &scaling_endpoint, &x->s);
     *state = x;
     return 0;
 }
@@ -157,7 +157,7 @@ static void close_to_most(struct srv *x)
     struct command *c = fx_command(x->f, CMD_ACL_POLICIES);
     p->name = "reads";
     p->rules = "namespace \"default\" { policy = \"read\" }";
-    objs_add(x->f->a, &c->named.objects, p);
+    objs_add(x->f->a, &c->objects.stored, p);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     c = fx_command(x->f, CMD_ACCESS);
     for (unsigned i = 0; i < 3; i++) {
@@ -205,7 +205,7 @@ static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
     get_job(x, "web", x->f->index, 0, &a[2]);
     assert_false(a[2].done);
     c = fx_command(x->f, CMD_ACL_POLICIES);
-    strs_add(x->f->a, &c->named.names, "reads");
+    strs_add(x->f->a, &c->objects.deleted.names, "reads");
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     fx_add_job(x->f, fx_job(x->f, "web", 3), 3);
     srv_run_loop(x);

@@ -175,8 +175,8 @@ static void so_does_a_queue_behind_a_quota(void **state)
     struct command *quotas = fx_command(l->f, CMD_QUOTAS),
                    *namespaces = fx_command(l->f, CMD_NAMESPACES);
     objs_add(l->f->a, &q.limits, &limit);
-    objs_add(l->f->a, &quotas->named.objects, &q);
-    objs_add(l->f->a, &namespaces->named.objects,
+    objs_add(l->f->a, &quotas->objects.stored, &q);
+    objs_add(l->f->a, &namespaces->objects.stored,
              &(struct namespace){.name = "default", .quota = "one"});
     leader_apply(l, quotas);
     leader_apply(l, namespaces);

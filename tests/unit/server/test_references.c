@@ -7,7 +7,7 @@
 static int open_srv(void **state)
 {
     struct srv *x = *state = srv_open();
-#define REGISTER(subject) rpc_register(x->rpc, subject##_methods, n_##subject##_methods, &x->s)
+#define REGISTER(subject) rpc_register_endpoint(x->rpc, &subject##_endpoint, &x->s)
     REGISTER(object), REGISTER(job), REGISTER(token), REGISTER(role), REGISTER(keyring);
     x->s.o.acl = true;
     x->s.o.region = "eu";
@@ -56,7 +56,7 @@ static int apply_in_format(struct srv *x, struct command *c, uint8_t format)
 static int delete_named(struct srv *x, const char *method, const char *name)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, method);
-    strs_add(call->arena, &((struct object_keys_args *)call->args)->names, name);
+    strs_add(call->arena, &((struct object_keys_args *)call->args)->keys.names, name);
     invoke(x, call);
     return x->code;
 }
@@ -93,7 +93,7 @@ static void a_variable_that_arrives_just_before_the_deletion_keeps_its_namespace
 {
     struct srv *x = *state;
     struct command *c = fx_command(x->f, CMD_NAMESPACES);
-    strs_add(x->f->a, &c->named.names, "t");
+    strs_add(x->f->a, &c->objects.deleted.names, "t");
     PUT(x, TABLE_NAMESPACES, namespace, .name = "t");
     CHANGE(x, state_upsert_variable, &(struct variable){.ns = "t", .path = "db"});
     assert_int_equal(apply_in_format(x, c, 6), 409);
@@ -248,17 +248,17 @@ static struct acl_role *put_role(struct srv *x, const char *name)
     r->id = fx_id('r', 1);
     r->name = name;
     objs_add(x->f->a, &r->policies, policy);
-    CHANGE(x, state_upsert_role, r);
+    CHANGE(x, state_upsert_object, TABLE_ACL_ROLES, r);
     return r;
 }
 
 static struct acl_token *upsert_token(struct srv *x, const struct acl_token *t)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, "ACL.UpsertTokens");
-    objs_add(call->arena, &((struct tokens_args *)call->args)->tokens,
+    objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects,
              model_copy(&acl_token_schema, call->arena, t));
-    const struct tokens_reply *reply = invoke(x, call);
-    return reply ? reply->tokens.items[0] : NULL;
+    const struct object_list_reply *reply = invoke(x, call);
+    return reply ? reply->objects.items[0] : NULL;
 }
 
 static struct acl_token *new_token_with_role(struct srv *x, const char *role)
@@ -271,8 +271,8 @@ static struct acl_token *new_token_with_role(struct srv *x, const char *role)
 static struct acl_token *get_token(struct srv *x, const struct acl_token *t)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, "ACL.GetToken");
-    ((struct token_args *)call->args)->accessor_id = t->accessor_id;
-    return ((struct token_reply *)invoke(x, call))->token;
+    ((struct object_args *)call->args)->id = t->accessor_id;
+    return ((struct object_reply *)invoke(x, call))->object;
 }
 
 static void a_token_loses_a_deleted_role_and_can_still_be_updated(void **state)
@@ -280,9 +280,9 @@ static void a_token_loses_a_deleted_role_and_can_still_be_updated(void **state)
     struct srv *x = *state;
     const struct acl_role *role = put_role(x, "ops");
     const struct acl_token *as_created = new_token_with_role(x, "ops");
-    CHANGE(x, state_delete_role, &role->id);
-    const struct tokens_reply *list = invoke(x, rpc_call_new(x->rpc, "ACL.ListTokens"));
-    assert_int_equal(((const struct acl_token *)list->tokens.items[0])->roles.n, 0);
+    CHANGE(x, state_delete_object, TABLE_ACL_ROLES, (struct object_key){.id = role->id});
+    const struct object_list_reply *list = invoke(x, rpc_call_new(x->rpc, "ACL.ListTokens"));
+    assert_int_equal(((const struct acl_token *)list->objects.items[0])->roles.n, 0);
     assert_int_equal(get_token(x, as_created)->roles.n, 0);
     assert_non_null(upsert_token(x, as_created));
     assert_non_null(upsert_token(x, get_token(x, as_created)));

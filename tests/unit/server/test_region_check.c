@@ -44,7 +44,7 @@ static int open_regions(void **state)
     r->us->s.rpc = x->rpc;
     x->s.o.region = "eu";
     list_init(&x->s.rounds);
-#define REGISTER(subject) rpc_register(x->rpc, subject##_methods, n_##subject##_methods, &x->s)
+#define REGISTER(subject) rpc_register_endpoint(x->rpc, &subject##_endpoint, &x->s)
     REGISTER(object), REGISTER(job), REGISTER(alloc), REGISTER(node), REGISTER(volume);
     REGISTER(variable), REGISTER(token);
     fx_guard(&r->us->s, &r->gate);
@@ -103,7 +103,7 @@ static int check(struct two_regions *r, enum state_table table)
     struct rpc_call *call = new_call(r->eu, method);
     const char *names[] = {"spare", "t"}, *regions[] = {"us"};
     rpc_common_of(call)->auth_token = r->token;
-    ((struct object_keys_args *)call->args)->names = (struct strs){names, 2};
+    ((struct object_keys_args *)call->args)->keys.names = (struct strs){names, 2};
     region_check_start(&r->eu->s,
                        &(struct region_check){call, table, method, {regions, 1}, on_unused});
     srv_run_loop(r->eu);
@@ -167,7 +167,7 @@ static void a_token_that_sees_only_a_part_proves_nothing(void **state)
                                 .rules = "namespace \"*\" { policy = \"read\" }\n"
                                          "node_pool \"*\" { policy = \"write\" }\n"
                                          "node { policy = \"read\" }\n"});
-    CHANGE(r->us, state_upsert_token,
+    CHANGE(r->us, state_upsert_object, TABLE_ACL_TOKENS,
            &(struct acl_token){
                .accessor_id = fx_id('t', 1), .secret_id = secret, .type = "management"});
     expect(r, TABLE_NAMESPACES, 500, "Use a global token");

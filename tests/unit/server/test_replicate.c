@@ -47,6 +47,8 @@ static struct state *begin(struct srv *x)
 
 #define CHANGE(x, function, ...)                                                                   \
     (assert_int_equal(function(begin(x), __VA_ARGS__), 0), state_commit((x)->f->st))
+enum { REPLICATED_KINDS = 8 };
+
 #define PUT(x, TABLE, type, ...) CHANGE(x, state_upsert_object, TABLE, &(struct type){__VA_ARGS__})
 
 static unsigned log_lines;
@@ -74,12 +76,12 @@ static int open_regions(void **state)
     home->env = copy->env;
     home->keys = keyring_new(false);
     copy->keys = keyring_new(false);
-#define REGISTER(subject) rpc_register(copy->rpc, subject##_methods, n_##subject##_methods, home)
-    REGISTER(object), REGISTER(token), REGISTER(role), REGISTER(auth), REGISTER(binding);
+#define REGISTER(subject) rpc_register_endpoint(copy->rpc, &subject##_endpoint, home)
+    REGISTER(object);
     fx_guard(home, &r->gate);
     r->router.here = answer_here;
     rpc_table_route(copy->rpc, &r->router);
-    CHANGE(r->home, state_upsert_token,
+    CHANGE(r->home, state_upsert_object, TABLE_ACL_TOKENS,
            &(struct acl_token){
                .accessor_id = fx_id('t', 1), .secret_id = r->secret, .type = "management"});
     return 0;
@@ -121,7 +123,7 @@ static bool has_copy(struct regions_fixture *r, enum state_table table, const ch
 
 static struct replication_stats stats_of(struct regions_fixture *r, const char *kind)
 {
-    struct replication_stats all[REPLICATED_KINDS];
+    struct replication_stats all[OBJECT_KINDS_MAX];
     size_t i = 0;
     replication_stats(r->copy->s.replication, all);
     while (!streq(all[i].kind, kind))
@@ -131,9 +133,10 @@ static struct replication_stats stats_of(struct regions_fixture *r, const char *
 
 static void put_one_of_each_named_kind(struct srv *x, const char *name)
 {
-#define KIND(type, ID, ...) PUT(x, TABLE_##ID, type, .name = name);
-    NAMED_KINDS(KIND)
-#undef KIND
+    PUT(x, TABLE_NAMESPACES, namespace, .name = name);
+    PUT(x, TABLE_NODE_POOLS, node_pool, .name = name);
+    PUT(x, TABLE_ACL_POLICIES, acl_policy, .name = name);
+    PUT(x, TABLE_QUOTAS, quota, .name = name);
 }
 
 static void add_node_of_pool(struct srv *x, const char *pool)
@@ -201,7 +204,7 @@ static bool has_token(struct srv *x, int number)
 
 static void put_global_token(struct srv *x, int number, struct uuid secret)
 {
-    CHANGE(x, state_upsert_token,
+    CHANGE(x, state_upsert_object, TABLE_ACL_TOKENS,
            &(struct acl_token){.accessor_id = fx_id('t', number),
                                .secret_id = secret,
                                .type = "management",
@@ -213,7 +216,7 @@ static void a_region_that_has_only_been_bootstrapped_removes_no_rights(void **st
 {
     struct regions_fixture *r = *state;
     const struct uuid first = fx_id('t', 1);
-    CHANGE(r->home, state_delete_token, &first);
+    CHANGE(r->home, state_delete_object, TABLE_ACL_TOKENS, (struct object_key){.id = first});
     put_global_token(r->home, 2, r->secret);
     put_global_token(r->copy, 1, r->secret);
     put_global_token(r->copy, 3, fx_id('s', 3));
@@ -236,7 +239,7 @@ static void the_last_but_one_token_is_revoked_everywhere(void **state)
     put_global_token(r->home, 2, fx_id('s', 2));
     replicate_for(r, 1);
     assert_true(has_token(r->copy, 2));
-    CHANGE(r->home, state_delete_token, &revoked);
+    CHANGE(r->home, state_delete_object, TABLE_ACL_TOKENS, (struct object_key){.id = revoked});
     replicate_for(r, 1);
     assert_false(has_token(r->copy, 2));
 }
@@ -253,7 +256,7 @@ static void a_namespace_follows_soon_after_the_quota_that_it_names(void **state)
 static void add_node_before_deletion(void *ctx, const struct command *c)
 {
     struct srv *x = ctx;
-    if (c->type != CMD_NODE_POOLS || !c->named.names.n)
+    if (c->type != CMD_NODE_POOLS || !c->objects.deleted.names.n)
         return;
     x->v.before = NULL;
     add_node_of_pool(x, "raced");
@@ -275,7 +278,7 @@ static void an_entry_that_the_state_machine_refuses_is_repeated_without_the_caus
 static void spoil_namespace(void *ctx, const struct command *c)
 {
     if (c->type == CMD_NAMESPACES)
-        OBJS_FOR (struct namespace, n, c->named.objects)
+        OBJS_FOR (struct namespace, n, c->objects.stored)
             n->quota = streq(n->name, "spoiled") ? "missing" : NULL;
 }
 
@@ -297,9 +300,12 @@ static void an_auth_method_that_cannot_be_sealed_does_not_stop_the_others(void *
 {
     struct regions_fixture *r = *state;
     struct auth_config secret = {.client_secret = "hidden"}, plain = {0};
-    CHANGE(r->home, state_upsert_auth_method, &(struct auth_method){"a", .config = &secret});
-    CHANGE(r->home, state_upsert_auth_method, &(struct auth_method){"b", .config = &plain});
-    CHANGE(r->copy, state_upsert_auth_method, &(struct auth_method){"revoked", .config = &plain});
+    CHANGE(r->home, state_upsert_object, TABLE_AUTH_METHODS,
+           &(struct auth_method){"a", .config = &secret});
+    CHANGE(r->home, state_upsert_object, TABLE_AUTH_METHODS,
+           &(struct auth_method){"b", .config = &plain});
+    CHANGE(r->copy, state_upsert_object, TABLE_AUTH_METHODS,
+           &(struct auth_method){"revoked", .config = &plain});
     replicate_for(r, 1);
     const struct snap *snap = fx_snap(r->copy->f);
     assert_null(state_get_auth_method(snap, "revoked"));

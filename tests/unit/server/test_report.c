@@ -24,7 +24,7 @@ static int set_up(void **state)
     struct world *w = calloc(1, sizeof(*w));
     uv_loop_init(&w->loop);
     w->rpc = rpc_table_new(&w->loop);
-    rpc_register(w->rpc, node_methods, n_node_methods, &w->s);
+    rpc_register_endpoint(w->rpc, &node_endpoint, &w->s);
     fx_setup((void **)&w->f);
     fx_add_node(w->f, fx_node(w->f, 1));
     fx_add_job(w->f, fx_job(w->f, "web", 1), 1);

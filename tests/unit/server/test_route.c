@@ -70,8 +70,8 @@ static void start_server(struct world *w)
     list_init(&w->s.reports);
     fx_guard(&w->s, &w->gate);
     w->s.heartbeat = heartbeat_new(w->s.env, &ho, server_node_expired, &w->s);
-    rpc_register(w->table, node_methods, n_node_methods, &w->s);
-    rpc_register(w->table, alloc_methods, n_alloc_methods, &w->s);
+    rpc_register_endpoint(w->table, &node_endpoint, &w->s);
+    rpc_register_endpoint(w->table, &alloc_endpoint, &w->s);
     rpc_register(w->table, client_methods, ARRAY_LEN(client_methods), &w->listed_here);
     w->wire = rpc_wire_new(&(struct rpc_wire_options){.net = w->rig.net, .table = w->table});
     server_route(&w->s, w->wire);
@@ -86,8 +86,8 @@ static void start_server(struct world *w)
 static void start_client(struct world *w)
 {
     w->client = rpc_table_new(&w->rig.loop);
-    rpc_register(w->client, node_methods, n_node_methods, NULL);
-    rpc_register(w->client, alloc_methods, n_alloc_methods, NULL);
+    rpc_register_endpoint(w->client, &node_endpoint, NULL);
+    rpc_register_endpoint(w->client, &alloc_endpoint, NULL);
     rpc_register(w->client, client_methods, ARRAY_LEN(client_methods), &w->listed);
     w->client_wire =
         rpc_wire_new(&(struct rpc_wire_options){.net = w->rig.net, .table = w->client});
@@ -503,7 +503,7 @@ static struct answer delete_token(struct world *w, unsigned token)
     struct answer a = {0};
     struct uuid id = fx_id('t', token);
     struct rpc_call *call = rpc_call_new(w->table, "ACL.DeleteTokens");
-    uuids_add(call->arena, &((struct token_ids_args *)call->args)->ids, &id);
+    uuids_add(call->arena, &((struct object_keys_args *)call->args)->keys.ids, &id);
     call->acl = &acl_management;
     call->done = on_done;
     call->ctx = &a;
@@ -530,7 +530,7 @@ static void a_token_of_all_regions_is_deleted_where_it_was_made(void **state)
     w->v.index = w->f->index;
     w->s.o.acl = true;
     w->s.o.authoritative_region = "eu";
-    rpc_register(w->table, token_methods, n_token_methods, &w->s);
+    rpc_register_endpoint(w->table, &object_endpoint, &w->s);
     assert_string_equal(delete_token(w, 1).text,
                         "No path to region (the request went to the authoritative region \"eu\")");
     struct uuid own = fx_id('t', 0);

@@ -251,7 +251,7 @@ static void what_waits_is_tried_once_by_a_new_leader(void **state)
 static void put_named(struct lead *x, enum command_type type, void *object)
 {
     struct command *c = fx_command(x->l.f, type);
-    objs_add(x->l.f->a, &c->named.objects, object);
+    objs_add(x->l.f->a, &c->objects.stored, object);
     leader_apply(&x->l, c);
 }
 

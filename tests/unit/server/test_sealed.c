@@ -19,7 +19,7 @@ static int open_srv(void **state)
     x->s.o.token_max_ttl = NSEC_HOUR;
     x->s.keys = keyring_new(false);
     assert_int_equal(keyring_add_outer(x->s.keys, outer), 0);
-    rpc_register(x->rpc, auth_methods, n_auth_methods, &x->s);
+    rpc_register_endpoint(x->rpc, &object_endpoint, &x->s);
     *state = x;
     return 0;
 }
@@ -89,9 +89,9 @@ static void answered(struct rpc_call *call)
     x->code = call->code;
     snprintf(x->text, sizeof(x->text), "%s", call->err.text);
     if (!call->code && streq(call->method->name, "ACL.GetAuthMethod"))
-        m = ((const struct auth_method_reply *)call->reply)->method;
+        m = ((const struct object_reply *)call->reply)->object;
     if (!call->code && streq(call->method->name, "ACL.GetAuthMethods"))
-        m = ((const struct login_map_reply *)call->reply)->items.items[0].value;
+        m = ((const struct object_map_reply *)call->reply)->items.items[0].value;
     if (m)
         snprintf(x->text, sizeof(x->text), "%s %s", nonull(m->config->client_secret),
                  m->config->assertion ? m->config->assertion->key->pem : "-");
@@ -112,8 +112,8 @@ static int finish(struct srv *x, struct rpc_call *call)
 static int put(struct srv *x, const char *secret, const char *key)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, "ACL.UpsertAuthMethods");
-    struct auth_methods_args *args = call->args;
-    objs_add(call->arena, &args->methods, new_method(call->arena, secret, key));
+    struct object_upsert_args *args = call->args;
+    objs_add(call->arena, &args->objects, new_method(call->arena, secret, key));
     return finish(x, call);
 }
 
@@ -121,7 +121,7 @@ static int put(struct srv *x, const char *secret, const char *key)
 static const char *shown(struct srv *x)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, "ACL.GetAuthMethod");
-    ((struct auth_name_args *)call->args)->name = "corp";
+    ((struct object_args *)call->args)->name = "corp";
     finish(x, call);
     return x->text;
 }
@@ -129,7 +129,7 @@ static const char *shown(struct srv *x)
 static const char *given_to_servers(struct srv *x)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, "ACL.GetAuthMethods");
-    strs_add(call->arena, &((struct auth_names_args *)call->args)->names, "corp");
+    strs_add(call->arena, &((struct object_keys_args *)call->args)->keys.names, "corp");
     finish(x, call);
     return x->text;
 }
@@ -262,7 +262,7 @@ static void secrets_whose_key_is_lost_are_not_taken_for_others(void **state)
     assert_non_null(
         strstr(x->text, "the secrets of auth method \"corp\" do not open: there is no"));
     assert_int_equal(put(x, "redacted", NULL), 500);
-    assert_non_null(strstr(x->text, "Give them anew"));
+    assert_non_null(strstr(x->text, "Give them again"));
     assert_int_equal(put(x, "battery", NULL), 0);
     assert_string_equal(given_to_servers(x), "battery -");
 }

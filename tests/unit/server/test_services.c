@@ -45,7 +45,7 @@ static int set_up(void **state)
     w->s = (struct server){.env = &w->v.env, .state = w->f->st, .rpc = w->rpc, .leader = true};
     list_init(&w->s.waiting);
     fx_guard(&w->s, &w->gate);
-    rpc_register(w->rpc, service_methods, n_service_methods, &w->s);
+    rpc_register_endpoint(w->rpc, &service_endpoint, &w->s);
     *state = w;
     return 0;
 }

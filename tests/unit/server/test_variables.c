@@ -215,7 +215,7 @@ static void a_lock_that_is_not_renewed_is_free_after_its_delay(void **state)
 static void put_named(struct fx *f, enum command_type type, void *object)
 {
     struct command *c = fx_command(f, type);
-    objs_add(f->a, &c->named.objects, object);
+    objs_add(f->a, &c->objects.stored, object);
     assert_int_equal(fx_apply(f, c)->code, 0);
 }
 

@@ -725,7 +725,7 @@ static void purge_node(struct srv *x, unsigned n)
 static void another_pool_cannot_take_over_either_end_of_a_move(void **state)
 {
     struct srv *x = *state;
-    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
+    rpc_register_endpoint(x->rpc, &node_endpoint, &x->s);
     send_to_node_2(x, true);
     for (unsigned n = 1; n <= 2; n++) {
         purge_node(x, n);
@@ -810,7 +810,7 @@ static void a_move_to_a_purged_node_ends_without_its_answer(void **state)
 static void a_purge_does_not_forget_a_volume_that_is_still_elsewhere(void **state)
 {
     struct srv *x = *state;
-    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
+    rpc_register_endpoint(x->rpc, &node_endpoint, &x->s);
     send_to_node_2(x, true);
     struct node *target = maker(x->f, 2);
     target->gc_volumes = true;

@@ -528,7 +528,7 @@ static void register_adopts_a_forgotten_volume_of_its_own_namespace(void **state
 {
     struct srv *x = *state;
     struct command *c = fx_command(x->f, CMD_NAMESPACES);
-    objs_add(x->f->a, &c->named.objects, &(struct namespace){.name = "other"});
+    objs_add(x->f->a, &c->objects.stored, &(struct namespace){.name = "other"});
     apply(x, c);
     node.act = describe;
     store(x, VOLUME_OP_FORGET, *stored(x));

@@ -189,13 +189,13 @@ static void a_quota_counts_volumes(void **state)
     l->region_limit->storage = model_new(&quota_storage_schema, x->f->a);
     l->region_limit->storage->host_volumes_mb = 100;
     objs_add(x->f->a, &q->limits, l);
-    objs_add(x->f->a, &c->named.objects, q);
+    objs_add(x->f->a, &c->objects.stored, q);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     c = fx_command(x->f, CMD_NAMESPACES);
     struct namespace *n = model_new(&namespace_schema, x->f->a);
     n->name = "default";
     n->quota = "small";
-    objs_add(x->f->a, &c->named.objects, n);
+    objs_add(x->f->a, &c->objects.stored, n);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     fx_add_node(x->f, maker(x->f, 1));
     fx_add_node(x->f, maker(x->f, 2));

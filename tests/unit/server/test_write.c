@@ -125,7 +125,7 @@ static void a_registration_cannot_name_the_index_of_a_stop_in_flight(void **stat
 static void a_failure_that_overtakes_its_placement_is_evaluated(void **state)
 {
     struct srv *x = *state = srv_open();
-    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
+    rpc_register_endpoint(x->rpc, &node_endpoint, &x->s);
     fx_add_node(x->f, fx_node(x->f, 1));
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
     lead(x);

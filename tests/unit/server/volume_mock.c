@@ -74,8 +74,8 @@ int open_srv(void **state)
     x->s.o.region = "global";
     x->v.env.command_version = COMMAND_VERSION;
     list_init(&x->s.volume_works);
-    rpc_register(x->rpc, volume_methods, n_volume_methods, &x->s);
-    rpc_register(x->rpc, volume_claim_methods, n_volume_claim_methods, &x->s);
+    rpc_register_endpoint(x->rpc, &volume_endpoint, &x->s);
+    rpc_register_endpoint(x->rpc, &volume_claim_endpoint, &x->s);
     rpc_register(x->rpc, of_node, ARRAY_LEN(of_node), x);
     *state = x;
     return 0;

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Lists the server's RPC endpoints. Each one is the method table of a file in server/methods. A
+ * server registers all of them when it starts; tests register only those that they need. */
+#pragma once
+#include "rpc/rpc.h"
+
+/* clang-format off */
+#define SERVER_ENDPOINTS(X)                                                                        \
+    X(alloc) X(auth) X(deployment) X(deployment_change) X(eval) X(event) X(gossip) X(identity)     \
+    X(job) X(job_change) X(keyring) X(launch) X(members) X(node) X(one_time) X(operator) X(quota)  \
+    X(raft) X(role) X(scaling) X(search) X(service) X(snapshot) X(status) X(system) X(token)       \
+    X(told) X(variable) X(volume) X(volume_claim)
+/* clang-format on */
+
+#define DECLARE(name) extern const struct rpc_endpoint name##_endpoint;
+SERVER_ENDPOINTS(DECLARE)
+#undef DECLARE
+extern struct rpc_endpoint
+    object_endpoint; /* This is built from model/kinds.def before main() runs. */
