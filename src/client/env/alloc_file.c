@@ -8,7 +8,7 @@
 #include "base/plain_file.h"
 #include "base/write.h"
 
-/* The directory may be the task's: what lies there is not followed. */
+/* The task may control the directory, so links in it are not followed. */
 static int replace_file(int dir, const char *name, struct str bytes,
                         const struct alloc_file_owner *own)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whole files in directories that tasks can write to. Blocking. */
+/* Reads and writes whole files in an allocation's directory, where tasks may have planted symbolic
+ * links. All functions block. */
 #pragma once
 #include "base/buf.h"
 #include "client/env/alloc_dir.h"
@@ -10,15 +11,17 @@ struct alloc_file_owner {
     mode_t mode;
 };
 
-/* `rel` is below the allocation. What `task` itself reaches: links out of its directory, or out of
- * the shared one, are refused with -EXDEV. */
+/* In the next two functions, `rel` is relative to the allocation directory. Access is confined to
+ * the directory of `task` and the shared alloc/ directory: a path or link that leads out of them
+ * fails with -EXDEV. If `task` is NULL, all of the allocation's directories are accessible. */
 
-/* In place of what is there, at once: a reader finds the old file or the new one. Missing
- * directories are made. task NULL: the whole allocation. */
+/* Creates or replaces a file atomically, so a reader finds either the old or the new content.
+ * Creates missing parent directories. */
 int alloc_file_write(const struct alloc_dir *d, const char *task, const char *rel, struct str bytes,
                      const struct alloc_file_owner *own, struct err *err);
-/* -EFBIG over `max`. */
+/* Appends a file's content to `out`. Returns -EFBIG if it is larger than `max` bytes. */
 int alloc_file_read(const struct alloc_dir *d, const char *task, const char *rel, size_t max,
                     struct buf *out, struct err *err);
-/* Of the host, for who may read all of it. */
+/* Reads a file like alloc_file_read(), but from any path on the host. Use it only on behalf of
+ * someone who may read all of the host's files. */
 int plain_file_read(const char *path, size_t max, struct buf *out, struct err *err);

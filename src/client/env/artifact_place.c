@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Moves a downloaded artifact to its destination and hands it over to the task's user. */
 #include "client/env/artifact_place.h"
 
 #include <dirent.h>

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The path from the root of a walk to its current directory, at any depth.
+/* Tracks the current directory of a tree walk and its ancestors, at any depth (see tree_walk.h).
+ * All functions block.
  *
- * A descriptor for each level could exhaust them, and in a bind mount each lookup of ".." takes
- * time in proportion to the depth. So the stack keeps fewer descriptors the further up they are,
- * two for each doubling of the distance, and reopens the levels in between by their names. */
+ * Keeping every ancestor open could exhaust the descriptors, and in a bind mount each lookup of
+ * ".." takes time in proportion to the depth. The stack therefore keeps only some ancestors open,
+ * two for each doubling of the distance, and reopens the others by name. */
 #pragma once
 #include <sys/types.h>
 
@@ -11,7 +12,7 @@
 
 struct dir_level {
     char *name;
-    int fd; /* It is -1 while the level is closed. */
+    int fd; /* -1 while the level is closed. */
     dev_t device;
     ino_t inode;
 };
@@ -22,9 +23,11 @@ struct dir_stack {
     VEC(struct dir_level) levels;
 };
 
-/* Enters a subdirectory, but no link. Returns -EBUSY for a mount. An error changes nothing. */
+/* Enters a subdirectory without following links. Returns -EBUSY for a mount point. After an error
+ * the stack is unchanged. */
 int dir_stack_push(struct dir_stack *s, const char *name);
-/* Returns to the parent. After -ESTALE, which says that it has moved, the stack must be freed. */
+/* Returns to the parent directory. Fails with -ESTALE if that has been moved, after which the stack
+ * can only be freed. */
 int dir_stack_pop(struct dir_stack *s);
 /* Returns a borrowed descriptor of the current directory. */
 int dir_stack_top(const struct dir_stack *s);

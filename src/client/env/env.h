@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the client's other rooms have of their host: loop, systemd, records, threads, settings. Who
- * is above is known by callbacks alone. */
+/* The services that all modules of the client share: the event loop, configuration, systemd, stored
+ * records, timers and the thread pool. The client (client/node) owns the one client_env and passes
+ * it down. Lower modules call back into the client only through `env_ops` and `client_calls`.
+ * Everything here is used on the event loop unless its comment says otherwise. */
 #pragma once
 #include "base/hash.h"
 #include "base/list.h"
@@ -17,130 +19,145 @@ struct consul;
 struct vaults;
 struct volume_keeper;
 
+/* Notifications to the client. */
 struct env_ops {
-    void (*ended)(struct client_env *env);     /* some work: whoever waited for it looks again */
-    void (*freed)(struct client_env *env);     /* files were removed */
-    void (*ask_relay)(struct client_env *env); /* its socket is not there, so no task starts */
+    /* Background work has finished, so the client rechecks whatever waits for it. */
+    void (*ended)(struct client_env *env);
+    void (*freed)(struct client_env *env); /* Files have been removed. */
+    /* Requests the log relay. Its socket is missing, so no task can start. */
+    void (*ask_relay)(struct client_env *env);
 };
 
 typedef void (*client_call_cb)(struct client *c, struct rpc_call *call, void *user);
 
-/* After this time, no request that was given up is still on its way to the servers. */
+/* After this time, an abandoned request can no longer be in flight to the servers. */
 #define CLIENT_RESYNC_MS 30000
 
-/* The way to the servers: client/node/client_internal.h. */
+/* RPC calls to the servers. client/node implements them (see client/node/client_internal.h). */
 struct client_calls {
+    /* Creates a call, whose arguments the caller fills in before sending it. */
     struct rpc_call *(*begin)(struct client *c, const char *method);
-    /* The callback runs later, not from inside, and the call is freed after it. False: memory, and
-     * no callback. */
+    /* Sends a call. `cb` runs later, never before this returns, and the call is freed after it.
+     * Returns false if memory is short, in which case `cb` is not called. */
     bool (*send)(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
-    void (*drop)(struct rpc_call *call); /* sent, and nobody wants the answer any more */
+    void (*drop)(struct rpc_call *call); /* Abandons a call that has been sent. */
 };
 
-/* For the memory that all tasks have their secrets in: client/task/task_secrets.c. */
+/* The state of the request to mount the node's tmpfs for secrets (client/task/task_secrets.c). */
 struct secrets_wait {
-    struct list tasks; /* These wait for the answer (client/task/task_secrets.c). */
+    struct list tasks; /* The tasks that wait for the response. */
     bool asking;
-    nsec_t ask_again; /* 0: nothing is known against it */
+    nsec_t ask_again; /* When a failed request may be retried, or 0 if none has failed. */
 };
 
 struct client_env {
     uv_loop_t *loop;
     struct client_config config;
     struct uuid node_id;
-    struct node *node;     /* as it was seen last */
-    uint64_t meta_version; /* It changes with the node's metadata. */
+    struct node *node;     /* The node's most recent description. */
+    uint64_t meta_version; /* Changes whenever the node's metadata changes. */
     struct units *units;
     struct record_store *store;
     struct artifact_cache *cache;
-    struct list works, sessions, fills; /* fills: client/volume/volume_fill.h */
-    struct map semaphores;              /* client/env/slot.h */
-    struct map users;                   /* client/env/user_cache.h */
-    struct list ending_slots;           /* slot_release_after_unit() */
-    int64_t consul_watches;             /* The blocking queries that templates hold in Consul. */
+    /* Background work (env_work), exec sessions, and volume transfers
+     * (client/volume/volume_fill.h). */
+    struct list works, sessions, fills;
+    struct map semaphores;    /* Concurrency limits (client/env/slot.h). */
+    struct map users;         /* The user cache (client/env/user_cache.h). */
+    struct list ending_slots; /* Slots passed to slot_release_after_unit(). */
+    int64_t consul_watches;   /* The number of blocking queries that templates hold in Consul. */
     struct secrets_wait secrets;
     bool stopping;
-    /* The servers may have lost their state, so an empty answer from them proves nothing. */
+    /* True if the servers may have lost their state, so that an empty response proves nothing. */
     bool servers_in_doubt;
-    uint32_t api_sockets;                /* The number of sockets that were made for tasks. */
-    struct vaults *vaults;               /* vault/vault.h; NULL: this node knows no Vault */
-    struct volume_keeper *volumes;       /* client/volume/volume_keeper.h */
-    struct template_keys *template_keys; /* client/template/keys.h */
-    struct consul *consul;               /* NULL: this machine has none */
-    char name_server[INET_ADDRSTRLEN];   /* of tasks on the bridge; empty: the machine's */
+    uint32_t api_sockets;  /* The number of Task API sockets created so far. */
+    struct vaults *vaults; /* The Vault clusters (vault/vault.h), or NULL if there are none. */
+    struct volume_keeper *volumes;       /* See client/volume/volume_keeper.h. */
+    struct template_keys *template_keys; /* See client/template/keys.h. */
+    struct consul *consul;               /* The local Consul agent, or NULL. */
+    /* The DNS server for tasks on the bridge. If it is empty, they use the host's servers. */
+    char name_server[INET_ADDRSTRLEN];
     const struct env_ops *ops;
     const struct client_calls *calls;
-    struct client *client;                                     /* for them */
-    const struct step *const *task_steps, *const *alloc_steps; /* client/task/steps.h */
+    struct client *client; /* The first argument of the functions in `calls`. */
+    const struct step *const *task_steps, *const *alloc_steps; /* See client/task/steps.h. */
 };
 
-/* Of client.options, by either name; NULL or "": not set. */
+/* Returns the value in client.options for `name`, or else for `old_name`. An option that is not set
+ * yields NULL or "". */
 const char *env_option(const struct client_env *env, const char *name, const char *old_name);
 
-/* timer.c. NULL when memory is short. */
+/* A one-shot timer on the event loop. env_timer_new() returns NULL if memory is short. */
 struct client_timer;
 typedef void (*client_timer_cb)(void *user);
 struct client_timer *env_timer_new(const struct client_env *env, void *user);
-struct client_timer *env_timer_free(struct client_timer *t); /* accepts NULL, returns NULL */
-/* Once, from the loop; in place of what it was set to before. */
+struct client_timer *env_timer_free(struct client_timer *t); /* Accepts NULL and returns NULL. */
+/* Schedules one call of `cb` from the event loop after `ms`, replacing any earlier schedule. */
 void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms);
 void env_timer_stop(struct client_timer *t);
 bool env_timer_is_set(const struct client_timer *t);
-/* Returns whether the event loop has been busy for so long since it last polled that work which can
- * wait should start a timer instead. */
+/* Returns whether the current loop iteration has run for too long. If so, defer work that can wait
+ * to a timer. */
 bool env_loop_is_behind(const struct client_env *env);
 
-/* Work whose duration a job chooses waits in one of these queues, each of which has its own limit
- * of concurrency. */
+/* A lane is a queue with its own concurrency limit. Work whose duration depends on a job goes
+ * through one, so that jobs cannot occupy the whole thread pool. */
 enum work_lane {
     LANE_TEMPLATES,
-    LANE_PLUGINS,  /* It waits for CNI plugins, which the helper runs concurrently. */
-    LANE_NETWORKS, /* The helper answers these one at a time. */
+    LANE_PLUGINS,  /* CNI plugin runs, which nomad-helper performs concurrently. */
+    LANE_NETWORKS, /* Other requests to nomad-helper, which serves one at a time. */
     LANE_ARTIFACTS,
-    LANE_TREES,   /* It copies, measures or removes what tasks have written. */
-    LANE_VOLUMES, /* It creates, resizes or deletes a volume. */
+    LANE_TREES,   /* Copying, measuring or removing files that tasks have written. */
+    LANE_VOLUMES, /* Creating, resizing or deleting a volume. */
 };
 
-/* `run` on the thread pool, then `done` on the loop; env is NULL there when the client is gone:
- * only free what is yours. Embedded in the caller's object, which has both functions set. */
+/* A piece of background work. Embed it in your own object, set `run` and `done`, and queue it.
+ * `run` is called on a pool thread, then `done` on the event loop. If the client has been destroyed
+ * meanwhile, `done` receives a NULL `env` and must only free its own object. */
 struct env_work {
     uv_work_t work;
-    struct list node; /* env.works */
+    struct list node; /* In client_env.works. */
     struct client_env *env;
-    bool waits;      /* not queued yet */
-    bool own_thread; /* `run` may wait for another process, so it stays out of the pool. */
+    bool waits; /* The work has not been handed to a thread yet. */
+    /* Set this if `run` may block on another process: it then gets its own thread. */
+    bool own_thread;
     enum work_lane lane;
-    /* If `run` calls env_work_await(), it is called again when the descriptor is readable or the
-     * time is over. Meanwhile the work keeps its place in its lane and holds no thread. If the
-     * client ends, `done` follows instead. The descriptor may be -1, and `run` may be called early.
-     */
+    /* Set by env_work_await(). */
     struct {
         int fd;
         uint64_t timeout_ms;
     } await;
-    void (*interrupt)(struct env_work *w); /* The pool sets it during that wait, which it ends. */
+    /* Ends that wait early. The pool sets it for the duration of the wait. */
+    void (*interrupt)(struct env_work *w);
     /* env_work_queue_fairly() sets this and `ns`; it is NULL for other work. */
     void (*start_next)(struct client_env *env, const struct env_work *ended);
     char ns[NAME_MAX_LENGTH + 1];
     void (*run)(struct env_work *w);
     void (*done)(struct env_work *w, struct client_env *env);
-    void (*hurry)(struct env_work *w); /* on the loop: the client is to stop; NULL is fine */
-    void (*turn)(struct env_work *w);  /* on the loop: fair work is to be queued; NULL is fine */
+    /* Optional. Called on the event loop when the client is stopping, to cut `run` short. */
+    void (*hurry)(struct env_work *w);
+    /* Optional. Called on the event loop just before work in a lane is handed to a thread. */
+    void (*turn)(struct env_work *w);
 };
-/* Lets `run` wait until a monotonic time, or until the descriptor is readable. */
+/* Call this from `run` and return, to have `run` called again when `fd` is readable or the
+ * monotonic `deadline` has passed. `fd` may be -1, and `run` may be called early. Meanwhile the
+ * work keeps its place in its lane and holds no thread. If the client is destroyed, `done` is
+ * called instead. */
 static inline void env_work_await(struct env_work *w, int fd, nsec_t deadline)
 {
     w->await.fd = fd;
     w->await.timeout_ms = (uint64_t)(MAX(deadline - now_mono(), 0) / NSEC_MSEC) + 1;
 }
+/* Calls `cancel` of all pending work. */
 void env_works_hurry(struct client_env *env);
+/* Hands work to the thread pool at once, bypassing the lanes. */
 void env_work_queue(struct client_env *env, struct env_work *w);
-/* For work whose duration a job chooses. It waits while its namespace, or all namespaces together,
- * have their share of its lane. */
+/* Queues work in `w->lane`. The work waits while namespace `ns`, or the lane as a whole, is at its
+ * concurrency limit. */
 void env_work_queue_fairly(struct client_env *env, struct env_work *w, const char *ns);
-/* Fair work that still waits becomes the next of its namespace. */
+/* Moves work that still waits in a lane to the front of its namespace's queue. */
 void env_work_advance(struct env_work *w);
-/* The pool calls this on the loop after `run`. It starts waiting work and then calls `done`. */
+/* The pool calls this on the event loop after `run`. It starts waiting work, then calls `done`. */
 static inline void env_work_finish(struct env_work *w)
 {
     struct client_env *env = w->env;
@@ -151,10 +168,13 @@ static inline void env_work_finish(struct env_work *w)
     if (env)
         env->ops->ended(env);
 }
+/* Detaches all pending work when the client is destroyed. Each `done` receives a NULL `env`. */
 void env_works_drop(struct client_env *env);
-/* Removes a tree, also one that is not there. Takes over the path; NULL is fine. */
+/* Removes a directory tree in the background, if it exists. Takes ownership of `path`, which may be
+ * NULL. */
 void env_remove_later(struct client_env *env, char *path);
-/* The same for a tree whose size a job of that namespace has chosen. `ns` may be NULL. */
+/* Works like env_remove_later(), but through LANE_TREES, for a tree whose size depends on a job in
+ * namespace `ns`. `ns` may be NULL. */
 void env_remove_fairly(struct client_env *env, char *path, const char *ns);
-/* As env_remove_later(), once that unit is gone, which is told to end. */
+/* Stops `unit` and, once it is gone, removes the tree like env_remove_later(). */
 void env_remove_after(struct client_env *env, const char *unit, char *path);

@@ -12,10 +12,10 @@
 #define LOST_STARTS_MAX 20
 #define LOST_START_DELAY_MS 200
 
-/* The reading end lives until the loop has closed it. */
+/* The read end of the program's stdout. It lives until the event loop has closed it. */
 struct answer {
     uv_pipe_t pipe;
-    struct errand *e; /* NULL: nobody listens */
+    struct errand *e; /* NULL once the pipe is being closed. */
     char chunk[LINE_MAX_LEN];
 };
 
@@ -31,13 +31,13 @@ struct errand {
     struct unit_watch *watch;
     struct answer *answer;
     struct buf lines;
-    struct client_timer *again; /* while a start that systemd lost waits for the next try */
+    struct client_timer *again; /* Delays the retry of a start that systemd has lost. */
     unsigned lost_starts;
     bool eof, exited, answered;
     struct errand_result result;
 };
 
-/* ---- the end ---- */
+/* ---- completion ---- */
 
 static void free_answer(uv_handle_t *h)
 {
@@ -102,7 +102,7 @@ static void finish(struct errand *e)
     ops->done(user, &result);
 }
 
-/* The answer is complete when the unit has ended and its pipe was read to the end. */
+/* The result is final once the unit has exited and its pipe has reached EOF. */
 static void check_end(struct errand *e)
 {
     if (!e->exited || !e->eof)
@@ -124,7 +124,7 @@ static void fail(struct errand *e, int r, const struct err *err)
     finish(e);
 }
 
-/* ---- what it says ---- */
+/* ---- reading the output ---- */
 
 static void take_line(struct errand *e, const char *line)
 {
@@ -194,7 +194,7 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
     check_end(e);
 }
 
-/* ---- the start ---- */
+/* ---- starting ---- */
 
 static int open_answer(struct errand *e, int *ret_out, struct err *err)
 {
@@ -281,8 +281,8 @@ static void on_again(void *user)
         env_timer_start(e->again, on_again, LOST_START_DELAY_MS);
 }
 
-/* systemd never heard of the start or forgot it, which is no fault of the errand's. The pipe is
- * made anew, too: the old one may still bring an end. */
+/* Schedules a retry if systemd never received the start or has forgotten it, and returns whether it
+ * did. The retry gets a new pipe, because the old one may still deliver an EOF. */
 static bool start_again(struct errand *e, int r)
 {
     if ((r != -ECONNRESET && r != -ENOTCONN) || e->lost_starts++ >= LOST_STARTS_MAX)

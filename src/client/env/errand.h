@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A short run of a program in a unit of its own: its order in by descriptor 0, its lines out ("P
- * done total", then "OK bytes" or "FAIL errno text"). One that is not ours is run by the launcher,
- * whose command the order is then. Starts that systemd loses are made again. */
+/* Runs a short-lived program, such as an artifact download, in its own transient systemd unit. A
+ * start that systemd loses is retried. All functions and callbacks run on the event loop.
+ *
+ * Our own programs read a request from stdin and report on stdout, one line at a time: any number
+ * of "P <done> <total>" for progress, then "OK <bytes>" or "FAIL <errno> <text>". Third-party
+ * programs are started through the launcher, and the request is then the launcher's command. */
 #pragma once
 #include "base/err.h"
 #include "base/str.h"
@@ -12,7 +15,8 @@ struct client_env;
 struct errand;
 struct unit_spec;
 
-/* Their units are named like a task's, with this before the task: the next agent ends them. */
+/* Prefixes for oneshot_spec.name. The unit is named like a task's unit, with the prefix before the
+ * task name, so that a restarted agent recognizes and stops it. */
 #define ERRAND_ARTIFACT "artifact:"
 #define ERRAND_IMAGE "image:"
 #define ERRAND_VOLUME "volume:"
@@ -20,36 +24,47 @@ struct unit_spec;
 #define ERRAND_USER "user:"
 
 struct errand_result {
-    int error; /* 0 or a negative errno; -ECONNABORTED: it ended without a word, or badly */
+    /* 0 or a negative errno. -ECONNABORTED means that the program ended without reporting a result,
+     * or that a third-party program failed. */
+    int error;
     bool oom_killed;
+    /* The number in the "OK" line. */
     int64_t bytes;
+    /* The error message. */
     char text[ERR_TEXT_MAX];
 };
 
 struct errand_ops {
-    /* What to run and how: everything but name, slice, descriptors. For each start; what `s` points
-     * to must last until the next one. */
+    /* Fills in the unit's settings, except for its name, slice, stdin and stdout. Called before
+     * each start attempt. Memory that `s` points to must stay valid until the next call. */
     void (*describe)(void *user, struct unit_spec *s);
-    void (*progress)(void *user, int64_t done, int64_t total); /* total 0: not known. May be NULL */
-    /* Of a program that is not ours: all that it writes, from the start. NULL: it is ours. */
+    /* Optional. Reports progress; `total` is 0 if it is unknown. */
+    void (*progress)(void *user, int64_t done, int64_t total);
+    /* Receives the raw stdout of a third-party program, piece by piece. Leave it NULL for our own
+     * programs. */
     void (*output)(void *user, struct str bytes);
-    /* Once, and not from inside start. The unit has ended and is freed already. */
+    /* Called once, never from inside oneshot_start(). The unit has ended and the oneshot has
+     * already been freed. */
     void (*done)(void *user, const struct errand_result *result);
-    bool launched; /* It is ours, but the launcher starts it, and may fail before it runs. */
+    /* Set this if one of our own programs is started through the launcher, which may fail before
+     * the program runs. */
+    bool launched;
 };
 
 struct errand_spec {
-    const struct uuid *alloc; /* whose slice it runs in; NULL: the node's own */
-    const char *name;         /* "artifact:web" */
+    /* The allocation whose slice contains the unit, or NULL for the node's slice. */
+    const struct uuid *alloc;
+    const char *name; /* For example "artifact:web". */
     struct str order;
-    /* If it names an allocation or a namespace, the unit starts once this is granted. */
+    /* If this names an allocation or a namespace, the unit starts only once the slot is granted. */
     struct slot_request slot;
 };
 
-/* Everything is copied but `ops`. */
+/* Starts the unit. `spec` is copied; `ops` is borrowed. */
 int errand_start(struct client_env *env, const struct errand_spec *spec,
                  const struct errand_ops *ops, void *user, struct errand **ret, struct err *err);
-/* Ends it; no callback follows. Accepts NULL, returns NULL. */
+/* Stops the unit and frees `e`. No callback follows. Accepts NULL and returns NULL. */
 struct errand *errand_cancel(struct errand *e);
-/* The same, and that tree is removed once nobody can write to it any more. Takes the path. */
+/* Cancels `e`, which must not be NULL, and removes the tree at `path` once the unit can no longer
+ * write to it. Takes ownership of `path` and returns NULL. */
 struct errand *errand_discard(struct errand *e, char *path);

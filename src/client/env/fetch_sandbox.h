@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The file system of the fetcher: an empty root with the host's programs, as a task of `exec` has
- * them, and the directory that it writes to. Like such a task it sees no other process. */
+/* Describes the sandbox of the fetcher, the program that downloads artifacts (client/fetch). Like a
+ * task of the `exec` driver, the fetcher gets an empty root with the host's programs and sees no
+ * other process. Its target directory is mounted writable. fetch_unit.c passes the description to
+ * the launcher. */
 #pragma once
 #include "client/env/fetch_unit.h"
 #include "systemd/launch.h"
 
-/* The places of the program, of fetch_unit_spec.target and of fetch_unit_spec.content. */
+/* The paths inside the sandbox of the program, fetch_unit_spec.target and
+ * fetch_unit_spec.content. */
 #define FETCH_SANDBOX_PROGRAM "/.fetch/nomad"
 #define FETCH_SANDBOX_TARGET "/.fetch/target"
 #define FETCH_SANDBOX_CONTENT "/.fetch/content"
 
 struct client_config;
 
-/* The result is in `a` and borrows from both inputs. -ENOMEM. */
+/* Builds the sandbox in `a`. The result borrows from `cf` and `spec`. Returns 0 or -ENOMEM. */
 int fetch_sandbox_of(const struct client_config *cf, const struct fetch_unit_spec *spec,
                      struct arena *a, struct launch_sandbox *ret);

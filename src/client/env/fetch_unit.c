@@ -17,12 +17,15 @@ struct fetch_unit {
     void *user;
     struct errand *errand;
     char *target, *network_path;
-    const char *user_name; /* NULL: root, whose rights are some of files; only there it writes */
+    /* NULL for root, which then has only file capabilities and can write only to the target. */
+    const char *user_name;
     struct user_ids as;
     char number[16];
     uint64_t caps;
-    uint64_t memory_max; /* 0: no limit */
-    bool moves_disk;     /* The slice of the allocation limits it, and a failure loses the data. */
+    uint64_t memory_max; /* 0 means no limit. */
+    /* The unit migrates an ephemeral disk. The allocation's slice limits its memory, and a failure
+     * loses the data. */
+    bool moves_disk;
 };
 
 static struct fetch_unit *unit_free(struct fetch_unit *u)
@@ -71,10 +74,10 @@ static void describe(void *user, struct unit_spec *s)
     s->description = u->user_name ? "nomad artifact download" : "nomad data of an allocation";
     s->exec = u->env->config.launcher;
     s->user = u->user_name;
-    s->kill_signal = SIGKILL; /* It is process 1 of its namespace, and ignores other signals. */
+    s->kill_signal = SIGKILL; /* As PID 1 of its namespace, the fetcher ignores other signals. */
     s->limits.tasks_max = 64;
     s->limits.memory_max = u->memory_max;
-    /* Nothing is reserved for a download, so it ends before any task when memory is short. */
+    /* No memory is reserved for a download, so the OOM killer should pick it before any task. */
     s->set_oom_score_adjust = !u->moves_disk;
     s->oom_score_adjust = OOM_SCORE_FIRST_VICTIM;
     s->sandbox.close_devices = true;

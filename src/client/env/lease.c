@@ -67,7 +67,7 @@ static void timer_cb(void *user)
         lease_failed(l, r, *err.text ? err.text : strerror(-r));
 }
 
-/* Leases that began together are not all due at the same moment. */
+/* The jitter keeps leases that began together from becoming due at the same moment. */
 static void set_term(struct lease *l, const struct lease_term *term)
 {
     l->term = *term;
@@ -116,12 +116,11 @@ void lease_verified(struct lease *l)
 
 void lease_failed(struct lease *l, int r, const char *error)
 {
-    /* Without a valid credential a task waits or fails, so the issuer's return is noticed sooner.
-     */
+    /* Without a valid credential a task waits or fails, so retries are more frequent. */
     const struct retry_policy policy = {NSEC_SEC, (lease_is_valid(l) ? 30 : 8) * NSEC_SEC};
     if (l->action == LEASE_ACQUIRE || r == -EAGAIN || r == -ENOMEM) {
         nsec_t delay = retry_delay(&policy, &l->failures);
-        if (lease_is_valid(l) && l->term.until) /* Several attempts precede the end. */
+        if (lease_is_valid(l) && l->term.until) /* Fit several attempts in before the expiry. */
             delay = MIN(delay, MAX((l->term.until - now_wall()) / 4, policy.first / 2));
         sleep_for(l, LEASE_RETRYING, delay);
         l->ops->report(l, r, error);

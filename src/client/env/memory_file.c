@@ -17,7 +17,7 @@ static bool find_path(const struct alloc_dir *d, const char *name, const char *s
     return d->secrets && snprintf(ret, PATH_MAX, "%s/%s%s", d->secrets, name, suffix) < PATH_MAX;
 }
 
-/* An outdated file would be worse than none. */
+/* On failure the old file is removed, because an outdated file would be worse than none. */
 void memory_file_write(const struct alloc_dir *d, const char *name, const struct schema *s,
                        const void *obj)
 {

@@ -19,7 +19,7 @@ static int read_pem(struct arena *a, const char *path, const char **ret, struct 
     return r;
 }
 
-/* Each node shows the other the certificate of an agent of this region. */
+/* Both nodes authenticate with an agent certificate of this region. */
 static int add_certificates(const struct client_config *cf, struct arena *a, const char *address,
                             struct fetch_spec *s, struct err *err)
 {
@@ -41,7 +41,8 @@ int move_order_of(const struct client_env *env, struct arena *a, const struct mo
     struct user_ids tasks;
     *ret = (struct fetch_spec){
         .tries = TRIES, .backoff = NSEC_SEC, .max_silence = MAX_SILENCE, .moved = *roots};
-    /* The other node has chosen it, and more than that would choose the request too. */
+    /* The other node chooses its address, and other characters would let it change the URL's
+     * path. */
     if (!name_has_only(str_of(nonull(from->address)), ".-_:[]%"))
         return err_set(err, -EINVAL, "the other node's address \"%s\" is not a host and a port",
                        nonull(from->address));

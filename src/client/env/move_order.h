@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the fetcher has to know to take data over from another node (client/fetch/pack.h). */
+/* Builds the request that makes the fetcher download an ephemeral disk or a volume from another
+ * node. client/fetch/pack.h describes the transfer format. Call it on the event loop. */
 #pragma once
 #include "client/env/env.h"
 #include "client/fetch/fetch.h"
 
 struct move_source {
-    const char *address; /* "host:port" of that node's HTTP API */
+    const char *address; /* The "host:port" of the other node's HTTP API. */
     bool tls;
+    /* The URL path of the data, and the token that authorizes the download. */
     const char *path, *token;
-    const char *user; /* of tasks, here */
+    const char *user; /* The user that the tasks run as on this node. */
 };
 
-/* `roots` are of `a`, as is what it returns. */
+/* Fills in `ret` with memory from `a`. `roots` lists the directories to transfer and must be
+ * allocated in `a` too. Returns 0 or a negative errno. */
 int move_order_of(const struct client_env *env, struct arena *a, const struct move_source *from,
                   const struct strs *roots, struct fetch_spec *ret, struct err *err);

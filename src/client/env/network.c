@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-/* ---- what an allocation has ---- */
+/* ---- an allocation's network ---- */
 
 struct task_network *task_network_free(struct task_network *n)
 {
@@ -36,7 +36,7 @@ struct task_network *task_network_new(const struct client_env *env, const struct
     return n;
 }
 
-/* ---- requests ---- */
+/* ---- building requests ---- */
 
 const char *network_mode_of(const struct task_group *g)
 {
@@ -140,7 +140,7 @@ static bool is_listed(const char *ranges, int64_t port)
     return false;
 }
 
-/* Nomad's rule: on all of the host's, unless its configuration tells networks apart. */
+/* As in Nomad, ports are mapped on all addresses unless client.host_network is configured. */
 const char *network_mapped_address(const struct client_config *cf, const struct port_mapping *m)
 {
     return cf->host_networks.n ? m->host_ip : NULL;
@@ -218,7 +218,7 @@ int network_add_outdated_addresses(const struct client_config *cf, struct arena 
     return 0;
 }
 
-/* As Nomad: first the job's, which take the place of none of ours. */
+/* As in Nomad, the job's arguments come first and cannot override ours. */
 static const char *cni_args(struct arena *a, const struct allocation *alloc,
                             const struct cni_config *cni)
 {
@@ -233,7 +233,7 @@ static const char *cni_args(struct arena *a, const struct allocation *alloc,
         if (!has_prefix(cni->args.items[i].key, "NOMAD_"))
             buf_printf(&b, ";%s=%s", cni->args.items[i].key, nonull(cni->args.items[i].value));
     for (size_t i = 0; i < ARRAY_LEN(own); i++)
-        if (!strchr(nonull(own[i][1]), ';')) /* there is no way to quote it */
+        if (!strchr(nonull(own[i][1]), ';')) /* CNI_ARGS has no quoting. */
             buf_printf(&b, ";%s=%s", own[i][0], nonull(own[i][1]));
     return b.failed ? NULL : arena_strdup(a, b.p);
 }
@@ -264,7 +264,7 @@ int network_request(const struct client_env *env, struct arena *a, const struct 
     return w ? objs_add(a, &ret->networks, w) : -ENOMEM;
 }
 
-/* ---- asking ---- */
+/* ---- sending requests ---- */
 
 void network_ask_free(struct network_ask *ask)
 {

@@ -1,50 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Networks of allocations, as nomad-helper makes them. */
+/* Support for allocation networks: their addresses, each task's hosts and resolv.conf files, and
+ * host port mappings. The privileged nomad-helper creates the networks themselves; `helper_op` at
+ * the end of this file sends requests to it. Use everything here on the event loop. */
 #pragma once
 #include "client/env/env.h"
 #include "helper/message.h"
 
-/* What an allocation has that is not in the host's network. */
+/* The network of an allocation that has its own network namespace. */
 struct task_network {
-    struct arena *arena; /* It has the network and its texts. */
+    struct arena *arena; /* Owns this struct and its strings. */
     const char *namespace_path;
-    const char *address, *address6; /* "": its namespace has a loopback alone */
+    const char *address, *address6; /* Empty if the namespace has only a loopback interface. */
     struct alloc_network_status status;
 };
+/* Copies `status` into a new task_network. Returns NULL if memory is short. */
 struct task_network *task_network_new(const struct client_env *env, const struct uuid *alloc,
                                       const struct alloc_network_status *status);
-struct task_network *task_network_free(struct task_network *n); /* accepts NULL, returns NULL */
+struct task_network *task_network_free(struct task_network *n); /* Accepts NULL and returns NULL. */
 
-/* Of the group's network; "host" if it says nothing. */
+/* Returns the group's network mode, which defaults to "host". */
 const char *network_mode_of(const struct task_group *g);
 /* Returns whether the task runs in the host's network namespace. A container does so only if its
  * `network_mode` is "host", whatever the mode of its group is. */
 bool network_is_hosts(const struct task_group *g, const struct task *t);
-/* Do its tasks see files of their own, "hosts" and "resolv.conf" in <run_dir>/etc/<allocation>? */
+/* Returns whether the group's tasks get their own "hosts" and "resolv.conf" files, which are kept
+ * in <run_dir>/etc/<allocation>. */
 bool network_has_files(const struct task_group *g);
+/* The input from which those files are generated. */
 struct network_files {
     const struct uuid *alloc;
-    const char *task;                     /* With NULL, they are the allocation's, for downloads. */
-    const struct network_resource *block; /* Its references are replaced. */
-    const struct task_network *network;   /* NULL: the host's */
-    const struct driver_names *names;     /* It may be NULL. */
-    const char *hostname;                 /* The task has this one; NULL: the host's. */
-    const char
-        *cgroup; /* Its processes share the host's /etc (HELPER_NAME_FILES), or it is NULL. */
+    const char *task; /* NULL for the allocation's own files, which downloads use. */
+    const struct network_resource *block; /* The group's `network` block, interpolated. */
+    const struct task_network *network;   /* NULL for the host's network. */
+    const struct driver_names *names;     /* The DNS settings in the driver's config, or NULL. */
+    const char *hostname;                 /* The task's hostname, or NULL for the host's. */
+    /* The task's cgroup if its processes share the host's /etc (see HELPER_NAME_FILES), or NULL. */
+    const char *cgroup;
 };
 /* Writes the files. Returns 1 if the task needs a name server and has none, 0, or an error. */
 int network_files_make(const struct client_env *env, const struct network_files *f,
                        struct err *err);
-/* Returns the directory with the files of the task, or with NULL of the allocation. A task that an
- * earlier release has started may have the allocation's, so those are returned unless `is_start` is
- * set or the task has its own. Returns NULL if memory is short. */
+/* Returns the directory with the task's files, or the allocation's if `task` is NULL. A task
+ * started by an earlier release may use the allocation's files, so those are returned unless
+ * `is_start` is set or the task has its own. Returns NULL if memory is short. */
 const char *network_files_dir(const struct client_env *env, struct arena *a,
                               const struct uuid *alloc, const char *task, bool is_start);
 void network_files_remove(const struct client_env *env, const struct uuid *alloc);
-/* With a bridge, and the ports of `alloc` mapped to it. In `a`; -ENOMEM. */
+/* Builds a request for the allocation's network in `a`, with its bridge or CNI settings and its
+ * port mappings. Returns 0 or -ENOMEM. */
 int network_request(const struct client_env *env, struct arena *a, const struct allocation *alloc,
                     enum helper_verb verb, struct helper_request *ret);
-/* Returns the setting that gives this port to the agent, such as "ports.http", or NULL. */
+/* If the agent itself uses this port, returns the setting, such as "ports.http". Otherwise returns
+ * NULL. */
 const char *network_agent_port_setting(const struct client_config *cf, int64_t port);
 /* Returns the one address of the host on which the port is mapped, or NULL for all addresses. */
 const char *network_mapped_address(const struct client_config *cf, const struct port_mapping *m);
@@ -53,12 +60,13 @@ const char *network_mapped_address(const struct client_config *cf, const struct 
 bool network_port_is_reserved(const struct client_env *env, const struct port_mapping *m);
 /* Sorts a list of port_mapping for network_ports_find_shared(). */
 void network_ports_sort(struct objs *ports);
-/* Returns a port that both lists have on the same address, or 0. No address stands for all. */
+/* Returns a port that both lists have on the same address, or 0. An empty address matches any. */
 int64_t network_ports_find_shared(const struct objs *sorted, const struct objs *others);
 /* Adds a port_mapping for each host port of the allocation, including those of single tasks. */
 int network_host_ports(struct arena *a, const struct allocation *alloc, struct objs *ret);
-/* The same for an empty list, but with copies that have no address if they are mapped on all. Two
- * such ports collide although the node's address has changed between their placements. */
+/* Fills the empty list `ret` with copies of the allocation's host ports. A port that is mapped on
+ * all addresses gets no address, so two such ports collide even if the node's address has changed
+ * between their placements. */
 int network_claimed_ports(const struct client_config *cf, struct arena *a,
                           const struct allocation *alloc, struct objs *ret);
 /* Returns the allocation's network as the helper needs it, or NULL if memory is short. The agent's
@@ -70,28 +78,31 @@ struct helper_network *network_of(const struct client_config *cf, struct arena *
 int network_add_outdated_addresses(const struct client_config *cf, struct arena *a,
                                    const struct allocation *alloc, struct helper_network *w);
 
-/* A request to the helper. The event loop waits for its answer. */
+/* An asynchronous request to nomad-helper. Create it, fill in `q` and send it. */
 struct network_ask {
     struct env_work work;
-    struct arena *a; /* has the request and the answer */
+    struct arena *a; /* Owns the request and the response. */
     struct helper_call call;
     struct helper_request q;
-    struct helper_answer *answer; /* NULL: error and err say why */
+    struct helper_answer *answer; /* NULL on failure, which `error` and `err` describe. */
     int error;
     struct err err;
     void *user;
-    /* On the loop, unless the client is gone; then everything is freed. */
+    /* Called on the event loop, unless the client has been destroyed. The operation is freed
+     * afterwards in either case. */
     void (*done)(struct client_env *env, struct network_ask *ask);
 };
-/* NULL when memory is short. Fill in q, then send it. */
+/* Returns NULL if memory is short. */
 struct network_ask *network_ask_new(const struct client_env *env, void *user,
                                     void (*done)(struct client_env *env, struct network_ask *ask));
-/* The helper serves one request at a time, so the node itself and the namespaces take turns. Choose
- * LANE_PLUGINS if the request may run CNI plugins, which the helper does beside other work. */
+/* Sends a request on behalf of the node. The helper serves one request at a time, so the node and
+ * the namespaces take turns. Set `work.lane` to LANE_PLUGINS if the request may run CNI plugins,
+ * which the helper does concurrently. */
 void network_ask_send(struct client_env *env, struct network_ask *ask);
-/* Sends the request when it is the turn of the allocation's namespace. */
+/* Sends a request through the queue of the allocation's namespace. */
 void network_ask_send_for(struct client_env *env, struct network_ask *ask,
                           const struct allocation *alloc);
-/* A request that still waits for its turn fails soon with -ECANCELED. Any other continues. */
+/* Makes a request that is still queued fail soon with -ECANCELED. A request that has started
+ * continues. */
 void network_ask_withdraw(struct network_ask *ask);
-void network_ask_free(struct network_ask *ask); /* one that is not sent */
+void network_ask_free(struct network_ask *ask); /* Only for a request that has not been sent. */

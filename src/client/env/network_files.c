@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Writes and removes the hosts and resolv.conf files of tasks. See network.h. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +14,8 @@
 
 enum { MACHINE_HOSTS_MAX = 256 << 10 }; /* Each task gets a copy in memory. */
 
-/* systemd-resolved answers on the machine's loopback, and says here whom it asks. */
+/* systemd-resolved listens on the host's loopback, which a task in its own namespace cannot reach.
+ * Its upstream servers are listed in a second file. */
 static void read_machine(bool needs_servers, struct buf *ret)
 {
     cleanup_buf struct buf upstream = {0};
@@ -146,5 +148,5 @@ void network_files_remove(const struct client_env *env, const struct uuid *alloc
     dir_of(env, alloc, NULL, path);
     remove_files(AT_FDCWD, path);
     parent_of(env, path);
-    (void)rmdir(path); /* after the last one */
+    (void)rmdir(path); /* Succeeds only after the last allocation's files are gone. */
 }

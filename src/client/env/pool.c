@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The client's work on libuv's thread pool, and its waits on the event loop. */
+/* Runs env_work on libuv's thread pool, and implements env_work_await() on the event loop. */
 #include "client/env/env.h"
 #include "net/blocking.h"
 
@@ -100,7 +100,7 @@ static void work_start(uv_loop_t *loop, struct env_work *w)
     if (w->own_thread && blocking_call_start(loop, &ops, w))
         return;
     if (uv_queue_work(loop, &w->work, on_work, on_done) < 0)
-        abort(); /* only without a function to run */
+        abort(); /* libuv fails only if the work function is NULL. */
 }
 
 void env_work_queue(struct client_env *env, struct env_work *w)

@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "base/write.h"
 
-/* ---- the bytes ---- */
+/* ---- encoding ---- */
 
 void record_seal(const struct record_kind *k, const void *object, struct buf *out)
 {
@@ -55,7 +55,7 @@ int record_open(const struct record_kind *k, struct arena *a, struct str bytes, 
     return e;
 }
 
-/* ---- the files ---- */
+/* ---- files ---- */
 
 int records_write(const char *dir, const struct uuid *id, struct str bytes, bool sync,
                   struct err *err)
@@ -123,7 +123,8 @@ static void take_one(int dir, const char *name, const char *what, record_take_cb
     if (strlen(name) != UUID_TEXT_LEN || uuid_parse(str_of(name), &id) < 0)
         return;
     int r = read_file(dir, name, &b);
-    if (r == 0 && b.n == 0) { /* a power cut before the first write without `sync` arrived */
+    /* The power failed before the first unsynced write reached the disk. */
+    if (r == 0 && b.n == 0) {
         unlinkat(dir, name, 0);
         return;
     }

@@ -1,29 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What an agent must know again after it died: a directory with one file an object, named by its
- * id, replaced whole (written aside, synced, renamed), with version and CRC-32C. A file that cannot
- * be read is set aside as <id>.bad and reported; it stops nothing. */
+/* Stores records, the state that an agent needs again after a restart or crash. A directory holds
+ * one file for each object, named by the object's ID. A file has a version and a CRC-32C, and is
+ * replaced atomically (write, sync, rename). An unreadable file is logged and renamed to <id>.bad,
+ * and does not stop the agent. The functions that access files block. */
 #pragma once
 #include "base/buf.h"
 #include "base/err.h"
 #include "model/schema.h"
 
 struct record_kind {
-    const char *magic; /* 8 bytes */
-    const char *what;  /* "allocation record" */
+    const char *magic; /* The first 8 bytes of each file. */
+    const char *what;  /* A name for messages, such as "allocation record". */
     uint32_t version;
     const struct schema *schema;
 };
 
+/* Appends the header and the encoded object to `out`. */
 void record_seal(const struct record_kind *k, const void *object, struct buf *out);
-/* -EBADMSG (cut, wrong checksum), -EPROTONOSUPPORT (newer version). */
+/* Verifies a record and decodes it into `a`. Returns -EBADMSG if it is truncated or its checksum is
+ * wrong, and -EPROTONOSUPPORT if its version is too new. */
 int record_open(const struct record_kind *k, struct arena *a, struct str bytes, void **ret,
                 struct err *err);
 
-/* Calls back for every file with content; < 0 sets it aside. 0 also when the directory is missing.
- */
+/* Receives the content of one file. A negative result renames the file to <id>.bad. */
 typedef int (*record_take_cb)(void *user, const struct uuid *id, struct str bytes, struct err *err);
+/* Calls `cb` for every non-empty record in `dir`. A missing directory is not an error. */
 int records_each(const char *dir, const char *what, record_take_cb cb, void *user, struct err *err);
-/* Synchronous. `sync`: on disk on return. */
+/* Replaces a record. With `sync`, the data is on disk when this returns. */
 int records_write(const char *dir, const struct uuid *id, struct str bytes, bool sync,
                   struct err *err);
 int records_remove(const char *dir, const struct uuid *id, struct err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Records of allocations on disk. */
+/* Loads the allocation records from disk. */
 #include <errno.h>
 
 #include "client/env/records.h"

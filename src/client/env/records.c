@@ -44,7 +44,7 @@ static const struct field task_record_fields[] = {
     F(9, stop_requested, "StopRequested", NULL, FT_BOOL, N),
     F(10, unit, "Unit", NULL, FT_STR, N),
     F(11, invocation_id, "InvocationID", NULL, FT_BYTES, N),
-    /* 12 was the ids of log streams */
+    /* Tag 12 is retired; it held the IDs of log streams. */
     F(13, rerun, "Rerun", NULL, FT_BOOL, N),
     F(14, restart_next, "RestartNext", NULL, FT_TIME, N),
     F(15, restart_due, "RestartDue", NULL, FT_INT, N),

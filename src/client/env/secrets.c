@@ -10,7 +10,7 @@
 #include "drivers/secrets_tree.h"
 
 #define MB (1 << 20)
-#define FILE_BYTES 1024 /* what one takes without content, about */
+#define FILE_BYTES 1024 /* The approximate memory cost of an empty file. */
 
 static bool is_mount(int fd)
 {
@@ -19,7 +19,7 @@ static bool is_mount(int fd)
            st.stx_attributes & STATX_ATTR_MOUNT_ROOT;
 }
 
-/* ---- the node's ---- */
+/* ---- the node's tmpfs ---- */
 
 static int open_place(const struct client_env *env)
 {
@@ -38,7 +38,7 @@ bool secrets_are_in_use(const struct client_env *env)
 {
     struct stat st;
     cleanup_fd int fd = open_place(env);
-    return fd >= 0 && fstat(fd, &st) == 0 && st.st_nlink > 2; /* each directory names its parent */
+    return fd >= 0 && fstat(fd, &st) == 0 && st.st_nlink > 2; /* Each subdirectory adds a link. */
 }
 
 void secrets_remove_place(const struct client_env *env)
@@ -48,8 +48,8 @@ void secrets_remove_place(const struct client_env *env)
     (void)rmdir(path);
 }
 
-/* As large as the machine's memory: what a task has there counts as its own, so its own limit comes
- * first, and nobody can fill it for the others. */
+/* The tmpfs is as large as the host's memory. A task's files are charged to its cgroup, so the task
+ * reaches its own limit before it can fill the tmpfs for the others. */
 static int64_t all_memory(void)
 {
     return MAX((int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE) / MB, 1);
@@ -69,13 +69,13 @@ int secrets_ask(struct client_env *env, enum helper_verb verb, void *user,
     ask->q.verb = verb;
     if (verb == HELPER_HIDE) {
         const char *path = arena_printf(ask->a, "%s/" SECRETS_TREES, ask->call.run_dir);
-        (void)mkdir(nonull(path), 0711); /* else the helper says what is wrong */
+        (void)mkdir(nonull(path), 0711); /* If this fails, the helper reports the error. */
     }
     network_ask_send(env, ask);
     return 0;
 }
 
-/* Nobody but root writes in `at`. */
+/* Only root can write to `at`. */
 static int make_dir(int at, const char *name, mode_t mode, const struct user_ids *user)
 {
     if (mkdirat(at, name, 0700) < 0 && errno != EEXIST)
@@ -95,7 +95,7 @@ static int make_tree(const struct alloc_dir *d, const char *task, const struct u
     return MIN(fd, 0);
 }
 
-/* The task may write where the link is, and nobody here follows it. */
+/* The task can replace this link, so the agent never follows it. */
 static int put_link(const struct alloc_dir *d, const char *task, int dir,
                     const struct user_ids *user)
 {

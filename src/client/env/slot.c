@@ -9,7 +9,7 @@
 enum { LEVEL_ALLOC, LEVEL_JOB, LEVEL_NAMESPACE, LEVELS };
 static const char *const level_names[LEVELS] = {"allocation", "job", "namespace"};
 
-/* It is in client_env.semaphores for as long as a slot refers to it. */
+/* A semaphore stays in client_env.semaphores for as long as a slot refers to it. */
 struct semaphore {
     unsigned limit, holders, references;
     struct list waiting; /* slot.node */

@@ -17,7 +17,8 @@ struct slot;
 struct slot_limits {
     const char *kind; /* A plural for messages, such as "downloads". It must be unique. */
     unsigned per_alloc, per_job;
-    unsigned per_namespace; /* It replaces both for work that several jobs share. */
+    /* If set, this limit replaces the other two. Use it for work that several jobs share. */
+    unsigned per_namespace;
 };
 
 /* `timeout` is NULL when the slot has been granted. Otherwise it names the limit, and the caller
@@ -25,10 +26,10 @@ struct slot_limits {
 typedef void (*slot_cb)(void *user, const struct err *timeout);
 
 struct slot_request {
-    const struct slot_limits *limits; /* It is borrowed until the slot is released. */
+    const struct slot_limits *limits; /* Borrowed until the slot is released. */
     const struct allocation *alloc;
     nsec_t max_wait; /* 0 means that there is no timeout. */
-    const char *ns;  /* It replaces `alloc` if the limit is per_namespace. */
+    const char *ns;  /* Used instead of `alloc` if the limit is per_namespace. */
 };
 
 enum { SLOT_WAITS = 1 };

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Subvolumes of btrfs. A container can create them in any directory that it may write to. */
+/* Helpers for btrfs subvolumes. A container can create subvolumes in any directory that it may
+ * write to, so code that removes or copies its files must handle them. The functions block, and
+ * `dir` is a borrowed directory descriptor. */
 #pragma once
 
 /* Clears the read-only flag of the subvolume that contains a directory. Returns a negative errno,

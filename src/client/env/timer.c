@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A client_timer is a loop_timer on the client's loop. */
+/* Implements client_timer as a loop_timer on the client's event loop. */
 #include "net/timer.h"
 
 #include "client/env/env.h"

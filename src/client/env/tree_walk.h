@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Walks a directory tree that a task has made. The tree may have any depth, and the walk needs only
- * a few descriptors. It follows no link and enters no mount, including bind mounts. */
+/* Walks a directory tree that a task has written, for example to measure or remove it. The tree may
+ * have any depth, and the walk needs only a few descriptors. It follows no link and enters no
+ * mount, including bind mounts. The functions block, so keep large trees off the event loop. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,18 +16,20 @@ typedef int tree_visit_cb(void *ctx, int dir, const char *name, bool is_director
  */
 int tree_walk(int root, tree_visit_cb *visit, void *ctx);
 
-/* Receives the name of a directory before its contents are visited, and returns as a visit does. */
+/* Receives the name of a directory before its contents are visited. The result is treated like that
+ * of tree_visit_cb. */
 typedef int tree_enter_cb(void *ctx, const char *name);
+/* Works like tree_walk(), and also calls `enter` for each subdirectory. */
 int tree_walk_entering(int root, tree_enter_cb *enter, tree_visit_cb *visit, void *ctx);
 
 struct tree_usage {
     int64_t entries;
-    int64_t bytes; /* The blocks that the entries occupy. */
+    int64_t bytes; /* The allocated disk space. */
 };
 
-/* Adds up the directory `path` and everything below it, except for mounts. A missing directory is
- * empty. Returns -ECANCELED as soon as the tree exceeds `max` in either figure. */
+/* Adds up the directory `path` and everything below it, except for mounts. A missing directory
+ * counts as empty. Returns -ECANCELED as soon as the tree exceeds either limit in `max`. */
 int tree_measure(const char *path, const struct tree_usage *max, struct tree_usage *ret);
 
-/* Closes `fd`. A negative one counts as an empty directory. */
+/* Returns whether the directory `fd` is empty, and closes it. A negative `fd` counts as empty. */
 bool directory_is_empty(int fd);

@@ -7,10 +7,10 @@
 
 enum { LOOKUP_TIMEOUT_S = 30 };
 
-/* It is in client_env.users. */
+/* An entry of client_env.users. */
 struct user_entry {
     struct client_env *env;
-    struct user_ids ids; /* These are the last that were found, whatever `result` is. */
+    struct user_ids ids; /* From the last successful lookup, whatever `result` is. */
     int result;
     bool was_found;
     struct blocking_call *call;

@@ -14,7 +14,7 @@ struct user_creation {
     struct client_env *env;
     struct errand *errand;
     struct user_lookup *lookup;
-    char output[512]; /* It explains why the user has not been created. */
+    char output[512]; /* The error message in case the user has not been created. */
     user_created_cb cb;
     void *ctx;
     int stderr_fd;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Adds a user and its group to the host's user database. systemd-sysusers does it in a unit of its
- * own, because the agent may not write to /etc. */
+/* Adds a Unix user and its group to the host, for the tasks of a Nomad namespace. It runs
+ * systemd-sysusers in a one-shot unit, because the agent may not write to /etc. All functions and
+ * callbacks run on the event loop. */
 #pragma once
 #include "client/env/env.h"
 

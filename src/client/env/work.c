@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What may take long is done by the thread pool, also when the client goes meanwhile. */
+/* Schedules background work (env_work in env.h): fair queuing between namespaces, shutdown, and the
+ * removal of directory trees. */
 #include <stdio.h>
 
 #include "base/log.h"
@@ -83,7 +84,7 @@ static void end_turn(struct client_env *env, const struct env_work *begun)
 {
     list_for_each_safe (it, &env->works) {
         struct env_work *w = list_item(it, struct env_work, node);
-        if (w == begun) /* It was the last one. */
+        if (w == begun) /* `begun` was at the end of the list. */
             return;
         if (waits_in_queue_of(w, begun)) {
             list_del(&w->node);
