@@ -7,7 +7,7 @@ struct address address_of(const char *text)
     const char *end = all.p + all.n, *colon = strrchr(all.p, ':');
     bool bracket = *all.p == '[';
     if (colon && (bracket ? colon[-1] != ']' : strchr(all.p, ':') != colon))
-        colon = NULL; /* it is inside the IPv6 address */
+        colon = NULL; /* The colon is part of an IPv6 address. */
     const char *to = colon ? colon : end;
     struct address r = {.host = str_n(all.p, (size_t)(to - all.p)), .port = str_n(end, 0)};
     if (bracket && r.host.n > 1 && to[-1] == ']')

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Where something listens, as people and agents write it. */
+/* Splits a "host:port" address into its two parts, without validating or resolving either. */
 #pragma once
 #include "base/str.h"
 
 struct address {
-    struct str host; /* without its brackets */
-    struct str port; /* as it stands there, up to the text's end; empty: none */
+    struct str host; /* The host, without the brackets of an IPv6 address. */
+    struct str port; /* The rest of the text after the colon; empty if there is no port. */
 };
-/* "10.0.0.1:80", "[::1]:80", "example.org", "::1". Borrowed from the text, which may be NULL. */
+/* Splits an address such as "10.0.0.1:80", "[::1]:80", "example.org" or "::1". The result points
+ * into `text`, which may be NULL. */
 struct address address_of(const char *text);

@@ -48,7 +48,7 @@ static nsec_t read_clock(clockid_t id)
     return t.tv_sec * NSEC_SEC + t.tv_nsec;
 }
 
-/* Returns the thread's processor time since the last sample. Reading it is a system call, so it is
+/* Returns the thread's CPU time since the last sample. Reading it is a system call, so it is
  * sampled only when the kernel's tick has advanced, and 0 is returned otherwise. */
 static nsec_t sample_time(void)
 {

@@ -15,7 +15,7 @@ enum { BUDGET_STEP_BYTES = 16 };
 
 /* A limit of 0 is not enforced. */
 struct budget_limits {
-    const char *subject; /* Begins the error message: "the filter". */
+    const char *subject; /* The start of the error message, such as "the filter". */
     unsigned depth;
     uint64_t steps;
     size_t bytes;
@@ -48,11 +48,12 @@ struct budget {
     size_t arena_base, held;
 };
 
-/* Whatever is allocated in `arena` from now on counts as the budget's memory. It may be NULL. */
+/* Returns a new budget. Everything allocated in `arena` from now on counts against its memory
+ * limit. `arena` may be NULL. */
 struct budget budget_make(struct budget_limits max, const struct arena *arena);
 
-/* Returns the limits for decoding an input of `size` bytes: memory in proportion to it, so that a
- * large document of ordinary content opens and a small one cannot expand without bound. */
+/* Returns the limits for decoding an input of `size` bytes. The memory limit is proportional to the
+ * size, so a large, ordinary document is accepted but a small one cannot expand without bound. */
 static inline struct budget_limits budget_for_decoding(const char *subject, size_t size)
 {
     enum { BASE_BYTES = 16 << 20, BYTES_PER_INPUT_BYTE = 24 };
@@ -76,10 +77,10 @@ static inline bool budget_scan(struct budget *b, size_t n)
     return budget_step(b, n / BUDGET_STEP_BYTES);
 }
 
-/* These bound work whose steps can only be estimated. The second adds up the
- * thread's processor time since the last call of either, and raises the steps if that time is far
- * beyond the estimate. Both are cheap enough for an inner loop. The result depends on the machine,
- * so code that applies a log entry must not use them. */
+/* These two functions bound work whose steps can only be estimated. budget_charge_time() adds up
+ * the thread's CPU time since the last call of either function, and raises the step count if that
+ * time is far beyond the estimate. Both are cheap enough for an inner loop. The result depends on
+ * the machine, so code that applies a Raft log entry must not use them. */
 void budget_start_timing(void);
 bool budget_charge_time(struct budget *b);
 

@@ -11,25 +11,25 @@
 
 enum child_stderr {
     CHILD_STDERR_CAPTURE, /* The last line becomes the error text if the child fails. */
-    CHILD_STDERR_MERGE,   /* It goes where standard output goes. */
+    CHILD_STDERR_MERGE,   /* Standard error goes to standard output. */
     CHILD_STDERR_INHERIT,
 };
 
 struct child_spec {
-    const char *const *argv; /* A first word without a slash is searched in PATH. */
+    const char *const *argv; /* argv[0] is looked up in PATH unless it contains a slash. */
     const char *const *env;  /* NULL passes on the caller's environment. */
     struct str input;
-    int input_fd;      /* If it is positive, it replaces `input`. */
+    int input_fd;      /* If positive, the child's stdin, instead of `input`. */
     size_t output_max; /* The limit of standard output in bytes; 0 discards it. */
     enum child_stderr stderr_mode;
-    nsec_t timeout; /* 0 means that there is none. */
+    nsec_t timeout; /* 0 means no timeout. */
     bool own_group; /* The child leads a new process group, and a kill reaches all of it. */
-    int stop_fd;    /* If it is positive, child_run() gives up when it becomes readable. */
+    int stop_fd;    /* If positive, child_run() kills the child when this becomes readable. */
 };
 
 struct child {
-    pid_t pid;  /* It is 0 unless a child has been started and not finished. */
-    int pidfd;  /* It becomes readable when the child has ended. */
+    pid_t pid;  /* 0 before child_start() and after child_finish(). */
+    int pidfd;  /* Becomes readable when the child exits. */
     int status; /* The wait status, after child_finish(). */
     int stdout_fd, stderr_fd;
     size_t output_max;

@@ -33,7 +33,7 @@ static bool is_in_cidr(const struct link_address *x, struct str cidr)
            (rest == 0 || ((net.bytes[bits / 8] ^ x->bytes[bits / 8]) & mask) == 0);
 }
 
-/* The next of "a, b"; false at the end. */
+/* Takes the next element of a list such as "a, b". Returns false at the end. */
 static bool next_part(const char **list, struct str *ret)
 {
     *list += strspn(*list, ", ");

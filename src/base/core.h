@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Programs of ours hold secrets of others in memory, so none leaves a core file. To have one all
- * the same: prlimit --core=unlimited --pid PID. Tasks are not their children. */
+/* Sets the soft limit for core dumps to 0. The project's programs call this at startup, because
+ * they hold users' secrets in memory. Tasks are not their children and so are not affected. To get
+ * a core dump for debugging, run `prlimit --core=unlimited --pid PID`. */
 #pragma once
 #include <sys/resource.h>
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Days of the Gregorian calendar, counted from 1970-01-01. For the years from 1 on. */
+/* Date arithmetic in the Gregorian calendar, valid from the year 1. A day is represented as the
+ * number of days since 1970-01-01. */
 #pragma once
 #include <stdint.h>
 
 #define DAY_SECONDS INT64_C(86400)
 
-/* month: 1 to 13, which is the next January. */
+/* Returns the first day of a month. `month` is 1 to 12, or 13 for January of the next year. */
 static inline int64_t month_start(int64_t year, int month)
 {
     int64_t y = year - (month < 3), since_march = (month + 9) % 12;
@@ -17,7 +18,7 @@ static inline int month_days(int64_t year, int month)
     return (int)(month_start(year, month + 1) - month_start(year, month));
 }
 
-/* 0: Sunday */
+/* Returns the day of the week, with 0 for Sunday. */
 static inline int weekday_of(int64_t day)
 {
     return (int)((day % 7 + 11) % 7);

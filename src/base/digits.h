@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Decimal digits without printf. Each returns the end of what it wrote, and adds no NUL. */
+/* Formats decimal numbers without the overhead of printf(). Each function writes at `p`, adds no
+ * NUL and returns a pointer past the last digit. */
 #pragma once
 #include <stdint.h>
 #include <string.h>
 
-/* The last n digits of v. */
+/* Writes the last `n` digits of `v`, padded with zeros. */
 static inline char *put_digits(char *p, uint32_t v, unsigned n)
 {
 #define TEN(d) d "0" d "1" d "2" d "3" d "4" d "5" d "6" d "7" d "8" d "9"
@@ -18,7 +19,7 @@ static inline char *put_digits(char *p, uint32_t v, unsigned n)
     return p + n;
 }
 
-/* 20 at most. */
+/* Writes `v` without padding, which takes at most 20 bytes. */
 static inline char *put_decimal(char *p, uint64_t v)
 {
     enum { PART = 100000000 };

@@ -12,8 +12,9 @@ enum json_repair_flags {
 };
 
 /* Replaces invalid UTF-8, unpaired surrogates and \u0000 by U+FFFD, and turns integers beyond 64
- * bits into real numbers. Syntax errors stay. Returns `text` if nothing had to change, and
- * otherwise the content of `scratch`, which must be empty. Failure is scratch->failed. */
+ * bits into real numbers. Syntax errors are not repaired. Returns `text` if nothing had to change,
+ * and otherwise the content of `scratch`, which must be empty at the call. Sets scratch->failed if
+ * memory runs out. */
 struct str json_repair(struct str text, unsigned flags, struct buf *scratch);
 
 /* Returns the length of the JSON number at the start of `text`, or 0 if there is none. */

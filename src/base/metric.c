@@ -10,22 +10,23 @@
 enum { RECENT = 64 };
 
 struct record {
-    struct metric m; /* its texts are in `text` */
+    struct metric m; /* Its strings point into `text`. */
     struct metric_sum now, before;
-    int64_t interval; /* of `now`; `before` is the one before it */
+    /* The number of the interval that `now` covers; `before` covers the previous one. */
+    int64_t interval;
     nsec_t touched;
     struct buf text;
-    float *recent; /* of a sample: the latest RECENT values */
+    float *recent; /* A sample's latest RECENT values. */
     struct metric_label labels[];
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct map records; /* (lock) struct record by what key_of() says */
+static struct map records; /* (lock) struct record, keyed by build_key() */
 static metric_cb tap;      /* (lock) */
 static void *tap_ctx;
-static nsec_t looked; /* (lock) for old ones */
+static nsec_t looked; /* (lock) The time of the last expire_records(). */
 
-/* "name\0key\0value\0…" */
+/* Builds the key "name\0label\0value\0…". */
 static void key_of(const struct metric *m, struct buf *b)
 {
     buf_add(b, m->name, strlen(m->name) + 1);
@@ -42,7 +43,7 @@ static void record_free(struct record *r)
     free(r);
 }
 
-/* Takes the key's text. */
+/* Takes ownership of the content of `key`. */
 static struct record *record_new(const struct metric *m, struct buf *key)
 {
     struct record *r = calloc(1, sizeof(*r) + m->n_labels * sizeof(r->labels[0]));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Figures for whoever watches the program. Gauges are asked for; what is counted or timed is
- * recorded here as it happens, on any thread. */
+/* The process-wide registry of telemetry metrics. Code records counters and timing samples here as
+ * they occur, and exporters read them with metrics_foreach() or receive each value through a sink.
+ * Gauges use the same struct but are not stored: their owners compute them on request. All
+ * functions are thread-safe. */
 #pragma once
 #include "base/clock.h"
 
@@ -9,6 +11,7 @@ enum metric_kind { METRIC_GAUGE, METRIC_COUNTER, METRIC_SAMPLE };
 struct metric_label {
     const char *key, *value;
 };
+/* Aggregate statistics of a series of values. */
 struct metric_sum {
     uint64_t count;
     double sum, squares, min, max;
@@ -16,22 +19,27 @@ struct metric_sum {
 struct metric {
     const char *name; /* "nomad.nomad.job_status.running" */
     enum metric_kind kind;
-    double value; /* of a gauge; what is added; milliseconds of a sample */
+    double value; /* A gauge's value, a counter's increment, or a sample in milliseconds. */
     const struct metric_label *labels;
     size_t n_labels;
-    /* What metrics_recorded() tells: all of it, and that of the latest ten seconds that are over
-     * (or, if there was nothing, of those that run); count 0: nothing. */
+    /* Set by metrics_foreach(). `total` covers all values. `recent` covers the last complete
+     * interval of ten seconds or, if that had no values, the current one. A count of 0 means no
+     * values. */
     struct metric_sum total, lately;
-    double quantiles[3]; /* 0.5, 0.9 and 0.99 of a sample's latest values */
+    double quantiles[3]; /* The 0.5, 0.9 and 0.99 quantiles of a sample's latest values. */
 };
-typedef void (*metric_cb)(void *ctx, const struct metric *m); /* borrowed for the call */
+/* `m` is valid only during the call. */
+typedef void (*metric_cb)(void *ctx, const struct metric *m);
 
-/* A counter's or sample's next value. */
+/* Records one value of a counter or a sample. */
 void metric_record(const struct metric *m);
+/* Adds `n` to a counter that has no labels. */
 void metric_count(const char *name, double n);
-void metric_time(const char *name, nsec_t since); /* monotonic */
-/* Who hears of each value at once, on the thread that records; NULL: nobody. It must not record. */
+/* Records the time elapsed since the monotonic time `since` as a sample. */
+void metric_time(const char *name, nsec_t since);
+/* Sets the callback that receives each value immediately, on the recording thread. NULL removes it.
+ * The callback must not record metrics. */
 void metric_tap(metric_cb cb, void *ctx);
-/* All that was recorded. Those with labels are forgotten a minute after their last value, as what
- * they tell of may be gone. */
+/* Calls `cb` for every recorded metric. Metrics with labels expire a minute after their last value,
+ * because the object that they describe may no longer exist. */
 void metrics_recorded(metric_cb cb, void *ctx, nsec_t now);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Names that people give to namespaces, policies, roles and the like. */
+/* Validates and matches user-chosen names, such as those of namespaces, ACL policies and roles. */
 #pragma once
 #include "base/str.h"
 
@@ -7,7 +7,8 @@ enum { NAME_MAX_LENGTH = 128 };
 
 /* Returns whether the name is not empty and consists of letters, digits and `punctuation`. */
 bool name_has_only(struct str name, const char *punctuation);
-/* This also limits the name to NAME_MAX_LENGTH bytes. */
+/* Returns whether the name passes name_has_only() and has at most NAME_MAX_LENGTH bytes. */
 bool name_is_valid(struct str name, const char *punctuation);
-/* `*` any run, `?` one character. */
+/* Returns whether `text` matches a pattern in which `*` stands for any sequence of characters and
+ * `?` for exactly one. */
 bool glob_matches(const char *pattern, const char *text);

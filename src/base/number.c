@@ -56,7 +56,7 @@ void number_add(struct buf *b, struct val v)
     }
 }
 
-/* Two that are not negative, in plain notation without needless zeros. */
+/* Compares two non-negative numbers in plain notation without redundant zeros. */
 static int compare_digits(const char *x, const char *y)
 {
     size_t n = strcspn(x, "."), m = strcspn(y, ".");

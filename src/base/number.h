@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Numbers as text, as the job language converts them. */
+/* Formats and compares numeric values (struct val) by the rules of HCL. */
 #pragma once
 #include "base/buf.h"
 #include "base/value.h"
 
-/* Plain decimal notation, never an exponent, as few digits as read back the same. */
+/* Appends `v` in plain decimal notation, never with an exponent, using the fewest digits that parse
+ * back to the same value. */
 void number_add(struct buf *b, struct val v);
-/* The same in an arena; NULL when memory is short. */
+/* Returns the text of number_add() allocated in `a`, or NULL if memory runs out. */
 const char *number_text(struct arena *a, struct val v);
-/* The digits of a finite number that is not negative, as few as read back the same: "1234" and the
- * exponent of the first, 3. */
+/* Writes the fewest significant digits that parse back to `d`, which must be finite and not
+ * negative. Returns the decimal exponent of the first digit: 1234 gives "1234" and 3. */
 int number_digits(double d, char ret_digits[32]);
-/* As strcmp() orders texts. */
+/* Compares two numbers and returns a negative, zero or positive value, like strcmp(). */
 int number_compare(struct val a, struct val b);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What differs from run to run: time and chance. A simulation links functions of its own. */
+/* The sources of nondeterminism: clocks and random numbers. They are in a file of their own so that
+ * a simulation can link replacements. */
 #include <errno.h>
 #include <sys/random.h>
 #include <time.h>

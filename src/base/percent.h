@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Text as URLs and forms carry it (RFC 3986): all but letters, digits and "-_.~" as "%2F". */
+/* Appends `bytes` percent-encoded for a URL or a form (RFC 3986). Everything except letters, digits
+ * and "-_.~" is encoded. */
 #pragma once
 #include "base/buf.h"
 

@@ -2,7 +2,8 @@
 #pragma once
 #include <sys/stat.h>
 
-/* Opens for reading what an O_PATH descriptor stands for, or returns -EINVAL unless that is a
- * regular file. Use it for every file that a task controls: a container can put a device in its
- * place at any moment, and opening a device or a FIFO already has effects. */
+/* Reopens an O_PATH descriptor for reading and returns the new descriptor, with the file's status
+ * in `ret`. Returns -EINVAL unless it is a regular file. Use this for every file that a task
+ * controls: a container can replace the file with a device at any moment, and merely opening a
+ * device or a FIFO has side effects. */
 int plain_file_open(int path_fd, struct stat *ret);

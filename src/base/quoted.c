@@ -29,7 +29,7 @@ static void add_utf8(struct buf *b, uint32_t c)
         buf_addc(b, (char)(0x80 | (c >> (6 * more) & 0x3f)));
 }
 
-/* \x41 \u00e9 \U0001f600 \101 */
+/* Parses a numeric escape: \x41, \u00e9, \U0001f600 or \101. */
 static int escape_number(struct cursor *l, char kind, struct buf *b)
 {
     bool octal = kind >= '0' && kind <= '7';

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Texts as Go writes them: in double quotes with escapes, or in backquotes as they stand. */
+/* Parses Go string literals: double-quoted with escapes, or raw in backquotes. */
 #pragma once
 #include "base/arena.h"
 
-/* The one that begins at *at, which moves behind it. -EINVAL: *at is where it goes wrong, and
- * *ret_why says what is wrong. -ENOMEM. NUL-terminated, but may have NULs within. */
+/* Parses the literal that starts at `*at` and advances `*at` past it. The result is allocated in
+ * `a` and is NUL-terminated, but may also contain NULs. Returns 0, -ENOMEM or -EINVAL. After
+ * -EINVAL, `*at` is the position of the error and `*ret_why` describes it. */
 int quoted_text(struct arena *a, const char **at, const char *end, struct str *ret,
                 const char **ret_why);

@@ -15,7 +15,7 @@ enum {
     CHARACTERS_PER_STEP = 4,
     UNINTERRUPTED_COMPARISONS_MAX = 500000000,
     GRAPHEME_SUBJECT_MAX = 16384,
-    /* A character class is searched item by item, so a long one makes every character dearer. */
+    /* A character class is searched item by item, so a long one makes every character cost more. */
     CLASS_BYTES_PER_WEIGHT = 16,
 };
 

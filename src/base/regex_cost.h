@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The cost of PCRE2's work, in the steps of base/budget.h. PCRE2's own match limit starts again at
- * each position of the subject and counts a scan of any length as one, so it does not bound a
- * match. A pattern is therefore compiled with automatic callouts, and each callout is charged.
+/* Charges the work of PCRE2 to a budget (base/budget.h), so that a user's regular expression cannot
+ * consume unbounded CPU time. PCRE2's own match limit is not enough: it restarts at each position
+ * of the subject and counts a scan of any length as one. Callers therefore charge
+ * regex_compile_steps(), compile with automatic callouts, and call regex_meter_charge() from each
+ * callout.
  *
- * The steps are an estimate that fits ordinary patterns. What bounds all others is the measured
- * processor time, which is charged at each callout and after each compilation. */
+ * The steps are an estimate that fits ordinary patterns. All other patterns are bounded by the
+ * measured CPU time, which is charged at each callout and after each compilation. */
 #pragma once
 #include "base/budget.h"
 #include "base/str.h"
 
+/* Returns the estimated cost of compiling the pattern, in budget steps. */
 uint64_t regex_compile_steps(struct str pattern);
-/* To find the shortest possible match, PCRE2 follows references again and again, which can take
- * minutes. If this returns true, compile with PCRE2_NO_START_OPTIMIZE. */
+/* Returns true if the pattern must be compiled with PCRE2_NO_START_OPTIMIZE. To find the shortest
+ * possible match, PCRE2 follows group references repeatedly, which can take minutes. */
 bool regex_may_refer_to_groups(struct str pattern);
-/* That optimization takes quadratic time, which the steps do not include. If this returns false,
- * compile with PCRE2_NO_AUTO_POSSESS. */
+/* Returns false if the pattern must be compiled with PCRE2_NO_AUTO_POSSESS. Auto-possessification
+ * takes quadratic time, which the steps do not include. */
 bool regex_may_auto_possess(struct str pattern);
 
 /* Returns the length of the longest subject for which the work between two callouts stays short.

@@ -12,7 +12,7 @@ struct retry_policy {
  * is random within the upper half of the policy's value, so that callers which failed together do
  * not retry together. The caller sets `*failures` to 0 after a success. */
 nsec_t retry_delay(const struct retry_policy *policy, unsigned *failures);
-/* Returns the same delay in milliseconds, for a timer. */
+/* Returns retry_delay() in milliseconds, for a timer. */
 uint64_t retry_delay_ms(const struct retry_policy *policy, unsigned *failures);
 
 /* Returns a random duration from 0 up to, but not including, `limit`, or 0 if that is not

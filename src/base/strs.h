@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Lists of texts in an arena. */
+/* A growable list of strings, allocated in an arena. A zeroed struct is an empty list. */
 #pragma once
 #include "base/arena.h"
 
@@ -8,5 +8,5 @@ struct strs {
     size_t n;
 };
 
-/* Borrows z. -ENOMEM. */
+/* Appends `z` without copying it. Returns 0 or -ENOMEM. */
 int strs_add(struct arena *a, struct strs *l, const char *z);

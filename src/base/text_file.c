@@ -8,7 +8,7 @@ static bool starts(struct str s, const char *mark, size_t n)
     return s.n >= n && memcmp(s.p, mark, n) == 0;
 }
 
-/* Text of 16 or 32 bits a character, with its mark or by the zero bytes of its first characters. */
+/* Detects UTF-16 or UTF-32 by the byte-order mark or by zero bytes in the first characters. */
 static const char *wide_encoding(struct str s)
 {
     if (starts(s, "\xff\xfe\0\0", 4) || starts(s, "\0\0\xfe\xff", 4))
@@ -49,7 +49,7 @@ int text_file_check(const char *name, struct str *text, struct err *err)
     if (starts(*text, "\xef\xbb\xbf", 3))
         *text = str_n(text->p + 3, text->n - 3);
     bool old_mac = text->n && memchr(text->p, '\r', text->n) && !memchr(text->p, '\n', text->n);
-    if (old_mac && !text_is_json(*text)) /* to JSON a carriage return is a blank */
+    if (old_mac && !text_is_json(*text)) /* JSON treats a carriage return as white space. */
         return err_set(
             err, -EINVAL,
             "%s: the lines end as on old Macs, by a carriage return alone; save the file "

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What people's editors make of a text file. */
+/* Checks the encoding and format of hand-written text files, such as job files, before parsing. */
 #pragma once
 #include "base/err.h"
 #include "base/str.h"
 
-/* A byte-order mark is dropped from *text. -EINVAL where it is UTF-16 or UTF-32, has a NUL byte or
- * the line ends of old Macs, with an error that says so and what to do; `name` is the file's. */
+/* Strips a UTF-8 byte-order mark from `*text`. Returns -EINVAL if the text is UTF-16 or UTF-32,
+ * contains a NUL byte, or ends its lines with a bare carriage return. The error then names the file
+ * as `name` and says how to fix it. */
 int text_file_check(const char *name, struct str *text, struct err *err);
-/* An object in JSON? No text in HCL begins like one. */
+/* Returns whether the text starts like a JSON object, which HCL never does. */
 bool text_is_json(struct str text);

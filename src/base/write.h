@@ -2,5 +2,5 @@
 #pragma once
 #include "base/str.h"
 
-/* All of it, however many calls the kernel takes for it. -errno. */
+/* Writes all of `bytes`, retrying after short writes and EINTR. Returns 0 or a negative errno. */
 int write_all(int fd, struct str bytes);
