@@ -10,7 +10,7 @@
 struct blocking_call {
     uv_async_t finished;
     pthread_t thread;
-    pthread_mutex_t lock; /* It keeps the thread from signaling a handle that is being closed. */
+    pthread_mutex_t lock; /* Keeps the thread from signaling a handle that is being closed. */
     bool abandoned;
     atomic_int references; /* The thread and the handle have one each. */
     const struct blocking_ops *ops;

@@ -15,13 +15,13 @@ enum { DEPTH_MAX = 32, KNOWN = 128, ROOT_OF_ALL = 1 };
 
 struct search {
     uint64_t id;
-    const char *skip; /* at the top */
+    const char *skip; /* A top-level cgroup to skip. */
     char path[PATH_MAX];
 };
 
 static bool look_in(struct search *s, int parent, const char *name, size_t n, unsigned depth);
 
-/* The names of a control group's files are among those of its children. */
+/* Searches the child cgroups. The directory also lists the cgroup's control files. */
 static bool look_below(struct search *s, DIR *dir, size_t n, unsigned depth)
 {
     const struct dirent *e;

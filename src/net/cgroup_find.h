@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The path of a control group (v2) by its ID, which is its directory's inode number. An ID is never
- * given twice and no group moves, so what was found once is remembered. */
+/* Finds the path of a cgroup (v2) from its ID, which is the inode number of its directory.
+ * net/owner.h uses this to identify local peers. Results are cached, because IDs are never reused
+ * and cgroups never move. Thread-safe. */
 #pragma once
 #include <stddef.h>
 #include <stdint.h>
 
 struct cgroup_tree {
-    const char *root; /* mount point */
-    const char
-        *last; /* "nomad.slice": a group at the top that has many below it is searched last */
+    const char *root; /* The mount point. */
+    const char *last; /* A large top-level cgroup that is searched last, such as "nomad.slice". */
 };
 
-/* "/system.slice/ssh.service", cut to the room. -ENOENT: it has ended, or is outside of what is
- * mounted. Any thread. */
+/* Writes the cgroup's path, such as "/system.slice/ssh.service", truncated to `size`. Returns
+ * -ENOENT if the cgroup has been removed or is outside the mounted tree. */
 int cgroup_find(const struct cgroup_tree *t, uint64_t id, char *ret, size_t size);

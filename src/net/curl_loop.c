@@ -13,12 +13,13 @@
  */
 #define TIME_SLICE (5 * NSEC_MSEC)
 
-/* Its sockets are in a set of their own, and libuv watches only that: libuv's way to watch a socket
- * takes seven system calls for a request instead of three, and a health check is little else. */
+/* The sockets are in a private epoll set, and libuv watches only that set. Watching each socket
+ * with libuv takes seven system calls per request instead of three, which would dominate the cost
+ * of a health check. */
 struct curl_loop {
     uv_poll_t poll;
     uv_timer_t timer;
-    int set; /* epoll's */
+    int set; /* The epoll descriptor. */
     int closed;
     CURLM *multi;
     struct system_ca ca;
@@ -31,9 +32,9 @@ struct curl_transfer {
     void *user;
 };
 
-/* ---- the end of transfers ---- */
+/* ---- finished transfers ---- */
 
-/* Whoever is told may start and cancel others. */
+/* The callbacks may start and cancel other transfers. */
 static void tell_ended(struct curl_loop *l)
 {
     int left;
@@ -50,7 +51,7 @@ static void tell_ended(struct curl_loop *l)
     }
 }
 
-/* ---- what curl wants to hear ---- */
+/* ---- socket and timer events ---- */
 
 static void on_ready(uv_poll_t *p, int status unused_arg, int what unused_arg)
 {
@@ -87,7 +88,7 @@ static int set_timer(CURLM *multi unused_arg, long ms, void *user)
     return 0;
 }
 
-/* known: not NULL once the socket is in the set. */
+/* `known` is non-NULL once the socket is in the epoll set. */
 static int set_socket(CURL *h unused_arg, curl_socket_t fd, int what, void *user, void *known)
 {
     const struct curl_loop *l = user;
@@ -103,7 +104,7 @@ static int set_socket(CURL *h unused_arg, curl_socket_t fd, int what, void *user
     return epoll_ctl(l->set, known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, fd, &e) < 0 ? -1 : 0;
 }
 
-/* ---- for callers ---- */
+/* ---- public functions ---- */
 
 static void on_closed(uv_handle_t *h)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* libcurl's transfers on a libuv loop: none of them ever waits. Callers set the options of their
- * own handles; time limits are curl's (CURLOPT_TIMEOUT_MS). */
+/* Runs libcurl transfers on a libuv event loop without blocking. The caller creates and configures
+ * an easy handle, including its timeout (CURLOPT_TIMEOUT_MS), passes it to curl_loop_start() and
+ * gets it back in a callback. Call all functions on the event loop. */
 #pragma once
 #include <curl/curl.h>
 #include <uv.h>
@@ -9,22 +10,24 @@
 
 struct curl_loop;
 
-/* `done` is the last call; the handle is its caller's again, who may start another transfer. */
+/* Called once when a transfer ends. The handle belongs to the caller again, and the callback may
+ * start another transfer. */
 typedef void (*curl_loop_done_cb)(void *user, CURL *h, CURLcode r);
 
-/* NULL: memory. */
+/* Returns NULL if memory runs out. */
 struct curl_loop *curl_loop_new(uv_loop_t *loop);
-/* Every transfer has ended or was cancelled. Then run the loop until its handles are closed.
- * Accepts NULL; returns NULL. */
+/* Frees `l`. All transfers must have ended or been cancelled. The event loop must then run until
+ * its handles are closed. Accepts NULL and returns NULL. */
 struct curl_loop *curl_loop_free(struct curl_loop *l);
 
-/* Returns the loop's copy of the machine's certificate authorities, for system_ca_use(). */
+/* Returns the cache of the system's CA certificates, for system_ca_use(). */
 struct system_ca *curl_loop_system_ca(struct curl_loop *l);
 
-/* Takes the handle's CURLOPT_PRIVATE. Nothing is called before this returns. -ENOMEM. */
 struct curl_transfer;
+/* Starts a transfer and overwrites the handle's CURLOPT_PRIVATE. No callback runs before this
+ * returns. Returns 0 or -ENOMEM. */
 int curl_loop_start(struct curl_loop *l, CURL *h, curl_loop_done_cb done, void *user,
                     struct curl_transfer **ret);
-/* Nothing is called any more; not from inside of curl's own callbacks. The handle is the caller's.
- * Accepts NULL; returns NULL. */
+/* Cancels a transfer, after which no callback runs and the handle belongs to the caller again. Do
+ * not call this from one of libcurl's own callbacks. Accepts NULL and returns NULL. */
 struct curl_transfer *curl_transfer_cancel(struct curl_transfer *t);

@@ -33,8 +33,8 @@ int netlink_ask(int protocol, struct netlink_question *q, void *room)
     cleanup_fd int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol);
     if (fd < 0 || send(fd, q, q->h.nlmsg_len, 0) < 0)
         return -errno;
-    ssize_t n =
-        recv(fd, room, NETLINK_ANSWER_MAX, MSG_DONTWAIT); /* it is there when send() is back */
+    /* The kernel has queued the response by the time send() returns. */
+    ssize_t n = recv(fd, room, NETLINK_ANSWER_MAX, MSG_DONTWAIT);
     if (n < 0)
         return -errno;
     if (!NLMSG_OK(h, (size_t)n))

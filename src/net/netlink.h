@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* One question to the kernel over netlink, and its one answer. */
+/* A minimal synchronous netlink client for requests that have exactly one response. Build the
+ * request with netlink_begin() and netlink_add(), send it with netlink_call(), and read the
+ * response's attributes with netlink_find(). Thread-safe. */
 #pragma once
 #include <linux/netlink.h>
 #include <stddef.h>
@@ -10,15 +12,17 @@ struct netlink_question {
     char body[128];
 };
 
-/* Takes the fixed part of a message. */
+/* Initializes a request of the given type. `p` and `n` are its fixed-size header, which is
+ * copied. */
 void netlink_begin(struct netlink_question *q, unsigned type, const void *p, size_t n);
+/* Appends an attribute, which must fit into the request. */
 void netlink_add(struct netlink_question *q, unsigned attribute, const void *p, size_t n);
-/* The answer's message in `room` (NETLINK_ANSWER_MAX, aligned as nlmsghdr). -errno: the kernel's.
- */
+/* Sends the request and stores the response in `buffer`, which must have NETLINK_RESPONSE_MAX bytes
+ * and be aligned for struct nlmsghdr. Returns 0 or the kernel's error as a negative errno. */
 int netlink_ask(int protocol, struct netlink_question *q, void *room);
-/* An attribute of it, behind a fixed part of `fixed` bytes; or within another one. NULL: not there.
- */
+/* Returns an attribute of a response whose fixed-size header has `fixed` bytes, or NULL. */
 const struct nlattr *netlink_find(const void *answer, size_t fixed, unsigned attribute);
+/* Returns an attribute nested in `outer`, or NULL. `outer` may be NULL. */
 const struct nlattr *netlink_within(const struct nlattr *outer, unsigned attribute);
 static inline const void *netlink_value(const struct nlattr *a)
 {

@@ -19,7 +19,7 @@ struct outbox {
 struct pending {
     struct sync_item item;
     struct outbox *outbox;
-    struct arena *arena; /* It owns the strings. */
+    struct arena *arena; /* Owns the strings. */
     struct remote_request request;
     const char *what;
     nsec_t until;

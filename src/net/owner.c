@@ -29,7 +29,7 @@ static unsigned put_end(const struct sockaddr *sa, __be16 *port, __be32 address[
     return v6->sin6_scope_id;
 }
 
-/* The other end's socket, which is one of this machine's: exactly that one is looked up. */
+/* Looks up exactly the peer's socket, which is on this machine, with sock_diag. */
 static int find_socket(const struct sockaddr *theirs, const struct sockaddr *ours, void *room)
 {
     struct inet_diag_req_v2 r = {
@@ -45,8 +45,9 @@ static int find_socket(const struct sockaddr *theirs, const struct sockaddr *our
     return netlink_ask(NETLINK_SOCK_DIAG, &q, room);
 }
 
-/* A socket that nobody holds any more reads as root's. One that connects is another's, which got
- * the port after it; and a listener is what the kernel finds where the connection is not. */
+/* Returns whether a process still holds the peer's socket. An orphaned socket appears to belong to
+ * root. A connecting socket is a different one that has reused the port. The kernel returns a
+ * listener if the connection does not exist. */
 static bool is_held(const struct inet_diag_msg *m)
 {
     return m->idiag_inode && m->idiag_state != TCP_SYN_SENT && m->idiag_state != TCP_LISTEN;

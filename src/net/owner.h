@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Who is at the other end of a connection, if that is on this machine: the kernel says it. Some
- * microseconds, so whoever asks keeps the answer with the connection. Any thread. */
+/* Identifies the owner of the other end of a connection: whether the peer is on this machine and,
+ * if so, its user and cgroup. The agent uses this to check local peers. A lookup queries the kernel
+ * and takes some microseconds, so callers cache the result with the connection. The functions are
+ * thread-safe unless noted. */
 #pragma once
 #include <sys/socket.h>
 
@@ -12,43 +14,51 @@
  * 16 bits, and a container with the usual range of 65536 IDs can still represent it. */
 #define OWNER_UID_HEALTH_CHECK 65535
 
+/* Where the peer is, relative to this machine. */
 enum owner_place {
-    OWNER_REMOTE, /* another machine, or a virtual one */
+    OWNER_REMOTE, /* On another machine, which may be a virtual one. */
     OWNER_HERE,
-    OWNER_BESIDE, /* another network namespace of this machine: a container */
-    OWNER_GONE,   /* here once: the socket is closed, or its process has ended */
-    OWNER_HIDDEN, /* here, and the kernel does not say who, or not from which control group */
+    OWNER_BESIDE, /* In another network namespace of this machine. */
+    OWNER_GONE,   /* Local, but the socket is closed or its process has exited. */
+    OWNER_HIDDEN, /* Local, but the kernel does not reveal the user or the cgroup. */
 };
 struct net_owner {
     enum owner_place place;
-    char link[16]; /* of OWNER_BESIDE: the interface by which its network is reached */
-    /* Of OWNER_HERE: */
+    char link[16]; /* For OWNER_CONTAINER, the interface that leads to its network. */
+    /* `uid`, `gid` and `cgroup` are valid for OWNER_LOCAL. */
     uid_t uid;
-    gid_t gid;        /* known of Unix sockets only, else (gid_t)-1 */
-    char cgroup[256]; /* "/system.slice/ssh.service", cut; "/" is the machine's root */
-    int why;          /* of OWNER_HIDDEN: a negative errno */
-    int8_t member;    /* of the group that the asker looks for: 1 or -1; 0: that is not known yet */
+    gid_t gid; /* Known only for Unix sockets; otherwise (gid_t)-1. */
+    /* A path such as "/system.slice/ssh.service", possibly truncated; "/" is the root cgroup. */
+    char cgroup[256];
+    int why; /* For OWNER_HIDDEN, the reason as a negative errno. */
+    /* The caller's cached group membership check: 1 for a member, -1 for none, 0 if not yet
+     * known. */
+    int8_t member;
 };
 
-/* Both ends of a TCP connection as the agent sees them. */
+/* Identifies the peer of a TCP connection, given both addresses as the agent sees them. */
 void net_owner_of_tcp(const struct cgroup_tree *cgroups, const struct sockaddr *theirs,
                       const struct sockaddr *ours, struct net_owner *ret);
-/* Of an accepted Unix socket; to be asked soon after that, since the kernel names a process. */
+/* Identifies the peer of an accepted Unix socket. Call this soon after accept(), because the kernel
+ * reports a PID, which may become stale. */
 void net_owner_of_unix(int fd, struct net_owner *ret);
 
-/* Of a connection, which keeps it; on its loop's thread. One that we dialled is where we wanted it,
- * and who shows a certificate of our CA may be anywhere: both are OWNER_REMOTE. NULL: memory. */
 struct net_peer;
+/* Returns the owner of a connection's peer, which is cached in the connection, or NULL if memory
+ * runs out. Outgoing connections and peers with a certificate from the cluster's CA need no check
+ * and count as OWNER_REMOTE. Call this on the connection's event loop. */
 struct net_owner *net_peer_owner(const struct net_peer *p, const struct cgroup_tree *cgroups);
-/* This end of a TCP connection. Its loop's thread. */
+/* Gets the local address of a TCP connection. Call this on the connection's event loop. */
 int net_peer_local(const struct net_peer *p, struct sockaddr_storage *ret);
 
-/* What routing says of an address, and what follows for whose it is. */
+/* The kernel's route to a peer's address. */
 struct owner_route {
-    bool own;         /* an address of this machine */
-    bool gateway;     /* reached through another one */
-    bool host;        /* the route is for this address alone */
-    const char *link; /* kind of the interface it is reached by: "veth"; "" for hardware */
-    const char *port; /* the same of a bridge's port; "": hardware, or not known */
+    bool own;         /* The address belongs to this machine. */
+    bool gateway;     /* The route goes through a gateway. */
+    bool host;        /* The route is for this address alone. */
+    const char *link; /* The kind of the outgoing interface, such as "veth"; "" for hardware. */
+    /* If that is a bridge, the kind of its port; "" for hardware or if unknown. */
+    const char *port;
 };
+/* Classifies a route as OWNER_LOCAL, OWNER_CONTAINER or OWNER_REMOTE. Pure. */
 enum owner_place owner_place_of(const struct owner_route *r);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The functions of owner.h that take a connection (struct net_peer). */
 #include "net/net_impl.h"
 #include "net/owner.h"
 

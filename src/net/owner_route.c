@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whether an address is this machine's, or that of a container on it: the kernel knows the way. */
+/* Uses the kernel's routes to decide whether an address belongs to this machine or to a container
+ * on it. */
 #include "net/owner_route.h"
 
 #include <linux/if_link.h>
@@ -35,7 +36,8 @@ static int ask(struct netlink_question *q, union answer *ret)
     return netlink_ask(NETLINK_ROUTE, q, ret->room);
 }
 
-/* "veth", "bridge", …; "" for hardware. And the link's name. */
+/* Gets an interface's name and its kind, such as "veth" or "bridge". The kind stays "" for
+ * hardware. */
 static void find_kind(unsigned link, char ret[32], char ret_name[16])
 {
     const struct ifinfomsg m = {.ifi_index = (int)link};
@@ -53,7 +55,7 @@ static void find_kind(unsigned link, char ret[32], char ret_name[16])
         memccpy(ret, netlink_value(kind), '\0', 31);
 }
 
-/* The bridge's port behind which the address is; 0: not known. */
+/* Returns the index of the bridge port that leads to the address, or 0 if it is unknown. */
 static unsigned find_port(unsigned bridge, struct address at)
 {
     struct ndmsg m = {.ndm_family = at.family, .ndm_ifindex = (int)bridge};
@@ -78,9 +80,9 @@ static bool is_container(const char *kind)
     return streq(kind, "veth") || streq(kind, "netkit");
 }
 
-/* The host's end of a container's link is a port of a bridge, or has a route for the container
- * alone. A machine that is a container itself reaches others by such a link, too, but a whole
- * network of them. */
+/* The host's end of a container's veth pair is either a bridge port or has a host route to the
+ * container. A machine that is itself a container also reaches others through a veth, but with a
+ * route to a whole network. */
 enum owner_place owner_place_of(const struct owner_route *r)
 {
     if (r->own)

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Private to the files about owners. */
+/* The route lookup behind net/owner.h. Only owner.c uses it. */
 #pragma once
 #include "net/owner.h"
 
-/* OWNER_HERE, OWNER_BESIDE or OWNER_REMOTE; the name of the interface that leads there. */
+/* Classifies a peer's address as OWNER_LOCAL, OWNER_CONTAINER or OWNER_REMOTE by the kernel's route
+ * to it. If the peer is on a directly attached network, writes the interface's name to
+ * `ret_link`. */
 enum owner_place owner_place_at(const struct sockaddr *theirs, char ret_link[16]);

@@ -17,7 +17,7 @@
 
 struct remote {
     struct curl_loop *curl;
-    struct arena *arena; /* It owns the strings. */
+    struct arena *arena; /* Owns the strings. */
     struct remote_config cf;
     const char *base;   /* "http://127.0.0.1:8500" */
     const char *socket; /* The path of a Unix socket, or NULL. */
@@ -163,8 +163,8 @@ static bool follow_redirect(struct remote_call *k, long status)
            curl_loop_start(k->remote->curl, k->h, done_cb, k, &k->transfer) == 0;
 }
 
-/* The text must be the same for each failure with one cause, because a change of it is reported.
- * libcurl's texts for these errors have the time that has passed. */
+/* Failures with the same cause must have the same text, because callers report each change of it.
+ * libcurl's own texts for these errors include the elapsed time. */
 static const char *describe_failure(struct remote_call *k)
 {
     char *url = NULL;
@@ -173,7 +173,7 @@ static const char *describe_failure(struct remote_call *k)
     curl_easy_getinfo(k->h, CURLINFO_OS_ERRNO, &system_error);
     const struct str origin =
         k->remote->socket ? str_of(k->remote->socket) : origin_of(nonull(url));
-    const char *at = memrchr(origin.p, '@', origin.n); /* A password may stand before it. */
+    const char *at = memrchr(origin.p, '@', origin.n); /* A password may precede the "@". */
     const struct str peer = at ? str_n(at + 1, origin.n - (size_t)(at + 1 - origin.p)) : origin;
     if (k->result == CURLE_COULDNT_CONNECT)
         snprintf(k->error, sizeof(k->error), "cannot connect to " STR_FMT ": %s", STR_ARG(peer),
@@ -205,7 +205,7 @@ static void done_cb(void *user, CURL *h, CURLcode result)
 static void set_tls(const struct remote *c, CURL *h, const char *ca)
 {
     struct curl_blob blob = {(void *)(uintptr_t)ca, strlen(nonull(ca)), CURL_BLOB_COPY};
-    curl_easy_setopt(h, CURLOPT_CAPATH, NULL); /* Its default is the machine's directory. */
+    curl_easy_setopt(h, CURLOPT_CAPATH, NULL); /* The default is the system's CA directory. */
     curl_easy_setopt(h, CURLOPT_CAINFO, isempty(c->cf.ca_file) ? NULL : c->cf.ca_file);
     if (!isempty(c->cf.ca_file)) /* libcurl would not notice a new file for a day. */
         curl_easy_setopt(h, CURLOPT_CA_CACHE_TIMEOUT, CA_CACHE_SECONDS);

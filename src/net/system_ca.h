@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* This module lets libcurl's connections share one copy of the machine's certificate authorities.
- * libcurl would parse them for each connection, which takes tens of milliseconds and a megabyte.
- * Its own cache is off in builds that also have a CA directory, such as Debian's. */
+/* Lets libcurl's connections share one parsed copy of the system's CA certificates. Otherwise
+ * libcurl parses them for each connection, which takes tens of milliseconds and a megabyte; its own
+ * cache is off in builds that also have a CA directory, such as Debian's. Call system_ca_use() on
+ * each easy handle, and system_ca_clear() to free the copy. */
 #pragma once
 #include <curl/curl.h>
 #include <openssl/types.h>

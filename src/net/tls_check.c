@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Our own certificate as others will judge it. */
+/* Verifies the agent's own TLS certificate as its peers will, and reports when it expires. */
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -28,7 +28,7 @@ static const char *common_name(X509_NAME *n, char ret[128])
     return ret;
 }
 
-/* x: ours, or a CA above it. */
+/* `x` is the agent's certificate or a CA certificate in its chain. */
 static int check_dates(const X509 *x, const char *whose, nsec_t now, struct err *err)
 {
     nsec_t from = time_of(X509_get0_notBefore(x)), to = time_of(X509_get0_notAfter(x));
@@ -63,7 +63,8 @@ static int explain(X509_STORE_CTX *sc, X509 *own, nsec_t now, struct err *err)
     }
 }
 
-/* From ours up to a CA of ca_file. purpose, now 0: any. NULL: memory. */
+/* Verifies the chain from the agent's certificate to a CA in ca_file. A `purpose` or `now` of 0
+ * skips that check. Returns NULL if memory runs out. */
 static X509_STORE_CTX *verify(SSL_CTX *ctx, int purpose, nsec_t now, int *ret_ok)
 {
     X509_STORE_CTX *sc = X509_STORE_CTX_new();
