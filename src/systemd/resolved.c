@@ -19,7 +19,7 @@ static int begin(sd_bus *bus, const char *method, sd_bus_message **ret)
     return sd_bus_message_new_method_call(bus, ret, SERVICE, OBJECT, MANAGER, method);
 }
 
-/* Takes the message. */
+/* Sends the method call and releases `m`. */
 static int call(sd_bus *bus, sd_bus_message *m, struct err *err)
 {
     sd_bus_error e = SD_BUS_ERROR_NULL;
@@ -76,7 +76,7 @@ static int call_with(sd_bus *bus, struct err *err, const char *method, const cha
     return err_errno(err, r, "%s", method);
 }
 
-/* It is not started for the question. */
+/* Checks for systemd-resolved without activating it. */
 static bool is_running(sd_bus *bus)
 {
     int there = 0;

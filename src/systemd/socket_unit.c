@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Installed unit files win, else the same settings as transient units (keep them in step with
- * the files in units/). */
+/* Keep the settings of these transient units consistent with the unit files in units/. */
 #include "systemd/socket_unit.h"
 
 #include <errno.h>
@@ -121,7 +120,7 @@ static int add_auxiliary(sd_bus_message *m, const struct socket_unit *s,
     return r < 0 ? r : sd_bus_message_close_container(m);
 }
 
-/* One call for both: the socket is started, the service only made known. */
+/* Builds one call that defines both units but starts only the socket. */
 static int build_transient(struct unit_op *op, const struct socket_unit *s,
                            const struct socket_unit_at *at)
 {

@@ -1,29 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A program of ours that systemd starts when somebody speaks to its socket. Hosts with the package
- * have unit files for it; elsewhere the same settings become transient units. */
+/* Starts the socket unit of one of the project's socket-activated services, such as nomad-helper.
+ * If the package's unit files are installed they are used; otherwise the socket and the service are
+ * created as transient units with the same settings. Runs on the event loop. */
 #pragma once
 #include "systemd/units.h"
 
+/* The static description of a socket unit and its service. */
 struct socket_unit {
-    const char *socket, *service; /* unit names */
+    const char *socket, *service; /* The unit names. */
     const char *description;
-    const char *program;   /* argv[0]; an option --dir follows if `dir` is set */
-    const char *type;      /* "notify", "exec" */
-    const char *kill_mode; /* NULL means the default of systemd. */
-    unsigned stored_max;   /* descriptors that systemd keeps for it */
-    bool always;           /* it is started again whenever it ends */
+    const char *program;   /* argv[0]. The option --dir and the socket's directory follow it. */
+    const char *type;      /* The service's Type=, "notify" or "exec". */
+    const char *kill_mode; /* KillMode=, or NULL for systemd's default. */
+    unsigned stored_max;   /* FileDescriptorStoreMax= */
+    bool always;           /* Selects Restart=always instead of Restart=on-abnormal. */
     bool is_stream;        /* Otherwise the socket's type is SOCK_SEQPACKET. */
-    const char *file;      /* name of the socket, in `dir` */
-    const char *usual_dir; /* that the unit files have */
+    const char *file;      /* The socket's file name within its directory. */
+    const char *usual_dir; /* The socket's directory in the installed unit files. */
     unsigned dir_mode;
 };
 
+/* The paths for the transient units. */
 struct socket_unit_at {
-    const char *dir;    /* NULL: the usual one */
-    const char *binary; /* absolute path, for a host without the unit files; NULL: none */
+    const char *dir; /* The socket's directory, or NULL for `default_dir`. */
+    /* The program's absolute path. If it is NULL, only installed units are used. */
+    const char *binary;
 };
 
-/* Starts the socket. Running already is success. */
+/* Starts the socket unit and reports the result to `cb`. A socket that is already active counts as
+ * success. */
 int socket_unit_ensure(struct units *u, const struct socket_unit *s,
                        const struct socket_unit_at *at, units_done_cb cb, void *user,
                        struct err *err);

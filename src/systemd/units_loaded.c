@@ -4,7 +4,7 @@
 #include "base/hash.h"
 #include "systemd/bus.h"
 
-/* The message has the names. */
+/* The keys of `names` point into `reply`. */
 struct units_loaded {
     sd_bus_message *reply;
     struct map names;

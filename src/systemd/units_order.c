@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whether nomad.slice has the order of shutdown, as the package's unit file gives it one. Until
- * that is known, the units in it bring their own. */
+/* Queries whether nomad.slice has the After= dependencies that order the shutdown, as it does with
+ * the package's unit file. Until that is confirmed, each unit in the slice sets them itself. */
 #include "systemd/unit_props.h"
 #include "systemd/units_internal.h"
 

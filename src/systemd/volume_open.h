@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The directory of a volume, for whoever mounts it into a task. */
+/* Opens the source directory of a volume so that it can be mounted into a task, without following
+ * symbolic links that a task may have planted. */
 #pragma once
 
-/* In a path like "/srv/./db" tasks can write to /srv: from there on, no link is followed. */
+/* Marks where the task-writable part of a path begins. In "/srv/./db", tasks can write to /srv, so
+ * no symbolic link below /srv is followed. */
 #define VOLUME_TRAP "/./"
 
-/* O_PATH, close-on-exec; or a negative errno. */
+/* Returns a close-on-exec O_PATH descriptor, or a negative errno. */
 int volume_open(const char *path);
