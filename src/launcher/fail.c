@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The end of a launcher that cannot start its task. */
+/* Reports the error and exits when the launcher cannot start its task. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -7,7 +7,8 @@
 #include "launcher/launcher.h"
 #include "relay/notify_fd.h"
 
-/* For the task's events: systemd keeps it, where it can still be reached. */
+/* Sends the error to systemd as the unit's status, if systemd is still reachable. The agent turns
+ * it into a task event. */
 static void tell_status(const char *what, const char *which, int error)
 {
     char text[512];

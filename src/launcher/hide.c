@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Hides the paths of LAUNCH_MOUNT_HIDE in the directories that the host shares with a task.
  *
- * A mask is cheap and leaves the rest of the directory current, but the kernel removes it when the
- * host replaces the file below it. So where nothing else would stop the task, the directory is
- * covered with a listing of its present entries that lacks the secrets. The same holds for a
- * LAUNCH_MOUNT_OWN_FILE, which gets its mount point in that listing. */
+ * Masking a path with a mount is cheap and keeps the rest of the directory up to date, but the
+ * kernel removes the mount when the host replaces the file below it. So where file permissions
+ * would not stop the task, the directory is instead covered with a tmpfs that has its current
+ * entries without the secrets. A LAUNCH_MOUNT_OWN_FILE has the same problem, and gets its mount
+ * point in that tmpfs. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -80,7 +81,8 @@ static struct secrets secrets_of(const struct launch_mount *m, const struct laun
     return s;
 }
 
-/* Returns false for a link, whose target is another path of the list, and for what is missing. */
+/* Returns false if the path is missing or goes through a symbolic link. A link's target has its own
+ * entry in the list. */
 static bool find_secret(int tree, const char *path, struct stat *ret)
 {
     const struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS};
@@ -93,7 +95,7 @@ static bool find_secret(int tree, const char *path, struct stat *ret)
     return true;
 }
 
-/* It looks at the host's side, because in the tree all other owners appear as nobody. */
+/* Checks the host's paths, because all other owners appear as nobody in the ID-mapped tree. */
 static bool task_owns_a_secret(const struct launch_mount *m, const struct launch_mount *end)
 {
     struct stat st;
@@ -111,7 +113,7 @@ static const char *own_file_of(const struct secrets *s, const struct launch_moun
                                                   : NULL;
 }
 
-/* With NULL, any file will do. */
+/* Returns whether the task has its own file at `path`, or at any path if that is NULL. */
 static bool has_own_file(const struct secrets *s, const char *path)
 {
     for (const struct launch_mount *later = s->mount + 1; later < s->end; later++)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The task's own /dev, /proc and /sys. */
+/* Mounts the task's private /dev, /proc and /sys. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The task's own files below a directory of the machine's that is mounted over them, such as an
- * artifact's in /usr/local/bin. A directory in which both have something becomes a small file
- * system whose entries are mounts of either; nothing is copied, and the machine's directory is
- * untouched. */
+/* Merges the task's own files into a host directory that is mounted over them, such as an artifact
+ * in /usr/local/bin. A directory that has entries from both sides is covered with a small tmpfs
+ * whose entries are bind mounts of either side. Nothing is copied, and the host's directory is not
+ * modified. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -22,7 +22,7 @@ static _Noreturn void cannot(const char *name)
     fail(LAUNCH_EXIT_SANDBOX, "showing the task's own", name, errno);
 }
 
-/* S_IFDIR and the like; 0: there is none. */
+/* Returns the file type, such as S_IFDIR, or 0 if the entry does not exist. */
 static mode_t type_of(int dir, const char *name)
 {
     struct stat st;
@@ -68,15 +68,15 @@ static bool try_to_show(int from, const char *name, int to)
     return true;
 }
 
-/* The host may replace or remove the entry at any moment, as useradd does. */
+/* Retries, because the host may replace or remove the entry at any moment, as useradd does. */
 static void show(int from, const char *name, int to)
 {
     for (int tries = 0; tries < 3 && !try_to_show(from, name, to); tries++)
         ;
 }
 
-/* The machine's directories stay directories: a link in the place of one could lead around what is
- * hidden in it. */
+/* The host's directories always stay directories. A symbolic link in the place of one could bypass
+ * the masks inside it. */
 static bool is_for_both(int own, int dir, const char *name)
 {
     return type_of(dir, name) == S_IFDIR && type_of(own, name) == S_IFDIR;
@@ -86,7 +86,7 @@ static bool is_own(int own, int dir, const char *name)
     return type_of(dir, name) != S_IFDIR && type_of(own, name) != 0;
 }
 
-/* An empty file system over the directory; its descriptor. */
+/* Mounts an empty tmpfs over the directory and returns its descriptor. */
 static int cover(int dir)
 {
     const int top = mounts_create("tmpfs", "mode=755,size=1m,uid=0,gid=0");
@@ -149,7 +149,8 @@ int merge_filtered(int dir, merge_choose_cb choose, const void *user)
     return top;
 }
 
-/* Of a directory that cannot be read nothing is shown. */
+/* Covers `dir` with a tmpfs that has the entries of both sides. An unreadable directory contributes
+ * none. */
 static int mix(int own, int dir)
 {
     int top = cover(dir);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A seccomp filter for the calls that lead past a task's limits and need no capability. It covers
- * every call table of the machine, including those of 32-bit programs. */
+/* A seccomp filter for the system calls that let a task escape its limits without any capability.
+ * It covers every system call table of the machine, including those of 32-bit programs. */
 #include <errno.h>
 #include <linux/audit.h>
 #include <linux/btrfs.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The two protections of the sandbox that need a short-lived user namespace. They are left out only
- * on a host that forbids user namespaces. Any other failure ends the launcher, because a job can
- * cause it with its own limits. */
+/* The two sandbox protections that need a short-lived user namespace: hiding file owners and
+ * locking mounts. They are skipped only on a host that forbids user namespaces. Any other failure
+ * exits the launcher, because a job could provoke it with its own resource limits. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -40,7 +40,8 @@ static int enter_copy_of_mounts(int proc)
     return openat(proc, "self/ns/mnt", O_RDONLY | O_CLOEXEC);
 }
 
-/* With a pids_limit of 2, there is room only after systemd has reaped the first process. */
+/* Retries, because with a pids_limit of 2 the fork succeeds only after systemd has reaped the first
+ * process. */
 pid_t user_ns_fork(void)
 {
     enum { TRIES = 500, PAUSE_MS = 10 };
