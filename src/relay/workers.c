@@ -20,7 +20,7 @@ struct workers {
     int epoll_fd, timer_fd;
     workers_event_cb *handle;
     void *ctx;
-    pthread_mutex_t lock; /* It guards the members below. */
+    pthread_mutex_t lock; /* Guards the members below. */
     VEC(pthread_t) threads;
     size_t busy;
     nsec_t last_begun; /* Monotonic. */

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The threads that handle the relay's events. A task can hold the lock of its FIFO for any time, as
- * splice(2) from an idle socket does, and every call on that FIFO then blocks despite O_NONBLOCK.
- * There is one worker at first, and another is started whenever all of them are blocked. */
+/* The thread pool of the log relay, which copies task output from FIFOs to files. A task can hold
+ * the kernel's lock on its FIFO indefinitely, as splice(2) from an idle socket does, and every call
+ * on that FIFO then blocks despite O_NONBLOCK. The pool therefore starts with one worker and adds
+ * another whenever all of them are blocked. */
 #pragma once
 #include <signal.h>
 
+/* Called on a worker thread with the `data.ptr` of an epoll event. */
 typedef void workers_event_cb(void *ctx, void *event_data);
 
 /* Passes the events of `epoll_fd`, which must be registered with EPOLLONESHOT, to `handle` until
