@@ -7,7 +7,7 @@
 
 #include "base/hash.h"
 
-#define KEPT 3 /* the subnet, the bridge, the broadcast */
+#define KEPT 3 /* The network, gateway and broadcast addresses. */
 
 int source_ports_parse(const char *text, struct source_ports *ret, struct err *err)
 {
@@ -85,7 +85,8 @@ uint32_t subnet_size(const struct subnet *s)
     return (1U << (32 - s->bits)) - KEPT;
 }
 
-/* One just given up is not the next one handed out: others may still send to it. */
+/* Starts at a hash of the ID, so that a just-released address is not reused first: peers may still
+ * send to it. */
 void subnet_choose(const struct subnet *s, const struct uuid *alloc, uint32_t try,
                    struct address *ret)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The agent's end. */
+/* The agent's side of the nomad-helper protocol (message.h): sends a request and receives its
+ * response, with retries. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/socket.h>

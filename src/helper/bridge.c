@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The bridge, the nftables tables and the mapped ports in them. */
+/* Maintains the bridge, its nftables tables and the port mappings in them. */
 #include <errno.h>
 #include <net/if.h>
 #include <stdio.h>
@@ -54,7 +54,7 @@ int bridge_ensure(struct networks *n, const struct helper_bridge *asked, bool fo
     if (made) {
         links_remove_orphans(n->host);
         forwarding_ignore_routers(asked->name);
-        nft_forget(n->nft); /* The networks' links have lost the bridge. */
+        nft_forget(n->nft); /* The allocations' veths must be attached to the new bridge. */
         n->epoch++;
     }
     return r;
@@ -69,7 +69,7 @@ static uint64_t hash_handles(struct networks *n, const struct bridge *b)
     return hash_bytes(rules, strlen(rules), nft_table_handle(n->nft, b->table.z));
 }
 
-/* Running allocations get no event, so each new obstacle is logged. */
+/* Running allocations get no task event, so each new warning is logged. */
 void bridge_find_obstacles(struct networks *n, const struct bridge *b)
 {
     struct applied_table *t = b->applied;
@@ -160,7 +160,7 @@ int bridge_map_ports(struct networks *n, const struct bridge *b, const struct he
     return r;
 }
 
-/* A network that cannot be restored must not keep the others from it. */
+/* A network that cannot be restored must not prevent the restoration of the others. */
 void bridge_restore_network(struct networks *n, const struct bridge *b,
                             const struct helper_network *w)
 {

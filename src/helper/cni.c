@@ -12,7 +12,7 @@ static const char *text_of(const json_t *j, const char *key)
     return nonull(json_string_value(json_object_get(j, key)));
 }
 
-/* ---- the owner's files ---- */
+/* ---- configuration files ---- */
 
 bool cni_name_is_valid(const char *name)
 {
@@ -84,7 +84,7 @@ bool cni_list_maps_ports(const json_t *list)
 
 /* ---- records ---- */
 
-/* As the capability "portMappings" wants them. */
+/* Returns the ports in the format of the "portMappings" capability. */
 static json_t *ports_of(const struct helper_network *w)
 {
     static const char *const protocols[] = {"tcp", "udp"};
@@ -162,7 +162,7 @@ int cni_input(const json_t *record, size_t plugin, struct buf *ret)
     return json_dump_callback(in, add_text, ret, JSON_COMPACT) < 0 || ret->failed ? -ENOMEM : 0;
 }
 
-/* ---- what plugins answer ---- */
+/* ---- plugin output ---- */
 
 int cni_take_result(json_t *record, struct str output, struct err *err)
 {
@@ -185,7 +185,8 @@ void cni_failure(struct str output, int status, struct err *err)
         err_set(err, -EIO, "ended by signal %d", WTERMSIG(status));
 }
 
-/* "10.1.2.3/24" of an interface in the allocation's namespace; some plugins name none. */
+/* Returns whether the address is on an interface in the allocation's namespace. Some plugins name
+ * no interface, which counts as inside. */
 static bool is_inside(const json_t *result, const json_t *ip)
 {
     const json_t *at = json_object_get(ip, "interface");
@@ -223,7 +224,7 @@ int cni_addresses(const json_t *record, struct arena *a, struct helper_answer *r
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(old_keys); i++)
         r = take_address(text_of(json_object_get(result, old_keys[i]), "ip"), a, ret);
     if (r == 0 && !ret->address)
-        ret->address = ret->address6; /* as Nomad: who asks for one gets that */
+        ret->address = ret->address6; /* As in Nomad, an IPv6 address is the fallback. */
     return r == 0 && !ret->address
                ? err_set(err, -ENOENT, "its plugins gave the allocation no address")
                : r;

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Networks of CNI plugins: what the owner's files say of them, what each plugin reads and what it
- * has answered, by the specification 1.0. Pure.
+/* The data formats of CNI 1.0: parses the operator's network configurations, builds each plugin's
+ * input and interprets its output. All functions are pure; plugins.h runs the plugins.
  *
- * An allocation's network is one JSON object, its record: what it is made of, and what became of
- * it. All is done by that until it is removed, whatever the files say by then. */
+ * An allocation's network is described by one JSON object, its record, which holds the plugin list,
+ * the arguments, the port mappings and the latest result. Every operation up to the network's
+ * removal uses the record, even if the configuration files have changed since. */
 #pragma once
 #include <jansson.h>
 
 #include "base/buf.h"
 #include "helper/message.h"
 
-#define CNI_BYTES_MAX ((size_t)1 << 20) /* of a file, or an answer */
+/* The size limit of a configuration file or a plugin's output. */
+#define CNI_BYTES_MAX ((size_t)1 << 20)
 
 static inline void cni_free_p(json_t **j)
 {
@@ -18,31 +20,37 @@ static inline void cni_free_p(json_t **j)
 }
 #define cleanup_json __attribute__((cleanup(cni_free_p)))
 
-/* Letters, digits, "_", "." and "-"; the first is a letter or a digit. */
+/* Returns whether the name starts with a letter or a digit and otherwise has only those and
+ * "_.-". */
 bool cni_name_is_valid(const char *name);
-/* The list of plugins in a file; a configuration alone becomes a list of one. Each has a type that
- * is a file's name. -EINVAL */
+/* Parses a configuration file into a plugin list, which the caller releases. A single plugin's
+ * configuration becomes a list of one. Returns -EINVAL if the text is invalid or a plugin's type is
+ * not a plain file name. */
 int cni_list_read(struct str text, json_t **ret, struct err *err);
 const char *cni_list_name(const json_t *list);
 /* Returns whether a plugin of the list has the capability "portMappings". */
 bool cni_list_maps_ports(const json_t *list);
 
-/* NULL: memory is short. Takes a reference of the list. */
+/* Creates the record for the request's network, with a new reference to `list`. Returns NULL if
+ * memory runs out. */
 json_t *cni_record_new(json_t *list, const struct helper_request *q);
+/* Returns the number of plugins. The `plugin` parameters below are indexes up to that number. */
 size_t cni_record_plugins(const json_t *record);
 const char *cni_record_type(const json_t *record, size_t plugin);
 bool cni_record_maps_ports(const json_t *record, size_t plugin);
-const char *cni_record_text(const json_t *record, const char *key); /* "Path", "Args"; "" if none */
+/* Returns a string member such as "Path" or "Args", or "" if it is missing. */
+const char *cni_record_text(const json_t *record, const char *key);
 /* Adds a helper_port with the host's port for each mapping. Returns 0 or -ENOMEM. */
 int cni_record_ports(const json_t *record, struct arena *a, struct objs *ret);
-/* Standard input of a plugin: its configuration with the result of those before it. */
+/* Builds a plugin's standard input: its configuration and the result of the preceding plugins. */
 int cni_input(const json_t *record, size_t plugin, struct buf *ret);
-/* Standard output of one that adds: the record's result from then on. */
+/* Stores the standard output of a successful ADD as the record's result. */
 int cni_take_result(json_t *record, struct str output, struct err *err);
-/* ... and of one that failed: "its message: details", or the name of the wait status. */
+/* Sets `err` for a failed plugin, to "message: details" from its output or else to a description of
+ * its wait status. */
 void cni_failure(struct str output, int status, struct err *err);
-/* The addresses of the allocation in the record's result. -ENOENT: it has none. */
+/* Gets the allocation's addresses from the record's result. Returns -ENOENT if there are none. */
 int cni_addresses(const json_t *record, struct arena *a, struct helper_answer *ret,
                   struct err *err);
-/* Gives the result's DNS settings, or NULL if it names no server. Returns 0 or -ENOMEM. */
+/* Gets the result's DNS settings, or NULL if it names no server. Returns 0 or -ENOMEM. */
 int cni_dns(const json_t *record, struct arena *a, struct dns_config **ret);

@@ -28,7 +28,7 @@ static int read_one(const char *dir, const char *name, json_t **ret, struct err 
     return r < 0 ? err_wrap(err, r, "%s", path) : 0;
 }
 
-/* Until it answers something else than 0. */
+/* Calls `cb` for each valid configuration until it returns nonzero. */
 static int each(const char *dir, int (*cb)(void *ctx, json_t *list), void *ctx, struct err *err)
 {
     struct dirent **files = NULL;

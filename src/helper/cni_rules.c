@@ -70,7 +70,7 @@ void cni_rules_select(struct str all, const char *id, const char *address, struc
     }
 }
 
-/* Returns whether the table has the chain or rule already. It has from now on. */
+/* Marks the chain or rule as present in the table, and returns whether it already was. */
 static bool note_present(struct map *present, struct str table, struct str item, struct buf *out)
 {
     cleanup_buf struct buf key = {0};

@@ -5,9 +5,10 @@
 #pragma once
 #include "base/buf.h"
 
-/* Appends the allocation's rules, and the shared ones that lead to them, or nothing if it has none.
- * `id` is its CNI_CONTAINERID. */
+/* Appends the allocation's rules from the complete rule set `all`, and the shared rules that lead
+ * to them. Appends nothing if it has none. `id` is its CNI_CONTAINERID. */
 void cni_rules_select(struct str all, const char *id, const char *address, struct buf *out);
-/* Appends the input of `iptables-restore --noflush` that adds what `present` lacks of `wanted`, or
- * nothing. `wanted` may be the concatenated rules of several allocations. */
+/* Appends the input for `iptables-restore --noflush` that adds the rules of `wanted` that are
+ * missing from `present`, if there are any. `wanted` may be the concatenated rules of several
+ * allocations. */
 void cni_rules_missing(struct str wanted, struct str present, struct buf *out);

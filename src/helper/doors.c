@@ -55,7 +55,7 @@ static const char *const iptables_chains[FILTER_HOOKS] = {"FORWARD", "INPUT"};
 static const struct filter_table {
     const char *program;
     bool six;
-    const char *nft_name; /* It is NULL for the legacy backend. */
+    const char *nft_name; /* NULL for the legacy backend. */
 } filter_tables[FILTER_TABLES] = {
     {"iptables-nft", false, "ip filter"},
     {"ip6tables-nft", true, "ip6 filter"},

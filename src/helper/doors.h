@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Other programs' packet filters may drop what our table accepts. So the bridge gets rules in those
- * of dockerd, ufw and firewalld, and any other filter that drops by default is reported. */
+/* Lets the bridge's traffic through the host's other firewalls, which can drop packets that
+ * nomad-helper's own nftables table accepts. The helper adds accept rules to the rule sets of
+ * dockerd, ufw and firewalld, and warns about any other firewall that drops by default. */
 #pragma once
 #include "helper/nft.h"
 #include "helper/message.h"
 
-/* Adds the rules that are missing. */
+/* Adds the bridge's accept rules where they are missing. */
 void doors_open(struct nft *n, const struct helper_bridge *bridge);
-/* Does the same, and finds the obstacles, which are texts in `a`. Input chains are among them only
- * if tasks query the DNS responder. */
+/* Adds the rules like firewall_open(), and appends a warning, allocated in `a`, for each firewall
+ * that may still drop the bridge's packets. Input chains are checked only if `serves_dns` says that
+ * tasks query the DNS responder. */
 void doors_survey(struct nft *n, const struct helper_bridge *bridge, bool serves_dns,
                   struct arena *a, struct strs *ret_obstacles);
-/* Removes those rules again. */
+/* Removes the bridge's accept rules. */
 void doors_close(struct nft *n, const struct helper_bridge *bridge);

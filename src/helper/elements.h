@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The elements of the sets and maps that rules.c declares, in the kernel's encoding. This code is
- * pure. The functions that return false do so if an address is not of the given IP version. */
+/* Builds nftables set and map elements in the kernel's binary encoding, for the sets that rules.c
+ * declares. nomad-helper maps and unmaps ports by passing these elements to nft.h. All functions
+ * are pure. `six` selects IPv6, and the functions that take it return false if an address is of the
+ * other IP version. */
 #pragma once
 #include "helper/address.h"
 #include "helper/message.h"
@@ -17,18 +19,19 @@ struct element {
 };
 
 struct elements {
-    struct element *items; /* The caller frees them. */
+    struct element *items; /* The caller frees this array. */
     size_t n, cap;
+    /* Set if memory ran out. */
     bool failed;
 };
 
 void elements_add(struct elements *list, const struct element *e);
-/* Gives the map and the key of a port. */
+/* Gets the map name and the key under which a host port is mapped. */
 bool element_of_port(bool six, const struct helper_port *p, uint8_t protocol, struct element *ret);
-/* Gives the right of an allocation to send from a mapped UDP port. */
+/* Gets the element that permits the allocation at `ip` to send from a mapped UDP port. */
 bool element_of_sender(bool six, const char *ip, int64_t port, struct element *ret);
-/* Adds the mappings of these helper_port to an allocation with that address. */
+/* Adds the elements that map `ports` (helper_port) to the allocation with the address `at`. */
 void elements_add_ports(struct elements *list, const struct objs *ports, const struct address *at);
-/* Ties an allocation's link to its IPv6 address, if it has one. A link is named after its address,
- * so elements that are left behind do no harm. */
+/* Adds the elements that bind an allocation's veth to its IPv6 address, if it has one. A veth is
+ * named after its address, so stale elements do no harm. */
 void elements_add_link(struct elements *list, const struct address *at);

@@ -26,7 +26,7 @@ bool filter_chain_next(struct filter_chain *c)
     return false;
 }
 
-/* Returns a rule's first part that is no counter and no log statement. */
+/* Skips the counter and log statements at the start of a rule. */
 static const char *skip_bookkeeping(const char *rule)
 {
     static const char *const parts[] = {"counter packets %*[0-9] bytes %*[0-9]%*[ ]%n",
@@ -56,7 +56,7 @@ static bool matches_interface(const char *rules, const char *key, const char *br
 }
 
 struct walk {
-    const char *table; /* This is its listing. */
+    const char *table; /* The table's listing. */
     const struct helper_bridge *bridge;
     struct arena *a;
     bool passes_from, passes_to; /* A rule has let some packets from or to the bridge pass. */
@@ -86,7 +86,8 @@ static void note_rule(struct walk *w, enum filter_hook hook, const char *rule)
                     matches_subnet(w, rule, "daddr ") || strstr(rule, STATUS_DNAT);
 }
 
-/* Notes the rules up to the first that drops everything. Returns whether there is one. */
+/* Inspects the rules up to the first that drops everything. Returns whether the chain drops by
+ * default. */
 static bool walk_chain(struct walk *w, struct filter_chain c, unsigned jumps)
 {
     char *rest = nft_find_chain(w->table, c.name, w->a);

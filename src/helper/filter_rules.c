@@ -12,10 +12,10 @@ enum { RULES_PER_CHAIN = 2, RULE_MAX = 160, JUMPS_MAX = 3 };
 static const struct opening {
     const char *chain;
     bool is_dockers;
-    const char *ufw_chain; /* It exists while ufw is enabled. */
+    const char *ufw_chain; /* This chain exists while ufw is enabled. */
     struct {
         const char *direction, *match;
-        const char *narrow_match; /* Less passes if the default is the administrator's choice. */
+        const char *narrow_match; /* An extra match, used if the administrator chose the default. */
     } rules[RULES_PER_CHAIN];
 } openings[FILTER_HOOKS] = {
     {"FORWARD",
@@ -42,11 +42,11 @@ struct survey {
     bool passes[RULES_PER_CHAIN];  /* Any rule of others accepts some of what ours would. */
     struct str ended_chain;        /* The rest of this chain follows a rejection of all. */
     bool has_drop_policy, has_rejection;
-    bool has_final_rejection; /* It ends the administrator's rules, so it comes before ours. */
+    bool has_final_rejection; /* A reject-all ends the administrator's rules, before ours. */
     bool has_barrier; /* A chain that comes before ours rejects all that it does not accept. */
     enum section section;
-    size_t foreign, own; /* This many rules have been seen. */
-    size_t place;        /* This many rules of others belong before ours. */
+    size_t foreign, own; /* The numbers of rules seen so far. */
+    size_t place;        /* The number of foreign rules that belong before ours. */
     bool is_outdated;
 };
 
@@ -144,7 +144,7 @@ static bool is_reached(const struct survey *s, struct str chain, unsigned jumps)
     return false;
 }
 
-/* ---- the survey of one chain ---- */
+/* ---- analysis of one chain ---- */
 
 /* NOMAD-ADMIN is a leftover of Nomad. */
 static bool is_permission(const struct survey *s, const struct saved_rule *r)
@@ -233,7 +233,7 @@ static struct survey survey_of(struct str saved, const struct opening *o,
     return s;
 }
 
-/* ---- the plan ---- */
+/* ---- generating commands ---- */
 
 static void delete_rule(const struct saved_rule *r, struct buf *out)
 {
@@ -279,8 +279,8 @@ static void plan_chain(const struct survey *s, bool is_wanted, struct buf *out)
     }
 }
 
-/* An administrator who has thought of both directions needs no advice, unless that has taken the
- * effect of our rules away. */
+/* Returns whether to warn about the chain. No warning is needed if the administrator has rules for
+ * both directions, unless those have made the helper's rules ineffective. */
 static bool stays_closed(const struct survey *s)
 {
     const bool keeps_default =

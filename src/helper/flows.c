@@ -42,7 +42,7 @@ static bool is_sent_by_allocation(const struct purge *p, const struct nfnl_ct *c
            map_get(&p->addresses, str_of(text));
 }
 
-/* Packets of the other direction are addressed to something else than the sender. */
+/* Returns whether NAT rewrites the source address in this direction. */
 static bool hides_sender(const struct nfnl_ct *ct, int direction)
 {
     return nl_addr_cmp(nfnl_ct_get_src(ct, direction), nfnl_ct_get_dst(ct, !direction)) != 0;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The kernel translates all packets of a flow like its first one, whatever the rules say by then.
- * A UDP flow lasts while its sender keeps sending, so it outlives allocations unless it is removed
- * from connection tracking. A TCP connection ends by itself with a reset. */
+/* Removes stale UDP entries from the kernel's connection tracking when nomad-helper changes port
+ * mappings. The kernel applies the NAT decision for a flow's first packet to all later ones, even
+ * if the rules have changed. A UDP flow lasts as long as its sender keeps sending, so it would
+ * outlive the allocation. TCP needs no cleanup, because a reset ends the connection. */
 #pragma once
 #include "helper/message.h"
 
-/* Removes the translated UDP flows of an allocation's addresses, which may be empty, and all those
- * to these ports (helper_port) of the host. A failure is logged. */
+/* Removes the NATed UDP flows of an allocation's addresses, either of which may be empty, and all
+ * UDP flows to the host ports in `ports` (helper_port). A failure is logged. */
 void flows_forget(const char *address, const char *address6, const struct objs *ports);
-/* Removes the UDP flows of these networks (helper_network) that are not translated, because they
- * may have begun while the rules were missing. */
+/* Removes the UDP flows of `networks` (helper_network) that have no NAT, because they may have
+ * begun while the rules were missing. */
 void flows_forget_untranslated(const struct objs *networks);

@@ -16,7 +16,7 @@
 
 static const struct family {
     const char *directory, *interface_setting;
-    const char *record; /* It lists the indexes of the interfaces that we have turned on. */
+    const char *record; /* The file with the indexes of the interfaces that we have enabled. */
     /* IPv4 takes any number for "on". We write 2, so a 1 shows that somebody else wants it too. */
     char own_value;
 } families[RULES_FAMILIES] = {{"ipv4", "forwarding", ".forwarding4", '2'},
@@ -132,7 +132,7 @@ static int enable_global6(struct err *err)
     return r;
 }
 
-/* ---- both ---- */
+/* ---- public functions ---- */
 
 static bool has_interface_setting(const struct family *f)
 {

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Runs the programs of iptables, which the host has if dockerd, ufw or CNI plugins make rules. */
+/* Runs iptables-save and iptables-restore for nomad-helper, and waits for them. The host has these
+ * programs if dockerd, ufw or CNI plugins create rules. `program` is the base name of the variant
+ * to run, such as "ip6tables" or "iptables-legacy". */
 #pragma once
 #include "base/buf.h"
 #include "base/err.h"
 
-/* `program` is a name such as "ip6tables" or "iptables-legacy". Appends the rules of a table, or of
- * all of them if `table` is NULL. */
+/* Appends the rules of one table to `out`, or those of all tables if `table` is NULL. */
 int iptables_save(const char *program, const char *table, struct buf *out, struct err *err);
-/* Adds rules, and keeps the existing ones. */
+/* Applies `rules` with --noflush, which keeps the existing rules. */
 int iptables_restore(const char *program, struct str rules, struct err *err);
 
-/* The legacy backend of iptables is invisible to nftables, and reports no changes. */
+/* Returns whether the legacy iptables backend has the table, for IPv6 if `six` is set. That backend
+ * is invisible to nftables and sends no change notifications. */
 bool iptables_has_legacy_table(bool six, const char *table);
-/* Returns a hash of the layout of its tables, which differs once rules were added or removed. */
+/* Returns a hash of the legacy tables' layout, which changes when rules are added or removed. */
 uint64_t iptables_legacy_state(void);

@@ -11,7 +11,7 @@
 #include <netlink/route/link/veth.h>
 #include <netlink/route/route.h>
 
-/* libnl's codes are its own. */
+/* Converts a libnl error code to a negative errno and sets `err`. */
 static int failed(struct err *err, int code, const char *what, const char *which)
 {
     static const struct {
@@ -47,7 +47,8 @@ static int set_up(struct nl_sock *s, int index)
 
 /* ---- addresses and routes ---- */
 
-/* No detection of duplicates: the kernel's names have seen to that, and tasks need not wait. */
+/* Skips duplicate address detection, which would delay tasks. The unique interface names already
+ * rule out duplicates. */
 static int add_address(struct nl_sock *s, int index, const char *ip, unsigned bits)
 {
     struct nl_addr *local = NULL;
@@ -115,8 +116,8 @@ static void restore_subnet_route(struct nl_sock *s, int index, int family, const
 
 /* ---- the bridge ---- */
 
-/* Of the link with that IP address (host byte order). Neighbours remember it for a while, also once
- * the IP address has gone to another allocation, or the bridge was made anew. */
+/* Derives a MAC address from an IP address in host byte order. Neighbors' ARP caches thus stay
+ * valid when another allocation gets the address or the bridge is recreated. */
 static struct nl_addr *mac_of(uint32_t ip)
 {
     uint8_t mac[] = {0x02, 0x6e, ip >> 24 & 0xff, ip >> 16 & 0xff, ip >> 8 & 0xff, ip & 0xff};
@@ -161,8 +162,8 @@ static int index_of(struct nl_sock *s, const char *name)
     return r;
 }
 
-/* One port that no allocation takes away: a bridge without any has no carrier, and systemd-resolved
- * asks by no such link. */
+/* Returns the name of one end of the bridge's placeholder port. A bridge without ports has no
+ * carrier, and systemd-resolved sends no queries through such an interface. */
 static struct link_name port_of(int bridge, char end)
 {
     struct link_name n;
@@ -170,7 +171,8 @@ static struct link_name port_of(int bridge, char end)
     return n;
 }
 
-/* Its other end must not answer for the host's addresses, because the rules drop its packets. */
+/* The placeholder's other end must not answer ARP for the host's addresses, because the rules drop
+ * its packets. */
 static int add_port(struct nl_sock *host, int bridge)
 {
     struct link_name port = port_of(bridge, 'p'), other = port_of(bridge, 'q');
@@ -226,10 +228,10 @@ int links_bridge(struct nl_sock *host, const char *name, const struct subnet *s,
     return r < 0 ? failed(err, r, "setting up bridge", name) : 0;
 }
 
-/* ---- the pair ---- */
+/* ---- veth pairs ---- */
 
-/* Sent back where it came from: so an allocation reaches itself through its mapped port, also where
- * the kernel shows bridged packets to the packet filter (br_netfilter). */
+/* Enables hairpin mode, so that an allocation can reach itself through its mapped port even if
+ * br_netfilter passes bridged packets to the firewall. */
 static int allow_return(struct nl_sock *s, int index)
 {
     struct ifinfomsg i = {.ifi_family = AF_BRIDGE, .ifi_index = index};
@@ -293,7 +295,7 @@ int links_inside(struct nl_sock *in, const struct subnet *s, const struct addres
                  struct err *err)
 {
     struct address gateway;
-    int r = set_up(in, 1); /* loopback: always the first */
+    int r = set_up(in, 1); /* The loopback always has index 1. */
     if (r < 0 || !at)
         return r < 0 ? failed(err, r, "interface", "lo") : 0;
     subnet_gateway(s, &gateway);

@@ -1,30 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Links, addresses and routes, by libnl. All may be repeated: what is there already is success. */
+/* Creates the bridge and the allocations' veth pairs, addresses and routes for nomad-helper, using
+ * libnl. `host` is a route netlink socket in the host's network namespace, and `in` is one in the
+ * allocation's. Unless noted, the functions are idempotent: an object that already exists is not an
+ * error. */
 #pragma once
 #include <netlink/socket.h>
 
 #include "helper/address.h"
 
+/* The name of the veth's end in the allocation's namespace. */
 #define INSIDE_NAME "eth0"
 
-/* Up, with its addresses. ret_made: it was missing. -EEXIST: that name is another kind of link. */
+/* Ensures that the bridge exists, is up and has its addresses. `*ret_made` says whether it had to
+ * be created. Returns -EEXIST if another kind of interface has that name. */
 int links_bridge(struct nl_sock *host, const char *name, const struct subnet *s, int *ret_index,
                  bool *ret_made, struct err *err);
 int links_remove_bridge(struct nl_sock *host, const char *name, struct err *err);
-/* Removes the idle ports of bridges that somebody has deleted. */
+/* Removes the placeholder ports, which give a bridge carrier, of bridges that somebody has
+ * deleted. */
 void links_remove_orphans(struct nl_sock *host);
-/* A pair of links from the bridge into the namespace. -EEXIST: the address is taken. */
+/* Creates a veth pair from the bridge into the namespace `ns`. `name` comes from link_name_of(), so
+ * -EEXIST means that the address is taken. */
 int links_pair(struct nl_sock *host, int bridge, int ns, const char *name, struct err *err);
-/* The host's end belongs to the bridge again. -ENODEV: it is gone. */
+/* Attaches the host's end of a pair to the bridge again. Returns -ENODEV if it no longer exists. */
 int links_attach(struct nl_sock *host, int bridge, const char *name, struct err *err);
-/* Inside: loopback up; with an address, the link and the way out, too. */
+/* Brings up the namespace's loopback. Unless `at` is NULL, also gives the veth its addresses,
+ * brings it up and adds the default routes. */
 int links_inside(struct nl_sock *in, const struct subnet *s, const struct address *at,
                  struct err *err);
-/* The address that a namespace's link was made for. False: it has none. */
+/* Gets the address for which the namespace's veth pair was created. Returns false if it has no such
+ * pair. */
 bool links_find(struct nl_sock *host, struct nl_sock *in, char ret_ip[INET_ADDRSTRLEN]);
-/* Inside, so that the host's end is gone too when this returns. */
+/* Deletes the pair from inside the namespace, so that the host's end is also gone on return. */
 int links_remove(struct nl_sock *in, struct err *err);
-/* Returns whether the host's end of some pair may be down, or in no bridge. */
+/* Returns whether the host's end of any pair may be down or detached from its bridge. */
 bool links_are_detached(struct nl_sock *host);
-/* The host's ends. */
+/* Calls `cb` with the address of each allocation's veth pair on the host. */
 int links_each(struct nl_sock *host, void (*cb)(void *ctx, const char *ip), void *ctx);

@@ -10,7 +10,7 @@
  * protocol. The kernel prints all TCP listeners before the first connection. */
 static const struct socket_table {
     const char *path, *protocol;
-    unsigned state; /* of a socket that accepts traffic from anybody */
+    unsigned state; /* The state of a socket that accepts traffic from anybody. */
     bool listeners_first;
 } tables[] = {
     {"/proc/self/net/tcp", "TCP", TCP_LISTEN, true},

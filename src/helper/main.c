@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* nomad-helper: does for the node's agent what takes more rights than that has. It is in the host's
- * mount namespace, so what it mounts is there for everybody. systemd starts it when the agent first
- * asks. From then on it also restores what others remove, whether or not the agent runs. */
+/* nomad-helper performs the operations for which the client agent lacks privileges (message.h). It
+ * runs in the host's mount namespace, so its mounts are visible to all processes. systemd starts it
+ * on the agent's first request. From then on it also restores rules, interfaces and mounts that
+ * others remove, whether or not the agent is running. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/netfilter/nfnetlink.h>
@@ -21,9 +22,9 @@
 #include "helper/volume.h"
 #include "helper/workers.h"
 
-#define LISTEN_FD 3 /* systemd's first */
-/* A repair follows a notification as soon as the last one is this old, and takes place every
- * REPAIR_PERIOD without any. */
+#define LISTEN_FD 3 /* SD_LISTEN_FDS_START */
+/* A change notification triggers a repair, but no sooner than REPAIR_PAUSE after the previous one.
+ * Without notifications, a repair runs every REPAIR_PERIOD. */
 #define REPAIR_PAUSE (200 * NSEC_MSEC)
 #define REPAIR_PERIOD (2 * NSEC_SEC)
 
@@ -36,7 +37,7 @@ struct helper {
     struct list workers;
     struct pollfd sources[SOURCES];
     nsec_t repaired_at, repair_at; /* Both are monotonic. */
-    struct err last_error;         /* of a repair; it is logged once */
+    struct err last_error;         /* The last repair's error, which is logged only once. */
 };
 
 static sigset_t block_sigterm(int how)
@@ -89,7 +90,8 @@ static void answer(struct helper *h, struct str bytes, int to)
     const bool is_worker = alloc && r == 0;
     if (is_worker) {
         block_sigterm(SIG_UNBLOCK);
-        r = networks_new(h->dir, &h->networks, &err); /* It must not share the netlink sockets. */
+        /* A worker must not share the netlink sockets. */
+        r = networks_new(h->dir, &h->networks, &err);
     }
     if (r == 0)
         r = q->verb == HELPER_LIMIT ? volume_limit(q->volume, &x->used, &err)
@@ -100,7 +102,7 @@ static void answer(struct helper *h, struct str bytes, int to)
         _exit(0);
 }
 
-/* Only root can connect; one that then stalls may not hold up the others. */
+/* Only root can connect. The timeouts keep a stalled client from blocking the others. */
 static void serve(struct helper *h, int from, char *room)
 {
     static const struct timeval patience = {.tv_sec = 1};
@@ -111,7 +113,7 @@ static void serve(struct helper *h, int from, char *room)
         answer(h, str_n(room, (size_t)got), from);
 }
 
-/* ---- work without a request ---- */
+/* ---- background repair ---- */
 
 /* Only the fact that there are notifications matters, so some may be lost. */
 static int subscribe(int protocol, uint32_t groups)
@@ -162,7 +164,7 @@ static void report(struct helper *h, int r, const struct err *err)
     h->last_error = r < 0 ? *err : (struct err){0};
 }
 
-/* Returns whether there were any. */
+/* Drains the socket and returns whether it had notifications. */
 static bool discard_notifications(int fd)
 {
     bool has_any = false;

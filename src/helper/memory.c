@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Others may have put links into the allocation's directory, so whatever is mounted goes by
- * descriptors to where none was followed. */
+/* Tasks may have planted symbolic links in the allocation directory, so mount points are opened
+ * without following links and then used only by descriptor. */
 #include "helper/memory.h"
 
 #include <errno.h>
@@ -12,7 +12,7 @@
 #include "helper/place.h"
 #include "helper/strays.h"
 
-#define FILES_A_MB 1024 /* each takes memory of its own */
+#define FILES_A_MB 1024 /* Each inode takes memory of its own. */
 
 static bool is_mounted(int place)
 {
@@ -28,7 +28,7 @@ static int set(int fs, const char *key, const char *format, int64_t value)
     return fsconfig(fs, FSCONFIG_SET_STRING, key, text, 0) < 0 ? -errno : 0;
 }
 
-/* A file system that is nowhere yet. */
+/* Creates a detached tmpfs and returns its descriptor. */
 static int make(const struct helper_directory *d)
 {
     cleanup_fd int fs = fsopen("tmpfs", FSOPEN_CLOEXEC);
@@ -43,7 +43,7 @@ static int make(const struct helper_directory *d)
         r = set(fs, "gid", "%lld", d->gid);
     if (r == 0 && fsconfig(fs, FSCONFIG_SET_STRING, "source", SECRETS_MOUNT_SOURCE, 0) < 0)
         r = -errno;
-    if (r == 0) /* Linux before 6.4 swaps it out as it needs */
+    if (r == 0) /* Linux before 6.4 lacks this option and may swap the files out. */
         (void)fsconfig(fs, FSCONFIG_SET_FLAG, "noswap", NULL, 0);
     if (r == 0 && fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0)
         r = -errno;

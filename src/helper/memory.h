@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Directories of tasks whose content is in memory and not on disk: for secrets. */
+/* Mounts and unmounts the tmpfs file systems that keep tasks' secrets off the disk. Runs in
+ * nomad-helper. */
 #pragma once
 #include "helper/message.h"
 
-/* HELPER_HIDE and HELPER_SHOW, for all of the request's directories. */
+/* Handles HELPER_MOUNT_TMPFS or HELPER_UNMOUNT_TMPFS. Processes all of the request's directories
+ * and returns the first error. */
 int memory_do(const struct helper_request *q, struct err *err);

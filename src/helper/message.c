@@ -109,7 +109,7 @@ static const struct field answer_fields[] = {
 SCHEMA(helper_answer_schema, "HelperAnswer", answer_fields);
 #undef S
 
-/* ---- what may be acted on ---- */
+/* ---- validation ---- */
 
 static bool is_address(int family, const char *text)
 {

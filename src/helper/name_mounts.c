@@ -38,7 +38,7 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
     return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
 }
 
-/* Opens the place for a mount in the task's namespace, or returns -1 if it needs none. */
+/* Opens the mount point in the task's namespace, or returns -1 if no mount is needed. */
 typedef int (*open_target_cb)(const char *target, const struct stat *of_host);
 
 /* A process that sees anything but the host's file has its own, and is left alone. */
@@ -75,7 +75,7 @@ static void mount_again(int ns, int home, const char *source, const char *target
     if (at >= 0)
         (void)move_mount(tree, "", at, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH);
     if (setns(home, CLONE_NEWNS) < 0)
-        abort(); /* Anywhere else, the helper would change what is not its own. */
+        abort(); /* The helper must not continue in a task's namespace. */
 }
 
 static bool is_same_namespace(int a, int b)

@@ -15,7 +15,7 @@
 
 #define SELF "/proc/self/ns/net"
 
-static int home = -1; /* the host's */
+static int home = -1; /* The host's network namespace. */
 
 static int remember_home(void)
 {
@@ -24,7 +24,8 @@ static int remember_home(void)
     return home < 0 ? -errno : 0;
 }
 
-/* A helper elsewhere would change what is not its own: better none, systemd starts another. */
+/* Aborts on failure, because the helper must not continue in another namespace. systemd restarts
+ * it. */
 static void go_home(void)
 {
     if (setns(home, CLONE_NEWNET) < 0)
@@ -69,7 +70,8 @@ static int make(const char *path)
     return r;
 }
 
-/* The one that is bound may be of an earlier process. */
+/* Returns whether both paths are the same namespace. The mounted one may belong to an earlier
+ * process. */
 static bool is_of(const char *path, const char *bound)
 {
     struct stat a, b;
@@ -83,7 +85,7 @@ static int take_over(const char *path, int process)
     if (is_of(of, path))
         return 0;
     if (is_of(of, SELF))
-        return -EINVAL; /* that is the host's */
+        return -EINVAL; /* The process is in the host's namespace. */
     while (umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0)
         ;
     return mount(of, path, NULL, MS_BIND, NULL) < 0 ? -errno : 0;

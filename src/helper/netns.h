@@ -1,24 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Network namespaces, each bound to a file named after its allocation, so that it lives without a
- * process and systemd finds it. The calling thread is back in the host's when they return. */
+/* Manages the allocations' network namespaces for nomad-helper. Each is bind-mounted on a file in
+ * `dir` that is named after the allocation, so it persists without a process and systemd can start
+ * tasks in it. Every function returns with the calling thread in the host's namespace. */
 #pragma once
 #include <netlink/socket.h>
 
 #include "base/err.h"
 #include "base/uuid.h"
 
-/* That of the allocation, made where it is missing, or that of a process if it is not 0. */
+/* Opens the allocation's namespace, creating it if needed. If `process` is not 0, the namespace of
+ * that PID becomes the allocation's instead. */
 int netns_open(const char *dir, const struct uuid *alloc, int process, int *ret_fd,
                struct err *err);
-/* ... or -ENOENT. */
+/* Opens the allocation's existing namespace, or returns -ENOENT. */
 int netns_find(const char *dir, const struct uuid *alloc, int *ret_fd);
-/* None there is success. Its links go once the last process in it has ended. */
+/* Unmounts the namespace, and succeeds if there is none. Its interfaces disappear once its last
+ * process has exited. */
 int netns_remove(const char *dir, const struct uuid *alloc, struct err *err);
+/* Calls `cb` for each allocation that has a namespace file. */
 int netns_each(const char *dir, void (*cb)(void *ctx, const struct uuid *alloc), void *ctx);
 
-/* A route socket that speaks for that namespace. */
+/* Creates a route netlink socket in the namespace `ns`. The caller frees it. */
 int netns_socket(int ns, struct nl_sock **ret, struct err *err);
-/* Calls the function in that namespace. */
+/* Calls `cb` in the namespace `ns` and returns its result. */
 int netns_run(int ns, int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err);
-/* Runs it in a fresh namespace that is gone afterwards. */
+/* Calls `cb` in a new, temporary namespace and returns its result. */
 int netns_try(int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err);

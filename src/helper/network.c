@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* In this order, so that whatever dies in between leaves what a repetition finds: namespace, links,
- * mapped ports; and back. */
+/* A network is created in the order namespace, veth pair, port mappings, and is removed in reverse.
+ * If the helper dies midway, a repeated request can therefore find what was left. */
 #include <errno.h>
 #include <fcntl.h>
 #include <netlink/netlink.h>
@@ -93,7 +93,7 @@ static int connect_to(struct networks *n, const struct bridge *b, const struct h
     return r < 0 ? r : map_ports(n, b, w, at, err);
 }
 
-/* Those of before may be gone with the next request. */
+/* Copies the warnings into the response, because the next request may free the originals. */
 static int tell_obstacles(struct networks *n, const struct bridge *b, struct arena *a,
                           struct helper_answer *ret)
 {
@@ -201,7 +201,7 @@ struct census {
     struct arena *a;
     struct uuids *allocs;
     const struct subnet *subnet;
-    struct map addresses; /* that are somebody's */
+    struct map addresses; /* The addresses in use. */
     bool failed;
 };
 
@@ -266,7 +266,8 @@ static int clear(struct networks *n, const struct helper_request *q, struct aren
 
 /* ---- probe ---- */
 
-/* All that a network needs, where nobody is disturbed by it. */
+/* Creates everything that a network needs. This runs in a temporary namespace, so the host is not
+ * affected. */
 static int try_bridge(void *ctx, struct err *err)
 {
     const struct helper_request *q = ctx;

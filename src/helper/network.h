@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the helper does for networks: checked requests in, the kernel's state out. */
+/* The network half of nomad-helper. It applies validated requests (message.h) to the kernel's
+ * namespaces, interfaces and firewall rules, and repairs these when other programs change them. The
+ * helper's main loop calls networks_handle() for each network request, and networks_repair()
+ * periodically and after change notifications. All calls block. */
 #pragma once
 #include "base/list.h"
 #include "helper/message.h"
 
 struct networks;
 
-/* run_dir: the agent's, which has the namespaces. Borrowed. */
+/* Opens the netlink sockets. `run_dir` is the agent's run directory, which holds the namespaces. */
 int networks_new(const char *run_dir, struct networks **ret, struct err *err);
-struct networks *networks_free(struct networks *n); /* accepts NULL, returns NULL */
-/* The answer's error and text are the caller's to fill. */
+struct networks *networks_free(struct networks *n); /* Accepts NULL and returns NULL. */
+/* Handles a request and fills in `ret`, allocating in `a`. The caller sets the response's `error`
+ * and `text` from the result. */
 int networks_do(struct networks *n, const struct helper_request *q, struct arena *a,
                 struct helper_answer *ret, struct err *err);
 /* Restores the bridge, the rules and the forwarding settings that others have changed. It leaves

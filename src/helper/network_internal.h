@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The state that network.c, bridge.c and repair.c share. */
+/* The private state and functions behind helper/network.h, shared by network.c (requests), bridge.c
+ * (the bridge and its nftables table) and repair.c (restoring what other programs change). */
 #pragma once
 #include <limits.h>
 #include <netlink/socket.h>
@@ -9,30 +10,35 @@
 #include "helper/nft.h"
 #include "helper/rules.h"
 
-/* bridge.c has applied `rules` for the settings in `key`, at that nft_state(). */
+/* The last version of a bridge's nftables table that the helper installed, kept to skip needless
+ * updates. `rules` is its text, `key` identifies the settings that it was built from, and `state`
+ * is nft_state() at that time. */
 struct applied_table {
     char key[128];
     struct buf rules;
     uint64_t state;
-    uint64_t handles;  /* This is a hash of the table's and some rules' handles afterwards. */
-    bool was_replaced; /* It may have lacked its rules for a while, or have outdated mappings. */
+    /* A hash of the table's and some rules' handles, to detect their replacement. */
+    uint64_t handles;
+    /* The table may have lacked its rules for a while, or may have outdated mappings. */
+    bool was_replaced;
     struct arena *a;
-    struct strs obstacles;   /* They are in `a`. */
-    uint64_t surveyed_state; /* They were found at this state. */
+    struct strs obstacles;   /* The warnings from firewall_check(), allocated in `a`. */
+    uint64_t surveyed_state; /* The value of `state` for which the warnings were computed. */
 };
 
 struct networks {
-    char dir[PATH_MAX]; /* It has the namespaces and the records of desired.h. */
+    char dir[PATH_MAX]; /* The directory with the namespaces and the records of desired.h. */
     struct nl_sock *host;
     struct nft *nft;
-    uint64_t epoch;          /* This is helper_answer.state. */
-    struct map tables;       /* It maps the names of bridges to their applied_table. */
-    struct err overlap;      /* The next network gets this warning of routes_check(). */
-    uint64_t repaired_state; /* repair.c has restored everything at this nft_state(). */
-    nsec_t changed_at;       /* A repair has last seen a change at this monotonic time. */
-    uint64_t legacy_state;   /* This was iptables_legacy_state() at the last repair. */
+    uint64_t epoch;     /* Reported to the agent as helper_response.state. */
+    struct map tables;  /* struct applied_table by bridge name */
+    struct err overlap; /* A warning from routes_check(), reported with the next added network. */
+    uint64_t repaired_state; /* nft_state() at the last complete repair. */
+    nsec_t changed_at;       /* The monotonic time at which a repair last saw a change. */
+    uint64_t legacy_state;   /* iptables_legacy_state() at the last repair. */
 };
 
+/* A bridge during one request or repair. bridge_ensure() fills it in. */
 struct bridge {
     const struct helper_bridge *asked;
     struct subnet subnet;
@@ -43,7 +49,7 @@ struct bridge {
 
 /* ---- bridge.c ---- */
 
-/* Creates the bridge's links if they are missing. Until it is needed for networks, it serves only
+/* Creates the bridge if it is missing. Until a call sets `for_networks`, the bridge serves only
  * systemd-resolved, and has its address without a route to its subnet. */
 int bridge_ensure(struct networks *n, const struct helper_bridge *asked, bool for_networks,
                   struct bridge *ret, struct err *err);
@@ -51,7 +57,8 @@ int bridge_ensure(struct networks *n, const struct helper_bridge *asked, bool fo
  * `check_interfaces` is set, it does nothing while the firewall has not changed. */
 int bridge_ensure_table(struct networks *n, const struct bridge *b, bool check_interfaces,
                         struct err *err);
-/* Updates the obstacles if the table has been applied since. It is slow beside large sets. */
+/* Recomputes the firewall warnings if the table has been applied since the last call. This is slow
+ * on hosts with large nftables sets. */
 void bridge_find_obstacles(struct networks *n, const struct bridge *b);
 /* Records a network, with its addresses, and maps its ports. */
 int bridge_map_ports(struct networks *n, const struct bridge *b, const struct helper_network *w,
@@ -63,18 +70,20 @@ void bridge_restore_network(struct networks *n, const struct bridge *b,
 int networks_keep(struct networks *n, const struct helper_request *q, struct arena *a,
                   struct err *err);
 int networks_redirect_dns(struct networks *n, const struct helper_request *q, struct err *err);
-/* Applies the recorded redirection, or removes the table if there is none. */
+/* Applies the recorded DNS redirection, or removes its table if there is none. */
 int networks_restore_dns(struct networks *n, struct err *err);
 int bridge_remove_table(struct networks *n, const char *table, struct err *err);
 /* Removes the recorded bridges, and `also` unless it is NULL, and turns forwarding off again. */
 int bridges_remove(struct networks *n, const struct helper_bridge *also, struct err *err);
+/* Frees all entries of `n->tables`. */
 void bridges_forget(struct networks *n);
 
 /* ---- network.c ---- */
 
-/* Adds the allocations that have a namespace. */
+/* Appends the IDs of the allocations that have a namespace. */
 int networks_list(const struct networks *n, struct arena *a, struct uuids *ret);
-/* Removes the bridge's mappings that lead to no link. Returns 1 if there were any. */
+/* Removes the bridge's port mappings whose target has no veth pair. Returns 1 if there were any. */
 int networks_unmap_lost(struct networks *n, const struct helper_bridge *b, struct arena *a,
                         struct err *err);
+/* Handles HELPER_REMOVE. */
 int networks_remove_one(struct networks *n, const struct helper_request *q, struct err *err);

@@ -17,9 +17,9 @@
 struct nft {
     struct nft_ctx *ctx;
     struct nl_sock *sock;
-    struct nl_sock *changes; /* It receives the notifications of all transactions. */
+    struct nl_sock *changes; /* Receives the notifications of all transactions. */
     bool is_relevant;        /* The transaction that is being read may concern us. */
-    uint32_t generation;     /* each transaction of anybody's adds one */
+    uint32_t generation;     /* The kernel's count of all transactions. */
     uint64_t state;
 };
 
@@ -184,7 +184,8 @@ static uint32_t count_harmless(struct nft *n, uint32_t elapsed)
     return 0;
 }
 
-/* `own` is the number of transactions that we have made since the last call. */
+/* Advances `state` if others have made transactions. `own` is the number that we have made since
+ * the last call. */
 static void compare(struct nft *n, uint32_t own)
 {
     const uint32_t now = generation(n), elapsed = now - n->generation;
@@ -277,7 +278,7 @@ int nft_delete_elements(struct nft *n, const char *table, const struct elements 
 
 /* ---- commands ---- */
 
-/* "Error: Could not process rule: File exists", and where. */
+/* Derives an errno from a message such as "Error: Could not process rule: File exists". */
 static int code_of(const char *text)
 {
     static const int codes[] = {EEXIST, EBUSY, ENOENT, EPERM, EOPNOTSUPP};
@@ -330,7 +331,7 @@ int nft_new(struct nft **ret, struct err *err)
     struct nft *n = calloc(1, sizeof(*n));
     if (!n)
         return -ENOMEM;
-    /* Whoever remembers a state of another process must not find it here. */
+    /* A state value from another process must not match this one's. */
     n->state = (uint64_t)now_mono();
     n->ctx = nft_ctx_new(NFT_CTX_DEFAULT);
     n->sock = nl_socket_alloc();

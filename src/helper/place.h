@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Directories that others may have put links into. */
+/* Lets nomad-helper safely open directories in which tasks may have planted symbolic links. */
 #pragma once
 
-/* A directory below `base`, without following a link on the way. mode: O_PATH or O_RDONLY. -errno.
- */
+/* Opens the directory `path` below `base` without following any symbolic link in `path`. `mode` is
+ * O_PATH or O_RDONLY. Returns the descriptor or a negative errno. */
 int place_open(const char *base, const char *path, int mode);

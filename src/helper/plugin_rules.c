@@ -53,7 +53,7 @@ static void add_network(const struct attachment *j, bool six, struct arena *a,
 /* If a newer iptables prints a rule differently, it seems to be missing after each restore, and
  * each restore causes another repair. So the attempts pause when they change nothing. */
 static struct {
-    uint64_t missing; /* This is a hash of what the last restore has left missing. */
+    uint64_t missing; /* A hash of the rules that the last restore left missing. */
     unsigned count;
     nsec_t paused_until;
 } futile[ARRAY_LEN(rules_keys)];
@@ -98,7 +98,7 @@ static int restore_rules(const struct objs *jobs, bool six, struct arena *a, str
     return 0;
 }
 
-/* An earlier release has recorded no rules. */
+/* Adds the rules to a record from an earlier release, which did not store them. */
 static void complete_record(struct attachment *j)
 {
     if (json_object_get(j->record, rules_keys[0]) || json_object_get(j->record, rules_keys[1]))

@@ -80,10 +80,11 @@ static int run_plugin(const struct attachment *j, size_t i, const char *command,
     return err_set(err, r, "CNI plugin \"%s\": %s", type, why.text);
 }
 
-/* ---- all of them ---- */
+/* ---- the plugin list ---- */
 
-/* Each gets its turn; the first error is told. If there will be another try, the address is kept
- * while a port may lead to it, so that its next owner does not receive that traffic. */
+/* Runs DEL for each plugin in reverse order and returns the first error. If a retry will follow,
+ * the address is kept while a port may still be mapped to it, so that its next owner does not
+ * receive that traffic. */
 static int undo(struct attachment *j, bool will_retry, struct err *err)
 {
     int r = 0;
@@ -120,7 +121,8 @@ static int run_all(struct attachment *j, json_t *list, const struct helper_reque
     return r;
 }
 
-/* A configuration that cannot add often cannot remove either: that is no reason to try for ever. */
+/* Runs DEL once, and keeps the record only after a timeout. A configuration whose ADD fails often
+ * fails DEL too, which must not be retried forever. */
 static int give_up(struct attachment *j)
 {
     struct err err = {0};
@@ -141,8 +143,8 @@ static int connect_to(struct attachment *j, const struct helper_request *q, ino_
         j->record = cni_record_new(list, q);
     if (r == 0 && j->record)
         (void)give_up(j);
-    /* ADD gets its own time. If the agent repeats the request meanwhile, that waits for this one.
-     */
+    /* ADD gets a new deadline. If the agent repeats the request meanwhile, the repetition waits for
+     * this worker. */
     j->until = now_mono() + PLUGINS_TIMEOUT;
     if (r == 0 && cni_list_maps_ports(list))
         r = listeners_check(q->networks.items[0], false, NULL, err);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Restores what others have removed, such as a firewall that reloads its rules, and removes what a
- * saved rule set has brought back. It works from the records of desired.h, so it needs no agent. */
+/* Restores the state that other programs have removed, as a firewall reload does, and removes stale
+ * state that a saved rule set has brought back. It works from the records of desired.h, so it needs
+ * no agent. */
 #include <errno.h>
 #include <stdio.h>
 

@@ -32,11 +32,11 @@ static void add_maps(struct buf *out)
     }
 }
 
-/* Who asks ::1 is refused at once and tries 127.0.0.1 next: the kernel has no way to lead packets
- * from there to another interface.
+/* Ports are not mapped on ::1, because the kernel cannot route packets from there to another
+ * interface. A client is refused at once and tries 127.0.0.1 next.
  *
- * A mapping of port 53 spares the resolvers on further loopback addresses, such as systemd's, and
- * ours on the bridge. */
+ * A mapping of port 53 exempts the resolvers on other loopback addresses, such as systemd-resolved,
+ * and nomad-dns on the bridge. */
 static void add_mapping(const struct subnet *s, struct buf *out)
 {
     static const char port[] = "meta l4proto . th dport";
@@ -55,8 +55,9 @@ static void add_mapping(const struct subnet *s, struct buf *out)
                     "fib daddr type local jump mapped\n}\n");
 }
 
-/* Connection tracking takes every packet that mirrors an outgoing flow for its answer. A task that
- * could choose its source port on the node would receive what a peer sends to that port. */
+/* Restricts the source ports. Connection tracking treats every packet that mirrors an outgoing flow
+ * as its reply, so a task that could choose its source port on the node would receive what a peer
+ * sends to that port. */
 static void add_translation(const struct helper_bridge *b, struct buf *out)
 {
     struct source_ports p = {0};
@@ -72,8 +73,8 @@ static void add_translation(const struct helper_bridge *b, struct buf *out)
     buf_printf(out, "masquerade\n}\n");
 }
 
-/* What reaches an allocation through a mapped port from where its answer would not come back the
- * same way (the machine's loopback, an allocation) has the bridge's address instead. */
+/* Masquerades outgoing traffic. Traffic to a mapped port from the host's loopback or from an
+ * allocation gets the bridge's address too, because its replies would otherwise bypass the NAT. */
 static void add_sources(const struct helper_bridge *b, const struct subnet *s, struct buf *out)
 {
     buf_printf(out, "chain postrouting { type nat hook postrouting priority srcnat;\n");
@@ -94,7 +95,7 @@ static void add_sources(const struct helper_bridge *b, const struct subnet *s, s
 static void add_guard(const char *bridge, struct buf *out)
 {
     buf_printf(out, "chain guard { type filter hook prerouting priority raw;\n");
-    buf_printf(out, "iifname \"nmq*\" drop\n"); /* It is the host's end of the idle port. */
+    buf_printf(out, "iifname \"nmq*\" drop\n"); /* The host's end of the placeholder port. */
     buf_printf(out, "iifname \"%s\" " ROUTABLE_SOURCE " fib saddr . iif oif missing drop\n",
                bridge);
     buf_printf(out, "iifname \"%s\" ip daddr 127.0.0.0/8 drop\n", bridge);

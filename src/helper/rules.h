@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Our table as commands of nft(8), one a bridge. Mapped ports are elements of its maps, so one more
- * allocation costs no rule. Pure. */
+/* Generates nomad-helper's nftables rules as nft(8) commands. Each bridge has one table, which
+ * handles port mapping, masquerading and forwarding. Mapped ports are elements of the table's maps
+ * (elements.h), so an additional allocation needs no new rule. All functions are pure. */
 #pragma once
 #include "base/buf.h"
 #include "helper/address.h"
@@ -9,32 +10,36 @@
 struct rules_table {
     char z[32];
 };
+/* Returns the name of the bridge's table: "nomad" for the default bridge, else "nomad-BRIDGE". */
 struct rules_table rules_table_of(const char *bridge);
 
-enum { RULES_FAMILIES = 2 }; /* These are IPv4 and IPv6. */
+enum { RULES_FAMILIES = 2 }; /* Index 0 is IPv4, and index 1 is IPv6. */
 
-/* Says where only the bridge has needed forwarding, so that other packets must still be dropped. */
+/* Describes where forwarding is enabled only for the bridge's sake, so that the rules can drop all
+ * other forwarded packets there. forwarding_plan() fills it in. */
 struct rules_closure {
-    struct strs bridges; /* The packets of all our bridges pass. */
+    struct strs bridges; /* The helper's bridges, whose packets are always forwarded. */
+    /* The interfaces on which the helper enables forwarding. */
     struct strs interfaces[RULES_FAMILIES];
-    bool is_global[RULES_FAMILIES]; /* It has been turned on for the whole machine. */
-    bool had_ip_forward;            /* That setting was on before the interfaces were examined. */
+    bool is_global[RULES_FAMILIES]; /* The helper enables forwarding for the whole machine. */
+    bool had_ip_forward; /* net.ipv4.ip_forward was on before the interfaces were examined. */
 };
 
-/* The whole table in one transaction. What its maps hold stays. */
+/* Appends commands that replace all rules of the table in one transaction. The elements of its maps
+ * are preserved. */
 void rules_print(const struct helper_bridge *b, const struct subnet *s,
                  const struct rules_closure *closure, struct buf *out);
 
-/* Replaces the table that redirects DNS queries as a HELPER_DNS request says. With
- * `has_rivals`, it also protects them from the NAT rules of others, which takes connection
- * tracking. */
+/* Appends commands that replace the table that redirects DNS queries, as a HELPER_DNS request
+ * specifies. With `bypass_nat`, the table also exempts the queries from other programs' NAT rules,
+ * which requires connection tracking. */
 void rules_print_dns(const struct helper_request *q, bool has_rivals, struct buf *out);
 
-extern const char *const rules_maps[]; /* up to NULL */
+extern const char *const rules_maps[]; /* The names of the port maps, NULL-terminated. */
 
-/* In nft's list of a map: where each element leads. */
+/* An element in the output of "nft list map": its key and its target address. */
 struct rules_element {
     struct str key, address;
 };
-/* The next one behind *at, which moves on; false at the end. */
+/* Parses the next element of such output and advances `*at`. Returns false at the end. */
 bool rules_next_element(const char **at, struct rules_element *ret);

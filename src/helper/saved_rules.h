@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A cursor over the output of iptables-save. It starts with the whole text in `rest`. */
+/* A line-by-line parser for the output of iptables-save(8). Set `rest` to the whole text and call
+ * saved_rule_next() in a loop. All strings point into that text. Pure. */
 #pragma once
 #include "base/str.h"
 
 struct saved_rule {
+    /* The unread text, the current table's line (such as "*filter"), and the current line. */
     struct str rest, table, line;
     struct str chain;  /* The line declares this chain, or appends to it. */
-    struct str target; /* It is empty in a declaration. */
+    struct str target; /* The value of -j; empty in a declaration. */
     bool is_declaration;
 };
 

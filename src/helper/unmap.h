@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* This module removes port mappings from a bridge's table. A map can have over 100,000 elements and
- * takes seconds to list, so the ports of one allocation are looked up by their keys. */
+/* Removes port mappings from a bridge's nftables table, for nomad-helper. A map can have over
+ * 100,000 elements and takes seconds to list, so the ports of one allocation are looked up by their
+ * keys. */
 #pragma once
 #include "base/hash.h"
 #include "helper/nft.h"
 #include "helper/rules.h"
 
-/* Removes the mappings of these helper_port that lead to `to`, or with NULL wherever they lead. */
+/* Removes the mappings of `ports` (helper_port) whose target is `to`, or any target if `to` is
+ * NULL. */
 void unmap_ports(struct nft *nft, const char *table, const struct objs *ports,
                  const struct address *to);
-/* Removes the mappings that lead to an address which is not a key of `addresses`. Returns whether
- * there were any. */
+/* Lists all mappings and removes those whose target address is not a key of `addresses`. Returns
+ * whether there were any. */
 bool unmap_lost_ports(struct nft *nft, const char *table, const struct map *addresses);
-/* Removes the network's withdrawn ports, and all of its ports on its outdated addresses. */
+/* Removes the mappings of `w->withdrawn`, and those of all the network's ports on
+ * `w->outdated_addresses`. `to` is as in unmap_ports(). */
 void unmap_outdated_ports(struct nft *nft, const char *table, const struct helper_network *w,
                           const struct address *to);

@@ -16,7 +16,7 @@
 
 #include "helper/place.h"
 
-#define SECTOR 512 /* what a quota is counted in */
+#define SECTOR 512 /* The unit of quota values, in bytes. */
 
 static int ask_quota(int fd, int command, uint32_t project, void *data)
 {
@@ -51,7 +51,7 @@ static int limit_project(int fd, const struct helper_volume *v, int64_t *ret_use
     if (r < 0)
         return r;
     r = ask_quota(fd, Q_XGETQUOTA, id, &q);
-    if (r < 0 && r != -ENOENT) /* nothing was ever counted */
+    if (r < 0 && r != -ENOENT) /* -ENOENT means that the project has no usage yet. */
         return err_errno(err, r, "quota of project %u", id);
     *ret_used = (int64_t)q.d_bcount * SECTOR;
     if (v->fresh && q.d_icount > 1)
@@ -70,7 +70,7 @@ static int limit_project(int fd, const struct helper_volume *v, int64_t *ret_use
 
 /* ---- btrfs ---- */
 
-/* What its own quota group counts. */
+/* Gets the referenced bytes of the subvolume's quota group. */
 static int subvolume_used(int fd, int64_t *ret)
 {
     struct btrfs_ioctl_ino_lookup_args self = {.objectid = BTRFS_FIRST_FREE_OBJECTID};

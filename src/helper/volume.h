@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a directory may take of its file system: the quota of a project (ext4, XFS) or of a
- * subvolume (btrfs). */
+/* Limits the size of a host volume with a project quota (ext4, XFS) or a subvolume quota (btrfs).
+ * Runs in nomad-helper. */
 #pragma once
 #include "helper/message.h"
 
-/* HELPER_LIMIT. *ret_used: what it takes, the limit applied. -EOPNOTSUPP: the file system has no
- * quota that is enforced. */
+/* Handles HELPER_LIMIT_VOLUME: applies the limit and stores the volume's usage in bytes in
+ * `*ret_used`, or -1 if btrfs does not track it. Returns -EOPNOTSUPP if the file system does not
+ * enforce quotas. */
 int volume_limit(const struct helper_volume *v, int64_t *ret_used, struct err *err);
