@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Derives the node's consul.* attributes from the Consul agent's description of itself. */
 #include <errno.h>
 
 #include "consul/consul.h"
@@ -37,7 +38,7 @@ int consul_attributes(struct arena *a, struct val self, struct smap *ret)
         {"consul.sku", val_str(str_of(is_enterprise(version) ? "ent" : "oss"))},
         {"consul.ft.namespaces", val_str(str_of(is_enterprise(version) ? "true" : "false"))},
     };
-    if (version.type != VAL_STR) /* somebody else answers there */
+    if (version.type != VAL_STR) /* The server at this address is not Consul. */
         return 0;
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         if (add(a, ret, all[i].key, all[i].value) < 0)

@@ -8,8 +8,8 @@
 #define DEFAULT_ADDRESS "127.0.0.1:8500"
 
 struct consul {
-    struct remote *remote; /* whose calls are consul_call */
-    struct arena *arena;   /* both: */
+    struct remote *remote; /* A consul_call is a remote_call of this client. */
+    struct arena *arena;   /* Owns `token` and `ns`. */
     const char *token, *ns;
     struct outbox *outbox;
     enum consul_edition edition;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The Consul agent of this machine, over its HTTP API: TCP, TLS or a Unix socket. Nothing waits: it
- * may be slow, gone, or never have been there. Written from Consul's documentation of the API. */
+/* An asynchronous client for the HTTP API of this machine's Consul agent, over TCP, TLS or a Unix
+ * socket. It adds Consul's token, namespace and partition headers to net/remote.h. No call blocks,
+ * because Consul may be slow, down or not installed. All functions and callbacks run on the event
+ * loop, unless marked as pure. Written from Consul's API documentation. */
 #pragma once
 #include <uv.h>
 
@@ -8,62 +10,67 @@
 #include "base/err.h"
 #include "model/schema.h"
 
-/* Copied by consul_new(). NULL: none. */
+/* The client's settings, which consul_new() copies. Any string may be NULL. */
 struct consul_config {
     const char *address; /* "127.0.0.1:8500", "https://host:8501", "unix:///run/consul.sock" */
     const char *token, *ns;
     const char *auth; /* "user:password" */
     const char *ca_file, *cert_file, *key_file;
-    bool is_named;   /* The agent's configuration has an address or a token for it. */
-    bool ssl;        /* for an address without a scheme */
-    bool trusts_all; /* no certificate is verified */
-    nsec_t timeout;  /* of a call; 0: 5 s */
+    bool is_named;   /* The agent's configuration sets an address or a token for Consul. */
+    bool ssl;        /* An address without a scheme means HTTPS. */
+    bool trusts_all; /* Skips the verification of Consul's certificate. */
+    nsec_t timeout;  /* The limit for one request. 0 means 5 seconds. */
 };
 
 struct consul;
 
-/* NULL: memory. */
+/* Returns NULL if memory runs out. */
 struct consul *consul_new(uv_loop_t *loop, const struct consul_config *cf);
-/* Nothing is called any more. Then run the loop until its handles are closed. Accepts NULL; returns
- * NULL. */
+/* Cancels all requests without calling their callbacks. The event loop must then run until its
+ * handles are closed. Accepts NULL and returns NULL. */
 struct consul *consul_free(struct consul *c);
 
 enum consul_edition { CONSUL_EDITION_UNKNOWN, CONSUL_COMMUNITY, CONSUL_ENTERPRISE };
 void consul_set_edition(struct consul *c, enum consul_edition edition);
 enum consul_edition consul_edition(const struct consul *c);
-/* Returns the name of a namespace or partition, or NULL if this Consul must not be sent one. */
+/* Returns `name`, a namespace or partition, or NULL if it must not be sent to this edition of
+ * Consul. */
 const char *consul_tenancy(const struct consul *c, const char *name);
 
-/* status: HTTP's; 0: there was no answer, and `body` says why. Borrowed. */
+/* `status` is the HTTP status. It is 0 if there was no response, and then `body` is the reason. The
+ * body is valid only during the call. */
 typedef void (*consul_answer_cb)(void *user, int status, struct str body);
-/* path: "/v1/agent/self"; body: JSON, or {0}. The answer comes later, once. -ENOMEM. */
+/* Sends a request with the configured token and namespace to a path such as "/v1/agent/self".
+ * `body` is JSON or {0}. Calls `cb` once, later. Returns 0 or -ENOMEM. */
 int consul_ask(struct consul *c, const char *method, const char *path, struct str body,
                consul_answer_cb answer, void *user);
 
-/* The same for somebody else than this agent, or a question that waits for news. */
+/* A request that can carry a token of its own, such as a task's, or be a blocking query. */
 struct consul_request {
     const char *method, *path;
     struct str body;
-    const char *token, *ns; /* NULL: the configuration's; "": none */
+    const char *token, *ns; /* NULL selects the configured value, and "" sends none. */
     const char *partition;
-    nsec_t wait; /* the answer may come so much later */
+    nsec_t wait; /* The wait time of a blocking query, which is added to the timeout. */
 };
 struct consul_call;
-/* ret: valid until the end of `answer`. */
+/* Sends a request and calls `cb` once, later. `*ret` is valid until `cb` returns; `ret` may be
+ * NULL. Returns 0 or -ENOMEM. */
 int consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
                  void *user, struct consul_call **ret);
-/* Nobody wants the answer any more. Not from inside of it. */
+/* Cancels a request without calling its callback. Do not call this from that callback. */
 void consul_cancel(struct consul_call *k);
-/* From inside `answer`: up to where it knows; 0: it does not say. */
+/* Returns the response's X-Consul-Index, or 0 if it has none. Call this only from the callback. */
 uint64_t consul_index(const struct consul_call *k);
 
-/* Returns whether nothing listens at Consul's address. It may only be called from `answer`. */
+/* Returns whether nothing listens at Consul's address. Call this only from the callback. */
 bool consul_is_absent(const struct consul_call *k);
-/* Sends a request whose response nobody waits for, as outbox_put() does. */
+/* Queues a fire-and-forget request with retries. See outbox_put() for the parameters. */
 int consul_post(struct consul *c, const char *key, const struct consul_request *r, const char *what,
                 nsec_t until);
 struct outbox *consul_outbox(const struct consul *c);
-/* Describes a failed request in Consul's words. Returns -EACCES for a refusal, or else -EAGAIN. */
+/* Sets `err` to the status and message of a failed request. Returns -EACCES if Consul refused it,
+ * or -EAGAIN if a retry may succeed. */
 int consul_failure(int status, struct str body, struct err *err);
 
 /* Returns whether a key, name or ID has "." or ".." between slashes. As part of a URL it would lead
@@ -71,6 +78,6 @@ int consul_failure(int status, struct str body, struct err *err);
  */
 bool consul_name_leaves_path(struct str name);
 
-/* Node attributes from what /v1/agent/self answers: "consul.version", ...; as Nomad has them. Pure.
- * -ENOMEM. */
+/* Adds Nomad's node attributes, such as "consul.version", from the response of /v1/agent/self.
+ * Returns 0 or -ENOMEM. Pure. */
 int consul_attributes(struct arena *a, struct val self, struct smap *ret);

@@ -31,7 +31,7 @@ struct consul_keeper {
     struct list all;
     struct map by_id;
     bool is_settled, is_gone;
-    void (*gone)(void *user); /* consul_drop_all() sets it. */
+    void (*gone)(void *user); /* The callback of consul_deregister_all(). */
     void *gone_user;
 
     struct loop_timer *timer;
@@ -39,7 +39,7 @@ struct consul_keeper {
     bool is_polling;
     unsigned failures;
     char *error;         /* Why the last poll has failed, or NULL. */
-    struct arena *arena; /* It owns `checks`, and is NULL unless the last poll has succeeded. */
+    struct arena *arena; /* Owns `checks`. NULL unless the last poll has succeeded. */
     struct val checks;
     struct buf services; /* The listing of a poll that waits for the checks. */
 };
@@ -162,7 +162,8 @@ static void drop_leftovers(struct consul_keeper *k, struct val services)
             continue;
         struct kept *s = find_or_add(k, id);
         if (s)
-            val_to_json(services.map.entries[i].value, &s->body, 0); /* It has the namespace. */
+            /* The listing has the service's namespace. */
+            val_to_json(services.map.entries[i].value, &s->body, 0);
         drop(s);
     }
 }
@@ -205,7 +206,7 @@ static void end_poll(struct consul_keeper *k, const char *error, bool is_absent)
     if (error) {
         k->arena = arena_free(k->arena);
         k->checks = val_null();
-        k->compare_at = 0; /* It may come back without its state. */
+        k->compare_at = 0; /* Consul may come back without its state. */
     } else {
         k->failures = 0;
     }
@@ -290,7 +291,7 @@ void consul_compare_soon(struct consul_keeper *k)
     poll_within(k, MAX(k->compare_at - now_mono(), 0));
 }
 
-/* ---- the owner's functions ---- */
+/* ---- public functions ---- */
 
 struct consul_keeper *consul_keeper_new(uv_loop_t *loop, const struct consul_keeper_options *o)
 {

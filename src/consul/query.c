@@ -20,11 +20,11 @@ static shape_cb key_text, key_values, fitting_services, sorted_nodes, sorted_tex
 
 struct consul_form {
     const char *function, *path;
-    const char *more;    /* parameters */
-    const char *parts;   /* what may follow the name: "?query @datacenter ~near |filter" */
-    const char *name;    /* which characters it has, beside letters and digits; NULL: any */
-    const char *between; /* of several arguments */
-    shape_cb *shape;     /* 0, -EINVAL, -ENOMEM. NULL: as it is */
+    const char *more;  /* Fixed query parameters. */
+    const char *parts; /* The marks that may follow the name: "?query @datacenter ~near |filter". */
+    const char *name;  /* The punctuation allowed in the name, or NULL for any. */
+    const char *between; /* The separator that joins several arguments. */
+    shape_cb *shape;     /* Optionally transforms the response. Returns 0, -EINVAL or -ENOMEM. */
     bool nameless, tagged, polled;
 };
 
@@ -37,7 +37,7 @@ struct consul_form {
         FUNCTION, "/v1/kv/", "", "?@", .shape = key_text                                           \
     }
 
-/* The engine asks for keyExists and keyOrDefault as "key", for safeLs as "ls". */
+/* The template engine requests keyExists and keyOrDefault as "key", and safeLs as "ls". */
 static const struct consul_form forms[] = {
     KEY("key"),
     KEYS("ls"),
@@ -53,12 +53,12 @@ static const struct consul_form forms[] = {
 const char *const consul_query_functions[] = {"key",  "ls",    "tree",        "service", "services",
                                               "node", "nodes", "datacenters", NULL};
 
-/* ---- reading ---- */
+/* ---- parsing queries ---- */
 
 struct reading {
     struct arena *arena;
     const struct consul_form *form;
-    const char *text; /* whole */
+    const char *text; /* The whole query, for error messages. */
     struct buf params;
     struct consul_query *q;
     struct err *err;
@@ -161,7 +161,7 @@ static int read_part(struct reading *r, char mark, struct str s)
     }
 }
 
-/* What follows the name, in this order. */
+/* Parses the parts after the name, which must be in the order of `form->parts`. */
 static int read_parts(struct reading *r, const char *s)
 {
     for (const char *mark = r->form->parts; *mark; mark++) {
@@ -267,7 +267,7 @@ int consul_query_path(const struct consul_query *q, const char *self, uint64_t i
     return ret->failed ? -ENOMEM : 0;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 /* Bytes that are not UTF-8 cannot be a JSON string, and become {"Base64": "…"}. */
 static int decode(struct arena *a, struct val *value)
@@ -313,8 +313,8 @@ static int key_text(const struct consul_query *q, struct arena *a, struct val *v
     return r;
 }
 
-/* Consul's own rule: maintenance is a check with a name of its own, and one check that is worse
- * counts for all. -1: it says something unknown. */
+/* Aggregates checks as Consul does: the worst status wins, and maintenance is a check with a
+ * special ID. Returns -1 for an unknown status. */
 static int status_of(struct val checks)
 {
     int worst = PASSING;

@@ -7,7 +7,7 @@
 #include "base/address.h"
 #include "model/json.h"
 
-/* ---- telling ---- */
+/* ---- request bodies ---- */
 
 static void put_text(struct json_writer *w, const char *key, const char *text)
 {
@@ -107,7 +107,7 @@ static void put_checks(struct json_writer *w, const struct consul_service *s)
     jw_arr_end(w);
 }
 
-/* "10.0.0.1", or with a port of its own. */
+/* A tagged address is a host such as "10.0.0.1", optionally with its own port. */
 static void put_tagged(struct json_writer *w, const struct consul_service *s)
 {
     if (!s->tagged_addresses.n)
@@ -143,7 +143,7 @@ void consul_service_write(const struct consul_service *s, struct buf *out)
     for (size_t i = 0; i < s->tags.n; i++)
         jw_str(&w, nonull(s->tags.items[i]));
     jw_arr_end(&w);
-    jw_key(&w, "Meta"); /* Consul's own page shows by it who has registered this */
+    jw_key(&w, "Meta"); /* Consul's web UI shows the external-source. */
     jw_obj_begin(&w);
     put_text(&w, "external-source", "nomad");
     for (size_t i = 0; i < s->meta.n; i++)
@@ -188,7 +188,7 @@ static bool is_same(struct val a, struct val b)
     return (is_nothing(a) && is_nothing(b)) || val_eq(a, b);
 }
 
-/* Consul adds some of its own. */
+/* Allows extra entries, because Consul adds some of its own. */
 static bool has_all(struct val wanted, struct val there)
 {
     for (size_t i = 0; wanted.type == VAL_MAP && i < wanted.map.n; i++) {
