@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Parses Vault's responses and computes the lifetimes of tokens and secrets. */
 #include <errno.h>
 
 #include "model/json.h"
 #include "vault/ask.h"
 
-/* A number of seconds; some engines write numbers as text. */
+/* Reads a duration in seconds. Some secrets engines send numbers as strings. */
 static nsec_t seconds_at(struct val v, const char *key)
 {
     struct val x = val_at(v, key);
@@ -116,7 +117,7 @@ nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now)
     nsec_t end = seconds_at(s->data, "expiration"), id_ttl = seconds_at(s->data, "secret_id_ttl");
     if (!isempty(s->lease_id) || !isempty(s->token))
         return s->lease;
-    if (s->lease) /* It is from a KV store of version 1, whose items may have any name. */
+    if (s->lease) /* The secret is from a KV v1 store, whose items may have any name. */
         return 0;
     if (val_at(s->data, "certificate").type == VAL_STR && end > now)
         return end - now;
@@ -129,12 +130,11 @@ nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now)
 nsec_t vault_secret_next(const struct vault_answer *s, nsec_t now, nsec_t otherwise)
 {
     nsec_t life = vault_secret_life(s, now);
-    if (vault_secret_is_rotated(
-            s)) /* there is no other one before, unless an operator rotates it */
+    if (vault_secret_is_rotated(s)) /* It does not change earlier, unless an operator rotates it. */
         return MIN(life + NSEC_SEC, otherwise);
     if (life > 0)
         return life - life / 3;
-    /* What a store says of its lease is how long its readers may keep it. */
+    /* A KV store's lease duration is a hint for how long readers may cache the secret. */
     return isempty(s->lease_id) && s->lease > 0 ? MIN(s->lease, otherwise) : otherwise;
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Builds the requests of Vault's HTTP API, and normalizes and escapes their paths. */
 #include "vault/ask.h"
 
 #include <ctype.h>
@@ -242,7 +243,7 @@ static int write_pairs(struct arena *a, struct buf *b, const struct strs *pairs,
         const char *pair = pairs->items[i], *equals = strchr(pair, '=');
         if (!*pair)
             continue;
-        if (!equals) /* not the text itself: it may be a secret */
+        if (!equals) /* The message omits the text, which may be a secret. */
             return err_set(err, -EINVAL, "word %zu is not written as key=value", i + 1);
         const char *key = arena_strndup(a, pair, (size_t)(equals - pair));
         if (!key)

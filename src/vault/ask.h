@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Vault's HTTP API, which OpenBao has too: what to ask, and what an answer means. Written from the
- * public documentation of both. Pure. */
+/* Builds requests for the HTTP API of Vault and OpenBao, and interprets their responses. Build a
+ * request with a vault_request_*() function, send it with vault_send() (vault.h), and parse the
+ * response with vault_response_parse(). All functions are pure. Those that take an arena allocate
+ * their results in it and can fail with -ENOMEM. Written from the public documentation of both
+ * products. */
 #pragma once
 #include "base/buf.h"
 #include "base/clock.h"
@@ -8,22 +11,23 @@
 #include "model/schema.h"
 
 struct vault_ask {
-    const char *method, *path; /* path: "/v1/secret/data/x" */
+    const char *method, *path; /* A path looks like "/v1/secret/data/x". */
     struct str body;           /* JSON, or {0} */
     const char *wrap_ttl;      /* The value of the header X-Vault-Wrap-TTL, or NULL. */
 };
 
 /* ---- tokens ---- */
 
-/* By a signed identity; role "": the method's default one. All: -ENOMEM. */
+/* Builds a login with a workload identity. An empty role selects the auth method's default role. */
 int vault_ask_login(struct arena *a, const char *method_path, const char *role, const char *jwt,
                     struct vault_ask *ret);
-/* One below the asker's own token; role "" and no policies: as that. The role becomes part of the
- * path, so one that is not a name is refused with -EINVAL. */
+/* Builds a request for a child of the sender's token. With an empty role and no policies, the child
+ * inherits the parent's policies. The role becomes part of the path, so an invalid name is refused
+ * with -EINVAL. */
 int vault_ask_token(struct arena *a, const char *role, const struct strs *policies,
                     struct vault_ask *ret);
 extern const struct vault_ask vault_ask_lookup_token, vault_ask_renew_token,
-    vault_ask_revoke_token; /* the asker's own */
+    vault_ask_revoke_token; /* These act on the sender's token. */
 
 /* Returns whether the text can be sent as a namespace, which Vault puts in front of the path. NULL
  * and "" are valid. */
@@ -31,72 +35,79 @@ bool vault_namespace_is_valid(const char *ns);
 
 /* ---- secrets ---- */
 
+/* The mount point of a secrets engine. */
 struct vault_mount {
-    const char *path; /* "kv/"; NULL: not known */
-    bool versions;    /* a KV store of version 2 */
+    const char *path; /* Such as "kv/", or NULL if unknown. */
+    bool versions;    /* The engine is a KV store of version 2. */
 };
 enum vault_verb { VAULT_READ, VAULT_LIST, VAULT_WRITE };
 
-/* Which engine a path belongs to; its answer is for vault_mount_of(). */
+/* Builds a lookup of the secrets engine that serves `path`. Pass the response to
+ * vault_mount_of(). */
 int vault_ask_mount(struct arena *a, const char *path, struct vault_ask *ret);
 struct vault_mount vault_mount_of(struct val answer);
-/* The path is that of a template. For VAULT_READ it is a URL, with escapes and a query
- * (`kv/x?version=2`); otherwise it is literal. `data/` and `metadata/` of a KV store with versions
- * are added where they are missing. `pairs` are the "key=value" to write; empty ones are skipped.
- * Returns -EINVAL with text if one is not a pair, or if the path has a part "." or "..". */
+/* Builds a request for a secret, given its path as a template writes it. For VAULT_READ the path is
+ * a URL, with escapes and a query (`kv/x?version=2`); otherwise it is literal. For a KV v2 store,
+ * `data/` or `metadata/` is inserted if missing. `pairs` are the "key=value" strings to write;
+ * empty ones are skipped. Returns -EINVAL with a message if one is not a pair, or if the path has a
+ * segment "." or "..". */
 int vault_ask_secret(struct arena *a, enum vault_verb verb, const char *path,
                      const struct vault_mount *m, const struct strs *pairs, struct vault_ask *ret,
                      struct err *err);
 /* Returns whether a write to this path of a template logs in at an auth method. `ns` may be NULL.
  */
 bool vault_path_is_login(const char *ns, const char *path);
-/* Renews the lease, or only looks it up. */
+/* Builds a request that renews the lease if `renews` is set, and otherwise looks it up. */
 int vault_ask_lease(struct arena *a, const char *lease_id, bool renews, struct vault_ask *ret);
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 struct vault_answer {
-    struct val all;       /* the object as it came */
-    struct val data;      /* null: none */
-    const char *lease_id; /* "": it has none */
-    nsec_t lease;         /* 0: none */
+    struct val all;       /* The whole JSON object. */
+    struct val data;      /* Its "data" member, or null. */
+    const char *lease_id; /* "" without a lease. */
+    nsec_t lease;         /* The lease duration, or 0. */
     bool renewable;
-    const char *token; /* of a login; "": none */
+    const char *token; /* The token that a login has issued, or "". */
 };
-/* status: HTTP's; 0: nobody answered, and `body` says why. Everything is in `a`. -EAGAIN: may go
- * well later; -ENOENT: there is nothing; -EACCES; -EINVAL: it would be refused again; -ENOMEM. The
- * texts are Vault's own. */
+/* Parses a response. `status` is the HTTP status, or 0 if there was no response and `body` is the
+ * reason. Returns 0, -EAGAIN if a retry may succeed, -ENOENT if the object does not exist, -EACCES
+ * if permission is denied, or -EINVAL for any other permanent refusal. `err` gets Vault's own
+ * message. */
 int vault_read(struct arena *a, int status, struct str body, struct vault_answer *ret,
                struct err *err);
 /* Returns whether that failure of vault_read() says that the token or lease no longer exists. */
 bool vault_says_revoked(int r, const struct err *err);
 
-/* ---- time ---- */
+/* ---- lifetimes ---- */
 
 /* Returns the time that a looked-up token has left, or 0 if it does not expire. */
 nsec_t vault_token_life(const struct vault_answer *lookup);
-/* How long it is good from `now` on (wall clock); 0: it says of no end. */
+/* Returns how long the secret stays valid from the wall-clock time `now`, or 0 if it has no known
+ * expiry. */
 nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now);
-/* Returns after which time a secret is renewed or read again: two thirds of its life, or its next
- * rotation. A secret that can change at any time is read again after `otherwise` at the latest. */
+/* Returns the delay until the secret should be renewed or read again: two thirds of its TTL, or the
+ * time to its next rotation. A secret that can change at any time is read again after
+ * `poll_interval` at the latest. */
 nsec_t vault_secret_next(const struct vault_answer *s, nsec_t now, nsec_t otherwise);
-/* Its KV store says that this version was deleted. */
+/* Returns whether the KV store marks this version of the secret as deleted. */
 bool vault_is_deleted(const struct vault_answer *s, nsec_t now);
 /* Returns whether the secret belongs to a static role, whose password Vault changes by itself. */
 bool vault_secret_is_rotated(const struct vault_answer *s);
 
-/* ---- what templates see ---- */
+/* ---- JSON for templates ---- */
 
-/* As JSON, under the names that consul-template gives the parts. The request's own ID is left out:
- * it would make each answer another one. A response without a body gives "{}". Failure is
- * out->failed. */
+/* Appends the secret as JSON, with consul-template's field names. The request ID is omitted,
+ * because it would make every response look like a change. A response without a body gives "{}".
+ * Sets out->failed if memory runs out. */
 void vault_show_secret(const struct vault_answer *s, struct buf *out);
 /* Adds RequestID to the output of vault_show_secret(). */
 void vault_show_request_id(const struct vault_answer *s, struct buf *shown);
-/* Returns the output of a vault_show_*() function without the part that differs between two
- * requests for the same secret. The result is for comparing, and is not valid JSON. */
+/* Returns the output of a vault_format_*() function without the request ID. The result is only for
+ * comparisons and is not valid JSON. */
 struct str vault_shown_without_request_id(struct str shown);
-/* The names that VAULT_LIST has found, in order. */
+/* Appends the sorted keys of a VAULT_LIST response as a JSON array. */
 void vault_show_names(const struct vault_answer *s, struct buf *out);
-/* Cert, Key, CA, CAChain: in PEM, each with a line's end. */
+/* Appends a JSON object with the PEM fields Cert, Key, CA and CAChain. Each PEM text ends with a
+ * newline. */
 void vault_show_certificate(const struct vault_answer *s, struct buf *out);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Derives the node's vault.* attributes from a cluster's seal status. */
 #include <errno.h>
 
 #include "model/job.h"
@@ -10,7 +11,8 @@ int vault_attributes(struct arena *a, const char *cluster, struct val status, st
     const char *dot = streq(cluster, VAULT_CLUSTER) ? "" : ".";
     const char *name = *dot ? cluster : "";
     const struct val *version = val_get(status, str_of("version"));
-    if (!version || version->type != VAL_STR || !version->s.n) /* somebody else answers there */
+    /* The server at this address is not Vault. */
+    if (!version || version->type != VAL_STR || !version->s.n)
         return 0;
     const char *there = arena_printf(a, "vault%s%s.accessible", dot, name);
     if (!there || smap_set(a, ret, there, "true") < 0)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Converts Vault's responses to the JSON that the template engine expects. */
 #include "model/json.h"
 #include "vault/ask.h"
 

@@ -13,7 +13,7 @@ struct vault {
 };
 
 struct vaults {
-    struct arena *arena; /* all */
+    struct arena *arena; /* Owns `items` and their strings. */
     struct vault *items;
     size_t n;
 };
@@ -26,7 +26,7 @@ static int copy_config(struct arena *a, const struct vault_config *from, struct 
         if (!(*texts[i] = arena_strdup(a, nonull(*texts[i]))))
             return -ENOMEM;
     to->has_client_certificate = !isempty(from->there.cert_file);
-    to->there = (struct remote_config){0}; /* the remote has its own */
+    to->there = (struct remote_config){0}; /* remote_new() keeps its own copy. */
     return 0;
 }
 
