@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The cache of services. An entry is subscribed to while it is being queried. Nothing expires while
- * the agent is away, so the last known instances are served for as long as that lasts. */
+/* The responder's service cache. An entry stays subscribed to the agent's updates while it is being
+ * queried. Nothing expires while the agent is disconnected, so the last known instances are served
+ * until it returns. */
 #include <stdio.h>
 
 #include "base/retry.h"
@@ -11,7 +12,7 @@ enum {
     FIRST_UPDATE_MS = 2000,   /* Resolvers repeat their query after some seconds. */
     STALE_UPDATE_MS = 500,    /* After this time, a query gets the data of an earlier agent. */
     KEPT_MS = 10 * 60 * 1000, /* An entry stays this long after its last query. */
-    KEPT_EMPTY_MS = 10000,    /* One without instances stays this long. */
+    KEPT_EMPTY_MS = 10000,    /* An entry without instances stays this long. */
     AGENT_RESTART_MS = 5000,  /* After this time without an agent, no query waits for one. */
     UNUSED_SHARE = 10,   /* Entries without instances displace others only up to this fraction. */
     SMALL_SERVICE = 256, /* Larger services take turns with one response each. */
@@ -22,9 +23,9 @@ struct entry {
     struct dns_responder *responder;
     char ns[LDNS_MAX_LABELLEN + 1], name[LDNS_MAX_LABELLEN + 1];
     char key[2 * (LDNS_MAX_LABELLEN + 1)];
-    struct dns_service *service; /* It is NULL until the first update. */
+    struct dns_service *service; /* NULL until the first update. */
     bool is_subscribed;
-    bool awaits_update; /* Queries wait until it comes or the timer expires. */
+    bool awaits_update; /* Queries wait for the update or the timer. */
     uint64_t queried_ms;
     struct loop_timer *timer;
     struct list waiting; /* dns_request */
@@ -113,8 +114,8 @@ static struct entry *entry_get(struct dns_responder *d, const char *ns, const ch
     return NULL;
 }
 
-/* Refusing new names would let one task shut out all others. But names that it makes up should not
- * displace real services, which cannot be fetched again while the agent or the servers are away. */
+/* Refusing new names would let one task lock out all others. But made-up names should not displace
+ * real services, which cannot be fetched again while the agent or the servers are down. */
 static void evict(struct dns_responder *d)
 {
     struct entry *oldest_unused = NULL;

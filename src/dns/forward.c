@@ -10,8 +10,9 @@
 
 enum {
     FORWARDED_MAX = 4096,
-    NEXT_SERVER_MS = 2000,  /* A silent server can still answer after that. */
-    SILENT_SERVER_MS = 200, /* It gets only this much if the next one has recently overtaken it. */
+    /* The wait before trying the next server; the earlier one may still respond. */
+    NEXT_SERVER_MS = 2000,
+    SILENT_SERVER_MS = 200, /* The wait for a server that a later one has recently overtaken. */
     SILENT_MEMORY_MS = 30000,
     LAST_SERVER_MS = 5000,
     RESOLV_CONF_MAX = 1 << 16,
@@ -31,7 +32,7 @@ struct forward {
     struct dns_request *request;
     dns_forwarded_cb cb;
     struct buf query;
-    struct buf failure; /* This is the last response that had an error of the server. */
+    struct buf failure; /* The last response that reported a server error. */
     struct loop_timer *timer;
     struct attempt attempts[DNS_SERVERS_MAX];
     size_t n_servers, n_started;
@@ -98,7 +99,7 @@ static void remember_silent_servers(const struct forward *f, const struct attemp
             until[a - f->attempts] = uv_now(f->responder->loop) + SILENT_MEMORY_MS;
 }
 
-/* Returns false if the bytes are no response to the query. */
+/* Returns false if the bytes are not a response to the query. */
 static bool take_response(struct attempt *a, struct str response)
 {
     struct forward *f = a->forward;
@@ -239,7 +240,7 @@ static void read_servers(struct forward *f)
         add_server(f, server);
     if (!server.p) /* This is the default of the C library. */
         add_server(f, str_of("127.0.0.1"));
-    /* Tasks have the same timeout, within which they have only us to ask. */
+    /* Tasks use the same timeout and have no other server, so all attempts must fit into it. */
     f->next_server_ms = MIN(resolv_conf_timeout(file) * 1000 / MAX(f->n_servers, (size_t)1),
                             (uint64_t)NEXT_SERVER_MS);
 }

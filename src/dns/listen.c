@@ -15,7 +15,7 @@ enum {
 struct listener {
     struct dns_listener base;
     size_t refs; /* The UDP handle, each datagram and each connection have one. */
-    int udp;     /* It is -1 once the listener is closed. */
+    int udp;     /* -1 once the listener is closed. */
     uv_poll_t poll;
     struct net_listener *tcp;
 };
@@ -41,7 +41,7 @@ struct datagram {
 
 /* The responses that are ready while a batch of queries is read take one system call too. */
 static struct {
-    struct listener *listener; /* It is NULL between batches. */
+    struct listener *listener; /* NULL between batches. */
     unsigned n;
     struct mmsghdr messages[BATCH];
     struct iovec buffers[BATCH];
@@ -133,7 +133,7 @@ static int bind_udp(const struct dns_endpoint *at, struct err *err)
 
 struct connection {
     struct dns_request request;
-    struct net_stream *stream; /* It is NULL once the connection is closed. */
+    struct net_stream *stream; /* NULL once the connection is closed. */
     struct loop_timer *idle;
     struct buf in;
     bool is_resolving, is_reading;

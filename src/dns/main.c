@@ -21,7 +21,7 @@
 enum { FIRST_FD = 3, UPDATE_MAX = 256 << 20, NAME_SIZE = 32 };
 
 static struct dns_responder responder = {.resolv_conf = "/etc/resolv.conf"};
-static struct buf configuration; /* This is the last DNS_CONFIGURE. */
+static struct buf configuration; /* The last DNS_CONFIGURE message. */
 static int state_fd = -1;
 static bool is_child;
 
@@ -51,7 +51,7 @@ static const char *socket_name(struct dns_address address, int64_t port, char re
     return ret;
 }
 
-/* The state is the messages with which an agent would restore it. */
+/* The state is stored as the control messages that would recreate it. */
 static void save_state(void)
 {
     cleanup_buf struct buf state = {0};

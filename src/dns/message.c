@@ -57,7 +57,7 @@ ldns_pkt *dns_response_new(struct str wire, size_t *ret_udp_max)
         answer_edns(query, response);
         *ret_udp_max = MIN(MAX(ldns_pkt_edns_udp_size(query), DNS_UDP_MIN), DNS_UDP_MAX);
     }
-    if (query && ldns_pkt_qdcount(query) == 1) { /* It keeps the case of its letters. */
+    if (query && ldns_pkt_qdcount(query) == 1) { /* The question keeps the case of its letters. */
         ldns_rr_list *empty = ldns_pkt_question(response);
         ldns_pkt_set_question(response, ldns_pkt_question(query));
         ldns_pkt_set_qdcount(response, 1);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Validates queries and fits responses into the size that their client accepts. ldns reads and
- * writes the wire format. Pure. */
+/* Validates DNS queries for nomad-dns, and fits responses into the size that the client accepts.
+ * ldns reads and writes the wire format. All functions are pure. */
 #pragma once
 #include <stdbool.h> /* Without it, ldns defines its own `bool`. */
 
@@ -10,13 +10,14 @@
 
 enum {
     DNS_UDP_MIN = 512,
-    DNS_UDP_MAX = 1232, /* It fits any path without fragments. */
+    DNS_UDP_MAX = 1232, /* Fits any network path without fragmentation. */
     DNS_TCP_MAX = 65535,
 };
 
-/* Returns a response without records, or NULL if the bytes deserve none. Its RCODE is not NOERROR
- * if the query is invalid or not supported; otherwise it has one question. `ret_udp_max` gets the
- * size that the response may have over UDP. */
+/* Parses a query and returns a new response without records, which the caller frees. Returns NULL
+ * if the bytes should be ignored. The response has an error RCODE if the query is invalid or
+ * unsupported; otherwise it has exactly one question. `*ret_udp_max` is set to its size limit over
+ * UDP. */
 ldns_pkt *dns_response_new(struct str query, size_t *ret_udp_max);
 
 static inline ldns_rr *dns_question(const ldns_pkt *message)

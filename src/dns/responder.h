@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The parts of nomad-dns. A request comes from a listener (listen.c) and is resolved (resolve.c)
- * from the cached services (catalog.c) or by the host's name servers (forward.c). */
+/* The internal interfaces of nomad-dns, the process that answers DNS queries for services. A
+ * request comes from a listener (listen.c) and is resolved (resolve.c) from the cached services
+ * (catalog.c) or by the host's name servers (forward.c). Everything runs on one event loop. */
 #pragma once
 #include <sys/stat.h>
 
@@ -14,25 +15,26 @@ struct dns_responder {
     uv_loop_t *loop;
     struct net *net;
     ldns_rdf *domain;
-    const char *resolv_conf; /* This file names the servers for other domains. */
-    ldns_buffer *wire;       /* It holds the message that was encoded last. */
+    const char *resolv_conf; /* The path of the file that lists the upstream servers. */
+    ldns_buffer *wire;       /* The most recently encoded message. */
     struct dns_channel agent;
     struct list listeners;
-    struct map services;      /* It maps "NAMESPACE\nSERVICE" to an entry of catalog.c. */
-    struct list services_lru; /* The first entry has not been queried for the longest time. */
-    bool is_complete; /* DNS_COMPLETE has come, and no agent has reached the servers since. */
-    uint64_t alone_since_ms; /* The last agent has gone then. */
-    struct list forwarded;   /* The first one is the oldest. */
+    struct map services;      /* The entries of catalog.c, keyed by namespace and service name. */
+    struct list services_lru; /* The same entries, least recently queried first. */
+    bool is_complete; /* DNS_COMPLETE was received, and no agent has reached the servers since. */
+    uint64_t alone_since_ms; /* The time at which the last agent disconnected. */
+    struct list forwarded;   /* The forwarded queries in progress, oldest first. */
     size_t n_forwarded;
-    struct list idle_upstreams;                /* upstream.h */
-    uint64_t silent_until_ms[DNS_SERVERS_MAX]; /* Those servers have been overtaken recently. */
+    struct list idle_upstreams; /* Reusable sockets; see upstream.h. */
+    /* Until this time, each server counts as unresponsive and gets a shorter wait. */
+    uint64_t silent_until_ms[DNS_SERVERS_MAX];
     struct {
         struct buf text;
         struct stat file;
     } last_resolv_conf;
 };
 
-/* The first member of a listener. */
+/* The public part of a listener, which listen.c embeds. */
 struct dns_listener {
     struct list node; /* responder.listeners */
     struct dns_responder *responder;
@@ -41,18 +43,19 @@ struct dns_listener {
     bool forwards;
 };
 
+/* One query, from its arrival until its response is sent. */
 struct dns_request {
     /* The listener sets these three. */
     struct dns_listener *listener;
     bool over_tcp;
-    /* It is called once, with an empty text if there is no response, and may free the request. */
+    /* Called once, with an empty string if there is no response. It may free the request. */
     void (*send)(struct dns_request *r, struct str response);
 
     ldns_pkt *response;
     size_t max;            /* The client accepts this many bytes. */
-    const ldns_rdf *owner; /* This name is being resolved. */
+    const ldns_rdf *owner; /* The name that is being resolved. */
     struct dns_name name;
-    unsigned aliases; /* This many CNAME records have been followed. */
+    unsigned aliases; /* The number of CNAME records followed. */
 
     struct list node; /* The catalog uses these while the request waits. */
     void (*found)(struct dns_request *r, struct dns_service *service);
@@ -60,8 +63,8 @@ struct dns_request {
 
 /* ---- listen.c ---- */
 
-/* Listens by UDP and TCP. `udp` is a socket that is already bound there, which it takes over, or
- * -1. Returns the UDP socket, which stays the listener's, or a negative errno. */
+/* Listens on UDP and TCP. `udp` is an already bound socket to take over, or -1. Returns the UDP
+ * socket, which the listener still owns, or a negative errno. */
 int dns_listen(struct dns_responder *d, const struct dns_endpoint *at, int udp, struct err *err);
 void dns_listener_close(struct dns_listener *l);
 
@@ -72,8 +75,8 @@ void dns_resolve(struct dns_request *r, struct str query);
 
 /* ---- catalog.c ---- */
 
-/* Calls `r->found` with the service of `r->name`, at once or later, or with NULL if that is
- * not known or the name is no service's. The service is valid during that call. */
+/* Calls `r->found` with the service of `r->name`, at once or later. Passes NULL if the service
+ * could not be fetched or the name is not a service name. The service is valid during that call. */
 void dns_catalog_find(struct dns_responder *d, struct dns_request *r);
 void dns_catalog_update(struct dns_responder *d, const struct dns_control *update);
 /* Serves DNS_DISCARD. */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The instances of a service, prepared so that a response costs no more than its records. Pure. */
+/* The cached instances ("members") of one service in nomad-dns. To build a response, zone.c makes
+ * one pass over them in random order with dns_service_next(), and skips duplicates with
+ * dns_service_claim(). The shuffle is incremental, so a response costs time only for the members
+ * that it visits. There is no I/O. */
 #pragma once
 #include "dns/control.h"
 #include "dns/name.h"
@@ -7,8 +10,9 @@
 struct dns_member {
     struct dns_instance instance;
     struct dns_address address; /* Its family is 0 if the instance has a host name. */
-    /* Members with the same address share the first counter, and those with the same port as well
-     * share the second. Each holds the number of the last pass that has used it. */
+    /* Counters for dns_service_claim(). Members with the same address share the first, and those
+     * with the same address and port share the second. Each holds the number of the last pass that
+     * claimed it. */
     uint64_t *address_pass, *endpoint_pass;
 };
 
@@ -21,10 +25,11 @@ struct dns_service {
 /* Copies the instances (dns_instance) that have a valid address. Returns NULL if memory is short.
  */
 struct dns_service *dns_service_new(const struct objs *instances, uint64_t seed);
-struct dns_service *dns_service_free(struct dns_service *s); /* It accepts and returns NULL. */
+struct dns_service *dns_service_free(struct dns_service *s); /* Accepts NULL and returns NULL. */
 
 /* Returns the next member with the tag in a random order, or NULL at the end. A pass starts with
  * `*cursor` at 0. An empty tag matches all members. */
 struct dns_member *dns_service_next(struct dns_service *s, const char *tag, size_t *cursor);
-/* Returns true only once in a pass for each of the members' counters. */
+/* Returns true the first time in a pass that a member's `address_pass` or `endpoint_pass` is
+ * passed, and false for duplicates. */
 bool dns_service_claim(const struct dns_service *s, uint64_t *counter);

@@ -12,7 +12,7 @@ struct dns_upstream {
     char server[DNS_SERVER_SIZE];
     unsigned queries;
     struct loop_timer *lifetime;
-    dns_upstream_cb cb; /* It is NULL while the socket is idle. */
+    dns_upstream_cb cb; /* NULL while the socket is idle. */
     void *user;
 };
 

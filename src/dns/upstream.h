@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* UDP sockets that are connected to a name server. Each carries one query at a time, and only a few
- * in all, so that its source port is hard to guess. */
+/* A pool of connected UDP sockets through which nomad-dns forwards queries to upstream name
+ * servers. A socket carries one query at a time and is closed after a few, so that its source port
+ * is hard to guess. Runs on the event loop. */
 #pragma once
 #include "dns/responder.h"
 
@@ -11,8 +12,10 @@ struct dns_upstream;
 /* `datagram.p` is NULL if the server cannot be reached. */
 typedef void (*dns_upstream_cb)(void *user, struct str datagram);
 
-/* Sends the query, and calls back for whatever arrives. Returns NULL if it cannot be sent. */
+/* Sends the query and calls `cb` for each datagram that arrives, until dns_upstream_release().
+ * Returns NULL if the query cannot be sent. */
 struct dns_upstream *dns_upstream_send(struct dns_responder *d, const char *server,
                                        struct str query, dns_upstream_cb cb, void *user);
-/* A socket may serve another query if its own has been answered. Accepts and returns NULL. */
+/* Releases the socket, which is reused only if its query was answered. Accepts NULL and returns
+ * NULL. */
 struct dns_upstream *dns_upstream_release(struct dns_upstream *u, bool is_answered);

@@ -7,7 +7,7 @@ struct answer {
     const struct dns_zone_query *q;
     ldns_pkt *response;
     ldns_rr_type type;
-    size_t count; /* of the records in the answer section that this call has added */
+    size_t count; /* The number of answer records that this call has added. */
     bool failed;
 };
 
@@ -21,7 +21,7 @@ static ldns_rdf *int32_new(uint32_t value)
     return ldns_native2rdf_int32(LDNS_RDF_TYPE_INT32, value);
 }
 
-/* Takes over the fields, of which a NULL one is a failure. */
+/* Takes ownership of the fields. A NULL field marks the answer as failed. */
 static void add_record(struct answer *a, ldns_pkt_section section, const ldns_rdf *owner,
                        ldns_rr_type type, ldns_rdf *const *fields, size_t n)
 {
@@ -52,7 +52,7 @@ static void add_address(struct answer *a, ldns_pkt_section section, const ldns_r
     add_record(a, section, owner, v4 ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA, &field, 1);
 }
 
-/* Nobody copies this zone, so only the last number has an effect: it is the negative TTL. */
+/* There are no zone transfers, so only the last number, the negative TTL, has an effect. */
 static void add_soa(struct answer *a, ldns_pkt_section section)
 {
     ldns_rdf *local_part = ldns_dname_new_frm_str("hostmaster");
