@@ -45,7 +45,7 @@ bool alloc_is_stuck(const struct allocation *x)
            (x->client_status == ALLOC_PENDING || awaits_main_task(x));
 }
 
-/* Clients judge the allocations of services, and all members of a deployment. */
+/* Clients report the health of service allocations and of all members of a deployment. */
 static bool gets_verdict(const struct allocation *x)
 {
     return (x->job && x->job->type == JOB_SERVICE) || !uuid_is_zero(&x->deployment_id);

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The safety rule of docs/updates.md: which allocations serve, and how many of them an update or a
- * drain may stop. The scheduler and the drain controller both decide with these functions. Pure. */
+/* Limits how many allocations of a task group a rolling update or a drain may stop at once
+ * (max_parallel), as described in docs/updates.md. The scheduler and the drain controller count a
+ * group's allocations with availability_add(), then call availability_take() for each one that they
+ * want to replace. All functions are pure.
+ *
+ * A verdict is a client's report that an allocation is healthy or unhealthy. A candidate is an
+ * allocation that the caller wants to replace. */
 #pragma once
 #include "model/alloc.h"
 
-/* What an allocation contributes to its service. Lower values are given up first. */
+/* Ranks how well an allocation serves traffic. Allocations with lower values are stopped first. */
 enum standing {
-    STANDING_UNHEALTHY, /* It is unhealthy, has ended, or its node does not answer. */
-    STANDING_STARTING,  /* Its tasks do not run yet, or wait for a restart. */
-    STANDING_UNPROVEN,  /* It runs, but has not been found healthy. It may well serve. */
-    STANDING_RELAPSED,  /* See alloc_has_relapsed(). It may serve again at any moment. */
+    STANDING_UNHEALTHY, /* Unhealthy, terminal, or on an unresponsive node. */
+    STANDING_STARTING,  /* Its tasks are not running yet, or are waiting for a restart. */
+    STANDING_UNPROVEN,  /* Running and possibly serving, but not yet found healthy. */
+    STANDING_RELAPSED,  /* See alloc_has_relapsed(). It may recover at any moment. */
     STANDING_SERVING,
 };
 
@@ -25,22 +30,22 @@ bool alloc_has_relapsed(const struct allocation *x);
 /* Returns whether an unhealthy allocation waits for the start or the restart of a main task. It may
  * do so for ever without failing, for example if a template reads a variable that is missing. */
 bool alloc_is_stuck(const struct allocation *x);
-/* `node` is the allocation's node, or NULL if that is gone. An unpromoted canary of a service is at
- * most STANDING_UNPROVEN. */
+/* Returns the allocation's standing. `node` is its node, or NULL if that no longer exists. An
+ * unpromoted canary of a service job is at most STANDING_UNPROVEN. */
 enum standing alloc_standing(const struct allocation *x, const struct node *node);
 /* Returns whether the allocation is a canary that would serve if it were promoted now. */
 bool alloc_is_ready_canary(const struct allocation *x, const struct node *node);
 
-/* The state of one group. Whatever is missing from `count` is down, whichever version or deployment
- * it belongs to. */
+/* The counts for one task group. The caller sets `count` to the desired number of allocations. Any
+ * shortfall counts as down, whichever version or deployment it belongs to. */
 struct availability {
     int64_t count;
     int64_t serving;
-    int64_t idle; /* These do not serve, and have relapsed or are candidates for being stopped. */
-    int64_t starting; /* These are no candidates and have no verdict yet. */
+    int64_t idle;     /* Relapsed allocations, and candidates that are not serving. */
+    int64_t starting; /* Allocations that have no verdict yet and are not candidates. */
 };
 
-/* Counts an allocation that is to run. A candidate is one that the caller wants to replace. */
+/* Counts an allocation that is meant to be running. */
 void availability_add(struct availability *v, enum standing s, bool is_candidate);
 /* Returns whether a candidate may be replaced now, and if so counts it as replaced. Callers offer
  * their candidates in the order of their standing. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which running allocations may stay when a job begins to ask for distinct hosts or properties:
- * those that no update touches, then the others as long as their places are free. */
+/* Decides which running allocations may stay when a job gains a distinct_hosts or distinct_property
+ * constraint. Allocations that the update does not affect are counted first. Each of the others
+ * stays only if it still satisfies the constraints. */
 #include "model/moving.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
@@ -24,11 +25,12 @@ bool asks_distinct(const struct job *j, const struct task_group *g)
 struct place {
     struct reconciler *r;
     const struct node *node;
-    bool enter; /* count it; else only look whether it fits */
+    bool enter; /* Counts the allocation; otherwise it is only tested. */
     bool fits;
 };
 
-/* A value that `allowed` allocations of the group (NULL: of the job) may share. */
+/* Checks one value that at most `allowed` allocations of the group may share, or of the whole job
+ * if `group` is NULL. */
 static int share(struct place *p, const struct task_group *group, size_t rule, const char *value,
                  int64_t allowed)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Decides when a failed allocation is replaced: at once if another version takes its place, and
- * otherwise as its reschedule policy says. A failed deployment also gives up stuck allocations. */
+ * otherwise as its reschedule policy says. After a deployment has failed, stuck allocations are
+ * replaced too. */
 #include "model/deployment.h"
 #include "model/moving.h"
 #include "sched/reconcile_impl.h"
@@ -27,7 +28,8 @@ enum replace replace_when(const struct reconciler *r, const struct allocation *x
         return REPLACE_NOW;
     if (!eligible)
         return REPLACE_NEVER;
-    /* A follow-up that found no room is over, and what took its place may come too early. */
+    /* A follow-up evaluation that found no capacity has ended, and the evaluation that replaced it
+     * may run too early. */
     return planned && r->in->open_cb(r->in->ctx, &x->followup_eval_id) ? REPLACE_WAITS
                                                                        : REPLACE_LATER;
 }
@@ -58,7 +60,7 @@ static int replace_one(struct reconciler *r, struct task_group *g, struct group_
         return -ENOMEM;
     versions_choose(r, &p);
     const bool at_once = versions_skip_back_off(r, x, &p);
-    /* If the newest version finds no room, the policy brings another try. */
+    /* If the newest version cannot be placed, the reschedule policy provides another attempt. */
     if (when == REPLACE_LATER && (!at_once || !p.job) && add_later(r, s, x, at) < 0)
         return -ENOMEM;
     if (!at_once && when != REPLACE_NOW) {

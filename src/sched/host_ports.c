@@ -6,11 +6,12 @@
 #include "base/hash.h"
 
 #define PORTS_MAX 65536
-#define FEW_ADDRESSES 8 /* Looking at each of so many is cheaper than keeping their sum. */
+/* Checking this many addresses one by one is cheaper than maintaining their sum. */
+#define FEW_ADDRESSES 8
 
 struct address {
     size_t index, holders;
-    struct held_set *held; /* NULL until a port is */
+    struct held_set *held; /* NULL until a port is added. */
     char text[];
 };
 

@@ -8,7 +8,8 @@
 
 /* --- the input --- */
 
-/* Allocations that serve under the group's new name fill its vacant places. */
+/* Returns the group's effective count. Allocations that serve under its new name fill its vacant
+ * slots. */
 static int64_t count_in_force(const struct outgoing *o, int64_t count)
 {
     int64_t vacant = count;
@@ -41,10 +42,10 @@ int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconc
 
 /* --- the result --- */
 
-/* What the allocations of the groups that came after the outgoing one mean for it. */
+/* A summary of the allocations of the groups that succeeded the outgoing one. */
 struct successors {
-    struct map nodes; /* They fill the group's place on these nodes. */
-    int64_t reserved; /* They fill so many of a service's places. */
+    struct map nodes; /* The nodes on which they replace the group. */
+    int64_t reserved; /* The number of a service's slots that they fill. */
     struct alloc_list displaceable;
     bool have_written; /* They may have converted the data in the group's volumes. */
 };
@@ -94,7 +95,7 @@ static int find_successors(struct reconciler *r, const struct outgoing *o,
     return 0;
 }
 
-/* A place that the group gave up stays empty if a successor fills it or has used its data. */
+/* A slot that the group gave up stays empty if a successor fills it or has used its data. */
 static bool may_place(struct successors *s, const struct place_request *p)
 {
     if (was_wanted(p->previous) && !streq(p->previous->desired_description, STOP_UPDATING))
@@ -123,12 +124,13 @@ static int add_outgoing_request(struct reconciler *r, const struct outgoing *o,
     out->updates.place++;
     if (!o->is_held_back)
         return add_request(r, p, out);
-    /* The group that works chooses before the one that is held back. */
+    /* The working group is placed before the one that is held back. */
     out->queued++;
     return arena_push(r->a, r->destructive, r->n_destructive, r->cap_destructive, p);
 }
 
-/* Once the deployment has failed, the group takes its places back from what does not serve. */
+/* Once the deployment has failed, the group takes its slots back from allocations that are not
+ * serving. */
 static int add_requests(struct reconciler *r, const struct outgoing *o,
                         const struct reconcile_result *from)
 {
@@ -137,7 +139,7 @@ static int add_requests(struct reconciler *r, const struct outgoing *o,
     int e = from->n_place ? find_successors(r, o, g, &s) : 0;
     for (size_t i = 0; e == 0 && i < from->n_place; i++) {
         const struct place_request *p = &from->place[i];
-        /* A system job's request without a node only asks why no node fits. */
+        /* A system job's request without a node only serves to explain why no node fits. */
         if ((p->node || !r->everywhere) && may_place(&s, p))
             e = add_outgoing_request(r, o, *p);
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What is left of each quota, as the placer sees it: what the log says is used, and what was
- * claimed since. */
+/* Tracks each quota's usage for the placer: the usage committed to the Raft log, plus the
+ * placements claimed since. */
 #include <errno.h>
 
 #include "sched/ledger_impl.h"
@@ -37,7 +37,7 @@ static struct quota_room *room_make(struct ledger *l, const char *name)
     return NULL;
 }
 
-/* Without its quota, and nobody asks for it. */
+/* Frees the entry if its quota has been deleted and nothing refers to it. */
 static void room_release(struct ledger *l, struct quota_room *r)
 {
     if (r->quota || r->users)

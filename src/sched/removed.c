@@ -11,21 +11,22 @@ struct removed_group {
     int64_t serving;
 };
 
-/* What follows a removed group. It is the same for all groups of the same versions. */
+/* The successor of a removed group. It is the same for all groups with the same `last` and
+ * `base`. */
 struct succession {
-    const struct job *last; /* It is the last version that had the group. */
+    const struct job *last; /* The last version that had the group. */
     const struct job *base; /* A successor is a group that this version lacks. */
     size_t successor;
     int64_t namesakes, starting;
 };
 
 struct removal {
-    struct succession known; /* It is that of the previous removed group. */
+    struct succession known; /* The cached result for the previous removed group. */
     struct reconciler *r;
-    const struct group_sets *sets; /* These belong to the job's own groups. */
+    const struct group_sets *sets; /* One for each group that the job still has. */
     size_t n_living;
-    struct removed_group *groups; /* They have the indexes of the result's groups. */
-    const struct job *milestone;  /* It is the result of versions_milestone(). */
+    struct removed_group *groups; /* Indexed like the result's groups. */
+    const struct job *milestone;  /* The result of versions_milestone(). */
     struct alloc_list offered;    /* The group `taker` may displace `most` of these. */
     size_t taker;
     int64_t most;
@@ -33,7 +34,8 @@ struct removal {
 
 int stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out)
 {
-    /* A failed one that nobody replaced keeps its place; who runs the job again means a new one. */
+    /* A failed allocation that was not replaced still holds its slot. Stopping it lets a later run
+     * of the job get a new one. */
     if (x->desired_status == ALLOC_RUN && x->client_status == ALLOC_FAILED)
         return add_stop(r, x, STOP_NOT_NEEDED, -1);
     if (alloc_terminal(x))
@@ -113,7 +115,7 @@ static size_t find_successor(const struct removal *m, const struct job *last,
 
 /* --- making way for the successor --- */
 
-/* Counts what serves under the group's names of other renamings. */
+/* Counts the serving allocations under the names that the group had in other renamings. */
 static int64_t count_namesakes(const struct removal *m, const struct job *last)
 {
     int64_t n = 0;
@@ -176,7 +178,7 @@ static int stop_group(struct removal *m, size_t k)
     return 0;
 }
 
-/* Comparing two versions takes their groups' product in time, so the result is kept. */
+/* Comparing two versions is quadratic in their groups, so the result is cached. */
 static const struct succession *find_succession(struct removal *m, const struct job *last,
                                                 const char *name)
 {

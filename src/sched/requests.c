@@ -78,7 +78,7 @@ bool node_lost(const struct reconciler *r, const struct allocation *x)
     return node_is_lost(r->in->node_cb(r->in->ctx, &x->node_id));
 }
 
-/* --- what is to be done --- */
+/* --- stops, updates and placements --- */
 
 int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client)
 {
@@ -86,7 +86,7 @@ int add_stop(struct reconciler *r, const struct allocation *x, const char *why, 
     bool asked = alloc_is_told_to_migrate(x);
     if (r->frozen && streq(why, STOP_NOT_NEEDED) && !asked && !alloc_is_canary(x) &&
         !is_of_purged_job(r->in->job, x))
-        return 0; /* by a version whose turn has not come */
+        return 0; /* The new version may not be deployed yet. */
     return arena_push(r->a, r->out->stop, r->out->n_stop, r->cap_stop, s);
 }
 

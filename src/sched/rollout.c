@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a deployment means for a group: canaries first, then a few at a time, each step when those
- * before are healthy. While it is paused, has failed or waits for its promotion, it holds the
- * newest version back (versions.c). */
+/* Advances a deployment for one group: canaries first, then batches, each of which starts when the
+ * previous ones are healthy. While the deployment is paused, has failed or awaits promotion, it
+ * holds the newest version back (versions.c). */
 #include "model/deployment.h"
 #include "model/moving.h"
 #include "model/version.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
-/* Nomad's clients tell the health of system jobs since 1.11; ours name their release. */
+/* Nomad's clients report the health of system jobs since 1.11. This project's clients, which set
+ * nomad.release, always do. */
 static bool tells_health(const struct node *n)
 {
     const char *version = smap_get(&n->attributes, "nomad.version");
@@ -111,7 +112,7 @@ int rollout_init(struct reconciler *r)
     return 0;
 }
 
-/* --- canaries that are there --- */
+/* --- existing canaries --- */
 
 static int see_dead_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
@@ -148,16 +149,16 @@ int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct 
     if (node_lost(r, x))
         return see_absent_canary(r, s, x);
     if (alloc_is_told_to_migrate(x))
-        return add_stop(r, x, STOP_MIGRATING, -1); /* another one comes as one is missing */
+        return add_stop(r, x, STOP_MIGRATING, -1); /* The shortfall then causes a new canary. */
     return alloc_list_add(r->a, &s->canaries, x);
 }
 
-/* --- canaries to come --- */
+/* --- new canaries --- */
 
 struct canary_names {
     int64_t first_free;            /* All lower indexes are taken. */
-    struct name_index taken, kept; /* by canaries, and by those beside them */
-    size_t at;                     /* in the list of what is to be replaced */
+    struct name_index taken, kept; /* The indexes used by canaries, and by the other allocations. */
+    size_t at;                     /* The position in the list of allocations to replace. */
 };
 
 static int canary_names_init(struct reconciler *r, const struct task_group *g,
@@ -177,7 +178,8 @@ static int canary_names_init(struct reconciler *r, const struct task_group *g,
     return 0;
 }
 
-/* They have the names of what they may replace; then names that are free. */
+/* Returns the next canary's index: first those of the allocations that canaries may replace, then
+ * unused ones. */
 static int64_t next_canary(struct canary_names *c, const struct name_index *names,
                            const struct alloc_list *replaced)
 {
@@ -226,7 +228,7 @@ static int place_canaries(struct reconciler *r, struct task_group *g, struct gro
     return 0;
 }
 
-/* --- the group's step --- */
+/* --- advancing one group --- */
 
 static bool deploys(const struct reconciler *r, const struct update_strategy *u,
                     const struct group_sets *s)
@@ -249,8 +251,8 @@ static int64_t canaries_wanted(const struct reconciler *r, const struct update_s
     return r->everywhere ? system_canaries(u, n_replaced) : u->canary;
 }
 
-/* Canaries that have found no room so far do not get the place of a healthy allocation that has
- * failed and waits for its reschedule delay. */
+/* Canaries that could not be placed so far must not take the capacity of a once-healthy allocation
+ * that has failed and is waiting for its reschedule delay. */
 static bool would_take_place_of_failed(const struct reconciler *r, const struct group_sets *s,
                                        const struct deployment_state *known)
 {
@@ -305,7 +307,7 @@ int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group
     return u->max_parallel;
 }
 
-/* --- its beginning and its end --- */
+/* --- starting and finishing a deployment --- */
 
 /* The honesty rule of docs/updates.md: a deployment succeeds only if the new version serves. The
  * caller also checks that nothing is left to place. */
@@ -324,7 +326,8 @@ static bool is_done(const struct reconciler *r, const struct group_sets *s,
     return true;
 }
 
-/* The first of a job that is new or says something else. */
+/* Adds the group to the deployment of a new or changed job, and creates that deployment if
+ * needed. */
 static int begin(struct reconciler *r, const struct task_group *g, int64_t total, int64_t canaries)
 {
     struct deployment_state *s = model_new(&deployment_state_schema, r->a);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Deployments of system jobs. A node has one allocation of a group, so a canary takes the old one's
- * place at once, and `canary` is a percentage of the nodes. What the deployment wants follows the
- * nodes that come and go. */
+/* Deployments of system jobs. A node has one allocation of a group, so a canary replaces the old
+ * allocation at once, and `canary` is a percentage of the nodes. The deployment's desired total
+ * changes as nodes join and leave. */
 #include "model/deployment.h"
 #include "sched/reconcile_impl.h"
 
@@ -22,7 +22,8 @@ int system_place(struct reconciler *r, struct place_request p, const struct roll
     bool waits = r->frozen || (ro->on && d && d->status == DEPLOYMENT_PAUSED);
     if ((waits && !was_wanted(p.previous)) || system_restart_would_loop(r, p.previous))
         return 0;
-    failed |= waits && p.previous->client_status == ALLOC_FAILED; /* A pause starts no new try. */
+    /* A paused deployment starts no new attempt. */
+    failed |= waits && p.previous->client_status == ALLOC_FAILED;
     p.canary = ro->canaries && !failed && (!p.previous || rollout_has(r, p.previous));
     out->updates.canary += p.canary;
     out->updates.place += !p.stop_description;
@@ -75,7 +76,7 @@ int system_step(struct reconciler *r, struct task_group *g, struct group_sets *s
         r->destructive[i].canary = true;
         out->updates.canary++;
     }
-    /* The nodes that were chosen may have no room: others are tried then. */
+    /* If the chosen nodes have no capacity, others are tried. */
     r->steps_on |= out->rolling_left && (!ro->waits || limit);
     return 0;
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Offers the places of some allocations to the requests of another group (struct vacancy). The
- * placer takes an offer only if a request has no other room, and then stops the allocation in the
- * same plan entry. So nothing stops in vain, and no other job gets the room in between. */
+/* Offers the resources of some allocations to the placement requests of another group (struct
+ * vacancy). The placer takes an offer only if the request fits nowhere else, and then stops the
+ * allocation in the same plan entry. So no allocation stops needlessly, and no other job gets the
+ * capacity in between. */
 #include "model/moving.h"
 #include "sched/placer.h"
 #include "sched/reconcile_impl.h"
@@ -11,7 +12,7 @@ struct vacancy_list {
     size_t n, cap;
 };
 
-/* --- the place of several allocations --- */
+/* --- vacancies that combine several allocations --- */
 
 static int append_map(struct arena *a, struct omap *to, const struct omap *from, const char *prefix)
 {
@@ -46,7 +47,8 @@ static int add_resources(struct arena *a, struct allocated_resources *sum,
                : append_list(a, &sum->shared->networks, own->shared->networks);
 }
 
-/* Makes the first allocation stand for all of them, as groups that are merged need it. */
+/* Makes the first allocation represent the resources of all of them, for an update that merges
+ * groups. */
 static int join_places(struct arena *a, struct vacancy *v)
 {
     struct allocation *all = arena_memdup(a, v->alloc, sizeof(*all));
@@ -69,7 +71,7 @@ static bool has_group(const struct vacancy *v, const char *name)
     return has;
 }
 
-/* Adds, for each node of the list, the place of one allocation of every group there. */
+/* Adds a combined vacancy for each node in the list, with one allocation of every group there. */
 static int add_joint_places(struct reconciler *r, struct vacancy_list *l)
 {
     cleanup_map struct map by_node = {0};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The liveness rule of docs/updates.md: which version of the job a new allocation gets. That is the
- * newest one, unless a deployment holds it back or no node has room for it. The group's count is
- * then kept with a version that has worked. */
+/* Chooses the job version of a new allocation, by the liveness rule of docs/updates.md. That is the
+ * newest version, unless a deployment holds it back or no node has capacity for it. The group's
+ * count is then maintained with a version that has worked. */
 #include "model/deployment.h"
 #include "model/moving.h"
 #include "sched/reconcile_impl.h"
@@ -12,7 +12,8 @@ static bool is_forbidden(struct reconciler *r, const struct job *j)
     char *known = map_get(&r->forbidden, key);
     if (!known) {
         known = r->in->forbidden_cb && r->in->forbidden_cb(r->in->ctx, j) ? "y" : "n";
-        (void)map_put(&r->forbidden, key, known, NULL); /* Without memory it is asked again. */
+        /* If caching fails, the check is repeated. */
+        (void)map_put(&r->forbidden, key, known, NULL);
     }
     return *known == 'y';
 }

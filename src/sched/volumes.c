@@ -6,11 +6,11 @@
 #include "sched/ledger_impl.h"
 
 struct known_volume {
-    struct arena *arena; /* holds this */
+    struct arena *arena; /* Owns this struct. */
     struct volume *v;
 };
 struct known_claim {
-    struct arena *arena; /* likewise */
+    struct arena *arena; /* Owns this struct. */
     struct volume_claim *c;
     struct str key;
 };
@@ -31,7 +31,7 @@ static struct str place_key(struct buf *b, const struct uuid *node, const char *
     return join(b, str_n((const char *)node->b, sizeof(node->b)), name, "");
 }
 
-/* --- what the log says --- */
+/* --- updates from the Raft log --- */
 
 int ledger_volume(struct ledger *l, const struct uuid *id, const struct volume *v)
 {
@@ -116,7 +116,7 @@ void volumes_clear(struct ledger_volumes *l)
     map_free(&l->writers);
 }
 
-/* --- who writes --- */
+/* --- writers --- */
 
 bool volumes_are_used_by(const struct allocation *x)
 {
@@ -219,7 +219,7 @@ void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc, volume_wri
     vec_free(w);
 }
 
-/* --- may it be used --- */
+/* --- conflicts --- */
 
 static const struct volume_writer *other_writer(const struct ledger_volumes *l,
                                                 const struct node *n, const struct volume_ask *ask,
@@ -238,7 +238,7 @@ static const struct volume_writer *other_writer(const struct ledger_volumes *l,
     return NULL;
 }
 
-/* Of one that the node's configuration names. */
+/* Returns why a static volume from the node's configuration cannot be used, or NULL. */
 static const char *configured_refusal(const struct host_volume *h, const struct volume_request *q)
 {
     if (!h)

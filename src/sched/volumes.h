@@ -1,30 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Volumes that nodes made, as the placer sees them: how they may be used, who writes to them, and
- * who has a claim on one. */
+/* Tracks host volumes for the scheduler's placer: the dynamic volumes, the allocations that write
+ * to each volume, and the claims that tie allocations to sticky volumes. This state is part of the
+ * ledger, the placer's view of the cluster (ledger.h). The placer calls volumes_conflict() to find
+ * out whether a node can satisfy a volume request. Not thread-safe. */
 #pragma once
 #include "base/hash.h"
 #include "base/vec.h"
 #include "model/alloc.h"
 #include "model/volume.h"
 
-/* Those that it asks for. Also by one that was lost with its node: it may go on there until its
- * client says that it ended. */
+/* Returns whether the allocation still counts as using its volumes. A lost allocation does, because
+ * it may keep running until its client reports that it has ended. */
 bool volumes_are_used_by(const struct allocation *x);
 
-/* Those of the ledger. */
+/* The volume state in a ledger. */
 struct ledger_volumes {
     struct map known;   /* struct known_volume by ID */
     struct map writers; /* struct volume_writers by node and name */
     struct map claims;  /* struct known_claim by ID */
-    struct map claimed; /* the same, by allocation's name and volume's */
+    struct map claimed; /* struct known_claim by namespace, allocation name and volume name */
     uint64_t passes;    /* This counts the passes over an allocation's requests. */
 };
 void volumes_clear(struct ledger_volumes *l);
 
-/* What writes to one name on one node. */
+/* An allocation that writes to a volume, which is identified by node and name. */
 struct volume_writer {
     struct uuid alloc;
-    bool exclusive; /* it wants to be the only one */
+    bool exclusive; /* It must be the only writer. */
 };
 struct volume_writers {
     VEC(struct volume_writer) all;
@@ -35,23 +37,26 @@ struct volume_writers {
 };
 typedef VEC(struct volume_writers *) volume_writes;
 
-/* An allocation begins to write, or ends. `ret` gets where, NULL allowed. -ENOMEM. */
+/* Records the allocation as a writer of the volumes that it requests read-write. Unless `ret` is
+ * NULL, the changed entries are appended to it for volumes_undo(). Returns 0 or -ENOMEM. */
 int volumes_write(struct ledger_volumes *l, const struct allocation *x, volume_writes *ret);
+/* Removes the allocation from the writers of its volumes. */
 void volumes_end(struct ledger_volumes *l, const struct allocation *x);
-/* The same of what `ret` got. */
+/* Reverts volumes_add_writer(), given its `ret`, and frees that list. */
 void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc, volume_writes *w);
 
-/* What a group asks for. */
+/* A group's volume request, resolved for one allocation. */
 struct volume_ask {
     const struct volume_request *q;
-    const char *name;                 /* on the node */
-    const struct volume_claim *claim; /* of this allocation; NULL: it has none */
+    const char *name;                 /* The volume's name on the node. */
+    const struct volume_claim *claim; /* The allocation's claim, or NULL. */
 };
 struct volume_conflict {
-    const char *name, *why; /* why NULL: there is none */
-    struct uuid writer;     /* that is in the way; or zero */
+    const char *name, *why; /* `why` is NULL if there is no conflict. */
+    struct uuid writer;     /* The conflicting writer, or zero. */
 };
-/* Can the node's volume be used as asked? `replaced`, which may be NULL, ends first. */
+/* Checks whether the node's volume can be used as requested. `replaced` is an allocation that will
+ * stop first and so does not conflict, or NULL. */
 struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const struct node *n,
                                         const char *ns, const struct volume_ask *ask,
                                         const struct uuid *replaced);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which slots have the volumes that a group asks for. */
+/* Checks which nodes have the volumes that a group requests, and explains placement failures. */
 #include <errno.h>
 
 #include "sched/run.h"
@@ -58,9 +58,9 @@ bool run_has_volumes(const struct run *r, uint32_t slot)
 
 /* --- reasons --- */
 
-#define NAMED 3 /* nodes of a reason; the others are counted */
+#define NAMED 3 /* A reason names this many nodes and counts the others. */
 
-/* What is wrong, and where. */
+/* A reason for a conflict, and the nodes to which it applies. */
 struct reason {
     const char *text, *where;
     int64_t n;
@@ -130,8 +130,8 @@ static const struct volume *awaited_volume(const struct run *r, const struct vol
     return found;
 }
 
-/* The allocation's own volume is on a node that may not be used now. Its data may still be written
- * there, so nothing takes its place before somebody says that the node is gone. */
+/* Explains that the allocation's volume is on a node that cannot be used now. The data may still be
+ * written there, so the volume is not replaced until an operator declares the node gone. */
 static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_ask *ask)
 {
     const struct volume *v = awaited_volume(r, ask);
