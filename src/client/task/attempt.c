@@ -36,7 +36,7 @@ void attempt_free(struct attempt *at)
         close(at->stdin_fd);
 }
 
-/* What the node's options say, else the usual names. */
+/* Returns the env.denylist option, or the default list. */
 static const char *const *denied_env(const struct client_env *env, struct arena *a)
 {
     const char *list = env_option(env, "env.denylist", "env.blacklist");
@@ -48,7 +48,7 @@ static const char *const *denied_env(const struct client_env *env, struct arena 
     return names;
 }
 
-/* own_root: the directories as the task sees them, not as the host does. */
+/* With `own_root`, the variables name directories as the task sees them, not as the host does. */
 static int build_env(struct task_runner *tr, struct attempt *at, struct driver_task *dt,
                      bool own_root)
 {
@@ -99,7 +99,7 @@ int task_env_omitting(struct task_runner *tr, unsigned omitted, struct arena *a,
     struct attempt at = {.a = a, .stdin_fd = -1, .omitted = omitted};
     struct driver_task dt = {0};
     const struct driver *d = driver_find(tr->task->driver);
-    (void)task_runner_user_ids(tr, &at.user, NULL); /* It is unknown before the first attempt. */
+    (void)task_runner_user_ids(tr, &at.user, NULL); /* Unknown before the first attempt. */
     int r = build_env(tr, &at, &dt, d && d->own_root);
     if (r == 0)
         *ret = at.env;
@@ -133,7 +133,7 @@ int task_runner_artifact(struct task_runner *tr, struct arena *a, const struct a
     return 0;
 }
 
-/* A script check of a group's service still has its references, as a change_script has. */
+/* Interpolates the command of a group service's script check, or of a change_script. */
 static int replace_command(struct attempt *at, struct driver_task *dt, struct err *err)
 {
     struct strs *words = arena_new_of(at->a, struct strs);
@@ -169,7 +169,7 @@ static int add_network(struct task_runner *tr, struct attempt *at, struct driver
     return dt->etc_dir ? 0 : -ENOMEM;
 }
 
-/* Each start of a task writes its files with the present values of the job and of the host. */
+/* Each start rewrites the task's hosts and resolv.conf from the current job and host settings. */
 static int write_name_files(struct task_runner *tr, struct attempt *at, const struct driver *d,
                             const struct network_block *b, struct err *err)
 {
@@ -196,7 +196,7 @@ static int write_name_files(struct task_runner *tr, struct attempt *at, const st
     return MIN(r, 0);
 }
 
-/* The driver's config with another command: everything else holds for it too. */
+/* Returns a copy of the driver's config with `command` and `args` replaced. */
 static struct val with_command(struct arena *a, struct val config, const struct strs *command)
 {
     size_t n = config.type == VAL_MAP ? config.map.n : 0;
@@ -225,7 +225,7 @@ static int find_cores(struct arena *a, const struct node_cpu *all,
 }
 
 /* A volume may be older than the namespace's user, and other namespaces may mount it too. Its files
- * therefore keep belonging to the user that the namespace's has replaced. */
+ * therefore keep the owner that they would have without per-namespace users. */
 static int add_user(const struct task_runner *tr, struct attempt *at, struct driver_task *dt,
                     struct err *err)
 {
@@ -261,7 +261,7 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     r = build_env(tr, at, &dt, d->own_root);
     if (r < 0)
         return task_env_explain(err_errno(err, r, "cannot build the environment"), err);
-    /* What holds the network mounts nothing, and must not fail for a volume that is late. */
+    /* The network holder mounts no volumes, and must not fail because one is not ready. */
     const bool is_holder = work && work == d->network, is_start = !work && !command;
     struct network_block block;
     r = is_holder ? 0 : task_volumes(tr, &at->env, at->a, &dt, d->own_root, err);

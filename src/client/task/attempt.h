@@ -1,44 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a start needs between the job's words and units_start(): the environment, what the driver
- * made of it, the unit. For a task, and for a session beside it. */
+/* Builds the systemd unit for one attempt to start a task, or for an exec session in that task. Set
+ * `a`, `name`, `slice` and `stdin_fd` (-1 at first), call attempt_translate() and
+ * attempt_complete(), pass `unit.spec` to units_start(), and call attempt_free(). Everything runs
+ * on the event loop. */
 #pragma once
 #include "client/task/task_runner.h"
 #include "client/env/user.h"
 
+/* Sources of values that can be left out of a task's environment. */
 enum { OMIT_TEMPLATES = 1, OMIT_TOKENS = 2, OMIT_SECRETS = 4 };
 
 struct attempt {
     struct arena *a;
     struct task_env env;
     struct user_ids user;
-    char user_number[16]; /* user_for_unit() */
+    char user_number[16]; /* The buffer for user_for_unit(). */
     struct driver_unit unit;
     struct unit_name name, slice;
-    const char *namespace_path; /* driver_task.namespace_path */
+    const char *namespace_path; /* Passed on as driver_task.namespace_path. */
     int stdin_fd;
-    bool terminal;    /* for a session: it has one */
-    bool is_script;   /* The session's command is from the job, so its references are replaced. */
-    unsigned omitted; /* The environment lacks the values of these sources. */
+    bool terminal;    /* The session has a terminal. */
+    bool is_script;   /* The session's command comes from the job, so it is interpolated. */
+    unsigned omitted; /* OMIT_* flags. */
 };
 
-/* Frees the arena, closes the descriptor. */
+/* Frees the arena and closes `stdin_fd`. */
 void attempt_free(struct attempt *at);
-/* What texts of a task may refer to; of the group's with NULL. -ENOMEM, or no such user. */
+/* Builds the values for interpolation of the task `tr`, or of the whole group if `tr` is NULL.
+ * Fails like task_env_build(). */
 int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
                   struct task_env *ret);
-/* The same for a task, without the values of its templates, tokens or secrets. With any omission,
- * it has the node's present values. */
+/* Builds a task's values without the sources in `omitted` (OMIT_* flags). If any are omitted, the
+ * node's current attributes and metadata are used instead of those that the process started
+ * with. */
 int task_env_omitting(struct task_runner *tr, unsigned omitted, struct arena *a,
                       struct task_env *ret);
-/* at->a is there. work: which of its driver's methods makes the unit, NULL: translate. command:
- * words to run instead of the task's own; the rest of its config holds. */
+/* Builds the environment and has the driver fill in `at->unit`. `work` is the driver method to use,
+ * or NULL for `translate`. If `command` is not NULL, it replaces the task's own command, and the
+ * rest of the task's config still applies. */
 int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method *work,
                       const struct strs *command, struct err *err);
-/* task_volumes.c: the mounts of `t`. -ENODEV: this node has no such volume, perhaps not yet. */
+/* Resolves the task's volume_mount blocks into `t->mounts` (task_volumes.c). Returns -ENODEV if the
+ * node lacks a volume, which may be temporary. */
 int task_volumes(const struct task_runner *tr, const struct task_env *env, struct arena *a,
                  struct driver_task *t, bool own_root, struct err *err);
-/* Returns whether the task can reach a volume with a project quota: launch.keep_projects. */
+/* Returns the value for launch.keep_projects: whether the task can reach a volume with a project
+ * quota. */
 bool task_keeps_projects(const struct task_runner *tr, struct arena *a,
                          const struct launch_sandbox *sandbox);
-/* Names, limits' policy, kill signal, journal fields; at->stdin_fd goes to the unit. */
+/* Adds the settings that all drivers share: names, limit policy, kill signal and journal fields.
+ * `at->stdin_fd` becomes the unit's stdin. */
 int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err);

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The common part of the hooks that give a task a token: its workload identities, its Vault token
- * and its Consul token. A start waits for a valid token. From then on the token is renewed and
- * replaced as long as task_keeps_credentials(), also while the task waits for something else or for
- * a restart. The allocation's record keeps it, so neither a new attempt nor a new agent needs
- * another one. */
+/* Shared code for the hooks (hooks.h) that give a task a token: its workload identities, its Vault
+ * token and its Consul token. Each hook supplies a credential_kind and is defined with
+ * CREDENTIAL_HOOK(). Everything runs on the event loop.
+ *
+ * A task's start waits for a valid token. A lease (client/env/lease.h) then renews and replaces the
+ * token for as long as task_keeps_credentials() is true, even while the task waits for another hook
+ * or a restart. The token is stored in the allocation's record, so it survives restarts of the task
+ * and of the agent. */
 #pragma once
 #include "client/env/lease.h"
 #include "client/task/task_runner.h"
@@ -11,19 +14,22 @@
 struct credential;
 
 struct credential_kind {
+    /* The outage that is reported while requests fail. */
     enum task_outage outage;
-    const char *token;  /* The name of its record. It is NULL for a kind that only acquires. */
+    /* The name of its token_record, or NULL for a kind that is replaced but never renewed. */
+    const char *token;
     const char *issuer; /* For messages. */
     /* Returns whether a start that has waited this long for an unreachable issuer continues with
      * the expired token. If this is NULL, it waits. */
     bool (*accepts_expired)(const struct task_runner *tr, nsec_t waited);
-    /* Returns whether the token is not to be renewed or replaced for now. It may be NULL. */
+    /* Optional. Returns whether to stop renewing and replacing the token for now. */
     bool (*is_left_to_expire)(const struct credential *c);
-    /* Returns false if the task has no token yet. */
+    /* Reads the validity period of the stored token. Returns false if the task has no token yet. */
     bool (*stored_term)(const struct task_runner *tr, struct lease_term *ret);
-    /* As in struct lease_ops. A new token is handed to credential_acquired(). */
+    /* These two work as in struct lease_ops. Pass a new token to credential_acquired(). */
     int (*request)(struct credential *c, enum lease_action action, struct err *err);
     void (*cancel)(struct credential *c);
+    /* Writes the stored token to the task's directory. */
     int (*write_files)(struct task_runner *tr, struct err *err);
 };
 
@@ -32,11 +38,12 @@ struct credential {
     const struct credential_kind *kind;
     struct task_runner *tr;
     void *call;           /* The kind's request in flight. */
-    const char *cluster;  /* The kind may set it to complete the issuer's name. */
-    nsec_t awaited_since; /* A start has waited since that monotonic time, or it is 0. */
+    const char *cluster;  /* Optional. Follows the issuer's name in messages. */
+    nsec_t awaited_since; /* The monotonic time since which a start has been waiting, or 0. */
 };
 
-/* These functions implement the members of a hook's struct step. */
+/* Implements hook.begin. credential_started(), credential_cancel() and credential_release()
+ * implement the hook's members of the same names. */
 int credential_begin(struct task_runner *tr, const struct credential_kind *kind,
                      struct step_failure *f);
 /* After credential_begin() has returned 0, this lets the start wait until the issuer has confirmed
@@ -46,7 +53,8 @@ void credential_started(struct task_runner *tr, const struct credential_kind *ki
 void credential_cancel(struct task_runner *tr, const struct credential_kind *kind);
 void credential_leave(struct task_runner *tr, const struct credential_kind *kind);
 
-/* Defines a hook in a file that has `kind`, `begin` and `started`. */
+/* Defines the hook `symbol`. The file must already define the credential_kind `kind` and the
+ * functions begin_hook() and on_task_started(). */
 #define CREDENTIAL_STEP(symbol, text)                                                              \
     static void cancel_step(void *of)                                                              \
     {                                                                                              \
@@ -73,7 +81,7 @@ void credential_leave(struct task_runner *tr, const struct credential_kind *kind
 /* Stores new tokens (token_record), writes their files and notifies the task's hooks. The process
  * is notified too if `announces` is set. */
 void credential_acquired(struct credential *c, const struct objs *tokens, bool announces);
-/* Reads the stored term again. Nothing happens unless the task has such a credential. */
+/* Restarts the lease from the stored token. Does nothing unless the task has such a credential. */
 void credential_reload(struct task_runner *tr, const struct credential_kind *kind);
-/* As lease_doubt(). */
+/* Calls lease_verify_soon() if the task has such a credential. */
 void credential_doubt(struct task_runner *tr, const struct credential_kind *kind);

@@ -112,8 +112,8 @@ int task_home_network(struct task_home *h, const struct task_env *task, struct a
                 : 0;
     if (r == 0 && has_reference(w->hostname))
         r = replace_hostname(&group, a, w, err);
-    /* The plugins run on the host. As in Nomad, they get the directory that holds the tasks' own.
-     */
+    /* The plugins run on the host. As in Nomad, their NOMAD_ALLOC_DIR is the parent of the task
+     * directories. */
     struct task_env for_plugins = {0};
     if (r == 0 && has_cni) {
         const struct task_env_spec s = {.node = h->env->node,

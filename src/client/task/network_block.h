@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The `network` block of a group as a node uses it, with references replaced in `hostname`, `dns`
- * and `cni`. */
+/* Interpolates ${...} references in the `hostname`, `dns` and `cni` fields of a group's `network`
+ * block. The result is used to create the allocation's network and each task's hosts and
+ * resolv.conf files. Call the functions on the event loop; results are allocated in `a`. */
 #pragma once
 #include "client/task/task_env.h"
 #include "client/task/task_runner.h"
 
 struct network_block {
     struct network_resource network; /* All zero if the group has no such block. */
-    const char *left_out;            /* An entry of `dns` with an unknown reference, or NULL. */
+    /* A `dns` entry that was dropped because of an unknown reference, or NULL. */
+    const char *left_out;
 };
 
-/* Builds the values that all tasks of the group share. Fails as task_env_build() does. */
+/* Builds the values for interpolation that all tasks of the group share. Fails like
+ * task_env_build(). */
 int task_home_group_env(const struct task_home *h, struct arena *a, struct task_env *ret);
-/* `dns` gets the values of `task`, unless that is NULL. The other fields get those of the group,
- * because its tasks share them. Returns 0, -ENOMEM, or -E2BIG or -EINVAL with a text if a value
- * is not allowed there. */
+/* Interpolates the block. `dns` uses the values in `task`, unless that is NULL. The other fields
+ * use the group's values, because its tasks share them. Returns 0, -ENOMEM, or -E2BIG or -EINVAL
+ * with a message in `err` if a resulting value is not allowed. */
 int task_home_network(struct task_home *h, const struct task_env *task, struct arena *a,
                       struct network_block *ret, struct err *err);

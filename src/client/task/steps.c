@@ -103,7 +103,7 @@ static void undone(struct steps *s, int r, const struct err *err)
     s->done &= ~(UINT64_C(1) << s->at);
 }
 
-/* Another steps_undo() goes on with it; who waits to begin need not wait for that. */
+/* Suspends the undo until the next hooks_undo(). A pending hooks_begin() need not wait for that. */
 static void leave_undone(struct steps *s)
 {
     bool next = s->next;
@@ -113,7 +113,7 @@ static void leave_undone(struct steps *s)
         steps_begin(s);
 }
 
-/* False: it waits, or is to be asked again. */
+/* Returns false if the hook waits or must be retried. */
 static bool undo_one(struct steps *s)
 {
     const struct step *row = s->rows[s->at];
@@ -128,7 +128,8 @@ static bool undo_one(struct steps *s)
     return true;
 }
 
-/* The last one of those that are due, as more may have become it meanwhile. */
+/* Finds the last hook that needs an undo. The search restarts each time, because `undo_all` may
+ * have been set meanwhile. */
 static bool find_due(struct steps *s)
 {
     for (s->at = count(s); s->at > 0;)

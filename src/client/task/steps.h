@@ -1,115 +1,141 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What is done around the life of a task or an allocation: directories, artifacts, images, logs. A
- * step is a file and a row of a table (client/node/steps.c). The order follows from the table:
- * steps begin one after the other and are undone the other way round, and one that fails keeps no
- * other from being undone. Pure but for what the rows do. */
+/* Runs the hooks that prepare a task or allocation before it starts and clean up after it stops:
+ * directories, artifacts, images, logs and so on. To add a hook, define a `struct hook` and list it
+ * in a table in client/node/hooks.c. Hooks begin one at a time in table order and are undone in
+ * reverse order. A failed undo does not prevent the others.
+ *
+ * Each task_runner and alloc_runner embeds a `struct hooks` and drives it on the event loop. This
+ * module does no I/O of its own. */
 #pragma once
 #include "base/err.h"
 #include "client/task/task_event.h"
 
+/* A hook returns this if it will finish asynchronously. */
 enum { STEP_WAITS = 1 };
 
 struct step_failure {
-    enum task_note_type note; /* the event that tells of it */
-    bool final;               /* trying again cannot help */
-    int error;                /* what the step answered */
+    enum task_note_type note; /* The type of the task event that reports the failure. */
+    bool final;               /* Retrying cannot help. */
+    int error;                /* The negative errno that the hook returned. */
     struct err err;
 };
 
-/* `of` is the task_runner or alloc_runner. Whatever is missing need not be done. */
+/* The definition of a hook. `owner` is the task_runner or alloc_runner. All functions are
+ * optional. */
 struct step {
     const char *name;
-    bool each; /* before each attempt, and undone after it; else once, and undone at the very end */
-    bool outlives_process; /* It also serves a completed task: task_keeps_credentials(). */
-    /* 0, STEP_WAITS (then steps_went() once, later), or a negative errno and what of `f` is not as
-     * it should be: it says NOTE_SETUP_FAILURE, not final, and without a text the errno's. */
+    /* If true, the hook begins before each attempt and is undone after it. Otherwise it runs once
+     * and is undone at the very end. */
+    bool each;
+    /* The hook also serves a completed task; see task_keeps_credentials(). */
+    bool outlives_process;
+    /* Does the hook's work. Returns 0, a negative errno, or HOOK_WAITS, after which the hook must
+     * call hooks_complete() once. On failure it may adjust `f`, which defaults to
+     * NOTE_SETUP_FAILURE, not final, with the errno's message. */
     int (*begin)(void *of, struct step_failure *f);
-    /* For a begin that waits for a condition instead of calling steps_went(). steps_retry() calls
-     * it, and it returns what begin would. */
+    /* Rechecks the condition for which `begin` waits, as an alternative to hooks_complete(). It is
+     * called by hooks_retry() and returns the same values as `begin`. */
     int (*retry)(void *of, struct step_failure *f);
-    /* begin waits and is not wanted any more, or the agent ends. NULL: its end is awaited. */
+    /* Aborts a waiting `begin` that is no longer wanted, or when the agent exits. If this is NULL,
+     * undoing waits until `begin` has completed. */
     void (*cancel)(void *of);
-    /* Without `cancel`, this tells begin that only its end is still awaited. */
+    /* For a hook without `cancel`: asks a waiting `begin` to finish soon, as only its end is
+     * awaited. */
     void (*hurry)(void *of);
-    /* The deferred pass calls this while no hook begins or is undone. */
+    /* Called in the deferred pass (client/alloc/alloc_runner.h) while no hook is beginning or being
+     * undone. */
     void (*poll)(void *of);
-    /* The task's process is about to be started, and will read everything as it is now. */
+    /* Called just before the task's process starts. The process will see the current files and
+     * values. */
     void (*starting)(void *of);
-    /* One of the task's tokens or secrets has been replaced. */
+    /* Called when one of the task's tokens or secrets has been replaced. */
     void (*tokens_changed)(void *of);
-    /* Returns whether it is replacing what was leased under an old token. The task is notified of
-     * the new token only afterwards, so that one restart or signal covers both. */
+    /* Returns whether the hook is still replacing secrets that were leased under an old token. The
+     * task is notified of the new token only afterwards, so that one restart or signal covers
+     * both. */
     bool (*is_refreshing)(void *of);
-    /* The task's process runs. A new agent finds it so, too. */
+    /* Called when the task's process has started, and when a restarted agent finds it running. */
     void (*started)(void *of);
-    /* 0, STEP_WAITS, or a negative errno, which is logged. Comes after a begin that failed or was
-     * cancelled, too, and once for all begins of a step that is done once but failed at first.
-     * -ECONNRESET: not undone yet, which the caller of steps_undo() asks for again. */
+    /* Cleans up. Returns 0, HOOK_WAITS, or a negative errno, which is logged. -ECONNRESET means
+     * "not undone yet": the owner must call hooks_undo() again. It is also called after a failed or
+     * cancelled `begin`. A run-once hook is undone only once, however often its `begin` was
+     * tried. */
     int (*undo)(void *of, struct err *err);
-    void (*leave)(void *of); /* the agent ends, the task may go on: free what is in memory */
+    /* Frees the hook's memory without undoing anything, because the task may outlive the agent. */
+    void (*leave)(void *of);
 };
 
 struct steps;
+/* Notifications to the owner. */
 struct steps_ops {
-    void (*ready)(void *of); /* perhaps from inside steps_begin() */
+    /* All hooks have succeeded. May be called from inside hooks_begin(). */
+    void (*ready)(void *of);
     void (*failed)(void *of, const struct step *step, const struct step_failure *f);
-    /* After steps_undo(). broken: a row could not be undone, and has been logged. May be NULL */
+    /* Optional. Called when hooks_undo() has finished. `broken` means that a hook could not be
+     * undone, which has been logged. */
     void (*undone)(void *of, bool all, bool broken);
 };
 
+/* The progress of one owner's hooks. */
 struct steps {
-    const struct step *const *rows; /* up to NULL; 64 at most */
+    const struct step *const *rows; /* NULL-terminated, with at most 64 hooks. */
     const struct steps_ops *ops;
     void *of;
     struct step_state *states;
-    uint64_t begun; /* bits by row: to be undone */
-    uint64_t done;  /* of those that are done once: not to be begun again */
-    size_t at;      /* the row whose turn it is */
+    uint64_t begun; /* A bit for each hook that must be undone. */
+    uint64_t done;  /* A bit for each run-once hook that has succeeded. */
+    size_t at;      /* The index of the current hook. */
     enum { STEPS_REST, STEPS_BEGIN, STEPS_UNDO } doing;
-    bool waits;  /* for steps_went() */
-    bool all;    /* to be undone, not only what each attempt does */
-    bool broken; /* a row could not be undone */
-    bool ends;   /* a begin that cannot be cancelled is waited for, then undoing begins */
-    bool next;   /* steps_begin() has come while undoing: it follows */
-    const struct step *only; /* The other rows do not begin, unless this is NULL. */
-    bool told;               /* steps_undo() has: its caller hears of the end */
+    bool waits;  /* The current hook has returned HOOK_WAITS. */
+    bool all;    /* The run-once hooks are undone too. */
+    bool broken; /* A hook could not be undone. */
+    bool ends;   /* Undoing starts once a `begin` that cannot be cancelled has completed. */
+    bool next;   /* hooks_begin() was called during an undo, and follows it. */
+    const struct step *only; /* If not NULL, only this hook begins. */
+    bool told;               /* hooks_undo() was called, so `ops->undone` is due at the end. */
 };
 
-/* done: an earlier agent has done all that is done once. */
+/* Pass `done` if an earlier agent has already completed all run-once hooks. */
 void steps_init(struct steps *s, const struct step *const *rows, const struct steps_ops *ops,
                 void *of, bool done);
+/* Returns whether all run-once hooks have succeeded. */
 bool steps_are_done_once(const struct steps *s);
-/* Lets the next steps_begin() repeat a row that is done once. Returns whether it was done. */
+/* Makes the next hooks_begin() repeat a run-once hook. Returns whether that hook had succeeded. */
 bool steps_repeat(struct steps *s, const struct step *row);
+/* Returns whether the `begin` of this hook is waiting. */
 bool steps_wait_to_begin(const struct steps *s, const struct step *row);
+/* Runs `begin` of each hook that is due, then calls `ops->ready` or `ops->failed`. */
 void steps_begin(struct steps *s);
-/* As steps_begin(), for one row alone. */
+/* Works like hooks_begin(), for a single hook. */
 void steps_begin_row(struct steps *s, const struct step *row);
+/* Calls `retry` of the hook whose `begin` is waiting, if any. */
 void steps_retry(struct steps *s);
-/* The row that waits has ended. r: 0 or a negative errno, with f for a begin, which may be NULL. */
+/* Completes the `begin` or `undo` that has returned HOOK_WAITS. `r` is 0 or a negative errno. `f`
+ * describes a failure and may be NULL. */
 void steps_went(struct steps *s, int r, const struct step_failure *f);
-/* A part of the current undo has failed, and the row continues with the rest. */
+/* Logs a partial failure of the current `undo`, which continues with the rest of its work. */
 void steps_undo_failed(struct steps *s, const struct err *err);
+/* These three call the member of the same name of every hook. */
 void steps_poll(struct steps *s);
 void steps_starting(struct steps *s);
 void steps_started(struct steps *s);
-/* A new agent has found a task without a process. It calls `started` of the hooks that outlive a
- * process.
- */
+/* Calls `started` of the hooks with `outlives_process`, when a restarted agent has found the task
+ * without a process. */
 void steps_resume_completed(struct steps *s);
-/* The other tasks have ended too. It calls `undo` of the same hooks, which do not wait. */
+/* Calls `undo` of those hooks once the other tasks have ended too. They must not wait. */
 void steps_release_completed(struct steps *s);
 void steps_tokens_changed(struct steps *s);
 bool steps_are_refreshing(const struct steps *s);
-/* An earlier agent may have begun all of them: each is to be undone. */
+/* Marks every hook as needing an undo, because an earlier agent may have begun it. */
 void steps_found(struct steps *s);
-/* What is under way is cancelled; then what each attempt does is undone, or all. */
+/* Cancels the current hook, then undoes the per-attempt hooks, or all hooks if `all` is set. */
 void steps_undo(struct steps *s, bool all);
-/* The agent ends. */
+/* Cancels the current hook and calls `release` of every hook. Call it before freeing the owner. */
 void steps_leave(struct steps *s);
 
-/* A hook keeps its private state here, under the address of a constant of its own, such as its row.
- * A hook that has nothing to do therefore takes no memory. steps_leave() frees all of it. */
+/* The next functions manage a hook's private state. The key is the address of any constant of the
+ * hook, such as its `struct hook`. A hook with nothing to do therefore takes no memory.
+ * hooks_release() frees all states. */
 /* Returns the state, or NULL. */
 void *steps_state(const struct steps *s, const void *key);
 /* Returns the state, which is zeroed if it is new, or NULL when memory is short. */

@@ -38,7 +38,8 @@ static void read_address(void *of)
     task_poll_soon(tr);
 }
 
-/* A new agent may find a unit that is still starting, and takes it for started. */
+/* A restarted agent also calls this for a unit that is still starting, whose address comes
+ * later. */
 static void on_started(void *of)
 {
     struct task_runner *tr = of;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: the agent's HTTP API on a socket in the secrets of each task that is shown an identity.
- * Who connects is served by the agent's HTTP server, which asks for a token there. */
+/* The Task API hook. It serves the agent's HTTP API on a Unix socket in secrets/ of each task that
+ * has an exposed identity. Connections are handed to the agent's HTTP server, which requires a
+ * token on them. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -84,7 +85,7 @@ static int give_to_task(int dir, const struct user_ids *user, bool for_all)
                : 0;
 }
 
-/* By the directory's descriptor: the path itself may be longer than a socket's may be. */
+/* Binds through the directory's descriptor, because the real path may be too long for sun_path. */
 static int listen_in(int dir, const struct user_ids *user, bool for_all)
 {
     struct sockaddr_un sa = {.sun_family = AF_UNIX};
@@ -134,7 +135,7 @@ static int serve(struct task_runner *tr, struct err *err)
     return 0;
 }
 
-/* A task that does without it is not kept from starting. */
+/* A failure is only logged, because the task may not need the API. */
 static void open_api(void *of)
 {
     struct task_runner *tr = of;

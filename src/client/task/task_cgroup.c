@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A task's cgroup while it runs: readings, and its weight beside others of its allocation. */
+/* Reads the cgroup statistics of a running task, and sets its CPU weight relative to the other
+ * tasks of its allocation. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -52,7 +53,8 @@ bool cgroup_has_limits(const char *cgroup, const struct unit_limits *l)
         return true;
     int r = limits_check(cgroup, &w, &missing, NULL);
     limits_forget(&w);
-    return r != -EIO && !(missing & LIMITS_IO); /* that one comes with the first who asks for it */
+    /* The io controller is enabled only once a unit requests it. */
+    return r != -EIO && !(missing & LIMITS_IO);
 }
 
 static void on_weighed(void *user unused_arg, int r, const struct err *err)
@@ -61,7 +63,7 @@ static void on_weighed(void *user unused_arg, int r, const struct err *err)
         log_warn("client", "weight of a task: %s", err->text);
 }
 
-/* How many numbers that file begins with, of two at most. */
+/* Reads up to two numbers from the start of a cgroup file, and returns how many it found. */
 static int read_numbers(const char *cgroup, const char *file, unsigned long long ret[2])
 {
     cleanup_buf struct buf path = {0}, text = {0};
@@ -71,8 +73,9 @@ static int read_numbers(const char *cgroup, const char *file, unsigned long long
     return sscanf(nonull(text.p), "%llu %llu", &ret[0], &ret[1]);
 }
 
-/* systemd writes all limits of a unit when one changes. runc has told it nothing of swap, and has
- * rounded the quota up to a whole percent of a core. */
+/* systemd rewrites all limits of a unit when one changes, so the current ones are read back. runc
+ * has not passed the swap limit to systemd, and has rounded the quota up to a whole percent of a
+ * core. */
 static void keep_limits(const char *cgroup, struct unit_limits *l)
 {
     unsigned long long n[2];
@@ -84,8 +87,7 @@ static void keep_limits(const char *cgroup, struct unit_limits *l)
         l->cpu_quota_usec = n[0] * 1000000 / n[1];
 }
 
-/* A step, for what somebody else has given a weight: runc, by a rule that has changed, or an
- * earlier agent. */
+/* Corrects a CPU weight that was set by runc, whose formula has changed, or by an earlier agent. */
 static void weigh(void *of)
 {
     struct task_runner *tr = of;

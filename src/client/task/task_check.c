@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: what no other try would make right is refused before anything is done. */
+/* The validation hook. It rejects a task that no retry could start, before anything is set up. */
 #include <errno.h>
 
 #include "client/task/task_runner.h"
@@ -52,7 +52,7 @@ static int check_named_user(const struct task_runner *tr, struct err *err)
     return 0;
 }
 
-/* As in Nomad, nobody is root in an isolated task unless the node's options say so. */
+/* As in Nomad, an isolated task may not run as root unless the node's options allow it. */
 static int check_user(struct task_runner *tr, struct err *err)
 {
     const struct client_config *cf = &tr->home->env->config;
@@ -63,10 +63,10 @@ static int check_user(struct task_runner *tr, struct err *err)
     if (r < 0)
         return r;
     if (task_runner_user_ids(tr, &user, err) < 0)
-        return 0; /* told when its directory is made */
+        return 0; /* The directory hook reports this. */
     if (task_runner_replaced_user(tr) ||
         (isempty(tr->task->user) && streq(user.name, USER_OF_TASKS)))
-        return 0; /* no user of the machine's, whatever its number is */
+        return 0; /* Our own users are allowed, whatever their IDs are. */
     if (list_has(drivers ? drivers : DRIVERS_WITHOUT_ROOT, tr->task->driver) &&
         list_has(denied ? denied : "root", user.uid ? user.name : "root"))
         return err_set(err, -EPERM,

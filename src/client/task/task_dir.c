@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Steps: a task's directory, and the payload that a dispatched job brings. Both go with the
- * allocation's directory. */
+/* The hooks that create a task's directory and write a dispatched job's payload. Neither has an
+ * undo, because the files are removed with the allocation's directory. */
 #include <errno.h>
 
 #include "client/env/alloc_file.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What job and agent say of a task, and what it says of itself. */
+/* Small helpers of the task runner: a task's effective settings, its unit names and its events. */
 #include <errno.h>
 #include <signal.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: a task's artifacts. Some at a time are fetched, each into a directory of its own, and put
- * into place in the job's order, so that the last of two with one name wins whichever came first.
- */
+/* The artifacts hook. It downloads a few artifacts at a time, each into a temporary directory, and
+ * moves them into place in the job's order. If two contain the same file, the later artifact
+ * therefore wins, whichever download finishes first. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -26,17 +26,17 @@
     "client.artifact.use_host_network)"
 #define MEMORY_HINT " (a larger memory or memory_max of the task raises the limit of its downloads)"
 
-/* One artifact under way. */
+/* The download of one artifact. */
 struct one {
     struct task_fetch *f;
     size_t index;
     struct arena *a;
     struct fetch_spec spec;
     struct fetch_network network;
-    const char *rel;   /* destination below the allocation */
-    char *target;      /* where the fetcher writes to */
-    int64_t memory_mb; /* The limit of a destination that is in memory; 0: it is on disk. */
-    struct slot *slot; /* It is held from the interpolation until the artifact is in place. */
+    const char *rel;   /* The destination, relative to the allocation directory. */
+    char *target;      /* The temporary directory that the fetcher writes to. */
+    int64_t memory_mb; /* The size limit of a destination in memory, or 0 if it is on disk. */
+    struct slot *slot; /* Held from the interpolation until the artifact is in place. */
     struct cache_use use;
     struct fetch_unit *unit;
     bool fetched;
@@ -46,7 +46,7 @@ struct placement;
 
 /* The hook keeps this state across attempts, until all artifacts are in place. */
 struct artifacts_state {
-    struct task_fetch *fetch; /* It is NULL between attempts. */
+    struct task_fetch *fetch; /* NULL between attempts. */
     size_t next;              /* The items before this one are in place. */
     bool secrets_only;        /* The host has restarted, and the artifacts on disk are in place. */
 };
@@ -55,18 +55,19 @@ struct task_fetch {
     struct task_runner *tr;
     struct artifacts_state *state;
     struct one *items; /* The artifacts that the task lacks, in the job's order. */
-    size_t n, begun;   /* state->next is the next to be put into place */
+    size_t n, begun;   /* The number of items, and how many have been started. */
     nsec_t told;
     struct user_ids user;
-    struct placement *placing; /* NULL: none */
+    struct placement *placing; /* The placement in progress, or NULL. */
     bool final;
-    bool beginning, over;    /* over: before begin() has returned */
-    char text[ERR_TEXT_MAX]; /* why it failed */
+    /* begin_artifacts() is still running, and whether the work has finished meanwhile. */
+    bool beginning, over;
+    char text[ERR_TEXT_MAX]; /* The message of the first failure. */
 };
 
 static void go_on(struct task_fetch *f);
 
-/* ---- the end ---- */
+/* ---- completion ---- */
 
 static void one_drop(struct client_env *env, struct one *o)
 {
@@ -111,14 +112,14 @@ static void end(struct task_fetch *f)
     steps_went(&tr->steps, r, &why);
 }
 
-/* A URL may have any of what the task knows. */
+/* Any of the task's secrets may have been interpolated into a URL. */
 static void hide_secrets(const struct task_runner *tr, char *text)
 {
     task_runner_redact(tr, text);
     redact_urls(text);
 }
 
-/* The first failure counts; go_on() calls off the rest. */
+/* Records the first failure. advance_downloads() then cancels the rest. */
 static void fail(struct one *o, int error, const char *text)
 {
     struct task_fetch *f = o->f;
@@ -130,7 +131,7 @@ static void fail(struct one *o, int error, const char *text)
     cleanup_free char *url =
         isempty(o->spec.url) ? strndup(source, strcspn(source, "?")) : strdup(o->spec.url);
     cleanup_free char *why = strdup(isempty(text) ? strerror(-error) : text);
-    if (url && why) { /* before they are cut: half a password is none to look for */
+    if (url && why) { /* Redact before truncating, or half a password would go unnoticed. */
         hide_secrets(f->tr, url);
         hide_secrets(f->tr, why);
     }
@@ -141,12 +142,13 @@ static void fail(struct one *o, int error, const char *text)
     f->final = !fetch_may_go_away(error) && error != -ECONNABORTED;
 }
 
-/* ---- into place ---- */
+/* ---- moving into place ---- */
 
-/* Has all it needs: the task may be called off meanwhile, the allocation stays until it is done. */
+/* Holds copies of its inputs, because the hook may be cancelled meanwhile. The allocation stays
+ * until the placement is done. */
 struct placement {
     struct env_work work;
-    struct task_runner *tr; /* as long as there is an env */
+    struct task_runner *tr; /* Valid as long as the client exists. */
     struct alloc_dir root;
     char *from, *rel, *subdir;
     uid_t uid;
@@ -197,7 +199,7 @@ static void on_placed(struct env_work *w, struct client_env *env)
         tr->home->placements--;
         tr->home->ops->placed(tr->home);
     }
-    if (f && f->placing == p) { /* else called off, and perhaps begun anew */
+    if (f && f->placing == p) { /* Otherwise it was cancelled, and perhaps restarted. */
         struct one *o = &f->items[state->next];
         f->placing = NULL;
         if (p->error < 0)
@@ -241,7 +243,7 @@ static int place(struct task_fetch *f, struct one *o)
     return 0;
 }
 
-/* ---- what an artifact block says ---- */
+/* ---- building the fetcher's request ---- */
 
 /* In mode "file" the destination names the file. */
 static void split_file(struct arena *a, const char **rel, struct fetch_spec *s)
@@ -258,8 +260,8 @@ static void split_file(struct arena *a, const char **rel, struct fetch_spec *s)
     *rel = z;
 }
 
-/* For libcurl and git, which would ask a proxy for this machine, and read HTTP_PROXY only in small
- * letters. */
+/* Passes the proxy variables to libcurl and git. They read http_proxy only in lower case, and would
+ * use the proxy even for localhost. */
 static int add_proxies(struct arena *a, struct fetch_spec *s)
 {
     static const char *const names[][2] = {{"http_proxy", "HTTP_PROXY"},
@@ -403,7 +405,7 @@ static int make_spec(struct one *o, struct err *err)
     return r;
 }
 
-/* ---- fetching one ---- */
+/* ---- downloading one artifact ---- */
 
 static void tell_progress(void *user, int64_t done, int64_t total)
 {
@@ -432,8 +434,8 @@ static void on_fetched(void *user, const struct errand_result *result)
     struct err err = {0};
     o->unit = NULL;
     if (result->error == -EBADMSG && o->use.entry) {
-        /* Not what was asked for, though it was when it came: the disk's fault, not the source's.
-         */
+        /* The cached file matched its checksum when it arrived, so the disk has corrupted it.
+         * Download it again. */
         artifact_cache_reject(&o->use);
         env_remove_later(o->f->tr->home->env, take_ptr(o->target));
         int r = run_fetcher(o, NULL, &err);
@@ -466,7 +468,7 @@ static int run_fetcher(struct one *o, const char *content, struct err *err)
     uuid_random(&nonce);
     if (asprintf(&o->target, "%s/" ALLOC_DIR_FETCH_PREFIX "%s-%s",
                  o->memory_mb ? h->dir.secrets : h->dir.path, UUID_Z(&nonce),
-                 o->f->tr->task->name) < 0) /* from there it can be moved */
+                 o->f->tr->task->name) < 0) /* On the destination's file system. */
         return -ENOMEM;
     int r = fetch_unit_make_target(h->env, o->target, err);
     const struct fetch_unit_spec s = {.order = &o->spec,
@@ -529,7 +531,7 @@ static int begin_in_turn(struct one *o, struct err *err)
     return r == 0 ? begin(o, err) : r;
 }
 
-/* ---- all of them ---- */
+/* ---- scheduling the downloads ---- */
 
 static void go_on(struct task_fetch *f)
 {
@@ -550,7 +552,7 @@ static void go_on(struct task_fetch *f)
         end(f);
 }
 
-/* Directories of a fetcher that an agent before this one has left. */
+/* Removes the temporary directories that an earlier agent has left. */
 static void remove_leftovers(struct task_runner *tr, const char *top)
 {
     DIR *dir = opendir(top);
@@ -594,7 +596,7 @@ static struct task_fetch *fetch_new(struct task_runner *tr)
     f->tr = tr;
     f->state = state;
     f->items = items;
-    f->begun = state->next; /* those before it are in place since an earlier try */
+    f->begun = state->next; /* An earlier attempt has placed the preceding ones. */
     f->told = now_mono();
     return f;
 }
@@ -632,7 +634,7 @@ static void cancel_artifacts(void *of)
         fetch_free(state->fetch);
 }
 
-/* The test is by text, because the values of references may not be known yet. */
+/* Destinations are matched as plain text, because the values of references may not be known yet. */
 void task_runner_secrets_lost(struct task_runner *tr)
 {
     const struct dispatch_payload *payload = tr->task->dispatch_payload;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A hook: the signed identities of a task. They share one lease, which is due when half of the life
- * of one of them is over. The servers then sign those that are due. */
+/* The hook for a task's workload identities. They share one lease, which is due when one of them
+ * has reached half of its lifetime. The servers then sign those that are due. */
 #include <errno.h>
 
 #include "client/task/credential.h"
@@ -103,7 +103,8 @@ static void cancel(struct credential *c)
     c->tr->home->env->calls->drop(c->call);
 }
 
-/* An identity that only the node uses delays no start. For the others it waits as Nomad does. */
+/* An expired identity that only the agent uses never delays a start. For the others the start waits
+ * as it does in Nomad. */
 static bool accepts_expired(const struct task_runner *tr, nsec_t waited)
 {
     const struct identity *i;

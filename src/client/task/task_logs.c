@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: a task's output goes to the log relay. */
+/* The logs hook. It connects a task's stdout and stderr to the log relay. */
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -13,7 +13,7 @@
 
 /* The hook has this state from its beginning until the unit has the streams. */
 struct task_logs {
-    int streams[2]; /* They are -1 until the relay has given them. */
+    int streams[2]; /* -1 until they are registered with the relay. */
     struct client_timer *timer;
     unsigned tries;
 };
@@ -77,14 +77,14 @@ static int give_streams(struct task_runner *tr, struct step_failure *f)
     return r;
 }
 
-/* The relay's socket may not be there yet, which is no fault of the task's. */
+/* Schedules a retry if the relay's socket does not exist yet, and returns whether it did. */
 static bool is_tried_again(struct task_runner *tr, int r);
 
 static void on_again(void *user)
 {
     struct task_runner *tr = user;
     struct step_failure f = {0};
-    if (!units_is_up(tr->home->env->units)) { /* who would start the relay? */
+    if (!units_is_up(tr->home->env->units)) { /* Only systemd can start the relay. */
         env_timer_start(logs_of(tr)->timer, on_again, AGAIN_MS);
         return;
     }
@@ -139,7 +139,7 @@ static int undo(void *of, struct err *err unused_arg)
     return 0;
 }
 
-/* The unit has them once it runs. */
+/* Once the unit runs, it has its own copies of the streams. */
 const struct step step_logs = {.name = "logs",
                                .each = true,
                                .begin = begin,

@@ -10,7 +10,7 @@ enum { META_LABELS_MAX = 64, LABELS_MAX = META_LABELS_MAX + 8 };
 struct labels {
     struct metric_label all[LABELS_MAX];
     size_t n;
-    struct arena *arena; /* of changed keys */
+    struct arena *arena; /* Holds the sanitized keys. */
 };
 
 static void add(struct labels *l, const char *key, const char *value)
@@ -38,7 +38,7 @@ static void warn_of_dropped_meta(const struct task_runner *tr)
     has_warned = true;
 }
 
-/* The task's own wins over its group's and that over the job's. */
+/* The task's meta overrides the group's, which overrides the job's. */
 static void add_meta(struct labels *l, const struct task_runner *tr)
 {
     const struct task_home *h = tr->home;
@@ -140,7 +140,7 @@ static void cpu_figures(struct task_runner *tr, const struct cgstat_sample *s, u
          t && t->cpu && t->cpu->shares > 0},
     };
     tell(all, ARRAY_LEN(all), l, cb, ctx);
-    /* Nomad adds its reading of each second: MHz times seconds. */
+    /* Nomad adds one reading per second, so the unit is MHz times seconds. */
     metric_record(&(struct metric){
         .name = "nomad.client.allocs.cpu.total_ticks_count",
         .kind = METRIC_COUNTER,

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A task among the agent's metrics. */
+/* Publishes the per-task metrics, nomad.client.allocs.*, with Nomad's names and labels. Call the
+ * functions on the event loop. */
 #pragma once
 #include "base/metric.h"
 #include "client/task/task_runner.h"
 
-/* What it uses, if it runs. */
+/* Samples the task's cgroup and passes each CPU and memory gauge to `cb`. Does nothing unless the
+ * task is running. */
 void task_metrics(struct task_runner *tr, metric_cb cb, void *ctx);
-/* Counts what has happened to it: starts, restarts, ends. */
+/* Increments the counters for the starts, restarts, OOM kills and exits in `fx`. The task runner
+ * calls it after each state transition. */
 void task_count(const struct task_runner *tr, const struct task_fsm_effects *fx);

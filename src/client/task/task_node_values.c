@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Fixes the node's metadata and attributes for the life of a process, as far as its variables and
- * services refer to them. Its checks, services and sessions then agree with the process, also under
- * the next agent. */
+/* Pins the node's metadata and attributes that a task's variables and services refer to, for the
+ * life of its process. Its checks, services and sessions then agree with the process, even after an
+ * agent restart. */
 #include "base/hash.h"
 #include "client/task/task_runner.h"
 #include "model/table.h"

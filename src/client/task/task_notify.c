@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Notifies a task of new tokens and files, and its users of failures outside of it. */
+/* Notifies a task of new tokens and files, and reports outages of the systems that it depends
+ * on. */
 #include "base/metric.h"
 #include "base/signals.h"
 #include "client/task/task_runner.h"

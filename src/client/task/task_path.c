@@ -12,7 +12,7 @@ static const char *as_seen(const struct task_root *root, const char *rel)
     return shared ? rel + n + 1 : rel;
 }
 
-/* Takes the last part of "a/b/" away; false: there is none. */
+/* Removes the last component of a path such as "a/b/". Returns false if there is none. */
 static bool climb(struct buf *b)
 {
     if (b->n == 0)

@@ -10,7 +10,8 @@
 #define SECRET_MIN 4      /* Shorter values occur in every text. */
 #define PREFIX_MIN 16     /* A message may quote only the beginning of a value. */
 #define STEPS_MAX 1000000 /* Secrets and texts that repeat themselves take the most steps. */
-#define FULL_TASKS 16     /* More tasks share the steps, because one event can go to all of them. */
+/* Beyond this many, tasks share STEPS_MAX, because one event can go to all of them. */
+#define FULL_TASKS 16
 #define BUCKET_BITS 10
 
 /* The positions of a text are chained by the hash of their first SECRET_MIN bytes, so that a secret

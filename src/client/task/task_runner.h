@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A task of an allocation: its state machine's shell, and what it needs before and while it runs.
- * The allocation is known by what its tasks see of it, struct task_home. */
+/* Runs one task of an allocation. The runner feeds events to the pure state machine in task_fsm.h
+ * and carries out its effects: it runs the hooks (hooks.h), starts and stops the systemd unit, and
+ * records task events. Each start of the task is an "attempt" with its own unit.
+ *
+ * The alloc_runner owns its task runners, which see it only as a `struct alloc_context`. It reacts
+ * to their changes later, in its deferred pass (client/alloc/alloc_runner.h). Everything runs on
+ * the event loop. */
 #pragma once
 #include "base/log.h"
 #include "client/env/alloc_dir.h"
@@ -22,50 +27,55 @@ struct task_home;
 
 /* Values that a hook has fetched for the interpolation of the task. */
 struct task_values {
-    struct arena *arena; /* It owns the map, and is NULL while the values are not known. */
+    struct arena *arena; /* Owns the map. NULL while the values are not known. */
     struct smap map;
 };
 
 struct task_runner {
     struct task_home *home;
-    const struct task *task; /* home->alloc has it */
+    const struct task *task; /* Points into the allocation's job. */
     struct task_fsm fsm;
     struct task_status status;
-    uint32_t attempt; /* its unit's nonce (unit_name.h); 0: there is none */
-    uint32_t ended;   /* likewise: to be reaped once its end is recorded */
+    /* The nonce in the current unit's name (unit_name.h), or 0 if there is none. */
+    uint32_t attempt;
+    uint32_t ended; /* The nonce of an exited unit to reap once its exit is recorded, or 0. */
     uint8_t invocation_id[16];
     bool has_invocation, stop_requested, unit_started;
     enum restart_due restart_due;
-    bool lost;     /* the host restarted since it ran */
-    uint64_t ooms; /* how often its allocation had met a memory limit before, memory.events */
+    bool lost; /* The host has rebooted since the task ran. */
+    /* The allocation's OOM count (memory.events) that the task is known to have survived. */
+    uint64_t ooms;
     struct unit_watch *watch;
-    struct client_timer *timer;       /* back-off and shutdown delay */
-    struct client_timer *start_timer; /* until a lost start is tried again */
+    struct client_timer *timer;       /* For the restart delay and the shutdown delay. */
+    struct client_timer *start_timer; /* Delays the retry of a start that systemd has lost. */
     unsigned lost_starts;
-    nsec_t stop_at; /* The last shutdown_delay ends then, by the wall clock. */
+    nsec_t stop_at; /* The wall-clock time at which the latest shutdown_delay ends. */
     struct steps steps;
-    const struct user_ids *user;     /* step_user has found it; NULL: root, or not known */
-    struct token_list tokens;        /* of its identities */
-    struct task_values secrets;      /* Those of its `secret` blocks, as "NAME.KEY". */
+    const struct user_ids *user;     /* Set by hook_user. NULL for root, or if not yet known. */
+    struct token_list tokens;        /* Its identities and its Vault and Consul tokens. */
+    struct task_values secrets;      /* The values of its `secret` blocks, by "NAME.KEY". */
     struct task_values template_env; /* The variables of its templates with `env = true`. */
     struct task_values node_values;  /* See task_node_values.c. */
-    uint64_t values_version;         /* It changes with those three and with `tokens`. */
-    struct ints told;                /* The render_marks that its process knows, as numbers. */
-    uint64_t leased_templates;     /* Those with a credential in their file: one_template_bit(). */
-    bool withdraws_group_services; /* It is restarted with the group's shutdown_delay. */
-    bool keeps_services;           /* Its own stay registered during the current restart. */
-    struct stats_seen seen, metered; /* by who asks for it, and by the agent's metrics */
+    uint64_t values_version;         /* Changes whenever those three or `tokens` change. */
+    struct ints told; /* The render_marks of the template output that the process has seen. */
+    /* A bit for each template whose file holds a credential; see one_template_bit(). */
+    uint64_t leased_templates;
+    bool withdraws_group_services; /* The current restart uses the group's shutdown_delay. */
+    bool keeps_services; /* The task's services stay registered during the current restart. */
+    struct stats_seen seen, metered; /* The previous samples for the stats API and for metrics. */
 };
 
+/* Calls from a task to its allocation. */
 struct task_home_ops {
-    /* Something that the record, the servers or the other tasks should know. */
+    /* Reports a change that matters to the record, the servers or the other tasks. */
     void (*changed)(struct task_home *h);
+    /* Writes the allocation's record; see record_store_save(). */
     int (*save)(struct task_home *h, record_saved_cb cb, void *user);
     void (*placed)(struct task_home *h);              /* Schedules the deferred pass. */
-    void (*undone)(struct task_home *h, bool broken); /* all steps of a task */
+    void (*undone)(struct task_home *h, bool broken); /* All hooks of a task have been undone. */
 };
 
-/* What tasks see of their allocation. */
+/* The part of an allocation that its tasks can see. */
 struct task_home {
     struct client_env *env;
     const struct task_home_ops *ops;
@@ -77,11 +87,13 @@ struct task_home {
     char namespace_user[USER_NAME_SIZE]; /* Replaces the shared user, unless it is empty. */
     struct task_runner *tasks;
     size_t n_tasks;
-    struct task_network *network; /* NULL: the host's */
+    struct task_network *network; /* NULL for the host's network. */
     const char *holder_name;      /* The host name of its containers, or NULL (alloc_holder.c). */
-    unsigned placements;          /* artifacts being put into place: the directory must stay */
+    /* The number of artifacts being moved into `dir`, which must stay meanwhile. */
+    unsigned placements;
     bool has_unreported_events; /* A task has had an event since the last report to the servers. */
-    nsec_t unlisted_at; /* A check last kept one of its services out of lists then (monotonic). */
+    /* The monotonic time when a check last hid one of its services from discovery. */
+    nsec_t unlisted_at;
 };
 
 static inline void task_changed(struct task_runner *tr)
@@ -98,151 +110,172 @@ static inline int task_save(struct task_runner *tr, record_saved_cb cb)
     return tr->home->ops->save(tr->home, cb, tr);
 }
 
-/* task_facts.c */
-struct task_runner *task_home_find(const struct task_home *h, const char *name); /* NULL: none */
+/* ---- task_util.c ---- */
+/* Returns the task of that name, or NULL. */
+struct task_runner *task_home_find(const struct task_home *h, const char *name);
+/* Adds a task event, with the task's secrets redacted. */
 void task_runner_note(struct task_runner *tr, const struct task_note *n);
-/* Names of this attempt's unit, or of another's; "" for 0. */
+/* Returns the unit name for an attempt's nonce, or "" for 0. */
 struct unit_name task_runner_unit_of(const struct task_runner *tr, uint32_t attempt);
 static inline struct unit_name task_runner_unit(const struct task_runner *tr)
 {
     return task_runner_unit_of(tr, tr->attempt);
 }
-/* What the job says, as far as the agent allows it. */
+/* Returns the task's kill_timeout, capped by the agent's max_kill_timeout. */
 nsec_t task_runner_kill_timeout(const struct task_runner *tr);
-/* What a task without kill_signal gets is SIGINT; some drivers have their own ways. -EINVAL. */
+/* Returns the number of the task's kill_signal, or -EINVAL. The default is SIGINT, though some
+ * drivers use their own. */
 int task_runner_kill_signal(const struct task_runner *tr);
-/* Returns whether its tokens, leases and templates are kept up to date. A prestart or poststart
- * task that has completed may have left them to the others, so it keeps them until all have ended.
- */
+/* Returns whether the task's tokens, leases and templates must be kept up to date. A completed
+ * prestart or poststart task may have left them for the other tasks, so it keeps them until all
+ * have ended. */
 bool task_keeps_credentials(const struct task_runner *tr);
-/* Returns whether it is such a task, whatever its state. */
+/* Returns whether this is a lifecycle task with tokens or templates, whatever its state. */
 bool task_may_leave_credentials(const struct task_runner *tr);
 /* Returns whether the template's destination appears to be in the allocation's shared directory. */
 bool template_is_shared(const struct template *t);
-/* Trying again cannot help: the job itself must change. */
+/* Returns whether retrying cannot help with error `r`, because the job itself must change. */
 bool task_error_is_final(int r);
 
-/* task_values.c */
+/* ---- task_values.c ---- */
 /* Replaces one of the runner's task_values, and takes over the arena. */
 void task_values_set(struct task_runner *tr, struct task_values *to, struct task_values from);
-/* Returns false while an agent that has found the task lacks the values that it was started with.
- */
+/* Returns false while a restarted agent still lacks the values that the task was started with. */
 bool task_values_are_known(const struct task_runner *tr);
-/* Keep an object for the next agent (client/env/memory_file.h). `kind` is part of the file's name.
- */
+/* These three keep an object across agent restarts (client/env/memory_file.h). `kind` is part of
+ * the file's name. */
 void task_values_store(const struct task_runner *tr, const char *kind, const struct schema *s,
                        const void *obj);
 void *task_values_load(const struct task_runner *tr, const char *kind, const struct schema *s,
                        struct arena *a);
 void task_values_remove(const struct task_runner *tr, const char *kind);
 
-/* task_node_values.c: for a process that is about to start, and for one that a new agent finds. */
+/* The first pins the node's attributes and metadata for a process that is about to start. The
+ * second reloads them after an agent restart. See task_node_values.c. */
 void task_fix_node_values(struct task_runner *tr);
 void task_restore_node_values(struct task_runner *tr);
 
-/* task_notify.c */
-/* Restarts the task or sends it the signals (signal_bit()), together with what new tokens call
- * for. A shutdown_delay takes at most half of the time that the process's credentials have left.
- * Returns whether the task is restarted. */
+/* ---- task_notify.c ---- */
+/* Restarts the task or sends it `signals` (see signal_bit()), combined with the change_mode of any
+ * new tokens. `time_left` is how long the process's credentials remain valid; a shutdown_delay
+ * takes at most half of it. Returns whether the task is restarted. */
 bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, nsec_t time_left,
                  const char *reason);
 /* Returns whether a new token calls for a restart or a signal. */
 bool task_has_token_notice(const struct task_runner *tr);
-/* Returns whether the named token is newer than the task's process knows. */
+/* Returns whether the named token has changed and the process has not been notified yet. */
 bool task_token_is_unannounced(const struct task_runner *tr, const char *name);
 /* The deferred pass calls this. It notifies a running task of new tokens. */
 void task_announce_tokens(struct task_runner *tr);
-/* Records that something outside fails for the task, or with NULL that it works. The beginning and
- * the end are each reported once, as an event and in the log. */
+/* Records that an external system fails for the task, or that it works again if `text` is NULL. The
+ * start and end of an outage are each reported once, as a task event and in the log. */
 void task_outage_set(struct task_runner *tr, enum task_outage kind, const char *text);
-/* The same for a caller that adds its own events. Returns whether the text has changed. */
+/* Works like task_outage_set(), but adds no event. Returns whether the text has changed. */
 bool task_outage_set_quietly(struct task_runner *tr, enum task_outage kind, const char *text);
 
-/* task_runner.c */
+/* ---- task_runner.c ---- */
+/* `rec` is the task's stored record after an agent restart, or NULL for a new task. */
 int task_runner_init(struct task_runner *tr, struct task_home *h, const struct task *task,
                      const struct task_record *rec);
 void task_runner_free(struct task_runner *tr);
+/* Feeds an event to the state machine and carries out the effects. */
 void task_runner_event(struct task_runner *tr, struct task_fsm_event *e);
+/* Feeds a failure to the state machine, together with the task event that describes it. */
 void task_runner_fail(struct task_runner *tr, enum task_fsm_event_type type,
                       enum task_note_type note, bool unrecoverable, const char *text);
-/* delay: the group's, before the task's own; negative: none of both. */
+/* Stops the task for good. `delay` is the group's shutdown_delay, which precedes the task's own. A
+ * negative value skips both. */
 void task_runner_kill(struct task_runner *tr, const struct task_note *cause, nsec_t delay);
-/* A user wants it, in place or when its lifecycle hook comes again. delay: as above. */
+/* Restarts the task at a user's request: in place or, with `from_hook`, when its lifecycle stage is
+ * reached again. `delay` is as for task_runner_kill(). */
 void task_runner_restart(struct task_runner *tr, bool from_hook, nsec_t delay);
-/* All tasks have ended, so this one gives up what it has kept since its own end. */
+/* Releases the credentials that a completed task has kept. Call it once all tasks have ended. */
 void task_runner_release(struct task_runner *tr);
+/* Fills in the task's record, which borrows from `tr`. */
 int task_runner_record(const struct task_runner *tr, struct arena *a, struct task_record *ret);
-/* It is called for all tasks before any is resumed, because those may wait for one that has
- * completed or is in its restart delay. */
+/* Resumes the credentials of a task that has completed or is in its restart delay. After an agent
+ * restart, call it for all tasks before task_runner_resume(), because other tasks may wait for this
+ * one. */
 void task_runner_resume_completed(struct task_runner *tr);
-/* After a restore: what the recorded state needs now. `present`: its unit exists. */
+/* Continues from the recorded state after an agent restart. `item` is the task's unit, or NULL if
+ * that does not exist. */
 void task_runner_resume(struct task_runner *tr, const struct unit_item *item);
 
-/* task_user.c: whom tasks of an allocation run as that name nobody. */
+/* ---- task_user.c ---- */
+/* Returns the default user for the allocation's tasks. */
 const char *task_home_user(struct task_home *h);
-/* The task's user, else its driver's; NULL: root. */
+/* Returns the task's user or its driver's default. NULL means root. */
 const char *task_runner_user(const struct task_runner *tr);
 /* Returns that user's IDs without blocking, as user_get() does. They are looked up before each
  * attempt and recorded, so they are known to every later hook, also after an agent restart. */
 int task_runner_user_ids(const struct task_runner *tr, struct user_ids *ret, struct err *err);
+/* These two save and restore the user's IDs in the task's record. */
 int task_user_record(const struct task_runner *tr, struct arena *a, struct task_record *ret);
 int task_user_restore(struct task_runner *tr, const struct task_record *rec);
-/* Whether a new allocation gets the user of its namespace. */
+/* Returns whether a new allocation gets the user of its namespace. */
 bool task_home_wants_namespace_user(const struct task_home *h);
-/* Returns the user that its tasks would have if namespaces had no users, as a constant string. */
+/* Returns the default user that the tasks would have without per-namespace users, as a constant
+ * string. */
 const char *task_home_shared_user(struct task_home *h);
 /* For a task that runs as its namespace's user, returns the user that it would have on a node
  * without such users. Returns NULL for any other task. */
 const char *task_runner_replaced_user(const struct task_runner *tr);
 
-/* task_redact.c: replaces the task's secrets in `text` with "*". */
+/* Replaces the task's secrets in `text` with "*" (task_redact.c). */
 void task_runner_redact(const struct task_runner *tr, char *text);
 /* Writes a line about the task to the agent's log, without the task's secrets. */
 void task_runner_log(const struct task_runner *tr, enum log_level level, const char *fmt, ...)
     printf_like(3, 4);
 
-/* task_dir.c: what is there stays, but for a link in place of its secrets. */
+/* Creates the task's directory (task_dir.c). Existing content stays, except that a link in place of
+ * secrets/ is replaced. */
 int task_runner_make_directory(struct task_runner *tr, struct err *err);
-/* Rows of env.task_steps, in files of their own. */
+/* Hooks for client_env.task_hooks. */
 extern const struct step step_user, step_check, step_directory, step_secrets, step_identity,
     step_api, step_payload, step_artifacts, step_volumes, step_image, step_logs, step_weight;
 
-/* task_volumes.c: lets a task go on that waits in step_volumes, once its volumes are restored. */
+/* Resumes a task that waits in hook_volumes, if its volumes are ready now (task_volumes.c). */
 void task_volumes_settled(struct task_runner *tr);
 
-/* task_fetch.c: after a restart of the host, lets the next attempt fill secrets/ again. */
+/* Makes the next attempt fill secrets/ again after a reboot (task_fetch.c). */
 void task_runner_secrets_lost(struct task_runner *tr);
 
-/* task_logs.c: returns the descriptor for the next unit's stdout (0) or stderr (1), or -1. */
+/* Returns the descriptor for the next unit's stdout (0) or stderr (1), or -1 (task_logs.c). */
 int task_logs_stream(const struct task_runner *tr, size_t index);
 
-/* task_start.c */
+/* Starts the unit for a new attempt (task_start.c). */
 void task_runner_start(struct task_runner *tr);
 
-/* attempt.c: its environment with directories as the host sees them, for paths of ours. */
+/* Builds the task's environment with directories as the host sees them, for paths that the agent
+ * opens itself (attempt.c). */
 int task_runner_host_env(struct task_runner *tr, struct arena *a, struct task_env *ret);
-/* The block with its texts interpolated in that. -ENOMEM. */
+/* Interpolates an artifact block with that environment. Returns 0 or a negative errno. */
 int task_runner_artifact(struct task_runner *tr, struct arena *a, const struct artifact *raw,
                          struct artifact *ret);
-/* For task_path(). */
+/* Returns the first argument for task_path(). */
 struct task_root task_runner_root(const struct task_runner *tr);
 
-/* task_unit.c */
+/* ---- task_unit.c ---- */
+/* Watches the current unit for its exit. Pass `attach` if an earlier agent started the unit. */
 int task_runner_watch(struct task_runner *tr, bool attach);
 void task_runner_stop_unit(struct task_runner *tr);
-/* To its main process, with an event that says why. */
+/* Signals the task's main process, and adds a task event with the reason. */
 void task_runner_signal(struct task_runner *tr, int sig, const char *why);
-/* A kill does not wait for a daemon that may take long to start the task. */
+/* Interrupts a start in progress, so that a kill need not wait for a slow daemon. */
 void task_runner_break_start(struct task_runner *tr);
 void task_runner_forget_unit(struct task_runner *tr);
-/* Once its end is recorded. */
+/* Reaps the exited unit once its exit has been recorded. */
 void task_runner_reap_later(struct task_runner *tr);
 
-/* task_cgroup.c: that of one of the allocation's services, or of its slice (NULL), which outlives
- * them. That of a container is dockerd's. */
+/* ---- task_cgroup.c ---- */
+/* Appends the cgroup path of one of the allocation's units to `ret`. If `service` is NULL, it is
+ * the path of the slice, which outlives the units. For a container it is the cgroup that dockerd
+ * has created. */
 void task_home_cgroup(const struct task_home *h, const char *service, struct buf *ret);
+/* Reads the statistics of that cgroup. */
 int task_home_sample(const struct task_home *h, const char *service, struct cgstat_sample *ret);
-/* This task, or with NULL all that run, has survived what was counted until now. */
+/* Records that task `only`, or every running task if it is NULL, has survived the OOM events so
+ * far. */
 void task_home_see_ooms(struct task_home *h, const struct task_runner *only);
-/* They are in force, as far as this host has them at all. */
+/* Returns whether the limits are in force, as far as this host supports them. */
 bool cgroup_has_limits(const char *cgroup, const struct unit_limits *l);

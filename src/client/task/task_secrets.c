@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: a task's secrets are in memory, not on disk. Only nomad-helper may mount; where it
- * cannot, they are on disk. */
+/* The hook that keeps a task's secrets/ in memory (client/env/secrets.h). Only nomad-helper can
+ * mount a tmpfs. If that fails, the secrets stay on disk. */
 #include <errno.h>
 
 #include "base/log.h"
@@ -16,7 +16,7 @@ static bool is_for_all(const struct task_runner *tr)
     return driver_find(tr->task->driver)->own_image;
 }
 
-/* ---- a mount of its own ---- */
+/* ---- the task's own mount ---- */
 
 static void on_hidden(struct client_env *env unused_arg, struct network_ask *ask)
 {
@@ -38,13 +38,13 @@ static int ask_own(struct task_runner *tr, const struct user_ids *user)
     d->mb = MIN(wanted > 0 ? MIN(wanted, limit) : limit, INT32_MAX);
     d->uid = user->uid;
     d->gid = user->gid;
-    d->mode = is_for_all(tr) ? 0777 : 0700; /* as on disk */
+    d->mode = is_for_all(tr) ? 0777 : 0700; /* The same modes as on disk. */
     ask->q.verb = HELPER_HIDE;
     network_ask_send_for(tr->home->env, ask, tr->home->alloc);
     return STEP_WAITS;
 }
 
-/* ---- in the node's ---- */
+/* ---- the node's tmpfs ---- */
 
 static bool may_be_in_secrets(const char *path)
 {
@@ -83,12 +83,12 @@ static int link_shared(struct task_runner *tr, struct err *err)
                : r;
 }
 
-/* While a task writes, its own limit holds. One that begins again and again gets a new one each
- * time, and could fill the memory of all. The check has copies of what it needs, because the client
- * may go while it runs. */
+/* A task's memory limit covers the files that it writes, but each restart gets a new cgroup, so a
+ * restarting task could fill the node's memory. The check holds copies of its inputs, because the
+ * client may be destroyed while it runs. */
 struct size_check {
     struct env_work work;
-    struct task_runner *tr; /* Valid as long as there is an env. */
+    struct task_runner *tr; /* Valid as long as the client exists. */
     struct arena *a;        /* Holds this struct. */
     struct alloc_dir dir;
     const char *task;
@@ -133,7 +133,7 @@ static int check_size(struct task_runner *tr, int64_t mb)
     return STEP_WAITS;
 }
 
-/* Without it the link that may be there since before a reboot becomes a directory again. */
+/* Without the node's tmpfs, a link left from before a reboot becomes a directory again. */
 static int place(struct task_runner *tr, struct err *err)
 {
     const int64_t mb = secrets_limit_mb(tr->task);
@@ -177,7 +177,7 @@ static void on_shared(struct client_env *env, struct network_ask *ask)
     }
 }
 
-/* One asks for all: a helper that is not there is waited for. */
+/* All waiting tasks share one request, because it takes long if the helper is missing. */
 static int wait_for_shared(struct task_runner *tr)
 {
     struct client_env *env = tr->home->env;
@@ -203,6 +203,6 @@ static int begin_secrets(void *of, struct step_failure *f)
                                                                           : wait_for_shared(tr);
 }
 
-/* Each time, since a reboot takes it away. */
+/* The hook runs before each attempt, because a reboot removes the tmpfs. */
 const struct step step_secrets = {
     .name = "secrets", .each = true, .begin = begin_secrets, .leave = stop_waiting};

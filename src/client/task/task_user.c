@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whom a task runs as, and the hook that looks that user up before each attempt. */
+/* Chooses the user that a task runs as. The hook at the end looks it up before each attempt. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -13,8 +13,8 @@ static bool has_own_user(const struct task *t)
     return d && d->own_user && isempty(t->user);
 }
 
-/* Its tasks began under an agent that had no user for them, or on a machine without: what they have
- * written stays theirs. */
+/* Returns whether the tasks were started as "nobody", by an agent or on a host without
+ * USER_OF_TASKS. They keep that user, so that they still own their files. */
 static bool is_nobodys(const struct task_home *h)
 {
     char path[4600];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which directories of the node a task gets, and where. Only what mounts them looks at them: a disk
- * may be away, or a file server not answer. */
+/* Resolves a task's volume mounts to host paths and targets. The paths are not accessed here,
+ * because a disk may be missing or a file server may hang. */
 #include <errno.h>
 
 #include "client/task/attempt.h"
@@ -11,8 +11,8 @@
 #include "drivers/command.h"
 #include "model/volume.h"
 
-/* A task with a root of its own sees the destination below that; any other, below its directory,
- * unless it names a place of the machine's. */
+/* For a task with its own root, the destination is relative to that root. For other tasks, a
+ * relative destination is below the task directory and an absolute one is a host path. */
 static const char *target_of(struct arena *a, const char *destination, const char *task_dir)
 {
     const char *path = *destination == '/' || !task_dir
@@ -21,7 +21,7 @@ static const char *target_of(struct arena *a, const char *destination, const cha
     return path ? path_clean(a, path) : NULL;
 }
 
-/* Trying again may help: the disk or the configuration may come back. */
+/* The error is retryable, because the disk or the configuration may come back. */
 static int no_volume(const struct client_env *env, const char *name, struct err *err)
 {
     const struct volume_config *v = omap_get(&env->config.volumes, name);
@@ -106,8 +106,8 @@ bool task_keeps_projects(const struct task_runner *tr, struct arena *a,
     return false;
 }
 
-/* ---- A step: the task waits for volumes that the agent is restoring, copying or deleting. If one
- * is missing afterwards, the attempt fails and the restart policy applies. ---- */
+/* The volumes hook makes a task wait for volumes that the agent is restoring, copying or deleting.
+ * If one is missing afterwards, the attempt fails and the restart policy applies. */
 
 static const char *awaited_volume(const struct task_runner *tr, struct arena *a)
 {

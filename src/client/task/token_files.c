@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Writes a task's tokens to files in its directory. See tokens.h. */
 #include <errno.h>
 #include <stdio.h>
 

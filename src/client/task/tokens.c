@@ -8,7 +8,8 @@ static bool is_shown(const struct identity *i)
     return i && (i->env || i->file);
 }
 
-/* Variables are read with the rights of the task. A template's text may come with an artifact. */
+/* Nomad Variables are read with the task's identity. A template with a `source` counts too, because
+ * its text may arrive with an artifact. */
 static bool reads_variables(const struct task *t)
 {
     OBJS_FOR (const struct template, x, t->templates)
