@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the clock does to an allocation: max_run_duration ends it, and a task's schedule pauses it.
- * A paused task has ended and waits to begin again; its place and its files stay. The time that an
- * allocation takes to stop is limited here, too. */
+/* Applies an allocation's time limits: max_run_duration, the `schedule` of each task, and the time
+ * that the allocation may take to stop. A task paused by its schedule has exited and waits to start
+ * again; its resources and files stay. */
 #include "client/alloc/alloc_fsm.h"
 #include "client/alloc/alloc_runner.h"
 #include "model/launch.h"
 
-#define LOOK_AGAIN (30 * NSEC_SEC) /* timers do not see the clock being set */
+#define LOOK_AGAIN (30 * NSEC_SEC) /* Timers do not notice changes of the wall clock. */
 #define POSTSTOP_WAIT_MAX (2 * NSEC_MIN)
 
 static void set_pause(struct task_runner *tr, enum task_pause to)
@@ -24,7 +24,7 @@ static void set_pause(struct task_runner *tr, enum task_pause to)
     task_changed(tr);
 }
 
-/* Returns when that may change. */
+/* Pauses or resumes the task according to its schedule, and returns when that may change next. */
 static nsec_t follow_schedule(struct task_runner *tr)
 {
     const struct task_schedule *s = tr->task->schedule;
@@ -137,7 +137,7 @@ static nsec_t check_poststop_wait(struct alloc_runner *ar)
         return INT64_MAX;
     if (progresses) {
         ar->stalled_since = 0;
-        return now_wall() + LOOK_AGAIN; /* The end of a download is no event of the allocation. */
+        return now_wall() + LOOK_AGAIN; /* The end of a download triggers no evaluation. */
     }
     if (!ar->stalled_since)
         ar->stalled_since = now_mono();
@@ -176,7 +176,7 @@ nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
         const nsec_t limit = check_stop_time(ar), wait = check_poststop_wait(ar);
         return MIN(limit, wait) == INT64_MAX ? 0 : MIN(limit, wait);
     }
-    ar->stopping_since = 0; /* A restore can take the stop back. */
+    ar->stopping_since = 0; /* A snapshot restore can revert the stop. */
     nsec_t at = check_limit(ar);
     if (alloc_runner_has_failed(ar)) {
         const nsec_t wait = check_poststop_wait(ar);

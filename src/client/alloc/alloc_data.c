@@ -10,7 +10,7 @@ struct root {
     const char *dir, *name;
 };
 
-/* i: up to and with n_tasks */
+/* Index 0 is alloc/data, and 1 to n_tasks are the local/ directories of the tasks. */
 static struct root root_of(const struct task_home *h, size_t i)
 {
     return i == 0 ? (struct root){"alloc", "data"}

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What an allocation leaves to the one that replaces it, as Nomad has it: alloc/data, and `local`
- * of each task. */
+/* Hands an allocation's ephemeral disk to its replacement. As in Nomad, the data consists of
+ * alloc/data and the local/ directory of each task. The functions are synchronous. */
 #pragma once
 #include "client/task/task_runner.h"
 
-/* Paths below its directory. -ENOMEM. */
+/* Lists those directories for group `g`, relative to the allocation directory. Returns 0 or
+ * -ENOMEM. */
 int alloc_data_roots(struct arena *a, const struct task_group *g, struct strs *ret);
-/* Is there anything of what `to` would take? */
+/* Returns whether `from` has any files that the allocation `to` would take over. */
 bool alloc_data_is_there(const struct alloc_dir *from, const struct task_home *to);
+/* Moves those directories from `from` into the allocation `to`. */
 int alloc_data_take(const struct alloc_dir *from, const struct task_home *to, struct err *err);

@@ -3,7 +3,8 @@
 
 #include "client/alloc/alloc_runner.h"
 
-/* Time since which all tasks run; 0: one does not; -1: one ended that should not have. */
+/* Returns the time since which all tasks have been running, 0 if one is still pending, or -1 if one
+ * has ended that should not have. */
 static nsec_t all_running_since(const struct alloc_fsm_task *tasks, size_t n)
 {
     nsec_t since = 1;
@@ -46,7 +47,8 @@ enum alloc_health alloc_health_decide(const struct alloc_fsm_task *tasks, size_t
         return HEALTH_BAD;
     if (times.by_checks && since > 0)
         since = passing_since > 0 ? MAX(since, passing_since) : 0;
-    if (times.by_checks && since > 0 && passing_since > 1) /* An update in place may break them. */
+    /* An in-place update may break checks. */
+    if (times.by_checks && since > 0 && passing_since > 1)
         since = MAX(since, received_at);
     if (since > 0 && now >= since + min_time)
         return HEALTH_GOOD;
@@ -56,7 +58,7 @@ enum alloc_health alloc_health_decide(const struct alloc_fsm_task *tasks, size_t
     return HEALTH_WAIT;
 }
 
-/* ---- the shell ---- */
+/* ---- applying the verdict ---- */
 
 static void tell(struct alloc_runner *ar, bool healthy)
 {

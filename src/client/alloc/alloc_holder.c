@@ -10,8 +10,8 @@
 #include "client/env/proc_read.h"
 #include "client/task/attempt.h"
 
-/* After so many errors, a new holder gives up entering the namespace, and a setup fails. After
- * twice as many, the tasks that wait for it fail. A daemon that is away is no error. */
+/* After this many errors, a new holder gives up entering the namespace, and an initial setup fails.
+ * After twice as many, the waiting tasks fail. An unreachable daemon does not count as an error. */
 enum { ERRORS_TOLERATED = 2 };
 static const struct retry_policy retry = {250 * NSEC_MSEC, 5 * NSEC_SEC};
 
@@ -19,7 +19,7 @@ enum holder_phase {
     HOLDER_MISSING,
     HOLDER_STARTING,
     HOLDER_BACKOFF,
-    HOLDER_CONNECTING, /* The network is being put into its namespace. */
+    HOLDER_CONNECTING, /* The network is being set up in its namespace. */
     HOLDER_RUNNING,
 };
 
@@ -30,7 +30,8 @@ struct holder {
     struct client_timer *timer;
     alloc_held_cb cb;
     bool is_moving; /* The tasks have been stopped because the network changes its namespace. */
-    unsigned failures, errors; /* The errors are the failures while the daemon answered. */
+    /* `errors` counts only the failures while the daemon was reachable. */
+    unsigned failures, errors;
     char hostname[HOST_NAME_MAX + 1];
 };
 static const char state_key;
@@ -54,7 +55,8 @@ static struct task_runner *find_task(const struct alloc_runner *ar)
     return NULL;
 }
 
-/* After a reboot, no task should wait for a daemon because of one that has ended or comes last. */
+/* After a reboot, tasks should not wait for the daemon merely because of a dead or poststop
+ * task. */
 static bool is_needed_now(const struct alloc_runner *ar)
 {
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
@@ -76,7 +78,7 @@ static void set_outage(struct alloc_runner *ar, const char *text)
     }
 }
 
-/* ---- its process ---- */
+/* ---- the holder's process ---- */
 
 static bool is_in_namespace(int pid, const char *path)
 {
@@ -87,7 +89,8 @@ static bool is_in_namespace(int pid, const char *path)
            a.st_dev == b.st_dev;
 }
 
-/* Returns 0 if it has ended. The unit's own process, in the host's network, may outlast it. */
+/* Returns the holder's PID, or 0 if it has exited. The unit's own process, which is in the host's
+ * network, may outlast it. */
 static int find_process(const struct alloc_runner *ar, const struct holder *h)
 {
     cleanup_buf struct buf path = {0}, text = {0};
@@ -115,7 +118,7 @@ static void read_hostname(struct alloc_runner *ar, struct holder *h, int pid)
     ar->home.holder_name = h->hostname;
 }
 
-/* ---- its end ---- */
+/* ---- exit ---- */
 
 static void ignore_result(void *user unused_arg, int r unused_arg, const struct err *err unused_arg)
 {
@@ -171,7 +174,7 @@ void alloc_holder_remove(struct alloc_runner *ar)
     alloc_holder_forget(ar);
 }
 
-/* ---- its start ---- */
+/* ---- start ---- */
 
 static void start_unit(void *runner);
 
@@ -238,7 +241,7 @@ static struct unit_name new_name(const struct alloc_runner *ar)
     return unit_name_service(&ar->home.id, str_of(HOLDER_UNIT), nonce | !nonce);
 }
 
-/* The daemon may refuse the rights that entering a namespace takes. */
+/* The daemon may refuse the privileges that are needed to enter a namespace. */
 static const char *namespace_to_enter(const struct alloc_runner *ar, const struct holder *h)
 {
     const char *path = ar->home.network ? ar->home.network->namespace_path : NULL;

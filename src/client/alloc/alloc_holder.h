@@ -1,32 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Containers cannot join a network namespace by its path, so a unit beside them holds it. The
- * namespace outlives that holder, and a new holder enters it, so other tasks notice nothing. If it
- * cannot, the network moves into the new holder's namespace and all tasks restart. */
+/* Manages the "holder" of an allocation's network, which Nomad calls the pause container.
+ * Containers cannot join a network namespace by its path, so they join that of the holder, an extra
+ * unit in the allocation.
+ *
+ * The namespace outlives a holder that dies, and a new holder enters it without disturbing other
+ * tasks. If that fails, the network is set up again in the new holder's namespace and all tasks
+ * restart. hook_alloc_network calls these functions on the event loop. */
 #pragma once
 #include "client/alloc/alloc_runner.h"
 
-#define HOLDER_UNIT "network:" /* It stands before the nonce, where units of tasks have a name. */
+#define HOLDER_UNIT "network:" /* Takes the place of the task name in the holder's unit name. */
 
-/* `process` has the namespace into which the network has to be put. It is 0 if the holder has
- * entered the allocation's, and otherwise a negative errno. */
+/* A positive `process` is the PID of the holder, in whose namespace the caller must now set up the
+ * network. 0 means that the holder has entered the existing namespace. A negative value is an
+ * errno. */
 typedef void (*alloc_held_cb)(struct alloc_runner *ar, int process, const struct err *err);
 
-/* These four serve step_alloc_network. The start returns 0 if no task needs a holder, an error, or
- * STEP_WAITS, after which it calls back. It repeats attempts that may succeed later. */
+/* Starts the holder, and retries temporary failures. Returns 0 if no task needs a holder, a
+ * negative errno, or HOOK_WAITS, after which `cb` is called. */
 int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb);
-/* Reports whether the network has been put there. Returns true if it tries again, and so will call
- * back again. */
+/* Passes in the result of setting up the network. Returns true if the start is retried, in which
+ * case `cb` will be called again. */
 bool alloc_holder_finish(struct alloc_runner *ar, int r, const struct err *err);
+/* Cuts a start in progress short, because the allocation is stopping. */
 void alloc_holder_hurry(struct alloc_runner *ar);
+/* Frees the holder's state and leaves its unit running. */
 void alloc_holder_forget(struct alloc_runner *ar);
-/* Also removes the unit. The end of the slice would leave one that has failed. */
+/* Frees the state and removes the unit. Stopping the slice alone would leave a failed unit
+ * behind. */
 void alloc_holder_remove(struct alloc_runner *ar);
 
-/* A new agent takes over the holder among these units. */
+/* Takes over the running holder among `items` after an agent restart. */
 void alloc_holder_adopt(struct alloc_runner *ar, const struct unit_item *items, size_t n);
 /* Returns whether the holder has ended and can be started again now. If so, it reports the outage.
  */
 bool alloc_holder_needs_replacement(struct alloc_runner *ar);
 
-/* This hook of a task waits until the task can join the network. */
+/* A task hook that waits until the task can join the network. */
 extern const struct step step_holder;

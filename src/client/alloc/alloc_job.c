@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The allocations of one group and version share one copy of their job: a thousand of them cost a
- * thousand allocations, not a thousand jobs. */
+/* Lets the allocations of one group and job version share a single reference-counted copy of the
+ * job, to save memory. */
 #include "base/str.h"
 #include "client/alloc/alloc_runner.h"
 #include "model/job_services.h"
@@ -10,7 +10,7 @@ static const char *first_group(const struct job *j)
     return j->task_groups.n ? ((const struct task_group *)j->task_groups.items[0])->name : "";
 }
 
-/* By content: servers that lost their state give the same indexes again. */
+/* Compares the content too, because servers that have lost their state reuse indexes. */
 static bool is_same(const struct job *a, const struct job *b)
 {
     return a->job_modify_index == b->job_modify_index && streq(nonull(a->id), nonull(b->id)) &&

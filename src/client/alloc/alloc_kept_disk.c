@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A restored snapshot does not know the allocations that were placed after it was saved, and empty
- * servers know none. Garbage collection forgets those of a node that is away for long. Such an
- * allocation is removed, but its sticky or migrating disk may have the newest data of its instance,
- * and is often the only copy. Its directory is therefore kept for a day, and the next allocation of
- * that name on this node takes the disk over. */
+/* Keeps the ephemeral disk of an allocation that the servers have forgotten. That happens after a
+ * snapshot restore, after the servers have lost their state, or through garbage collection while
+ * the node is away. Such an allocation is removed, but its sticky or migrating disk may be the
+ * newest or only copy of the data. Its directory is therefore kept for a day, and the next
+ * allocation of that name on this node takes the disk over. */
 #include "base/log.h"
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_runner.h"

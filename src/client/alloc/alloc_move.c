@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The data of an allocation that ran on another node, where the group's disk says so. Its end is
- * waited for, then a unit brings them (client/fetch/fetch_move.c) into a directory aside, from
- * where they are taken as from an allocation of this node. If it never began, they may be where
- * they were before it. Tried again while that node lives, until move_is_vain(). */
+/* Migrates an ephemeral disk from another node (`ephemeral_disk.migrate`). Once the previous
+ * allocation has ended, the fetcher (client/fetch/fetch_move.c) downloads its data into a staging
+ * directory, from which it is moved like a local allocation's. If the previous allocation never
+ * started, the data may still be with the one before it. Failures are retried while the source node
+ * is alive, until move_is_vain() says to give up. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -23,29 +24,30 @@
 
 struct alloc_move {
     struct alloc_runner *ar;
-    struct arena *a; /* of one try */
+    struct arena *a; /* For the current attempt. */
     struct rpc_call *call;
     struct alloc_watch watch;
     struct fetch_unit *unit;
     struct fetch_spec spec;
     struct strs roots;      /* The directories that the other node sends. */
-    struct alloc_dir aside; /* where they arrive */
-    struct uuid of;         /* whose data */
-    struct uuid older;      /* whose they are if it has none; zero: it must have them */
-    struct uuid skipped;    /* This lost one was passed over, but its node may return with them. */
-    struct uuid failing;    /* `failing_since` and `failure` are about this allocation's data. */
-    bool is_lost;           /* The servers have lost sight of it, but its node may be back. */
+    struct alloc_dir aside; /* The directory that receives the download. */
+    struct uuid of;         /* The allocation whose data is wanted. */
+    struct uuid older;      /* The allocation to try next if `source` has no data, or zero. */
+    /* A lost allocation that was skipped. Its node may return with the data. */
+    struct uuid skipped;
+    struct uuid failing; /* `failing_since` and `failure` are about this allocation's data. */
+    bool is_lost;        /* The servers consider `source` lost, but its node may be back. */
     nsec_t told;
     unsigned failures;
-    nsec_t failing_since; /* wall clock; 0: nothing fails */
+    nsec_t failing_since; /* Wall-clock time, or 0 if nothing has failed. */
     char failure[ERR_TEXT_MAX];
 };
 
 static const char state_key;
 
-/* ---- what people see ---- */
+/* ---- task events ---- */
 
-/* False: that was the last thing it said. */
+/* Returns false if the previous event had the same text. */
 static bool say(struct alloc_move *m, const char *text)
 {
     if (!alloc_watch_event(&m->watch, text))
@@ -69,7 +71,7 @@ static void on_progress(void *user, int64_t done, int64_t total unused_arg)
         tell_size(m, done);
 }
 
-/* ---- its end ---- */
+/* ---- completion ---- */
 
 static void move_free(struct alloc_move *m)
 {
@@ -96,7 +98,8 @@ bool alloc_move_is_active(const struct alloc_runner *ar)
     return steps_state(&ar->steps, &state_key);
 }
 
-/* Without what could not be had: the disk is an ephemeral one. */
+/* Completes the hook. If `why_not` is set, the allocation starts without the data, which is
+ * acceptable for an ephemeral disk. */
 static void end(struct alloc_move *m, const char *why_not)
 {
     struct alloc_runner *ar = m->ar;
@@ -113,7 +116,8 @@ static void end(struct alloc_move *m, const char *why_not)
     steps_went(&ar->steps, 0, NULL);
 }
 
-/* Whoever never began has left them where they were. */
+/* Continues with the allocation before the source, because one that never started has left the data
+ * where it was. */
 static void look_back(struct alloc_move *m, const char *why_not)
 {
     if (uuid_is_zero(&m->older)) {
@@ -145,7 +149,7 @@ static nsec_t failing_since(const struct alloc_move *m)
     return uuid_eq(&m->failing, &m->of) ? m->failing_since : 0;
 }
 
-/* The transfer itself: not for ever. */
+/* Reports a failed transfer and retries it. Unlike waiting, these retries have a time limit. */
 static void failed(struct alloc_move *m, const char *why)
 {
     char text[2 * ERR_TEXT_MAX];
@@ -165,7 +169,7 @@ static void failed(struct alloc_move *m, const char *why)
     retry_later(m);
 }
 
-/* ---- into place ---- */
+/* ---- moving the data into place ---- */
 
 static void discard_target(struct alloc_move *m)
 {
@@ -180,7 +184,7 @@ static int place(struct alloc_move *m, struct err *err)
     struct stat st;
     char path[4600];
     snprintf(path, sizeof(path), "%s/alloc/data", m->aside.path);
-    /* From an agent that has no user for tasks. */
+    /* The source node has no USER_OF_TASKS. */
     if (lstat(path, &st) == 0 && user_get(ar->home.env, "nobody", &nobody, NULL) == 0 &&
         st.st_uid == nobody.uid)
         ar->home.user = "nobody";
@@ -214,7 +218,7 @@ static void on_moved(void *user, const struct errand_result *result)
         failed(m, *err.text ? err.text : result->text);
 }
 
-/* One of this node after all. */
+/* Handles a source allocation that turns out to be on this node. */
 static void take_here(struct alloc_move *m, struct alloc_runner *before)
 {
     struct err err = {0};
@@ -252,7 +256,7 @@ static int fetch(struct alloc_move *m, struct err *err)
     struct task_home *h = &m->ar->home;
     if (!failing_since(m))
         tell_size(m, 0);
-    struct uuid name; /* Each try has its own, because others may still be on their way out. */
+    struct uuid name; /* Each attempt has its own directory; earlier ones may not be removed yet. */
     uuid_random(&name);
     if (asprintf(&m->aside.path, "%s/" ALLOC_DIR_MOVE_PREFIX "%s", h->dir.path, UUID_Z(&name)) < 0)
         return -ENOMEM;
@@ -266,7 +270,7 @@ static int fetch(struct alloc_move *m, struct err *err)
     return r;
 }
 
-/* ---- the servers ---- */
+/* ---- queries to the servers ---- */
 
 static void ask(struct alloc_move *m, struct rpc_call *call, client_call_cb cb)
 {
@@ -278,7 +282,8 @@ static void ask(struct alloc_move *m, struct rpc_call *call, client_call_cb cb)
     again(m, "out of memory");
 }
 
-/* Servers key it by who takes them; of one further back, by whose they are. */
+/* The token for the direct predecessor is stored under this allocation's ID, and that for an
+ * earlier one under the source's ID. */
 static const char *token_of(const struct alloc_move *m)
 {
     const struct alloc_runner *ar = m->ar;
@@ -361,8 +366,8 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
             ask_for_node(m, before);
         break;
     case WATCHED_RUNS_ON:
-        /* It is back with its node, and one of the two is to go. If that is this one, its poststop
-         * tasks would wait for ever. */
+        /* The source's node has reconnected, and one of the two allocations will be stopped. If
+         * that is this one, its poststop tasks would wait for ever. */
         if (alloc_runner_is_stopping(m->ar))
             end(m, "it runs on");
         else
@@ -371,7 +376,7 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
     }
 }
 
-/* What an agent before this one has left. */
+/* Removes the staging directories that an earlier agent has left. */
 static void clear_away(const struct alloc_runner *ar)
 {
     DIR *dir = opendir(ar->home.dir.path);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: the allocation's own network, if its group wants one. It is there only as long as the
- * allocation's slice is, so one without a slice is nobody's (client/node/client_networks.c). */
+/* The hook that creates the allocation's own network, if its group has one. A network exists only
+ * as long as the allocation's slice does, so one without a slice is an orphan
+ * (client/node/client_networks.c). */
 #include <errno.h>
 
 #include "base/log.h"
@@ -46,7 +47,7 @@ static int make_files(struct alloc_runner *ar, const struct task_network *n, str
     return MIN(r, 0);
 }
 
-/* The hook's state is the request for the network, until that is answered. */
+/* The hook's state is the pending request to create the network. */
 static int remember_request(struct alloc_runner *ar, struct network_ask *ask)
 {
     struct network_ask **state = steps_make_state(&ar->steps, &step_alloc_network, sizeof(*state));
@@ -125,7 +126,7 @@ static void on_made(struct client_env *env unused_arg, struct network_ask *ask)
     int r = ask->error < 0 ? ask->error : take(ar, ask->answer, &f.err);
     if (ask->error < 0)
         err_wrap(&f.err, r, "network of the allocation");
-    /* That would mean the system bus, and a new try at once. */
+    /* These errors would be mistaken for a lost system bus and retried at once. */
     finish(ar, r == -ENOTCONN || r == -ECONNRESET ? -EIO : r, &f);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: data that an allocation has taken over from one with a shared user is given to the user
- * of its namespace. Files of all other users keep their owners. */
+/* The hook that hands inherited data to the user of the allocation's namespace, if the previous
+ * allocation ran as the shared user. Files of all other users keep their owners. */
 #include <errno.h>
 #include <fcntl.h>
 
@@ -13,10 +13,10 @@ struct owner_change {
     struct user_ids from;
 };
 
-/* Has copies of all that it needs, because the client may go while it runs. */
+/* Holds copies of its inputs, because the client may be destroyed while it runs. */
 struct owner_work {
     struct env_work work;
-    struct alloc_runner *ar; /* Valid as long as there is an env. */
+    struct alloc_runner *ar; /* Valid as long as the client exists. */
     struct arena *a;         /* Holds this struct. */
     struct alloc_dir dir;
     struct objs changes; /* owner_change */
@@ -69,7 +69,7 @@ static void run_owner_work(struct env_work *w)
     }
 }
 
-/* ---- on the loop ---- */
+/* ---- on the event loop ---- */
 
 static void on_owner_work_done(struct env_work *w, struct client_env *env)
 {

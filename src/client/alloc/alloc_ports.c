@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* This step gives an allocation its host ports. It refuses those that must not be mapped, and waits
- * while another allocation of the node still holds one of them. The servers hand a port on as soon
- * as they consider its holder lost, or when a restore has made them forget it. */
+/* The hook that claims an allocation's host ports. It refuses those that must not be mapped, and
+ * waits while another allocation on the node still holds one. That can happen because the servers
+ * reassign a port as soon as they consider its holder lost, or when a snapshot restore has made
+ * them forget it. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -97,7 +98,7 @@ static int check_ports(const struct alloc_runner *ar, struct err *err)
 /* Only an allocation that has had to wait has this state. */
 struct port_wait {
     int64_t port;
-    nsec_t deadline; /* It is by the wall clock. */
+    nsec_t deadline; /* Wall-clock time. */
     struct client_timer *timer;
 };
 
@@ -125,7 +126,8 @@ static int find_holder(struct alloc_runner *ar, struct err *err, struct alloc_ru
         return -ENOMEM;
     if (!ours.n || !ar->home.group)
         return 0;
-    /* check_collisions() has judged those that run. Nobody is ended for such a job. */
+    /* check_collisions() has dealt with the running allocations. None is stopped for a job that
+     * ignores collisions. */
     const bool only_done = group_ignores_collisions(ar->home.group);
     network_ports_sort(&ours);
     const int64_t stale =

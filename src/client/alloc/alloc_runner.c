@@ -9,13 +9,14 @@
 #include "model/moving.h"
 #include "systemd/relay_unit.h"
 
-/* A relay that does not work must not hold the disk. */
+/* A broken log relay must not keep the directory from being removed. */
 #define OUTPUT_MAX_TIME (5 * NSEC_SEC)
 #define AGAIN_MS 50
 
-/* ---- the ones before it ---- */
+/* ---- predecessors ---- */
 
-/* On this node. Whoever never began had nothing of its own, so the one before it counts too. */
+/* Returns the predecessor if it is on this node. One that never started has no data of its own, so
+ * callers continue with the one before it. */
 static struct alloc_runner *one_before(const struct alloc_runner *ar)
 {
     return allocs_find(ar->allocs, &ar->home.alloc->previous_allocation);
@@ -114,9 +115,9 @@ int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text)
     return status;
 }
 
-/* A unit lives no longer than the kernel that runs it, and neither does what the kernel has not
- * written: a start needs no disk. What has ended, or is to end, must not run again after a power
- * cut. */
+/* Returns whether the record must be synced to disk. A start needs no sync, because a power cut
+ * takes the unit along with the unwritten record. A task that has ended or is stopping must not run
+ * again after a power cut. */
 static bool must_outlive_power(const struct alloc_runner *ar)
 {
     bool must = ar->removed;
@@ -174,7 +175,7 @@ void alloc_runner_changed(struct alloc_runner *ar)
     ar->allocs->ops->news(ar);
 }
 
-/* ---- for its tasks ---- */
+/* ---- alloc_context_ops ---- */
 
 static struct alloc_runner *runner_of(struct task_home *h)
 {
@@ -204,7 +205,7 @@ static void home_undone(struct task_home *h, bool broken)
 static const struct task_home_ops home_ops = {
     .changed = home_changed, .save = home_save, .placed = home_placed, .undone = home_undone};
 
-/* ---- steps ---- */
+/* ---- hooks ---- */
 
 static void fail_all(struct alloc_runner *ar, const char *text)
 {
@@ -244,7 +245,7 @@ static void on_ready(void *of)
 static void on_failed(void *of, const struct step *step unused_arg, const struct step_failure *f)
 {
     struct alloc_runner *ar = of;
-    if (f->error != -ECONNRESET && f->error != -ENOTCONN) { /* else again when the bus is back */
+    if (f->error != -ECONNRESET && f->error != -ENOTCONN) { /* Those are retried with the bus. */
         ar->setup = SETUP_FAILED;
         ar->setup_error = strdup(f->err.text);
         fail_all(ar, f->err.text);
@@ -262,7 +263,9 @@ static void on_undone(void *of, bool all, bool broken)
     if (broken)
         log_error("client", "allocation %s is not removed: the next start of the agent tries again",
                   UUID_Z(&ar->home.id));
-    wake_followers(ar); /* who came while it went may wait for one that only it leads to */
+    /* An allocation that arrived during the removal may be waiting for a predecessor of this
+     * one. */
+    wake_followers(ar);
     alloc_runner_free(ar);
     env->ops->freed(env);
 }
@@ -270,9 +273,9 @@ static void on_undone(void *of, bool all, bool broken)
 static const struct steps_ops steps_ops = {
     .ready = on_ready, .failed = on_failed, .undone = on_undone};
 
-/* ---- making and freeing ---- */
+/* ---- creating and freeing ---- */
 
-/* What a runner keeps of an answer of the servers, or of a record. */
+/* The runner's own copy of an allocation from the servers or from a record. */
 struct own {
     struct arena *arena;
     struct allocation *alloc;
@@ -285,7 +288,7 @@ static void own_drop(struct own *o)
     alloc_job_put(o->job);
 }
 
-/* Copied twice: the first time tells the size, for memory of just that. */
+/* Copies twice: the first copy measures the size, so that the final arena fits exactly. */
 static struct allocation *copy_packed(const struct allocation *alloc, struct arena **ret)
 {
     cleanup_arena struct arena *scratch = arena_new(4096);
@@ -295,7 +298,7 @@ static struct allocation *copy_packed(const struct allocation *alloc, struct are
     return *ret ? model_copy(&allocation_schema, *ret, alloc) : NULL;
 }
 
-/* Without what only the servers look at. */
+/* Leaves out the fields that only the servers use. */
 static int own_copy(struct allocs *all, const struct allocation *alloc, struct own *ret)
 {
     struct own o = {.job = alloc_job_get(all, alloc->job)};
@@ -335,7 +338,8 @@ static struct alloc_runner *runner_alloc(struct allocs *all, const struct own *o
     list_init(&ar->dirty_node);
     list_init(&ar->cores_node);
     steps_init(&ar->steps, all->env->alloc_steps, &steps_ops, ar, false);
-    steps_found(&ar->steps); /* its record is there, and of one that returns all may be */
+    /* The record exists already, and after a restore everything else may too. */
+    steps_found(&ar->steps);
     ar->home.n_tasks = ar->home.group ? ar->home.group->tasks.n : 0;
     ar->home.tasks = calloc(MAX(ar->home.n_tasks, (size_t)1), sizeof(*ar->home.tasks));
     if (!ar->home.tasks || alloc_dir_of(all->env->config.alloc_dir, all->env->config.run_dir,
@@ -373,7 +377,7 @@ static bool all_dead(const struct alloc_runner *ar)
     return true;
 }
 
-/* rec: what this agent recorded of it before; NULL: it is new here. */
+/* `rec` is the stored record, or NULL if the allocation is new on this node. */
 static int runner_new(struct allocs *all, const struct allocation *alloc,
                       const struct alloc_record *rec, struct alloc_runner **ret)
 {
@@ -510,7 +514,7 @@ static void on_again(void *user)
 
 /* ---- set-up: directory and slice ---- */
 
-/* Also while what a lost bus has cut short is being undone: then it begins after that. */
+/* If a setup that lost the system bus is still being undone, the new one begins after that. */
 static void set_up(struct alloc_runner *ar)
 {
     if (ar->steps.doing == STEPS_BEGIN)
@@ -519,7 +523,8 @@ static void set_up(struct alloc_runner *ar)
         steps_begin(&ar->steps);
 }
 
-/* The group's shutdown_delay, between what others see of an end and the end. */
+/* Returns the group's shutdown_delay, the time between deregistering services and stopping
+ * tasks. */
 static nsec_t own_delay(const struct alloc_runner *ar)
 {
     nsec_t delay = ar->home.group ? ar->home.group->shutdown_delay : 0;
@@ -557,7 +562,8 @@ static void restart_sidecars(struct alloc_runner *ar)
 
 /* ---- the deferred pass ---- */
 
-/* Before the first task is told to end; what ends after its leader has had that time. */
+/* The group's delay applies only before the first task is killed. Tasks that stop after their
+ * leader have already had that time. */
 static nsec_t group_delay(const struct alloc_runner *ar)
 {
     if (ar->home.alloc->desired_transition &&
@@ -579,15 +585,15 @@ static void kill_tasks(struct alloc_runner *ar, const struct alloc_fsm_task *t,
                              delay);
 }
 
-/* A task is dead when its main process is; what that has left behind goes with the slice. */
+/* A task is dead once its main process is. Its remaining processes are stopped with the slice. */
 static void clear_away(struct alloc_runner *ar)
 {
     if (ar->phase == PHASE_ENDED)
         steps_undo(&ar->steps, false);
 }
 
-/* As long as the record does not say how its units ended they do, and an agent that misses both
- * would run the tasks again: without a record they stay. */
+/* If the record could not be written, the units are kept, because only they know how the tasks
+ * ended. An agent that found neither would run the tasks again. */
 static void became_ended(struct alloc_runner *ar, int r)
 {
     ar->phase = PHASE_ENDED;
@@ -607,7 +613,7 @@ static void on_end_recorded(void *user, int r)
     became_ended(ar, r);
 }
 
-/* A failure as a warning, with the tasks to blame. */
+/* Logs a failure as a warning that names the failed tasks. */
 static void log_end(const struct alloc_runner *ar)
 {
     cleanup_buf struct buf why = {0};
@@ -645,8 +651,9 @@ static bool nothing_began(const struct alloc_runner *ar)
     return true;
 }
 
-/* Their units went down with the host. Who is to stop needs nothing any more. If the setup is
- * delayed, the servers should not take the tasks for running meanwhile. */
+/* Resumes the tasks after a reboot, normally once the allocation is set up again. A stopping
+ * allocation needs no setup. A delayed setup is not awaited either, or the servers would consider
+ * the tasks running meanwhile. */
 static void go_on_tasks(struct alloc_runner *ar)
 {
     if (ar->phase != PHASE_RETURNING ||
@@ -684,7 +691,8 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
     alloc_fsm_decide(t, ar->home.n_tasks, goal_of(ar), &answer);
     if (ar->phase == PHASE_FOUND_ENDED && !answer.done)
         ar->phase = PHASE_ACTIVE;
-    kill_tasks(ar, t, &answer); /* first: what went down with its host must not start meanwhile */
+    /* Kill first, so that tasks lost in a reboot do not start meanwhile. */
+    kill_tasks(ar, t, &answer);
     if (alloc_runner_awaits_setup(ar) && !answer.done &&
         !(alloc_runner_is_stopping(ar) && nothing_began(ar))) {
         set_up(ar);
@@ -724,8 +732,8 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         return;
     }
     ar->destroying = true;
-    steps_found(&ar->steps);      /* whoever made its slice again meanwhile */
-    steps_undo(&ar->steps, true); /* frees it, later or at once */
+    steps_found(&ar->steps);      /* The slice may have been created again meanwhile. */
+    steps_undo(&ar->steps, true); /* This frees `ar`, now or later. */
 }
 
 void alloc_runner_kill_all(struct alloc_runner *ar)
@@ -757,7 +765,7 @@ void alloc_runner_update(struct alloc_runner *ar, const struct allocation *alloc
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         ar->home.tasks[i].task = group_find_task(group, ar->home.tasks[i].task->name);
     if (!uuid_eq(&own.alloc->deployment_id, &ar->home.alloc->deployment_id)) {
-        ar->health = TRI_UNSET; /* another deployment asks anew, from here on */
+        ar->health = TRI_UNSET; /* A new deployment needs a new verdict. */
         ar->received_at = now_wall();
     }
     arena_free(ar->arena);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: mounts that tasks have for their secrets go once all have ended, whatever the job says by
- * then. */
+/* The hook that unmounts the tasks' own secrets mounts once all tasks have ended, whatever the job
+ * specifies by then. */
 #include <errno.h>
 
 #include "client/alloc/alloc_runner.h"

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Steps of an allocation. Its record is removed last, and only if all else could be: so an agent
- * that dies in between, or cannot remove something, finds it at its next start and tries again. */
+/* The basic hooks of an allocation. Its record is removed last, and only if everything else could
+ * be removed. An agent that dies in between, or cannot remove something, therefore finds the record
+ * at its next start and tries again. */
 #include <errno.h>
 #include <stdio.h>
 
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_runner.h"
 
-/* ---- record: there before anything else is, so that nothing is left that no agent knows ---- */
+/* ---- record: written first, so that the next agent knows of everything else ---- */
 
 static void on_recorded(void *user, int r)
 {
@@ -49,7 +50,7 @@ static int make_directory(void *of, struct step_failure *f)
 
 struct removal {
     struct env_work work;
-    struct alloc_runner *ar; /* as long as there is an env */
+    struct alloc_runner *ar; /* Valid as long as the client exists. */
     struct alloc_dir dir;
     int error;
     struct err err;
@@ -73,7 +74,8 @@ static void on_removed(struct env_work *w, struct client_env *env)
         steps_went(&ar->steps, r, &f);
 }
 
-/* Takes over dir. Memory is freed at once, but a directory on disk can have any size. */
+/* Takes ownership of `dir`. A directory in memory is removed at once. One on disk can have any
+ * size, so it is queued fairly. */
 static int remove_later(struct alloc_runner *ar, struct alloc_dir dir, bool is_in_memory,
                         struct err *err)
 {
@@ -104,8 +106,7 @@ static int remove_directory(void *of, struct err *err)
 const struct step step_alloc_directory = {
     .name = "directory", .begin = make_directory, .undo = remove_directory};
 
-/* ---- memory: nobody needs the secrets of tasks that have ended, and others may need the room ----
- */
+/* ---- memory: frees the secrets of ended tasks ---- */
 
 static int remove_secrets(void *of, struct err *err)
 {
@@ -118,7 +119,7 @@ static int remove_secrets(void *of, struct err *err)
 
 const struct step step_alloc_memory = {.name = "memory", .each = true, .undo = remove_secrets};
 
-/* ---- data: the end of the allocation that it replaces, and then that one's ephemeral disk ---- */
+/* ---- data: waits for the predecessor to end, then takes over its ephemeral disk ---- */
 
 static int take_data(struct alloc_runner *ar, struct step_failure *f)
 {
@@ -133,7 +134,7 @@ static int take_data(struct alloc_runner *ar, struct step_failure *f)
     /* If both are to run, the scheduler stops one of them. Poststop tasks do without the disk. */
     if (!alloc_runner_is_gone(before))
         return alloc_runner_is_stopping(ar) ? 0 : STEP_WAITS;
-    ar->home.user = task_home_shared_user(&before->home); /* to whom the data belongs */
+    ar->home.user = task_home_shared_user(&before->home); /* The data's owner. */
     int r = alloc_data_take(&before->home.dir, &ar->home, &f->err);
     before->data_taken = r == 0;
     if (r == 0)
@@ -163,7 +164,7 @@ static int take_over(void *of, struct step_failure *f)
 const struct step step_alloc_data = {
     .name = "data", .begin = take_over, .retry = take_over, .cancel = cancel_take_over};
 
-/* ---- tasks: what they have done once is undone while their directories are there ---- */
+/* ---- tasks: undoes their run-once hooks while their directories still exist ---- */
 
 /* The hook's state counts the tasks that it waits for. Returns whether none is left. */
 static bool count_down(struct alloc_runner *ar)
@@ -198,7 +199,7 @@ const struct step step_alloc_tasks = {.name = "tasks", .undo = undo_tasks};
 
 /* ---- slice ---- */
 
-/* err: NULL if all went well. */
+/* `err` is NULL on success. */
 static void went(struct alloc_runner *ar, int r, const struct err *err)
 {
     struct step_failure f = {.note = NOTE_SETUP_FAILURE};
@@ -235,7 +236,7 @@ static void on_slice_stopped(void *user, int r, const struct err *err)
 {
     struct alloc_runner *ar = user;
     struct allocs *all = ar->allocs;
-    if (r == -ECONNRESET) { /* asked again when the bus is back */
+    if (r == -ECONNRESET) { /* The stop is retried when the system bus is back. */
         ar->destroying = false;
         allocs_soon(all, ar);
     }
@@ -255,7 +256,7 @@ static int stop_slice(void *of, struct err *err)
 const struct step step_alloc_slice = {
     .name = "slice", .each = true, .begin = make_slice, .undo = stop_slice};
 
-/* ---- shares: what it may use counts for what the others get ---- */
+/* ---- shares: recomputes the limits of the other allocations ---- */
 
 static int begin_shares(void *of, struct step_failure *f unused_arg)
 {
@@ -266,7 +267,7 @@ static int begin_shares(void *of, struct step_failure *f unused_arg)
 
 const struct step step_alloc_shares = {.name = "shares", .each = true, .begin = begin_shares};
 
-/* ---- the first step of each task ---- */
+/* ---- the first hook of each task ---- */
 
 static int start_rank(const struct task *t)
 {
@@ -299,7 +300,7 @@ static bool awaits_earlier_task(const struct alloc_runner *ar, const struct task
     return false;
 }
 
-/* After a reboot, tasks resume their attempts whatever has become of the steps above. */
+/* After a reboot, tasks resume their attempts whatever the state of the allocation's hooks is. */
 static int await_allocation(void *of, struct step_failure *f)
 {
     const struct task_runner *tr = of;

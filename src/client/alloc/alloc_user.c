@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: the users that the node chooses for the allocation are known, and that of its namespace
- * exists. */
+/* The hook that looks up the allocation's default users, and creates the user of its namespace if
+ * that is missing. */
 #include <errno.h>
 
 #include "client/alloc/alloc_runner.h"

@@ -16,10 +16,10 @@
 
 struct alloc_wait {
     struct alloc_watch watch;
-    struct uuid awaited;      /* It is zero once the wait is over. */
+    struct uuid awaited;      /* Zero once the wait is over. */
     struct uuid earlier_disk; /* The wait has passed this local allocation, which has a disk. */
     bool is_watching;         /* The watch has been started and has not called back. */
-    bool stops_here;          /* It is on this node, and the servers have denied that it runs on. */
+    bool stops_here; /* The awaited allocation is local, and the servers have confirmed its stop. */
     struct client_timer *event_timer;
     alloc_wait_cb changed_cb;
 };

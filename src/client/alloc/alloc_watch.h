@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Asks the servers about an earlier allocation until it is no longer stopping. Both the wait for a
- * predecessor (alloc_wait.c) and the migration of its disk (alloc_move.c) use it. A watch has at
- * most one query in flight, and that query blocks only while the allocation is stopping. */
+/* Queries the servers about an earlier allocation until it is no longer stopping. Both the wait for
+ * a predecessor (alloc_wait.c) and the migration of its disk (alloc_migrate.c) embed a watch. A
+ * watch has at most one query in flight, which is a blocking query only while the allocation is
+ * stopping. Everything runs on the event loop. */
 #pragma once
 #include "client/alloc/alloc_runner.h"
 
+/* The outcome for the watched allocation. */
 enum watched_state {
     WATCHED_ENDED,      /* Its client has reported that it is complete or has failed. */
     WATCHED_LOST,       /* It is lost or unknown, or its node is down or purged. */
@@ -20,13 +22,13 @@ typedef void (*alloc_watch_cb)(struct alloc_watch *w, enum watched_state state,
                                const struct allocation *watched);
 
 struct alloc_watch {
-    struct alloc_runner *ar; /* This allocation waits, and its tasks get the events. */
+    struct alloc_runner *ar; /* The waiting allocation, whose tasks get the events. */
     alloc_watch_cb cb;
     struct uuid id;   /* The watched allocation. */
     struct uuid node; /* Its node, once a response has named it. */
     bool node_is_lost;
     uint64_t index;       /* The next query blocks until this index is exceeded, unless it is 0. */
-    nsec_t refused_since; /* This is monotonic time, or 0 if the last query was not refused. */
+    nsec_t refused_since; /* Monotonic time, or 0 if the last query was not refused. */
     unsigned failures;
     struct rpc_call *call;
     struct client_timer *timer;
@@ -39,7 +41,7 @@ void alloc_watch_clear(struct alloc_watch *w);
 
 /* Sends the first query after `delay_ms`, and calls back once, never from inside this function. */
 void alloc_watch_start(struct alloc_watch *w, const struct uuid *id, uint64_t delay_ms);
-void alloc_watch_stop(struct alloc_watch *w); /* It accepts a watch that is not started. */
+void alloc_watch_stop(struct alloc_watch *w); /* Does nothing if the watch is not started. */
 /* Adds an event to all tasks of the waiting allocation. Returns false, and adds nothing, if the
  * watch's last event had the same text. */
 bool alloc_watch_event(struct alloc_watch *w, const char *text);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The set of allocation runners, and the deferred pass over them. See alloc_runner.h. */
 #include "client/alloc/alloc_runner.h"
 
 #include <errno.h>
 
 #include "client/alloc/stale_networks.h"
 
-/* A long pass yields to the event loop, so that heartbeats go on whatever the allocations cost. */
+/* A long pass yields to the event loop, so that heartbeats are not delayed. */
 static void on_soon(void *user)
 {
     enum { SLICE_MS = 100 };
