@@ -9,9 +9,9 @@
 #include "client/env/slot.h"
 
 #define POLL_MAX_TIME (5 * NSEC_MIN)
-#define PAUSE_MS 200 /* changes in quick succession are one */
-/* One change can end all queries of a node at once, so they accept only small answers. A larger one
- * is fetched by a second request, which does not block and holds a slot. */
+#define PAUSE_MS 200 /* Coalesces changes in quick succession. */
+/* One change can wake all queries of a node at once, so they accept only small responses. A larger
+ * one is fetched by a second request, which does not block and holds a slot. */
 #define SMALL_ANSWER_BYTES (8 << 10)
 
 struct watches {
@@ -24,15 +24,15 @@ struct watches {
 struct watch {
     struct watches *all;
     struct arena *texts;
-    struct watch_key key; /* of its texts, as */
-    const char *id;       /* NULL: not listed */
+    struct watch_key key; /* Its copied strings, and `id`, are in `texts`. */
+    const char *id;       /* NULL until the watch is in watches.by_key. */
     struct list watchers;
-    struct rpc_call *call; /* under way */
-    struct slot *slot;     /* It is held or awaited for a large answer. */
+    struct rpc_call *call; /* The query in flight. */
+    struct slot *slot;     /* Held or awaited for a large response. */
     struct client_timer *timer;
-    struct arena *arena; /* owns answer */
+    struct arena *arena; /* Owns `response`. */
     void *answer;
-    uint64_t index, version; /* version: of what watchers have seen */
+    uint64_t index, version; /* `version` is compared with watcher.seen. */
     unsigned failures;
     bool telling, is_too_large;
     char trouble[ERR_TEXT_MAX];
@@ -53,9 +53,10 @@ static void watch_free(struct watch *w)
     free(w);
 }
 
-/* ---- news ---- */
+/* ---- responses ---- */
 
-/* Watchers move to the end of the list as they are told, so only the first has to be looked at. */
+/* Watchers move to the end of the list as they are notified, so only the first has to be
+ * checked. */
 static struct watcher *next_untold(struct watch *w)
 {
     struct watcher *one =
@@ -66,7 +67,7 @@ static struct watcher *next_untold(struct watch *w)
     return one;
 }
 
-/* Whoever is told may end any watcher. */
+/* A callback may end any watcher. */
 static void tell(struct watch *w)
 {
     w->telling = true;
@@ -89,7 +90,7 @@ static void set_trouble(struct watch *w, const char *text)
     }
 }
 
-/* Only what is asked for counts, not when it was said. False: it is as before. */
+/* Returns whether the response has changed. Its metadata, such as the index, does not count. */
 static bool take(struct watch *w, struct rpc_call *call)
 {
     const struct schema *s = call->method->reply;
@@ -101,10 +102,10 @@ static bool take(struct watch *w, struct rpc_call *call)
     if (same)
         return false;
     struct arena *a = arena_new(0);
-    void *copy = a ? model_copy(s, a, call->reply) : NULL; /* the reply may pin a state */
+    void *copy = a ? model_copy(s, a, call->reply) : NULL; /* The reply may pin a state snapshot. */
     if (!copy) {
         arena_free(a);
-        w->index = 0; /* again */
+        w->index = 0; /* Fetch it again. */
         return false;
     }
     arena_free(w->arena);
@@ -144,7 +145,8 @@ static void on_answer(struct client *c, struct rpc_call *call, void *user)
         return;
     }
     w->slot = slot_release(w->slot);
-    /* Emptied servers know no service and no identity. Their answer would restart tasks. */
+    /* Servers that have lost their state know no service or identity. Their response would restart
+     * tasks. */
     if (w->all->env->servers_in_doubt && (!call->code || call->code == 403)) {
         env_timer_start(w->timer, ask, retry_ms(w));
         return;
@@ -158,7 +160,8 @@ static void on_answer(struct client *c, struct rpc_call *call, void *user)
     uint64_t index = rpc_meta_of(call)->index;
     w->failures = 0;
     set_trouble(w, "");
-    w->index = index < w->index ? 0 : MAX(index, (uint64_t)1); /* 0: another state than before */
+    /* If the index has gone back, the state was replaced. */
+    w->index = index < w->index ? 0 : MAX(index, (uint64_t)1);
     if (take(w, call))
         tell(w);
     if (list_empty(&w->watchers))
@@ -175,7 +178,7 @@ static bool set_text(struct rpc_call *call, const char *name, const char *value)
     return f;
 }
 
-/* Of whoever has one: they have the same rights. */
+/* Any watcher's token will do, because they have the same permissions. */
 static const char *find_token(const struct watch *w)
 {
     const char *token = NULL;

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a node keeps itself informed of: a service, a variable. One blocking query a key, however
- * many wait for news of it. The last answer stays while the servers cannot be reached. Loop thread
- * only. */
+/* Watches data on the servers, such as a service or a variable, for templates and the DNS
+ * responder. All watchers of the same key share one blocking query. The last response stays
+ * available while the servers are unreachable.
+ *
+ * Embed a `struct watcher`, set its callbacks and call watch_begin(). Another watcher may already
+ * have fetched the key, so check watch_response() at once. Use it only on the event loop. */
 #pragma once
 #include "base/list.h"
 #include "client/env/env.h"
@@ -9,41 +12,46 @@
 struct watches;
 
 struct watch_key {
-    const char *method; /* "ServiceRegistration.GetService" */
-    const char *field;  /* of its arguments, a text: "ServiceName"; NULL: none */
+    const char *method; /* The RPC method, such as "ServiceRegistration.GetService". */
+    /* The string argument that receives `name`, such as "ServiceName", or NULL. */
+    const char *field;
     const char *ns, *name;
-    const char *region; /* NULL or "": this node's */
-    const char *choose; /* of a service's instances: "2|key"; NULL or "": all */
-    const char *as;     /* whose rights count, as a text that they share; NULL or "": the node's */
+    const char *region; /* NULL or "" for this node's region. */
+    const char *choose; /* Selects service instances, as in "2|key". NULL or "" selects all. */
+    /* An ID shared by watchers with the same permissions. NULL or "" uses the node's
+     * permissions. */
+    const char *as;
 };
 
-/* Embedded in whoever wants to know. */
+/* One subscription to a key. */
 struct watcher {
     struct list node;
-    struct watch *watch; /* NULL: none */
+    struct watch *watch; /* NULL while not watching. */
     uint64_t seen;
-    /* There is an answer that says something else than before. Never from inside watch_begin(). */
+    /* Called when the response has changed, but never from inside watch_begin(). */
     void (*news)(struct watcher *w);
-    /* May be NULL: watch_trouble() says something else than before. Ends nobody. */
+    /* Optional. Called when watch_last_error() has changed. It must not end any watcher. */
     void (*trouble)(struct watcher *w);
-    /* With key.as: the token to ask with, copied at once; NULL: there is none now. */
+    /* Used if the key has a `principal`. Returns the token for the next query, which is copied at
+     * once, or NULL if there is none now. */
     const char *(*token)(struct watcher *w);
 };
 
 struct watches *watches_new(struct client_env *env, const struct client_calls *calls,
                             struct client *c);
-/* Nobody watches any more. Accepts NULL, returns NULL. */
+/* All watchers must have ended. Accepts NULL and returns NULL. */
 struct watches *watches_free(struct watches *all);
 
-/* -ENOMEM. The key is copied. */
+/* Subscribes `w` to `key`, which is copied. Returns 0 or -ENOMEM. */
 int watch_begin(struct watches *all, const struct watch_key *key, struct watcher *w);
-/* Of one that has ended or never begun, too. Allowed from inside `news`. */
+/* Unsubscribes `w`, if it is subscribed. May be called from inside `changed`. */
 void watch_end(struct watcher *w);
-/* The method's reply; NULL: the servers have not answered yet. Valid until the loop goes on. */
+/* Returns the method's reply, or NULL if there is none yet. It is valid until control returns to
+ * the event loop. */
 const void *watch_answer(const struct watcher *w);
-/* Returns the memory that the answer takes. */
+/* Returns the memory that the response takes. */
 size_t watch_bytes(const struct watcher *w);
-/* Returns whether the current value exceeds what a server sends in one answer. */
+/* Returns whether the current value exceeds what a server sends in one response. */
 bool watch_is_too_large(const struct watcher *w);
-/* Why there is no answer, or none newer; "": all is well. */
+/* Returns why the response is missing or may be stale, or "" if the last query succeeded. */
 const char *watch_trouble(const struct watcher *w);
