@@ -11,7 +11,7 @@ enum { LABEL_MAX = 63, KEY_SIZE = 2 * (LABEL_MAX + 1), HANDOVER_MS = 2000 };
 struct subscription {
     struct watcher watcher;
     struct names *names;
-    struct list unsent; /* names.unsent */
+    struct list unsent; /* In dns_manager.unsent. */
     bool is_answered;
     char ns[LABEL_MAX + 1], service[LABEL_MAX + 1];
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The agent's side of the DNS responder, nomad-dns (src/dns). It starts and configures the
- * responder, and sends it the services that it is queried for. Use it on the loop's thread only. */
+/* The agent's side of the DNS responder, nomad-dns (src/dns). The manager starts and configures the
+ * responder, watches the services that the responder is queried for, and sends it their instances.
+ * Use it only on the event loop. */
 #pragma once
 #include "client/watch/watch.h"
 #include "dns/control.h"
@@ -17,17 +18,19 @@ struct names_options {
     void (*listening)(struct client_env *env, const struct objs *endpoints);
 };
 
-/* Returns NULL if memory is short. */
+/* Creates the manager, which starts the responder. Returns NULL if memory is short. */
 struct names *names_new(const struct names_options *o);
-/* A responder that is a service continues. Accepts and returns NULL. */
+/* Frees the manager. A responder that is a systemd service keeps running. Accepts and returns
+ * NULL. */
 struct names *names_free(struct names *n);
 
 /* Tells the responder where to listen, now and after each reconnection. */
 void names_configure(struct names *n, const struct objs *endpoints);
-/* Tells the responder that the servers answer, so that it drops the data of an earlier agent. */
+/* Reports that the servers are reachable, so that the responder drops an earlier agent's data. */
 void names_note_servers(struct names *n);
 /* Returns whether the responder has accepted this agent. */
 bool names_is_connected(const struct names *n);
-/* Sends the responder the services that it has not been queried for, because the agent is about to
- * stop. Returns true while that is under way, and calls env->ops->ended when it is over. */
+/* Call this before the agent stops. It sends the responder all remaining services, so that they
+ * resolve while the agent is down. Returns true while that is in progress, and calls
+ * env->ops->work_done at the end. */
 bool names_hand_over(struct names *n);

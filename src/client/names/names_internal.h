@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The state that connection.c and feed.c share. */
+/* The private state of the DNS manager (manager.h). connection.c maintains the connection to
+ * nomad-dns, and feed.c sends it the instances of the services that it subscribes to. */
 #pragma once
 #include "base/child.h"
 #include "client/names/names.h"
@@ -8,25 +9,28 @@ struct names {
     struct names_options options;
     struct net *net;
     struct dns_channel channel;
-    struct buf configuration; /* This is the encoded DNS_CONFIGURE. */
+    struct buf configuration; /* The encoded DNS_CONFIGURE message. */
     struct child child;
     struct client_timer *retry;
     unsigned failures;
+    /* The responder has accepted this agent. */
     bool is_accepted;
     bool has_discarded; /* DNS_DISCARD has been sent on this connection. */
 
-    struct map subscriptions; /* It maps "NAMESPACE\nSERVICE" to a subscription of feed.c. */
-    struct list unsent;       /* These wait until the responder has read earlier updates. */
-    size_t n_unanswered;      /* The servers have yet to answer for this many. */
+    struct map subscriptions; /* The subscriptions of feed.c, by namespace and service. */
+    struct list unsent;  /* Subscriptions whose update waits until the responder has caught up. */
+    size_t n_unanswered; /* The number of subscriptions without a response from the servers. */
     struct {
+        /* Watches the list of all services during dns_manager_hand_over(). */
         struct watcher catalog;
         struct client_timer *deadline;
         bool has_begun, is_partial;
     } handover;
 };
 
-/* feed.c */
+/* These three start and stop watching services for the responder. */
 void names_subscribe(struct names *n, const char *ns, const char *service);
 void names_unsubscribe(struct names *n, const char *ns, const char *service);
 void names_unsubscribe_all(struct names *n);
+/* Sends the pending updates, as far as the connection's buffer allows. */
 void names_send_updates(struct names *n);
