@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Subvolumes of btrfs: with a size if the file system counts, and snapshots that take no time. */
+/* The "btrfs" backend. A volume is a subvolume, with instant snapshots, and with a size limit if
+ * quotas are enabled on the file system. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/btrfs.h>
@@ -37,7 +38,7 @@ static int open_dir(const char *path)
 
 /* ---- subvolumes ---- */
 
-/* `from`: what it is a snapshot of; -1: it is empty. */
+/* Creates a snapshot of the directory `from`, or an empty subvolume if that is -1. */
 static int create(const char *parent, const char *name, int from, bool read_only)
 {
     struct btrfs_ioctl_vol_args_v2 args = {.fd = from,
@@ -51,7 +52,7 @@ static int create(const char *parent, const char *name, int from, bool read_only
                : 0;
 }
 
-/* Nothing is removed from one that cannot be written to. */
+/* A read-only subvolume must be made writable before its files can be removed. */
 static int put_aside(const struct maker_order *o, struct arena *a, const char *path,
                      struct maker_result *ret, struct err *err)
 {
@@ -81,7 +82,7 @@ static int limit(const struct maker_order *o, struct arena *a, const char *path,
     return volume_limit_ask(o, a, &v, ret_used, err);
 }
 
-/* ---- the maker ---- */
+/* ---- the backend ---- */
 
 static int make(const struct maker_order *o, struct arena *a, const char *name,
                 struct maker_result *ret, struct err *err)
@@ -105,7 +106,7 @@ static int make(const struct maker_order *o, struct arena *a, const char *name,
         r = volume_size_check(v, used, err);
     if (r == 0 && (bytes || !fresh))
         r = limit(o, a, name, bytes, NULL, bytes ? err : NULL);
-    if (r == -EOPNOTSUPP && !bytes) /* nothing is to be counted */
+    if (r == -EOPNOTSUPP && !bytes) /* Quotas are not needed without a limit. */
         r = 0;
     if (r < 0 && fresh)
         (void)rmdir(ret->path);
@@ -129,7 +130,7 @@ static int snapshot(const struct maker_order *o, struct arena *a, const char *at
     return r;
 }
 
-/* The volume is one or the other at every moment. */
+/* The exchange is atomic: the volume has either its old or its restored content. */
 static int restore(const struct maker_order *o, struct arena *a, const char *at,
                    struct maker_result *ret, struct err *err)
 {
@@ -154,7 +155,7 @@ struct removal {
     struct maker_result *ret;
 };
 
-/* Each on its own: a subvolume is not removed with what is above it. */
+/* Snapshots are discarded one by one, because a subvolume is not removed with its parent. */
 static int remove_snapshot(void *ctx, const char *path, struct err *err)
 {
     const struct removal *r = ctx;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* From a request to a change that begins, once no other of its volume is under way. */
+/* Turns a request from the servers into a volume_change, validates it, and starts it once no other
+ * change of that volume is in progress. */
 #include <errno.h>
 
 #include "base/log.h"
 #include "client/volume/keeper_parts.h"
 #include "client/volume/volume_dir.h"
 
-/* ---- may it? ---- */
+/* ---- validation ---- */
 
 static int refuse(struct volume_change *ch, int code, int error)
 {
@@ -19,7 +20,8 @@ static bool is_taken(const struct volume_keeper *k, const char *name)
     return omap_get(&k->env->config.volumes, name) || known_volume_named(k, name);
 }
 
-/* One that is `apart` says itself what is missing. */
+/* A privileged backend is accepted even if its probe has failed, because it explains the error
+ * itself. */
 static bool is_offered(const struct volume_keeper *k, const char *maker)
 {
     const struct volume_maker *m = volume_maker_find(maker);
@@ -67,7 +69,7 @@ static int check_users(struct volume_change *ch)
                 : 0;
 }
 
-/* A repeated or outdated order to receive the volume does not make a complete copy partial. */
+/* A repeated or outdated request to receive the volume does not make a complete copy partial. */
 static void merge_definition(struct volume_record *all, const struct volume_record *w)
 {
     all->create_time = w->create_time;
@@ -76,7 +78,7 @@ static void merge_definition(struct volume_record *all, const struct volume_reco
     all->arriving &= w->arriving;
 }
 
-/* What the request leaves out stays as it is. */
+/* Merges the request into the existing record. Fields that the request omits stay as they are. */
 static int merge(struct volume_change *ch)
 {
     const struct volume_record *had = ch->volume->record;
@@ -109,7 +111,8 @@ static int merge(struct volume_change *ch)
 }
 
 /* Without a record, the path in a request may be one that another node has reported, and a plugin
- * would delete it as root. A volume that moves here keeps a path, because rest_of() needs one. */
+ * would delete it as root. A volume that moves here keeps a path, because recovery_op() needs
+ * one. */
 static int replace_foreign_path(struct volume_change *ch)
 {
     const struct maker_order o = {.volume = ch->want,
@@ -122,7 +125,7 @@ static int replace_foreign_path(struct volume_change *ch)
     return 0;
 }
 
-/* 1: it is done already. */
+/* Returns 0 if the change may start, 1 if there is nothing to do, or a negative errno. */
 static int prepare(struct volume_change *ch)
 {
     bool makes = ch->what == KEEPER_CREATE, registers = ch->what == KEEPER_REGISTER;
@@ -156,7 +159,7 @@ static int prepare(struct volume_change *ch)
     return r;
 }
 
-/* ---- whose turn is it? ---- */
+/* ---- the queue ---- */
 
 static struct volume_change *next_of(struct volume_keeper *k)
 {
@@ -186,7 +189,8 @@ void volume_changes_go_on(struct volume_keeper *k)
 
 /* ---- the request ---- */
 
-/* Its caller has left; the change goes on, unless it is a question that still waits. */
+/* The caller has disconnected. The change continues, unless it is a usage query that has not
+ * started. */
 static void on_cancel(struct rpc_call *call)
 {
     struct volume_change *ch = call->waiter;
@@ -197,7 +201,7 @@ static void on_cancel(struct rpc_call *call)
         volume_change_drop(ch);
 }
 
-/* The servers send one change of a volume at a time, but they pass on every user's question. */
+/* The servers send one change of a volume at a time, but they forward every user's usage query. */
 static bool refuses_question(const struct volume_keeper *k, struct rpc_call *call)
 {
     enum { QUESTIONS_MAX = 64 };
@@ -250,7 +254,7 @@ void volume_keeper_call(struct volume_keeper *k, enum keeper_task what, struct r
         return;
     }
     if (what == KEEPER_CREATE && isempty(ch->want->plugin_id))
-        ch->want->plugin_id = volume_maker_mkdir.name; /* as Nomad */
+        ch->want->plugin_id = volume_maker_mkdir.name; /* As in Nomad. */
     if (what == KEEPER_REGISTER)
         ch->want->plugin_id = NULL;
     ch->must_exist = args->must_exist;

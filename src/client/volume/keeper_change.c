@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A change of a volume, step by step: note what begins, let its maker act, keep what became of it.
- * What differs between changes is a row of `plans`. */
+/* Carries out a volume_change in stages: record the intent, run the backend, record the result. The
+ * `plans` table holds what differs between the operations. */
 #include <errno.h>
 
 #include "base/log.h"
@@ -9,15 +9,15 @@
 #include "client/volume/volume_dir.h"
 #include "client/volume/volume_identity.h"
 
-#define PLUGIN_TIMEOUT NSEC_MIN /* as in Nomad */
+#define PLUGIN_TIMEOUT NSEC_MIN /* As in Nomad. */
 #define UNCHANGED (-1)
 #define FORGOTTEN (-2)
 
 static const struct plan {
-    int64_t before, after; /* phase that is noted; or one of the above */
-    enum maker_verb verb;  /* MAKER_VERB_MAX: nothing is to be done */
-    bool alone;            /* only while nobody uses the volume */
-    const char *done;      /* for the log; NULL: it says nothing */
+    int64_t before, after; /* The volume_phase to record, or UNCHANGED or FORGOTTEN. */
+    enum maker_verb verb;  /* BACKEND_VERB_MAX if the backend has nothing to do. */
+    bool alone;            /* Allowed only while the volume is not in use. */
+    const char *done;      /* The log message on success, or NULL. */
 } plans[KEEPER_TASK_MAX] = {
     [KEEPER_CREATE] = {UNCHANGED, VOLUME_PHASE_READY, MAKER_MAKE, false, "created"},
     [KEEPER_REGISTER] = {UNCHANGED, VOLUME_PHASE_READY, MAKER_VERB_MAX, false, "registered"},
@@ -57,7 +57,8 @@ static int open_store(struct volume_keeper *k, struct err *err)
     return k->store ? 0 : record_store_create(k->env->loop, k->dir, &k->store, err);
 }
 
-/* Calls advance() later, or has failed. */
+/* Returns true if advance_change() will be called once the record is written, or false on
+ * failure. */
 static bool save(struct volume_change *ch, int64_t phase)
 {
     cleanup_buf struct buf b = {0};
@@ -66,7 +67,7 @@ static bool save(struct volume_change *ch, int64_t phase)
     r->phase = phase;
     r->snapshot = phase == VOLUME_PHASE_RESTORING ? ch->snapshot : NULL;
     record_seal(&volume_record_kind, r, &b);
-    r->snapshot = NULL; /* of the change's arena */
+    r->snapshot = NULL; /* The string belongs to the change's arena. */
     if (e == 0)
         e = b.failed ? -ENOMEM : record_store_save(ch->k->store, &r->id, &b, true, on_saved, ch);
     if (e < 0)
@@ -82,10 +83,9 @@ static void forget(struct volume_change *ch)
     known_volume_free(v);
 }
 
-/* ---- the maker ---- */
+/* ---- the backend ---- */
 
-/* Of what others make, and of what has a file system of its own, the agent knows how full it is as
- * far as that says so. */
+/* Volumes of external plugins and privileged backends are measured like plain directories. */
 static const struct volume_maker *maker_of(const struct volume_record *v, enum maker_verb verb)
 {
     const struct volume_maker *m = volume_maker_find(v->plugin_id);
@@ -110,7 +110,7 @@ static void on_made(struct env_work *w, struct client_env *env)
 {
     struct volume_change *ch = container_of(w, struct volume_change, work);
     ch->works = false;
-    for (size_t i = 0; env && i < ch->result.garbage.n; i++) /* else the next start finds it */
+    for (size_t i = 0; env && i < ch->result.garbage.n; i++) /* Otherwise the next agent does. */
         env_remove_fairly(env, strdup(ch->result.garbage.items[i]), ch->want->ns);
     if (!env || !ch->k) {
         volume_change_drop(ch);
@@ -172,7 +172,7 @@ static int ask_plugin(struct volume_change *ch)
     return r < 0 ? r : plugin_run_start(ch->k->env, &c, on_plugin, ch, &ch->run, &ch->err);
 }
 
-/* True: it is under way. */
+/* Returns true if the backend has been started. */
 static bool act(struct volume_change *ch)
 {
     const struct client_config *cf = &ch->k->env->config;
@@ -201,7 +201,7 @@ static bool act(struct volume_change *ch)
             verb == MAKER_MEASURE || verb == MAKER_SNAPSHOT || verb == MAKER_RESTORE;
         ch->work = (struct env_work){.run = run_maker,
                                      .done = on_made,
-                                     .own_thread = true, /* A maker may wait for the helper. */
+                                     .own_thread = true, /* A backend may wait for the helper. */
                                      .lane = walks_tree ? LANE_TREES : LANE_VOLUMES};
         ch->works = true;
         env_work_queue_fairly(ch->k->env, &ch->work, ch->want->ns);
@@ -213,7 +213,7 @@ static bool act(struct volume_change *ch)
     return r == 0;
 }
 
-/* ---- what became of it ---- */
+/* ---- the result ---- */
 
 static int take_result(struct volume_change *ch)
 {
@@ -231,8 +231,8 @@ static bool changes_record(const struct volume_change *ch)
            (ch->what == KEEPER_USAGE && ch->redefines);
 }
 
-/* True: it is being written. After an error the record says again what it said before; one of a
- * volume that never was is gone. */
+/* Returns true if the record is being written. After an error the record returns to its previous
+ * phase; that of a volume that was never created is removed later. */
 static bool keep(struct volume_change *ch)
 {
     const struct plan *p = &plans[ch->what];

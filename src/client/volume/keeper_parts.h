@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Private to the keeper of volumes: what it knows, and a change on its way. */
+/* The private state of the volume manager (volume_manager.h), shared by its source files. Each
+ * volume with a record is a known_volume. Each operation on one is a volume_change, which
+ * manager_request.c queues and manager_change.c carries out. Use it only on the event loop. */
 #pragma once
 #include "client/volume/maker.h"
 #include "client/volume/maker_unit.h"
@@ -9,28 +11,31 @@
 
 struct known_volume {
     struct list node;
-    struct arena *a; /* has the record */
+    struct arena *a; /* Owns the record. */
     struct volume_record *record;
-    bool there;                /* the servers may know it */
-    struct volume_change *now; /* under way */
+    bool there;                /* The volume is usable and is advertised to the servers. */
+    struct volume_change *now; /* The change in progress, or NULL. */
 };
 
 struct volume_keeper {
     struct client_env *env;
     const struct volume_keeper_ops *ops;
-    /* For what it is made of: others of the changes may begin; something of the start is over,
-     * perhaps all of it (not from inside volume_keeper_start()). */
+    /* Callbacks for the manager's other files. `dispatch` starts the changes that can start.
+     * `check_ready` reports that a part of the startup work has finished, perhaps the last; do not
+     * call it from inside volume_manager_start(). */
     void (*go_on)(struct volume_keeper *k), (*settle)(struct volume_keeper *k);
-    char *dir;                  /* of the records */
-    struct record_store *store; /* NULL: nothing was written yet */
+    char *dir;                  /* The directory of the records. */
+    struct record_store *store; /* NULL until the first write. */
     struct list volumes, changes;
-    struct maker_look *look; /* under way */
+    struct maker_look *look; /* The backend fingerprint in progress, or NULL. */
     struct arena *makers_arena;
-    struct smap makers; /* version by name */
-    int64_t full;       /* that was told of what volumes are made of, in steps */
+    struct smap makers; /* The version of each available backend, by name. */
+    int64_t full;       /* The thin pool's usage at the last warning, in units of FULL_STEP. */
     unsigned retries;
-    size_t leftovers; /* units of an earlier agent's that are told to end */
+    size_t leftovers; /* The number of an earlier agent's units that are still being stopped. */
     struct client_timer *patience;
+    /* Milestones: the first fingerprint is done; startup has begun; an earlier agent's units are
+     * gone, so changes may run; tasks may start; volume_manager_clear() has been called. */
     bool looked, started, listed, ready, cleared;
 };
 
@@ -38,52 +43,54 @@ enum change_step { CHANGE_NOTE, CHANGE_ACT, CHANGE_KEEP, CHANGE_END };
 
 struct volume_change {
     struct list node;
-    struct volume_keeper *k; /* NULL: it is gone */
+    struct volume_keeper *k; /* NULL once the manager has been freed. */
     enum keeper_task what;
-    struct rpc_call *call; /* NULL: nobody waits */
-    bool is_requested;     /* It came from the servers, even if its caller has left. */
+    struct rpc_call *call; /* NULL if no caller waits for the result. */
+    bool is_requested; /* The servers requested the change, even if the caller has disconnected. */
     struct arena *a;
-    struct volume_record *want;  /* the volume, as it is once all went well */
-    struct known_volume *volume; /* NULL: it waits for its turn */
+    struct volume_record *want;  /* The record as it will be after success. */
+    struct known_volume *volume; /* NULL while the change is queued. */
     const char *snapshot;
-    bool must_exist; /* These three are those of node_volume_args. */
+    bool must_exist; /* This and the two markers are copied from node_volume_args. */
     int64_t create_marker, remove_marker;
-    bool describes; /* The answer is the record, and nothing is measured. */
+    bool describes; /* The response is the record, and nothing is measured. */
     bool redefines; /* The request has something to record, even if it only asks for the usage. */
-    int64_t phase;  /* that it had before */
+    int64_t phase;  /* The volume's phase before the change. */
     enum change_step step;
     bool begun;
-    bool works; /* the thread pool has it */
+    bool works; /* `work` is queued or running. */
     struct env_work work;
     struct plugin_run *run;
     struct maker_unit *unit;
     struct maker_order order;
     struct maker_result result;
-    int code; /* HTTP's, of the error */
+    int code; /* The HTTP status of the error. */
     int error;
     struct err err;
 };
 
-/* keeper_begin.c: begins what can begin. */
+/* Starts each queued change whose volume is idle. */
 void volume_changes_go_on(struct volume_keeper *k);
-/* Its place in k->changes is taken; `want` is of the change's arena. */
+/* Creates a change at the end of `k->changes`. The caller sets `want`, allocated in the change's
+ * arena. */
 struct volume_change *volume_change_new(struct volume_keeper *k, enum keeper_task what);
+/* Cancels and frees a change. A waiting caller gets an error. */
 void volume_change_drop(struct volume_change *ch);
-/* keeper_change.c: does it. `refused` < 0: it may not begin, and ch->err says why; 1: nothing is to
- * be done. */
+/* Carries out a change if `refused` is 0. A negative value fails it with `ch->err`, and 1 completes
+ * it with nothing to do. */
 void volume_change_begin(struct volume_change *ch, int refused);
-/* Only while nobody uses the volume. */
+/* Returns whether the change requires that no task uses the volume. */
 bool volume_change_is_alone(const struct volume_change *ch);
 
 struct known_volume *known_volume_find(const struct volume_keeper *k, const struct uuid *id);
 struct known_volume *known_volume_named(const struct volume_keeper *k, const char *name);
 struct known_volume *known_volume_new(struct volume_keeper *k, const struct volume_record *r);
 void known_volume_free(struct known_volume *v);
-/* -ENOMEM. */
+/* Replaces the volume's record with a copy of `r`. Returns 0 or -ENOMEM. */
 int known_volume_set(struct known_volume *v, const struct volume_record *r);
 
-/* maker_look.c: which makers there are, then volume_keeper.looked. */
+/* Detects the available backends and plugins, then sets `k->fingerprinted`. */
 void maker_look_start(struct volume_keeper *k);
-/* Does the answer change by itself? */
+/* Returns whether the result can change by itself, so that the fingerprint must be repeated. */
 bool maker_look_is_due(const struct volume_keeper *k);
 struct maker_look *maker_look_cancel(struct maker_look *l);

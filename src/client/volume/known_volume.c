@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the keeper of volumes has in its lists. */
+/* The entries of the volume manager's lists: known volumes and changes. */
 #include <errno.h>
 
 #include "client/volume/keeper_parts.h"
@@ -79,7 +79,7 @@ void volume_change_drop(struct volume_change *ch)
         call->cancel = NULL;
         rpc_fail(call, 503, "agent is shutting down");
     }
-    if (ch->works) { /* the last one who has it frees it */
+    if (ch->works) { /* The work's completion callback frees it. */
         ch->k = NULL;
         return;
     }

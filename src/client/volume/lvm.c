@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Thin volumes of LVM: each has a file system of its own, which is its size. It runs as root in the
- * machine's own namespaces (maker_unit.h). Volumes are found by their names, wherever they are, so
- * another pool in the configuration is for new ones alone. */
+/* The "lvm" backend. A volume is an LVM thin volume with its own file system, which limits its
+ * size. The code runs as root in the host's namespaces (backend_unit.h). Volumes are found by name
+ * in any pool, so changing the configured pool affects only new volumes. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -14,16 +14,16 @@
 #include "client/volume/volume_dir.h"
 #include "client/volume/volume_limit.h"
 
-#define FULL 95           /* percent of a pool: what is left is for the volumes that there are */
-#define POOL_SIZES_MAX 10 /* Formatting takes memory and room in proportion to the size. */
+#define FULL 95           /* The rest of a pool is reserved for the existing volumes. */
+#define POOL_SIZES_MAX 10 /* Formatting takes memory and space in proportion to the size. */
 
 struct lvm {
     const struct maker_order *o;
     struct arena *a;
     struct lvm_list all;
-    const char *name;                /* the volume's */
-    const struct lvm_volume *volume; /* NULL: there is none */
-    const char *path;                /* where it is mounted */
+    const char *name;                /* The name of the logical volume. */
+    const struct lvm_volume *volume; /* NULL if it does not exist. */
+    const char *path;                /* The mount point. */
 };
 
 static bool offered(const struct client_config *c)
@@ -33,7 +33,7 @@ static bool offered(const struct client_config *c)
 
 #define RUN(err, ...) tool_run((const char *const[]){__VA_ARGS__, NULL}, err)
 
-/* ---- the volumes that there are ---- */
+/* ---- existing volumes ---- */
 
 static int look(struct lvm *l, struct err *err)
 {
@@ -45,7 +45,7 @@ static int look(struct lvm *l, struct err *err)
     return r;
 }
 
-/* `path`: "group/pool". `bytes` is the size that a volume is to get, or 0. */
+/* `path` is "group/pool". `bytes` is the size that a volume is to get, or 0. */
 static int check_pool(const struct lvm *l, const char *path, int64_t bytes, struct err *err)
 {
     const struct lvm_volume *pool = lvm_find_path(&l->all, path);
@@ -65,7 +65,7 @@ static int check_pool(const struct lvm *l, const char *path, int64_t bytes, stru
                          path, pool->full);
 }
 
-/* There is room in the pool that it is in. */
+/* Checks that the volume's own pool has free space. */
 static int check_room(const struct lvm *l, const struct lvm_volume *v, int64_t bytes,
                       struct err *err)
 {
@@ -95,7 +95,7 @@ static int bring_up(const struct lvm *l, const struct lvm_volume *v, struct err 
     return lvm_mount(l->a, v, l->path, false, err);
 }
 
-/* ---- its size ---- */
+/* ---- resizing ---- */
 
 static int64_t whole(const struct lvm_volume *v, int64_t bytes)
 {
@@ -129,9 +129,9 @@ static int fit(const struct lvm *l, int64_t bytes, struct err *err)
     return r < 0 ? r : grow_files(l, err);
 }
 
-/* ---- a new one ---- */
+/* ---- creating ---- */
 
-/* What of its parameters is about the directory. */
+/* Parses the parameters that concern the root directory, which is all except "fs". */
 static int owner_of(const struct lvm *l, struct volume_owner *ret, struct err *err)
 {
     const struct smap *all = &l->o->volume->parameters;
@@ -146,7 +146,7 @@ static int owner_of(const struct lvm *l, struct volume_owner *ret, struct err *e
 static int give(const struct lvm *l, const struct volume_owner *owner, struct err *err)
 {
     cleanup_fd int dir = open(l->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    if (dir >= 0) /* a database wants an empty directory; e2fsck makes it when it needs it */
+    if (dir >= 0) /* Databases want an empty directory, and e2fsck creates lost+found on demand. */
         (void)unlinkat(dir, "lost+found", AT_REMOVEDIR);
     return dir < 0 || fchown(dir, owner->uid, owner->gid) < 0 || fchmod(dir, owner->mode) < 0
                ? err_errno(err, -errno, "%s", l->path)
@@ -192,9 +192,9 @@ static int create(struct lvm *l, int64_t bytes, struct err *err)
     return r < 0 ? r : RUN(err, "lvchange", "--deltag", LVM_UNFINISHED, v.path);
 }
 
-/* ---- the maker ---- */
+/* ---- the backend ---- */
 
-/* With its snapshots, and what an agent that died has left. */
+/* Removes the volume, its snapshots, and anything that a crashed agent has left. */
 static int remove_all(const struct lvm *l, struct err *err)
 {
     size_t n = 0;
@@ -256,7 +256,7 @@ static int snapshot(const struct lvm *l, const char *name, struct maker_result *
     return r < 0 ? r : lvm_mount_snapshot(l->o, l->a, there ? there : &made, err);
 }
 
-/* The snapshot stays until the end, so what was cut short is done again. */
+/* The snapshot is never consumed, so an interrupted restore can be repeated. */
 static int replace(struct lvm *l, const struct lvm_volume *from, struct err *err)
 {
     const char *name = lvm_restored_name(l->a, &l->o->volume->id);
@@ -284,7 +284,7 @@ static int restore(struct lvm *l, const struct lvm_volume *from, struct err *err
     l->volume = &now;
     if (r == 0)
         r = now.path ? bring_up(l, &now, err) : -ENOMEM;
-    if (r == 0 && l->o->volume->capacity > now.size) /* it has grown since */
+    if (r == 0 && l->o->volume->capacity > now.size) /* The volume has grown since the snapshot. */
         r = fit(l, l->o->volume->capacity, err);
     l->volume = NULL;
     return r;

@@ -5,7 +5,8 @@
 #include <stdio.h>
 
 #define FIELDS 9
-#define SNAPSHOT_MAX 50 /* with its group's name and hyphens twice, 127 are all that LVM takes */
+/* LVM allows 127 characters, including the group's name and with hyphens doubled. */
+#define SNAPSHOT_MAX 50
 
 /* ---- the list ---- */
 
@@ -40,7 +41,7 @@ static bool has_tag(struct str tags, const char *tag)
     return false;
 }
 
-/* Nothing is said of one that is not active. */
+/* The field is empty for an inactive volume. */
 static double percent(struct str s)
 {
     double value = 0;
@@ -124,7 +125,7 @@ static bool is_plain(char c)
            c == '.';
 }
 
-/* LVM's own words have a "_", which is written as "+5f" here. */
+/* LVM's reserved words all contain "_", which is escaped as "+5f". */
 const char *lvm_snapshot_name(struct arena *a, const struct uuid *id, const char *snapshot)
 {
     char text[SNAPSHOT_MAX + 4];

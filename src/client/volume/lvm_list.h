@@ -1,40 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What `lvs` says of the machine's logical volumes, and how ours are named. Pure. */
+/* Parses the output of `lvs`, and defines the names of our logical volumes, for the "lvm" backend.
+ * All functions are pure, and their results are allocated in `a`. */
 #pragma once
 #include "base/err.h"
 #include "base/str.h"
 #include "base/strs.h"
 #include "base/uuid.h"
 
-/* Whose output it is. */
+/* The `lvs` command line whose output lvm_list_read() parses. */
 extern const char *const lvm_list_command[];
-/* Its tag says that there may be no file system yet. */
+/* An LVM tag for a volume that may not have a file system yet. */
 #define LVM_UNFINISHED "nomad-unfinished"
 
 struct lvm_volume {
     const char *group, *name;
-    const char *pool;     /* that it is in; "": none */
+    const char *pool;     /* The thin pool that contains the volume, or "". */
     const char *path;     /* "group/name" */
-    int64_t size, extent; /* bytes; sizes are whole extents */
-    double full;          /* percent of a pool's data or metadata, whichever has less room */
+    int64_t size, extent; /* In bytes. The size is a multiple of the extent size. */
+    double full; /* A pool's usage in percent: that of its data or metadata, whichever is higher. */
     bool is_pool, active, unfinished;
 };
 struct lvm_list {
     const struct lvm_volume *items;
     size_t n;
 };
-/* -EBADMSG: that is no such list. */
+/* Parses the output `out`. Returns -EBADMSG if it is malformed. */
 int lvm_list_read(struct arena *a, struct str out, struct lvm_list *ret, struct err *err);
-/* NULL: there is none. */
+/* These two find a volume by its name or its "group/name", or return NULL. */
 const struct lvm_volume *lvm_find(const struct lvm_list *l, const char *name);
 const struct lvm_volume *lvm_find_path(const struct lvm_list *l, const char *path);
 
-/* Of the volume itself: "nomad-<id>", with which the names of all that belongs to it begin. */
+/* Returns a volume's LVM name, "nomad-<id>". The names of its snapshots and temporary copies begin
+ * with it. */
 const char *lvm_name(struct arena *a, const struct uuid *id);
-/* Of its snapshot, whose own name may have characters and words that LVM refuses. NULL: too long,
- * or memory. */
+/* Returns a snapshot's LVM name, escaping the characters and words that LVM refuses. Returns NULL
+ * if the name is too long or memory is short. */
 const char *lvm_snapshot_name(struct arena *a, const struct uuid *id, const char *snapshot);
-/* The snapshot's own name again; NULL: that is no snapshot of this volume. */
+/* Reverses lvm_snapshot_name(). Returns NULL if `name` is not a snapshot of this volume. */
 const char *lvm_snapshot_of(struct arena *a, const struct uuid *id, const char *name);
-/* Of what is to take its place. */
+/* Returns the name of the temporary copy that replaces the volume during a restore. */
 const char *lvm_restored_name(struct arena *a, const struct uuid *id);

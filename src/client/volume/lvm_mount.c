@@ -33,9 +33,9 @@ static int mount_as(const char *device, const char *path, const char *type, cons
         (const char *const[]){"mount", "--types", type, "--options", all, device, path, NULL}, err);
 }
 
-/* Files that are deleted make room in the pool: "discard". XFS refuses a volume and its snapshot
- * beside each other unless it is told so, in a word that ext4 does not know. The type is not
- * probed, because a task's files can look like any signature. */
+/* "discard" returns the space of deleted files to the pool. XFS needs "nouuid" to mount a volume
+ * beside its snapshot, and ext4 rejects that option. The type is not probed, because a task's files
+ * can look like any signature. */
 static int mount_it(const char *device, const char *path, bool read_only, struct err *err)
 {
     struct err ext4, xfs;
@@ -93,7 +93,7 @@ int lvm_unmount_snapshot(const struct maker_order *o, struct arena *a, struct er
     return r < 0 ? r : lvm_unmount(path, err);
 }
 
-/* Without its mount the directory would pass for a snapshot that has nothing. */
+/* An unmounted directory would be mistaken for an empty snapshot. */
 static int remove_empty(void *ctx unused_arg, const char *path, struct err *err unused_arg)
 {
     (void)rmdir(path);

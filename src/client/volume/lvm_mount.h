@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Where logical volumes are mounted: the volume itself, and its snapshots, to be read, in
- * <volumes_dir>/.snapshots/<id>/<name> as those of other makers are. As root. */
+/* Mounts and unmounts logical volumes for the "lvm" backend. Snapshots are mounted read-only at
+ * <volumes_dir>/.snapshots/<id>/<name>, where the other backends keep theirs. The functions block
+ * and run as root in the backend's unit (backend_unit.h). */
 #pragma once
 #include "client/volume/lvm_list.h"
 #include "client/volume/maker.h"
 
-/* Activates it, and makes the directory. What is mounted stays so. */
+/* Creates the mount point, activates the volume and mounts it. Does nothing if `path` is mounted
+ * already. */
 int lvm_mount(struct arena *a, const struct lvm_volume *v, const char *path, bool read_only,
               struct err *err);
-/* And removes the directory. Gone is fine. */
+/* Unmounts `path` and removes the mount point. A missing one is not an error. */
 int lvm_unmount(const char *path, struct err *err);
 
-/* `o->snapshot`. */
+/* These two mount and unmount the snapshot named `o->snapshot`. */
 int lvm_mount_snapshot(const struct maker_order *o, struct arena *a, const struct lvm_volume *v,
                        struct err *err);
 int lvm_unmount_snapshot(const struct maker_order *o, struct arena *a, struct err *err);
-/* All of the volume's that are in the list; one that cannot be mounted keeps nobody from work. */
+/* Mounts all of the volume's snapshots that are in `all`. Failures are only logged. */
 void lvm_mount_snapshots(const struct maker_order *o, struct arena *a, const struct lvm_list *all);
 int lvm_unmount_snapshots(const struct maker_order *o, struct arena *a, struct err *err);

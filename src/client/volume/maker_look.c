@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which makers this machine has: those built in that it can use, and the programs in
- * client.host_volume_plugin_dir that answer to "fingerprint". */
+/* Detects the volume backends of this host: the built-in ones that it can use, and the programs in
+ * client.host_volume_plugin_dir that respond to "fingerprint". */
 #include <dirent.h>
 #include <errno.h>
 #include <sys/stat.h>
@@ -11,19 +11,19 @@
 
 #define TIMEOUT (5 * NSEC_SEC)
 #define PROGRAMS_MAX 64
-#define NEARLY_FULL 80 /* percent */
+#define NEARLY_FULL 80 /* In percent. */
 #define FULL_STEP 5
 
 struct question {
     struct maker_look *look;
     struct plugin_run *run;
-    struct maker_unit *unit; /* of one that is built in */
+    struct maker_unit *unit; /* For a built-in backend. */
     char name[256];
 };
 
 struct maker_look {
     struct volume_keeper *k;
-    struct arena *a; /* has: */
+    struct arena *a; /* Owns `found`. */
     struct smap found;
     size_t n, open;
     struct question programs[PROGRAMS_MAX];
@@ -91,7 +91,7 @@ static void on_answer(void *user, int error, struct str out, const char *text)
     take(q, error, version, err.text);
 }
 
-/* Once for each step that it got fuller. */
+/* Warns once for each FULL_STEP by which the usage rises. */
 static void tell_full(struct volume_keeper *k, const char *name, int64_t percent)
 {
     int64_t step = percent < NEARLY_FULL ? 0 : percent / FULL_STEP;
@@ -177,7 +177,7 @@ static void ask_programs(struct maker_look *l)
         closedir(dir);
 }
 
-/* What others put there makes it full, too. */
+/* Other users of a thin pool can fill it too. */
 bool maker_look_is_due(const struct volume_keeper *k)
 {
     size_t n;

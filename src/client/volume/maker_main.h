@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* `nomad volume-make`: the process of maker_unit.h. */
+/* The entry point of `nomad volume-make`, the internal command that performs one request of a
+ * privileged volume backend in a separate process. The agent starts it through backend_unit.h. */
 #pragma once
 
-/* The order is a file in memory; "OK <bytes>" or "FAIL <errno> <reason>" is the answer. Returns the
- * exit status. */
+/* Reads an encoded backend_request from `in_fd`, performs it, and writes "OK <bytes>" or "FAIL
+ * <errno> <reason>" to `out_fd`. Returns the exit status. */
 int maker_main(int in_fd, int out_fd);

@@ -7,10 +7,10 @@
 #include "client/env/errand.h"
 #include "model/table.h"
 
-#define PATIENCE (10 * NSEC_MIN) /* a large file system grows for a while */
+#define PATIENCE (10 * NSEC_MIN) /* Growing a large file system takes a while. */
 #define KILL_PATIENCE (30 * NSEC_SEC)
 
-/* ---- the order ---- */
+/* ---- the request ---- */
 
 static const char *const verbs[] = {
     [MAKER_MAKE] = "make",       [MAKER_REMOVE] = "remove",
@@ -47,7 +47,7 @@ int maker_order_read(struct arena *a, struct str bytes, struct maker_order **ret
     return 0;
 }
 
-/* ---- its unit ---- */
+/* ---- the unit ---- */
 
 const struct slot_limits maker_slots = {"volume plugins", .per_namespace = 8};
 
@@ -75,7 +75,7 @@ static void describe(void *user, struct unit_spec *s)
     s->exec = u->program;
     s->argv = argv;
     s->runtime_max = PATIENCE;
-    s->kill_timeout = KILL_PATIENCE; /* LVM ends what it has begun to write */
+    s->kill_timeout = KILL_PATIENCE; /* Lets LVM finish its writes. */
 }
 
 static void on_done(void *user, const struct errand_result *result)

@@ -1,25 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A maker that is `apart`: its work is done by `nomad volume-make` as root in the machine's own
- * namespaces, in a unit of its own, so that what it mounts is there for everybody, and none of the
- * agent's limits is its. An agent that died over it ends it on its next start (ERRAND_VOLUME). */
+/* Runs a request of a privileged volume backend (backend.h) as `nomad volume-make` in a one-shot
+ * unit. The unit runs as root in the host's namespaces, so its mounts are visible to everyone and
+ * the agent's restrictions do not apply. If the agent dies meanwhile, it stops the unit at its next
+ * start (ONESHOT_VOLUME). Start and cancel units on the event loop. */
 #pragma once
 #include "client/env/env.h"
 #include "client/env/slot.h"
 #include "client/volume/maker.h"
 
-/* The limit for these units and those of plugins together. */
+/* The concurrency limit for these units and those of external plugins together. */
 extern const struct slot_limits maker_slots;
 
 struct maker_unit;
-/* `error`: 0 or a negative errno, which `text` tells. `bytes`: what the volume may take, of
- * MAKER_MAKE; else maker_result.used. The run is freed already. */
+/* `error` is 0 or a negative errno, which `text` describes. `bytes` is backend_result.capacity for
+ * BACKEND_CREATE, and otherwise backend_result.used. The backend_unit has already been freed. */
 typedef void (*maker_unit_cb)(void *user, int error, int64_t bytes, const char *text);
 
-/* Not from inside: the callback comes later. Nothing of the order is kept. */
+/* Starts the unit with a copy of the request. `cb` is never called before this returns. */
 int maker_unit_start(struct client_env *env, const struct maker_order *o, maker_unit_cb cb,
                      void *user, struct maker_unit **ret, struct err *err);
-/* Ends it; no callback follows. Accepts NULL, returns NULL. */
+/* Stops the unit. No callback follows. Accepts NULL and returns NULL. */
 struct maker_unit *maker_unit_cancel(struct maker_unit *u);
 
-/* The order in a file in memory. -EBADMSG, -EINVAL: nothing to act on. */
+/* Decodes the request inside the unit. Returns -EBADMSG or -EINVAL if it is malformed or
+ * incomplete. */
 int maker_order_read(struct arena *a, struct str bytes, struct maker_order **ret, struct err *err);

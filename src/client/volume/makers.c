@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The table of built-in volume backends. */
 #include "client/volume/maker.h"
 
 static const struct volume_maker *const makers[] = {&volume_maker_mkdir, &volume_maker_quota,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Plain directories, as Nomad's plugin of that name makes them: without a limit. */
+/* The "mkdir" backend. As with Nomad's plugin of that name, a volume is a plain directory without a
+ * size limit. */
 #include <errno.h>
 
 #include "client/volume/volume_copy.h"

@@ -33,7 +33,7 @@ const char *plugin_operation(enum maker_verb verb)
     return verb == MAKER_MAKE ? "create" : verb == MAKER_REMOVE ? "delete" : NULL;
 }
 
-/* ---- the order ---- */
+/* ---- the request ---- */
 
 static int add(struct arena *a, struct strs *l, const char *name, const char *value)
 {
@@ -83,7 +83,7 @@ int plugin_environment(const struct plugin_place *p, const struct maker_order *o
     return r;
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
 static int read_answer(struct arena *a, struct str out, struct answer **ret, struct err *err)
 {

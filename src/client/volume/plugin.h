@@ -1,28 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Nomad's protocol for programs that make volumes: an operation as the only argument, its details
- * in the environment (DHV_...), the answer as JSON on standard output. Pure. */
+/* Implements Nomad's protocol for external host volume plugins. A plugin gets the operation as its
+ * only argument and the details in DHV_* environment variables, and prints a JSON response. These
+ * functions are pure; plugin_run.h runs the plugin. `out` is always the plugin's stdout. */
 #pragma once
 #include "client/volume/maker.h"
 
-/* Nomad gives no PATH; with one, programs find those in /usr/sbin. */
+/* Nomad sets no PATH. We do, so that plugins find the tools in /usr/sbin. */
 #define PLUGIN_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
+/* The node's settings that a plugin receives. */
 struct plugin_place {
     const char *plugin_dir, *volumes_dir, *node_pool;
     const struct uuid *node_id;
 };
 
-/* A program's name as a job or a volume has it: no path, nothing hidden. */
+/* Returns whether `name` is a plain file name, with no slash and no leading dot. */
 bool plugin_name_is_valid(const char *name);
 
-/* "create", "delete"; NULL: the protocol has no such operation. */
+/* Returns "create" or "delete", or NULL if the protocol has no such operation. */
 const char *plugin_operation(enum maker_verb verb);
-/* "NAME=value" each, in `a`. -ENOMEM. */
+/* Builds the plugin's environment as "NAME=value" strings in `a`. Returns 0 or -ENOMEM. */
 int plugin_environment(const struct plugin_place *p, const struct maker_order *o, struct arena *a,
                        struct strs *ret);
-/* What it answered to "create". The path must be absolute. -EINVAL. */
+/* Parses the response to "create". Returns -EINVAL if it is malformed or its path is not
+ * absolute. */
 int plugin_created(struct arena *a, struct str out, struct maker_result *ret, struct err *err);
-/* The error in an answer; NULL: it gives none. */
+/* Returns the error message in a response, or NULL if it has none. */
 const char *plugin_error(struct arena *a, struct str out);
-/* Its version as an attribute has it, from the answer to "fingerprint". -EINVAL. */
+/* Parses the response to "fingerprint" into a normalized version for the node's attributes. Returns
+ * -EINVAL if it has none. */
 int plugin_version(struct arena *a, struct str out, const char **ret, struct err *err);

@@ -13,7 +13,7 @@
 #include "systemd/launch.h"
 
 #define OUT_MAX ((size_t)1 << 20)
-#define SAID_MAX 4096 /* of standard error: its end */
+#define SAID_MAX 4096
 
 struct plugin_run {
     struct errand *errand;
@@ -23,7 +23,7 @@ struct plugin_run {
     char *name;
     nsec_t timeout;
     struct buf out;
-    int said; /* has what it wrote to standard error */
+    int said; /* A memfd. */
 };
 
 struct plugin_run *plugin_run_cancel(struct plugin_run *r)
@@ -55,7 +55,7 @@ static void on_output(void *user, struct str bytes)
         buf_add_str(&r->out, bytes);
 }
 
-/* Its last line that is not empty, and the rest for the journal. */
+/* Logs the end of the plugin's stderr, and returns its last non-empty line. */
 static const char *last_words(const struct plugin_run *r, char said[SAID_MAX + 1])
 {
     struct stat st;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Directories with a size that the file system enforces: each is a project of ext4's or XFS's with
- * a quota of its own. The directory itself says which project it is, so nothing else keeps it. */
+/* The "quota" backend. A volume is a directory with its own ext4 or XFS project quota. The project
+ * ID is an attribute of the directory and is stored nowhere else. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -13,12 +13,12 @@
 #include "client/volume/volume_dir.h"
 #include "client/volume/volume_limit.h"
 
-#define FIRST_PROJECT 0x40000000U /* those of people are small numbers */
+#define FIRST_PROJECT 0x40000000U /* Administrators use small project IDs. */
 #define TRIES 8
 
-/* ---- has the file system quotas? ---- */
+/* ---- detecting project quotas ---- */
 
-/* Of the nearest directory that is there. */
+/* Returns the mount ID of `dir`, or of its nearest existing ancestor. */
 static uint64_t mount_of(const char *dir)
 {
     char path[4200];
@@ -33,7 +33,8 @@ static uint64_t mount_of(const char *dir)
     return st.stx_mnt_id;
 }
 
-/* Both file systems say so in their options; asking for more takes rights. */
+/* Both file systems show project quotas in their mount options. Any closer check needs
+ * privileges. */
 static bool offered(const struct client_config *c)
 {
     const uint64_t id = mount_of(c->volumes_dir);
@@ -94,7 +95,7 @@ static int limit(const struct maker_order *o, struct arena *a, uint32_t project,
     return volume_limit_ask(o, a, &v, ret_used, err);
 }
 
-/* The first number that nobody else has, beginning with one that follows from the volume's ID. */
+/* Assigns the first unused project ID, starting from one derived from the volume's ID. */
 static int begin_project(const struct maker_order *o, struct arena *a, int dir, int64_t bytes,
                          struct err *err)
 {
@@ -112,7 +113,7 @@ static int begin_project(const struct maker_order *o, struct arena *a, int dir, 
     return r;
 }
 
-/* ---- the maker ---- */
+/* ---- the backend ---- */
 
 static int make(const struct maker_order *o, struct arena *a, struct maker_result *ret,
                 struct err *err)
@@ -145,7 +146,7 @@ static int make(const struct maker_order *o, struct arena *a, struct maker_resul
     return r;
 }
 
-/* For a moment there are both, the old files and the new ones. */
+/* The limit is lifted meanwhile, because the old and the restored files briefly coexist. */
 static int restore(const struct maker_order *o, struct arena *a, uint32_t project,
                    struct maker_result *ret, struct err *err)
 {
@@ -167,7 +168,7 @@ static int run(const struct maker_order *o, struct arena *a, struct maker_result
     cleanup_fd int dir = open(ret->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     uint32_t project = dir < 0 ? 0 : own_project(o, dir);
     if (o->verb == MAKER_REMOVE) {
-        if (project) /* another volume may have that number one day */
+        if (project) /* Another volume may get this project ID later. */
             (void)limit(o, a, project, 0, NULL, NULL);
         return volume_dir_remove(o, a, ret->path, ret, err);
     }

@@ -21,7 +21,8 @@ int tool_run(const char *const *argv, struct err *err)
     const int r = run(argv, CHILD_STDERR_MERGE, &text, err);
     if (r != -EIO || text.n == 0)
         return r == -EIO ? err_wrap(err, r, "%s", argv[0]) : r;
-    const char *advice = strstr(text.p, "\n       dmesg(1)"); /* mount's, below the reason */
+    /* mount prints this after the reason. */
+    const char *advice = strstr(text.p, "\n       dmesg(1)");
     return child_last_line(str_n(text.p, advice ? (size_t)(advice - text.p) : text.n), err);
 }
 

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A tool of the machine's, for a maker that runs in its own unit. */
+/* Runs a host program, such as lvcreate or mount, with a fixed PATH and the C locale. Both
+ * functions block until it exits, and are meant for volume backends that run in their own unit
+ * (backend_unit.h). */
 #pragma once
 #include "base/buf.h"
 #include "base/err.h"
 
-/* Waits for its end. -EIO: it failed, and err has its last line; -ENOENT: there is none. */
+/* Runs the NULL-terminated `argv`. Returns -ENOENT if the program is missing, or -EIO if it fails,
+ * with its last line of output in `err`. */
 int tool_run(const char *const *argv, struct err *err);
-/* The same, and adds what it writes to standard output. */
+/* Works like tool_run(), and appends the program's stdout to `ret`. */
 int tool_read(const char *const *argv, struct buf *ret, struct err *err);

@@ -15,7 +15,7 @@
 #include "client/env/tree_walk.h"
 
 struct clone {
-    struct dir_stack to; /* It leads to the copy of the directory that the walk is in. */
+    struct dir_stack to; /* Its top is the copy of the directory that the walk is in. */
     /* This temporary directory has a link to each copy of a file with several names, so they take
      * no memory. The link is named after the original's inode. */
     int linked;
@@ -54,7 +54,7 @@ static int copy_xattrs(struct clone *c, const char *from, const char *to)
         return errno == ENOTSUP ? 0 : -errno;
     for (const char *name = c->names; name < c->names + size; name += strlen(name) + 1) {
         const ssize_t n = getxattr(from, name, c->value, sizeof(c->value));
-        /* The agent may lack the right to set others, such as file capabilities. */
+        /* The agent may lack the privilege to set others, such as file capabilities. */
         const bool is_required = has_prefix(name, "user.") || has_prefix(name, "system.");
         if ((n < 0 || setxattr(to, name, c->value, (size_t)n, 0) < 0) && is_required)
             return -errno;

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Copies a tree that a task has made, with files that share their blocks with the originals.
+/* Copies a directory tree that a task has written, using reflinks, for volume snapshots. The
+ * function blocks.
  *
  * `cp --archive` works by paths, so a process that replaces a directory with a link could make it
- * copy any of the node's files. This works by descriptors, and waits for no lease. */
+ * copy any of the node's files. This code works by descriptors, and does not wait for file
+ * leases. */
 #pragma once
 #include "base/err.h"
 

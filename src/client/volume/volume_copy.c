@@ -40,7 +40,7 @@ static int check_blocks(const char *path, struct err *err)
                          path);
 }
 
-/* Files of the copy are of the same project. */
+/* Puts the copy in the same quota project as `from`. */
 static int inherit(const char *from, const char *to)
 {
     struct fsxattr had, has;
@@ -54,8 +54,8 @@ static int inherit(const char *from, const char *to)
     return ioctl(b, FS_IOC_FSSETXATTR, &has) < 0 ? -errno : 0;
 }
 
-/* What an agent that died has left of an earlier try goes first. like: whose project is that of the
- * copy; NULL: none. */
+/* First discards what a crashed agent has left at `to`. The copy gets the quota project of the
+ * directory `like`, unless that is NULL. */
 static int copy(const struct maker_order *o, struct arena *a, const char *from, const char *to,
                 const char *like, struct maker_result *ret, struct err *err)
 {
@@ -112,7 +112,7 @@ static int take(const struct maker_order *o, struct arena *a, const char *path, 
     return r == 0 && rename(part, to) < 0 ? err_errno(err, -errno, "%s", to) : r;
 }
 
-/* The volume is one or the other at every moment. */
+/* The exchange is atomic: the volume has either its old or its restored content. */
 static int restore(const struct maker_order *o, struct arena *a, const char *path, const char *from,
                    struct maker_result *ret, struct err *err)
 {

@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Snapshots of a volume that is a plain directory: copies that share their blocks with it, where
- * the file system knows how to. They are in <volumes_dir>/.snapshots/<id>/<name>. */
+/* Snapshot support for volume backends. Snapshots are in <volumes_dir>/.snapshots/<id>/<name>. For
+ * a volume that is a plain directory, a snapshot is a reflink copy, which needs XFS or btrfs. The
+ * functions that access files block. */
 #pragma once
 #include "client/volume/maker.h"
 
-/* -EINVAL: a snapshot cannot have that name. */
+/* Builds the path of the snapshot `o->snapshot` in `a`. Returns -EINVAL if the name is invalid. */
 int volume_snapshot_path(const struct maker_order *o, struct arena *a, const char **ret,
                          struct err *err);
-/* Makes the directory that it is in. */
+/* Creates the directory that holds the volume's snapshots. */
 int volume_snapshot_parents(const struct maker_order *o, struct err *err);
-/* Calls it for the path of each that is there, up to the first error; the directory that they are
- * in goes if it is empty then. */
 typedef int (*volume_snapshot_fn)(void *ctx, const char *path, struct err *err);
+/* Calls `fn` with the path of each existing snapshot, and stops at the first error. Afterwards it
+ * removes their parent directory if that is empty. */
 int volume_snapshots_each(const struct maker_order *o, struct arena *a, volume_snapshot_fn fn,
                           void *ctx, struct err *err);
-/* All verbs but making and measuring, for a volume that is at `path`. Nobody may write to it
- * meanwhile. -EOPNOTSUPP: the file system would copy every byte. */
+/* Creates, restores or removes a snapshot of the volume at `path`, depending on `o->verb`. No task
+ * may write to the volume meanwhile. Returns -EOPNOTSUPP if the file system has no reflinks. */
 int volume_copy(const struct maker_order *o, struct arena *a, const char *path,
                 struct maker_result *ret, struct err *err);

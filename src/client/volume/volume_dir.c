@@ -12,7 +12,7 @@
 #include "client/env/user.h"
 
 #define GARBAGE ".removed-"
-#define FILES_MAX 100000 /* looked at */
+#define FILES_MAX 100000 /* The most files that volume_dir_used() counts. */
 
 /* ---- parameters ---- */
 
@@ -70,7 +70,7 @@ static int open_dir(const char *path)
     return fd < 0 ? -errno : fd;
 }
 
-/* The owner comes last: it may not enter a directory that is not ready. */
+/* The owner is set last, so that it cannot enter a directory that is not ready. */
 static int make(const char *path, const struct volume_owner *owner)
 {
     if (mkdir(path, 0700) < 0)
@@ -120,7 +120,7 @@ int volume_dir_remove(const struct maker_order *o, struct arena *a, const char *
     return r < 0 ? r : volume_put_aside(o, a, snapshots, ret, err);
 }
 
-/* A file system of its own says it at once. */
+/* If the volume is a mount, statvfs() gives its usage without a walk. */
 static int64_t used_of_mount(const char *path)
 {
     struct statx st;

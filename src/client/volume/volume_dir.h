@@ -1,30 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A volume that is a directory, <volumes_dir>/<id>: what makers of such ones share. */
+/* Helpers for volume backends (backend.h) whose volumes are directories at <volumes_dir>/<id>. The
+ * functions that access files block. */
 #pragma once
 #include <sys/types.h>
 
 #include "client/volume/maker.h"
 
 struct volume_owner {
-    uid_t uid; /* -1: the agent's */
+    uid_t uid; /* -1 keeps the agent's. */
     gid_t gid;
     mode_t mode;
 };
-/* Of the parameters `uid`, `gid` and `mode` (octal, 0700). -EINVAL for others. Pure. */
+/* Parses the volume parameters `uid`, `gid` and `mode` (octal, default 0700). Returns -EINVAL for
+ * an invalid value or any other parameter. */
 int volume_owner_of(const struct smap *parameters, struct volume_owner *ret, struct err *err);
 
-const char *volume_dir_path(const struct maker_order *o, struct arena *a); /* NULL: memory */
-/* Makes it, unless it is there. A descriptor of it, to read, or -errno. */
+/* Returns <volumes_dir>/<id>, or NULL if memory is short. */
+const char *volume_dir_path(const struct maker_order *o, struct arena *a);
+/* Creates the directory unless it exists. Returns a read-only descriptor, which the caller closes,
+ * or a negative errno. */
 int volume_dir_make(const struct maker_order *o, const char *path, struct err *err);
-/* Moves it, and what is in it, to where ret->garbage says. Gone is fine. */
+/* Renames `path` to a temporary name and adds that to `ret->garbage`, for removal in the
+ * background. A missing path is not an error. */
 int volume_put_aside(const struct maker_order *o, struct arena *a, const char *path,
                      struct maker_result *ret, struct err *err);
-/* The volume and its snapshots. */
+/* Discards the volume and its snapshots with volume_discard(). */
 int volume_dir_remove(const struct maker_order *o, struct arena *a, const char *path,
                       struct maker_result *ret, struct err *err);
-/* Bytes of its files; -1: it has too many to look at them all. */
+/* Returns the bytes in use, or -1 if they cannot be counted, for example because there are too many
+ * files. */
 int64_t volume_dir_used(const char *path);
-/* Nothing of anybody's is in it; true too where it is not there. */
+/* Returns whether the directory is missing or contains nothing but lost+found. */
 bool volume_dir_is_empty(const char *path);
-/* What is put aside by volume_dir_remove(), and an agent that died did not remove. */
+/* Calls `fn` for each discarded tree that an earlier agent did not get to remove. `fn` takes
+ * ownership of `path`. */
 void volume_dir_each_garbage(const char *volumes_dir, void (*fn)(void *ctx, char *path), void *ctx);

@@ -17,12 +17,12 @@
 enum { RECEIVER_MB = 1024 };
 
 struct fill {
-    struct list node; /* env.fills */
-    struct arena *a;  /* holds this */
+    struct list node; /* In client_env.transfers. */
+    struct arena *a;  /* Holds this struct. */
     struct client_env *env;
     struct uuid id;
     const char *name, *snapshot;
-    struct rpc_call *call; /* NULL: nobody waits just now */
+    struct rpc_call *call; /* NULL while no caller waits. */
     struct fetch_unit *unit;
     struct fetch_spec order;
 };
@@ -44,7 +44,7 @@ static void fill_free(struct fill *f)
     arena_free(f->a);
 }
 
-/* The caller has left; the data go on coming. */
+/* The caller has disconnected, but the transfer continues. */
 static void on_cancel(struct rpc_call *call)
 {
     struct fill *f = call->waiter;
@@ -98,7 +98,6 @@ const char *volume_fill_snapshot(const struct client_env *env, struct arena *a,
     return volume_snapshot_path(&o, a, &path, NULL) == 0 && access(path, F_OK) == 0 ? path : NULL;
 }
 
-/* As part of a URL. */
 static const char *escape(struct arena *a, const char *z)
 {
     cleanup_buf struct buf b = {0};

@@ -11,9 +11,9 @@
 
 /* The first heartbeat waits this long, and the servers' default grace is ten seconds. */
 #define PATIENCE_MS 5000
-#define LOOK_EVERY 5 /* retries */
+#define LOOK_EVERY 5 /* In calls of volume_manager_retry(). */
 
-/* ---- what is known ---- */
+/* ---- queries ---- */
 
 static struct host_volume *host_volume_of(struct arena *a, const struct known_volume *v)
 {
@@ -71,7 +71,7 @@ int volume_keeper_add(const struct volume_keeper *k, struct arena *a, struct nod
     return r;
 }
 
-/* ---- after a start ---- */
+/* ---- recovery at startup ---- */
 
 static int on_record(void *user, const struct uuid *id, struct str bytes, struct err *err)
 {
@@ -83,8 +83,9 @@ static int on_record(void *user, const struct uuid *id, struct str bytes, struct
     return r < 0 ? r : known_volume_new(user, v) ? 0 : -ENOMEM;
 }
 
-/* What nobody has heard of is undone, unless something is in it by now. The servers of -dev know
- * nothing of before. */
+/* Returns the operation that recovers a recorded volume. A creation that the servers never heard of
+ * is undone, unless the volume has files by now. With -dev the servers have no earlier state, so
+ * all volumes are deleted. */
 static enum keeper_task rest_of(const struct volume_keeper *k, const struct volume_record *r)
 {
     char path[4200];
@@ -218,12 +219,12 @@ static void on_ended(void *user, int r unused_arg, const struct err *err unused_
         resume(k);
 }
 
-/* A plugin that an agent before us has started may not run beside the one that does it again. */
+/* Stops the plugins of an earlier agent, which must not run while their operation is repeated. */
 static void on_units(void *user, int r, const struct unit_item *items, size_t n,
                      const struct err *err unused_arg)
 {
     struct volume_keeper *k = user;
-    if (r < 0) { /* asked again when the bus is back */
+    if (r < 0) { /* This is retried when the system bus is back. */
         k->started = false;
         return;
     }
@@ -258,7 +259,7 @@ bool volume_keeper_start(struct volume_keeper *k)
     k->ready = k->listed && k->looked;
     if (k->listed && !k->ready)
         env_timer_start(k->patience, on_late, PATIENCE_MS);
-    volume_changes_go_on(k); /* that were asked for before */
+    volume_changes_go_on(k); /* Requests may have arrived already. */
     return k->ready;
 }
 
@@ -268,7 +269,7 @@ void volume_keeper_look(struct volume_keeper *k)
         maker_look_start(k);
 }
 
-/* ---- life ---- */
+/* ---- creating and freeing ---- */
 
 int volume_keeper_create(struct client_env *env, const struct volume_keeper_ops *ops,
                          struct volume_keeper **ret, struct err *err)

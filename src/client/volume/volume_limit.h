@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What nomad-helper does for makers. */
+/* Size limits for volume backends (backend.h). Setting a quota needs privileges, so nomad-helper
+ * does it. */
 #pragma once
 #include "client/volume/maker.h"
 #include "helper/message.h"
 
-/* What the volume is to be limited to; 0: nothing. */
+/* Returns the size limit that the volume should have, in bytes, or 0 for none. */
 int64_t volume_size_of(const struct volume_record *v);
-/* -EINVAL: more is in it, and that is not its size yet. Root may have got past a limit. */
+/* Returns -EINVAL if the volume is being resized to less than its `used` bytes. An unchanged size
+ * always passes, because root may have exceeded the limit. */
 int volume_size_check(const struct volume_record *v, int64_t used, struct err *err);
-/* HELPER_LIMIT for what is at v->path below the volumes' directory. ret_used may be NULL. */
+/* Sends HELPER_LIMIT for `v->path`, which is relative to the volumes directory, and blocks until
+ * the helper responds. Stores the bytes in use in `*ret_used`, unless that is NULL. */
 int volume_limit_ask(const struct maker_order *o, struct arena *a, struct helper_volume *v,
                      int64_t *ret_used, struct err *err);

@@ -13,10 +13,11 @@
 struct look {
     struct env_work work;
     void (*news)(struct client *c);
-    struct arena *a;     /* has all that it needs, since the client may go meanwhile */
-    const char *marks;   /* directory with a file for each volume that was made */
-    struct omap volumes; /* volume_config, in the order of the client's */
-    struct err *why;     /* of each: why its directory cannot be used; "": it can */
+    /* Holds copies of all inputs, because the client may be destroyed meanwhile. */
+    struct arena *a;
+    const char *marks;   /* A directory with a marker file for each volume that has existed. */
+    struct omap volumes; /* Copies of the client's volume_config entries, in the same order. */
+    struct err *why;     /* For each volume, why its directory is unusable, or "". */
 };
 
 /* ---- on the thread ---- */
@@ -28,8 +29,7 @@ static int find_owner(const char *owner, uid_t *uid, gid_t *gid, struct err *err
     cleanup_free char *user = strndup(owner, n);
     if (!user)
         return err_errno(err, -ENOMEM, "owner");
-    if (user_id_parse(str_of(user), uid) ==
-        0) { /* a container's, perhaps, whom nobody here knows */
+    if (user_id_parse(str_of(user), uid) == 0) { /* Perhaps a container's user, unknown here. */
         *gid = *uid;
     } else {
         int r = user_find(user, &ids, err);
@@ -70,7 +70,8 @@ static int make(const struct volume_config *v, struct err *err)
     return 0;
 }
 
-/* What was there once and is not is on a lost disk: no empty directory takes its place. */
+/* A directory that existed once and is missing now is on a lost disk, so it is not replaced with an
+ * empty one. */
 static int make_once(const struct look *l, const char *name, const struct volume_config *v,
                      bool there, struct err *err)
 {
@@ -108,7 +109,7 @@ static void run(struct env_work *w)
     }
 }
 
-/* ---- on the loop ---- */
+/* ---- on the event loop ---- */
 
 static void done(struct env_work *w, struct client_env *env)
 {
@@ -118,7 +119,7 @@ static void done(struct env_work *w, struct client_env *env)
         const struct volume_config *seen = l->volumes.items[i].value;
         struct volume_config *v = omap_get(&env->config.volumes, l->volumes.items[i].key);
         bool missing = *l->why[i].text;
-        if (!v || !streq(v->path, seen->path)) /* a reload came between */
+        if (!v || !streq(v->path, seen->path)) /* The configuration was reloaded meanwhile. */
             continue;
         v->looking = false;
         if (missing == v->missing)

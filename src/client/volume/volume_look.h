@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Are the directories of configured volumes there? Each is made where the configuration says so and
- * it has never been there. A file server may not answer for ever, so one thread looks. */
+/* Checks that the directories of the static host volumes (client/volume_config.h) exist. A
+ * directory is created if its volume has `create` and it has never existed before. A file server
+ * may hang indefinitely, so the check runs on its own thread. */
 #pragma once
 #include "client/env/env.h"
 
-/* Sets `missing` of config.volumes. Nothing while the last look is under way. `news`: one is
- * missing that was not, or back. */
+/* Starts a check that updates `missing` of each entry in `env->config.volumes`. Does nothing while
+ * the previous check is running. `changed` is called on the event loop if a volume has disappeared
+ * or returned. */
 void volumes_look(struct client_env *env, void (*news)(struct client *c));

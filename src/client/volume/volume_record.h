@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the node knows of a volume that was made on it or registered there: a record each in
- * <state_dir>/volumes. */
+/* The stored state of a dynamic host volume that was created or registered on this node. The volume
+ * manager keeps one record for each volume in <state_dir>/volumes (client/env/record_dir.h). The
+ * phase tells a restarted agent which operation was interrupted. */
 #pragma once
 #include "client/env/record_dir.h"
 
 enum volume_phase {
     VOLUME_PHASE_READY,
-    VOLUME_PHASE_MAKING,    /* for the first time; nobody has heard that it is there */
-    VOLUME_PHASE_REMOVING,  /* it does not come back */
-    VOLUME_PHASE_RESTORING, /* from `snapshot` */
+    VOLUME_PHASE_MAKING,    /* The first creation, which has not been reported to the servers. */
+    VOLUME_PHASE_REMOVING,  /* The deletion has begun and will be completed. */
+    VOLUME_PHASE_RESTORING, /* The volume is being restored from `snapshot`. */
     VOLUME_PHASE_MAX
 };
 
 struct volume_record {
     struct uuid id;
     const char *name, *ns;
-    const char *plugin_id;                        /* who makes it; "": somebody else did */
-    const char *host_path;                        /* "": not known yet */
-    int64_t capacity_min, capacity_max, capacity; /* bytes */
+    const char *plugin_id; /* The backend or plugin, or "" for a registered volume. */
+    const char *host_path; /* Empty until it is known. */
+    int64_t capacity_min, capacity_max, capacity; /* In bytes. */
     struct smap parameters;
     int64_t phase; /* enum volume_phase */
     const char *snapshot;
@@ -31,6 +32,7 @@ struct volume_record {
 extern const struct schema volume_record_schema;
 extern const struct record_kind volume_record_kind;
 
-/* -EBADMSG too for one that says nothing of use. */
+/* Decodes a record like record_deserialize(). Also returns -EBADMSG if it lacks an ID, a name or a
+ * valid phase. */
 int volume_record_decode(struct arena *a, struct str bytes, struct volume_record **ret,
                          struct err *err);

@@ -61,8 +61,8 @@ int volumes_add_configured(const struct client_env *env, struct arena *a, struct
     return 0;
 }
 
-/* Of the outermost one that tasks can write to, the end of its path there: whatever is below it
- * they may have put there. NULL: there is none. */
+/* If `path` is inside a writable volume, returns the part of it below the outermost such volume,
+ * which tasks may have tampered with. Otherwise returns NULL. */
 static const char *trap_of(const struct client_env *env, const char *path)
 {
     const struct omap *all = &env->node->host_volumes;
