@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Translates Vault's response to a renewal or lookup into the result for a lease. */
 #include <errno.h>
 
 #include "client/env/lease.h"

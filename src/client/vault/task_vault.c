@@ -12,7 +12,7 @@ static struct vault *vault_of(const struct task_runner *tr)
     return tr->task->vault ? vaults_find(tr->home->env->vaults, tr->task->vault->cluster) : NULL;
 }
 
-/* Earlier releases have recorded a token that is not renewable without its beginning. */
+/* Earlier releases recorded a non-renewable token without its start time. */
 static bool stored_term(const struct task_runner *tr, struct lease_term *ret)
 {
     const struct token_record *t = token_held(&tr->tokens.all, TOKEN_VAULT);
@@ -145,7 +145,7 @@ static int begin(void *of, struct step_failure *f)
         return err_set(&f->err, -ENOENT, "this node's configuration has no Vault \"%s\"",
                        tr->task->vault->cluster);
     const int r = credential_begin(tr, &kind, f);
-    /* Nobody has watched such a token while the last process ran. */
+    /* Such a token has not been verified while the last process ran. */
     return r == 0 && tr->task->vault->allow_token_expiration ? credential_confirm(tr, &kind) : r;
 }
 

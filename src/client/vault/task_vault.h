@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A task with a `vault` block has a Vault token (client/task/credential.h). The token is revoked
- * once all tasks of the allocation have ended. */
+/* The hooks that manage the Vault token of a task with a `vault` block. hook_vault acquires the
+ * token before the task starts and keeps it renewed (client/task/credential.h). hook_alloc_vault
+ * revokes it once all tasks of the allocation have ended. Everything runs on the event loop. */
 #pragma once
 #include "client/task/steps.h"
 
@@ -10,8 +11,9 @@ struct vault_answer;
 
 extern const struct step step_vault, step_alloc_vault;
 
-/* Vault has refused a request with the task's token, which may have been revoked. */
+/* Schedules a check whether the task's token has been revoked. Call it when Vault has refused a
+ * request with that token. */
 void task_vault_doubt(struct task_runner *tr);
-/* Ends a lease's renewal or verification with the result of vault_read(). */
+/* Completes a lease's renewal or verification with the result of vault_read(). */
 void vault_confirm_lease(struct lease *l, int r, const struct vault_answer *answer,
                          const struct err *err);
