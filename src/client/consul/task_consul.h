@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A task with an identity for Consul has a Consul token (client/task/credential.h). The token is
- * deleted once all tasks of the allocation have ended. */
+/* The hooks that manage the Consul token of a task with a workload identity for Consul. hook_consul
+ * logs in before the task starts and keeps the token valid (client/task/credential.h).
+ * hook_alloc_consul deletes it once all tasks of the allocation have ended. Everything runs on the
+ * event loop. */
 #pragma once
 #include "client/task/steps.h"
 #include "model/job.h"
@@ -16,5 +18,6 @@ const struct consul_access *task_consul_access(const struct allocation *al, cons
 const struct identity *task_consul_identity(const struct allocation *al, const struct task *t);
 /* Returns the task's token, or NULL. It is valid until control returns to the event loop. */
 const char *task_consul_token(const struct task_runner *tr);
-/* Consul has refused a request with the task's token, which may have been deleted. */
+/* Schedules a check whether the task's token has been deleted. Call it when Consul has refused a
+ * request with that token. */
 void task_consul_doubt(struct task_runner *tr);
