@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Where a service is reached. The modes are Nomad's; an allocation on the host's network has the
- * host's address in mode "alloc" too. */
+/* Resolves the address and port of a service or check. The address modes are Nomad's. An allocation
+ * on the host's network has the host's address in mode "alloc" too. */
 #include <errno.h>
 
 #include "client/service/instance.h"
 
-/* A port that the job names: on the host, and inside the allocation. */
+/* A labelled port, with its number on the host (`value`) and inside the allocation (`to`). */
 struct known_port {
     const char *host_ip;
     int64_t value, to;
@@ -44,7 +44,7 @@ static bool find_port(const struct service_home *h, const char *label, struct kn
            (r && r->shared && find_in(&r->shared->networks, label, ret));
 }
 
-/* A label or a number; with neither the port is 0. */
+/* `port` is a label or a number. If it is empty, the result is port 0. */
 static int look_up(const struct service_home *h, const char *port, struct known_port *ret,
                    struct err *err)
 {
@@ -61,7 +61,7 @@ static int look_up(const struct service_home *h, const char *port, struct known_
     return 0;
 }
 
-/* Without ports of its own, an allocation's first network says its address. */
+/* Without a port, the address is that of the allocation's only network, or else the host's. */
 static const char *address_on_host(const struct service_home *h, const struct known_port *p)
 {
     const struct allocated_resources *r = h->alloc->resources;
@@ -79,7 +79,7 @@ static const char *address_on_host(const struct service_home *h, const struct kn
     return host_ip(h);
 }
 
-/* The task's environment has the port inside after a container's `port_map`. */
+/* Reads the port from the task's environment, which reflects a container's `port_map`. */
 static int64_t port_inside(struct arena *a, const struct service_home *h, const char *label,
                            const struct known_port *p)
 {

@@ -9,7 +9,7 @@
 
 /* The registered services of a task or of the group. */
 struct service_set {
-    struct arena *arena; /* It is NULL while the owner is down. */
+    struct arena *arena; /* NULL while the owner's services are not registered. */
     struct objs entries;
     uint64_t inputs;
     bool is_found;   /* An earlier agent may have registered them. */
@@ -101,7 +101,7 @@ static bool reports_to(const struct task_runner *task, const struct task_runner 
     return owner ? task == owner : alloc_task_role(task->task) == ROLE_MAIN;
 }
 
-/* The event is repeated neither by a new attempt nor by a new agent. */
+/* The event is not repeated after a restart of the task or of the agent. */
 static void warn_of_references(struct alloc_runner *ar, struct task_runner *tr,
                                struct service_set *set)
 {
@@ -158,7 +158,7 @@ static int fill(struct alloc_runner *ar, struct task_runner *tr, struct service_
     set->arena = arena_new(0);
     int r = set->arena ? find_instances(set->arena, ar, tr, &instances) : -ENOMEM;
     OBJS_FOR (const struct service_instance, is, instances) {
-        if (r < 0 || map_get(&ar->services->by_id, str_of(is->id))) /* Equal services are one. */
+        if (r < 0 || map_get(&ar->services->by_id, str_of(is->id))) /* Skip duplicates. */
             continue;
         struct service_entry *e = arena_new_of(set->arena, struct service_entry);
         if (!e)

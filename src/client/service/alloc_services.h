@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Decides which services of an allocation are registered, and passes each change to the service's
- * provider. As in Nomad, a task's services are registered while it runs, and the group's from the
- * allocation's setup until its main tasks are stopped. */
+ * provider, "nomad" or "consul". As in Nomad, a task's services are registered while it runs, and
+ * the group's from the allocation's setup until its main tasks are stopped. The client calls
+ * services_update() after each evaluation of an allocation. Everything runs on the event loop. */
 #pragma once
 #include "client/alloc/alloc_runner.h"
 #include "client/service/instance.h"
@@ -17,9 +18,9 @@ struct service_entry {
 };
 
 enum service_state {
-    SERVICE_REGISTERED, /* It also applies if the provider has nothing to report. */
+    SERVICE_REGISTERED, /* Also used if the provider has nothing to report. */
     SERVICE_PENDING,
-    SERVICE_UNREACHABLE, /* The provider is away. */
+    SERVICE_UNREACHABLE, /* The provider cannot be reached. */
     SERVICE_REFUSED,
 };
 
@@ -27,12 +28,14 @@ struct service_provider {
     const char *name;
     /* Registers a new or changed service. */
     void (*put)(struct service_provider *p, struct alloc_runner *ar, const struct service_entry *e);
+    /* Deregisters a service. */
     void (*drop)(struct service_provider *p, struct alloc_runner *ar, const char *id);
-    /* Sets `*ret_error` for the last two states. */
+    /* Returns the state of a registration. Sets `*ret_error` if it is unreachable or refused. */
     enum service_state (*state)(const struct service_provider *p, const char *id,
                                 const char **ret_error);
-    bool wants_health;  /* put() is called again when the result of the checks changes. */
-    bool delays_health; /* An allocation is not healthy while it has not accepted a service. */
+    bool wants_health; /* put() is called again when the result of the checks changes. */
+    /* An allocation is not healthy until the provider has accepted its services. */
+    bool delays_health;
 };
 
 struct service_providers {
@@ -43,14 +46,16 @@ struct service_providers {
 
 /* Brings the providers up to date after any change of the allocation. */
 void services_update(const struct service_providers *p, struct alloc_runner *ar);
-/* The allocation is about to be freed. Its services stay registered. */
+/* Frees this module's state before the runner is freed. The services stay registered. */
 void services_forget(struct alloc_runner *ar);
 
-/* In the following, `tr` is NULL for the group. */
+/* In the next functions, the owner of the services is the task `tr`, or the group if that is
+ * NULL. */
 /* Returns whether the owner's services are to be registered. */
 bool services_are_up(const struct alloc_runner *ar, const struct task_runner *tr);
 /* Returns a hash of everything that the owner's services are interpolated from. */
 uint64_t services_inputs(const struct alloc_runner *ar, const struct task_runner *tr);
+/* Returns the input for service_instances(). It borrows from the arguments. */
 struct service_home service_home_of(const struct alloc_runner *ar, const struct task *task,
                                     const struct task_env *env);
 

@@ -81,7 +81,7 @@ static int check_id(const struct service_home *h, const struct service_instance 
     return 0;
 }
 
-/* "${1}" and the like belong to the program that reads a tag, and are no references. */
+/* "${1}" and the like belong to the program that reads a tag, and are not references. */
 static const char *find_reference(struct arena *a, const struct schema *schema, const void *obj)
 {
     cleanup_buf struct buf b = {0};
@@ -97,7 +97,7 @@ static const char *find_reference(struct arena *a, const struct schema *schema, 
     return NULL;
 }
 
-/* The arguments of a script may have variables of its shell. */
+/* Script checks are skipped, because their arguments may contain shell variables. */
 static const char *find_unresolved(struct arena *a, struct service s)
 {
     const struct objs checks = s.checks;
@@ -109,7 +109,7 @@ static const char *find_unresolved(struct arena *a, struct service s)
     return found;
 }
 
-/* A group's script gets the values of the task beside which it runs, when it runs. */
+/* A group's script check is interpolated only when it runs, with the values of its task. */
 static int keep_script_references(struct arena *a, struct service *s, const struct service *from)
 {
     for (size_t i = 0; i < s->checks.n; i++) {

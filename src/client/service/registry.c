@@ -13,12 +13,12 @@
 #define CALLS_MAX 64
 #define SENDING_MAX 1000
 
-/* It stays until its allocation is freed, so that a deregistration can be repeated too. */
+/* An entry stays until its allocation is freed, so that a deregistration can be repeated too. */
 struct registration {
     struct sync_item item;
     struct list node; /* alloc_registrations.all */
     struct registry *registry;
-    struct alloc_runner *ar; /* It is NULL once that is freed. */
+    struct alloc_runner *ar; /* NULL once the runner has been freed. */
     bool is_refused;
     char id[];
 };
@@ -216,7 +216,7 @@ static bool is_full(const struct sync_set *set)
     return r->calls >= CALLS_MAX;
 }
 
-/* The allocation's services say what is sent, when the registration's turn comes. */
+/* Only marks the registration. What to send is read from the allocation's services at that time. */
 static void change(struct service_provider *p, struct alloc_runner *ar, const char *id)
 {
     struct registry *r = container_of(p, struct registry, provider);
@@ -246,7 +246,7 @@ static void put(struct service_provider *p, struct alloc_runner *ar, const struc
     change(p, ar, e->is->id);
 }
 
-/* While the servers are away, nobody could read a report about that. */
+/* Unreachable servers are not reported, because nobody could read the report. */
 static enum service_state state_of(const struct service_provider *p, const char *id,
                                    const char **ret_error)
 {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The provider "nomad": it keeps this node's services registered with the servers. */
+/* The service provider "nomad" (see alloc_services.h). It keeps this node's services registered
+ * with the servers, sends changes in batches and retries failures. The client owns one registry and
+ * uses it on the event loop. */
 #pragma once
 #include "client/service/alloc_services.h"
 
@@ -7,15 +9,17 @@ struct registry;
 
 /* Nothing is sent before registry_resume(). Returns NULL when memory is short. */
 struct registry *registry_new(struct allocs *allocs);
-/* The calls to the servers must have been dropped. Accepts NULL and returns NULL. */
+/* The pending RPC calls must have been abandoned first. Accepts NULL and returns NULL. */
 struct registry *registry_free(struct registry *r);
 struct service_provider *registry_provider(struct registry *r);
 
-/* The node is not registered, so the servers would refuse its services. */
+/* Stops sending. Call it while the node is not registered, as the servers would refuse its
+ * services. */
 void registry_pause(struct registry *r);
-/* Sends everything again, because the servers may have lost it or restored an older state. */
+/* Starts sending, and sends all services again because the servers may have lost them or restored
+ * an older state. */
 void registry_resume(struct registry *r);
-/* The allocation is about to be freed. */
+/* Drops the references to an allocation. Call it before the runner is freed. */
 void registry_forget(struct registry *r, const struct alloc_runner *ar);
 /* Lists the IDs whose deregistration the servers have not confirmed, for the allocation's record.
  * Returns 0 or -ENOMEM. */
