@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Checks of services that Consul knows. Consul runs most of them (check_poll.c). The others are TTL
- * checks whose results this agent reports. */
+/* Handles the checks of Consul services. Consul runs most of them (check_poll.c). The others are
+ * TTL checks whose results this agent reports. */
 #include <errno.h>
 
 #include "base/name.h"

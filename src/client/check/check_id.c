@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Computes the IDs of checks, compatibly with Nomad. */
 #include <endian.h>
 #include <errno.h>
 #include <openssl/evp.h>

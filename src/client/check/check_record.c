@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* How checks stand, in the allocation's record: a new agent tells nobody that a service is down
- * that works, nor the other way round, before it has looked. */
+/* Stores the status of checks in the allocation's record. A restarted agent then reports neither a
+ * working service as down, nor the reverse, before it has run the checks itself. */
 #include "base/log.h"
 #include "client/check/checks_impl.h"
 #include "model/registration.h"

@@ -97,7 +97,7 @@ bool check_restarts_due(struct check_restarts *r, const struct service_check *c,
     return r->bad >= p->limit;
 }
 
-/* ---- what others make of it ---- */
+/* ---- deployments ---- */
 
 bool check_lets_pass(const struct service_check *c, enum check_status s)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A check on its beat: runs, and what each result leads to. */
+/* Schedules and runs a check, and acts on each result. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -10,12 +10,11 @@
 
 static void on_due(void *user);
 
-/* Checks of all allocations run in common turns, which costs half of what waking up for each would.
- */
+/* Run times are rounded to this tick, so that checks share wake-ups. That halves their cost. */
 #define TURN (100 * NSEC_MSEC)
 #define BEHIND_MAX_MS 100
 
-/* A deployment or a drain waits for the allocation's health. */
+/* Returns whether a deployment or a drain waits for the allocation's health. */
 static bool is_awaited(const struct alloc_runner *ar)
 {
     const bool has_deployment = !uuid_is_zero(&ar->home.alloc->deployment_id);
@@ -24,7 +23,7 @@ static bool is_awaited(const struct alloc_runner *ar)
                alloc_health_times(ar->home.group, has_deployment).healthy_deadline;
 }
 
-/* Consul runs its checks on a beat of its own, so an awaited result is polled for. */
+/* Consul runs its checks on its own schedule, so an awaited result is polled for. */
 void check_wait(struct check *c, nsec_t now)
 {
     const bool polls = c->run_by_consul && !c->problem && check_counts(c) && c->subject.may_run &&
@@ -35,8 +34,8 @@ void check_wait(struct check *c, nsec_t now)
 
 /* ---- restarts ---- */
 
-/* Like a failure of the task: its restart policy decides. A group's check restarts all tasks that
- * run, even if it names the one in which its script runs. */
+/* The restart counts as a failure for the restart policy. A group's check restarts all running
+ * tasks, even if it names the one in which its script runs. */
 static void restart_tasks(struct check *c)
 {
     struct task_home *h = &c->of->ar->home;
@@ -162,7 +161,7 @@ void check_found(void *user, const struct check_finding *f)
 
 /* ---- runs ---- */
 
-/* In whose surroundings a script runs. */
+/* Returns the task in which a script check runs, or NULL. */
 static struct task_runner *script_task(const struct check *c)
 {
     struct task_home *h = &c->of->ar->home;
@@ -215,7 +214,7 @@ static void on_due(void *user)
         return;
     }
     if (c->run_by_consul && !c->problem) {
-        list_add_tail(&c->of->all->asking, &c->asking_node); /* for checks_consul_polled() */
+        list_add_tail(&c->of->all->asking, &c->asking_node); /* For checks_consul_polled(). */
         c->asked_at = now_mono();
         consul_poll_checks(c->of->all->consul);
         return;
@@ -237,7 +236,7 @@ void check_begin(struct check *c)
         c->due = check_first_due(now - MIN(ago, interval), interval, seed);
         c->runs_early = streq(c->check->type, "script") && c->subject.started && !c->lets_since;
     }
-    if (c->due < now) /* it ran before this agent did, or was cut short by an update */
+    if (c->due < now) /* The check predates this agent, or an update interrupted its run. */
         c->due = now + (nsec_t)(seed % (uint64_t)(interval / 2));
     check_wait(c, now);
 }

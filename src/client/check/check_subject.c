@@ -4,7 +4,7 @@
 #include "client/check/checks_impl.h"
 #include "model/registration.h"
 
-/* After a restart on purpose, a check has this long plus twice its first time to pass again. */
+/* After a deliberate restart, a check has this long, plus twice its time_to_pass, to pass again. */
 #define RESTART_GRACE (30 * NSEC_SEC)
 
 static bool is_being_stopped(const struct task_runner *tr)
@@ -22,7 +22,7 @@ struct check_subject check_subject_of_task(const struct task_runner *tr)
                                   .is_restarting = tr->fsm.triggered && !tr->lost};
 }
 
-/* Returns whether the task is away without having failed, as it is after a reboot. */
+/* Returns whether the task is down without having failed, as it is after a reboot. */
 static bool is_expected_back(const struct task_runner *tr)
 {
     const bool has_process = tr->fsm.state == TFS_RUNNING || is_being_stopped(tr);
@@ -112,7 +112,7 @@ struct service_health checks_of_service(const struct alloc_runner *ar,
     if (!c)
         return (struct service_health){is->service->checks.n ? REGISTRATION_CRITICAL : NULL};
     for (; c; c = c->next_of_service) {
-        if (c->state.status > CHECK_CRITICAL) /* Nobody has seen a pending one work. */
+        if (c->state.status > CHECK_CRITICAL) /* A pending check counts as critical. */
             continue;
         is_critical = true;
         is_starting &= c->is_starting;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which checks there are. Whatever changed, the list is made anew and takes over what was known. */
+/* Maintains each allocation's list of checks. After any relevant change the list is rebuilt, and
+ * each new check inherits the state of the one that it replaces. */
 #include "client/check/checks.h"
 
 #include <errno.h>
@@ -33,7 +34,7 @@ struct checks *checks_free(struct checks *cs)
     return NULL;
 }
 
-/* ---- whose services are checked now ---- */
+/* ---- which services are checked ---- */
 
 static bool is_checked(const struct alloc_runner *ar, const struct task_runner *tr)
 {
@@ -41,7 +42,7 @@ static bool is_checked(const struct alloc_runner *ar, const struct task_runner *
            services_are_up(ar, tr) && (!tr || task_values_are_known(tr));
 }
 
-/* Of all that the list of checks follows from. */
+/* Hashes everything that the list of checks depends on. */
 static uint64_t fingerprint(const struct alloc_runner *ar)
 {
     uint64_t h = is_checked(ar, NULL) ? services_inputs(ar, NULL) : 1;
@@ -54,9 +55,9 @@ static uint64_t fingerprint(const struct alloc_runner *ar)
     return h;
 }
 
-/* ---- making them ---- */
+/* ---- building the list ---- */
 
-/* For one owner's services. */
+/* `owner`, `tr` and `reach` belong to the task or group whose services are being added. */
 struct making {
     struct alloc_checks *of;
     struct service_home home;
@@ -64,8 +65,8 @@ struct making {
     struct check_subject group;
     const struct check_reach *reach;
     struct list list;
-    struct map by_id, old_by_id; /* the checks of `list`, and those that they replace */
-    struct map recorded;         /* checks_index_record(); empty unless this agent is new */
+    struct map by_id, old_by_id; /* The checks of `list`, and those that they replace. */
+    struct map recorded; /* From checks_index_record(). Empty except after an agent restart. */
 };
 
 static int index_by_id(const struct list *list, struct map *ret)
@@ -90,7 +91,7 @@ static int index_by_service(const struct list *list, struct map *ret)
     return 0;
 }
 
-/* Jobs of before checks were run may say anything. */
+/* Jobs submitted before checks were supported may have invalid values. */
 static void tame(struct service_check *c)
 {
     c->interval = MAX(c->interval, NSEC_SEC);
@@ -118,7 +119,7 @@ static int find_address(struct check *c, const struct making *m)
     return r == -ENOMEM || (r < 0 && !c->problem) ? -ENOMEM : 0;
 }
 
-/* The ID, which is Nomad's, covers only a part of what a check asks. */
+/* Nomad's check ID covers only a part of a check's settings. */
 static bool asks_the_same(const struct check *a, const struct check *b)
 {
     return a->in_consul == b->in_consul && a->run_by_consul == b->run_by_consul &&
@@ -126,7 +127,7 @@ static bool asks_the_same(const struct check *a, const struct check *b)
            model_equal(&service_check_schema, a->check, b->check, false);
 }
 
-/* The check stays in the same place in its service's life, even if it asks something else now. */
+/* The service's phase is inherited even if the check's settings have changed. */
 static void take_over(struct check *c, struct check *old)
 {
     c->is_starting = old->is_starting;
@@ -353,7 +354,7 @@ void checks_drop(struct alloc_runner *ar)
     ar->checks = NULL;
 }
 
-/* ---- what others want to know ---- */
+/* ---- results ---- */
 
 nsec_t checks_passing_since(const struct alloc_runner *ar)
 {

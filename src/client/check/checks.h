@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The health checks of this node's allocations. Which there are follows from what the jobs say and
- * what runs: a service has its checks for as long as it is registered. */
+/* Runs the health checks of this node's services. A service has its checks for as long as it is
+ * registered. The results determine service health, deployment health and check_restart. Consul
+ * runs most checks of its own services, and their results are polled from it.
+ *
+ * The client owns one `struct checks` and calls checks_update() after each evaluation of an
+ * allocation. Call all functions on the event loop. */
 #pragma once
 #include "client/alloc/alloc_runner.h"
 #include "client/check/check_rules.h"
@@ -9,33 +13,36 @@
 struct checks;
 struct consul_keeper;
 
-/* NULL: memory. The loop gets nothing to do before there is a check. */
+/* Returns NULL if memory is short. Nothing runs until there is a check. */
 struct checks *checks_new(struct client_env *env);
-/* Sets the borrowed keeper of the services with the provider "consul". Their checks are passed over
- * unless the node has a Consul. */
+/* Sets the manager of the Consul services, which is borrowed. Their checks are skipped unless
+ * `is_present` says that the node has Consul. */
 void checks_use_consul(struct checks *cs, struct consul_keeper *k, bool is_present);
-/* The keeper's poll has ended. */
+/* Applies the results once Consul's checks have been polled. */
 void checks_consul_polled(struct checks *cs);
-/* Consul has accepted the service, and is sent the results of the checks that this agent runs. */
+/* Sends Consul the results of the checks that this agent runs for service `id`. Call it when Consul
+ * has accepted the service. */
 void checks_consul_registered(const struct alloc_runner *ar, const char *id);
-/* After the last allocation has gone. Accepts NULL; returns NULL. */
+/* Call it after the last allocation has been freed. Accepts NULL and returns NULL. */
 struct checks *checks_free(struct checks *cs);
 
-/* Something about the allocation may have changed. */
+/* Starts, updates and stops the allocation's checks to match its current state. */
 void checks_look(struct checks *cs, struct alloc_runner *ar);
-/* Its tasks are about to be freed. */
+/* Stops and frees the allocation's checks. Call it before its tasks are freed. */
 void checks_drop(struct alloc_runner *ar);
 
-/* Returns the time of the wall clock since which its services let a deployment continue, or 1 if it
- * has no checks. Returns 0 if a check does not pass. Returns CHECKS_UNKNOWN if none is known to
- * fail, but a result or a registration is missing. */
 #define CHECKS_UNKNOWN ((nsec_t)-1)
+/* Returns the wall-clock time since which the allocation's checks have let a deployment continue,
+ * or 1 if it has no checks. Returns 0 if a check does not pass. Returns CHECKS_UNKNOWN if none is
+ * known to fail, but a result or a registration is missing. */
 nsec_t checks_passing_since(const struct alloc_runner *ar);
-/* Returns what the checks of a service amount to. */
+/* Returns the combined status of a service's checks. */
 struct service_health checks_of_service(const struct alloc_runner *ar,
                                         const struct service_instance *is);
-/* A service as Consul is to be told of it, with its checks (consul/service.h). -ENOMEM. */
+/* Writes the body of the request that registers a service and its checks in Consul
+ * (consul/service.h). Returns 0 or -ENOMEM. */
 int checks_consul_body(const struct alloc_runner *ar, const struct service_instance *is,
                        struct buf *out);
-/* The last results as Nomad's API has them: id -> check_result of rpc/messages.h. -ENOMEM. */
+/* Fills `ret` with the latest check_result of each check by ID, for Nomad's API. Returns 0 or
+ * -ENOMEM. */
 int checks_results(const struct alloc_runner *ar, struct arena *a, struct omap *ret);

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-/* Of protocol buffers: a field's key is its number and how it is written. */
+/* In protocol buffers, a field's key combines its number and its wire type. */
 enum { WIRE_VARINT, WIRE_64, WIRE_BYTES, WIRE_32 = 5 };
 #define KEY(number, wire) ((number) << 3 | (wire))
 
@@ -16,7 +16,7 @@ void grpc_health_request(struct buf *b, const char *service)
         buf_addz(&message, service);
     }
     b->failed |= message.failed;
-    buf_addc(b, 0); /* not compressed */
+    buf_addc(b, 0); /* Not compressed. */
     buf_add_be32(b, (uint32_t)message.n);
     buf_add(b, message.p, message.n);
 }

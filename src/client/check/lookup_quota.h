@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* This module limits how many host names the checks of one namespace look up at a time. Each lookup
- * takes a thread, which goes on after the check's timeout until the resolver gives up. Nothing
- * reports that moment, so abandoned lookups give their places back at a fixed rate. Pure. */
+/* Limits how many host names the checks of one namespace resolve at a time. Each lookup takes a
+ * thread, which outlives the check's timeout until the resolver gives up. Nothing reports that
+ * moment, so such abandoned lookups stop counting at a fixed rate. Each probe thread owns one
+ * quota, which starts zeroed. The functions do no I/O, and times are monotonic. */
 #pragma once
 #include <stdbool.h>
 
@@ -11,9 +12,10 @@
 
 struct lookup_quota {
     unsigned running;
-    nsec_t abandoned_until; /* All abandoned lookups have given their places back by then. */
+    nsec_t abandoned_until; /* The time by which all abandoned lookups have stopped counting. */
 };
 
-/* Returns false if there is no place for another lookup. Times are monotonic. */
+/* Counts a new lookup. Returns false if the limit has been reached. */
 bool lookup_quota_take(struct lookup_quota *q, nsec_t now);
+/* Ends a lookup. Pass `is_abandoned` if its thread may still be running. */
 void lookup_quota_give_back(struct lookup_quota *q, bool is_abandoned, nsec_t now);

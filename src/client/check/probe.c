@@ -13,7 +13,7 @@
 #include "client/check/probe_limits.h"
 #include "net/owner.h"
 
-/* Of an answer; the rest is not waited for. */
+/* Only this much of a response body is read. */
 #define TEXT_MAX (3 * 1024)
 /* libcurl keeps the headers of all responses until the end, with some overhead for each line. */
 #define HEADERS_MAX_KIB 64
@@ -26,14 +26,14 @@ struct check_probe {
     const struct check_reach *reach;
     struct lookup_quota *lookups;
     bool is_numeric; /* The next connection goes to an IP address, which needs no lookup. */
-    bool looks_up;   /* It holds a place of `lookups`. */
+    bool looks_up;   /* The probe counts against `lookups`. */
     check_found_cb found;
     void *user;
     CURL *h;
     struct curl_transfer *transfer;
     struct curl_slist *headers, *last_header, *connect_to;
     struct buf url, request, answer;
-    bool answered; /* a whole head has come */
+    bool answered; /* A complete response head has arrived. */
     size_t header_bytes;
     struct probe_socket sockets[2]; /* The newest ones of IPv4 and of IPv6. */
     struct socket_guard *guard;     /* NULL unless the check is gRPC without TLS. */
@@ -140,7 +140,7 @@ static curl_socket_t open_socket_cb(void *user, curlsocktype purpose unused_arg,
     return CURL_SOCKET_BAD;
 }
 
-/* ---- what comes in ---- */
+/* ---- receiving the response ---- */
 
 static void explain_flood(struct check_probe *p, int max_kib)
 {
@@ -167,7 +167,7 @@ static size_t on_data(char *data, size_t size, size_t n, void *user)
     return size * n > room ? 0 : size * n;
 }
 
-/* "name: value" and a line break, however the name is written. */
+/* Matches a line "name: value", ignoring the case of the name. */
 static bool header_is(struct str line, const char *name, struct str *ret_value)
 {
     size_t len = strlen(name);
@@ -204,7 +204,7 @@ static size_t on_header(char *data, size_t size, size_t n, void *user)
     return line.n;
 }
 
-/* ---- what is made of it ---- */
+/* ---- evaluating the response ---- */
 
 /* The body does not matter, as in Nomad. on_data() ends a long one with CURLE_WRITE_ERROR. */
 static bool is_final_response(long status, CURLcode r)
@@ -218,7 +218,7 @@ static enum check_status judge_http(const struct check_probe *p, struct check_fi
 {
     f->text = nonull(p->answer.p);
     if (f->http_status == 200)
-        f->text = "nomad: http ok"; /* as Nomad: nobody shall rely on a page's content here */
+        f->text = "nomad: http ok"; /* As in Nomad, so that nobody relies on the page's content. */
     return f->http_status < 400 ? CHECK_PASSING : CHECK_CRITICAL;
 }
 
@@ -328,8 +328,8 @@ static void put_host(struct buf *b, const char *host, int64_t port)
     buf_printf(b, strchr(host, ':') ? "[%s]:%lld" : "%s:%lld", host, (long long)port);
 }
 
-/* A certificate's name may be another than the address: the URL has it, and the connection goes to
- * the address all the same. */
+/* With tls_server_name, the URL contains that name, but the connection still goes to the
+ * address. */
 static int set_url(struct check_probe *p, const char *scheme, const char *path, const char *address,
                    int64_t port)
 {
@@ -379,7 +379,7 @@ static int ask_http(struct check_probe *p, const char *address, int64_t port)
     if (!isempty(c->body) || streq(method, "POST")) {
         set_body(p, nonull(c->body), strlen(nonull(c->body)));
         struct buf none = {0};
-        buf_addz(&none, "Content-Type:"); /* libcurl would say that it is a form */
+        buf_addz(&none, "Content-Type:"); /* Suppresses libcurl's default, which is a form. */
         if (r == 0 && !has_header(p, "content-type"))
             r = add_header_line(p, &none);
         buf_free(&none);
@@ -427,7 +427,7 @@ static void set_common(struct check_probe *p)
     curl_easy_setopt(p->h, CURLOPT_OPENSOCKETFUNCTION, open_socket_cb);
     curl_easy_setopt(p->h, CURLOPT_OPENSOCKETDATA, p);
     curl_easy_setopt(p->h, CURLOPT_TIMEOUT_MS, (long)MAX(c->timeout / NSEC_MSEC, (nsec_t)1));
-    /* A connection that was kept would not show that new ones are taken. */
+    /* A reused connection would not prove that the service accepts new ones. */
     curl_easy_setopt(p->h, CURLOPT_FRESH_CONNECT, 1L);
     curl_easy_setopt(p->h, CURLOPT_FORBID_REUSE, 1L);
     curl_easy_setopt(p->h, CURLOPT_HEADERFUNCTION, on_header);

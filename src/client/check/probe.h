@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* One run of a check over the network: tcp, http (https) or grpc. It never blocks the loop and ends
- * within the check's timeout. */
+/* A probe is one run of a tcp, http or grpc check, performed with libcurl. It never blocks, and
+ * ends within the check's timeout. Call these functions on the thread of the curl_loop; the agent
+ * does so through probe_thread.h. */
 #pragma once
 #include "client/check/check_rules.h"
 #include "client/check/lookup_quota.h"
@@ -8,12 +9,12 @@
 #include "client/check/socket_guard.h"
 #include "net/curl_loop.h"
 
-/* What a run found. */
+/* The outcome of one run of a check. */
 struct check_finding {
     enum check_status status;
-    int http_status;  /* 0: there was none */
-    int64_t code;     /* of a script; -1: it did not end by itself */
-    const char *text; /* for people; borrowed */
+    int http_status;  /* 0 if there was no HTTP response. */
+    int64_t code;     /* A script's exit code, or -1 if it did not exit by itself. */
+    const char *text; /* The output for users, valid during the callback. */
 };
 
 struct check_probe;
@@ -22,15 +23,16 @@ typedef void (*check_found_cb)(void *user, const struct check_finding *f);
 struct check_target {
     const char *address;
     int64_t port;
-    const struct check_reach *reach; /* It limits every connection, those of redirects too. */
+    const struct check_reach *reach; /* Limits every connection, including those of redirects. */
     struct lookup_quota *lookups;
     struct socket_guard *guard;
 };
 
-/* The check's texts and the target's members are borrowed until the end. `found` comes once, later,
- * and then the probe is gone. -ENOMEM; -EINVAL: nobody asks such a check over the network. */
+/* Starts a probe, which borrows `c` and the members of `to` until it ends. `done` is called once,
+ * never before this returns, and the probe is freed after it. Returns 0 or a negative errno, which
+ * is -EINVAL if this is not a valid network check. */
 int check_probe_start(struct curl_loop *l, const struct service_check *c,
                       const struct check_target *to, check_found_cb found, void *user,
                       struct check_probe **ret);
-/* Nothing is called any more. Accepts NULL; returns NULL. */
+/* Stops and frees the probe. No callback follows. Accepts NULL and returns NULL. */
 struct check_probe *check_probe_cancel(struct check_probe *p);

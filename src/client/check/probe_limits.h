@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The peer of a check is a task that nobody trusts. This module limits the
- * work that one connection can cause, because OpenSSL and libcurl do not return while the peer
- * keeps sending TLS records, HTTP/2 frames or chunks without data. */
+/* Limits the work that one connection of a probe (probe.h) can cause. Its peer is an untrusted
+ * task, and OpenSSL and libcurl do not return while a peer keeps sending TLS records, HTTP/2 frames
+ * or chunks without data. The probe threads use these functions. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,7 +11,8 @@
 /* This leaves room for a certificate chain, the largest headers and the beginning of a body. */
 enum { PROBE_READ_MAX_KIB = 128 };
 
-/* Sets the limits of TLS. Servers are verified with `ca`, or not at all if that is NULL. */
+/* Applies the TLS limits to a libcurl handle. Servers are verified with `ca`, or not at all if that
+ * is NULL. */
 void probe_tls_configure(CURL *h, struct system_ca *ca);
 
 /* Makes the calling thread's TLS connections fail once another thread has set the flag. */
@@ -20,7 +21,8 @@ void probe_tls_abort_when(const bool *flag);
 /* A socket that belongs to libcurl, which may have closed it. A zeroed struct is no socket. */
 struct probe_socket {
     int fd;
-    uint64_t cookie; /* It tells the socket from a later one with the same descriptor. */
+    /* SO_COOKIE, which distinguishes it from a later socket with the same descriptor. */
+    uint64_t cookie;
 };
 
 struct probe_socket probe_socket_of(int fd);

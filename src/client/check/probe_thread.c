@@ -6,7 +6,7 @@
 
 struct probe_thread {
     pthread_t thread;
-    pthread_mutex_t lock; /* It protects both lists, and `found` and `is_done` of each request. */
+    pthread_mutex_t lock; /* Protects both lists, and `done` and `is_done` of each request. */
     struct list to_thread, to_agent;
     bool is_ending;
     uv_async_t wake_agent;
@@ -97,7 +97,7 @@ static void *probe_thread_main(void *arg)
     return NULL;
 }
 
-/* ---- on the agent's loop ---- */
+/* ---- on the agent's event loop ---- */
 
 static void deliver_findings_cb(uv_async_t *wake)
 {

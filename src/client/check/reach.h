@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The destinations to which a health check may connect. Checks run in the host's network namespace,
- * so without a limit they would reach more than a task that has a network of its own. */
+/* Restricts the destinations to which a health check may connect, which we call its "reach". Checks
+ * run in the host's network namespace, so they could otherwise reach more than a task with its own
+ * network can. Call check_reach_of() on the event loop, and test each connection with
+ * check_reach_allows(), which is pure. */
 #pragma once
 #include <sys/socket.h>
 
@@ -8,14 +10,14 @@
 
 enum check_scope {
     CHECK_SCOPE_OWN,    /* Only the allocation's own addresses and mapped ports are allowed. */
-    CHECK_SCOPE_ROUTED, /* So is every other address that is neither loopback nor link-local. */
+    CHECK_SCOPE_ROUTED, /* Any address that is neither loopback nor link-local is allowed too. */
     CHECK_SCOPE_ANY,    /* The task shares the host's network, or the operator lifted the limit. */
 };
 
 struct check_reach {
     enum check_scope scope;
-    const char *addresses[2]; /* of the allocation's own network; each may be NULL */
-    struct objs ports;        /* port_mapping: the host ports that lead to the allocation */
+    const char *addresses[2]; /* The allocation's IPv4 and IPv6 addresses. Either may be NULL. */
+    struct objs ports;        /* A port_mapping for each host port that leads to the allocation. */
     bool on_all_addresses;    /* The ports are mapped on the IPv4 loopback addresses too. */
 };
 
@@ -23,7 +25,7 @@ struct check_reach {
  * and borrows nothing. Returns NULL if memory is short. */
 const struct check_reach *check_reach_of(struct arena *a, const struct task_home *h,
                                          const struct task *task);
-/* Returns NULL if memory is short. */
+/* Returns a deep copy in `a`, or NULL if memory is short. */
 const struct check_reach *check_reach_copy(struct arena *a, const struct check_reach *r);
 bool check_reach_allows(const struct check_reach *r, const struct sockaddr *to);
 /* Like check_reach_allows(), for an address as a job gives it. A host name may resolve to anything,

@@ -12,7 +12,7 @@
 #define TEXT_MAX (3 * 1024)
 
 struct check_script {
-    struct rpc_stream stream; /* what the session writes to */
+    struct rpc_stream stream; /* Receives the session's output. */
     struct task_runner *tr;
     struct slot *slot; /* NULL once the session has taken it over. */
     struct client_timer *timer;
@@ -20,7 +20,7 @@ struct check_script {
     check_found_cb found;
     void *user;
     struct buf text;
-    int64_t code; /* -1: not known */
+    int64_t code; /* -1 until the exit code is known. */
 };
 
 static struct check_script *script_free(struct check_script *s)
@@ -52,7 +52,7 @@ static void tell(struct check_script *s, enum check_status status, const char *t
     script_free(s);
 }
 
-/* ---- what the session says ---- */
+/* ---- the session's output ---- */
 
 static void add_text(struct check_script *s, const struct exec_io *io)
 {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* libcurl reads HTTP/2 frames until the socket is empty, and calls nothing in between. Without TLS
- * there is no layer below that could stop it, so a peer that keeps sending would hold the thread of
- * the probes for ever. This module's own thread shuts such a socket down. It starts with the first
- * socket, and sleeps while there is none. Only one thread may call the functions at a time. */
+/* A watchdog for the sockets of gRPC checks without TLS. libcurl reads HTTP/2 frames until the
+ * socket is empty and runs no callback in between, so a peer that keeps sending would hold the
+ * probe thread for ever. The guard's own thread shuts a socket down once it has received
+ * SOCKET_GUARD_MAX_KIB. That thread starts with the first socket and sleeps while there is none.
+ * Only one thread may call the functions at a time. */
 #pragma once
 #include "base/list.h"
 #include "client/check/probe_limits.h"
@@ -15,7 +16,7 @@ struct socket_guard;
 struct guarded_socket {
     struct list node;
     struct probe_socket socket;
-    bool was_shut_down; /* It may be read after socket_guard_remove(). */
+    bool was_shut_down; /* Read this only after socket_guard_remove(). */
 };
 
 /* Returns NULL when memory is short. */
@@ -23,7 +24,7 @@ struct socket_guard *socket_guard_new(void);
 /* All sockets must have been removed. Accepts NULL and returns NULL. */
 struct socket_guard *socket_guard_free(struct socket_guard *g);
 
-/* Watches a socket that is not connected yet, instead of the one that `s` had. Returns 0 or a
- * negative errno. */
+/* Starts watching `fd`, which must not be connected yet, in place of any socket that `s` had.
+ * Returns 0 or a negative errno. */
 int socket_guard_add(struct socket_guard *g, struct guarded_socket *s, int fd);
 void socket_guard_remove(struct socket_guard *g, struct guarded_socket *s);
