@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The sandbox of nomad-render: resource limits, no capabilities and a seccomp filter. */
 #include <errno.h>
 #include <linux/audit.h>
 #include <linux/capability.h>
@@ -16,10 +17,10 @@
 #ifdef __aarch64__
 #define ARCH AUDIT_ARCH_AARCH64
 #else
-#define ARCH AUDIT_ARCH_X86_64 /* on others nothing is rendered */
+#define ARCH AUDIT_ARCH_X86_64 /* On other architectures the filter kills the process. */
 #endif
 
-/* Sanitizers map terabytes and ask the kernel more. */
+/* Sanitizers map terabytes and need more system calls. */
 #if defined(__SANITIZE_ADDRESS__)
 #define SANITIZED 1
 #elif defined(__has_feature)
@@ -35,7 +36,7 @@
     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##name, 0, 1),                                         \
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
 
-/* What else the C library tries fails, as it does where something is not there. */
+/* Other system calls fail with EPERM, which the C library tolerates. */
 static int allow_computing(void)
 {
     static struct sock_filter code[] = {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The entry point of nomad-render. See render.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -42,7 +43,8 @@ static int work(struct err *err)
 int main(void)
 {
     struct err err = {0};
-    /* Read while files can be; by name, or the C library would look at the file again. */
+    /* Load the time zone before the sandbox forbids opening files. Without TZ, the C library would
+     * check the file again later. */
     (void)setenv("TZ", ":/etc/localtime", 0);
     (void)zone_local();
     int r = render_confine(&err);

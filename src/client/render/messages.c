@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The schemas of the messages between the agent and nomad-render. */
 #include "client/render/render.h"
 #include "model/table.h"
 

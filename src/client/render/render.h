@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* nomad-render: all templates of a task in one go. One message in by descriptor 0, one out by 1,
- * both in the positional binary form; then it ends. */
+/* The protocol of nomad-render, the sandboxed process that renders all templates of a task. It
+ * reads one render_request from stdin, writes one render_reply to stdout, both in the encoding of
+ * model_encode(), and exits.
+ *
+ * The process cannot fetch anything. A template names the external data that it needs, such as a
+ * secret or a service list, by a key. The reply lists the keys that lack a value, and the agent
+ * (client/template) fetches those and renders again. */
 #pragma once
 #include "base/err.h"
 #include "model/schema.h"
 
-/* What a key stands for: JSON of its source, or the bytes of a file. */
+/* The value of a key: JSON from its source or, if `bytes` is set, the raw content of a file. */
 struct render_answer {
     const char *key;
     struct str text;
@@ -13,33 +18,34 @@ struct render_answer {
 };
 struct render_template {
     struct str text;
-    const char *left, *right; /* delimiters */
-    bool strict;              /* a missing key is an error */
-    struct objs answers;      /* to the keys that it has asked for */
+    const char *left, *right; /* The delimiters. */
+    bool strict;              /* The template's error_on_missing_key. */
+    struct objs answers;      /* A render_value for each key that the template has requested. */
 };
 struct render_order {
     struct objs templates;
     struct smap env;
     nsec_t now;
-    struct strs denied;  /* functions */
+    struct strs denied;  /* The template functions that may not be called. */
     struct smap watched; /* Its keys are those of template_world.watched. */
 };
-/* One of: missing, error, output. */
+/* Only one of `missing`, `error` and `output` is set. */
 struct render_result {
-    struct strs missing; /* keys without an answer */
+    struct strs missing; /* The keys that have no value yet. */
     const char *error;
     struct str output;
-    struct strs used, secret_keys; /* as in struct template_report */
+    struct strs used, secret_keys; /* As in struct template_report. */
 };
 struct render_reply {
-    struct objs results; /* as many as templates */
+    struct objs results; /* A render_result for each template, in the same order. */
 };
 extern const struct schema render_answer_schema, render_order_schema, render_reply_schema;
 
-/* Pure. -ENOMEM. */
+/* Renders all templates of a request. It is pure, and returns 0 or -ENOMEM. */
 int render_all(struct arena *a, const struct render_order *order, struct render_reply *ret);
 
-/* From here on the process computes, reads and writes what it has open, and ends: no file, socket,
- * process or right. More than so much time or memory ends it. */
+/* The limits that render_confine() sets. Exceeding one ends the process. */
 enum { RENDER_SECONDS = 10, RENDER_MEMORY_MB = 1024, RENDER_OUTPUT_MB = 64 };
+/* Sandboxes the calling process. Afterwards it can only compute, use its standard streams and exit.
+ * It has no privileges and cannot open files or sockets, or start processes. */
 int render_confine(struct err *err);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Renders the templates of a request. See render.h. */
 #include <errno.h>
 
 #include "client/render/render.h"
