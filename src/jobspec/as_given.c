@@ -60,7 +60,7 @@ static int compare_addresses(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* A shorthand or an inherited block can set a field without a note in `given`. */
+/* A shorthand or an inherited block can set a field without an entry in `given`. */
 static bool is_unset(const struct field *f, const void *obj, const struct objs *given)
 {
     const void *address = field_ptr(f, obj);

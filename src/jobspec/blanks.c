@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Nomad's Go library cannot leave some fields out, and sends "" or 0 where it means the default. */
+/* Fills in the defaults of the fields that Nomad's Go library cannot omit, and for which it sends
+ * "" or 0. */
 #include "jobspec/jobspec.h"
 
 struct blanks {

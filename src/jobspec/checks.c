@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Health checks of a job's services: what they say without being told, and what they must not say.
- * Rules and texts are Nomad's, but for kinds that it only has with Consul. */
+/* Defaults and validation for the health checks of a job's services. The rules and messages are
+ * Nomad's, except that the check types which Nomad supports only with Consul are always allowed. */
 #include <errno.h>
 #include <strings.h>
 
@@ -8,12 +8,12 @@
 #include "model/job_services.h"
 
 #define TIME_MIN NSEC_SEC
-#define GRACE_DEFAULT NSEC_SEC /* of the schema */
+#define GRACE_DEFAULT NSEC_SEC /* The default in the field table. */
 #define NOTES_MAX 255
 
 /* ---- defaults ---- */
 
-/* What the service says holds for each of its checks that does not say otherwise. */
+/* Each check inherits the values of the service's check_restart that it does not set itself. */
 static int merge_restart(struct arena *a, const struct check_restart *base, struct service_check *c)
 {
     const struct check_restart *over = c->check_restart;
@@ -48,9 +48,9 @@ int job_fill_checks(struct arena *a, struct service *s)
     return r;
 }
 
-/* ---- rules ---- */
+/* ---- validation ---- */
 
-/* Of one check; `find` says which. */
+/* The check that is being validated, and its context. */
 struct checked {
     struct findings *f;
     const struct task_group *group;
@@ -82,7 +82,8 @@ static bool is_one_of(const char *text, const char *const *list, size_t n)
     is_one_of(text, (const char *const[]){__VA_ARGS__},                                            \
               ARRAY_LEN(((const char *const[]){__VA_ARGS__})))
 
-/* Labels of tasks' own networks and texts that are filled in on the node are not known here. */
+/* Port labels of task-level networks, and labels that the node interpolates, cannot be checked
+ * here. */
 static void check_port(const struct checked *k)
 {
     const char *port = k->c->port_label;
@@ -166,7 +167,7 @@ static void check_words(const struct checked *k)
         wrong(k, "not supported: expose, which is of Consul Connect");
 }
 
-/* A deployment that overlooks a failure must not end in restarts because of it. */
+/* A failure that on_update ignores must not cause restarts. */
 static void check_restart(const struct checked *k)
 {
     const struct service_check *c = k->c;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The `consul` block of groups and tasks. */
+/* Defaults and validation for the `consul` block of groups and tasks. */
 #include "jobspec/validate.h"
 
 void canonical_consul(struct consul_access *c)

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Collects the errors or warnings of job validation, and provides the validators' shared
+ * helpers. */
 #include <ctype.h>
 #include <stdarg.h>
 

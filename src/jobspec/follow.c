@@ -3,20 +3,20 @@
 
 #include <errno.h>
 
-/* The entry of `follows` with this suffix lists the variables that a place must never follow. */
+/* The entry of `follows` with this suffix lists the variables that a field must never follow. */
 #define HIDDEN_SUFFIX " except"
 
 struct look {
     struct arena *a;
     const struct follow_values *v;
-    struct smap known;   /* what the job follows already */
-    struct smap follows; /* and what it does from now on */
+    struct smap known;   /* The job's previous `follows`. */
+    struct smap follows; /* Its new `follows`. */
     struct strs *errors;
     const char *task;
-    bool stored;    /* and only news counts */
-    uint64_t since; /* of a stored job */
+    bool stored;    /* A stored job is being refreshed, so only changes count. */
+    uint64_t since; /* The stored job's follows_index. */
     bool changed;
-    size_t n_paths; /* in the texts so far */
+    size_t n_paths; /* The number of references seen so far. */
 };
 
 static struct str trimmed(struct str s)
@@ -30,7 +30,8 @@ static struct str trimmed(struct str s)
     return s;
 }
 
-/* "a {{ b }} c": *ret_path is "b". False: there is none, and all of it is *ret_before. */
+/* Finds the next reference: for "a {{ b }} c", `*ret_path` is "b". Returns false if there is none,
+ * with the whole text in `*ret_before`. */
 static bool next_part(struct str *text, struct str *ret_before, struct str *ret_path)
 {
     const char *open = memmem(text->p, text->n, "{{", 2), *end = text->p + text->n;
@@ -41,7 +42,7 @@ static bool next_part(struct str *text, struct str *ret_before, struct str *ret_
     return close;
 }
 
-/* Could the text be what was written, with some values in it? */
+/* Returns whether `text` could result from substituting some values in `written`. */
 static bool comes_of(const char *written, const char *text)
 {
     struct str left = str_of(written), before, path;
@@ -68,7 +69,8 @@ static int missing(const struct look *l, const char *place, const char *path, co
     return text ? strs_add(l->a, l->errors, text) : -ENOMEM;
 }
 
-/* *ret: with values; NULL: one of them is missing, or none is news. -ENOMEM. */
+/* Sets `*ret` to the substituted text. Leaves it NULL if a value is missing or none has changed.
+ * Returns 0 or -ENOMEM. */
 static int fill(const struct look *l, const char *place, const char *written, const char *hidden,
                 const char **ret)
 {
@@ -120,7 +122,7 @@ static size_t count_paths(const char *written)
     return n;
 }
 
-/* *text is the job's: of an image or an artifact. */
+/* `text` points to the job's image or artifact source. */
 static int look_at(struct look *l, const char *place, const char **text)
 {
     const char *key = arena_printf(l->a, "%s %s", l->task, place), *value = NULL;

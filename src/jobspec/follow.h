@@ -1,39 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Versions that come from a variable: `{{ path }}` in docker's `image` and in the `source` of an
- * artifact. The job has the texts with their values, so nobody else needs to know of this, and
- * remembers in `follows` how they were written. Elsewhere {{…}} is the text that it is. Pure. */
+/* Lets a job take its software version from a Nomad variable. A job "follows" a variable by writing
+ * `{{ path }}` in Docker's `image` or in an artifact's `source`; in other fields, {{…}} is plain
+ * text. The server calls follow_resolve() when a job is submitted and follow_refresh() when
+ * variables change. The stored job has the substituted values, so other code need not know of this
+ * feature, and keeps the original texts in `follows`. All functions are pure. */
 #pragma once
 #include "model/job.h"
 
-/* The most places in one job that name a variable, and the most bytes of one value. */
+/* The limits on the number of variable references in a job, and on a value's size in bytes. */
 enum { FOLLOW_PATHS_MAX = 1000, FOLLOW_VALUE_MAX = 4096 };
 
+/* The caller's callbacks for reading variables. */
 struct follow_values {
     /* Returns the value at that path, in `a`, or NULL; then *ret_why may give the reason.
      * *ret_index is the index of its last change. Variables whose paths are in `hidden`, which has
      * a space before and after each path, count as missing. */
     const char *(*find)(void *ctx, struct arena *a, const char *path, const char *hidden,
                         uint64_t *ret_index, const char **ret_why);
-    /* A path names two variables: itself and its parent. Returns the one that the job's submitter
-     * may not read, or NULL. It may not exist yet, and the job must never follow it. */
+    /* A path can refer to two variables: the one at that path and its parent. Returns the path of
+     * the one that the job's submitter may not read, or NULL. The job must never follow that
+     * variable, even if it is created later. */
     const char *(*unreadable)(void *ctx, struct arena *a, const char *path);
     void *ctx;
-    uint64_t index; /* of the state that they are from */
+    uint64_t index; /* The Raft index of the state that the callbacks read. */
 };
 
 /* Returns whether follow_settle() would read a variable for this job. */
 bool follow_reads_variables(const struct job *j);
-/* Calls `visit` with each path that the job follows and the `hidden` that applies to it, until that
- * returns other than 0. Places that `current` follows in the same way are left out; it may be NULL.
- * Returns the last result or -ENOMEM. */
+/* Calls `visit` with each path that the job follows and the `hidden` list that applies to it, until
+ * `visit` returns nonzero. Skips the fields that `current`, which may be NULL, follows in the same
+ * way. Returns the last result or -ENOMEM. */
 int follow_each_new_path(struct arena *a, const struct job *j, const struct job *current,
                          int (*visit)(void *ctx, const char *path, const char *hidden), void *ctx);
-/* Of a job that comes from a user, or is made from a stored one: puts values in, and keeps what it
- * follows already as long as the text is one that could have come of it. What there is no value
- * for goes to `errors`. -ENOMEM. */
+/* Substitutes the values in a job that a user submitted or that was derived from a stored one. A
+ * field that already follows a variable keeps doing so if its text still matches the original
+ * pattern. References that cannot be resolved are reported in `errors`. Returns 0 or -ENOMEM. */
 int follow_settle(struct arena *a, struct job *j, const struct follow_values *v,
                   struct strs *errors);
-/* A copy of a stored job with what has changed since; NULL in *ret: nothing has. A value that has
- * gone stays as it was. -ENOMEM. */
+/* Sets `*ret` to a copy of a stored job with the values that have changed since, or to NULL if none
+ * has. A field whose variable was deleted keeps its value. Returns 0 or -ENOMEM. */
 int follow_look(struct arena *a, const struct job *j, const struct follow_values *v,
                 struct job **ret);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Identities of tasks and services: defaults and rules as Nomad's (structs/workload_id.go). */
+/* Defaults and validation for the workload identities of tasks and services, as in Nomad's
+ * structs/workload_id.go. */
 #include <ctype.h>
 #include <errno.h>
 
@@ -32,7 +33,7 @@ static int canonical_identity(struct arena *a, struct identity *i)
 {
     if (isempty(i->name))
         i->name = IDENTITY_DEFAULT;
-    if (is_default(i)) { /* for this API alone */
+    if (is_default(i)) { /* The default identity is only for Nomad's own API. */
         i->audience = (struct strs){0};
         if (strs_add(a, &i->audience, IDENTITY_AUDIENCE) < 0)
             return -ENOMEM;

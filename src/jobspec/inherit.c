@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Blocks that a job or group holds for its tasks: `vault` for those without one, `secret` for those
- * without one of its name. The job that comes of it has them in the tasks alone. */
+/* Copies the `vault` and `secret` blocks of a job or group to its tasks. A task inherits `vault` if
+ * it has none, and a `secret` if it has none of that name. In the resulting job, only tasks have
+ * these blocks. */
 #include <errno.h>
 
 #include "jobspec/decode.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Jobs in JSON: as the API has them, or as job files in the JSON form of HCL. That one is written
- * as a job file, whose reader then has the only word on what is in it. */
+/* Parses jobs in JSON, either in the API's format or in HCL's JSON syntax. The latter is converted
+ * to HCL text, so that the HCL parser alone decides what it means. */
 #include <ctype.h>
 #include <errno.h>
 #include <jansson.h>
@@ -21,7 +21,8 @@ struct writer {
     enum hcl_dialect dialect; /* Jobs are HCL2, and other specifications are HCL1. */
 };
 
-/* Behind the "}" of the ${…} or %{…} that starts at p; its texts may hold braces. */
+/* Returns the position after the "}" of the ${…} or %{…} that starts at `p`. Strings inside may
+ * contain braces. */
 static const char *skip_template(const char *p)
 {
     int depth = 0;
@@ -111,7 +112,7 @@ static bool is_labelled(const struct schema *s)
     return false;
 }
 
-/* An object is a block, a list one for each of its objects. */
+/* An object becomes a block, and a list becomes one block per object. */
 static void add_blocks(const struct writer *w, const char *type, const char *label,
                        const struct schema *s, json_t *j)
 {
@@ -142,7 +143,7 @@ static void add_labelled(const struct writer *w, const char *type, const struct 
     }
 }
 
-/* A map of texts is an argument: its keys may be no names. */
+/* A map of strings is written as an attribute, because its keys need not be identifiers. */
 static void add_member(const struct writer *w, const struct schema *s, const char *key, json_t *j)
 {
     const struct field *f = NULL;
@@ -170,12 +171,12 @@ static void add_body(const struct writer *w, const struct schema *s, json_t *j)
     json_t *item;
     json_object_foreach(j, key, item)
     {
-        if (!streq(key, "//")) /* a remark */
+        if (!streq(key, "//")) /* This key is a comment. */
             add_member(w, s, key, item);
     }
 }
 
-/* The type is an expression, not a text. */
+/* A variable's type is written as an expression, not as a string. */
 static void add_variable(const struct writer *w, const char *name, json_t *j)
 {
     const char *key;
@@ -248,7 +249,7 @@ int jobspec_spec_of_json(const char *filename, struct str text, const struct sch
     return out->failed ? -ENOMEM : 0;
 }
 
-/* {"job": {"name": {…}}}, and not a job of the API under a key of any case. */
+/* Distinguishes HCL's {"job": {"name": {…}}} from an API job under a lower-case "job" key. */
 static bool is_job_file(json_t *root)
 {
     json_t *job = json_object_get(root, "job");
@@ -258,7 +259,7 @@ static bool is_job_file(json_t *root)
            !json_object_get(job, "TaskGroups");
 }
 
-/* What the file leaves open stays open, where the schema has a default. */
+/* Clears a field that the file does not set, so that it does not keep the field table's default. */
 static void drop_unset(json_t *job, const char *name, const char **field)
 {
     const char *key;

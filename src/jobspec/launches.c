@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The rules of periodic, parameterized, schedule and action blocks. */
+/* Validates the periodic, parameterized, schedule and action blocks. */
 #include "jobspec/validate.h"
 #include "model/launch.h"
 
@@ -42,7 +42,7 @@ void validate_schedule(struct findings *f, const struct task *t)
         find(f, "schedule: %s", err.text);
 }
 
-/* Not errors: 0.1.0 took such jobs. */
+/* These are only warnings, because version 0.1.0 accepted such jobs. */
 void warn_actions(struct findings *f, const struct task *t)
 {
     cleanup_map struct map seen = {0};

@@ -246,7 +246,7 @@ static int check_group_placement(const struct task_group *g, size_t distinct, st
     return r;
 }
 
-/* Those of every system job are matched on the event loop whenever a node changes. */
+/* The datacenters of every system job are matched on the event loop whenever a node changes. */
 static int check_datacenters(const struct strs *names, struct err *err)
 {
     enum { TOTAL_MAX_KIB = 16 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* `secret` blocks: what ${secret.NAME.KEY} is. */
+/* Validates `secret` blocks, which define the values of ${secret.NAME.KEY}. */
 #include "jobspec/validate.h"
 #include "model/provider.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What services must not say. */
+/* Validates `service` blocks. */
 #include "jobspec/validate.h"
 
-enum { NAME_MAX_LEN = 63 }; /* of a label in DNS, too */
+enum { NAME_MAX_LEN = 63 }; /* Also the limit of a DNS label. */
 
 static bool is_one_of(const char *word, const char *const *words, size_t n)
 {
@@ -12,7 +12,7 @@ static bool is_one_of(const char *word, const char *const *words, size_t n)
     return false;
 }
 
-/* With ${...} only a node knows how long it is. */
+/* The length of a name with ${...} is known only on the node. */
 static void check_name(struct findings *f, const struct service *s)
 {
     if (strlen(nonull(s->name)) > NAME_MAX_LEN && !strstr(s->name, "${"))
@@ -39,7 +39,7 @@ void validate_service(struct findings *f, const struct task_group *g, const stru
     validate_checks(f, g, t, s);
 }
 
-/* Why nobody could reach it; NULL: somebody can. */
+/* Returns why the service would be unreachable, or NULL. */
 static const char *flaw_of(struct findings *f, const struct task *t, const struct service *s,
                            const struct map *task_ports)
 {

@@ -19,7 +19,7 @@ int template_text_check(const struct template_text *t, struct err *err)
     return r == -EINVAL ? err_set(err, r, "%s", text) : r;
 }
 
-/* From where its line `n` begins, which is 1 for the first; all of it if there are fewer. */
+/* Returns the text from the start of line `n`, counted from 1, or its last line if it has fewer. */
 static struct str from_line(struct str text, size_t n)
 {
     while (n-- > 1) {
@@ -38,7 +38,8 @@ static size_t length_of_line(struct str text)
     return end ? (size_t)(end - text.p) : text.n;
 }
 
-/* A heredoc has the text line by line, perhaps with an indentation that is not part of it. */
+/* Maps a position in the template to the job file. This is exact only for a heredoc, whose lines
+ * are the template's, possibly indented. */
 static struct hcl_range find(const struct template_text *t, struct hcl_range where, size_t line,
                              size_t column)
 {
@@ -49,7 +50,7 @@ static struct hcl_range find(const struct template_text *t, struct hcl_range whe
     size_t long_one = length_of_line(there), short_one = length_of_line(here);
     size_t indent = long_one > short_one ? long_one - short_one : 0;
     if (memcmp(there.p + indent, here.p, MIN(short_one, long_one)) != 0)
-        indent = column = 0; /* ${…} gave a part of it */
+        indent = column = 0; /* A ${…} has changed this line. */
     where.start += (uint32_t)(there.p - source.p + indent + (column ? column - 1 : 0));
     where.end = where.start + 1;
     return where;

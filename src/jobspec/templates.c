@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Validates `template` blocks. */
 #include <errno.h>
 
 #include "base/signals.h"

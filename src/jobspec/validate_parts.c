@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Rules of what several blocks hold. */
+/* Validates the elements that occur in several kinds of block: paths, constraints, affinities,
+ * restart modes and ports. */
 #include "jobspec/validate.h"
 #include "model/constraint.h"
 

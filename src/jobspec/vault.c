@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The `vault` block: which token of Vault's a task gets. */
+/* Defaults and validation for the `vault` block, which gives a task a Vault token. */
 #include <ctype.h>
 #include <errno.h>
 

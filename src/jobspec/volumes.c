@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Rules of `volume` and `volume_mount`. */
+/* Validates `volume` and `volume_mount` blocks. */
 #include "jobspec/validate.h"
 #include "model/volume.h"
 
