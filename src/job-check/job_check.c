@@ -39,7 +39,7 @@ static int check_driver(struct arena *a, const struct task_group *g, const struc
 {
     const struct driver *d = driver_find(t->driver);
     struct err err = {{0}};
-    if (isempty(t->driver)) /* the job's own rules have said so */
+    if (isempty(t->driver)) /* Job validation has already reported this. */
         return 0;
     if (!d)
         return add(a, warnings, g, t, unknown_driver(a, t->driver));
@@ -53,8 +53,8 @@ static int check_driver(struct arena *a, const struct task_group *g, const struc
     return r;
 }
 
-/* The first directory that a path below the task's leads to. Empty: none, one above, or one that
- * only the node knows (${…}). */
+/* Returns the top-level directory of a path relative to the task directory. The result is empty if
+ * there is none, the path leaves the task directory, or the node interpolates it (${…}). */
 static struct str top_of(const char *path)
 {
     struct str top = {0};
@@ -81,8 +81,8 @@ static bool is_one_of(struct str s, const char *const *names)
     return *names;
 }
 
-/* A container has three directories of its task, not the one they are in. Others with a root of
- * their own have all of it, but for what the kernel's file systems cover. */
+/* A container sees only the task's local, secrets and alloc directories. Other drivers with their
+ * own root see the whole task directory, except where /dev, /proc and /sys cover it. */
 static int warn_unseen(struct arena *a, const struct task_group *g, const struct task *t,
                        const struct artifact *x, struct strs *warnings)
 {
@@ -152,7 +152,7 @@ static int check_artifacts(struct arena *a, const struct task_group *g, const st
         struct err err = {{0}};
         if (warn_unseen(a, g, t, x, warnings) < 0 || warn_unknown_owner(a, g, t, x, warnings) < 0)
             return -ENOMEM;
-        /* What is missing or only wrong in form is found with the rest of the job. */
+        /* Job validation reports a missing or malformed source. */
         if (isempty(x->source) || strstr(x->source, "${") || text_awaits_value(x->source))
             continue;
         int r = fetch_spec_of(a, x, &spec, &err);
