@@ -10,12 +10,12 @@
 #define BIT(ID) (1ULL << (CAP_##ID % CAPS_OF_A_KIND))
 
 struct acl {
-    unsigned refs; /* 0: of the program, never freed */
+    unsigned refs; /* 0 for a static object, which is never freed. */
     uint64_t caller, area;
-    uint64_t everywhere; /* in every namespace, beside the rules */
+    uint64_t everywhere; /* Capabilities granted in every namespace, in addition to the rules. */
     struct arena *arena;
     struct acl_task *task;  /* or NULL */
-    struct acl_rule *rules; /* of unique names within what they are about */
+    struct acl_rule *rules; /* One rule for each kind of object, name and path. */
     size_t n;
 };
 
@@ -25,9 +25,9 @@ struct acl acl_of_nodes = {.caller = BIT(NONE) | BIT(FILTERED) | BIT(NODE_SELF) 
                            .everywhere = BIT(READ_SERVICES)};
 struct acl acl_of_nobody = {.caller = BIT(NONE)};
 
-/* --- putting policies together --- */
+/* --- merging policies --- */
 
-/* `known` maps subject, name and path to the rule that has them; its keys live in `keys`. */
+/* `known` maps kind, name and path to the merged rule; its keys are allocated in `keys`. */
 static bool add(struct acl *a, const struct acl_rule *r, struct map *known, struct arena *keys)
 {
     const char *key =
@@ -102,7 +102,7 @@ struct acl *acl_of_policies(const struct objs *policies, const struct acl_task *
         return NULL;
     OBJS_FOR (const struct acl_policy, p, *policies) {
         int r = acl_parse(a, str_of(nonull(p->rules)), false, &rules[n], NULL);
-        if (r == -ENOMEM) /* it may deny something */
+        if (r == -ENOMEM) /* The policy cannot be skipped, because it may deny something. */
             return NULL;
         if (r < 0) /* For the same reason, its holder may do nothing. */
             return acl_new(NULL, 0, NULL, known);
@@ -150,7 +150,8 @@ static bool matches(const char *pattern, const char *text)
     return has_suffix(text, pattern);
 }
 
-/* Characters that stars stand for; 0 only for the name itself. */
+/* Returns 0 for a pattern without stars, and otherwise 1 plus the number of characters that the
+ * stars match. */
 static size_t distance(const char *pattern, const char *text)
 {
     size_t stars = 0, letters = 0;
@@ -169,7 +170,7 @@ static bool wins_tie(const struct acl_rule *r, const struct acl_rule *other)
     return (order ? order : strcmp(nonull(r->path), nonull(other->path))) < 0;
 }
 
-/* The rule that counts for the name. */
+/* Returns the rule that applies to the name, or NULL. */
 static const struct acl_rule *closest(const struct acl *a, enum cap_about about, const char *name,
                                       const char *path)
 {

@@ -18,7 +18,7 @@ struct reading {
     struct err *err;
 };
 
-/* --- shorthands, and what includes what --- */
+/* --- shorthands and implied capabilities --- */
 
 struct shorthand {
     const char *policy;
@@ -51,7 +51,7 @@ static const struct shorthand volume_policies[] = {
     {NULL, 0}};
 
 static const struct {
-    uint64_t has, includes; /* all of `has` */
+    uint64_t has, includes; /* `includes` is implied if all of `has` is granted. */
 } included[] = {
     {N(SUBMIT_JOB), N(REGISTER_JOB) | N(DEREGISTER_JOB) | N(PURGE_JOB) | N(REVERT_JOB) |
                         N(STABLE_JOB) | N(PLAN_JOB) | N(EVALUATE_JOB) | N(TAG_JOB_VERSION) |
@@ -274,7 +274,7 @@ static const struct area {
     {"operator", 0, OPERATOR_READ, OPERATOR_WRITE},
     {"quota", 0, N(QUOTA_READ), N(QUOTA_READ) | N(QUOTA_WRITE)},
     {"plugin", N(PLUGIN_LIST), N(PLUGIN_LIST) | N(PLUGIN_READ), N(PLUGIN_LIST) | N(PLUGIN_READ)},
-    {"sentinel", 0, 0, 0}, /* what it would allow is not there */
+    {"sentinel", 0, 0, 0}, /* Accepted, but Sentinel is not implemented. */
 };
 
 static int read_area(struct reading *r, const struct area *area, struct val v)
@@ -312,7 +312,7 @@ static int read_area(struct reading *r, const struct area *area, struct val v)
     return 0;
 }
 
-/* --- the whole --- */
+/* --- the whole policy --- */
 
 static int read_entry(struct reading *r, const struct val_entry *e)
 {

@@ -1,33 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a policy says: its text, in HCL or JSON, as sets of capabilities. The language is Nomad's,
- * shorthands (`policy = "write"`) are resolved, and what one capability includes of others is
- * there.
- */
+/* Parses the text of an ACL policy, in Nomad's HCL or JSON syntax, into sets of capabilities for
+ * acl_new() (acl.h). Shorthands such as `policy = "write"` are expanded, and the capabilities that
+ * others imply are added. All functions are pure. */
 #pragma once
 #include "base/arena.h"
 #include "base/err.h"
 #include "model/capability.h"
 
+/* One block of a policy. `about` is the kind of object that it covers. */
 struct acl_rule {
     enum cap_about about;
-    const char *name; /* of the namespace, node pool or host volume; `*` stands for any text */
-    const char *path; /* ABOUT_VARIABLE: likewise; else NULL */
+    const char *name; /* The namespace, node pool or host volume; `*` is a wildcard. */
+    const char *path; /* For ABOUT_VARIABLE, the path, with wildcards; otherwise NULL. */
     uint64_t caps;
-    bool deny; /* nothing, whatever other policies say of this name */
-    /* The text has this shorthand, or NULL, and these capabilities without what they include. */
+    bool deny; /* Grants nothing for this name, whatever other policies grant. */
+    /* The shorthand as written, or NULL, and the capabilities without the implied ones. */
     const char *policy;
     uint64_t written;
 };
 enum { ACL_AREAS = 6 };
+/* A parsed policy. An "area" is one of the unlabeled blocks: agent, node, operator, quota, plugin
+ * and sentinel. */
 struct acl_rules {
-    uint64_t area, area_denied; /* ABOUT_AREA */
+    uint64_t area, area_denied; /* The granted and denied capabilities of all areas. */
     struct acl_rule *items;
     size_t n;
-    struct acl_rule area_blocks[ACL_AREAS]; /* A block that the text has gets a name here. */
+    struct acl_rule area_blocks[ACL_AREAS]; /* `name` is set for the blocks that the policy has. */
 };
 
-/* `strict`: a key that nobody knows is an error, as it should be when a policy is stored; later it
- * says nothing. Errors are -EINVAL with a text for the author, and -ENOMEM. */
+/* Parses a policy into `a`. Set `strict` when a policy is about to be stored: an unknown key is
+ * then an error, and otherwise it is ignored. Returns 0, -ENOMEM, or -EINVAL with a message for the
+ * author. */
 int acl_parse(struct arena *a, struct str text, bool strict, struct acl_rules *ret,
               struct err *err);
 
