@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The tables of the supported key types and signature algorithms. */
 #include "jwt/parts.h"
 
 const struct jwt_kind_names jwt_kinds[JWT_KIND_MAX] = {

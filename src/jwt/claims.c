@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Validates a token's issuer, audience and validity period. */
 #include <errno.h>
 
 #include "jwt/parts.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* JSON Web Keys: numbers are big-endian bytes in base64url. */
+/* Reads and writes JSON Web Key Sets (RFC 7517). Numbers are big-endian bytes in base64url. */
 #include <errno.h>
 #include <openssl/bn.h>
 #include <openssl/core_names.h>
@@ -19,7 +19,7 @@ void jwt_keys_free(struct jwt_keys *l)
         vec_free(l);
 }
 
-/* ---- in ---- */
+/* ---- reading ---- */
 
 static struct str bytes_of(struct arena *a, const json_t *jwk, const char *key)
 {
@@ -63,7 +63,7 @@ static EVP_PKEY *read_rsa(struct str n, struct str e)
 
 static EVP_PKEY *read_ec(const struct jwt_kind_names *k, struct str x, struct str y)
 {
-    uint8_t point[1 + 2 * 66] = {4}; /* both numbers follow */
+    uint8_t point[1 + 2 * 66] = {4}; /* 4 marks an uncompressed point. */
     if (x.n != k->half || y.n != k->half)
         return NULL;
     memcpy(point + 1, x.p, x.n);
@@ -82,7 +82,7 @@ static const char *text_of(const json_t *jwk, const char *key)
     return json_string_value(json_object_get(jwk, key));
 }
 
-/* NULL: not one for signatures that this program knows. */
+/* Returns NULL unless the JWK is a supported signing key. */
 static struct jwt_key *read_key(struct arena *a, const json_t *jwk)
 {
     const char *kty = text_of(jwk, "kty"), *crv = text_of(jwk, "crv"), *use = text_of(jwk, "use");
@@ -135,7 +135,7 @@ int jwt_keys_read(struct str json, struct jwt_keys *ret, struct err *err)
     return r;
 }
 
-/* ---- out ---- */
+/* ---- writing ---- */
 
 static int set_bytes(json_t *jwk, const char *key, const void *p, size_t n)
 {
@@ -144,7 +144,7 @@ static int set_bytes(json_t *jwk, const char *key, const void *p, size_t n)
     return b.failed ? -1 : json_object_set_new(jwk, key, json_stringn(nonull(b.p), b.n));
 }
 
-/* In `n` bytes; 0: as many as it has. */
+/* Pads the number to `n` bytes, unless `n` is 0. */
 static int set_number(json_t *jwk, const char *key, const EVP_PKEY *pkey, const char *param,
                       size_t n)
 {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Generates, parses and serializes signing keys with OpenSSL. */
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -18,7 +19,7 @@ int jwt_ssl_error(struct err *err, const char *what)
     return err_set(err, -EINVAL, "%s%s%s", what, code ? ": " : "", text);
 }
 
-/* -EINVAL: none that signs web tokens. */
+/* Returns -EINVAL for a key type that cannot sign JWTs. */
 static int kind_of(const EVP_PKEY *pkey, enum jwt_kind *ret, struct err *err)
 {
     char group[64] = "";
@@ -117,9 +118,9 @@ int jwt_key_new(const char *alg, const char *id, struct jwt_key **ret, struct er
     return jwt_key_of(pkey, true, a->name, id, ret, err);
 }
 
-/* ---- as bytes ---- */
+/* ---- parsing and serializing ---- */
 
-/* OpenSSL would ask on the terminal. */
+/* Keeps OpenSSL from prompting for a password on the terminal. */
 static int no_password(char *room, int n, int writing, void *ctx)
 {
     return -1;
@@ -156,7 +157,7 @@ int jwt_key_read(struct str bytes, const char *alg, const char *id, struct jwt_k
     EVP_PKEY *pkey = pem ? read_pem(b, &private) : read_der(bytes);
     BIO_free(b);
     if (pkey)
-        ERR_clear_error(); /* of the attempts before */
+        ERR_clear_error(); /* Discards the errors of the formats tried earlier. */
     return jwt_key_of(pkey, private, alg, id, ret, err);
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the files of this directory share. */
+/* The private definitions of src/jwt: key types, signature algorithms and the key object. Other
+ * code uses jwt.h. */
 #pragma once
 #include <jansson.h>
 #include <openssl/evp.h>
@@ -9,33 +10,35 @@
 
 enum jwt_kind { JWT_ED25519, JWT_RSA, JWT_P256, JWT_P384, JWT_P521, JWT_KIND_MAX };
 
-/* What JSON Web Keys and OpenSSL call each kind. */
+/* The names of a key type in JSON Web Keys (`kty`, `crv`) and in OpenSSL (`type`, `group`). */
 struct jwt_kind_names {
     const char *kty, *crv, *type, *group;
-    size_t half; /* bytes of a number of the curve: a signature has two */
+    size_t half; /* For ECDSA, the size of one coordinate in bytes, which is half of a signature. */
 };
 extern const struct jwt_kind_names jwt_kinds[JWT_KIND_MAX];
 
 struct jwt_alg {
     const char *name;
     enum jwt_kind kind;
-    const char *digest; /* NULL: the algorithm has its own */
+    const char *digest; /* NULL if the digest is built into the algorithm. */
     bool pss;
 };
-/* NULL: not known. */
+/* Returns the named algorithm, or NULL if it is unknown. */
 const struct jwt_alg *jwt_alg_find(const char *name);
+/* Returns the default algorithm for a key type. */
 const struct jwt_alg *jwt_alg_first(enum jwt_kind kind);
 
 struct jwt_key {
     atomic_uint refs;
     EVP_PKEY *pkey;
     enum jwt_kind kind;
-    const struct jwt_alg *only; /* NULL: all of its kind */
+    const struct jwt_alg *only; /* The only allowed algorithm, or NULL for all of the key's type. */
     bool private;
     char id[];
 };
-/* Takes pkey over, also when it fails; NULL: OpenSSL has refused it. */
+/* Creates a key that takes ownership of `pkey`, even on failure. A NULL `pkey` is reported as
+ * OpenSSL's last error. */
 int jwt_key_of(EVP_PKEY *pkey, bool private, const char *alg, const char *id, struct jwt_key **ret,
                struct err *err);
-/* -EINVAL with OpenSSL's reason behind the text. */
+/* Sets `err` to `what`, followed by OpenSSL's reason, and returns -EINVAL. */
 int jwt_ssl_error(struct err *err, const char *what);

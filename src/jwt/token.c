@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* header "." claims "." signature, each in base64url; the signature is over the text before it. */
+/* Signs and verifies tokens. A token is "header.claims.signature", each part in base64url, and the
+ * signature covers the text before it. */
 #include <errno.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>
@@ -31,7 +32,7 @@ static bool split(struct str t, struct token *ret)
     return true;
 }
 
-/* A new object; NULL: it is none. */
+/* Decodes a base64url JSON object. Returns a new reference, or NULL if it is malformed. */
 static json_t *read_object(struct arena *a, struct str text)
 {
     cleanup_buf struct buf scratch = {0};
@@ -66,7 +67,7 @@ const char *jwt_names_key(struct arena *a, struct str token)
 
 /* ---- signatures ---- */
 
-/* Tokens have both numbers of an elliptic curve's signature side by side, OpenSSL has DER. */
+/* A JWT concatenates the two numbers of an ECDSA signature, whereas OpenSSL uses DER. */
 static int numbers_from_der(const uint8_t *der, size_t n, size_t half, uint8_t *out)
 {
     ECDSA_SIG *s = d2i_ECDSA_SIG(NULL, &der, (long)n);
@@ -144,7 +145,7 @@ static bool signature_fits(const struct jwt_key *k, const struct jwt_alg *alg, s
     return ok;
 }
 
-/* ---- out ---- */
+/* ---- signing ---- */
 
 static int add_object(const json_t *j, struct buf *out)
 {
@@ -194,7 +195,7 @@ int jwt_sign(const struct jwt_key *k, const json_t *header, const json_t *claims
     return b.failed || out->failed ? -ENOMEM : 0;
 }
 
-/* ---- in ---- */
+/* ---- verifying ---- */
 
 static bool is_allowed(const struct jwt_alg *alg, const struct jwt_rules *rules)
 {
@@ -211,7 +212,7 @@ static int check_signature(const struct jwt_keys *keys, const json_t *header, co
     const char *id = nonull(json_string_value(json_object_get(header, "kid")));
     const struct jwt_alg *alg = jwt_alg_find(name);
     size_t tried = 0;
-    if (json_object_get(header, "crit")) /* it demands what is not known here */
+    if (json_object_get(header, "crit")) /* No critical extension is supported. */
         return err_set(err, -EACCES, "the token has critical headers, which are not supported");
     if (!alg || !is_allowed(alg, rules))
         return err_set(err, -EACCES, "tokens signed with \"%.32s\" are not accepted", nonull(name));
