@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* How the cluster shows a provider who it is: a token of its own (RFC 7523), signed with a private
- * key or with the client's secret. */
+/* Builds client assertions (RFC 7523): JWTs with which the cluster authenticates to an OIDC
+ * provider. They are signed with a private key or with the client secret. */
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
@@ -15,7 +15,8 @@
 
 enum { FILE_LIMIT = 1 << 16, LIFE_S = 300 };
 
-/* The text, or the file's. -errno with a text. */
+/* Gets `text`, or the content of the file if that is empty. Returns 0, or a negative errno with a
+ * message. */
 static int text_or_file(struct arena *a, const char *text, const char *path, struct str *ret,
                         struct err *err)
 {
@@ -33,7 +34,7 @@ static int text_or_file(struct arena *a, const char *text, const char *path, str
     return ret->p ? 0 : -ENOMEM;
 }
 
-/* Its digest is how the provider finds the certificate. */
+/* The provider identifies the certificate by its digest. */
 static int add_thumbprint(struct arena *a, const struct client_key *k, json_t *header,
                           struct err *err)
 {
@@ -56,7 +57,7 @@ static int add_thumbprint(struct arena *a, const struct client_key *k, json_t *h
     return json_object_set_new(header, name, json_string(nonull(b.p))) < 0 ? -ENOMEM : 0;
 }
 
-/* A single one is a text: some providers read nothing else. */
+/* A single audience is written as a string, because some providers accept nothing else. */
 static json_t *make_audience(const struct auth_config *c)
 {
     const struct strs *to = &c->assertion->audience;

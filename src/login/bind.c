@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Binding rules: who gets which roles and policies. */
+/* Evaluates binding rules, which map a user's claims to roles and policies. */
 #include <ctype.h>
 #include <errno.h>
 
@@ -8,16 +8,18 @@
 #include "filter/filter.h"
 #include "login/login.h"
 
-enum { NAMES_MAX = 1000 }; /* of one rule */
+enum { NAMES_MAX = 1000 }; /* The most names that one rule may bind. */
 
 struct vars {
     const struct auth_method *method;
     const struct login_claims *claims;
-    const char *list, *item; /* ${list.x} stands for this now */
-    bool lower;              /* values; names of roles and policies are written so */
+    /* The list that is being iterated, and the current value of ${list.x}. */
+    const char *list, *item;
+    bool lower; /* Converts values to lower case, as in role and policy names. */
 };
 
-/* A name that the method gives to a claim has the value "" where the claim is missing. */
+/* Returns whether the auth method maps a claim to `name`. Such a variable is "" if the claim is
+ * missing. */
 static bool is_known(const struct smap *mappings, const char *name)
 {
     for (size_t i = 0; i < mappings->n; i++)
@@ -26,7 +28,7 @@ static bool is_known(const struct smap *mappings, const char *name)
     return false;
 }
 
-/* NULL: there is no such variable. */
+/* Returns NULL if there is no such variable. */
 static const char *value_of(const struct vars *v, const char *name)
 {
     const struct auth_config *c = v->method->config;
@@ -42,8 +44,7 @@ static const char *value_of(const struct vars *v, const char *name)
     return value ? value : is_known(&c->claims, name + 6) ? "" : NULL;
 }
 
-/* The text with its values in place of each ${name}. "$${" is "${". Returns 1 if a value was empty.
- */
+/* Replaces each ${name} with its value, and "$${" with "${". Returns 1 if a value was empty. */
 static int expand(struct arena *a, const char *text, const struct vars *v, const char **ret,
                   struct err *err)
 {
@@ -87,7 +88,7 @@ int login_token_name(struct arena *a, const struct auth_method *m,
     return r < 0 ? r : 0;
 }
 
-/* The list that a bind name uses; NULL: none. */
+/* Returns the name of the list that a bind name refers to, or NULL. */
 static const char *list_in(struct arena *a, const char *text)
 {
     const char *p = strstr(text, "${list.");
@@ -123,7 +124,7 @@ static int add_names(struct arena *a, const struct binding_rule *r, struct vars 
     const struct val *l = val_get(v.claims->list, str_of(v.list));
     int q = 0;
     if (!l && !is_known(&v.method->config->list_claims, v.list))
-        return add_name(a, r, &v, names, err); /* says that there is none */
+        return add_name(a, r, &v, names, err); /* This reports the unknown variable. */
     if (l && l->list.n > NAMES_MAX)
         return err_set(err, -EINVAL, "binding rule %s: \"%s\" has more than %d items",
                        UUID_Z(&r->id), v.list, NAMES_MAX);
@@ -134,7 +135,7 @@ static int add_names(struct arena *a, const struct binding_rule *r, struct vars 
     return q;
 }
 
-/* A selector that cannot be read lets nobody in: it is looked at when the rule is stored. */
+/* A selector that does not parse matches nobody. It was validated when the rule was stored. */
 static int fits(struct arena *a, const struct binding_rule *r, const struct login_claims *claims,
                 struct budget *budget)
 {

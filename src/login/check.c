@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What may be stored. */
+/* Validates auth methods and binding rules before they are stored. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Claims by the names that an auth method gives them. */
+/* Extracts claims according to an auth method's ClaimMappings and ListClaimMappings. */
 #include <errno.h>
 #include <jansson.h>
 
@@ -14,7 +14,7 @@ static const struct field claims_fields[] = {
 SCHEMA(login_claims_schema, "Claims", claims_fields);
 #undef S
 
-/* A part of a JSON pointer (RFC 6901) as the key that it stands for. */
+/* Unescapes one segment of a JSON pointer (RFC 6901). */
 static const char *unescaped(struct arena *a, const char *p, size_t n)
 {
     char *z = arena_strndup(a, p, n), *to = z;
@@ -29,7 +29,7 @@ static const char *unescaped(struct arena *a, const char *p, size_t n)
     return z;
 }
 
-/* NULL: there is none. */
+/* Looks up a claim by name or JSON pointer. Returns NULL if it is missing. */
 static const json_t *claim_at(struct arena *a, const json_t *all, const char *name)
 {
     const json_t *v = all;
@@ -56,7 +56,7 @@ static int dumped(struct arena *a, const json_t *v, const char **ret)
     return *ret ? 0 : -ENOMEM;
 }
 
-/* Numbers are whole ones here. -EINVAL: it is an object. */
+/* Converts a claim to a string, truncating numbers to integers. Returns -EINVAL for an object. */
 static int text_of(struct arena *a, const json_t *v, const char **ret)
 {
     switch (json_typeof(v)) {

@@ -9,7 +9,8 @@
 #include "base/json_repair.h"
 #include "base/percent.h"
 
-#define FIRST_LIFE (150 * NSEC_SEC) /* of tokens that say no end, or no beginning */
+/* The lifetime of a token that lacks an expiry or a start time. */
+#define FIRST_LIFE (150 * NSEC_SEC)
 #define SKEW (60 * NSEC_SEC)
 
 /* --- forms --- */
@@ -37,7 +38,7 @@ const char *oidc_discovery(struct arena *a, const char *url)
     return arena_printf(a, "%.*s/.well-known/openid-configuration", (int)n, url);
 }
 
-/* "": it is not there, or no text. */
+/* Returns "" if the member is missing or is not a string. */
 static const char *text_in(struct arena *a, const json_t *o, const char *name)
 {
     const char *z = json_string_value(json_object_get(o, name));
@@ -97,7 +98,7 @@ int oidc_read_provider(struct arena *a, const char *url, struct str text, struct
 
 /* --- the browser --- */
 
-/* Behind "http://localhost" and its kin: what follows the port. NULL: another host. */
+/* Returns the part of a loopback URI after its host and port, or NULL for any other host. */
 static const char *after_own_host(const char *uri)
 {
     static const char *const hosts[] = {"http://localhost", "http://127.0.0.1", "http://[::1]"};
@@ -214,7 +215,7 @@ int oidc_read_tokens(struct arena *a, struct str text, struct oidc_tokens *ret, 
         return err_set(err, client ? -EACCES : -EINVAL, "the provider says: %.100s%s%.300s", error,
                        *more ? ", " : "", more);
     }
-    if (!is_word(ret->access)) /* it becomes part of a header */
+    if (!is_word(ret->access)) /* It will be sent in a header. */
         return err_set(err, -EINVAL, "the provider's access_token has strange characters");
     return *ret->id ? 0 : err_set(err, -EINVAL, "the provider's answer has no id_token");
 }
@@ -233,7 +234,7 @@ static int check_issuer(const struct auth_config *c, const json_t *claims, struc
                   : err_set(err, -EACCES, "the token names no issuer");
 }
 
-/* A token that says only when it ends is one for a short time. */
+/* A token that has only "exp" is accepted only shortly before that time. */
 static int check_begin(const struct auth_config *c, const json_t *claims, nsec_t now,
                        struct err *err)
 {
