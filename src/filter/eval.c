@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* An expression of an object, yes or no. The check is the same walk over an object without content,
- * through every branch, for the errors alone. */
+/* Evaluates a filter on an object. filter_check() uses the same code on an empty object and visits
+ * every branch, only to find type errors. */
 #include <errno.h>
 #include <stdio.h>
 
 #include "filter/parts.h"
 
-/* Names that any and all give to what they look at. */
+/* A variable that `any` or `all` binds. */
 struct local {
     const struct local *outer;
     const char *name;
@@ -16,13 +16,13 @@ struct local {
 struct walk {
     const struct thing *root;
     bool check;
-    struct err *err; /* of the check */
+    struct err *err; /* Used only by filter_check(). */
     struct budget *budget;
 };
 
 static int eval(const struct walk *w, const struct expr *e, const struct local *locals);
 
-/* ---- what a selector finds ---- */
+/* ---- selectors ---- */
 
 static int in_selector(const struct walk *w, const struct strs *path, size_t i)
 {
@@ -50,7 +50,8 @@ static int find(const struct walk *w, const struct strs *path, const struct loca
         if (thing_part(&t, path->items[i], &t, w->err) < 0) {
             if (w->check)
                 return in_selector(w, path, i);
-            t = (struct thing){0}; /* of a type that only shows here */
+            /* The type is dynamic, so filter_check() could not reject this. */
+            t = (struct thing){0};
         }
         if (w->check && many)
             t = sample;
@@ -61,7 +62,7 @@ static int find(const struct walk *w, const struct strs *path, const struct loca
 
 /* ---- one comparison: 1, 0, or -EINVAL when these two cannot be compared ---- */
 
-/* Charges a pass over the text. match() notices if that ends the budget. */
+/* Charges a pass over the text. eval_match() notices if that exhausts the budget. */
 static struct str read_text(const struct walk *w, const struct thing *t, struct uuid_text *scratch)
 {
     struct str text = thing_text(t, scratch);

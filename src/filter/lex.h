@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Private to src/filter: words, numbers and texts of an expression. */
+/* The lexer for filter expressions, private to src/filter. There is no token stream: the parser
+ * calls the function for the token that it expects, which advances `p` if the token is there. */
 #pragma once
 #include "base/arena.h"
 #include "base/err.h"
@@ -10,17 +11,19 @@ struct lexer {
     struct err *err;
 };
 
-/* "1:8 (7): <text>", for where the lexer is. -EINVAL. */
+/* Sets an error with the current position, as "line:column (offset): message", and returns
+ * -EINVAL. */
 int lex_error(struct lexer *l, const char *fmt, ...) printf_like(2, 3);
-/* Skips blanks; the next character, 0 at the end. */
+/* Skips white space and returns the next character without consuming it, or 0 at the end. */
 char lex_peek(struct lexer *l);
-/* Takes `z` if it comes next. */
+/* Consumes `z` and returns true if it comes next. */
 bool lex_take(struct lexer *l, const char *z);
-/* Takes the word if it comes next and ends there. */
+/* Works like lex_take(), but matches only a whole word. */
 bool lex_word(struct lexer *l, const char *word);
-/* A name: a letter, then letters, digits, _ and /. Empty when none comes. */
+/* Consumes a name: a letter followed by letters, digits, "_" and "/". Returns an empty string if
+ * there is none. */
 struct str lex_name(struct lexer *l);
-/* Digits, with a sign and a fraction if `whole` is false. */
+/* Consumes digits, and also a sign and a fraction unless `whole` is set. */
 struct str lex_number(struct lexer *l, bool whole);
-/* A text in double quotes with Go's escapes, or in backquotes as it stands. */
+/* Consumes a Go string literal, in double quotes or backquotes. */
 int lex_text(struct lexer *l, const char **ret);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* From text to an expression. `and` binds more than `or`, `not` more than both. */
+/* A recursive-descent parser for filters. `not` binds tightest, then `and`, then `or`. */
 #include <ctype.h>
 #include <errno.h>
 
@@ -14,9 +14,9 @@ struct parser {
     struct filter *filter;
 };
 
-/* What stands on either side of an operator: a selector, a value, or both. */
+/* An operand, which may be read as a selector, as a value, or as either. */
 struct operand {
-    struct strs path; /* none: it is a value only */
+    struct strs path; /* Empty if the operand can only be a value. */
     const char *value;
 };
 
@@ -51,7 +51,8 @@ static int bracket(struct parser *p, struct strs *path)
     return r;
 }
 
-/* Without blanks up to the bracket: Attributes["os.name"], TaskGroups.0.Name */
+/* Parses a selector such as Attributes["os.name"] or TaskGroups.0.Name. No space may precede a dot
+ * or a bracket. */
 static int name_path(struct parser *p, struct strs *path)
 {
     struct lexer *l = &p->l;
@@ -210,7 +211,7 @@ static int binding(struct parser *p, const char **ret)
     return (*ret = arena_str(p->l.arena, name)) ? 0 : -ENOMEM;
 }
 
-/* any TaskGroups as g { … }; `any` is taken. */
+/* Parses the rest of `any TaskGroups as g { … }` after the keyword. */
 static int collection(struct parser *p, enum expr_kind kind, struct expr **ret)
 {
     struct operand over;

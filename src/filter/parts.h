@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Private to src/filter: the parsed expression, and what a selector finds. */
+/* The private types of src/filter: the syntax tree that parse.c builds, and the datum, a typed view
+ * of one value in an object, through which eval.c reads any type that has a field table. */
 #pragma once
 #include "filter/filter.h"
 #include "model/regexp.h"
@@ -9,19 +10,19 @@ enum expr_op { OP_EQUAL, OP_CONTAINS, OP_MATCHES, OP_EMPTY, OP_NIL };
 
 struct expr {
     enum expr_kind kind;
-    struct expr *first; /* what it combines or holds for each item */
-    struct expr *next;  /* the next one of its parent */
-    struct strs path;   /* the selector's parts */
-    size_t steps;       /* what one evaluation costs, apart from the data it reads */
-    /* EXPR_MATCH */
+    struct expr *first; /* The first operand, or the body of `any` or `all`. */
+    struct expr *next;  /* The next operand of the parent. */
+    struct strs path;   /* The selector's segments. */
+    size_t steps;       /* The budget cost of one evaluation, apart from the data that it reads. */
+    /* For EXPR_MATCH: */
     enum expr_op op;
     bool negated;
     const char *value;
     struct regexp *re;
-    struct expr *next_re; /* all that have one */
-    /* EXPR_ANY, EXPR_ALL; NULL: not named */
+    struct expr *next_re; /* The next node in the list filter.with_re. */
+    /* For EXPR_ANY and EXPR_ALL, the variable names in `as key, item`. Each may be NULL. */
     const char *key, *item;
-    const char *one; /* a list's item or a map's key */
+    const char *one; /* The name in `as x`, which is bound to a list's item or a map's key. */
 };
 
 struct filter {
@@ -31,7 +32,7 @@ struct filter {
 };
 
 enum thing_type {
-    THING_NONE, /* not there */
+    THING_NONE, /* A missing value. */
     THING_BOOL,
     THING_INT,
     THING_UINT,
@@ -40,9 +41,10 @@ enum thing_type {
     THING_LIST,
     THING_MAP,
     THING_OBJECT,
-    THING_OTHER, /* a point in time */
+    THING_OTHER, /* A timestamp, which cannot be compared. */
 };
 
+/* A value that a selector has found. It points into the filtered object. */
 struct thing {
     enum thing_type type;
     union {
@@ -55,19 +57,20 @@ struct thing {
         const struct uuid *uuid; /* TEXT_UUID */
         const void *p;           /* the list or map, or the object, which may be NULL */
     };
-    enum { TEXT_COUNTED, TEXT_TERMINATED, TEXT_UUID } form; /* of a THING_TEXT */
-    enum ftype of;                                          /* of a list or map: the field's type */
-    const struct schema *sub;                               /* of objects */
+    /* The representation of a DATUM_TEXT. */
+    enum { TEXT_COUNTED, TEXT_TERMINATED, TEXT_UUID } form;
+    enum ftype of;            /* The field type of a list or map. */
+    const struct schema *sub; /* The field table of an object, or of the items. */
 };
 
 struct thing thing_object(const struct schema *s, const void *obj);
-/* Of a THING_TEXT. */
+/* Returns the string of a DATUM_TEXT. A UUID is formatted in `scratch`. */
 struct str thing_text(const struct thing *t, struct uuid_text *scratch);
-size_t thing_count(const struct thing *t); /* of a list or map */
-/* The i-th item; ret_key gets a map's key or a list's position. */
+size_t thing_count(const struct thing *t); /* Returns the size of a list or map. */
+/* Returns item `i` of a list or map, and stores its index or key in `ret_key`. */
 struct thing thing_at(const struct thing *t, size_t i, struct thing *ret_key);
-/* An item as a list or map of this type would have it, zero. */
+/* Returns a zero value of the item type of a list or map, for type checking. */
 struct thing thing_sample(const struct thing *t);
-/* By a field's name, a map's key or a list's position; THING_NONE where there is none. -EINVAL: the
- * type has no such part. */
+/* Looks up a field name, map key or list index. A missing key or index gives DATUM_NONE. Returns
+ * -EINVAL if the type cannot have such a member. */
 int thing_part(const struct thing *t, const char *name, struct thing *ret, struct err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a selector finds in an object, by the object's field table. */
+/* Reads the values of an object through its field table, for selectors. */
 #include <errno.h>
 
 #include "filter/parts.h"
@@ -63,7 +63,7 @@ static struct thing of_tri(int8_t t)
     return boolean(t);
 }
 
-/* `p` is the member. */
+/* `p` points to the struct member. */
 static struct thing of_field(const struct field *f, const void *p)
 {
     switch ((enum ftype)f->type) {
@@ -166,7 +166,7 @@ struct thing thing_at(const struct thing *t, size_t i, struct thing *ret_key)
     }
 }
 
-/* Any member, when all its bytes are zero. */
+/* The zero value of any member. */
 static const struct {
     _Alignas(16) char b[64];
 } zero;
@@ -182,7 +182,7 @@ struct thing thing_sample(const struct thing *t)
     return of_field(&f, &zero);
 }
 
-enum { FIELDS_MAX = 128 }; /* of a type, where a similar name is looked for */
+enum { FIELDS_MAX = 128 }; /* The most fields that are searched for a similar name. */
 
 static int no_field(const struct schema *s, const char *name, struct err *err)
 {
