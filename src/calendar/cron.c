@@ -10,7 +10,7 @@ static bool has(const struct cron *c, enum cron_field f, int64_t v)
     return c->values[f][v / 64] >> v % 64 & 1;
 }
 
-/* The days that this one stands in for: itself, and the weekend beside it within the month. */
+/* Returns the bit set of the days whose nearest working day within the month is `day`. */
 static uint64_t stands_for(int day, int weekday, int days)
 {
     uint64_t self = UINT64_C(1) << day;
@@ -21,7 +21,7 @@ static uint64_t stands_for(int day, int weekday, int days)
     return weekday == SATURDAY || weekday == SUNDAY ? 0 : self;
 }
 
-/* Where day and weekday are both given, either will do, as crontab(5) has it. */
+/* If both day and weekday are restricted, either may match, as in crontab(5). */
 static bool is_day(const struct cron *c, int day, int weekday, int days)
 {
     uint64_t near = c->near_days | (uint64_t)c->last_working_day << days;
@@ -32,7 +32,8 @@ static bool is_day(const struct cron *c, int day, int weekday, int days)
     return c->any[CRON_DAY] ? by_weekday : by_day || (by_weekday && !c->any[CRON_WEEKDAY]);
 }
 
-/* The first second of a day from that one on; DAY_SECONDS or more: none. */
+/* Returns the first matching second of a day from `s` on, or at least DAY_SECONDS if there is
+ * none. */
 static int64_t first_of_day(const struct cron *c, int64_t s)
 {
     while (s < DAY_SECONDS) {
@@ -62,7 +63,7 @@ static int64_t first_of_month(const struct cron *c, int64_t year, int month, int
     return CRON_NEVER;
 }
 
-/* By clocks that never change their hour. */
+/* Returns the first match from `from` on, in a local time with a fixed offset. */
 static int64_t first_from(const struct cron *c, int64_t from)
 {
     int64_t at = CRON_NEVER;
@@ -85,8 +86,8 @@ int64_t timetable_next(const struct timetable *t, int64_t after)
             return CRON_NEVER;
         if (shown - span.offset < span.until)
             return shown - span.offset;
-        /* No offset from UTC is as large as the margin, so the changes of hour that lie well
-         * between `from` and the match cannot bring an earlier one. */
+        /* No UTC offset is as large as the margin, so the transitions that lie well between `from`
+         * and the match cannot produce an earlier one. */
         const int64_t margin = 2 * DAY_SECONDS;
         from = span.until - from > margin ? MAX(span.until, shown - margin) : span.until;
     }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Parses cron expressions; cron.h describes the syntax. */
 #include <ctype.h>
 #include <errno.h>
 #include <strings.h>
@@ -45,7 +46,7 @@ static bool take(const char **p, const char *word)
     return take_n(p, word, strlen(word));
 }
 
-/* -1: none. */
+/* Returns -1 if there is no number in the range. */
 static int take_number(const char **p, int min, int max)
 {
     int v = isdigit((unsigned char)**p) ? 0 : -1;

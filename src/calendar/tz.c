@@ -11,10 +11,10 @@
 
 enum { HEAD_SIZE = 44, TYPE_SIZE = 6, FILE_MAX = 1 << 20 };
 
-/* Parts of the file as they are: big-endian. */
+/* The sections of the file, still big-endian. */
 struct tz {
     struct str times, type_after, types, names;
-    struct tz_rule rule; /* without a name: the last type holds for ever */
+    struct tz_rule rule; /* If it has no name, the last type applies forever. */
 };
 
 static const struct tz utc = {.rule.winter = {0, {"UTC", 3}, INT64_MAX}};
@@ -54,7 +54,7 @@ static bool is_whole(const struct tz *z)
     return z->types.n && z->names.p[z->names.n - 1] == '\0';
 }
 
-/* All is there twice, first for readers with times of 32 bits; the rule is a line at the end. */
+/* The file has its data twice, first with 32-bit times, and ends with a line that has the rule. */
 int tz_parse(struct arena *a, struct str file, const struct tz **ret)
 {
     struct reader r = reader_of(file.p, file.n);

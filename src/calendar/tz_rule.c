@@ -5,7 +5,7 @@
 
 #include "base/date.h"
 
-#define FAR (INT64_C(1) << 40) /* seconds: beyond any year that has a name */
+#define FAR (INT64_C(1) << 40) /* Seconds; far beyond any realistic date. */
 
 static bool take(struct str *s, char c)
 {
