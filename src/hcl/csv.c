@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csvdecode(): RFC 4180, with lines that end in LF too. Empty lines are skipped. */
+/* Implements csvdecode() (RFC 4180). Lines may also end with a bare LF, and empty lines are
+ * skipped. */
 #include "hcl/fn.h"
 
 struct csv {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "hcl/format.h"
 
-/* What decides about a blank between two neighbours. */
+/* The token classes that determine whether a space separates two tokens. */
 enum kind {
     NOTHING,
     NAME,
-    WORD, /* numbers, texts, remarks */
-    MARK, /* operators with two sides, "=", ":", "?" */
-    SIGN, /* operators with one side */
+    WORD, /* numbers, strings and comments */
+    MARK, /* binary operators, "=", ":" and "?" */
+    SIGN, /* unary operators */
     GLUE, /* "." and "~" */
     DOTS, /* "..." */
     COMMA,
@@ -186,7 +186,7 @@ void format_code(struct str code, struct buf *out)
     }
 }
 
-/* The "}" of the template that starts at p, or end. */
+/* Returns the closing "}" of the interpolation that starts at `p`, or `end`. */
 static const char *template_end(const char *p, const char *end)
 {
     int depth = 0;

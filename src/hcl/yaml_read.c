@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* YAML to values, with the types that Nomad's yamldecode gives to plain words. */
+/* Parses YAML into values, giving plain scalars the same types as Nomad's yamldecode(). */
 #include <yaml.h>
 
 #include "base/clock.h"
@@ -9,7 +9,7 @@
 struct anchor {
     const char *name;
     struct val value;
-    size_t weight; /* nodes: each use counts again */
+    size_t weight; /* Its number of nodes, which each alias counts again. */
     bool open;     /* its own value is being read */
 };
 
@@ -84,7 +84,7 @@ static bool to_number(struct arena *a, struct str s, struct val *ret)
     return number_parse(a, str_n(z, (size_t)n), ret);
 }
 
-/* A day is its first moment. */
+/* A date without a time means midnight UTC. */
 static bool to_time(const struct reader_yaml *y, struct str s, struct val *ret)
 {
     char z[48];
@@ -118,7 +118,7 @@ static int plain_value(struct reader_yaml *y, const yaml_event_t *e, struct str 
     return site_str(y->s, s, ret);
 }
 
-/* A text in quotes stays one, whatever type its tag names. */
+/* A quoted scalar stays a string, whatever type its tag names. */
 static int tagged_value(struct reader_yaml *y, const yaml_event_t *e, const char *tag, struct str s,
                         struct val *ret)
 {
@@ -170,7 +170,7 @@ static int read_sequence(struct reader_yaml *y, unsigned depth, struct val *ret)
 
 typedef VEC(struct val_entry) entries;
 
-/* `<<: *other`. What comes later wins, in a list of maps too: so Nomad has it. */
+/* Handles `<<: *other`. As in Nomad, later entries win, also within a list of maps. */
 static int merge(struct reader_yaml *y, yaml_mark_t at, struct val from, entries *to)
 {
     if (from.type == VAL_LIST) {
@@ -285,7 +285,7 @@ static int read_node(struct reader_yaml *y, const yaml_event_t *e, unsigned dept
     return r;
 }
 
-/* One document, and nothing behind it. */
+/* Reads exactly one document. */
 static int read_document(struct reader_yaml *y, struct val *ret)
 {
     enum { START, DOCUMENT, VALUE, DOCUMENT_END, END };
