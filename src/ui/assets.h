@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The files of the web interface, which `embed` puts into the binary. */
+/* The static files of the web UI, which the HTTP server serves from memory. The build's `embed`
+ * step generates this table and links it into the binary. */
 #pragma once
 #include <stddef.h>
 
 struct ui_asset {
-    const char *path; /* "/ui/assets/<digest of all>/app.js"; NULL ends the list */
+    const char *path; /* The URL path, such as "/ui/assets/<digest of all files>/app.js". */
     const unsigned char *bytes;
     size_t n;
 };
-extern const struct ui_asset ui_assets[]; /* the page itself first */
+/* The first entry is the HTML page, and a NULL `path` ends the table. */
+extern const struct ui_asset ui_assets[];
