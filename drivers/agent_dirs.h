@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The agent's temporary directories beside those of the tasks. A job must not reach them, because
- * the fetcher and the agent rely on their contents not to change. */
+/* The name prefixes of the agent's temporary directories in an allocation directory. Code that
+ * accepts a path from a job calls agent_dirs_check() to keep the job out of them, because the
+ * artifact fetcher and the agent rely on their contents not changing. */
 #pragma once
 #include <errno.h>
 

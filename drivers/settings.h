@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* How a driver's settings are written: plugin "<name>" { config { ... } } of the agent. Define S as
- * the struct that they fill and DRIVER as the driver's name, "docker", then list rows. The agent
- * reads them when it starts. */
+/* Macros with which a task driver declares its settings: the block `plugin "<name>" { config { ...
+ * } }` in the agent's configuration. Define S as the struct to fill and DRIVER as the driver's
+ * name, such as "docker". Then write an array of rows and wrap it in DRIVER_SETTINGS();
+ * docker/options.c is an example. The agent reads the settings at startup. */
 #pragma once
 #include "base/err.h"
 #include "model/setting.h"
 
-/* PATH is the name in the files, GO the one in /v1/agent/self, MEMBER that of S. */
+/* Declares a setting. PATH is its name in the configuration, MEMBER its member of S, GO its name in
+ * /v1/agent/self, and TEXT its documentation. */
 #define DRIVER_SETTING_AT(PATH, MEMBER, GO, TYPE, DEFAULT, TEXT, ...)                              \
     {                                                                                              \
         .f = {.hcl = "plugin." DRIVER ".config." PATH,                                             \
@@ -18,10 +20,12 @@
               .size = sizeof(((S *)0)->MEMBER)},                                                   \
         .use = USE_START, .text = (TEXT), __VA_ARGS__                                              \
     }
-/* The same where PATH is the member, too. */
+/* Declares a setting whose member has the same name as PATH. */
 #define DRIVER_SETTING(PATH, GO, TYPE, DEFAULT, TEXT, ...)                                         \
     DRIVER_SETTING_AT(#PATH, PATH, GO, TYPE, DEFAULT, TEXT, __VA_ARGS__)
-/* Nomad's settings without a member: PATH begins below the driver's block. */
+/* These two declare Nomad settings that are recognized but have no member in S. PATH is relative to
+ * the plugin block. USE says how the setting is treated, and VALUE is the value that it is fixed
+ * at. */
 #define DRIVER_KNOWN(PATH, USE, TEXT)                                                              \
     {                                                                                              \
         .f = {.hcl = "plugin." DRIVER "." PATH}, .use = (USE), .text = (TEXT)                      \
@@ -38,10 +42,10 @@
         "Allow `rtprio` in the `ulimit` of tasks. Such a task can take the CPUs from all "         \
         "others. Nomad has no such setting")
 
-/* Whom tasks may not run as. */
+/* Restricts the users and groups that tasks may run as. */
 struct user_limits {
-    const char *denied_uids, *denied_gids; /* ranges_have() */
-    struct strs allowed_users;             /* not empty: nobody else, by name or number */
+    const char *denied_uids, *denied_gids; /* Lists such as "0,10-20"; see ranges_have(). */
+    struct strs allowed_users; /* If not empty, the only allowed users, by name or UID. */
 };
 /* NOLINTBEGIN(bugprone-macro-parentheses): LIMITS is a member designator. */
 #define DRIVER_DENIED_IDS(LIMITS)                                                                  \
@@ -55,13 +59,15 @@ struct user_limits {
 struct driver_settings {
     const struct setting *rows;
     size_t n;
-    size_t size;       /* of the struct */
-    bool limits_users; /* it begins with a struct user_limits */
-    /* What no row can say. -EINVAL with what follows a setting's name, "must be ...", and the
-     * member that is wrong. May be NULL. */
+    size_t size;       /* The size of the settings struct. */
+    bool limits_users; /* The settings struct begins with a struct user_limits. */
+    /* Optional validation that the rows cannot express. On failure it returns -EINVAL, points
+     * `*ret_member` at the invalid member, and sets a message that follows the setting's name:
+     * "must be ...". */
     int (*check)(const void *settings, const void **ret_member, struct err *err);
 };
-/* Of the rows in TABLE; further designated initialisers. */
+/* Initializes a driver_settings from the array TABLE. Further arguments are designated
+ * initializers. */
 #define DRIVER_SETTINGS(TABLE, ...)                                                                \
     {                                                                                              \
         .rows = (TABLE), .n = ARRAY_LEN(TABLE), .size = sizeof(S), __VA_ARGS__                     \

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Alone in its file, so that a test can have other drivers. */
+/* The table has a file of its own so that a test can link other drivers. */
 #include "drivers/table.h"
 
 #define ROW(NAME) &(NAME),

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* All drivers by name, which nobody else needs to know. */
+/* The list of the built-in task drivers. Only this header names individual drivers; other code
+ * finds them through driver.h. To add a driver, add a row to DRIVERS. */
 #pragma once
 #include "drivers/driver.h"
 
-/* In the order of the settings' reference. */
+/* The order is that of the configuration reference. */
 #define DRIVERS(ROW)                                                                               \
     ROW(raw_exec_driver)                                                                           \
     ROW(exec_driver)                                                                               \
@@ -15,10 +16,11 @@
 #define DRIVER_DECLARED(NAME) extern const struct driver NAME;
 DRIVERS(DRIVER_DECLARED)
 
-extern const struct driver *const driver_table[]; /* up to NULL */
+extern const struct driver *const driver_table[]; /* NULL-terminated */
 
-/* What the agent's defaults and texts say of single ones: allowed by -dev; whose tasks are not root
- * unless client.options say so; an option there. */
+/* Driver names for the agent's defaults and help texts: the drivers that -dev enables, those whose
+ * tasks may not run as root unless client.options allows it, and the key in client.options that
+ * enables raw_exec. */
 #define DRIVERS_OF_DEV "raw_exec"
 #define DRIVERS_WITHOUT_ROOT "exec,qemu,java"
 #define DRIVERS_OPTION "driver.raw_exec.enable"

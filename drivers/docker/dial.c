@@ -17,7 +17,7 @@
 #define TCP "tcp://"
 #define MAX_ARGS 8
 
-/* ---- the text ---- */
+/* ---- the address string ---- */
 
 static int tcp_address(const struct dial_target *t, struct arena *a, const char **ret,
                        struct err *err)
@@ -120,7 +120,7 @@ int dial_tcp(const char *host_port, int timeout_ms)
     return r;
 }
 
-/* ---- TLS, by a program that stays between the two ends until one of them is gone ---- */
+/* ---- TLS, through a proxy process that runs until either side closes ---- */
 
 static int run(const char *const *argv, int fd)
 {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Where dockerd listens, as one text that also goes to the programs beside its containers: the path
- * of a Unix socket, "tcp://host:port", or for TLS lines with the program that speaks it
- * (tls_main.c) and its arguments. */
+/* Connects to dockerd. dial_address() turns the driver's settings into one address string, which is
+ * also passed to the containers' shims, and dial() connects to it. The string is the path of a Unix
+ * socket, "tcp://host:port", or for TLS the command line of a proxy (tls_main.c) with one argument
+ * per line. Connecting may block. */
 #pragma once
 #include "base/arena.h"
 #include "base/err.h"
@@ -9,21 +10,23 @@
 #define DIAL_SOCKET "/var/run/docker.sock"
 #define DIAL_TLS_PROGRAM "nomad-docker-tls"
 
-/* As the agent's settings have it. */
+/* The connection settings from the agent's configuration. */
 struct dial_target {
-    const char *endpoint; /* "unix:///x.sock", a path, "tcp://host:port"; empty: the default */
-    const char *ca, *cert, *key; /* files; all empty: no TLS */
-    const char *program;         /* nomad-docker, which has the other one beside it */
+    /* "unix:///x.sock", a path or "tcp://host:port"; empty for the default. */
+    const char *endpoint;
+    const char *ca, *cert, *key; /* File paths. If all are empty, TLS is not used. */
+    const char *program;         /* The path of nomad-docker; the TLS proxy is next to it. */
 };
-/* -EINVAL: no such endpoint, or TLS where there is none. */
+/* Builds the address string. Returns -EINVAL if the endpoint is invalid, or if TLS is configured
+ * for a Unix socket. */
 int dial_address(const struct dial_target *t, struct arena *a, const char **ret, struct err *err);
-/* For people. */
+/* Returns the address in a form for messages, using `buf` if needed. */
 const char *dial_name(const char *address, char *buf, size_t n);
 
-/* The parts of "host:port" or "[::1]:port": returns the port, "" if there is none. */
 #define DIAL_HOST_MAX 256
+/* Splits "host:port" or "[::1]:port". Returns the port, or "" if there is none. */
 const char *dial_split(const char *host_port, char host[DIAL_HOST_MAX]);
 int dial_tcp(const char *host_port, int timeout_ms);
-/* A connected descriptor that does not block; a negative errno. -ECONNREFUSED: nobody is there,
- * -EPROTO: no TLS with it (its reason is in the journal). Waits `timeout_ms` at most. */
+/* Connects within `timeout_ms` and returns a non-blocking descriptor or a negative errno:
+ * -ECONNREFUSED if nothing listens, or -EPROTO if TLS fails, with the reason in the journal. */
 int dial(const char *address, int timeout_ms);

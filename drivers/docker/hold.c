@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The container that holds the network of an allocation, since dockerd joins none by its path. Its
- * image is one program of ours, given to dockerd where it is missing: no registry is asked. */
+/* Runs the pause container that holds an allocation's network namespace, because dockerd cannot
+ * join a namespace by its path. The image contains only nomad-pause and is imported into dockerd if
+ * it is missing, so no registry is needed. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -10,7 +11,7 @@
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/engine.h"
 
-#define BLOCK 512 /* of a tar archive */
+#define BLOCK 512 /* The block size of a tar archive. */
 
 static int read_program(struct buf *ret, struct err *err)
 {
@@ -30,7 +31,7 @@ static int read_program(struct buf *ret, struct err *err)
     return n == st.st_size ? 0 : err_set(err, -EIO, "%s cannot be read", path);
 }
 
-/* POSIX.1-1988's format (ustar): a head and the file's bytes, in whole blocks. */
+/* Writes a ustar archive (POSIX.1-1988): a header and the file's bytes, padded to whole blocks. */
 static void add_archive(struct buf *out, struct str program)
 {
     static const char zero[2 * BLOCK];

@@ -48,9 +48,9 @@ int image_access_grant(const char *dir, const char *id, const char *ns, struct e
 
 enum { UNKNOWN = 1 };
 
-/* Appends a line with the ID of the named image if it exists, or with NULL of each image. Fails
- * only if dockerd is away, so that one job's odd image does not stop the others. Returns UNKNOWN
- * after an internal error of dockerd. */
+/* Appends a line with the ID of the named image if it exists, or of every image if `name` is NULL.
+ * Fails only if dockerd is unreachable, so that one job's broken image does not stop the others.
+ * Returns UNKNOWN after an internal error of dockerd. */
 static int list_ids(struct engine *e, const char *name, struct buf *out, struct err *err)
 {
     cleanup_buf struct buf path = {0};

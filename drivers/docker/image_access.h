@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which namespaces may use an image without asking its registry. An image that came with a job's
- * own credentials has a file in `dir`, named by the image's ID, with one namespace on each line.
- * All other images are open to every namespace.
+/* Keeps jobs from using a cached private image that another Nomad namespace has pulled. An image
+ * that was pulled with a job's own credentials is private: a file in `dir`, named after the image's
+ * ID, lists the namespaces that may use it without contacting the registry. All other images are
+ * open to every namespace. These calls block.
  *
- * An image's ID is known only when it has arrived. So such a pull is announced in `dir` first, and
- * every check makes the images of announced pulls private, even if their process has died. */
+ * An image's ID is known only after the pull. Such a pull is therefore announced in `dir` first,
+ * and every check marks the images of announced pulls as private, even if the pulling process has
+ * died. */
 #pragma once
 #include "drivers/docker/engine.h"
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The files with which the tasks that want the same image wait for each other. */
+/* Per-image lock files in `dir`, with which the processes of tasks that need the same Docker image
+ * take turns pulling it. */
 #pragma once
 #include "base/err.h"
 
-/* Returns a descriptor that holds the image's lock, or -EAGAIN if the caller has to try again. */
+/* Tries to lock the image without blocking. Returns a descriptor that holds the lock until it is
+ * closed, -EAGAIN if the caller should retry later, or another negative errno. */
 int image_lock_try(const char *dir, const char *image, struct err *err);
-/* Removes the locks that nobody holds. */
+/* Removes the lock files that nobody holds. */
 void image_locks_tidy(const char *dir);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Finds the IDs in dockerd's JSON about images or containers. An image's author chooses the size of
- * that text, so it is never held as a whole. */
+/* Extracts the IDs from dockerd's JSON responses about images or containers. An image's author
+ * controls the size of such a response, so it is scanned as a stream and never held in memory. */
 #pragma once
 #include "drivers/docker/engine.h"
 
-/* Appends a line with the ID of the object at `path`, or of each object of a list. Returns the
- * status or the error, as engine_call() does. */
+/* Sends a GET for `path` and appends a line with the ID of the returned object, or of each object
+ * in a returned list. Blocks, and returns the HTTP status or a negative errno, as engine_call()
+ * does. */
 int engine_list_ids(struct engine *e, const char *path, struct buf *out, struct err *err);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The table of the Docker driver's settings in the agent's configuration. */
 #include "drivers/docker/options.h"
 
 #define S struct docker_options

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* nomad-pause: all that is in the image of a container that holds the network of an allocation. */
+/* nomad-pause is the only program in the container that holds an allocation's network namespace. It
+ * sleeps until it gets a signal. */
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <sched.h>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The container that holds the network of an allocation. Those of its tasks join it, and get their
- * host name from it, because dockerd lets them have none of their own. */
+/* Builds the request that creates the pause container, which holds an allocation's network. The
+ * tasks' containers join that network and inherit its host name, because dockerd does not let them
+ * have their own. */
 #include <errno.h>
 
 #include "drivers/docker/container.h"

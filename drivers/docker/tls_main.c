@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* nomad-docker-tls: between a socket that is its descriptor 0 and a dockerd over TLS. It exits once
- * they are connected, with an errno if they are not; a child of it stays until one end is gone. So
- * neither its caller's program nor its loop needs to know TLS. */
+/* nomad-docker-tls is a proxy between the socket on its standard input and a dockerd that requires
+ * TLS. It exits once the connection is up, or with an errno as its status on failure. A child
+ * process then relays the data until either side closes, so the caller needs no TLS code. */
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -17,14 +17,14 @@
 struct flow {
     char bytes[16384];
     size_t at, n;
-    bool ended; /* nothing more comes */
+    bool ended; /* The source has reached end of file. */
 };
 
 struct pump {
     SSL *ssl;
     int plain;
-    struct flow up, down; /* to dockerd, from it */
-    short tls_events;     /* what OpenSSL waits for */
+    struct flow up, down; /* To dockerd and from dockerd. */
+    short tls_events;     /* The poll events that OpenSSL waits for. */
 };
 
 static int say(const char *what)
@@ -35,9 +35,9 @@ static int say(const char *what)
     return EPROTO;
 }
 
-/* ---- both ways ---- */
+/* ---- relaying ---- */
 
-/* 1: done; 0: it would wait; -1: the end of this side. */
+/* Returns 1 on success, 0 if the call would block, or -1 if the connection has ended. */
 static int judge(struct pump *p, int r)
 {
     int e = SSL_get_error(p->ssl, r);
@@ -54,7 +54,7 @@ static bool waits(ssize_t n)
     return n < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
-/* False: that way is closed for good. */
+/* Returns false once this direction is closed. */
 static bool move_up(struct pump *p, bool *moved)
 {
     struct flow *f = &p->up;
@@ -67,7 +67,7 @@ static bool move_up(struct pump *p, bool *moved)
         f->n = (size_t)MAX(n, 0);
         f->ended = n <= 0;
         if (f->ended)
-            SSL_shutdown(p->ssl); /* one way only: the answer still comes */
+            SSL_shutdown(p->ssl); /* A half-close; the response can still arrive. */
     }
     int r = f->n > 0 ? judge(p, SSL_write(p->ssl, f->bytes + f->at, (int)f->n)) : 0;
     if (r > 0)
@@ -112,7 +112,7 @@ static void pump(struct pump *p)
         if (poll(all, 2, -1) < 0 && errno != EINTR)
             return;
         if (all[0].revents & (POLLHUP | POLLERR) && p->up.ended)
-            return; /* nobody reads the answer */
+            return; /* Nobody reads the response. */
     }
 }
 
@@ -134,7 +134,7 @@ static SSL_CTX *settings(const char *ca, const char *cert, const char *key)
     return c;
 }
 
-/* The certificate is for the address or for the name. */
+/* Sets the IP address or host name that the certificate must match. */
 static bool expect(SSL *s, const char *host_port)
 {
     char host[DIAL_HOST_MAX];
