@@ -10,13 +10,13 @@
 #include "base/vec.h"
 #include "template/answer.h"
 
-/* RFC 6890 and what followed it: addresses for a special purpose, "private" to go-sockaddr. */
+/* The special-purpose addresses of RFC 6890 and its updates, which go-sockaddr calls "private". */
 #define SPECIAL                                                                                    \
     "0.0.0.0/8,10.0.0.0/8,100.64.0.0/10,127.0.0.0/8,169.254.0.0/16,172.16.0.0/12,192.0.0.0/24,"    \
     "192.0.2.0/24,192.88.99.0/24,192.168.0.0/16,198.18.0.0/15,198.51.100.0/24,203.0.113.0/24,"     \
     "240.0.0.0/4,::/127,::ffff:0:0/96,64:ff9b::/96,100::/64,2001::/23,2001:db8::/32,2002::/16,"    \
     "fc00::/7,fe80::/10"
-/* Of these, what no router passes on. */
+/* The subset that routers do not forward. */
 #define UNROUTED                                                                                   \
     "0.0.0.0/8,127.0.0.0/8,169.254.0.0/16,192.0.0.0/24,192.0.2.0/24,198.51.100.0/24,"              \
     "203.0.113.0/24,240.0.0.0/4,::/127,::ffff:0:0/96,2001:db8::/32,fe80::/10"
@@ -31,7 +31,7 @@ struct search {
     struct arena *a;
     struct val addresses;
     VEC(struct found) found;
-    const char *text; /* once it is no list of addresses any more */
+    const char *text; /* The result, once the addresses have been converted to a string. */
     struct err *err;
 };
 
@@ -40,7 +40,7 @@ static void search_free(struct search *s)
     vec_free(&s->found);
 }
 
-/* 1 or 0. */
+/* Returns 1 for a match, 0 for none, or -EINVAL. */
 static int by_regex(struct search *s, const char *pattern, const char *text)
 {
     regex_t re;
@@ -63,7 +63,7 @@ static int by_network(struct search *s, const char *list, const struct found *f)
 }
 
 static const struct {
-    const char *selector, *value, *networks; /* networks "!...": outside of them */
+    const char *selector, *value, *networks; /* A leading "!" negates `networks`. */
 } known[] = {
     {"flag", "up", "0.0.0.0/0,::/0"},
     {"flag", "forwardable", "!" UNROUTED},
@@ -215,7 +215,8 @@ static int join(struct search *s, const char *what, const char *between, size_t 
     return s->text && !b.failed ? 0 : -ENOMEM;
 }
 
-/* GetPrivateIP, GetPrivateIPs, GetPrivateInterfaces, ... */
+/* Runs the first command of a pipeline, such as GetPrivateIP, GetPrivateIPs or
+ * GetPrivateInterfaces. */
 static int begin(struct search *s, const char *verb, const char *arg)
 {
     static const char *const kinds[] = {"GetAll", "GetDefault", "GetPrivate", "GetPublic",

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The language of HashiCorp's go-sockaddr, which selects addresses of a machine:
- * `GetPrivateIP`, or `GetAllInterfaces | include "name" "eth" | attr "address"`.
+/* Evaluates the language of HashiCorp's go-sockaddr, which selects addresses of a machine:
+ * `GetPrivateIP`, or `GetAllInterfaces | include "name" "eth" | attr "address"`. The agent's
+ * configuration and the template function `sockaddr` use it. All functions are pure.
  *
- * `addresses` is a list such as [{"Interface": "eth0", "CIDR": "10.0.0.7/8", "Default": true}],
- * where Default marks the interface of the default route. */
+ * The caller passes the machine's `addresses` as a list such as [{"Interface": "eth0", "CIDR":
+ * "10.0.0.7/8", "Default": true}], where Default marks the interface of the default route. */
 #pragma once
 #include "base/err.h"
 #include "base/value.h"

@@ -9,7 +9,7 @@
 
 enum { FIELDS_MAX = 24, DEPTH_MAX = 100 };
 
-/* ---- types that several answers have ---- */
+/* ---- shared types ---- */
 
 static int fn_contains(const struct call *c, struct any *ret)
 {
@@ -177,7 +177,7 @@ static const struct val *one_path(struct val v, struct str path, struct val *scr
     return scratch;
 }
 
-/* "a.b|c" */
+/* Looks up a path with alternatives, such as "a.b|c". */
 static struct val at_path(struct val v, struct str path)
 {
     struct val scratch;
@@ -293,7 +293,7 @@ void answer_sort(struct any list, const char *by, const char *then)
     }
 }
 
-/* ---- what is asked for ---- */
+/* ---- helpers for parsing queries ---- */
 
 struct str answer_trim(struct str s, char c)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* How functions and methods are called. */
+/* Evaluates and checks the arguments of functions and methods, and calls them. */
 #include <errno.h>
 
 #include "template/run.h"
@@ -32,8 +32,8 @@ static int check_count(struct run *r, const struct invocation *i, const struct p
                     p->many ? "at least " : "", p->n_fixed, n);
 }
 
-/* `and` and `or`: the first argument that decides, or the last; those behind it are not looked at.
- */
+/* `and` and `or` short-circuit: they return the first argument that decides the result, or else the
+ * last. */
 static int invoke_logic(struct run *r, struct any dot, const struct invocation *i, struct any *ret)
 {
     bool stops_at = *i->function->name == 'o';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What functions give, and how large it may be. */
+/* The helpers with which template functions return results and errors, and check their limits. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Between the values of templates and those of the rest of the program. */
+/* Converts between template values (struct any) and the rest of the program's (struct val). */
 #include <errno.h>
 
 #include "base/number.h"
@@ -7,7 +7,7 @@
 
 enum { DEPTH_MAX = 100 };
 
-/* ---- in ---- */
+/* ---- from struct val ---- */
 
 static int list_in(struct arena *a, struct val v, enum any_numbers how, struct any *ret)
 {
@@ -60,7 +60,7 @@ int any_from_val(struct arena *a, struct val v, enum any_numbers how, struct any
     }
 }
 
-/* ---- out ---- */
+/* ---- to struct val ---- */
 
 static int out(struct arena *a, struct any v, int depth, struct val *ret);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Pipelines, fields and methods. */
+/* Evaluates pipelines, field accesses and method calls. */
 #include <errno.h>
 
 #include "template/run.h"
@@ -11,7 +11,7 @@ static struct any item_of(const struct any_type *elem, struct any v)
 
 /* ---- fields ---- */
 
-/* What has a text of its own has Go's String(), too. */
+/* Implements String() for every type that has a `text` function. */
 static int fn_string(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
@@ -31,7 +31,7 @@ static const struct function *method(struct any v, struct str name)
     return v.type->text && str_eqz(name, "String") ? &string_method : NULL;
 }
 
-/* What a key that is not there gives. */
+/* Handles a missing map key according to the missingkey option. */
 static int no_entry(struct run *r, struct place at, struct any map, struct str name,
                     struct any *ret)
 {
@@ -71,7 +71,7 @@ static int plain_field(struct run *r, struct place at, struct any v, struct str 
     return 0;
 }
 
-/* .Name of v, with the arguments that `i` has if it is a method. */
+/* Evaluates the field or method `name` of `v`. A method gets the arguments in `i`. */
 static int field(struct run *r, struct any dot, struct any v, struct str name, struct invocation *i,
                  struct any *ret)
 {
@@ -92,7 +92,7 @@ static int field(struct run *r, struct any dot, struct any v, struct str name, s
     return plain_field(r, i->at, v, name, ret);
 }
 
-/* The path behind a value; the last of it takes the arguments. */
+/* Evaluates a chain such as .A.B. Only its last element gets the arguments. */
 static int walk(struct run *r, struct any dot, const struct expr *e, const struct command *c,
                 const struct any *piped, struct any *v)
 {
@@ -110,7 +110,7 @@ static int walk(struct run *r, struct any dot, const struct expr *e, const struc
 
 /* ---- values ---- */
 
-/* Without its path. */
+/* Evaluates an operand without its chain of fields. */
 static int root(struct run *r, struct any dot, const struct expr *e, struct any *ret)
 {
     switch (e->kind) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Go's own functions: logic, parts of values, and what prints them. */
+/* Go's built-in template functions for logic, indexing and printing. */
 #include <errno.h>
 
 #include "template/format.h"
@@ -24,7 +24,7 @@ static int fn_len(const struct call *c, struct any *ret)
     return 0;
 }
 
-/* ---- parts ---- */
+/* ---- index and slice ---- */
 
 static int position(const struct call *c, struct any at, size_t max, size_t *ret)
 {
@@ -32,7 +32,7 @@ static int position(const struct call *c, struct any at, size_t max, size_t *ret
         return call_fail(c, "cannot index slice/array with nil");
     if (!any_is_int(at) && !any_is_uint(at))
         return call_fail(c, "cannot index slice/array with type %s", at.type->name);
-    if (at.u > max) /* or negative */
+    if (at.u > max) /* This also catches negative indexes. */
         return call_fail(c, "index out of range: %lld", (long long)at.i);
     *ret = (size_t)at.u;
     return 0;
@@ -118,7 +118,7 @@ static int fn_slice(const struct call *c, struct any *ret)
     return 0;
 }
 
-/* ---- texts ---- */
+/* ---- printing ---- */
 
 static int fn_print(const struct call *c, struct any *ret)
 {
@@ -137,7 +137,7 @@ static int fn_printf(const struct call *c, struct any *ret)
     return call_text(c, &b, ret);
 }
 
-/* No value of a template is a function that could be called so. */
+/* `call` always fails, because no template value is a function. */
 static int fn_call(const struct call *c, struct any *ret)
 {
     struct any v = c->args[0];

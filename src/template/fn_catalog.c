@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What sources say of keys and services, put in order: byKey, byMeta, byPort, byTag, explode. */
+/* The template functions that group Consul keys and services: byKey, byMeta, byPort, byTag, explode
+ * and explodeMap. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -26,7 +27,8 @@ static const struct any_type pairs_of_key = {.name = "map[string]*dependency.Key
                                         .kind = ANY_MAP,
                                         .key = &any_type_string};
 
-/* A list of structs that have this field; a list without items is one of any. */
+/* Checks that `v` is nil or a list of structs that have `field`, and is of `type` unless that is
+ * NULL. */
 static int want(const struct call *c, struct any v, const char *type, const char *field)
 {
     bool fine = any_kind(v) == ANY_NIL || any_kind(v) == ANY_LIST;
@@ -48,7 +50,7 @@ static struct str text_field(struct any v, const char *name)
     return f && any_is_text(*f) ? f->s : str_of("");
 }
 
-/* Adds to the list at `key`, which nobody else has yet. */
+/* Appends to the list at `key` in place, which is safe because it is not shared yet. */
 static int add_to(const struct call *c, struct any map, const struct any_type *type, struct any key,
                   struct any item)
 {
@@ -56,7 +58,7 @@ static int add_to(const struct call *c, struct any map, const struct any_type *t
     struct any list = old ? *old : any_list_of(type, NULL, 0);
     size_t n = list.list.n, size = sizeof(item);
     struct any *items = (struct any *)(uintptr_t)list.list.items;
-    if ((n & (n - 1)) == 0) /* full at 0, 1, 2, 4, … */
+    if ((n & (n - 1)) == 0) /* The capacity is a power of two. */
         items = arena_extend(c->arena, n ? items : NULL, n * size, MAX(n * 2, (size_t)1) * size);
     if (!items)
         return -ENOMEM;
@@ -66,7 +68,7 @@ static int add_to(const struct call *c, struct any map, const struct any_type *t
 
 /* ---- keys ---- */
 
-/* The same pair under what its key is below the first part. */
+/* Copies a pair and replaces its Key. */
 static int renamed(const struct call *c, struct any pair, struct str key, struct any *ret)
 {
     size_t n = 0;
@@ -174,7 +176,8 @@ static int fn_by_tag(const struct call *c, struct any *ret)
     return !ret->type ? -ENOMEM : r;
 }
 
-/* One part of a service's key: the value of a ServiceMeta, "|int" with five digits. */
+/* Appends one part of a service's group key: a ServiceMeta value, padded to five digits with
+ * "|int". */
 static int add_meta(const struct call *c, struct any service, struct str meta, struct buf *b)
 {
     struct str name = text_trim_suffix(meta, str_of("|int")), value = {0};

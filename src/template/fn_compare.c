@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eq ne lt le gt ge. */
+/* The comparison functions eq, ne, lt, le, gt and ge. */
 #include <errno.h>
 
 #include "template/run.h"
@@ -16,7 +16,7 @@ static enum basic basic(struct any v)
                                    : NOT_BASIC;
 }
 
-/* JSON does not say whether 3 is a whole number, so data of the command line compare by value. */
+/* JSON does not distinguish integers from floats, so `-t` templates compare them by value. */
 static bool by_value(const struct call *c, struct any *a, struct any *b)
 {
     if (c->run->world || (!any_is_float(*a) && !any_is_float(*b)))
@@ -33,7 +33,7 @@ static int unlike(const struct call *c, struct any a, struct any b)
     return call_fail(c, "incompatible types for comparison: %s and %s", a.type->name, b.type->name);
 }
 
-/* Whole numbers with and without a sign compare by value. */
+/* Signed and unsigned integers compare by value. */
 static bool mixed(enum basic a, enum basic b)
 {
     return (a == BASIC_INT && b == BASIC_UINT) || (a == BASIC_UINT && b == BASIC_INT);
@@ -45,7 +45,7 @@ static bool is_nil(struct any v)
            (any_kind(v) == ANY_MAP && !v.map);
 }
 
-/* Neither is a bool, number or text. */
+/* Compares two values of which neither is a bool, a number or a string. */
 static int same_others(const struct call *c, struct any a, struct any b, bool *ret)
 {
     enum any_kind x = any_kind(a), y = any_kind(b);
@@ -121,7 +121,7 @@ static int less(const struct call *c, struct any a, struct any b, bool *ret)
     return 0;
 }
 
-/* lt; le: less or the same; gt and ge are what these are not. */
+/* Implements lt and le, and gt and ge as their negations. */
 static int fn_order(const struct call *c, struct any *ret)
 {
     bool is, with_same = streq(c->name, "le") || streq(c->name, "gt");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* service services node nodes datacenters. */
+/* The template functions for Consul's catalog: service, services, node, nodes and datacenters. */
 #include <errno.h>
 #include <strings.h>
 
@@ -120,7 +120,7 @@ static const struct any_type detail_type = {.name = "*dependency.CatalogNode",
 
 /* ---- service ---- */
 
-/* The worst of the checks. */
+/* Returns the worst status of the checks. */
 static struct any status_of(struct any checks)
 {
     static const char *const states[] = {"passing", "warning", "critical", "maintenance"};
@@ -181,7 +181,7 @@ struct query {
     bool near;
 };
 
-/* "tag.name?ns=x@dc~near|passing,warning"; what is behind the "|" may be an argument of its own. */
+/* Parses "tag.name?ns=x@dc~near|passing,warning". The part after "|" may be a separate argument. */
 static int parse_query(const struct call *c, struct query *ret)
 {
     struct any joined;
@@ -204,7 +204,7 @@ static int parse_query(const struct call *c, struct query *ret)
     return 0;
 }
 
-/* "passing,warning"; none: passing. */
+/* Matches a status against a filter such as "passing,warning". An empty filter means "passing". */
 static bool accepts(struct str filter, const char *status)
 {
     if (!filter.n)
@@ -268,7 +268,7 @@ static int ask(const struct call *c, struct val *ret)
     return r < 0 ? r : call_answer(c, c->name, &query.s, query.s.n > 0, ret);
 }
 
-/* The answer is a map of names to tags. */
+/* The response is a map from names to tags. */
 static int fn_services(const struct call *c, struct any *ret)
 {
     struct val v;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* key keyExists keyOrDefault ls safeLs tree safeTree. */
+/* The template functions for Consul's KV store: key, keyExists, keyOrDefault, ls, safeLs, tree and
+ * safeTree. */
 #include <errno.h>
 
 #include "template/answer.h"
@@ -15,7 +16,7 @@ static const struct any_type pairs_type = {
     .name = "[]*dependency.KeyPair", .kind = ANY_LIST, .elem = &pair_type};
 static const struct answer_shape pair_shape = {&pair_type, pair_from};
 
-/* A slash without a name behind it stays, because it names the root. */
+/* Strips a leading slash, unless no name follows and it therefore means the root. */
 static struct str without_slash(struct str s)
 {
     const bool has_name = s.n > 1 && s.p[1] != '?' && s.p[1] != '@';
@@ -58,7 +59,7 @@ static struct str behind(struct str path, struct str prefix)
     return path;
 }
 
-/* ls has what is at the top, tree all but folders. */
+/* `ls` lists only top-level keys, and `tree` lists all keys except folders. */
 static bool is_shown(struct str key, bool tree)
 {
     return key.n && (tree ? key.p[key.n - 1] != '/' : !memchr(key.p, '/', key.n));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Digests and base64. */
+/* consul-template's digest and base64 functions. */
 #include "template/fn_digest.h"
 
 #include <ctype.h>
@@ -52,7 +52,7 @@ static bool is_digit(char c, bool url)
     return isalnum((unsigned char)c) || (c && strchr(url ? "-_" : "+/", c));
 }
 
-/* The first byte of s that does not fit, as Go counts; SIZE_MAX: all do. */
+/* Returns the offset of the first invalid byte as Go reports it, or SIZE_MAX if there is none. */
 static size_t misfit(struct str s, bool url)
 {
     size_t digits = 0, pads = 0;

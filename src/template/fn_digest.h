@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Hashing and base64 helpers that the template functions of consul-template and sprig share. */
 #pragma once
 #include "template/function.h"
 
-/* OpenSSL's name of the digest; the result in hexadecimal. */
+/* Sets `*ret` to the hexadecimal digest of `s`. `name` is OpenSSL's name of the algorithm, such as
+ * "SHA256". */
 int text_digest(const struct call *c, const char *name, struct str s, struct any *ret);
-/* 1 and the place of the first bad byte, as Go says it. -ENOMEM. */
+/* Decodes base64, with the URL-safe alphabet if `url` is set. Returns 0, -ENOMEM, or 1 for invalid
+ * input, with the offset that Go would report in `*ret_bad`. */
 int text_from_base64(const struct call *c, struct str s, bool url, struct any *ret,
                      size_t *ret_bad);

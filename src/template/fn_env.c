@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* env mustEnv envOrDefault file. */
+/* The template functions env, mustEnv, envOrDefault and file. */
 #include <errno.h>
 
 #include "template/answer.h"

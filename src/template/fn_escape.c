@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* html js urlquery: what print would give, escaped. */
+/* The template functions html, js and urlquery, which print their arguments and escape the
+ * result. */
 #include <ctype.h>
 
 #include "base/text.h"

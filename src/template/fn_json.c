@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* parseJSON and toJSON. */
+/* The template functions parseJSON, toJSON and its variants. */
 #include "template/fn_json.h"
 
 #include <errno.h>
@@ -8,7 +8,7 @@
 #include "base/json_repair.h"
 #include "template/fn_text.h"
 
-/* ---- in ---- */
+/* ---- parsing ---- */
 
 static int from_tree(struct arena *a, const json_t *j, struct any *ret);
 
@@ -87,7 +87,7 @@ static int fn_parse_json(const struct call *c, struct any *ret)
     return r > 0 ? call_fail(c, "the text is not valid JSON") : r;
 }
 
-/* ---- out ---- */
+/* ---- encoding ---- */
 
 static int write_json(const struct call *c, unsigned form, struct any *ret)
 {

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* JSON as Go's encoding/json has it. */
+/* Encodes and decodes template values as Go's encoding/json does, for the JSON functions of
+ * consul-template and sprig. */
 #pragma once
 #include "template/function.h"
 
 enum json_form {
-    JSON_ESCAPED = 1 << 0, /* < > & as \u003c … */
-    JSON_PRETTY = 1 << 1,  /* two spaces a level */
+    JSON_ESCAPED = 1 << 0, /* Escapes <, > and &, as in \u003c. */
+    JSON_PRETTY = 1 << 1,  /* Indents by two spaces per level. */
 };
-/* NULL, or why not: "unsupported type: …". */
+/* Appends `v` as JSON. `form` has json_form flags. Returns NULL, or an error message such as
+ * "unsupported type: …". */
 const char *json_write(struct buf *b, struct any v, unsigned form);
-/* Numbers are float64. 1: it is none. -ENOMEM. */
+/* Parses JSON, with all numbers as float64. Returns 0, -ENOMEM, or 1 if the text is not valid
+ * JSON. */
 int json_read(struct arena *a, struct str s, struct any *ret);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Encodes template values as Go's encoding/json does. */
 #include <math.h>
 
 #include "base/base64.h"
@@ -37,7 +38,7 @@ static void add_text(struct writer *w, struct str s)
     buf_addc(w->b, '"');
 }
 
-/* An exponent only below 1e-6 and from 1e21 on, without a needless 0: "1e-7". */
+/* Uses an exponent only below 1e-6 and from 1e21 on, and without a leading zero: "1e-7". */
 static void add_float(struct writer *w, double d, int bits)
 {
     if (!isfinite(d)) {
@@ -53,7 +54,7 @@ static void add_float(struct writer *w, double d, int bits)
     }
 }
 
-/* Before an item: a comma, and its line. */
+/* Writes the comma and the line break before an item. */
 static void begin(struct writer *w, bool first)
 {
     buf_addz(w->b, first ? "" : ",");
@@ -101,7 +102,7 @@ static void add_list(struct writer *w, struct any v)
     end(w, v.list.n == 0, ']');
 }
 
-/* Keys in the order of their texts, which for numbers is not the map's. */
+/* JSON sorts numeric keys as strings, which differs from the map's order. */
 static int by_text(const void *a, const void *b)
 {
     return str_cmp((*(const struct any_entry *const *)a)->key.s,
@@ -113,7 +114,8 @@ static void add_numbered(struct writer *w, const struct any_map *m)
     cleanup_buf struct buf names = {0};
     cleanup_free struct any_entry *texts = calloc(m->n + 1, sizeof(*texts));
     cleanup_free const struct any_entry **order = calloc(m->n + 1, sizeof(*order));
-    if (!texts || !order || !buf_reserve(&names, m->n * 24)) { /* so that the texts stay in place */
+    /* The keys point into `names`, so it must not move. */
+    if (!texts || !order || !buf_reserve(&names, m->n * 24)) {
         w->b->failed = true;
         return;
     }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* loop, executeTemplate, and the functions that are refused. */
+/* The template functions loop and executeTemplate, and the unsupported plugin and writeToFile. */
 #include <errno.h>
 
 #include "template/fn_number.h"
 #include "template/function.h"
 
-/* Go's is a channel, which one reads once. */
+/* In Go, `loop` returns a channel, which can be read only once. */
 static const struct any_type type_loop = {
     .name = "<-chan int64", .kind = ANY_LIST, .elem = &any_type_int64};
 
@@ -41,7 +41,7 @@ static int fn_loop_(const struct call *c, struct any *ret)
     return items ? 0 : -ENOMEM;
 }
 
-/* ---- refused ---- */
+/* ---- other functions ---- */
 
 static int fn_refused(const struct call *c, struct any *ret)
 {

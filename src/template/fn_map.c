@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* mergeMap, explodeMap, in, contains and its kin. */
+/* The template functions mergeMap, in and contains, and their variants. */
 #include "template/fn_map.h"
 
 #include <errno.h>
@@ -8,7 +8,7 @@
 
 enum { DEPTH_MAX = 100 };
 
-/* A struct is never empty; else it is what `if` thinks. */
+/* A value is empty if `if` treats it as false, so a struct never is. */
 static int merge(const struct call *c, struct any to, struct any from, bool replace, int depth)
 {
     int r = depth > DEPTH_MAX ? call_fail(c, "the maps are nested too deep") : 0;
@@ -43,9 +43,9 @@ static int fn_merge_map_with_override(const struct call *c, struct any *ret)
     return map_merge(c, c->args[0], c->args[1], true);
 }
 
-/* ---- in ---- */
+/* ---- membership tests ---- */
 
-/* A text in a text, or a number or text of a list; numbers of one kind only. */
+/* Compares numbers or strings. An integer never equals a float. */
 static bool is_same(struct any a, struct any b)
 {
     if (any_is_int(a))
@@ -55,7 +55,8 @@ static bool is_same(struct any a, struct any b)
     return any_is_text(a) && a.type == b.type && str_eq(a.s, b.s);
 }
 
-/* 1, 0; -EINVAL: nil and a text can't be compared. */
+/* Returns 1 if `what` is a substring or an item of `where`, 0 if not, or -EINVAL if nil is compared
+ * with a string. */
 static int is_in(const struct call *c, struct any where, struct any what)
 {
     bool nil = any_kind(what) == ANY_NIL, fine = !nil || !any_is_text(where);
@@ -83,7 +84,8 @@ static int fn_contains(const struct call *c, struct any *ret)
     return MIN(r, 0);
 }
 
-/* Is there one of the list's that is in the other argument, or is not? */
+/* Searches the first argument for an item whose membership in the second equals `is_member`. The
+ * result is `if_found` if there is one, and otherwise its negation. */
 static int some(const struct call *c, bool is, bool if_so, struct any *ret)
 {
     struct any list = c->args[0];

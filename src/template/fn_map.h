@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Maps put together, for consul-template's functions and sprig's. */
+/* The deep merge of maps that consul-template's mergeMap and sprig's merge share. */
 #pragma once
 #include "template/function.h"
 
-/* Into `to`, deep. What both have stays as `to` has it, unless that is empty or `replace`. -ENOMEM,
- * -EINVAL. */
+/* Merges `from` into `to` recursively and in place. For a key that both have, the value in `to`
+ * stays unless it is empty or `replace` is set. Returns 0, -ENOMEM or -EINVAL. */
 int map_merge(const struct call *c, struct any to, struct any from, bool replace);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* consul-template's arithmetic: `subtract 1 5` is 4. Whole numbers stay whole unless one of the two
- * has a fraction; the unsigned stay so among themselves. */
+/* consul-template's arithmetic functions. The operands are reversed for pipelines: `subtract 1 5`
+ * is 4. The result is a float if either operand is one, and unsigned if both are. */
 #include <math.h>
 
 #include "template/fn_number.h"
@@ -8,7 +8,7 @@
 
 enum mode { WITH_SIGN, WITHOUT_SIGN, REAL };
 
-/* a is the second argument, what a pipeline brings. */
+/* `a` is the second argument, which a pipeline supplies. */
 struct pair {
     struct any a, b;
     enum mode mode;
@@ -31,7 +31,7 @@ static int operands(const struct call *c, struct pair *ret)
     return 0;
 }
 
-/* Whole numbers wrap around, as Go's do. */
+/* Integers wrap around, as in Go. */
 static struct any whole(const struct pair *p, uint64_t u)
 {
     return p->mode == WITHOUT_SIGN ? any_uint64(u) : any_int64((int64_t)u);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* nomadService nomadServices. */
+/* The template functions nomadService and nomadServices. */
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -52,7 +52,7 @@ static bool is_name(struct str s)
     return s.n > 0;
 }
 
-/* "tag.name@region": the source is asked for "name@region". */
+/* Splits "tag.name@region" into the tag and the query "name@region". */
 static int split(const struct call *c, struct str what, struct str *ret_tag, struct str *ret_name)
 {
     const char *at = memrchr(what.p, '@', what.n);
@@ -66,7 +66,7 @@ static int split(const struct call *c, struct str what, struct str *ret_tag, str
     return 0;
 }
 
-/* name; or count, key, name: so many, the same ones for the same key. */
+/* The arguments are NAME, or COUNT KEY NAME to select COUNT instances consistently by KEY. */
 static int fn_nomad_service(const struct call *c, struct any *ret)
 {
     char count[24];
@@ -96,7 +96,7 @@ static int fn_nomad_service(const struct call *c, struct any *ret)
     return r;
 }
 
-/* The answer is a list of namespaces with their services; the first is the task's. */
+/* The response is a list of namespaces with their services; the first is the task's. */
 static int fn_nomad_services(const struct call *c, struct any *ret)
 {
     struct str region = c->n ? c->args[0].s : str_of("");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* nomadVar nomadVarExists nomadVarList nomadVarListSafe. What nomadVar gives is the map of items;
- * each prints as its value and knows the variable it is of. */
+/* The template functions nomadVar, nomadVarExists, nomadVarList and nomadVarListSafe. nomadVar
+ * returns a map of items; each item prints as its value and refers to its variable. */
 #include <errno.h>
 
 #include "template/answer.h"
@@ -25,7 +25,7 @@ static const char *const meta_from[] = {"s Namespace",   "s Path",       "u Crea
                                         "u ModifyIndex", "t CreateTime", "t ModifyTime"};
 static const struct answer_shape meta_shape = {&meta_type, meta_from};
 
-/* The metadata's fields are its first ones. */
+/* The first fields are those of meta_fields. */
 static const char *const variable_fields[] = {
     "Namespace", "Path", "CreateIndex", "ModifyIndex", "CreateTime", "ModifyTime", "Items", NULL};
 enum { META_FIELDS = 6 };
@@ -43,7 +43,7 @@ static const struct any_type variable_type = {.name = "*dependency.NomadVariable
                                               .fields = variable_fields,
                                               .methods = variable_methods};
 
-/* Key, Value, and the variable, which no template sees as a field. */
+/* An item has a hidden third field that refers to its variable. */
 enum { ITEM_KEY, ITEM_VALUE, ITEM_PARENT, ITEM_FIELDS };
 static const char *const item_fields[] = {"Key", "Value", NULL};
 
@@ -82,7 +82,7 @@ static const struct any_type tuples_type = {
 
 /* ---- methods of the items ---- */
 
-/* Keys and Values; the map has them in order. */
+/* Implements Keys and Values. The map is already sorted. */
 static int fn_texts(const struct call *c, struct any *ret)
 {
     size_t n = any_len(c->args[0]);
@@ -117,7 +117,7 @@ static int fn_items_map(const struct call *c, struct any *ret)
     return r;
 }
 
-/* Metadata and Parent: those of any of them. */
+/* Implements Metadata and Parent, which are the same for all items. */
 static int fn_items_parent(const struct call *c, struct any *ret)
 {
     *ret = (struct any){.type = &any_type_pointer};
@@ -141,7 +141,7 @@ static const struct any_type items_type = {.name = "dependency.NomadVarItems",
                                            .elem = &item_type,
                                            .methods = items_methods};
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static int add_item(struct arena *a, struct any items, struct any parent, const struct val_entry *e)
 {
@@ -191,7 +191,7 @@ static int fn_nomad_var(const struct call *c, struct any *ret)
         *ret = any_bool(v.type == VAL_MAP);
         return 0;
     }
-    /* A variable that is not there is waited for. */
+    /* The template waits until the variable exists. */
     return v.type == VAL_MAP ? items_of(c->arena, v, ret) : call_wait(c, "nomadVar", &path, 1);
 }
 

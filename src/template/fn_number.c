@@ -14,7 +14,7 @@ static int digit(char c)
                                   : 99;
 }
 
-/* "0x1f": the base, and the text behind the prefix. */
+/* Returns the base that a prefix such as "0x" selects, and strips the prefix. */
 static int base_of(struct str *s)
 {
     int base = 10;
@@ -32,7 +32,7 @@ static int base_of(struct str *s)
     return base;
 }
 
-/* "_" stands between two digits, of which the prefix is one. */
+/* "_" must be between two digits; the prefix counts as a digit. */
 static bool underscores_fit(struct str s, bool prefix)
 {
     bool digit_before = prefix;
@@ -77,7 +77,7 @@ bool number_from(struct str s, int base, int64_t *ret)
     return true;
 }
 
-/* "1_000" is a number, "1__0", "1_.5" and "_1" are none. */
+/* Removes the underscores between digits, so "1_000" parses but "1__0", "1_.5" and "_1" do not. */
 static size_t copy_digits(struct str s, char *to, size_t size)
 {
     size_t n = 0;
@@ -122,7 +122,7 @@ int64_t float_to_int(double d)
     return d >= -9223372036854775808.0 && d < 9223372036854775808.0 ? (int64_t)d : INT64_MIN;
 }
 
-/* "12.00" is 12 to it. */
+/* sprig reads "12.00" as the integer 12. */
 static struct str without_zeros(struct str s)
 {
     size_t n = s.n;

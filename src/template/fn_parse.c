@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Texts to numbers: "" is 0. */
+/* The template functions parseBool, parseFloat, parseInt and parseUint. An empty string gives the
+ * zero value. */
 #include "template/fn_number.h"
 #include "template/function.h"
 

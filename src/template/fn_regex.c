@@ -14,7 +14,7 @@ struct regex {
     pcre2_code *code;
     pcre2_match_data *match;
     pcre2_match_context *limits;
-    struct buf names; /* of the groups, each ended by NUL */
+    struct buf names; /* The groups' names, each NUL-terminated. */
 };
 
 void regex_free(struct regex **re)
@@ -70,7 +70,7 @@ struct regex *regex_new(const struct call *c, struct str pattern)
     return NULL;
 }
 
-/* 1: the first match at or behind `at`; the groups are in re->match. */
+/* Returns 1 for the first match at or after `at`, with its groups in re->match. */
 static int match(const struct call *c, struct regex *re, struct str s, size_t at,
                  struct regex_match *ret)
 {
@@ -91,7 +91,7 @@ int regex_next(const struct call *c, struct regex *re, struct str s, struct rege
         int r = match(c, re, s, w->at, ret);
         if (r <= 0)
             return r;
-        /* Nothing, right behind a match, is no match of its own. */
+        /* An empty match directly after another match does not count. */
         bool counts = ret->to > ret->from || w->last != ret->from + 1;
         size_t next = w->at + MAX(utf8_len(s.p + w->at, s.n - w->at), (size_t)1);
         w->at = ret->to > w->at ? ret->to : next;
@@ -120,7 +120,7 @@ static void add_group(const struct regex *re, struct str s, struct str name, str
         buf_add(b, s.p + pos[2 * group], pos[2 * group + 1] - pos[2 * group]);
 }
 
-/* The name behind a "$", and how many bytes it takes; 0: none. */
+/* Parses the group name after a "$". Returns the number of bytes used, or 0 if there is no name. */
 static size_t group_name(struct str s, struct str *ret)
 {
     bool brace = s.n && *s.p == '{';
@@ -184,7 +184,7 @@ int regex_replace(const struct call *c, struct regex *re, struct str s, struct s
     return r < 0 ? r : call_text(c, &b, ret);
 }
 
-/* ---- consul-template's ---- */
+/* ---- consul-template's functions ---- */
 
 static int fn_regex_match(const struct call *c, struct any *ret)
 {

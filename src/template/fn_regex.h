@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Regular expressions with the syntax and the meaning of Go's (RE2's), by pcre2: what only pcre2
- * has, such as references back, is refused. */
+/* Regular expressions for template functions, with the syntax and semantics of Go's regexp package
+ * (RE2). Patterns are translated and run by PCRE2; features that only PCRE2 has, such as
+ * backreferences, are rejected. */
 #pragma once
 #include "template/function.h"
 
-struct regex; /* lives in the call's arena but for what regex_free() gives back */
+struct regex;
 
-/* NULL, and the error is set. */
+/* Compiles a pattern, or returns NULL with the call's error set. The result is in the call's arena,
+ * but the caller must also call regex_free(). */
 struct regex *regex_new(const struct call *c, struct str pattern);
 void regex_free(struct regex **re);
 #define cleanup_regex __attribute__((cleanup(regex_free)))
@@ -14,17 +16,19 @@ void regex_free(struct regex **re);
 struct regex_match {
     size_t from, to;
 };
-/* 1: the next match, in the order and with the choice of Go's FindAll; 0: no more; -EINVAL, and the
- * error is set: too much work. `*at` is 0 at first. */
+/* The state of an iteration with regex_next(). Initialize it to zero. */
 struct regex_walk {
-    size_t at, last; /* where to look next; the end of the match before, + 1 */
+    size_t at, last; /* The next offset to search, and 1 + the end of the previous match. */
 };
+/* Finds the next match, as Go's FindAll would. Returns 1, 0 if there are no more, or -EINVAL with
+ * the error set if matching takes too much work. */
 int regex_next(const struct call *c, struct regex *re, struct str s, struct regex_walk *walk,
                struct regex_match *ret);
-/* $1, ${name} and $$ in `with` unless `literal`. */
+/* Replaces all matches in `s`. Unless `literal` is set, $1, ${name} and $$ in `with` are
+ * expanded. */
 int regex_replace(const struct call *c, struct regex *re, struct str s, struct str with,
                   bool literal, struct any *ret);
 
-/* fn_regex_syntax.c: the pattern as pcre2 wants it. False: it is none of Go's, and `why` says why.
- * Names of groups are put into `names`, a byte string for each group, in order of their numbers. */
+/* Translates a Go pattern to PCRE2's syntax. Appends each group's name to `names`, NUL-terminated
+ * and in order. Returns false and sets `*why` if the pattern is not valid in Go. */
 bool regex_translate(struct str pattern, struct buf *out, struct buf *names, const char **why);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Go's syntax of regular expressions (RE2's) in pcre2's. Every literal is written by its number, so
- * that pcre2 sees no other meaning in it. */
+/* Translates Go's regular expression syntax (RE2) to PCRE2's. Literals other than letters and
+ * digits are written as code points, so that PCRE2 cannot give them another meaning. */
 #include <ctype.h>
 
 #include "template/fn_regex.h"
@@ -9,12 +9,12 @@
 enum { REPEAT_MAX = 1000, DEPTH_MAX = 200 };
 
 struct scanner {
-    struct str s; /* what is left */
+    struct str s; /* The unread part of the pattern. */
     struct buf *out, *names;
     const char *why;
     int depth;
-    bool repeatable; /* something stands before, that a "*" could follow */
-    bool repeated;   /* a "*" stands before */
+    bool repeatable; /* The previous item can take a quantifier. */
+    bool repeated;   /* The previous item is a quantifier. */
 };
 
 static bool fail(struct scanner *x, const char *why)
@@ -73,7 +73,7 @@ static bool hex(struct scanner *x, uint32_t *ret)
     return (n && (brace ? eat(x, "}") : n == 2)) || fail(x, "invalid escape sequence");
 }
 
-/* One character behind a backslash, which is eaten already. */
+/* Parses an escaped character; the backslash is already consumed. */
 static bool escaped(struct scanner *x, uint32_t *ret)
 {
     static const char from[] = "afnrtv", to[] = "\a\f\n\r\t\v";
@@ -89,7 +89,7 @@ static bool escaped(struct scanner *x, uint32_t *ret)
     return simple || (c < 0x80 && !isalnum((int)c)) || fail(x, "invalid escape sequence");
 }
 
-/* \d \s \w and their opposites: ranges, for a class. */
+/* Returns the ranges of \d, \s, \w or their negations, for use in a class. */
 static const char *perl_class(char c)
 {
     switch (c) {
@@ -110,7 +110,7 @@ static const char *perl_class(char c)
     }
 }
 
-/* \pL, \p{Greek}, \P{^Lu}: behind the p. */
+/* Translates the part after the "p" of \pL, \p{Greek} or \P{^Lu}. */
 static bool property(struct scanner *x, bool negated)
 {
     struct str name;
@@ -144,7 +144,7 @@ static bool class_item(struct scanner *x, uint32_t *ret, bool *ret_is_set)
         const char *end = memmem(x->s.p + 2, x->s.n - 2, ":]", 2);
         if (end) {
             size_t n = (size_t)(end + 2 - x->s.p);
-            buf_add(x->out, x->s.p, n); /* the same names; pcre2 knows them all */
+            buf_add(x->out, x->s.p, n); /* PCRE2 has the same POSIX classes. */
             x->s = str_n(x->s.p + n, x->s.n - n);
             *ret_is_set = true;
             return true;
@@ -216,7 +216,7 @@ static bool named(struct scanner *x)
     return true;
 }
 
-/* "(?i)" and "(?i-s:" behind the "?". */
+/* Translates the part after the "?" of "(?i)" or "(?i-s:". */
 static bool flags(struct scanner *x, bool *ret_opens)
 {
     size_t n = 0, minus = 0, letters = 0;
@@ -260,7 +260,8 @@ static size_t number(struct str s, size_t *at, int *ret)
     return *at - from;
 }
 
-/* "{2,3}"; 0: a brace that is only that. */
+/* Returns the length of a quantifier such as "{2,3}", 0 if the brace is a literal, or -1 if the
+ * counts are invalid. */
 static int counted(struct scanner *x)
 {
     size_t at = 1;

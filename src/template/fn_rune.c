@@ -5,8 +5,8 @@
 #include <pcre2.h>
 #include <threads.h>
 
-/* The group that matched says the class. Shared by all threads, and there as long as the process.
- */
+/* The number of the matching group is the rune_class. All threads share the pattern, and it is
+ * never freed. */
 static pcre2_code *classes;
 static once_flag made = ONCE_FLAG_INIT;
 
@@ -45,7 +45,7 @@ enum rune_class rune_class(uint32_t c)
     return n > 0 ? (enum rune_class)(n - 1) : RUNE_OTHER;
 }
 
-/* Where pcre2 has another letter of the same group than Go: c, upper, lower, title. */
+/* The case mappings in which PCRE2 differs from Go: code point, upper, lower, title. */
 static const uint16_t exceptions[][4] = {
     {0xb5, 0x39c, 0xb5, 0x39c},   {0xdf, 0xdf, 0xdf, 0xdf},     {0x130, 0x130, 0x69, 0x130},
     {0x131, 0x49, 0x131, 0x49},   {0x17f, 0x53, 0x17f, 0x53},   {0x1c4, 0x1c4, 0x1c6, 0x1c5},
@@ -59,7 +59,7 @@ static const uint16_t exceptions[][4] = {
     {0x3f5, 0x395, 0x3f5, 0x395},
 };
 
-/* The other case of a letter, by the replacement "\U$0" or "\L$0". */
+/* Converts a letter's case with the substitution "\U$0" or "\L$0". */
 static uint32_t convert(uint32_t c, int column, const char *how)
 {
     for (size_t i = 0; c < 0x400 && i < ARRAY_LEN(exceptions); i++)

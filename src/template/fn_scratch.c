@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* scratch: values that a template keeps for itself while it is rendered. */
+/* The template function scratch: a key-value store that lasts for one rendering. */
 #include <errno.h>
 
 #include "template/function.h"
 
-/* A map of the methods' own; the value itself is a struct without fields. */
+/* Returns the store's map, which is a hidden field of the receiver. */
 static struct any values(const struct call *c)
 {
     return c->args[0].fields[0];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sockaddr: selects among the addresses of the machine, which are the answer to the key of the
- * same name. */
+/* The template function sockaddr. It selects among the machine's addresses, which are the response
+ * for the key "sockaddr". */
 #include <errno.h>
 
 #include "template/address_template.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* spew_*: values with their types, for people who look for a mistake. */
+/* The spew_* template functions, which dump values with their types for debugging. */
 #include "template/format.h"
 #include "template/function.h"
 
@@ -65,7 +65,7 @@ static int fn_spew_sprintf(const struct call *c, struct any *ret)
     return call_text(c, &b, ret);
 }
 
-/* Those that print do so to the agent's own output in Nomad: nobody reads it. */
+/* In Nomad, spew_dump and spew_printf write to the agent's stdout. Here they do nothing. */
 static int fn_nothing(const struct call *c, struct any *ret)
 {
     *ret = any_strz("");

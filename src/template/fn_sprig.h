@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What sprig's functions share. */
+/* Helpers shared by the files that implement the template functions of the sprig library
+ * (sprig_*). */
 #pragma once
 #include "template/fn_text.h"
 
-/* Any value as a text, as sprig's strval() has it. -ENOMEM. */
+/* Converts any value to a string, like sprig's strval(). Returns 0 or a negative errno. */
 int sprig_text(const struct call *c, struct any v, struct str *ret);
-/* A list of texts without the nils; what is no list is the only one. -ENOMEM. */
+/* Converts a list to a []string, dropping nils. Any other value is treated as a list of one.
+ * Returns 0 or a negative errno. */
 int sprig_texts(const struct call *c, struct any v, struct any *ret);
-/* Counts the parts of a value as steps: one may hold another many times over. -EINVAL. */
+/* Charges a step for each value nested in `v`. Call this before a deep comparison, because a small
+ * value can refer to another many times. Returns 0 or -EINVAL. */
 int sprig_weigh(const struct call *c, struct any v);
-/* Nothing, 0, false, "" or without items. Structs never are. */
+/* Returns whether the value is nil, 0, false, "" or an empty list or map. A struct is never
+ * empty. */
 bool sprig_is_empty(struct any v);
-/* A text for an error: "Cannot push on type int". */
+/* Fails the call for an argument that is not a list, with a message such as "Cannot push on type
+ * int". */
 int sprig_no_list(const struct call *c, const char *verb, struct any v);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Sprig's functions of letters and words. */
+/* Sprig's functions for letter case, word wrapping and abbreviation. */
 #include "template/fn_sprig.h"
 
 #include <errno.h>
@@ -26,8 +26,8 @@ static int fn_upper(const struct call *c, struct any *ret)
     return change(c, text_upper, ret);
 }
 
-/* The first letter of each word. Letters, digits and "_" do not end one, nor do signs beyond
- * ASCII that are no blank. */
+/* Capitalizes the first letter of each word. A word consists of letters, digits, "_" and non-ASCII
+ * characters other than spaces. */
 static void title(struct buf *b, struct str s)
 {
     bool in_word = false;
@@ -81,7 +81,7 @@ static int fn_swapcase(const struct call *c, struct any *ret)
     return change(c, swap, ret);
 }
 
-/* These two take each byte for a character of Latin-1. */
+/* initials and nospace treat each byte as a Latin-1 character. */
 static void initials(struct buf *b, struct str s)
 {
     bool gap = true;
@@ -112,10 +112,10 @@ static int fn_nospace(const struct call *c, struct any *ret)
     return kept == s.n ? 0 : call_text(c, &b, ret);
 }
 
-/* ---- SomeWords ---- */
+/* ---- camelcase ---- */
 
-/* Connectors in front stay, and of several in a row all but one. A word in capitals keeps the first
- * one only. */
+/* Leading connectors stay, and a run of connectors loses only one. An all-caps word keeps only its
+ * first capital. */
 static void camel(struct buf *b, struct str s)
 {
     bool capitals = false, any_letter = false;
@@ -152,7 +152,7 @@ static int fn_camelcase(const struct call *c, struct any *ret)
     return change(c, camel, ret);
 }
 
-/* ---- some_words ---- */
+/* ---- snakecase and kebabcase ---- */
 
 enum word {
     WORD_NONE,
@@ -180,8 +180,8 @@ static enum word kind_of(uint32_t c)
                                                  : WORD_OTHER;
 }
 
-/* The next run of characters of a kind. Capitals are a word of their own, but the last one belongs
- * to the small letters behind it: "HTTP", "Server". */
+/* Takes the next run of characters of one kind. In a run of capitals, the last one belongs to the
+ * lower-case letters that follow: "HTTPServer" gives "HTTP" and "Server". */
 static enum word next_word(struct str *s, struct str *ret)
 {
     struct str rest = *s, last = *s;
@@ -228,7 +228,7 @@ static bool ends_word(enum word kind)
     return kind != WORD_NONE && kind != WORD_CONNECTOR && kind != WORD_PUNCT;
 }
 
-/* Small letters and numbers go on with a word that a number has begun: "20x". */
+/* Lower-case letters and digits continue a word that starts with a number, as in "20x". */
 static void go_on(struct snake *x)
 {
     while (x->kind == WORD_LETTERS || x->kind == WORD_NUMBER) {
@@ -239,7 +239,7 @@ static void go_on(struct snake *x)
         buf_addc(x->b, x->connector);
 }
 
-/* A number behind a word belongs to it ("bld4") unless small letters follow ("http_2xx"). */
+/* A number after a word belongs to it ("bld4"), unless lower-case letters follow ("http_2xx"). */
 static void number(struct snake *x)
 {
     struct str digits = x->word;
@@ -289,9 +289,9 @@ static int fn_snakecase(const struct call *c, struct any *ret)
     return joined(c, '_', ret);
 }
 
-/* ---- lines ---- */
+/* ---- wrapping and abbreviation ---- */
 
-/* Breaks at blanks; longer words stay whole unless `cut`. */
+/* Breaks lines at spaces. Words longer than a line are split only if `cut` is set. */
 static int wrapped(const struct call *c, struct str s, int64_t width, struct str end, bool cut,
                    struct any *ret)
 {
@@ -329,7 +329,7 @@ static int fn_wrap_with(const struct call *c, struct any *ret)
     return wrapped(c, c->args[2].s, c->args[0].i, end.n ? end : str_of("\n"), true, ret);
 }
 
-/* "...some words...": `from` is where the text may begin. */
+/* Abbreviates to "...some words...". `from` is the offset at which the kept text may begin. */
 static int abbreviate(const struct call *c, struct str s, int64_t from, int64_t width,
                       struct any *ret)
 {

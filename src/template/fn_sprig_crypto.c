@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Sprig's digests, base32, passwords and AES. What makes keys and certificates is refused by name.
- */
+/* Sprig's functions for digests, base32, base64, passwords and AES. Those that generate keys and
+ * certificates fail as unsupported. */
 #include <crypt.h>
 #include <errno.h>
 #include <openssl/evp.h>
@@ -37,7 +37,7 @@ static int fn_adler32(const struct call *c, struct any *ret)
     return call_text(c, &b, ret);
 }
 
-/* ---- base64, base32: errors are results ---- */
+/* ---- base64 and base32, which return error messages as their result ---- */
 
 static int fn_b64enc(const struct call *c, struct any *ret)
 {
@@ -232,7 +232,7 @@ static int fn_derive_password(const struct call *c, struct any *ret)
     return call_text(c, &out, ret);
 }
 
-/* ---- AES-256-CBC, the password as key, the first block random ---- */
+/* ---- AES-256-CBC, with the password as the key and a random IV as the first block ---- */
 
 enum { BLOCK = 16 };
 

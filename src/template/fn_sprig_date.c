@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Sprig's functions of times, as far as consul-template has them: `now` and `date` are not among
- * them. */
+/* Sprig's date functions that consul-template also has. `now` and `date` are in sprig_impure.c. */
 #include <errno.h>
 #include <inttypes.h>
 
@@ -36,7 +35,7 @@ static int fn_ago(const struct call *c, struct any *ret)
     return duration_of(c, (d + half) / NSEC_SEC * NSEC_SEC, ret);
 }
 
-/* Seconds, which a text or an int64 says. */
+/* The argument is a number of seconds, as a string or an int64. */
 static int fn_duration(const struct call *c, struct any *ret)
 {
     int64_t n = 0;
@@ -47,7 +46,7 @@ static int fn_duration(const struct call *c, struct any *ret)
     return duration_of(c, (nsec_t)((uint64_t)n * (uint64_t)NSEC_SEC), ret);
 }
 
-/* The largest unit that it has more than one of. */
+/* Rounds down to the largest unit that the duration exceeds. */
 static int fn_duration_round(const struct call *c, struct any *ret)
 {
     static const struct {

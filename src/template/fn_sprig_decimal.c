@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* addf and its kin count in decimal: 0.1 and 0.2 are 0.3. Beyond 38 digits they count as doubles.
- */
+/* Sprig's addf, subf, mulf and divf compute in decimal, so 0.1 + 0.2 is exactly 0.3. Beyond 38
+ * digits they fall back to doubles. */
 #include <math.h>
 #include <stdio.h>
 
@@ -44,7 +44,7 @@ static double double_of(struct decimal v)
     return minus ? -strtod(p, NULL) : strtod(p, NULL);
 }
 
-/* False: it does not fit. */
+/* Multiplies by 10 to the power of `digits`. Returns false on overflow. */
 static bool shift(wide *c, int digits)
 {
     if (digits > 40 && *c)
@@ -71,7 +71,7 @@ static bool multiply(struct decimal *a, struct decimal b)
     return !__builtin_mul_overflow(a->c, b.c, &a->c);
 }
 
-/* To 16 digits behind the point, the last one rounded. */
+/* Rounds the quotient to 16 decimal places. */
 static bool divide(struct decimal *a, struct decimal b)
 {
     int digits = a->e - b.e + DIVISION_DIGITS;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Sprig's functions of maps. set, unset and merge change the map that they are given. */
+/* Sprig's map functions. set, unset and merge modify their argument. */
 #include <errno.h>
 
 #include "template/fn_map.h"
@@ -43,7 +43,7 @@ static int fn_unset(const struct call *c, struct any *ret)
     return 0;
 }
 
-/* Go's order is another each time; this one is the maps'. */
+/* Go returns the keys in random order. Here each map's keys are sorted. */
 static int fn_keys(const struct call *c, struct any *ret)
 {
     size_t n = 0;
@@ -128,7 +128,7 @@ static int fn_merge_overwrite(const struct call *c, struct any *ret)
     return merged(c, true, ret);
 }
 
-/* dig "a" "b" default map: map.a.b */
+/* `dig "a" "b" default map` returns map.a.b, or the default. */
 static int fn_dig(const struct call *c, struct any *ret)
 {
     if (c->n < 3)

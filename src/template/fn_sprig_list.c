@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Sprig's functions of lists. None changes the list that it is given. */
+/* Sprig's list functions. None of them modifies its argument. */
 #include <errno.h>
 #include <inttypes.h>
 
@@ -16,7 +16,7 @@ static bool is_list(struct any v)
     return any_kind(v) == ANY_LIST;
 }
 
-/* Room for n items of a new []interface {}. */
+/* Sets `*ret` to a new []interface {} of `n` items, and returns the items. */
 static struct any *new_list(const struct call *c, size_t n, struct any *ret)
 {
     struct any *items =
@@ -51,7 +51,7 @@ static int fn_prepend(const struct call *c, struct any *ret)
     return 0;
 }
 
-/* Shares the items. An empty list gives nil. */
+/* Returns a slice that shares the items. An empty list gives a nil slice. */
 static int part(const struct call *c, const char *verb, size_t from_start, size_t from_end,
                 struct any *ret)
 {
@@ -113,7 +113,8 @@ static bool is_among(const struct any *items, size_t n, struct any v)
     return false;
 }
 
-/* The items that are not empty, not there before, or not among the other arguments. */
+/* Selects the items to keep: non-empty ones, first occurrences, or those not among the other
+ * arguments. */
 enum keep { NOT_EMPTY, ONCE, NOT_NAMED };
 
 static int filtered(const struct call *c, const char *verb, enum keep keep, struct any *ret)

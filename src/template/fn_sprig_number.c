@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Sprig's arithmetic: whatever can be read as a number is one, the rest is 0. */
+/* Sprig's arithmetic functions. An argument that cannot be converted to a number counts as 0. */
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
@@ -7,7 +7,7 @@
 #include "template/fn_number.h"
 #include "template/fn_sprig.h"
 
-/* ---- whole numbers, which wrap around ---- */
+/* ---- integers, which wrap around ---- */
 
 static int fn_add(const struct call *c, struct any *ret)
 {
@@ -78,7 +78,7 @@ static int fn_min(const struct call *c, struct any *ret)
     return 0;
 }
 
-/* ---- fractions ---- */
+/* ---- floats ---- */
 
 static int fn_maxf(const struct call *c, struct any *ret)
 {
@@ -123,7 +123,7 @@ static int fn_atoi(const struct call *c, struct any *ret)
 {
     int64_t i = 0;
     if (!number_from(c->args[0].s, 10, &i)) {
-        /* Out of range, Go's gives the nearest one. */
+        /* Go's Atoi clamps a value that is out of range. */
         double d = 0;
         bool whole = c->args[0].s.n > 18 && number_from_float(c->args[0].s, &d) &&
                      !memchr(c->args[0].s.p, '.', c->args[0].s.n);
@@ -165,7 +165,8 @@ static int fn_to_decimal(const struct call *c, struct any *ret)
 
 /* ---- sequences ---- */
 
-/* From `from` up to `to`, which is not in it; nothing if `step` leads away. */
+/* Builds the list from `from` up to, but not including, `to`. It is empty if `step` has the wrong
+ * sign. */
 static int steps(const struct call *c, int64_t from, int64_t to, int64_t step, struct any *ret)
 {
     uint64_t way = to > from ? (uint64_t)to - (uint64_t)from : (uint64_t)from - (uint64_t)to;
@@ -191,7 +192,7 @@ static int fn_until_step(const struct call *c, struct any *ret)
     return steps(c, c->args[0].i, c->args[1].i, c->args[2].i, ret);
 }
 
-/* As the program seq counts: the end is in it. */
+/* As in seq(1), the end is included. */
 static int fn_seq(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf b = {0};

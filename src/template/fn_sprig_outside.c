@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Sprig's functions whose result is another each time: Nomad has them for `-t` of its commands
- * only. */
+/* Sprig's functions that depend on the clock, random numbers or the environment. Nomad offers them
+ * only for the CLI's `-t` option. */
 #include <ctype.h>
 #include <errno.h>
 
@@ -18,7 +18,7 @@ static struct any_time now(const struct call *c)
     return (struct any_time){.s = t / NSEC_SEC, .ns = (int32_t)(t % NSEC_SEC), .zone = "UTC"};
 }
 
-/* A time, or seconds since 1970; now for all else. */
+/* Accepts a time or Unix seconds. Any other value means the current time. */
 static struct any_time time_of(const struct call *c, struct any v)
 {
     if (any_kind(v) == ANY_TIME)
@@ -27,7 +27,7 @@ static struct any_time time_of(const struct call *c, struct any v)
     return seconds ? (struct any_time){.s = v.i, .zone = "UTC"} : now(c);
 }
 
-/* On the clocks of that zone; of UTC where nobody knows it. */
+/* Converts to the zone's local time, or to UTC if the zone is unknown. */
 static int in_zone(const struct call *c, struct str zone, struct any_time *t)
 {
     const char *name = call_strz(c, zone);
@@ -73,7 +73,7 @@ static int fn_html_date_in_zone(const struct call *c, struct any *ret)
     return formatted(c, str_of("2006-01-02"), c->args[0], c->args[1].s, ret);
 }
 
-/* What is no duration changes nothing. */
+/* An invalid duration leaves the time unchanged. */
 static int fn_date_modify(const struct call *c, struct any *ret)
 {
     nsec_t d;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Paths with slashes, which nobody looks up. */
+/* Sprig's path functions. They work on the text alone and never access the file system. */
 #include "template/fn_sprig.h"
 
-/* Without ".", empty parts and what ".." takes back. */
+/* Removes "." and empty components and resolves "..", like Go's path.Clean(). */
 static void clean(struct buf *b, struct str s)
 {
     bool rooted = s.n && s.p[0] == '/';
-    size_t start = b->n, fixed; /* what a ".." does not take back ends at `fixed` */
+    size_t start = b->n, fixed; /* A ".." cannot remove the text before `fixed`. */
     buf_addz(b, rooted ? "/" : "");
     fixed = b->n;
     for (size_t i = 0; i < s.n;) {

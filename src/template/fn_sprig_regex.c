@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Sprig's regular expressions: text before replacement. */
+/* Sprig's regular expression functions. Unlike consul-template's, they take the text before the
+ * replacement. */
 #include <errno.h>
 
 #include "base/vec.h"
@@ -59,7 +60,7 @@ static int fn_must_match(const struct call *c, struct any *ret)
     return match(c, true, ret);
 }
 
-/* Nothing fits a broken expression. */
+/* An invalid pattern matches nothing. */
 static int fn_match(const struct call *c, struct any *ret)
 {
     return match(c, false, ret);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Versions as semver.org orders them, and constraints: "^1.2", ">= 1, < 3 || 5.x". */
+/* Sprig's semver and semverCompare: versions in the order of semver.org, and constraints such as
+ * "^1.2" or ">= 1, < 3 || 5.x". */
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -9,7 +10,7 @@
 
 struct version {
     uint64_t part[3];
-    int known; /* of the three; the rest is missing or "x" */
+    int known; /* The number of parts given; the rest are missing or "x". */
     struct str pre, metadata;
 };
 
@@ -20,7 +21,7 @@ static bool is_x(char c)
     return c == 'x' || c == 'X' || c == '*';
 }
 
-/* Letters, digits and "-" between dots, each at least one. */
+/* Returns the length of the leading dot-separated identifiers, each of letters, digits and "-". */
 static size_t words_at(struct str s)
 {
     size_t n = 0, word = 0;
@@ -47,7 +48,7 @@ static bool take_words(struct str *s, char sign, struct str *ret)
     return ret->n > 0;
 }
 
-/* No number with a 0 in front. */
+/* A numeric pre-release identifier must not have a leading zero. */
 static bool is_pre(struct str s)
 {
     while (s.n) {
@@ -61,7 +62,7 @@ static bool is_pre(struct str s)
     return true;
 }
 
-/* What of *s is a version; `wild`: with "x" for parts. */
+/* Parses a version at the start of `*s`. With `wild`, a part may be "x". */
 static bool take_version(struct str *s, bool wild, struct version *ret)
 {
     *ret = (struct version){0};
@@ -208,7 +209,7 @@ static struct str take_operator(struct str *s)
     return (struct str){0};
 }
 
-/* "1.2 - 1.4": the second bound. */
+/* Parses the upper bound of a range such as "1.2 - 1.4". */
 static bool take_range(struct str *s, struct version *ret)
 {
     struct str rest = *s;
@@ -223,7 +224,8 @@ static bool take_range(struct str *s, struct version *ret)
     return true;
 }
 
-/* All between two "||": 1, 0; -EINVAL: it is no constraint. */
+/* Evaluates the constraints between two "||". Returns 1 if all hold, 0 if not, or -EINVAL for a
+ * syntax error. */
 static int fits_all(struct str s, const struct version *v)
 {
     bool all = true;
@@ -361,7 +363,7 @@ static int next_version(const struct call *c, int part, struct any *ret)
     struct any *fields = arena_memdup(c->arena, c->args[0].fields, N_FIELDS * sizeof(*fields));
     if (!fields)
         return -ENOMEM;
-    if (part < PATCH || !fields[PRE].s.n) /* 1.2.3 comes behind 1.2.3-beta */
+    if (part < PATCH || !fields[PRE].s.n) /* The patch after 1.2.3-beta is 1.2.3. */
         fields[part].u++;
     for (int i = part + 1; i <= PATCH; i++)
         fields[i].u = 0;

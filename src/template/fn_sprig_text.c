@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Sprig's functions of texts. Where it counts bytes, so does this. */
+/* Sprig's string functions. They count bytes instead of characters wherever sprig does. */
 #include "template/fn_sprig.h"
 
 #include <errno.h>
@@ -172,7 +172,6 @@ static int fn_replace(const struct call *c, struct any *ret)
     return text_replace(c, c->args[2].s, c->args[0].s, c->args[1].s, ret);
 }
 
-/* Letters in another order. */
 static int fn_shuffle(const struct call *c, struct any *ret)
 {
     struct str s = c->args[0].s;
@@ -201,7 +200,7 @@ static int fn_split_list(const struct call *c, struct any *ret)
     return text_split(c, c->args[1].s, c->args[0].s, -1, ret);
 }
 
-/* _0, _1, … */
+/* Splits into a map with the keys _0, _1 and so on. */
 static int numbered(const struct call *c, struct str s, int64_t limit, struct any *ret)
 {
     struct any pieces;

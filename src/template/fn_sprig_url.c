@@ -11,10 +11,10 @@ enum part { URL_PATH, URL_HOST, URL_USER, URL_FRAGMENT };
 
 struct url {
     struct str scheme, host, path, query, opaque, fragment, userinfo;
-    const char *why; /* it is none */
+    const char *why; /* The parse error, or NULL. */
 };
 
-/* ---- %41 ---- */
+/* ---- percent-encoding ---- */
 
 static bool stays(char c, enum part part)
 {
@@ -34,7 +34,7 @@ static void escape(struct buf *b, struct str s, enum part part)
             buf_printf(b, "%%%02X", (unsigned char)s.p[i]);
 }
 
-/* *s becomes what is meant. */
+/* Replaces `*s` with its decoded form. */
 static void unescape(const struct call *c, struct url *u, struct str *s, enum part part)
 {
     char *out = arena_alloc(c->arena, s->n + 1);
@@ -60,9 +60,9 @@ static void unescape(const struct call *c, struct url *u, struct str *s, enum pa
     *s = str_n(out, out ? n : 0);
 }
 
-/* ---- apart ---- */
+/* ---- urlParse ---- */
 
-/* What is before the first c; *s goes on behind it. */
+/* Returns the text before the first `c` and advances `*s` past that character. */
 static struct str cut(struct str *s, char c)
 {
     const char *at = s->n ? memchr(s->p, c, s->n) : NULL;
@@ -179,7 +179,7 @@ static void parse(const struct call *c, struct str s, struct url *u)
     unescape(c, u, &u->path, URL_PATH);
 }
 
-/* Without port and brackets. */
+/* Returns the host without its port and brackets. */
 static struct str host_name(struct str host)
 {
     host.n = port_at(host);
@@ -205,7 +205,7 @@ static int fn_url_parse(const struct call *c, struct any *ret)
     return r;
 }
 
-/* ---- together ---- */
+/* ---- urlJoin ---- */
 
 static int entry(const struct call *c, const char *key, struct str *ret)
 {

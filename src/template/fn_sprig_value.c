@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Sprig's defaults, types and JSON. */
+/* Sprig's functions for default values, type inspection and JSON. */
 #include <errno.h>
 
 #include "template/fn_json.h"
@@ -123,7 +123,7 @@ static int fn_type_is_like(const struct call *c, struct any *ret)
 
 /* ---- JSON ---- */
 
-/* Those without "must" answer an error with nothing. */
+/* The functions without "must" return an empty string on error. */
 static int write_json(const struct call *c, unsigned form, bool must, struct any *ret)
 {
     cleanup_buf struct buf b = {0};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* All tables of functions. TABLE(name): called by their names; SPRIG(name): sprig's, which
- * templates call with "sprig_" in front. */
+/* The list of all tables of template functions; add a line here for each new table. functions.c
+ * defines the two macros and includes this file. Templates call the functions of a TABLE by their
+ * names, and those of a SPRIG table with the prefix "sprig_". */
 TABLE(fn_addresses)
 TABLE(fn_builtin)
 TABLE(fn_catalog)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* consul-template's functions of texts. What is applied to comes last, for pipelines. */
+/* consul-template's string functions. The subject is the last argument, so that it can be piped. */
 #include "template/fn_text.h"
 
 #include <errno.h>
@@ -75,7 +75,7 @@ static int fn_upper(const struct call *c, struct any *ret)
     return call_text(c, &b, ret);
 }
 
-/* "can't", "1.5": what stands between two letters or two digits and does not end the word. */
+/* Returns whether `c` is punctuation inside a word or number, as in "can't" or "1.5". */
 static bool joins(uint32_t before, uint32_t c, struct str rest)
 {
     bool both = c == '\'' || c == '.' || c == 0x2018 || c == 0x2019;
@@ -85,7 +85,7 @@ static bool joins(uint32_t before, uint32_t c, struct str rest)
     return (both || c == ':' || c == 0xb7) && rune_is_letter(before) && rune_is_letter(next);
 }
 
-/* The first letter of each word; the others stay. */
+/* Capitalizes the first letter of each word and leaves the others unchanged. */
 static int fn_title(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf b = {0};

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The string helpers that template functions share: trimming, searching, splitting and joining. */
 #include <errno.h>
 
 #include "template/fn_text.h"
@@ -54,7 +55,8 @@ size_t text_find(struct str s, struct str what, size_t from)
     return hit ? (size_t)(hit - text) : SIZE_MAX;
 }
 
-/* The piece that begins at *at, which then is behind its separator; the last one sets SIZE_MAX. */
+/* Returns the piece at `*at` and advances `*at` past its separator, or to SIZE_MAX after the last
+ * piece. */
 static struct str next_piece(struct str s, struct str sep, bool last, size_t *at)
 {
     size_t from = *at, end = SIZE_MAX;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* timestamp, and the methods of times. */
+/* The template function timestamp, and the methods of time values. */
 #include "template/fn_time.h"
 
 #include <errno.h>

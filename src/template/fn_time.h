@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Times by Go's layouts, which show what Monday, 2 January 2006, 15:04:05 -0700 would look like.
- * The local zone is the process's own, as TZ says; "UTC" is known without it. */
+/* Formats and parses times with Go's layouts, for template functions. A layout shows how the
+ * reference time, Monday, 2 January 2006, 15:04:05 -0700, would be written. The local zone is that
+ * of the process, as set by TZ; UTC needs no zone data. */
 #pragma once
 #include "template/function.h"
 
 #define TIME_RFC3339 "2006-01-02T15:04:05Z07:00"
 #define TIME_RFC3339_NANO "2006-01-02T15:04:05.999999999Z07:00"
 
+/* Appends `t`, formatted by `layout`. */
 void time_add(struct buf *b, struct any_time t, struct str layout);
-/* False: the text does not fit the layout, and *ret is Go's zero time. `zone` is the local one. */
+/* Parses `text`. `zone` ("UTC" or "Local") applies if the text names none. Returns false, with Go's
+ * zero time in `*ret`, if the text does not match the layout. */
 bool time_read(struct arena *a, struct str layout, struct str text, const char *zone,
                struct any_time *ret);
-/* A time with the methods that templates call. Type NULL: memory is short. */
+/* Returns a time value with the methods of Go's time.Time, or nil if memory runs out. */
 struct any time_value(struct arena *a, struct any_time t);
 
-/* ---- between fn_time*.c ---- */
+/* ---- layout elements, shared by the formatter and the parser ---- */
 
 enum time_element {
     TIME_NONE,
@@ -41,21 +44,21 @@ enum time_element {
     TIME_BIG_PM,
     TIME_SMALL_PM,
     TIME_ZONE_NAME,       /* MST */
-    TIME_OFFSET,          /* -0700, or Z0700: "Z" for none */
-    TIME_FRACTION,        /* .000 or ,000: always so many digits */
+    TIME_OFFSET,          /* -0700, or Z0700 to write UTC as "Z" */
+    TIME_FRACTION,        /* .000 or ,000, with a fixed number of digits */
     TIME_FRACTION_TRIMMED /* .999 */
 };
 struct time_part {
-    struct str before; /* the text in front of it */
+    struct str before; /* The literal text before the element. */
     enum time_element element;
-    int digits;                      /* of a fraction */
-    char separator;                  /* its point or comma */
-    bool z, colon, minutes, seconds; /* of TIME_OFFSET */
+    int digits;                      /* The number of digits in a fraction. */
+    char separator;                  /* The fraction's point or comma. */
+    bool z, colon, minutes, seconds; /* The format of a TIME_OFFSET. */
 };
-/* *layout goes on behind it. */
+/* Returns the next element and advances `*layout` past it. The element is TIME_NONE at the end. */
 struct time_part time_next(struct str *layout);
 extern const char *const time_months[12], *const time_days[7];
 bool time_is_leap(int64_t year);
-int time_days_of(int64_t year, int month); /* month 1 to 12 */
-/* Days since 1970 of the 1st of January 1 to 12. */
+int time_days_of(int64_t year, int month); /* Returns the number of days in a month (1 to 12). */
+/* Returns the date as days since 1970-01-01. `month` is 1 to 12. */
 int64_t time_day_number(int64_t year, int month, int day);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The elements of a layout, and times written by them. */
+/* Splits Go time layouts into elements, and formats times with them. */
 #include <ctype.h>
 #include <stdio.h>
 #include <time.h>
@@ -12,7 +12,8 @@ const char *const time_months[] = {"January",   "February", "March",    "April",
 const char *const time_days[] = {"Sunday",   "Monday", "Tuesday", "Wednesday",
                                  "Thursday", "Friday", "Saturday"};
 
-/* The longer before the shorter that begins it. `word`: no small letter may follow. */
+/* An element is listed before those that are its prefixes. With `word`, no lower-case letter may
+ * follow. */
 static const struct element {
     const char *text;
     enum time_element element;
@@ -43,7 +44,7 @@ static const struct element {
     {"pm", TIME_SMALL_PM},
 };
 static const struct offset {
-    const char *text; /* behind the sign or the Z */
+    const char *text; /* The text after the sign or the Z. */
     bool colon, minutes, seconds;
 } offsets[] = {
     {"070000", false, true, true}, {"07:00:00", true, true, true}, {"0700", false, true, false},
@@ -119,7 +120,7 @@ struct time_part time_next(struct str *layout)
     return p;
 }
 
-/* ---- out ---- */
+/* ---- formatting ---- */
 
 static void add_offset(struct buf *b, const struct time_part *p, int offset)
 {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Texts to times. */
+/* Parses times with Go's layouts, like time.Parse(). */
 #include <ctype.h>
 #include <time.h>
 
 #include "template/fn_time.h"
 
 struct reading {
-    struct str text; /* what is left */
+    struct str text; /* The unread input. */
     struct str layout;
     int64_t year;
-    int month, day, year_day; /* -1: not said */
+    int month, day, year_day; /* -1 if not given. */
     int hour, minute, second, ns;
     bool am, pm;
     bool utc, has_offset;
@@ -44,7 +44,7 @@ static bool digit_at(const struct reading *r, size_t i)
     return i < r->text.n && isdigit((unsigned char)r->text.p[i]);
 }
 
-/* A run of blanks is as good as another. */
+/* Consumes literal text. Any run of spaces matches any other. */
 static bool eat(struct reading *r, struct str what)
 {
     for (size_t i = 0; i < what.n;) {
@@ -64,7 +64,7 @@ static bool eat(struct reading *r, struct str what)
     return true;
 }
 
-/* `least` to `most` digits. */
+/* Reads a number of `least` to `most` digits. */
 static bool number(struct reading *r, size_t least, size_t most, int *ret)
 {
     size_t n = 0;
@@ -88,7 +88,7 @@ static bool name(struct reading *r, const char *const *names, size_t n_names, si
     return false;
 }
 
-/* ".123" with n digits; the ones behind the ninth do not count. */
+/* Reads a fraction such as ".123" with `n` digits. Those after the ninth are ignored. */
 static bool fraction(struct reading *r, size_t n)
 {
     if (r->text.n < n + 1 || !strchr(".,", *r->text.p))
@@ -113,7 +113,7 @@ static size_t fraction_digits(const struct reading *r)
     return n;
 }
 
-/* A fraction may stand behind seconds even where the layout has none. */
+/* A fraction may follow the seconds even if the layout has none. */
 static bool second(struct reading *r, size_t least)
 {
     if (!number(r, least, 2, &r->second) || r->second > 59)
@@ -155,7 +155,7 @@ static size_t signed_hours(struct str s)
     return n > 1 && hours <= 23 ? n : 0;
 }
 
-/* What looks like one: "CET", "ChST", "GMT+3". */
+/* Returns the length of a zone abbreviation such as "CET", "ChST" or "GMT+3", or 0. */
 static size_t zone_length(struct str s)
 {
     size_t n = 0;
@@ -260,7 +260,7 @@ static bool read_part(struct reading *r, const struct time_part *p)
     }
 }
 
-/* The day of the year says month and day, which then agree with what else was said. */
+/* Completes and validates the date. A day of the year must agree with any given month and day. */
 static bool settle_date(struct reading *r)
 {
     if (r->year_day >= 0) {
@@ -279,7 +279,7 @@ static bool settle_date(struct reading *r)
     return r->day >= 1 && r->day <= time_days_of(r->year, r->month);
 }
 
-/* What the clocks of the local zone showed: the moment, the offset and the name then. */
+/* Applies the parsed zone, or else the local one, to the time, its offset and its zone name. */
 static void settle_zone(struct arena *a, const struct reading *r, const char *local,
                         struct any_time *t)
 {
@@ -290,7 +290,7 @@ static void settle_zone(struct arena *a, const struct reading *r, const char *lo
         t->offset = r->offset;
         if (r->zone.n > 3 && !r->has_offset)
             t->offset = atoi(r->zone.p + 3) * 3600;
-        t->s -= r->has_offset ? t->offset : 0; /* "GMT+3" moves the clock, not the moment */
+        t->s -= r->has_offset ? t->offset : 0; /* "GMT+3" sets the offset but not the instant. */
         t->zone = r->zone.n ? arena_str(a, r->zone) : "";
         if (r->has_offset && !r->offset && utc)
             t->zone = "UTC";

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* toTOML: values of a table first, then its tables, keys in order, two blanks for each level. */
+/* The template function toTOML. It writes a table's values before its subtables, with sorted keys
+ * and two spaces of indentation per level. */
 #include <math.h>
 
 #include "template/answer.h"
@@ -15,7 +16,7 @@ struct writer {
     const char *why;
 };
 
-/* The names of the tables that one is in. */
+/* The names of the enclosing tables. */
 struct path {
     const struct path *up;
     struct str name;
@@ -33,7 +34,7 @@ static bool is_nothing(struct any v)
            (any_kind(v) == ANY_LIST && !v.list.items);
 }
 
-/* A list of nothing but tables. */
+/* Returns whether `v` is a non-empty list of only tables. */
 static bool is_tables(struct writer *w, struct any v)
 {
     bool all = any_kind(v) == ANY_LIST && v.list.n;
@@ -98,7 +99,7 @@ static void add_float(struct buf *b, double d)
 
 /* ---- values ---- */
 
-/* Entries of a map or struct, for both kinds the same. */
+/* Returns the number of a map's entries or a struct's fields. */
 static size_t n_entries(struct any v)
 {
     size_t n = any_len(v);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* secret secrets pkiCert. */
+/* The template functions for Vault: secret, secrets and pkiCert. */
 #include <errno.h>
 
 #include "template/answer.h"
@@ -83,7 +83,7 @@ static int read_pairs(const struct call *c, struct any *ret)
     return r;
 }
 
-/* Returns 1 if *ret is the answer for the call's path and pairs. */
+/* Returns 1 if `*ret` is the response for the call's path and pairs. */
 static int ask(const struct call *c, struct val *ret)
 {
     struct any pairs;

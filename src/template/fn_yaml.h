@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* YAML 1.1 as consul-template's library (yaml.v2) has it. */
+/* Resolves the types of unquoted YAML 1.1 scalars as consul-template's library, yaml.v2, does. The
+ * template functions parseYAML and toYAML share this. */
 #pragma once
 #include "template/function.h"
 
-/* What a plain word is: a number, bool, nil, or a text (dates, too, which stay as written). */
+/* Returns the value of an unquoted scalar: a number, a bool, nil or else the borrowed string. Dates
+ * stay strings. */
 struct any yaml_word(struct str s);
-/* Would be something else than this text if it were written without quotes. */
+/* Returns whether the string must be quoted so that it is not read back as another type. */
 bool yaml_needs_quotes(struct str s);

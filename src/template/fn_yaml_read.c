@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* parseYAML, by libyaml: the first document. */
+/* The template function parseYAML, which reads the first document with libyaml. */
 #include <errno.h>
 #include <yaml.h>
 
@@ -13,7 +13,7 @@ enum { DEPTH_MAX = 200 };
 struct anchor {
     const char *name;
     struct any value;
-    size_t nodes; /* in it: each use counts them again */
+    size_t nodes; /* Its number of nodes, which each alias counts again. */
     bool open;    /* its value is being read */
 };
 
@@ -50,7 +50,7 @@ static int binary(const struct yaml_reader *r, yaml_mark_t at, struct str s, str
     return q > 0 ? fail(r, at, "!!binary value contains invalid base64 data") : q;
 }
 
-/* A tag asks for a type, and the word must be of it. */
+/* A scalar with a tag must be valid for the tag's type. */
 static int tagged(const struct yaml_reader *r, yaml_mark_t at, const char *tag, struct str s,
                   struct any *ret)
 {
@@ -113,7 +113,7 @@ static int sequence(struct yaml_reader *r, struct any *ret)
     return q == 0 && !kept ? -ENOMEM : q;
 }
 
-/* `<<: *other`, also a list of them, of which the first wins. */
+/* Handles `<<: *other`. In a list of maps, the first wins. */
 static int merge(struct yaml_reader *r, yaml_mark_t at, struct any from, bool in_list,
                  struct any to)
 {
@@ -211,7 +211,7 @@ static int node(struct yaml_reader *r, const yaml_event_t *e, struct any *ret)
     return q;
 }
 
-/* Behind the first document there may be anything. */
+/* Anything after the first document is ignored. */
 static int read_document(struct yaml_reader *r, struct any *ret)
 {
     *ret = any_nil();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What plain words mean. */
+/* Resolves the types of unquoted YAML scalars. */
 #include <ctype.h>
 #include <math.h>
 
@@ -109,7 +109,7 @@ struct any yaml_word(struct str s)
     return v;
 }
 
-/* "1:20" counts in sixties to others. */
+/* Other YAML parsers read "1:20" as a base-60 number. */
 static bool is_sexagesimal(struct str s)
 {
     size_t i = s.n && strchr("+-", s.p[0]), parts = 0;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* toYAML, by libyaml. */
+/* The template function toYAML, which writes with libyaml. */
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
@@ -73,7 +73,7 @@ static void add_float(struct writer *w, double d)
     plain(w, isnan(d) ? ".nan" : isinf(d) ? (d < 0 ? "-.inf" : ".inf") : nonull(b.p));
 }
 
-/* A number that came as a text, whole if it is. */
+/* Writes a json.Number, as an integer if it is one. */
 static void add_number(struct writer *w, struct str s)
 {
     cleanup_buf struct buf b = {0};
@@ -95,7 +95,7 @@ static bool is_digit(uint32_t c)
     return c >= '0' && c <= '9';
 }
 
-/* The digits at s as a number; whether there is one before, other than 0, is said by `after`. */
+/* Returns the value of the leading digits of `s`, and their count in `*ret_digits`. */
 static int64_t take_number(struct str s, size_t *ret_digits)
 {
     int64_t n = 0;
@@ -104,7 +104,8 @@ static int64_t take_number(struct str s, size_t *ret_digits)
     return n;
 }
 
-/* Numbers in texts by their value, letters behind all else. `at`: where both are the same up to. */
+/* Compares in natural order: numbers by value, and letters after all other characters. `at` is the
+ * length of the common prefix. */
 static int compare_rest(struct str whole, size_t at, struct str a, struct str b)
 {
     struct str rest_a = a, rest_b = b;
@@ -116,7 +117,7 @@ static int compare_rest(struct str whole, size_t at, struct str a, struct str b)
         return letter_x && letter_y ? (x < y ? -1 : 1) : letter_y ? -1 : 1;
     for (size_t i = at; (x == '0' || y == '0') && i > 0 && is_digit((uint32_t)whole.p[i - 1]); i--)
         begun |= whole.p[i - 1] != '0';
-    if (begun) { /* "10" and "1": the number had begun before */
+    if (begun) { /* The number started in the common prefix, so zeros here are significant. */
         int64_t p = 1, q = 1;
         for (size_t i = 0; i < digits_a; i++)
             p *= 10;
@@ -189,7 +190,7 @@ static void add_map(struct writer *w, struct any v)
     }
 }
 
-/* Fields have the names of Go in small letters. */
+/* The keys are the Go field names in lower case. */
 static void add_struct(struct writer *w, struct any v)
 {
     for (size_t i = 0; v.type->fields && v.type->fields[i] && !w->failed; i++) {
@@ -263,7 +264,7 @@ static int fn_to_yaml(const struct call *c, struct any *ret)
     emit(&w, &e, yaml_document_start_event_initialize(&e, NULL, NULL, NULL, 1));
     add(&w, c->args[0]);
     emit(&w, &e, yaml_document_end_event_initialize(&e, 1));
-    w.emitter.open_ended = 0; /* no "..." behind a text that ends in empty lines */
+    w.emitter.open_ended = 0; /* Omits the "..." after a string that ends with empty lines. */
     emit(&w, &e, yaml_stream_end_event_initialize(&e));
     yaml_emitter_delete(&w.emitter);
     int r = w.failed ? call_fail(c, "toYAML: the value cannot be written")

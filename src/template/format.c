@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fmt's Print and Printf. */
+/* Implements fmt's Sprint() and Sprintf(), including the parsing of format strings. */
 #include <inttypes.h>
 
 #include "base/text.h"
@@ -7,9 +7,9 @@
 
 enum { NUMBER_MAX = 1000000 };
 
-/* ---- without a format ---- */
+/* ---- Sprint ---- */
 
-/* Most values are texts and numbers, which need no directive. */
+/* Strings and ints, the most common values, have a fast path. */
 void any_print(struct buf *b, struct any v)
 {
     if (v.type == &any_type_string) {
@@ -58,17 +58,17 @@ void any_sprintln(struct buf *b, const struct any *args, size_t n)
     buf_addc(b, '\n');
 }
 
-/* ---- with one ---- */
+/* ---- Sprintf ---- */
 
 struct printer {
     struct directive d;
     const char *p, *end;
     const struct any *args;
-    size_t n, at; /* the next argument */
+    size_t n, at; /* `at` is the index of the next argument. */
     bool reordered, bad_index, after_index;
 };
 
-/* The number that begins here: -1, there is none. What is too large ends the format. */
+/* Reads a number, or returns -1 if there is none. A number that is too large ends the format. */
 static int number(struct printer *f)
 {
     int n = -1;
@@ -82,7 +82,7 @@ static int number(struct printer *f)
     return n;
 }
 
-/* [3] */
+/* Reads an argument index such as "[3]". */
 static void index_of(struct printer *f)
 {
     f->after_index = false;
@@ -184,7 +184,7 @@ static void put_complaint(struct printer *f, uint32_t verb, const char *what)
     buf_addz(f->d.b, what);
 }
 
-/* Behind the "%". */
+/* Parses and executes the directive after a "%". */
 static void directive(struct printer *f)
 {
     f->d = (struct directive){.b = f->d.b};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Numbers as fmt and strconv write them. */
+/* Formats numbers as Go's fmt and strconv packages do. */
 #include <math.h>
 #include <stdio.h>
 
@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "template/format_parts.h"
 
-/* ---- whole numbers ---- */
+/* ---- integers ---- */
 
 /* In base 2, 8, 10, 16. */
 static void add_digits(struct buf *b, uint64_t u, unsigned base, bool upper)
@@ -22,7 +22,7 @@ static void add_digits(struct buf *b, uint64_t u, unsigned base, bool upper)
     buf_add(b, z + at, sizeof(z) - at);
 }
 
-/* Without the zeros that a width or precision asks for. */
+/* Returns the base prefix, without the zeros that a width or precision adds. */
 static const char *prefix_of(const struct directive *d, unsigned base, uint32_t verb,
                              bool has_leading_zero)
 {
@@ -139,7 +139,7 @@ bool put_integer(struct directive *d, uint64_t u, bool is_signed, uint32_t verb)
 
 /* ---- floats ---- */
 
-/* The digits that read back the same and the exponent of the first. */
+/* Writes the fewest digits that parse back to `x`, and returns the exponent of the first. */
 static int shortest(double x, int bits, char digits[32])
 {
     if (bits == 64)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Texts within their width. */
+/* Pads text to the width of a printf directive. */
 #include <limits.h>
 
 #include "base/text.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Values of every type under one directive. */
+/* Formats a value of any type for one printf directive. */
 #include <limits.h>
 
 #include "base/text.h"
@@ -112,7 +112,7 @@ static void put_separator(struct directive *d, size_t i)
         buf_addz(d->b, d->sharp_v ? ", " : " ");
 }
 
-/* An item whose type says no more than "anything". */
+/* Formats an item of a container. A NULL `type` means interface {}. */
 static void put_item(struct directive *d, const struct any_type *type, struct any v, uint32_t verb,
                      int depth)
 {
@@ -235,7 +235,7 @@ static void put_value(struct directive *d, struct any v, uint32_t verb, int dept
     }
 }
 
-/* Two renderings of the same give the same, so no address is one of memory. */
+/* Prints a fixed, fake address for "%p", so that renderings are reproducible. */
 static void put_address(struct directive *d, struct any v)
 {
     enum any_kind kind = any_kind(v);

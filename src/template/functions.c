@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* All functions by their names. */
+/* Looks up template functions by name. */
 #include <stdio.h>
 #include <threads.h>
 
@@ -27,12 +27,12 @@ struct entry {
     const struct function *function;
 };
 
-/* In order of names; filled by the first who asks. */
+/* Sorted by name, and built on first use. */
 static struct entry entries[FUNCTIONS_MAX];
 static size_t n_entries;
 static once_flag filled = ONCE_FLAG_INIT;
 
-/* `name` against the entry's prefix and name, which are one word. */
+/* Compares `name` with the concatenation of the entry's prefix and name. */
 static int compare(struct str name, const struct entry *e)
 {
     struct str prefix = str_of(e->prefix);

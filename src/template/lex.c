@@ -19,15 +19,15 @@ static void skip_blanks(struct lexer *l)
         l->p++;
 }
 
-/* " -}}" */
+/* Returns whether " -}}" is at `p`. */
 static bool trims_here(const struct lexer *l, const char *p)
 {
     return l->end - p >= 2 && is_blank(p[0]) && p[1] == '-' && has(l, p + 2, l->right);
 }
 
-/* ---- texts ---- */
+/* ---- literal text ---- */
 
-/* At the "/" of a comment, which is skipped with its end. */
+/* Skips the comment at the current position, including its closing delimiter. */
 static bool comment(struct lexer *l)
 {
     const char *close = memmem(l->p + 2, (size_t)(l->end - l->p - 2), "*/", 2);
@@ -67,14 +67,14 @@ enum lex_text token_text(struct lexer *l, struct str *ret)
     return comment(l) ? LEX_COMMENT : LEX_WRONG;
 }
 
-/* ---- words ---- */
+/* ---- tokens ---- */
 
 static bool is_letter(char c)
 {
     return isalnum((unsigned char)c) || c == '_' || (unsigned char)c >= 0x80;
 }
 
-/* What may stand behind a name. */
+/* Returns whether the next character may follow a name. */
 static bool ends_name(const struct lexer *l)
 {
     return l->p == l->end || is_blank(*l->p) || strchr(".,|:)(", *l->p) || has(l, l->p, l->right);
@@ -111,7 +111,7 @@ static enum token_kind quoted(struct lexer *l, char quote, enum token_kind kind)
     return kind;
 }
 
-/* Whether it is one is found out by who reads it. */
+/* Only finds the end of the number; literal_number() validates it. */
 static enum token_kind number(struct lexer *l)
 {
     bool hex = false;

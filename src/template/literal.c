@@ -13,7 +13,7 @@ enum { NUMBER_MAX = 400 };
 
 /* ---- numbers ---- */
 
-/* Underscores are between two digits, or behind a prefix as 0x. */
+/* An underscore must be between two digits, or follow a prefix such as 0x. */
 static bool copy_digits(struct str s, char z[NUMBER_MAX])
 {
     size_t n = 0;

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Numbers, characters and texts as templates have them. What is wrong, or NULL. */
+/* Converts the number, character and string literals of a template to values, for the parser. Each
+ * function returns NULL on success, or a static error message. */
 #pragma once
 #include "template/tree.h"
 
-/* *ret_value is what it is where any type will do. */
+/* Parses a number. `*ret_value` is its value where the context requires no particular type: an int
+ * or a float64. */
 const char *literal_number(struct str s, struct number *ret, struct any *ret_value);
-const char *literal_rune(struct arena *a, struct str s, struct number *ret); /* with its quotes */
-const char *literal_text(struct arena *a, struct str s, struct str *ret);    /* with its quotes */
+/* Parses a character literal; `s` includes the quotes. */
+const char *literal_rune(struct arena *a, struct str s, struct number *ret);
+/* Parses a string literal; `s` includes the quotes. The result points into `s` or is allocated in
+ * `a`. */
+const char *literal_text(struct arena *a, struct str s, struct str *ret);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Texts and actions. */
+/* Parses the structure of a template: text, actions, control structures and definitions. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 /* The lexer compares the right delimiter with the text at every token. */
 enum { DELIMITER_BYTES_MAX = 256 };
 
-/* What ended a list of nodes. */
+/* The token that ended a list of nodes; ENDING_TEXT is the end of the template. */
 enum ending { ENDING_TEXT, ENDING_END, ENDING_ELSE };
 
 struct template_use {
@@ -28,7 +28,7 @@ static int expect_end(struct parser *p, const char *where)
     return t.kind == TOKEN_END ? 0 : parse_unexpected(p, t, where);
 }
 
-/* Blanks only. */
+/* Returns whether the nodes are only white space. */
 static bool is_empty(const struct node *n)
 {
     for (; n; n = n->next)
@@ -69,7 +69,7 @@ static int sort_definitions(struct parser *p)
     return 0;
 }
 
-/* The body of {{define}} and {{block}}: no variable of the text around it is known. */
+/* Parses the body of {{define}} or {{block}}, in which the enclosing variables are not visible. */
 static int definition(struct parser *p, struct str name, const char *at)
 {
     struct parser outer = *p;
@@ -141,7 +141,7 @@ static const struct {
 
 static int control(struct parser *p, struct node *n, const char *name);
 
-/* {{else if …}} has the end of the whole. */
+/* Parses an else branch. {{else if …}} shares the {{end}} of the outer action. */
 static int otherwise(struct parser *p, struct node *n, const char *name)
 {
     enum ending ending;
@@ -205,7 +205,7 @@ static int jump(struct parser *p, struct node *n, struct token t)
     return expect_end(p, n->kind == NODE_BREAK ? "{{break}}" : "{{continue}}");
 }
 
-/* One that begins with a word of the language, else 1. */
+/* Parses an action that starts with a keyword. Returns 1 if it does not. */
 static int statement(struct parser *p, struct node *n, struct token t)
 {
     struct lexer before = p->l;
@@ -238,7 +238,7 @@ static int action(struct parser *p, struct node *n)
     return r;
 }
 
-/* {{end}}, {{else}} and what stands at the top only. 1: it was none of them. */
+/* Parses {{end}}, {{else}} or a top-level {{define}}. Returns 1 for any other action. */
 static int special(struct parser *p, enum ending *ret)
 {
     struct token t = token_peek(&p->l);
@@ -295,7 +295,7 @@ static int list(struct parser *p, struct node **ret, enum ending *ret_ending, st
     }
 }
 
-/* ---- the whole ---- */
+/* ---- entry points ---- */
 
 static int whole(struct parser *p)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the parser's files share: errors, and names of variables. */
+/* The parser's shared helpers for errors, variable scopes and limits. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Pipelines: $x := .A.B | printf "%d" (len .C) */
+/* Parses pipelines, such as `$x := .A.B | printf "%d" (len .C)`. */
 #include <errno.h>
 
 #include "template/literal.h"
@@ -44,7 +44,7 @@ struct targets {
     bool declares;
 };
 
-/* "$x :=", "$i, $x =" where a pipeline begins; else nothing is taken. */
+/* Parses "$x :=" or "$i, $x =" at the start of a pipeline, and otherwise consumes nothing. */
 static int targets(struct parser *p, const char *context, struct targets *ret)
 {
     struct lexer before = p->l;
@@ -71,7 +71,7 @@ static int targets(struct parser *p, const char *context, struct targets *ret)
     return 0;
 }
 
-/* A variable is there behind the pipeline that sets it. */
+/* A variable's scope begins after the pipeline that declares it. */
 static int set_targets(struct parser *p, const struct targets *t, struct pipe *pipe)
 {
     int r = 0;
@@ -227,7 +227,7 @@ static bool ends_command(enum token_kind kind)
     return kind == TOKEN_END || kind == TOKEN_CLOSE || kind == TOKEN_PIPE;
 }
 
-/* Up to what ends it, which is not taken. */
+/* Parses a command, without consuming the token that ends it. */
 static int command(struct parser *p, struct command **ret)
 {
     struct token t = token_peek(&p->l);
@@ -249,7 +249,7 @@ static int command(struct parser *p, struct command **ret)
     return r;
 }
 
-/* What may be behind a "|". */
+/* Returns whether the operand may follow a "|". */
 static bool is_executable(const struct expr *e)
 {
     return e->kind == EXPR_FUNCTION || e->kind == EXPR_PIPE || e->n_path > 0 ||
@@ -277,7 +277,7 @@ static int commands(struct parser *p, const char *context, enum token_kind end, 
             return 0;
         if (t.kind == TOKEN_PIPE && token_peek(&p->l).kind == end) {
             token_next(&p->l);
-            return 0; /* Go takes {{print |}} */
+            return 0; /* Go accepts {{print |}}. */
         }
         if (t.kind != TOKEN_PIPE)
             return end == TOKEN_CLOSE ? parse_fail(p, t.s.p, "unclosed left paren")

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* strconv's quotes and unicode.IsPrint. */
+/* Implements Go's strconv.Quote() and unicode.IsPrint(). */
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 #include <threads.h>
@@ -7,8 +7,8 @@
 #include "base/text.h"
 #include "template/format.h"
 
-/* Letters, marks, numbers, punctuation and symbols are what the eye sees. Shared by all threads,
- * and there as long as the process. */
+/* Matches the printable characters: letters, marks, numbers, punctuation and symbols. All threads
+ * share the pattern, and it is never freed. */
 static pcre2_code *visible;
 static once_flag made = ONCE_FLAG_INIT;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Errors without secrets. */
+/* Removes secrets from the error messages of templates. */
 #include <errno.h>
 
 #include "template/format.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Texts, actions and blocks. */
+/* Executes the nodes of a template: text, actions and control structures. */
 #include "template/run.h"
 
 #include <errno.h>
@@ -8,14 +8,10 @@
 
 #include "template/format.h"
 
-/* How a list of nodes ended; or a negative errno. */
+/* The ways in which a list of nodes can end, besides a negative errno. */
 enum { DONE, BROKE, CONTINUED };
 
 static int run_nodes(struct run *r, const struct node *n, struct any dot);
-
-/* ---- errors and limits ---- */
-
-/* ---- the stack ---- */
 
 /* ---- blocks ---- */
 
@@ -46,7 +42,7 @@ static int over_list(struct run *r, const struct node *n, struct any v)
     return q;
 }
 
-/* As the map is now: the body may change it. */
+/* Iterates over a copy, because the body may change the map. */
 static int over_map(struct run *r, const struct node *n, struct any v)
 {
     size_t count = any_len(v), size = count * sizeof(struct any_entry);
@@ -166,7 +162,7 @@ int run_definition(struct run *r, const struct definition *d, struct any data)
     return MIN(q, DONE);
 }
 
-/* ---- the whole ---- */
+/* ---- entry points ---- */
 
 static int run_all(struct run *r, struct any data)
 {
@@ -224,6 +220,6 @@ int template_fill(struct arena *a, const struct template *t, const struct templa
         return err_set(err, -ENOMEM, "template: out of memory");
     if (r.key_refused)
         *missing = (struct strs){0};
-    /* What goes wrong for want of an answer is no mistake yet. */
+    /* An error may be caused by a missing response, so it is not reported yet. */
     return missing->n && q != -ENOMEM ? 1 : q;
 }

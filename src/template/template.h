@@ -1,28 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Go's text/template with the functions of consul-template and sprig: what `template` blocks and
- * `-t` of the command line take. Pure: what a template needs of the outside is a key ("service
- * web", "nomadVar nomad/jobs/api") that the caller has an answer for, or is told of.
+/* Go's text/template language with the functions of consul-template and sprig, for the `template`
+ * blocks of jobs (template_fill()) and the CLI's `-t` option (template_render()). Both take the
+ * result of template_parse(). Limits on output, memory, steps and depth end a runaway template with
+ * an error. The functions may run on any thread.
  *
- * A template that never ends stops at a limit, with an error: of output, memory, steps, depth.
+ * The engine fetches nothing itself. Each piece of external data has a key, such as "service web"
+ * or "nomadVar nomad/jobs/api". template_fill() reports the keys for which it has no response yet;
+ * the caller fetches them and calls it again.
  *
- * A key is a function and its arguments; one with blanks, quotes, backslashes or nothing in it is
- * in double quotes, as Go writes them. The answer is JSON as the source has it, null where there is
- * nothing:
+ * A key is a function name followed by its arguments. An argument that is empty or contains white
+ * space, quotes or backslashes is quoted as in Go. The response is the source's JSON, or null if
+ * the object does not exist:
  *
- *   nomadVar PATH                   /v1/var/PATH (also for nomadVarExists)
- *   nomadVarList [PREFIX]           /v1/vars?prefix=PREFIX (also nomadVarListSafe)
- *   nomadService NAME[@REGION]      /v1/service/NAME
- *   nomadService COUNT HASH NAME    the same with ?choose=COUNT|HASH
- *   nomadServices [@REGION]         /v1/services
- *   key K                           a text (also keyExists, keyOrDefault)
- *   ls PREFIX, tree PREFIX          /v1/kv/PREFIX?recurse, values decoded (also safeLs, safeTree)
- *   service [TAG.]NAME…[|STATES]    /v1/health/service/NAME
+ *   nomadVar PATH                 /v1/var/PATH (also for nomadVarExists)
+ *   nomadVarList [PREFIX]         /v1/vars?prefix=PREFIX (also nomadVarListSafe)
+ *   nomadService NAME[@REGION]    /v1/service/NAME
+ *   nomadService COUNT HASH NAME  /v1/service/NAME?choose=COUNT|HASH
+ *   nomadServices [@REGION]       /v1/services
+ *   key K                         a string (also keyExists, keyOrDefault)
+ *   ls PREFIX, tree PREFIX        /v1/kv/PREFIX?recurse, values decoded (also safeLs, safeTree)
+ *   service [TAG.]NAME…[|STATES]  /v1/health/service/NAME
  *   services, nodes, node [NAME], datacenters    /v1/catalog/…
- *   secret PATH [K=V …]             see vault_show_secret(); the pair "" writes without values
- *   secrets PATH                    a sorted list of names
- *   pkiCert PATH [K=V …]            Cert, Key, CA, CAChain
- *   file PATH                       its bytes
- *   sockaddr                        the addresses of template/address_template.h */
+ *   secret PATH [K=V …]           see vault_format_secret(); the pair "" writes without values
+ *   secrets PATH                  a sorted list of names
+ *   pkiCert PATH [K=V …]          Cert, Key, CA, CAChain
+ *   file PATH                     the file's content
+ *   sockaddr                      the addresses of template/address_template.h */
 #pragma once
 #include "base/clock.h"
 #include "base/err.h"
@@ -32,42 +35,49 @@
 struct template;
 
 struct template_options {
-    const char *left, *right;  /* delimiters; NULL or "": {{ }} */
-    const struct strs *denied; /* functions that are refused: "plugin", "sprig_*" */
-    size_t line, column;       /* where the text begins in its file, for errors; 0: 1 */
+    const char *left, *right;  /* The delimiters; NULL or "" means {{ and }}. */
+    const struct strs *denied; /* Patterns of disabled functions, such as "plugin" or "sprig_*". */
+    size_t line, column;       /* The text's position in its file, for errors; 0 means 1. */
 };
 
-/* The keys that the templates of one task may read, and the length of each. */
+/* The limits on the number of keys that one task's templates may read, and on a key's length. */
 enum { TEMPLATE_KEYS_MAX = 2000, TEMPLATE_KEY_BYTES_MAX = 16 << 10 };
 
-/* Details of one template_fill(). It starts empty and lives in that function's arena. */
+/* Optional details from one template_fill(). The caller zeroes it, and the lists are allocated in
+ * the arena of that call. */
 struct template_report {
-    struct strs used; /* The keys of the answers that were read, borrowed from `answers`. */
+    struct strs used; /* The keys whose responses were read, borrowed from `responses`. */
     /* The missing keys that were computed after a secret was read, in the order of `missing`. They
      * may hold the secret and must not be shown. */
     struct strs secret_keys;
 };
 
+/* The external inputs of template_fill(). */
 struct template_world {
-    struct val env;     /* map of texts */
-    struct val answers; /* map: key to what its source said, as JSON has it; null: there is none */
+    struct val env;     /* The environment variables, as a map of strings. */
+    struct val answers; /* A map from keys to their responses. */
     nsec_t now;
-    const char *zone; /* "Local": the process's own; NULL: UTC */
+    const char *zone; /* "Local" for the process's time zone, or NULL for UTC. */
     bool error_on_missing_key;
-    size_t steps;                   /* at most; 0: more than a template that ends ever takes */
+    size_t steps;                   /* The step limit; 0 selects a generous default. */
     struct template_report *report; /* may be NULL */
     struct val watched; /* Reading a variable that is in this map also reads the key "env NAME". */
 };
 
-/* Lives in `a`. -EINVAL with line and column. -ENOMEM. */
+/* Parses a template into `a`. Returns 0, -ENOMEM, or -EINVAL with a message that has the line and
+ * column. */
 int template_parse(struct arena *a, struct str text, struct template **ret, struct err *err);
+/* Works like template_parse(), with options. */
 int template_parse_as(struct arena *a, struct str text, const struct template_options *o,
                       struct template **ret, struct err *err);
 
-/* For `-t`: `data` is what "." is. -EINVAL: it can't be rendered with these data. -ENOMEM. */
+/* Renders the template with `data` as ".", for the `-t` option. Returns 0, -ENOMEM, or -EINVAL if
+ * it fails on that data. */
 int template_render(struct arena *a, const struct template *t, struct val data, struct buf *out,
                     struct err *err);
-/* 0; 1: `missing` has the keys without an answer in order of their first use, and `out` is to be
- * ignored; -EINVAL with the error, which has no values of variables and secrets; -ENOMEM. */
+/* Renders the template of a job into `out` and returns 0. Returns 1 if responses are missing:
+ * `missing` then has their keys in the order of first use, and `out` must be ignored. Otherwise
+ * returns -ENOMEM, or -EINVAL with a message from which the values of variables and secrets are
+ * redacted. */
 int template_fill(struct arena *a, const struct template *t, const struct template_world *w,
                   struct buf *out, struct strs *missing, struct err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* time.Time and time.Duration as they print themselves. */
+/* The types time.Time and time.Duration, with their String() methods. */
 #include <stdio.h>
 #include <time.h>
 

@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A parsed template; private to src/template. Names are resolved: functions are pointers, variables
- * places in the frame of the template they belong to (0 is "$"). */
+/* The syntax tree of a parsed template; private to src/template. A template has definitions, each a
+ * list of nodes. An action's node has a pipeline of commands, and a command is a list of operands
+ * (struct expr). Names are already resolved: a function to a pointer, and a variable to a slot in
+ * its definition's frame, where slot 0 is "$". */
 #pragma once
 #include "template/function.h"
 #include "template/template.h"
 
-/* Where something is in the text; in errors. */
+/* A range of the template's text, for error messages. */
 struct place {
     const char *p;
     size_t n;
 };
 
-/* A number as written; what it becomes depends on who takes it. */
+/* A numeric literal in each type that can represent it. The parameter that receives it selects the
+ * type. */
 struct number {
     bool is_int, is_uint, is_float;
     int64_t i;
@@ -34,21 +37,21 @@ struct pipe;
 struct expr {
     enum expr_kind kind;
     struct place at;
-    struct expr *next; /* the command's next word */
+    struct expr *next; /* The command's next operand. */
     union {
-        struct any value; /* text, bool, number (without context) */
+        struct any value; /* A string, a bool, or a number in its default type. */
         size_t slot;
         const struct function *function;
         struct pipe *pipe;
     };
     const struct number *number;
-    struct any *path; /* .A.B behind it: texts */
+    struct any *path; /* The field names that follow, as in .A.B. */
     size_t n_path;
 };
 
 struct command {
     struct command *next;
-    struct expr *first; /* then the arguments */
+    struct expr *first; /* The first operand; the arguments follow it. */
     size_t n_args;
     struct place at;
 };
@@ -56,14 +59,14 @@ struct command {
 struct pipe {
     struct command *first;
     struct place at;
-    size_t variables[2]; /* set to the value, or what range goes over */
+    size_t variables[2]; /* The slots that receive the result, or a range's key and item. */
     size_t n_variables;
 };
 
 enum node_kind {
     NODE_TEXT,
     NODE_PRINT,
-    NODE_SET, /* as NODE_PRINT, of a pipeline with variables */
+    NODE_SET, /* A pipeline that assigns variables and prints nothing. */
     NODE_IF,
     NODE_WITH,
     NODE_RANGE,
@@ -76,34 +79,36 @@ struct definition;
 struct node {
     enum node_kind kind;
     struct node *next;
-    struct str text;   /* also the name of NODE_TEMPLATE */
-    struct pipe *pipe; /* NULL: none */
+    struct str text;   /* The literal text, or the name in a NODE_TEMPLATE. */
+    struct pipe *pipe; /* May be NULL. */
     struct node *body, *otherwise;
-    const struct definition *definition; /* NODE_TEMPLATE; NULL: there is none of the name */
+    const struct definition *definition; /* The target of a NODE_TEMPLATE; NULL if undefined. */
     struct place at;
 };
 
-/* What `define` and `block` make; the first is the whole text, and has no name. */
+/* The body of a `define` or `block`, or the unnamed top-level template. */
 struct definition {
     struct str name;
     struct node *body;
     size_t n_slots;
-    bool blank; /* Another definition of the name may take its place. */
+    bool blank; /* The body is only white space, so another definition may replace it. */
 };
 
 struct template
 {
-    const char *text; /* a copy */
+    const char *text; /* A copy of the source text. */
     const struct function *(*function_named)(struct str name);
     size_t line, column;
     struct definition *first;
-    struct definition **named; /* The others, sorted by name. */
+    /* The definitions other than the top-level `first`, sorted by name. */
+    struct definition **named;
     size_t n_named;
 };
 
+/* Returns the named definition, the top-level one for "", or NULL. */
 const struct definition *definition_named(const struct template *t, struct str name);
-/* Line and column of a place. */
+/* Gets the line and column of the position `p` in the text. */
 void place_find(const struct template *t, const char *p, size_t *ret_line, size_t *ret_column);
 
-/* functions.c. NULL: there is none. */
+/* Returns the template function of that name, or NULL. */
 const struct function *function_named(struct str name);

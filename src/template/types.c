@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What fits a parameter, by Go's rules: a number as written becomes what is asked for, a value is
- * of the type or is refused. */
+/* Checks arguments against parameter types by Go's rules. A numeric literal is converted to the
+ * parameter's type; any other value must already have it. */
 #include <errno.h>
 
 #include "template/run.h"
@@ -35,7 +35,7 @@ static int nil_as(struct run *r, struct place at, const struct any_type *type, s
     return run_fail(r, at, "invalid value; expected %s", type->name);
 }
 
-/* JSON does not say of which type a number was. */
+/* Converts an int for `-t` templates, because JSON does not preserve a number's type. */
 static bool convert_number(const struct any_type *type, struct any *v)
 {
     if (v->type != &any_type_int || type->kind < ANY_INT || type->kind > ANY_FLOAT64)
@@ -46,8 +46,8 @@ static bool convert_number(const struct any_type *type, struct any *v)
     return true;
 }
 
-/* A type with a name of its own fits the one that it is made of; times have several sets of
- * methods. */
+/* A named list type is assignable to its underlying type, and all time types are
+ * interchangeable. */
 static bool same_below(const struct any_type *type, struct any *v)
 {
     if (type->kind == ANY_TIME && any_kind(*v) == ANY_TIME)
@@ -73,7 +73,7 @@ int check_type(struct run *r, struct place at, char letter, struct any *v)
     return run_fail(r, at, "wrong type for value; expected %s; got %s", type->name, v->type->name);
 }
 
-/* ---- what is written down ---- */
+/* ---- literals ---- */
 
 static int expected(struct run *r, const struct expr *e, const char *what)
 {

@@ -171,7 +171,7 @@ bool any_same(struct any a, struct any b)
 
 /* ---- maps ---- */
 
-/* Where the key is, or would be. */
+/* Returns the index at which the key is, or would be inserted. */
 static size_t place(const struct any_map *m, struct any key, bool *ret_found)
 {
     size_t from = 0, to = m->n;
@@ -253,7 +253,7 @@ const struct any *any_field(struct any v, const char *name)
     return NULL;
 }
 
-/* ---- questions ---- */
+/* ---- inspection ---- */
 
 struct any any_zero(const struct any_type *type)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What functions may ask of the engine. */
+/* Gives template functions access to external inputs: the time, the environment, random numbers and
+ * the responses for keys. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,7 +10,7 @@
 #include "template/run.h"
 #include "template/zone.h"
 
-/* ---- the world ---- */
+/* ---- time, environment and rendering state ---- */
 
 nsec_t call_now(const struct call *c)
 {
@@ -68,7 +69,7 @@ int call_template(const struct call *c, struct str name, struct any data, struct
     return q;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static bool is_plain(struct str word)
 {

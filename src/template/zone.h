@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Times in a zone: this process's own by the C library, which reads TZ, others by calendar/tz.h. */
+/* Converts template times to a time zone. The process's own zone comes from the C library, which
+ * honors TZ; all others come from calendar/tz.h. */
 #pragma once
 #include "template/value.h"
 
-/* That of this process: "UTC" or "Local". */
+/* Returns "UTC" if that is the process's zone, and otherwise "Local". */
 const char *zone_local(void);
-/* Sets offset and name as clocks there showed them at that moment. "Local": in this process's zone.
- * -ENOENT: there is no such zone in /usr/share/zoneinfo; another errno: it cannot be read. */
+/* Sets the offset and zone name of `t` to those of `zone` at that instant. "Local" is the process's
+ * zone. Returns 0, -ENOENT if /usr/share/zoneinfo has no such zone, or another negative errno if it
+ * cannot be read. */
 int zone_at(struct arena *a, const char *zone, struct any_time *t);
