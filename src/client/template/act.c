@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a task is told of templates that have changed. */
+/* Notifies a task of changed templates, by restart, signal or script, after the splay or in the
+ * allocation's restart slot. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -9,14 +10,15 @@
 
 struct script_run {
     struct one_template *of;
-    struct service_check command; /* as the runner of scripts takes it; its texts are in: */
+    /* The script in the form that check_script_start() takes. Its strings are in `a`. */
+    struct service_check command;
     struct arena *a;
     bool fails_task;
     bool is_outdated; /* The file has changed again since the script has started. */
     struct check_script *run;
 };
 
-/* ---- what it knows ---- */
+/* ---- pending changes ---- */
 
 void one_template_tell(struct one_template *o)
 {
@@ -61,7 +63,7 @@ nsec_t templates_time_left(const struct task_templates *tt)
 
 void templates_set_state(struct task_templates *tt, enum templates_state state)
 {
-    /* The allocation's turn and the announcement of tokens depend on these states. */
+    /* The allocation's restart slot and the announcement of tokens depend on these states. */
     if (tt->state != state && (tt->state >= TEMPLATES_REFRESHING || state >= TEMPLATES_WANT_TURN))
         task_poll_soon(tt->tr);
     tt->state = state;
@@ -222,7 +224,7 @@ void templates_end_scripts(struct task_templates *tt)
             run_free(tt->items[i].script);
 }
 
-/* ---- all of it ---- */
+/* ---- the notification ---- */
 
 /* A task that is restarted, or not notified at all, gets the new variables only with its new
  * process. Until then its services and checks keep those of the old one. */

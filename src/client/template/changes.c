@@ -3,7 +3,7 @@
 
 #include "base/signals.h"
 
-/* Changes of several keys come moments after each other. */
+/* Changes of several keys often arrive in quick succession. */
 #define QUIET (200 * NSEC_MSEC)
 #define PATIENCE NSEC_SEC
 

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Ends restart loops. A task that reads its own service, or that of a task which reads it, changes
- * the list with each restart and so causes the next one. That shows as members which leave the list
- * and return after each restart. The next absence of such a member is waited out. It is pure, and
- * all times are monotonic. */
+/* Breaks restart loops that templates cause. Suppose a task's template lists the task's own
+ * service, or that of a task which lists it in turn. Each restart then changes the list, which
+ * causes the next restart.
+ *
+ * This module detects list members that disappear and return after each restart. The next time such
+ * a member disappears, rendering waits for it to return. The "reader" is the task whose template
+ * reads the list. service_lists.c is the caller. The functions are pure, and all times are
+ * monotonic. */
 #pragma once
 #include "base/clock.h"
 #include "client/template/members.h"
@@ -12,26 +16,27 @@
 
 struct damped_member {
     int64_t id;
-    nsec_t missing_since; /* It is 0 while the member is listed. */
+    nsec_t missing_since; /* 0 while the member is listed. */
     nsec_t returned_at, longest_absence;
-    int64_t returns; /* Those that have followed a disruption of the reader's own services. */
+    int64_t returns; /* How often it has returned after a disruption of the reader's services. */
+    /* The member was in the list at the last rendering. */
     bool is_rendered;
 };
 
 /* The history of one list, as one template has seen it. The caller sets the first three fields. */
 struct damping {
-    nsec_t restarted_at; /* The template has last restarted its task then. */
-    nsec_t disrupted_at; /* The last of those restarts that has taken its services out of lists. */
+    nsec_t restarted_at; /* When the template last restarted its task. */
+    nsec_t disrupted_at; /* The last such restart that removed the task's services from lists. */
     bool lists_reader;   /* The task's own allocation has been in the list. */
     VEC(struct damped_member) members;
 };
 
-/* Records the present members. */
+/* Records the current members. Call it whenever the list changes. */
 void damping_update(struct damping *d, const member_ids *ids, nsec_t now);
 /* Returns the time until which the rendering should wait for a member to return. It is 0 if the
  * rendering must not wait, and INT64_MAX if it may wait for the members of other lists. */
 nsec_t damping_deadline(const struct damping *d);
-/* The template is rendered with the members of the last update. */
+/* Records that the template has been rendered with the members of the last update. */
 void damping_rendered(struct damping *d);
 /* Accepts NULL and returns NULL. */
 struct damping *damping_free(struct damping *d);

@@ -59,7 +59,7 @@ static void add_utf8(struct buf *b, uint32_t c)
         buf_addc(b, (char)(0x80 | (c >> (6 * more) & 0x3f)));
 }
 
-/* "\uXXXX", two of them for what lies beyond 16 bits. *at is behind the "u". */
+/* Decodes "\uXXXX", or a surrogate pair of them. `*at` is just after the "u". */
 static const char *add_unicode(struct buf *b, struct str s, size_t *at)
 {
     uint32_t c, low;
@@ -96,7 +96,7 @@ static const char *add_escape(struct buf *b, struct str s, size_t *at)
 
 /* ---- values ---- */
 
-/* Blanks before a comment are no part of the value. */
+/* Blanks before a comment are not part of the value. */
 static const char *read_value(struct str s, struct buf *b)
 {
     char quote = 0;

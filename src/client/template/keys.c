@@ -10,7 +10,7 @@
 struct template_keys {
     struct template_place place;
     const struct template_source *const *sources;
-    struct map by_id;    /* scope and key */
+    struct map by_id;    /* Indexed by scope and key. */
     struct map accounts; /* namespace -> account */
 };
 
@@ -26,11 +26,11 @@ struct template_key {
     struct list users;
     struct buf answer;
     member_ids members;      /* They are parsed when a user needs them. */
-    uint64_t version;        /* 0: no answer yet */
-    struct account *account; /* That of the first user. */
+    uint64_t version;        /* 0 until the first value arrives. */
+    struct account *account; /* The account of the first user's namespace. */
     size_t source_bytes, charged_bytes;
     bool telling, begun, is_refused;
-    char *trouble; /* NULL: none */
+    char *trouble; /* NULL if there is no error. */
 };
 
 static struct template_key *key_of(const struct template_watch *w)
@@ -40,7 +40,7 @@ static struct template_key *key_of(const struct template_watch *w)
 
 static void set_trouble(struct template_key *k, const char *text)
 {
-    /* A stale credential can become valid again with the same answer. */
+    /* A stale credential can become valid again with the same value. */
     if (streq(k->trouble, text) && !k->watch.valid_until)
         return;
     free(k->trouble);
@@ -52,7 +52,7 @@ static void set_trouble(struct template_key *k, const char *text)
     }
 }
 
-/* ---- words ---- */
+/* ---- parsing keys ---- */
 
 static int next_word(struct arena *a, const char **at, const char **ret)
 {
@@ -85,9 +85,9 @@ int template_key_args(struct arena *a, const char *key, struct strs *ret)
     return ret->n ? 0 : -EINVAL;
 }
 
-/* ---- news ---- */
+/* ---- new values ---- */
 
-/* Users move to the end of the list as they are told, so only the first has to be looked at. */
+/* Users move to the end of the list as they are notified, so only the first has to be checked. */
 static struct key_user *next_untold(struct template_key *k)
 {
     struct key_user *u =
@@ -154,7 +154,7 @@ void template_watch_refuse(struct template_watch *w)
 bool template_watch_hold(struct template_watch *w, size_t bytes)
 {
     struct template_key *k = key_of(w);
-    if (!has_room(k, 2 * bytes)) { /* The answer is about as large again. */
+    if (!has_room(k, 2 * bytes)) { /* The JSON value is about as large again. */
         template_watch_refuse(w);
         return false;
     }
@@ -358,7 +358,7 @@ void template_key_show(const struct key_user *u, struct buf *b)
         buf_printf(b, " (%s)", u->of->trouble);
 }
 
-/* ---- all ---- */
+/* ---- creating and freeing ---- */
 
 struct template_keys *template_keys_new(const struct template_place *place,
                                         const struct template_source *const *sources)

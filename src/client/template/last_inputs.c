@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A file must get the successor of a credential even if another of its inputs is missing or broken,
- * or if it is rendered only once. And a new agent must follow one source while another is away. So
- * the inputs of the last complete rendering are kept, except for credentials. */
+/* Stores the inputs of each template's last complete rendering, except for credentials. They let a
+ * file get a new credential even if another input is missing or broken, or if the template is
+ * rendered only once. They also let a restarted agent follow one source while another is
+ * unreachable. */
 #include "client/template/parts.h"
 #include "model/table.h"
 
@@ -11,7 +12,7 @@
 enum { INPUT_BYTES_MAX = 1 << 20, KIND_SIZE = 32 };
 
 struct stored_inputs {
-    bool is_complete; /* It is false if the inputs were too large. */
+    bool is_complete; /* False if the inputs were too large. */
     struct objs answers;
     bool has_no_lease;
 };

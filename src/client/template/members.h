@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Identifies the members of a list of services or instances, for both providers. It is pure. */
+/* Identifies the entries ("members") of the service lists that templates read from Nomad or Consul,
+ * so that two versions of a list can be compared (see damping.h). `json` is always the value of a
+ * template key (keys.h). The functions are pure. */
 #pragma once
 #include "base/str.h"
 #include "base/vec.h"
@@ -7,21 +9,21 @@
 /* Hashes of the members' IDs or names, in ascending order. */
 typedef VEC(int64_t) member_ids;
 
-/* Returns whether the answer to a template's key is such a list. */
+/* Returns whether the key's value is a list of services or instances. */
 static inline bool key_lists_services(const char *key)
 {
     return has_prefix(key, "nomadService") || has_prefix(key, "service") || streq(key, "node") ||
            has_prefix(key, "node ");
 }
 
-/* Returns whether its members are the names of services, and not instances. */
+/* Returns whether the key lists the names of services rather than instances. */
 static inline bool key_lists_names(const char *key)
 {
     return has_prefix(key, "nomadServices") || has_prefix(key, "services");
 }
 
-/* Replaces the contents of `ret` with the members of an answer. Returns 0, -EINVAL or -ENOMEM. */
+/* Replaces the contents of `ret` with the members of a list. Returns 0, -EINVAL or -ENOMEM. */
 int members_parse(struct str json, member_ids *ret);
-/* Hashes an answer without the indexes and other fields that each restart of an instance changes.
+/* Hashes a list without the indexes and other fields that each restart of an instance changes.
  * `with_output` includes the output of Consul's checks. */
 uint64_t members_hash(struct str json, bool with_output, uint64_t seed);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Names what a template waits for as Nomad does, "Missing: kv.block(app/port)", because scripts and
- * alerts look for those words in task events. */
+/* Formats the task event that says what a template waits for. It uses Nomad's wording, as in
+ * "Missing: kv.block(app/port)", because scripts and alerts look for that. Call missing_add() for
+ * each key, then missing_event(). The functions are pure and allocate in `a`. */
 #pragma once
 #include "base/strs.h"
 
-/* Adds Nomad's name for a key of template/template.h. `is_secret` hides its arguments, and
- * `home` is the "@namespace.region" that the path of a variable gets if it has none. */
+/* Appends Nomad's name for a template key (keys.h) to `missing`. `is_secret` hides its arguments.
+ * `suffix` is the "@namespace.region" to add to a variable's path that has none. */
 int missing_add(struct arena *a, struct strs *missing, const char *key, const char *home,
                 bool is_secret);
 

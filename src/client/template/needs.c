@@ -31,7 +31,7 @@ static void have_news(struct one_template *o)
 static void on_trouble(struct key_user *u)
 {
     const struct need *n = container_of(u, struct need, user);
-    /* The key's last input can stand in for its answer. */
+    /* The stored last input can stand in for the key's value. */
     if (n->waits && n->of->has_stored_inputs && *template_key_trouble(u) &&
         !template_key_is_leased(u)) {
         n->of->falls_back = false;
@@ -139,7 +139,7 @@ static void drop_unread_keys(struct one_template *o, const struct render_file *f
 }
 
 /* An incomplete rendering may not have reached all keys that the template reads. Those stay
- * watched, which keeps their leases, unless their places are needed. */
+ * watched, which keeps their leases, unless the limit on keys would be exceeded. */
 static int make_room_for_keys(struct one_template *o, const struct render_file *f, struct err *err)
 {
     const size_t added = mark_keys_of(o, f);

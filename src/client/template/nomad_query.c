@@ -16,7 +16,7 @@ static write_cb write_variable, write_variables, write_instances, write_services
 
 struct form {
     const char *function, *method, *field;
-    read_cb *read; /* 0, -EINVAL, -ENOMEM */
+    read_cb *read; /* Returns 0, -EINVAL or -ENOMEM. */
     write_cb *write;
     bool variables, list;
 };
@@ -35,7 +35,7 @@ static const struct form forms[] = {
 const char *const nomad_query_functions[] = {"nomadVar", "nomadVarList", "nomadService",
                                              "nomadServices", NULL};
 
-/* ---- reading ---- */
+/* ---- parsing ---- */
 
 static bool is_name(const char *s, const char *more)
 {
@@ -113,8 +113,8 @@ static int read_region(struct arena *a unused_arg, const char *text, struct noma
     return !*text || (*text == '@' && is_name(text + 1, ".-_")) ? 0 : -EINVAL;
 }
 
-/* "2 key web": so many, others for each key. The servers are asked for the next ones in their order
- * too, which stand in for instances whose checks fail. */
+/* "2 key web" selects two instances, and different ones for each key. The query also fetches the
+ * next ones in the servers' order, which stand in for instances whose checks fail. */
 static int read_choice(struct arena *a, const struct strs *words, struct nomad_query *q)
 {
     int64_t n;
@@ -156,7 +156,7 @@ int nomad_query_read(struct arena *a, const struct strs *words, const char *ns,
                : r;
 }
 
-/* ---- answers ---- */
+/* ---- formatting replies ---- */
 
 static int write_variable(const struct nomad_query *q unused_arg, const void *reply,
                           struct json_writer *w)

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Private to client/template: the templates of a task while it is there.
+/* The private state of the templates hook (hook.h). A task has a `struct task_templates`, with a
+ * `struct task_template` for each of its blocks. Everything runs on the event loop.
  *
- *   keys (news) -> round.c (due: render, write) -> act.c (changed: tell the task, after its splay)
- * step.c looks at all of it whenever something has happened or is due. */
+ * When a key (keys.h) that a template depends on changes, round.c renders and writes the templates
+ * that are due, which is called a round. notify.c then notifies the task of the changed files.
+ * hook.c drives these stages whenever something has changed or is due. "Marks" are hashes that
+ * identify a rendering (renderer.h). */
 #pragma once
 #include "base/hash.h"
 #include "base/list.h"
@@ -16,48 +19,52 @@
 struct round;
 struct script_run;
 
-/* One key that a template has asked for. */
+/* A dependency: one key that a template reads. */
 struct need {
     struct key_user user;
     struct list node;
     struct one_template *of;
-    struct damping *damping; /* It is NULL unless this list has recently restarted the task. */
+    struct damping *damping; /* NULL unless this list has recently restarted the task. */
     uint32_t length;         /* The template_watch.length of the last rendering. */
-    bool has_changed;        /* The answer is newer than the last rendering. */
-    bool is_untold; /* A rendering has used an answer that is newer than the process knows. */
-    bool waits;     /* the last rendering has missed it */
-    bool used;      /* The last rendering has read or missed it. */
+    bool has_changed;        /* The value is newer than the last rendering. */
+    bool is_untold; /* A new value has been rendered, and the task has not been notified. */
+    bool waits;     /* The last rendering lacked the value. */
+    bool used;      /* The last rendering has read or lacked it. */
 };
 
 struct one_template {
     struct task_templates *all;
     struct list needs;
     struct map needs_by_key;
-    nsec_t first_news, last_news; /* monotonic; 0: it need not be rendered */
+    /* The monotonic times of the first and last changes since the last rendering, or 0 if there are
+     * none. */
+    nsec_t first_news, last_news;
     bool due;
-    bool reads_token_file; /* It does so with `file`, which has no watch. */
+    bool reads_token_file; /* It reads a token's file with `file`, which is not watched. */
     bool is_broken;        /* An error has been reported, and no later rendering has succeeded. */
     bool has_new_lease;    /* A credential has been replaced, and the file still has the old one. */
-    bool has_stored_inputs;    /* See last_inputs.c. */
-    bool falls_back;           /* It is rendered with those, until one of its keys changes. */
-    bool awaits_script;        /* Its change_script has yet to run, or to end. */
+    bool has_stored_inputs; /* See last_inputs.c. */
+    bool falls_back;    /* It is rendered with the stored inputs until one of its keys changes. */
+    bool awaits_script; /* Its change_script has yet to run, or to end. */
     struct script_run *script; /* The current run of its change_script, or NULL. */
-    struct render_marks marks; /* of what is in place */
-    nsec_t told_until;         /* what the process knows is good (wall clock); 0: nothing ends it */
-    struct arena *arena;       /* has: */
-    struct smap env;           /* with `env = true` */
-    size_t env_bytes;          /* The size of the file that `env` was read from. */
-    uint64_t env_mark;         /* The render_marks.output of that file. */
-    char *error;               /* why the last rendering came to nothing; NULL: it did not */
+    struct render_marks marks; /* The marks of the file on disk. */
+    /* The wall-clock time until which the process can use the credentials that it has, or 0 for no
+     * limit. */
+    nsec_t told_until;
+    struct arena *arena; /* Owns `env`. */
+    struct smap env;     /* The variables of a template with `env = true`. */
+    size_t env_bytes;    /* The size of the file that `env` was read from. */
+    uint64_t env_mark;   /* The render_marks.output of that file. */
+    char *error;         /* The error of the last rendering, or NULL. */
 };
 
 enum templates_state {
-    TEMPLATES_IDLE,       /* The task has no process, and no start waits for them. */
-    TEMPLATES_AWAITED,    /* A start waits until they are complete. */
-    TEMPLATES_WATCHING,   /* The process knows the files as they are. */
+    TEMPLATES_IDLE,       /* The task has no process, and no start is waiting. */
+    TEMPLATES_AWAITED,    /* A start waits until all templates are rendered. */
+    TEMPLATES_WATCHING,   /* The process has been notified of the current files. */
     TEMPLATES_REFRESHING, /* Secrets that ended with a replaced token are fetched again. */
-    TEMPLATES_SPLAY,      /* Files have changed, and the task is notified at `act_at`. */
-    TEMPLATES_WANT_TURN,  /* The notification waits for the allocation's turn (turn.h). */
+    TEMPLATES_SPLAY,      /* Files have changed, and the task is notified at `notify_at`. */
+    TEMPLATES_WANT_TURN,  /* The notification waits for a restart slot (restart_slot.h). */
     TEMPLATES_HAVE_TURN,
 };
 
@@ -68,15 +75,15 @@ struct task_templates {
     size_t n;
     size_t n_needs, env_bytes, env_variables; /* The sums over all templates. */
     struct template_asker who;
-    struct task_values credentials; /* See source_env.c. It maps variables to their answers. */
-    struct round *round;            /* under way; NULL: none */
+    struct task_values credentials; /* The variables that hold credentials; see source_env.c. */
+    struct round *round;            /* The round in progress, or NULL. */
     struct client_timer *timer;
-    client_timer_cb look; /* at all of it */
+    client_timer_cb look; /* The timer's callback in hook.c. */
     /* These times are monotonic. */
     nsec_t act_at;
-    nsec_t retry_at; /* A rendering that has failed is not repeated before. */
+    nsec_t retry_at; /* The earliest time to retry a failed rendering. */
     unsigned failures;
-    nsec_t report_at;       /* A wait or a failing key is reported then; 0 while there is none. */
+    nsec_t report_at;       /* When to report a wait or a failing key, or 0 if there is none. */
     nsec_t tell_failure_at; /* Until then a failed rendering causes no further event. */
     bool has_new_env;       /* A template's `env` differs from what the task has been given. */
     bool has_new_marks;     /* The next call of templates_store_marks() has something to store. */
@@ -91,68 +98,73 @@ static inline struct task_templates *templates_of(const struct task_runner *tr)
     return steps_state(&tr->steps, &templates_state_key);
 }
 
+/* Returns the job's `template` block. */
 static inline const struct template *one_template_job(const struct one_template *o)
 {
     return o->all->tr->task->templates.items[o - o->all->items];
 }
 
-/* The templates after the 63rd share one bit. */
+/* Returns the template's bit in task_runner.leased_templates. Those after the 63rd share one
+ * bit. */
 static inline uint64_t one_template_bit(const struct one_template *o)
 {
     return UINT64_C(1) << MIN(o - o->all->items, 63);
 }
 
-/* Returns the marks of the file that the task's process knows. */
+/* Returns the marks of the file version that the task's process has seen. */
 static inline struct render_marks one_template_told(const struct one_template *o)
 {
     const int64_t *p = o->all->tr->told.items + 2 * (o - o->all->items);
     return (struct render_marks){(uint64_t)p[0], (uint64_t)p[1]};
 }
 
-/* Something has happened, or will. */
+/* Schedules a reconciliation of all the task's templates after `delay`. */
 static inline void templates_look_soon(struct task_templates *tt, nsec_t delay)
 {
     env_timer_start(tt->timer, tt->look, (uint64_t)((delay + NSEC_MSEC - 1) / NSEC_MSEC));
 }
 
-/* round.c: renders what is due; `done` comes later, with a negative errno and why if nothing came
- * of it. Returns -ENOMEM if it has not begun. */
 typedef void (*round_cb)(struct task_templates *tt, int r, const char *why, bool final);
+/* Starts a round with the templates that are due (round.c), or returns -ENOMEM. `done` is called
+ * later. If the whole round has failed, it gets a negative errno and the reason. */
 int templates_render(struct task_templates *tt, round_cb done);
 
-/* needs.c */
+/* ---- deps.c ---- */
+/* Updates the template's dependencies, variables and marks after a rendering. */
 void one_template_take_result(struct one_template *o, const struct render_file *f);
 /* Returns -E2BIG if a watched value has become too large, and drops its key. */
 int templates_check_refused_keys(struct task_templates *tt, struct err *err);
-void one_template_rest(struct one_template *o); /* its keys are watched no more */
+void one_template_rest(struct one_template *o); /* Drops all of the template's dependencies. */
 
-/* env_values.c */
-/* Gives the task the variables of its templates, and keeps them for the next agent. -ENOMEM. */
+/* ---- env_values.c ---- */
+/* Gives the task the variables of its templates, and stores them for an agent restart. Returns 0 or
+ * -ENOMEM. */
 int templates_publish_env(struct task_templates *tt);
 /* Takes over the variables that an earlier agent has given to the running task. */
 void templates_restore_env(struct task_templates *tt);
 
-/* source_env.c: updates `credentials`. It fails if the task's environment cannot be built. */
+/* Updates `credentials` (source_env.c). Fails if the task's environment cannot be built. */
 int templates_find_credentials(struct task_templates *tt);
 
-/* completed.c */
+/* ---- completed.c ---- */
 /* Renders again what a reboot has lost. Later tasks wait while the state is REFRESHING. */
 void templates_recover_completed(struct task_templates *tt);
+/* Records the changed files of a completed task, which has no process to notify. */
 void templates_follow_completed(struct task_templates *tt);
 
-/* last_inputs.c */
+/* ---- last_inputs.c ---- */
 bool answer_is_token_file(const struct task_runner *tr, const struct render_answer *x);
 void one_template_store_inputs(struct one_template *o, const struct render_file *f);
-/* A new agent takes over those of the earlier one. */
+/* Reloads the stored inputs after an agent restart. */
 void one_template_restore_inputs(struct one_template *o);
-/* Adds the stored answers that the next rendering is to use. Returns 0 or -ENOMEM. */
+/* Adds the stored values that the next rendering is to use. Returns 0 or -ENOMEM. */
 int one_template_add_last_inputs(const struct one_template *o, struct arena *a,
                                  struct render_file *f);
 
-/* service_lists.c */
-/* The template's new file is about to restart the task. */
+/* ---- service_lists.c ---- */
+/* Records that the template's new file is about to restart the task. */
 void one_template_restarts_task(struct one_template *o);
-/* The key has a new answer, or its answer goes into a rendering. */
+/* These two record that a key has a new value, and that its value goes into a rendering. */
 void need_answered(struct need *n);
 void need_rendered(struct need *n);
 /* Returns the future time until which the rendering waits for an instance to return, or 0. */
@@ -161,17 +173,18 @@ nsec_t one_template_held_until(const struct one_template *o);
 void need_restore_list(struct need *n);
 void need_forget_list(struct need *n);
 
-/* stored_marks.c */
-/* Keeps for the next agent which files are in place and which scripts have not ended. */
+/* ---- stored_marks.c ---- */
+/* Stores which files are in place and which scripts have not ended, for an agent restart. */
 void templates_store_marks(struct task_templates *tt);
-/* Stored marks also show that the machine has not restarted, so the files are still there. */
+/* Returns whether marks are stored. If so, the host has not rebooted and the files still exist. */
 bool templates_have_stored_marks(const struct task_runner *tr);
-/* Sets told_until, also for the next agent. */
+/* Sets `notify_deadline` and stores it. */
 void one_template_set_deadline(struct one_template *o, nsec_t until);
-/* Sets the marks of the files that are as the running task knows them. The others stay unknown. */
+/* Restores the marks of the files that match what the running task has seen. The others stay
+ * unknown. */
 void templates_restore_marks(struct task_templates *tt);
 
-/* report.c */
+/* ---- report.c ---- */
 /* Reports what a start waits for, or why a running task's files are not up to date. Returns the
  * monotonic time at which it wants to be called again, or INT64_MAX. */
 nsec_t templates_report_keys(struct task_templates *tt, nsec_t now);
@@ -180,8 +193,9 @@ void templates_report_errors(struct task_templates *tt);
 /* Reports that a whole rendering has failed. */
 void templates_report_failure(struct task_templates *tt, const char *text);
 
-/* act.c */
-void one_template_tell(struct one_template *o); /* The process knows the file that is in place. */
+/* ---- notify.c ---- */
+/* Records that the process has seen the current file. */
+void one_template_tell(struct one_template *o);
 /* Moves a running task towards the notification of changed files. Returns the monotonic time at
  * which it wants to be called again, or INT64_MAX. */
 nsec_t templates_follow_changes(struct task_templates *tt, nsec_t now);

@@ -94,7 +94,7 @@ static int check_part(const char *part, struct err *err)
     return 0;
 }
 
-/* Whoever may write to a directory on the way may replace what is below it. */
+/* Checks every component, because write access to a parent directory allows replacing the file. */
 static int check_way(const char *path, struct err *err)
 {
     char part[PATH_MAX];
@@ -166,9 +166,9 @@ int plugin_list(struct arena *a, const char *dir, struct strs *ret, uint64_t *re
     return n < 0 && errno != ENOENT ? -errno : r;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* What is wrong with it stays untold: the place would be in the middle of a secret. */
+/* The parser's message is dropped, because it could quote a part of a secret. */
 static int read_answer(struct arena *a, struct str json, struct val *ret, struct err *err)
 {
     int r = a ? val_from_json(a, json, ret, NULL) : -ENOMEM;

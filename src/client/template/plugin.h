@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Programs of the operator's that are providers of `secret` blocks, as Nomad's are: the files in
- * DIR/secrets, run as "NAME fingerprint" and "NAME fetch PATH". docs/templates.md is for who writes
- * them. */
+/* Finds secret provider plugins, and implements Nomad's protocol for them. A plugin is an
+ * operator's executable in <dir>/secrets that serves `secret` blocks. It is run through program.h,
+ * as "NAME fingerprint" or "NAME fetch PATH", and prints JSON. docs/templates.md explains how to
+ * write one. */
 #pragma once
 #include "base/buf.h"
 #include "base/err.h"
@@ -19,14 +20,16 @@
 int plugin_check_request(const struct secret_source *s, const struct smap *options,
                          struct err *err);
 
-/* The program's path. -ENOENT: there is none; -EPERM: others than root could change what it does;
- * -EACCES: it cannot be run. */
+/* Finds the plugin's path. Returns -ENOENT if there is none, -EACCES if it is not executable, or
+ * -EPERM if users other than root could modify or replace it. */
 int plugin_find(struct arena *a, const char *dir, const char *name, const char **ret,
                 struct err *err);
-/* The names in DIR/secrets, sorted, and a mark that changes with any of those files. */
+/* Lists the plugins by name, sorted. `*ret_mark` is a hash that changes when any of their files
+ * does. */
 int plugin_list(struct arena *a, const char *dir, struct strs *ret, uint64_t *ret_mark);
-/* {"type": "secrets", "version": "1.0"} */
+/* Parses the response to "fingerprint": {"type": "secrets", "version": "1.0"}. */
 int plugin_read_version(struct arena *a, struct str json, const char **ret, struct err *err);
-/* {"result": {...}, "error": null} to {"Items": {...}}, a variable's shape. An error never has
- * anything of the answer but its `error`. */
+/* Converts the response to "fetch", {"result": {...}, "error": null}, to the form of a Nomad
+ * variable, {"Items": {...}}. An error message quotes nothing of the response except its
+ * `error`. */
 int plugin_read_secret(struct str json, struct buf *ret, struct err *err);

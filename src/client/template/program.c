@@ -50,7 +50,7 @@ static void on_done(void *user, const struct errand_result *result)
     struct err err = {0};
     int r = result->error;
     p->errand = NULL;
-    if (r < 0) /* "secret:NAME: why" */
+    if (r < 0) /* The text has the form "secret:NAME: reason". */
         err_set(&err, r, "%s",
                 strstr(result->text, ": ") ? strstr(result->text, ": ") + 2 : result->text);
     else if (p->out.failed || p->out.n > ANSWER_MAX)

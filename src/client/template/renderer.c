@@ -26,7 +26,8 @@ struct budget render_input_budget(void)
 
 /* ---- files that templates read ---- */
 
-/* "local/x" as the task's; all else as the host's, where the agent's configuration allows that. */
+/* Tries the task's directory first. An absolute path falls back to the host, if the agent's
+ * configuration allows that. */
 static int read_permitted(struct arena *a, const struct render_job *j, const char *name,
                           struct buf *out, struct err *err)
 {
@@ -46,7 +47,7 @@ static int read_named(struct arena *a, const struct render_job *j, const char *n
     if (!budget_hold(j->inputs, FILE_OVERHEAD))
         return budget_error(j->inputs, err, -E2BIG);
     int r = read_permitted(a, j, name, out, err);
-    /* What was read of a file that turns out too large has taken time as well. */
+    /* The bytes read from a file that turns out too large count as well. */
     if (!budget_hold(j->inputs, out->n) && r != -EFBIG)
         return budget_error(j->inputs, err, -E2BIG);
     return r == -EFBIG
@@ -64,7 +65,7 @@ static int add_file(struct arena *a, struct render_file *f, const char *key, str
     return objs_add(a, &f->t.answers, one);
 }
 
-/* 1: it is a file's key, and has its answer. */
+/* Returns 1 if `key` names a file, whose content has then been added. */
 static int answer_file(struct arena *a, const struct render_job *j, struct render_file *f,
                        const char *key, struct err *err)
 {
@@ -84,7 +85,7 @@ static int answer_file(struct arena *a, const struct render_job *j, struct rende
 
 /* ---- one round ---- */
 
-/* Those whose turn it is: neither rendered nor waiting nor broken. */
+/* Returns whether the file still needs a run: it is not rendered, waiting for keys or failed. */
 static bool is_open(const struct render_file *f)
 {
     return !f->error && !f->missing.n && !f->marks.output;
@@ -97,7 +98,7 @@ static bool is_plain(const struct render_template *t)
     return !t->text.n || !memmem(t->text.p, t->text.n, left, strlen(left));
 }
 
-/* Never 0, which is "not known". */
+/* Avoids 0, which means unknown. */
 static uint64_t mark(uint64_t hash)
 {
     return hash ? hash : 1;
@@ -135,7 +136,8 @@ static int add_missing(struct arena *a, struct render_file *f, const char *key, 
     return r == 0 && secret ? strs_add(a, &f->secret_keys, key) : r;
 }
 
-/* Its keys of files are answered; it is open for another round if it has no others. */
+/* Reads the files among the missing keys. If no other keys are missing, the template stays pending
+ * for another run. */
 static int take_missing(struct arena *a, const struct render_job *j, struct render_file *f,
                         const struct render_result *from)
 {
@@ -232,7 +234,7 @@ static bool any_is_open(const struct render_job *j)
     return false;
 }
 
-/* ---- all of it ---- */
+/* ---- the whole job ---- */
 
 static int read_source(struct arena *a, const struct render_job *j, struct render_file *f)
 {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A task's templates, rendered by a process of their own and written to where they belong.
- * It reads and writes files, so it is for the thread pool, but it never waits for that process. */
+/* Renders a task's templates in a nomad-render process (client/render/render.h) and writes the
+ * results to their destinations. Fill in a render_job and call render_step() until it has finished.
+ * The code reads and writes files, so it runs on the thread pool, but it never waits for that
+ * process. */
 #pragma once
 #include "base/budget.h"
 #include "base/child.h"
@@ -8,45 +10,49 @@
 #include "client/render/render.h"
 #include "client/task/task_path.h"
 
-/* The bytes of all env templates of a task. Linux gives a program 2 MiB for its arguments and
- * environment, unless its stack is enlarged. */
+/* The limit on the total size of a task's env templates. Linux gives a program 2 MiB for its
+ * arguments and environment, unless its stack is enlarged. */
 enum { RENDER_ENV_MAX = 2 << 20 };
 
-/* What a template was made of and what came of it, as hashes; 0: not known. */
+/* Hashes of a rendering's inputs and of its output. 0 means unknown. */
 struct render_marks {
     uint64_t inputs, output;
 };
 
-/* One template, as the job has it with its paths replaced. */
+/* One template to render, with its paths interpolated. */
 struct render_file {
     struct render_template t;
-    const char *source; /* task_path(); NULL: the text is there */
-    const char *dest;   /* likewise */
+    /* The path of the template's text, as input for task_path(), or NULL if `t` has the text. */
+    const char *source;
+    const char *dest; /* The destination, resolved by task_path(). */
     struct alloc_file_owner own;
     const char *env_name; /* With `env = true`, the destination as the job has it; else NULL. */
-    bool has_last_inputs; /* The answers are those of an earlier rendering, but for credentials. */
-    struct render_marks known; /* of what is in place: the same is not written again */
-    /* What came of it: one of missing, error, and marks with the output. */
-    struct strs missing;     /* keys without an answer */
+    /* Except for credentials, the values are those of an earlier rendering. */
+    bool has_last_inputs;
+    /* The marks of the existing file, which is not rewritten if it is unchanged. */
+    struct render_marks known;
+    /* The result is one of `missing`, `error`, or `marks` together with `output`. */
+    struct strs missing;     /* The keys that have no value yet. */
     struct strs secret_keys; /* Those of `missing` that must not be shown, in the same order. */
-    struct strs used;        /* The keys whose answers the last round has read. */
+    struct strs used;        /* The keys whose values the last run has read. */
     const char *error;
     struct render_marks marks;
     struct str output;
 };
 
 struct render_job {
-    const char *program; /* nomad-render */
+    const char *program; /* The path of nomad-render. */
     struct alloc_dir dir;
     struct task_root root;
-    bool any_file;             /* `file` and `source` may read all of the host */
-    int64_t secrets_mb;        /* What the task's secrets may hold; 0 is no limit. */
-    struct render_order order; /* without templates */
+    bool any_file;             /* `file` and `source` may read any file on the host. */
+    int64_t secrets_mb;        /* The size limit of the task's secrets/, or 0 for none. */
+    struct render_order order; /* render_step() fills in its templates. */
     struct render_file *files;
     size_t n;
-    struct budget *inputs; /* From render_input_budget(); the answers are charged already. */
-    nsec_t
-        deadline; /* Monotonic. No round begins after it; 0 means RENDER_SECONDS from the start. */
+    struct budget *inputs; /* From render_input_budget(), with the values already charged. */
+    /* No run of nomad-render begins after this monotonic time. 0 means RENDER_SECONDS from the
+     * start. */
+    nsec_t deadline;
     /* These are zero at first, and belong to render_step(). */
     struct child child;
     nsec_t child_deadline;
@@ -54,16 +60,16 @@ struct render_job {
     unsigned rounds;
 };
 
-/* Returns the budget for all that one job reads: sources, files and answers. */
+/* Returns the budget for all that one job reads: sources, files and values. */
 struct budget render_input_budget(void);
 
-/* Keys of files ("file /local/x") are answered here, below the task's directory. A template that
- * misses nothing is written; one whose inputs are known counts as unchanged, whatever time and
- * chance make of it. A negative errno with text: nothing came of any. The set-user-ID, set-group-ID
- * and sticky bits of a mode are dropped.
- *
- * After RENDER_WAITS, call it again when child.pidfd is readable or at child_deadline. */
 enum { RENDER_WAITS = 1 };
+/* Advances the job. Returns 0 when each file has its result, or a negative errno if the whole job
+ * has failed. After RENDER_WAITS, call it again when child.pidfd is readable or at child_deadline.
+ *
+ * Keys for files ("file /local/x") are read here, from the task's directory. A template that lacks
+ * no value is written, without the set-user-ID, set-group-ID and sticky bits. If its inputs match
+ * `known`, it counts as unchanged even if it uses the time or random numbers. */
 int render_step(struct arena *a, struct render_job *j, struct err *err);
-/* Kills the renderer of a job that is given up while it waits. */
+/* Kills nomad-render, for a job that is abandoned after RENDER_WAITS. */
 void render_abort(struct render_job *j);

@@ -5,7 +5,7 @@
 
 #define REPORT_WAIT_AFTER NSEC_SEC
 #define REPORT_WAIT_AGAIN (3 * NSEC_SEC)
-/* A change of leader or the restart of one server is no outage. */
+/* A change of leader or the restart of one server does not count as an outage. */
 #define REPORT_OUTAGE_AFTER (5 * NSEC_SEC)
 #define REPORT_FAILURE_AGAIN (10 * NSEC_MIN)
 #define NAMES_MAX 3 /* Each event is searched for secrets. */
@@ -16,7 +16,7 @@ static void add_event(struct task_templates *tt, const char *text)
     task_changed(tt->tr);
 }
 
-/* The source has answered, and the template has no value to continue with. */
+/* Returns whether the source has responded, but without a value that the template can use. */
 static bool is_gone(const struct need *n)
 {
     return n->waits && template_key_answer(&n->user).p && !n->of->first_news;

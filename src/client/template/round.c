@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* One rendering of what is due: from the job's words and the answers to a renderer and back. */
+/* Runs one round: it copies the inputs of the templates that are due, has them rendered on the
+ * thread pool (renderer.h), and applies the results. */
 #include <errno.h>
 #include <unistd.h>
 
@@ -8,15 +9,16 @@
 #include "client/template/parts.h"
 #include "client/template/peer_env.h"
 
-/* Has all it needs: the task may be called off meanwhile, the allocation stays until it is done. */
+/* Holds copies of its inputs, because the hook may be cancelled meanwhile. The allocation stays
+ * until the round is done. */
 struct round {
     struct env_work work;
-    struct task_runner *tr; /* as long as there is an env */
+    struct task_runner *tr; /* Valid as long as the client exists. */
     struct arena *a;
     struct render_job job;
     struct budget inputs;
-    struct map answers; /* By key: all templates that read it share one copy. */
-    size_t *which;      /* template of each file */
+    struct map answers; /* Indexed by key, so all templates that read a value share one copy. */
+    size_t *which;      /* The template's index for each file of the job. */
     round_cb done;
     bool is_final; /* Another attempt would end with the same error. */
     int error;
@@ -33,7 +35,7 @@ static struct round *round_free(struct round *r)
     return NULL;
 }
 
-/* ---- what goes into it ---- */
+/* ---- inputs ---- */
 
 /* Copies every string: an update frees the allocation or node while a thread is rendering. */
 static int fill_env(struct task_runner *tr, struct arena *a, struct smap *ret)
@@ -127,7 +129,7 @@ static int fill_file(const struct one_template *o, struct round *r, const struct
     if (t->envvars && !(f->env_name = arena_strdup(r->a, nonull(t->dest))))
         return -ENOMEM;
     int e = fill_answers(o, r, f, err);
-    if (e == 0 && !isempty(t->source)) { /* read when it is rendered: as it is written there */
+    if (e == 0 && !isempty(t->source)) { /* The renderer resolves this path and reads the file. */
         f->source = arena_strdup(r->a, task_env_replace(host, r->a, t->source));
         e = f->source ? 0 : task_env_failure(host);
     }
@@ -170,7 +172,7 @@ static int fill(struct task_templates *tt, struct round *r, struct err *err)
     return *err->text ? e : task_env_explain(e, err);
 }
 
-/* ---- running it ---- */
+/* ---- running ---- */
 
 static void on_rendered(struct env_work *w, struct client_env *env)
 {
@@ -181,7 +183,7 @@ static void on_rendered(struct env_work *w, struct client_env *env)
         tr->home->placements--;
         tr->home->ops->placed(tr->home);
     }
-    if (tt && tt->round == r) { /* else called off, and perhaps begun anew */
+    if (tt && tt->round == r) { /* Otherwise it was cancelled, and perhaps restarted. */
         tt->round = NULL;
         for (size_t i = 0; r->error == 0 && i < r->job.n; i++)
             one_template_take_result(&tt->items[r->which[i]], &r->job.files[i]);

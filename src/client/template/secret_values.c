@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A hook: the values of ${secret.NAME.KEY}, from the task's `secret` blocks. They are read once,
- * before the first start. Only a secret with a lease stays watched, and its replacement restarts
- * the task. Providers that are programs come after the others, whose values their `env` may use. */
+/* Blocks with a plugin as their provider are read after the others, whose values their `env` may
+ * use. */
 #include "client/template/secret_values.h"
 
 #include <errno.h>
@@ -15,7 +14,7 @@
 
 #define REPORT_AFTER NSEC_SEC
 
-/* What the task's process was started with, for the next agent. */
+/* The values that the task's process was started with, stored for an agent restart. */
 struct stored_secrets {
     struct smap values;
     struct strs leased; /* The names of the blocks that stay watched. */
@@ -30,7 +29,7 @@ static SCHEMA(stored_schema, "StoredSecrets", stored_fields);
 struct secret_need {
     struct key_user user;
     struct secret_values *all;
-    nsec_t old_until; /* The process needs the key's new answer by then, or it is 0. */
+    nsec_t old_until; /* The time by which the process needs the new value, or 0. */
 };
 
 struct secret_values {
@@ -38,7 +37,7 @@ struct secret_values {
     struct task_runner *tr;
     struct template_asker who;
     struct client_timer *timer;
-    nsec_t report_at; /* Monotonic. It is 0 while nothing is missing. */
+    nsec_t report_at; /* Monotonic time, or 0 while nothing is missing. */
     bool is_awaited;
     size_t n;
     struct secret_need needs[]; /* One for each block. */
@@ -58,7 +57,7 @@ static const char *text_of(struct arena *a, struct val v)
     return b.failed ? NULL : arena_strdup(a, b.p);
 }
 
-/* -ENOENT: there is nothing of that name yet. */
+/* Returns -ENOENT if the secret does not exist yet. */
 static int add_values(struct arena *a, const struct secret_source *s, struct str json,
                       struct smap *ret)
 {
@@ -68,7 +67,7 @@ static int add_values(struct arena *a, const struct secret_source *s, struct str
         return r;
     items = val_at(answer, streq(s->provider, "vault") ? "Data" : "Items");
     if (val_at(items, "metadata").type == VAL_MAP && val_at(items, "data").type == VAL_MAP)
-        items = val_at(items, "data"); /* of a KV store with versions */
+        items = val_at(items, "data"); /* KV version 2 nests the data. */
     if (items.type != VAL_MAP)
         return -ENOENT;
     for (size_t i = 0; i < items.map.n; i++) {

@@ -44,7 +44,7 @@ static bool is_list(const struct need *n)
     return n->user.of && key_lists_services(template_key_name(&n->user));
 }
 
-/* ---- the next agent ---- */
+/* ---- storing the history ---- */
 
 static const char *kind_of(const struct need *n, char ret[KIND_SIZE])
 {
@@ -96,7 +96,7 @@ void need_forget_list(struct need *n)
 
 /* ---- restart loops ---- */
 
-/* Instances of both providers have the ID of their allocation in the answer. */
+/* Instances of both providers have their allocation's ID in the value. */
 static void update_damping(struct need *n)
 {
     const struct task_runner *tr = n->of->all->tr;

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Where values of templates come from. A key is what the engine asks for, written as people see it,
- * too: "nomadVar nomad/jobs/api". All templates of this node that ask for the same in the same
- * scope share one watch; what is known of it, who waits, and whether an answer is news is kept in
- * keys.c. A source is a file and a row of template_sources (sources.c). Loop thread only. */
+/* The interface of the sources from which templates get their values: Nomad, Consul, Vault and
+ * others. A key names one value, as a template function with its arguments, such as "nomadVar
+ * nomad/jobs/api".
+ *
+ * All templates on this node that read the same key in the same scope share one template_watch. The
+ * source fetches the value and publishes each version; keys.c caches it and notifies the templates.
+ * To add a source, list it in sources.c. Use it only on the event loop. */
 #pragma once
 #include "base/err.h"
 #include "client/env/env.h"
@@ -11,19 +14,19 @@
 struct task_runner;
 struct watches;
 
-/* What sources have of their node. */
+/* The node's services that sources use. */
 struct template_place {
     struct client_env *env;
-    struct watches *watches; /* client/watch/watch.h */
+    struct watches *watches; /* See client/watch/watch.h. */
 };
 
-/* A task that asks. */
+/* A task that reads a key. */
 struct template_asker {
-    const struct allocation *alloc; /* ns, job_id, task_group; its job */
+    const struct allocation *alloc; /* Includes its job. */
     const struct task *task;
     const char *region;
-    const struct objs *tokens; /* token_record: its identities as they are now, for token_find() */
-    struct task_runner *tr;    /* for what a source keeps by task; NULL in unit tests */
+    const struct objs *tokens; /* The task's current token_record objects, for token_find(). */
+    struct task_runner *tr;    /* For sources with per-task state. NULL in unit tests. */
 };
 
 struct template_asker template_asker_of(struct task_runner *tr);
@@ -32,58 +35,64 @@ struct template_source;
 struct template_watch {
     const struct template_source *source;
     const struct template_place *place;
-    const char *key; /* with its arguments: template_key_args() */
-    void *own;       /* the source's, from begin() to end() */
-    /* A source of credentials sets these two, as times of the wall clock. No task starts with an
-     * answer after `valid_until`. When the answer changes, `old_until` is the time by which tasks
-     * must have the new one. 0 means that there is no such time. */
+    const char *key; /* Split it into words with template_key_args(). */
+    void *own;       /* The source's private state, from begin() to end(). */
+    /* A source of credentials sets these two wall-clock times. No task starts with the value after
+     * `valid_until`. When the value changes, `old_until` is the time by which tasks must have the
+     * new one. 0 means that there is no such time. */
     nsec_t valid_until, old_until;
-    bool ends_with_old_token; /* The answer may be valid, but its successor is being requested. */
-    /* A source that distrusts shorter lists keeps the length of its answer here. Until the first
-     * answer, it is the length that an earlier agent has rendered. */
+    /* The value was leased under a replaced token. It may be valid, but its successor is being
+     * requested. */
+    bool ends_with_old_token;
+    /* A source that holds back shorter service lists keeps the current length here. Until the first
+     * value, it is the length that an earlier agent has rendered. */
     uint32_t length;
 };
 
 struct template_source {
-    const char *const *functions; /* whose keys it answers: {"nomadVar", "nomadVarList", NULL} */
-    /* Writes what the answer depends on besides the key: the namespace, the job whose rights count,
-     * the cluster. Where two tasks write the same, one watch serves both. */
+    /* The functions that it serves, such as {"nomadVar", "nomadVarList", NULL}. */
+    const char *const *functions;
+    /* Appends to `b` whatever the value depends on besides the key, such as the namespace, the job
+     * whose permissions apply, or the cluster. Tasks with equal scopes share a watch. */
     void (*scope)(const struct template_asker *who, const char *key, struct buf *b);
-    /* Answers come later, never from inside. The source tries again by itself, forever. A negative
-     * errno with text fails the task: only for what no other try would make right. */
+    /* Starts watching. The source publishes values later, never from inside this call, and retries
+     * failures indefinitely. A negative errno fails the task, so return one only if no retry could
+     * help. */
     int (*begin)(struct template_watch *w, struct err *err);
-    void (*end)(struct template_watch *w); /* nobody asks any more. Frees `own` */
-    /* One of the tokens of the task that asks has been replaced. It may be NULL. */
+    /* Stops watching and frees `state`, once no task reads the key. */
+    void (*end)(struct template_watch *w);
+    /* Optional. Called when a token of the reading task has been replaced. */
     void (*tokens_changed)(struct template_watch *w);
-    /* The task's process has ended, perhaps because its credential was revoked. It may be NULL. */
+    /* Optional. Checks whether the credential has been revoked. Called when the task's process has
+     * exited. */
     void (*doubt)(struct template_watch *w);
 };
-/* All of them, up to NULL. */
+/* All sources, NULL-terminated. */
 extern const struct template_source *const template_sources[];
 extern const struct template_source template_source_nomad, template_source_consul,
     template_source_vault, template_source_plugin, template_source_sockaddr, template_source_env;
 
-/* This is the `scope` of a source whose answers no two tasks share. */
+/* The `scope` function for a source whose values are never shared between tasks. */
 static inline void template_scope_of_task(const struct template_asker *who,
                                           const char *key unused_arg, struct buf *b)
 {
     buf_printf(b, "%s %s", UUID_Z(&who->alloc->id), who->task->name);
 }
 
-/* One of those who ask, for its rights: another one once that task has gone, so to be called for
- * each request. Valid until the loop goes on. */
+/* Returns one of the tasks that read the key, whose permissions to use. That task may go away, so
+ * call this for each request. The result is valid until control returns to the event loop. */
 const struct template_asker *template_watch_asker(const struct template_watch *w);
-/* The answer as JSON (src/template/template.h says what of), "null" where there is nothing of that
- * name; copied. The same text as before is no news. Not from inside begin() or end(). Whoever asked
- * may be gone after it, and with the last one the watch: return at once. */
+/* Publishes a copy of the value as JSON, in the form that src/template/template.h describes, or
+ * "null" if the object does not exist. An unchanged value notifies nobody. Do not call this from
+ * begin() or end(). It may end the watch, so return immediately afterwards. */
 void template_watch_answer(struct template_watch *w, struct str json);
-/* A source that keeps its own copy of the value calls this before it answers. If it returns false,
- * there was no room and end() has been called: return at once. */
+/* Accounts for the memory of a source's own copy of the value. Call it before publishing. If it
+ * returns false, the limit is exceeded and end() has been called, so return immediately. */
 bool template_watch_hold(struct template_watch *w, size_t bytes);
 /* Reports a value that is too large and calls end(). The next new user begins the watch again. */
 void template_watch_refuse(struct template_watch *w);
-/* Why there is no answer, or none newer: shown to who waits. "": all is well again. */
+/* Sets the reason why the value is missing or out of date, which task events show. "" clears it. */
 void template_watch_trouble(struct template_watch *w, const char *text);
 
-/* The words of a key, its function first; quoted ones as they are meant. -EINVAL, -ENOMEM. */
+/* Splits a key into its function and its unquoted arguments. Returns 0, -EINVAL or -ENOMEM. */
 int template_key_args(struct arena *a, const char *key, struct strs *ret);

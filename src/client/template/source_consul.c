@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Keys, services and nodes of Consul, from the agent of this machine: one question for each, which
- * waits there until there is news. Consul limits the connections of an address, so the keys beyond
+/* The source for Consul's keys, services and nodes. Each has a blocking query to the local Consul
+ * agent. Consul limits the connections per address, so the keys beyond
  * client.template.max_consul_watches are polled instead. */
 #include <errno.h>
 
@@ -12,10 +12,10 @@
 #include "consul/consul.h"
 #include "consul/query.h"
 
-#define WAIT (10 * NSEC_MIN)                 /* the longest that Consul takes */
-#define WAIT_MORE (WAIT / 16 + 5 * NSEC_SEC) /* it adds up to that itself */
-#define PAUSE_MS 100                         /* changes in quick succession are one */
-#define POLL_MS 15000                        /* of what cannot be waited for */
+#define WAIT (10 * NSEC_MIN)                 /* Consul's maximum. */
+#define WAIT_MORE (WAIT / 16 + 5 * NSEC_SEC) /* Covers the jitter that Consul adds. */
+#define PAUSE_MS 100                         /* Coalesces changes in quick succession. */
+#define POLL_MS 15000                        /* For keys without a blocking query. */
 /* A Consul that has lost its state gets the services of all nodes back within this time. */
 #define REFILL_TIME (35 * NSEC_SEC)
 #define REFILL_POLL_MS 2000
@@ -24,7 +24,7 @@
 #define RESET_TIME (10 * NSEC_SEC)
 
 enum list_trust {
-    LIST_UNREAD,    /* This agent has had no answer yet, or the last request has failed. */
+    LIST_UNREAD,    /* There has been no response yet, or the last request has failed. */
     LIST_RETURNED,  /* Consul is back, and the list has not been shorter since. */
     LIST_REFILLING, /* A shorter list is held back. */
     LIST_TRUSTED,
@@ -34,14 +34,14 @@ struct consul_watch {
     struct template_watch *of;
     struct arena *arena;
     struct consul_query query;
-    struct consul_call *call; /* under way */
-    struct slot *slot;        /* It is held or awaited for a request that does not block. */
-    bool blocks;              /* It is one of client_env.consul_watches. */
+    struct consul_call *call; /* The request in flight. */
+    struct slot *slot;        /* Held or awaited for a request that does not block. */
+    bool blocks;              /* The watch counts in client_env.consul_watches. */
     struct client_timer *timer;
-    uint64_t index; /* 0: it is to answer at once */
+    uint64_t index; /* 0 makes the next query return at once. */
     unsigned failures;
     enum list_trust trust;
-    nsec_t returned_at; /* Consul has first answered then, since its last failure (monotonic). */
+    nsec_t returned_at; /* The monotonic time of the first response after the last failure. */
 };
 
 static void ask(void *user);
@@ -59,13 +59,13 @@ static void scope(const struct template_asker *who, const char *key unused_arg, 
                    who->alloc->task_group, strlen(who->task->name), who->task->name);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void try_again(struct consul_watch *c, const char *why)
 {
     static const struct retry_policy policy = {500 * NSEC_MSEC, 8 * NSEC_SEC};
     c->slot = slot_release(c->slot);
-    c->index = 0; /* it may be another Consul then */
+    c->index = 0; /* Consul may have another state when it returns. */
     c->trust = LIST_UNREAD;
     env_timer_start(c->timer, ask, retry_delay_ms(&policy, &c->failures));
     template_watch_trouble(c->of, why);
@@ -123,7 +123,7 @@ static void on_answer(void *user, int status, struct str body)
     cleanup_buf struct buf b = {0};
     struct err err = {0};
     uint64_t index = consul_index(take_ptr(c->call));
-    bool same = index && index == c->index && status == 200; /* nothing, for all that time */
+    bool same = index && index == c->index && status == 200; /* The query timed out unchanged. */
     int r = same ? 0 : consul_query_answer(&c->query, status, body, &b, &err);
     if (status == 403 && template_watch_asker(c->of)->tr)
         task_consul_doubt(template_watch_asker(c->of)->tr);
@@ -143,10 +143,10 @@ static void on_answer(void *user, int status, struct str body)
     c->index = index < c->index ? 0 : MAX(index, (uint64_t)1);
     env_timer_start(c->timer, ask, may_block(c) ? PAUSE_MS : POLL_MS);
     if (!same)
-        template_watch_answer(c->of, buf_str(&b)); /* which may end this */
+        template_watch_answer(c->of, buf_str(&b)); /* This may free `c`. */
 }
 
-/* ---- asking ---- */
+/* ---- queries ---- */
 
 static int send_question(struct consul_watch *c, const char *path)
 {
@@ -193,7 +193,7 @@ static void ask(void *user)
         try_again(c, r == -ENOENT ? "this machine's Consul does not answer" : "out of memory");
 }
 
-/* ---- life ---- */
+/* ---- starting and stopping ---- */
 
 static void consul_watch_free(struct consul_watch *c)
 {

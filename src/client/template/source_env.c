@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The variables of a task that come from its tokens or leased `secret` blocks. A template that
- * reads one also reads the key "env NAME", whose answer is a hash of the value. It therefore
+/* The source for a task's variables that come from its tokens or leased `secret` blocks. A template
+ * that reads one also reads the key "env NAME", whose value is a hash of the variable. It therefore
  * follows that credential like one of its own leases. */
 #include <errno.h>
 
@@ -8,12 +8,13 @@
 #include "client/template/parts.h"
 #include "client/template/secret_values.h"
 
-/* An entry of task_templates.credentials is the answer, and then the name of the value's token. */
+/* An entry of task_templates.credentials is that hash as a JSON string, followed by the name of the
+ * token in the variable. */
 enum { ANSWER_LENGTH = 18 };
 
 struct env_watch {
-    struct client_timer *timer; /* It delivers the first answer. */
-    nsec_t until;               /* The token of the last answer expires then, unless this is 0. */
+    struct client_timer *timer; /* Publishes the first value. */
+    nsec_t until;               /* When the token of the last value expires, or 0. */
 };
 
 static const char *token_in(const struct task_runner *tr, const char *value)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Variables and services of the servers, by the node's watches: services are shared with whoever
- * else wants to know of them, variables by the tasks that have the same rights. */
+/* The source for Nomad's variables and services, built on client/watch. A service's query is shared
+ * with all other watchers on the node, and a variable's among tasks with the same permissions. */
 #include <errno.h>
 
 #include "client/task/tokens.h"
@@ -12,7 +12,7 @@ struct nomad_watch {
     struct arena *arena;
     struct nomad_query query;
     struct watcher watcher;
-    struct client_timer *timer; /* for answers that are there at once */
+    struct client_timer *timer; /* Publishes a response that was already cached. */
 };
 
 static struct nomad_watch *watch_of(struct watcher *w)
@@ -20,9 +20,10 @@ static struct nomad_watch *watch_of(struct watcher *w)
     return container_of(w, struct nomad_watch, watcher);
 }
 
-/* ---- whose rights ---- */
+/* ---- permissions ---- */
 
-/* As tokens of tasks have them. Lengths keep what names have in them apart. */
+/* Writes the claims that determine a task's permissions. The length prefixes keep the names
+ * unambiguous. */
 static void write_rights(const struct template_asker *who, struct buf *b)
 {
     const char *const parts[] = {who->alloc->ns, who->alloc->job_id, who->alloc->task_group,
@@ -46,9 +47,9 @@ static const char *find_token(struct watcher *w)
     return t ? t->jwt : NULL;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* The last call: whoever asked may be gone after it. */
+/* This may free `n`, so call it last. */
 static void tell(struct nomad_watch *n, const void *reply)
 {
     cleanup_buf struct buf b = {0};
@@ -90,7 +91,7 @@ static void on_trouble(struct watcher *w)
         env_timer_start(n->timer, on_time, 0);
 }
 
-/* ---- life ---- */
+/* ---- starting and stopping ---- */
 
 static void nomad_watch_free(struct nomad_watch *n)
 {
@@ -117,7 +118,7 @@ static int begin_query(struct nomad_watch *n, struct err *err)
         n->watcher.token = find_token;
     }
     r = rights.failed ? -ENOMEM : watch_begin(n->of->place->watches, &n->query.key, &n->watcher);
-    n->query.key = (struct watch_key){.method = n->query.key.method}; /* it has a copy */
+    n->query.key = (struct watch_key){.method = n->query.key.method}; /* The watch has a copy. */
     if (r == 0 && (watch_answer(&n->watcher) || watch_is_too_large(&n->watcher)))
         env_timer_start(n->timer, on_time, 0);
     return r;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Secrets of providers that are programs, for the `secret` blocks of a task: each is fetched once.
- * The key is "provider NAME secret BLOCK"; no template can ask for one. */
+/* The source for `secret` blocks whose provider is a plugin. Each secret is fetched once. The key
+ * is "provider NAME secret BLOCK", which no template can request. */
 #include <errno.h>
 
 #include "base/retry.h"
@@ -12,7 +12,7 @@
 
 struct plugin_watch {
     struct template_watch *of;
-    struct program_run *run; /* under way */
+    struct program_run *run; /* The run in progress. */
     struct slot *slot;
     struct client_timer *timer;
     unsigned failures;
@@ -40,12 +40,12 @@ static void on_answer(void *user, int r, struct str out, const struct err *why)
     if (r < 0)
         try_again(p, r == -ENOMEM ? "out of memory" : err.text);
     else
-        template_watch_answer(p->of, buf_str(&b)); /* which may end this */
+        template_watch_answer(p->of, buf_str(&b)); /* This may free `p`. */
     if (b.p)
         explicit_bzero(b.p, b.n);
 }
 
-/* ---- asking ---- */
+/* ---- running the plugin ---- */
 
 static const struct secret_source *find_block(const struct template_watch *w)
 {
@@ -56,7 +56,7 @@ static const struct secret_source *find_block(const struct template_watch *w)
     return NULL;
 }
 
-/* The job's own, and what tells the program for whom it answers. */
+/* Builds the block's own `env`, plus the variables that identify the job to the plugin. */
 static int fill_env(struct arena *a, const struct template_asker *who, const struct smap *own,
                     struct strs *ret)
 {
@@ -98,7 +98,8 @@ static void on_slot(void *user, const struct err *timeout unused_arg)
     ask(user);
 }
 
-/* A task may have thousands of blocks, and the environment of each is built only in its turn. */
+/* A task may have thousands of blocks, so each environment is built only once the block has a
+ * slot. */
 static void ask(void *user)
 {
     static const struct slot_limits limits = {"secret providers", .per_alloc = 8, .per_job = 16};
@@ -118,7 +119,7 @@ static void ask(void *user)
         try_again(p, *err.text ? err.text : strerror(-r));
 }
 
-/* ---- life ---- */
+/* ---- starting and stopping ---- */
 
 static void end(struct template_watch *w)
 {

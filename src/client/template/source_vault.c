@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Secrets of Vault, read with the task's token. Tasks share none, because each has its own rights
- * and its leases end with its token. A secret that Vault has made for the task is kept for the next
- * agent, which would otherwise have another one made and restart the task. */
+/* The source for Vault secrets, which are read with the task's token. Tasks share none, because
+ * each has its own permissions and its leases end with its token. A dynamic secret is stored across
+ * agent restarts, which would otherwise create another one and restart the task. */
 #include <errno.h>
 
 #include "base/hash.h"
@@ -18,7 +18,7 @@
 #define READ_AGAIN (5 * NSEC_MIN) /* For a secret that does not expire. */
 #define STALE ((nsec_t)1)         /* A time that has long passed. */
 
-/* The secret that templates have. This is also the record for the next agent. */
+/* The secret that the templates currently use. It is also stored for an agent restart. */
 struct held_secret {
     const char *lease_id;    /* At most one of these two is set. */
     const char *child_token; /* The secret is a token, which renews itself. */
@@ -46,18 +46,18 @@ struct secret_watch {
     struct template_watch *of;
     struct task_runner *tr;
     struct vault *vault;
-    struct arena *arena; /* It owns the strings but for those of `held`. */
+    struct arena *arena; /* Owns the strings, except those of `held`. */
     enum { A_SECRET, NAMES, A_CERTIFICATE } what;
     const char *path, *file_name;
     struct strs pairs;
     struct vault_mount mount;
     bool is_mount_known;
-    int64_t last_hash;  /* hash_of_content() for the last answer. */
+    int64_t last_hash;  /* hash_of_content() for the last value. */
     int64_t token_seen; /* A hash of the task's token. */
     struct arena *held_arena;
     struct held_secret *held; /* NULL unless a new read would give another secret. */
     struct remote_call *call;
-    struct slot *slot; /* It is held or awaited for `call`. */
+    struct slot *slot; /* Held or awaited for `call`. */
     struct client_timer *restore_timer;
 };
 
@@ -296,7 +296,7 @@ static int request(struct lease *l, enum lease_action action, struct err *err)
     return r == 0 ? send_request(s, err) : MIN(r, 0);
 }
 
-/* ---- life ---- */
+/* ---- starting and stopping ---- */
 
 static bool ends_with_old_token(const struct secret_watch *s)
 {
@@ -314,7 +314,7 @@ static void limit_to_old_token(struct secret_watch *s)
 }
 
 /* A request in flight is repeated too, because its lease would belong to the old token. So is a
- * plain read, whose answer may describe that token. */
+ * plain read, whose response may describe that token. */
 static void tokens_changed(struct template_watch *w)
 {
     struct secret_watch *s = w->own;
@@ -400,7 +400,7 @@ static int read_key(struct secret_watch *s, const char *key, struct err *err)
     s->is_mount_known = s->what == A_CERTIFICATE;
     s->path = words.items[1];
     s->pairs = (struct strs){words.items + 2, words.n - 2};
-    /* What no Vault would take is known at once. */
+    /* Building a request now rejects an invalid key at once. */
     return vault_ask_secret(s->arena, s->pairs.n ? VAULT_WRITE : VAULT_READ, s->path, &s->mount,
                             &s->pairs, &q, err);
 }

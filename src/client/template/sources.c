@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The table of template sources. See source.h. */
 #include "client/template/source.h"
 
 const struct template_source *const template_sources[] = {

@@ -153,7 +153,7 @@ static bool is_rendered(const struct task_templates *tt)
     return !tt->round;
 }
 
-/* A key counts as being fetched while it is stale or unanswered, until a request for it fails. */
+/* A key counts as being fetched while it is stale or has no value, until a request for it fails. */
 static bool is_being_fetched(const struct key_user *u)
 {
     return (template_key_is_stale(u) || !template_key_answer(u).p) && !*template_key_trouble(u);
@@ -187,7 +187,7 @@ static int finish_waiting(struct task_templates *tt)
 }
 
 /* The process can use its old secrets until the old token expires, so the notification waits a
- * little for a secret that Vault refuses. Returns when to look again. */
+ * little for a secret that Vault refuses. Returns when to check again. */
 static nsec_t finish_refreshing(struct task_templates *tt, nsec_t now)
 {
     const struct token_record *old = token_held(&tt->tr->tokens.all, TOKEN_VAULT_PREVIOUS);
@@ -264,7 +264,7 @@ static bool renders_each_time(const struct task_runner *tr)
     return p && p->render_templates == 1;
 }
 
-/* An agent that finds the task compares what it would render with what the process knows. */
+/* A restarted agent compares what it would render with what the process has seen. */
 static void adopt(struct task_templates *tt)
 {
     templates_restore_env(tt);
@@ -295,7 +295,7 @@ static int begin(void *of, struct step_failure *f)
         adopt(tt);
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
-        bool lost = one_template_job(o)->envvars && !o->arena; /* with an earlier agent */
+        bool lost = one_template_job(o)->envvars && !o->arena; /* In an agent restart. */
         if (lost || (renders_each_time(tr) && !one_template_held_until(o))) {
             o->marks = (struct render_marks){0};
             o->falls_back = false;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A task's `template` blocks: rendered before it starts and whenever what they are made of changes,
- * which the task hears of as its job says. docs/templates.md is for who writes them. */
+/* The task hook (client/task/hooks.h) for `template` blocks. It renders them before the task starts
+ * and again whenever their inputs change, and then notifies the task according to `change_mode`. It
+ * runs on the event loop. internal.h describes the design, and docs/templates.md is the user's
+ * guide. */
 #pragma once
 #include "client/task/steps.h"
 

@@ -10,7 +10,7 @@ const char templates_state_key;
 struct stored_marks {
     struct ints outputs;   /* render_marks.output of each template's file. */
     struct ints scripts;   /* Each template's awaits_script. */
-    struct ints deadlines; /* Each template's told_until. */
+    struct ints deadlines; /* Each template's notify_deadline. */
 };
 
 #define S struct stored_marks

@@ -10,14 +10,14 @@ enum turn_step turn_next(const struct own_turn *t, const struct turn_facts *f)
 {
     if (f->begins)
         return TURN_RESTS;
-    if (f->wanted && (!t->asked || t->used)) /* one that was used may be over by now */
+    if (f->wanted && (!t->asked || t->used)) /* A used slot may have expired by now. */
         return TURN_ASKS;
     if (f->wanted)
         return f->given == t->asked ? TURN_COMES : TURN_RESTS;
     return t->asked && (f->well || !t->used) ? TURN_ENDS : TURN_RESTS;
 }
 
-/* ---- is it well again? ---- */
+/* ---- health ---- */
 
 static void on_time(void *user)
 {
@@ -34,7 +34,7 @@ static void look_at(struct alloc_runner *ar, nsec_t at)
         env_timer_start(t->timer, on_time, (uint64_t)(MAX(at - now_wall(), 0) / NSEC_MSEC) + 1);
 }
 
-/* Also after a signal or a script, which restart nothing. */
+/* min_healthy_time also applies after a signal or a script, which restart nothing. */
 static bool is_well(struct alloc_runner *ar)
 {
     const struct health_times times = alloc_health_times(ar->home.group, true);
@@ -58,9 +58,9 @@ static bool is_well(struct alloc_runner *ar)
     return h == HEALTH_GOOD && now >= soonest;
 }
 
-/* ---- the turn ---- */
+/* ---- the slot ---- */
 
-/* What an earlier agent was given; or asked for, and the servers gave it to this one. */
+/* Adopts a slot that an earlier agent was granted, or had requested and that was granted since. */
 static void find_earlier(struct alloc_runner *ar)
 {
     const struct alloc_turn *of = ar->home.alloc->turn;
