@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* NodeIdentity.*: what the node's identity says, and a new one. */
+/* The NodeIdentity RPC methods, which show the claims of the node's identity and request a new
+ * one. */
 #include <errno.h>
 
 #include "base/base64.h"
@@ -7,7 +8,7 @@
 #include "client/node/client_methods.h"
 #include "model/json.h"
 
-/* What it says, which is no secret as the signature is. */
+/* Decodes the JWT's claims. Unlike its signature, they are not secret. */
 static int read_claims(struct arena *a, const char *identity, struct val *ret, struct err *err)
 {
     const char *from = strchr(nonull(identity), '.'), *to = from ? strchr(from + 1, '.') : NULL;

@@ -12,8 +12,8 @@ struct client_consul {
     struct client *c;
     struct consul_keeper *keeper;
     void (*doubt)(struct client *c);
-    bool is_present;   /* It is false on a node that has never had a Consul. */
-    struct err outage; /* What the allocations have last been told of Consul's agent. */
+    bool is_present;   /* False on a node that has never had Consul. */
+    struct err outage; /* The state of the Consul agent as last reported to the allocations. */
 };
 
 static struct client_consul *consul_of(const struct service_provider *p)
@@ -127,7 +127,7 @@ void client_consul_passed(struct client *c)
 
 void client_consul_free(struct client *c)
 {
-    c->env.consul = consul_free(c->env.consul); /* Its requests refer to the keeper. */
+    c->env.consul = consul_free(c->env.consul); /* Its requests refer to the manager. */
     if (c->consul)
         consul_keeper_free(c->consul->keeper);
     free(take_ptr(c->consul));

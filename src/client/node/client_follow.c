@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The long poll for what this node is to run, and what follows from the answers. */
+/* Polls the servers with a blocking query for this node's allocations, and creates, updates and
+ * removes the runners accordingly. */
 #include "base/log.h"
 #include "client/node/client_internal.h"
 #include "client/node/listing.h"
@@ -24,7 +25,7 @@ static void call_failed(struct client *c, const struct rpc_call *call, const cha
     poll_in(c, client_retry_ms(c));
 }
 
-/* ---- what is known here ---- */
+/* ---- local versions ---- */
 
 static uint64_t known_index(void *ctx, const struct uuid *id)
 {
@@ -33,10 +34,10 @@ static uint64_t known_index(void *ctx, const struct uuid *id)
         return client_gone_index(ctx, id);
     uint64_t index = ar->home.alloc->alloc_modify_index;
     const bool is_in_doubt = ar->phase == PHASE_HELD || alloc_runner_keeps_disk(ar);
-    return is_in_doubt && index ? index - 1 : index; /* read again: take() */
+    return is_in_doubt && index ? index - 1 : index; /* A lower index fetches it again. */
 }
 
-/* Also of what an earlier agent has recorded. */
+/* Includes the allocations that an earlier agent has recorded. */
 static uint64_t newest_index(const struct client *c)
 {
     uint64_t newest = c->allocs_index;
@@ -46,7 +47,7 @@ static uint64_t newest_index(const struct client *c)
     return newest;
 }
 
-/* Any version of another state is news. */
+/* The servers' state has been replaced, so every version in it counts as new. */
 static void forget_versions(struct client *c)
 {
     log_warn("client", "the servers have another state than before, and an older one: this node "
@@ -56,7 +57,7 @@ static void forget_versions(struct client *c)
     client_gone_keep(c, NULL);
 }
 
-/* ---- what the servers do not know ---- */
+/* ---- allocations that the servers have forgotten ---- */
 
 static bool is_unfinished(const struct alloc_runner *ar)
 {
@@ -106,7 +107,7 @@ static void remove_forgotten(struct client *c, const struct client_allocs_reply 
     }
 }
 
-/* ---- what is new ---- */
+/* ---- new and changed allocations ---- */
 
 /* The servers count a lost allocation as a user of its volumes until its node reports its end. */
 static bool holds_volumes(const struct allocation *alloc)
@@ -122,7 +123,7 @@ static bool run_new(struct client *c, const struct allocation *alloc)
         client_update_absent(c, alloc);
         return false;
     }
-    if (alloc_client_terminal(alloc)) { /* ended before; nothing of it is here */
+    if (alloc_client_terminal(alloc)) { /* It has ended, and nothing of it is here. */
         client_gone_add(c, &alloc->id, alloc->alloc_modify_index);
         return true;
     }
@@ -136,7 +137,8 @@ static bool run_new(struct client *c, const struct allocation *alloc)
 }
 
 /* Two restores in a row can bring back an allocation that the first one has removed, and can end
- * one that it has started again. What replaces the latter waits for it as for any unknown one. */
+ * one that it has started again. The replacement of the latter waits for it as for any unknown
+ * allocation. */
 static void follow_later_snapshot(struct alloc_runner *ar, const struct allocation *alloc)
 {
     const bool has_ended =
@@ -150,8 +152,8 @@ static void follow_later_snapshot(struct alloc_runner *ar, const struct allocati
     }
 }
 
-/* False: to be looked at again soon. It may be on its way out here though the servers want it: it
- * begins anew once all of it is gone. */
+/* Returns false if the allocation must be fetched again soon. It may be in the middle of its
+ * removal here although the servers want it, and starts again once it is gone. */
 static bool take(struct client *c, const struct allocation *alloc)
 {
     struct alloc_runner *ar = client_find(c, &alloc->id);
@@ -162,7 +164,7 @@ static bool take(struct client *c, const struct allocation *alloc)
         log_info("client", "allocation %s was stopped and is wanted again", UUID_Z(&ar->home.id));
         alloc_runner_remove(ar);
     }
-    /* Its host restarted, and the disk had no room to record the end that was reported. */
+    /* The host has rebooted, and the disk had no space to record the end that was reported. */
     if (ar->phase == PHASE_HELD &&
         (alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED))
         alloc_runner_remove(ar);
@@ -314,7 +316,7 @@ static void on_list(struct client *c, struct rpc_call *call, void *user)
         return;
     }
     if (!l.doubtful)
-        c->allocs_index = reply->m.index; /* to wait for more than that */
+        c->allocs_index = reply->m.index; /* The next query waits for a change. */
     send_poll(c);
 }
 

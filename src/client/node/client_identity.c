@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The node's id and secret: made once, kept in <state_dir>/{client-id,secret-id}. Beside them
- * `identity`, as servers of Nomad signed it last, and `intro_token.jwt`, if an operator left one to
- * introduce the node with. */
+/* Loads and stores the node's identity in <state_dir>. `client-id` and `secret-id` are generated
+ * once. `identity` is the JWT that the servers last signed, and `intro_token.jwt` is an
+ * introduction token that an operator may have put there. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -51,7 +51,7 @@ static int load(const char *dir, const char *name, struct uuid *ret, struct err 
     return client_write_text(dir, path, UUID_Z(ret), err);
 }
 
-/* NULL: there is none, or nothing in it. */
+/* Returns NULL if the file is missing or empty. */
 static char *read_token(const char *dir, const char *name, char buf[static TOKEN_MAX])
 {
     char path[4200];
@@ -77,7 +77,7 @@ void client_keep_identity(struct client *c)
     if (!c->credentials.identity)
         (void)unlink(path);
     else if (client_write_text(dir, path, c->credentials.identity, &err) < 0)
-        log_warn("client", "%s", err.text); /* the next start gets another one */
+        log_warn("client", "%s", err.text); /* The next agent requests another one. */
 }
 
 static int load_credentials(struct client *c, const char *dir)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The node as a whole, shared by the files of this room: what it is, what the servers say and hear,
- * and what becomes of all its allocations. */
+/* The private state of the client agent, shared by the files in client/node. They fingerprint and
+ * register the node, send heartbeats, fetch its allocations from the servers, report their status,
+ * and restore them after an agent restart. client/client.h is the public interface. Everything here
+ * is used on the event loop. */
 #pragma once
 #include "base/pace.h"
 #include "base/vec.h"
@@ -19,35 +21,38 @@ struct client {
     struct client_env env;
     struct allocs allocs;
     struct checks *checks;
-    struct client_consul *consul;   /* It is NULL if the configuration has no address for it. */
-    struct client_plugins *plugins; /* client_plugins.c; NULL: not begun */
+    struct client_consul *consul;   /* NULL if no Consul address is configured. */
+    struct client_plugins *plugins; /* The secret provider plugins. NULL until started. */
     struct client_peers *peers;
     struct rpc_table *rpc;
-    struct arena *arena; /* config */
+    struct arena *arena; /* Owns the configuration. */
     char *record_dir;
     struct arena *lasting_arena, *node_arena;
-    struct arena *volumes_arena; /* has env.config.volumes */
-    struct node *lasting; /* what stays as long as the agent runs; the base of every env.node */
+    struct arena *volumes_arena; /* Owns env.config.volumes. */
+    /* The part of the node that is fixed while the agent runs. Each env.node is built from it. */
+    struct node *lasting;
     struct arena *drivers_arena;
-    struct omap drivers; /* name -> struct driver_info, as they said last; copied into env.node */
+    struct omap drivers; /* The latest driver_info by driver name, which is copied into env.node. */
     struct arena *meta_arena;
-    struct smap meta;        /* client_meta.c: the node's, */
-    struct val meta_dynamic; /* and what of it was set while an agent ran: text or null by key */
+    struct smap meta;        /* The node's effective metadata (client_meta.c). */
+    struct val meta_dynamic; /* The metadata set at run time: a string or null for each key. */
     struct uuid secret_id;
     struct credentials credentials;
     unsigned heartbeats_without_identity;
-    bool renew_identity; /* with the next heartbeat */
+    bool renew_identity; /* The next heartbeat requests a new identity. */
     struct host_meter *meter;
-    struct map gone;      /* 16 bytes -> its last index, of what was collected */
-    nsec_t gc_all_before; /* what ended until then was asked to go */
+    struct map gone; /* The last index of each garbage-collected allocation, by binary UUID. */
+    /* A forced collection covers the allocations that ended before this time. */
+    nsec_t gc_all_before;
     struct list calls;
     struct watches *watches;
     struct {
-        struct names *responder; /* It is NULL if the node serves no names. */
-        int link;                /* systemd-resolved was last told of this interface, or it is 0. */
-        bool has_asked_resolved; /* It has been asked whether it runs, and so needs the bridge. */
-        bool binds_port_53;      /* The queries could not be redirected. */
-        int routing_result;      /* resolved_route() has last returned this. */
+        struct names *responder; /* NULL if the node serves no DNS names. */
+        int link; /* The interface that was last configured in systemd-resolved, or 0. */
+        /* The agent has checked whether systemd-resolved runs, and so needs the bridge. */
+        bool has_asked_resolved;
+        bool binds_port_53; /* The queries could not be redirected. */
+        int routing_result; /* The last result of resolved_route(). */
         struct client_timer *removal, *routing;
         bool was_there; /* Another agent has started the responder, and may still be using it. */
         bool has_helper, is_stopping, is_removing_route;
@@ -55,73 +60,74 @@ struct client {
     struct {
         size_t pending;
         bool were_reaped;
-    } remains; /* These are the failed units that the agent has found in stopped slices. */
-    struct cpuset reserved_cores; /* by tasks of all allocations that may still run */
-    struct list unconfined;       /* whose slices may have another limit than they should */
+    } remains;                    /* The failed units that the agent has found in stopped slices. */
+    struct cpuset reserved_cores; /* The cores reserved by all allocations that may still run. */
+    struct list unconfined;       /* The allocations whose slice limits may be out of date. */
+    /* The number of limit changes in progress. */
     unsigned confining;
-    unsigned cpu_shift, io_shift; /* of slices' weights: drivers/limits.h */
-    bool io_asked;                /* a task has, or had, an io_weight of its own */
-    uint64_t memory_low;          /* of nomad.slice; UINT64_MAX: not known */
+    unsigned cpu_shift, io_shift; /* The scale of the slices' weights; see drivers/limits.h. */
+    bool io_asked;                /* A task has, or had, its own io_weight. */
+    uint64_t memory_low;          /* MemoryLow of nomad.slice, or UINT64_MAX if unknown. */
     struct client_timer *heartbeat, *poll, *update, *look, *gc, *silence, *leave, *drivers_timer,
         *update_resync_timer, *volumes_timer;
     struct {
         struct client_timer *timer;
-        const struct rpc_call *call; /* The heartbeat or registration that awaits its answer. */
-        char server[128];            /* It was sent there. */
-        unsigned count;              /* So many in a row have got no answer. */
+        const struct rpc_call *call; /* The heartbeat or registration that awaits its response. */
+        char server[128];            /* The server that it was sent to. */
+        unsigned count;              /* The number of consecutive calls without a response. */
     } stall;
     struct service_providers providers;
     struct registry *registry;
     struct {
         struct client_timer *timer, *sweep;
         uint64_t sweep_ms, looks;
-        size_t clearing;     /* Removals of the sweep that have not been answered. */
-        struct arena *arena; /* has: */
-        struct uuids found;  /* allocations with a network, perhaps of nobody */
-        uint64_t state;      /* of the kernel's, when all was there */
-        uint64_t trouble;    /* hash of what was said last of files of CNI networks */
-        bool were_in_use;    /* The bridge had allocations when the agent started. */
-        bool possible;       /* a bridge on this host */
-        void (*bridge_cb)(struct client *c); /* it may have one, or another than before */
+        size_t clearing;     /* The sweep's removals that are in progress. */
+        struct arena *arena; /* Owns `found`. */
+        struct uuids found; /* The allocation IDs of the existing networks, which may be orphans. */
+        uint64_t state;     /* Identifies the kernel's network state when it was last complete. */
+        uint64_t trouble; /* A hash of the last logged problem with the CNI configuration files. */
+        bool were_in_use; /* The bridge had allocations when the agent started. */
+        bool possible;    /* This host supports bridge networks. */
+        void (*bridge_cb)(struct client *c); /* Called when the bridge may be new or changed. */
         void (*helper_cb)(struct client *c, bool is_there); /* nomad-helper's socket was started. */
         bool asking, looking, asked, ending;
     } networks;
-    bool drivers_known;   /* nothing goes on or starts before */
-    nsec_t drivers_asked; /* the last time fully */
-    bool drivers_tidied;  /* at least once */
+    bool drivers_known; /* The drivers have been fingerprinted. No task resumes or starts before. */
+    nsec_t drivers_asked; /* The time of the last full driver fingerprint. */
+    bool drivers_tidied;  /* The drivers have run their cleanup at least once. */
     bool started, records_loaded, listing, restored, registered, ready, relay_asking, relay_asked,
         relay_stopping, update_in_flight, heartbeat_in_flight;
-    bool node_news;      /* env.node has yet to be sent to the servers */
-    bool update_awaited; /* the next report has a new status of an allocation */
+    bool node_news;      /* env.node has yet to be sent to the servers. */
+    bool update_awaited; /* The next report contains a changed allocation status. */
     struct pace update_pace;
     unsigned update_failures;
-    struct uuid update_resumes_at; /* The first allocation that the last report had no room for. */
-    struct server_list servers;    /* of an agent without a server */
+    struct uuid update_resumes_at; /* The first allocation that did not fit into the last report. */
+    struct server_list servers;    /* Used if the agent is not a server itself. */
     struct rpc_router router;
-    unsigned failures;           /* calls to the servers since one went well */
-    unsigned heartbeat_failures; /* They count apart, so that failed reads delay no heartbeat. */
-    struct rpc_call *polling;    /* client_follow.c: the question under way, or NULL */
-    uint64_t allocs_index;       /* of the last list it went by */
+    unsigned failures;           /* Consecutive failed calls to the servers. */
+    unsigned heartbeat_failures; /* Counted separately, so that failed reads delay no heartbeat. */
+    struct rpc_call *polling;    /* The allocation query in flight, or NULL. */
+    uint64_t allocs_index;       /* The index of the last allocation list that was applied. */
     struct {
         VEC(struct uuid) ids; /* The allocations that are still to be fetched. */
         size_t batch;         /* How many of them the next request asks for. */
         uint64_t min_index, list_index;
         bool allow_stale, all_taken;
     } pull;
-    bool asks_at_once; /* the next one is not waited for */
+    bool asks_at_once; /* The next query for the list does not block. */
     bool doubts;       /* The leader has to confirm the next list of allocations. */
-    bool refused;      /* a server has, with this identity: the leader is asked */
-    uint64_t epoch;    /* of the last list of allocations */
+    bool refused;      /* A server has refused the current identity, so queries go to the leader. */
+    uint64_t epoch;    /* The epoch of the last allocation list. */
     struct {
-        nsec_t since;   /* monotonic; 0 if there are none */
-        uint64_t epoch; /* of the emptied servers */
+        nsec_t since;   /* Monotonic time, or 0 if there are no orphans (client_orphans.c). */
+        uint64_t epoch; /* The epoch of the servers that have lost their state. */
         bool released;  /* An operator has asked to stop them. */
         char warning[320];
     } orphans;
-    nsec_t last_heartbeat; /* 0: none yet */
-    nsec_t heartbeat_ttl;  /* as the servers said last; 0: they have not taken this agent yet */
-    nsec_t heard;          /* the servers, or when this agent began to try */
-    char trouble[256];     /* with the heartbeats; "": none */
+    nsec_t last_heartbeat; /* 0 before the first one. */
+    nsec_t heartbeat_ttl;  /* As last set by the servers. 0 until they have accepted this agent. */
+    nsec_t heard;          /* The last contact with the servers, or when this agent began to try. */
+    char trouble[256];     /* The error of the last heartbeat, or "". */
     bool leaving;
     nsec_t leave_until;
     uint64_t leave_index;
@@ -139,158 +145,178 @@ static inline struct alloc_runner *client_find(const struct client *c, const str
 {
     return allocs_find(&c->allocs, id);
 }
-/* The deferred pass will look at it. */
+/* Schedules the deferred pass, like allocs_schedule(). */
 static inline void client_soon(struct client *c, struct alloc_runner *ar)
 {
     allocs_soon(&c->allocs, ar);
 }
 
-/* client.c: tasks start once the relay's socket is there: asks systemd for it, again if need be. */
+/* Asks systemd to start the log relay's socket, without which no task starts. It may be called
+ * repeatedly (client.c). */
 void client_ask_relay(struct client *c);
 
-/* client_networks.c: sees that nomad-helper can be asked, and asks it what this host can do */
+/* Starts nomad-helper's socket, and probes whether the host supports bridge networks
+ * (client_networks.c). */
 void client_ask_helper(struct client *c);
-/* -dev: the machine is as it was. True while that is under way. */
+/* Undoes the changes to the host's network when a -dev agent exits. Returns true while that is in
+ * progress. */
 bool client_end_networks(struct client *c);
-/* An allocation may have got a network: what others remove of it comes back from now on. */
+/* Starts the periodic repair of bridge networks, which restores what other programs have removed.
+ * Call it when an allocation may have got a network. */
 void client_keep_networks(struct client *c);
 
-/* steps.c */
+/* The hook tables (hooks.c). */
 extern const struct step *const client_alloc_steps[], *const client_task_steps[];
 
-/* client_peers.c. The functions that return an int return 0 or -ENOMEM. */
+/* The next functions fingerprint the "peers", Consul and Vault (client_peers.c). `changed` is
+ * called when their attributes change. Those that return an int return 0 or -ENOMEM. */
 int client_peers_create(struct client *c, const struct objs *vaults,
                         void (*changed)(struct client *c));
 void client_peers_start(struct client *c);
 void client_peers_free(struct client *c);
 int client_peers_add(const struct client *c, struct arena *a, struct smap *attributes);
 void client_peers_metrics(const struct client *c, metric_cb cb, void *ctx);
-/* client_consul.c. It calls `doubt` when Consul has stopped or begun to answer. */
+/* Creates the Consul service provider (client_consul.c). It calls `reprobe` when Consul has stopped
+ * or begun to respond. */
 int client_consul_create(struct client *c, void (*doubt)(struct client *c));
 void client_consul_free(struct client *c);
-/* A node without a Consul passes over the checks that Consul would have. */
+/* Sets whether the node has Consul. If not, the checks of Consul services are skipped. */
 void client_consul_set_present(struct client *c, bool is_present);
-/* The deferred pass is over. */
+/* Call this after each deferred pass. */
 void client_consul_passed(struct client *c);
-/* client_plugins.c: providers of secrets. news: there are other attributes. -ENOMEM. */
+/* These three fingerprint the secret provider plugins (client_plugins.c). `changed` is called when
+ * their attributes change. client_plugins_add() returns 0 or -ENOMEM. */
 void client_plugins_start(struct client *c, void (*news)(struct client *c));
 void client_plugins_end(struct client *c);
 int client_plugins_add(const struct client *c, struct arena *a, struct smap *attributes);
 
-/* client_volumes.c */
+/* Creates the volume manager (client_volumes.c). */
 int client_volumes_create(struct client *c, struct err *err);
 /* Returns -EBUSY if an allocation on this node uses the volume. After a restore or a loss of their
  * state, the servers may not know that allocation. */
 int client_volume_check_unused(struct client *c, const struct uuid *id, struct err *err);
-/* The allocation may just have ended, and other tasks may be waiting for its volumes. */
+/* Wakes the tasks that wait for the volumes of an allocation that may just have ended. */
 void client_volumes_note_end(struct alloc_runner *ar);
 
-/* client_gc.c: makes room if need be; again whenever something has gone or come */
+/* Garbage-collects ended allocations if necessary (client_gc.c). Call it whenever an allocation has
+ * been added or removed. */
 void client_gc(struct client *c);
 void client_on_gc_timer(void *user);
 void client_gc_all(struct client *c);
-int client_gc_one(struct client *c, const struct uuid *alloc); /* -ENOENT: not one that may go */
+/* Returns -ENOENT unless the allocation may be collected. */
+int client_gc_one(struct client *c, const struct uuid *alloc);
 
-/* client_gone.c: allocations that are not here any more, and need not be read again up to that
- * index (0: not one of them). Keep: only those still listed; NULL: none. */
+/* These three remember the allocations that have been removed here, so that they are not fetched
+ * again up to `index` (client_gone.c). client_gone_index() returns 0 for any other.
+ * client_gone_keep() retains only those in `listed`, or none if it is NULL. */
 void client_gone_add(struct client *c, const struct uuid *id, uint64_t index);
 uint64_t client_gone_index(const struct client *c, const struct uuid *id);
 void client_gone_keep(struct client *c, const struct imap *listed);
 
-/* client_calls.c: calls to the servers. The callback runs on the loop, never from inside send. */
+/* Creates an RPC call to the servers (client_calls.c). */
 struct rpc_call *client_call_new(struct client *c, const char *method);
-/* False: memory, and no callback. */
+/* Sends a call. `cb` runs on the event loop, never before this returns. Returns false if memory is
+ * short, in which case `cb` is not called. */
 bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
 void client_calls_drop(struct client *c);
-void client_call_drop(struct rpc_call *call); /* sent, and nobody wants the answer any more */
+void client_call_drop(struct rpc_call *call); /* Abandons a call that has been sent. */
 
-/* client_drivers.c: now, and from then on every few seconds */
+/* Fingerprints the drivers now, and from then on every few seconds (client_drivers.c). */
 void client_look_at_drivers(struct client *c);
 
-/* client_servers.c */
+/* Registers the node and starts the heartbeats (client_servers.c). */
 void client_servers_start(struct client *c);
-/* Until a call that failed is tried again. Longer each time, and not for all clients the same: a
- * server that comes back is not run down. */
+/* Returns the delay before a failed call is retried. It grows and has jitter, so that clients do
+ * not overload a server that comes back. */
 uint64_t client_retry_ms(struct client *c);
-/* The node has changed: the servers are told at once. */
+/* Sends the changed node to the servers at once. */
 void client_register_again(struct client *c);
 void client_on_heartbeat_timer(void *user);
 
-/* client_follow.c: the node has registered, perhaps with servers that know nothing of before. Asks
- * for its allocations, and from then on whenever they have changed. */
+/* Restarts the polling for allocations (client_poll.c). Call it after each registration, because
+ * the servers may have lost their earlier state. */
 void client_follow_anew(struct client *c);
 void client_on_poll_timer(void *user);
 
-/* client_orphans.c. Returns whether the allocations here are kept although `list` lacks them.
- * `is_blank` is what listing_is_of_a_blank_state() says of it. */
+/* Returns whether the local allocations are kept although `list` lacks them (client_orphans.c).
+ * `is_blank` is the result of listing_is_blank_state(). */
 bool client_keep_orphans(struct client *c, const struct client_allocs_reply *list, bool is_blank);
 /* Returns the time until client.orphan_timeout has passed, or INT64_MAX. */
 nsec_t client_orphans_time_left(const struct client *c);
-/* The client has followed a list of allocations. */
+/* Ends the orphan state. Call it after a list of allocations has been applied. */
 void client_end_orphans(struct client *c);
-/* The next list is followed, whatever it lacks. Returns how many allocations that will stop. */
+/* Makes the client apply the next list, whatever it lacks. Returns how many allocations that will
+ * stop. */
 size_t client_release_orphans(struct client *c);
 
-/* client_silence.c: after each word from the servers, and when an allocation has come */
+/* Sets the timer for stop_on_client_after (client_silence.c). Call it after each contact with the
+ * servers, and when an allocation has arrived. */
 void client_watch_silence(struct client *c);
 
-/* client_route.c: where calls go when this agent has no server */
+/* Sets up the forwarding of RPC calls for an agent that is not a server (client_route.c). */
 int client_route(struct client *c, struct err *err);
-/* These enclose every call to the servers. If a heartbeat stays unanswered, the client closes its
- * connections to that server, and all calls turn to the next one. */
+/* Call these two before and after every call to the servers. If a heartbeat gets no response, the
+ * client closes its connections to that server, and all calls move to the next one. */
 void client_route_sent(struct client *c, const struct rpc_call *call);
 void client_route_answered(struct client *c, const struct rpc_call *call);
 void client_learn_servers(struct client *c, const struct node_update_reply *reply);
 
-/* client_update.c */
+/* Schedules a report of the allocation's changes to the servers (client_update.c). */
 void client_update_news(struct alloc_runner *ar);
 void client_on_update_timer(void *user);
-/* The servers thought this node was gone: they hear the state of everything again. */
+/* Reports all allocations again, after the servers have considered this node down. */
 void client_update_all(struct client *c);
-/* Reports once that a lost allocation of which this node has nothing has ended. */
+/* Reports the end of a lost allocation that no longer exists on this node. It is not retried. */
 void client_update_absent(struct client *c, const struct allocation *lost);
 
-/* client_restore.c: records against units; then client_servers_start() */
+/* Reconciles the stored records with the existing units, then calls client_servers_start()
+ * (client_restore.c). */
 int client_restore(struct client *c, struct err *err);
-/* What was held goes on: the servers were heard, or nothing is to run any more. */
+/* Resumes the allocations in PHASE_HELD, once the servers have responded or everything is to
+ * stop. */
 void client_let_go(struct client *c);
 
-/* client_cores.c: as allocs_ops have them */
+/* These three serve `slice_limits`, `rebalance` and `release` of allocs_ops (client_cores.c). */
 void client_take_limits(struct alloc_runner *ar, struct unit_limits *ret);
 void client_share_cores(struct alloc_runner *ar);
 void client_forget_cores(struct alloc_runner *ar);
-/* Slices may have changed unseen. */
+/* Reads and corrects the limits of all slices, which may have changed unnoticed. */
 void client_look_at_cores(struct client *c);
-void client_confine_some(struct client *c); /* a part of what is to be done */
-void client_confine_all(struct client *c);  /* all slices are looked at, one after the other */
+/* Updates the limits of the next batch of queued slices. */
+void client_confine_some(struct client *c);
+void client_confine_all(struct client *c); /* Queues all slices for that update. */
 
-/* client_shares.c: one has come or gone, and counts for what the others weigh */
+/* Recomputes the weight scales and the protected memory after an allocation has started or ended
+ * (client_shares.c). */
 void client_share_anew(struct client *c);
-/* Sets weights and protected memory of its slice in ret. */
+/* Sets the weights and memory settings for the allocation's slice in `ret`. */
 void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret);
-/* They are in force, as far as this host has them at all. */
+/* Returns whether the limits are in force for the slice, as far as this host supports them. */
 bool client_slice_has(const char *slice, const struct unit_limits *l);
 
-/* client_subnet.c: keeps the bridge's subnet of an earlier configuration while allocations use it.
- * It runs before anything reads that setting, and sets networks.were_in_use. */
+/* Keeps the bridge's subnet from an earlier configuration while allocations use it
+ * (client_subnet.c). It must run before anything reads that setting, and sets
+ * networks.were_in_use. */
 void client_adopt_subnet(struct client *c);
 
-/* client_names.c: services by name */
+/* Starts serving DNS names for services (client_dns.c). */
 void client_names_start(struct client *c);
 /* Returns true while the stopping agent has to wait. A development agent stops the responder. */
 bool client_names_stop(struct client *c, bool has_servers);
 void client_names_end(struct client *c);
-/* client_networks.c: the bridge without any allocation, then networks.bridge_cb */
+/* Creates the bridge even without an allocation, then calls networks.bridge_cb
+ * (client_networks.c). */
 void client_make_bridge(struct client *c);
 
-/* client_meta.c */
+/* Loads the node's dynamic metadata (client_meta.c). */
 int client_meta_load(struct client *c, struct err *err);
+/* Applies the `dynamic` metadata over the configured `fixed`. It is pure. */
 int client_meta_merge(struct arena *a, const struct smap *fixed, struct val dynamic,
-                      struct smap *ret); /* pure */
+                      struct smap *ret);
 
-/* client_identity.c */
+/* Loads or creates the node's ID, secret and credentials (client_identity.c). */
 int client_load_identity(struct client *c, struct err *err);
-/* Replaces a file of `dir` as a whole; it is on disk then. */
+/* Atomically replaces the file `path` in `dir`, and syncs it to disk. */
 int client_write_text(const char *dir, const char *path, const char *text, struct err *err);
-/* The identity that the servers signed is other than before: the next start has it, too. */
+/* Stores the signed identity for the next agent. Call it when that has changed. */
 void client_keep_identity(struct client *c);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The node's metadata: the configuration's, and over it what was set while the agent runs, which is
- * kept in <state_dir>/node-meta. A key that is null there hides the configuration's. */
+/* The node's metadata. Dynamic metadata, which is set at run time and stored in
+ * <state_dir>/node-meta, overrides the configured metadata. A null value hides a configured key. */
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -61,7 +61,7 @@ int client_meta_merge(struct arena *a, const struct smap *fixed, struct val dyna
     return r;
 }
 
-/* Takes the arena. */
+/* Takes ownership of the arena. */
 static int take_over(struct client *c, struct arena *a, struct val dynamic)
 {
     int r = client_meta_merge(a, &c->env.config.meta, dynamic, &c->meta);
@@ -84,7 +84,7 @@ int client_meta_load(struct client *c, struct err *err)
 
 /* ---- NodeMeta.Read, NodeMeta.Apply ---- */
 
-/* Copies: the next change frees what there is. */
+/* The response gets copies, because the next change frees the originals. */
 static void answer(const struct client *c, struct rpc_call *call)
 {
     struct node_meta_reply *reply = rpc_reply(call);
@@ -102,7 +102,7 @@ void client_meta_read(void *impl, struct rpc_call *call)
     answer(impl, call);
 }
 
-/* Names separated by dots, as a constraint writes them. */
+/* A key consists of identifiers separated by dots, as in a constraint. */
 static bool is_key(struct str key)
 {
     bool begins = true;
@@ -132,7 +132,7 @@ static const char *complaint(struct arena *a, struct val meta)
     return NULL;
 }
 
-/* What is null and not the configuration's need not be remembered. */
+/* A null value is kept only if it hides a configured key. */
 static int change(const struct client *c, struct arena *a, struct val by, struct val *ret)
 {
     struct val old = c->meta_dynamic;

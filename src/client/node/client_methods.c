@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* The client's RPC method table, and the methods that act on tasks. */
 #include "client/node/client_methods.h"
 
 #include <errno.h>
@@ -16,7 +17,7 @@
 
 struct verb {
     void (*run)(struct alloc_runner *ar, struct task_runner *tr, const struct verb *v);
-    bool to_all; /* not only to those that run */
+    bool to_all; /* The action also applies to tasks that are not running. */
     int sig;
     enum task_pause pause;
 };
@@ -151,8 +152,9 @@ void client_alloc_checks(void *impl, struct rpc_call *call)
         rpc_finish(call);
 }
 
-/* A command beside a task without a root of its own runs on the machine itself. Servers check this,
- * too. A driver that is unknown here belongs to a client of Nomad, which checks for itself. */
+/* A command in a task without its own root runs directly on the host, which needs another
+ * capability. Servers check this too. A driver that is unknown here belongs to a Nomad client,
+ * which checks for itself. */
 static bool allows_exec(struct rpc_call *call, const struct allocation *alloc)
 {
     const struct alloc_exec_args *args = call->args;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Figures of this machine, of its allocations and of what each task uses, named as Nomad's. */
+/* Publishes the metrics of the host, its allocations and their tasks, under Nomad's names. */
 #include "client/node/client_internal.h"
 #include "client/node/host_meter.h"
 #include "client/task/task_metrics.h"
@@ -8,7 +8,7 @@ enum { NODE_LABELS = 6 };
 
 struct out {
     const struct client_metrics_options *o;
-    struct metric_label labels[NODE_LABELS + 1]; /* of the node, and one more */
+    struct metric_label labels[NODE_LABELS + 1]; /* The node's, and one for a CPU or disk. */
     size_t n;
 };
 
@@ -97,7 +97,7 @@ static void count_figures(const struct client *c, const struct out *out, size_t 
         tell(out, tasks[i], of_tasks[i], labels);
 }
 
-/* ---- the machine ---- */
+/* ---- the host ---- */
 
 static void cpu_figures(const struct host_stats *s, double mhz, struct out *out)
 {

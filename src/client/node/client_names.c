@@ -19,13 +19,13 @@ static bool has_names(const struct client_config *cf)
            !streq(cf->names_domain, ".") && !isempty(cf->dns_responder);
 }
 
-/* ---- systemd-resolved, which sends the domain here by the link of the bridge ---- */
+/* ---- systemd-resolved, which routes the domain through the bridge's interface ---- */
 
 struct routing {
     struct env_work work;
     int link, r;
     bool is_repeated;
-    const char *server, *domain; /* the configuration's; no server: the route is removed */
+    const char *server, *domain; /* From the configuration. A NULL server removes the route. */
     struct err err;
 };
 
@@ -62,7 +62,7 @@ static void on_routed(struct env_work *w, struct client_env *env)
     free(x);
 }
 
-/* link 0: there is none yet, and systemd-resolved may want one. */
+/* With `link` 0 there is no bridge yet, and this only checks whether systemd-resolved runs. */
 static void route(struct client *c, int link, const char *server, bool is_repeated)
 {
     struct routing *x = calloc(1, sizeof(*x));
@@ -131,7 +131,7 @@ static int64_t port_of(const struct client *c, const char *address)
                                                                              : DNS_PORT;
 }
 
-/* Running tasks have the bridge's address in their resolv.conf, even if names are off by now. */
+/* Running tasks have the bridge's address in their resolv.conf, even if DNS is disabled by now. */
 static bool serves_bridge(const struct client *c)
 {
     return has_names(&c->env.config) || (c->names.was_there && c->networks.were_in_use);
@@ -265,7 +265,7 @@ static void on_listening(struct client_env *env, const struct objs *endpoints)
     }
 }
 
-/* Without names, it connects only to remove the responder of an earlier configuration. */
+/* If DNS is disabled, this connects only to remove the responder of an earlier configuration. */
 void client_names_start(struct client *c)
 {
     const struct client_config *cf = &c->env.config;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Finds out whether the node can have bridge networks, tells nomad-helper which ones it has to keep
- * in order, and removes those that belong to no allocation. */
+/* Probes whether the node supports bridge networks, has nomad-helper repair those of running
+ * allocations, and removes those that belong to no allocation. */
 #include <errno.h>
 
 #include "base/log.h"
@@ -12,7 +12,7 @@
 #define KEEP_EVERY_MS 2000
 /* A request beyond HELPER_MESSAGE_MAX would restore none of its networks. */
 #define KEEP_PORTS_MAX 1000
-#define SWEEP_EVERY 30 /* looks */
+#define SWEEP_EVERY 30 /* In runs of the repair timer. */
 #define SWEEP_MIN_MS 1000
 #define SWEEP_MAX_MS 60000
 
@@ -33,7 +33,7 @@ static struct client *above(struct client_env *env)
     return container_of(env, struct client, env);
 }
 
-/* With the node's bridge. NULL when memory is short. */
+/* Creates a request that names the node's bridge. Returns NULL if memory is short. */
 static struct network_ask *ask_new(struct client *c, enum helper_verb verb,
                                    void (*done)(struct client_env *env, struct network_ask *ask))
 {
@@ -61,7 +61,7 @@ static void tell_bridge(struct client *c)
         c->networks.bridge_cb(c);
 }
 
-/* ---- what is there belongs to somebody ---- */
+/* ---- the sweep for orphaned networks ---- */
 
 static void on_sweep_timer(void *user);
 
@@ -102,8 +102,8 @@ static bool has_slice(const struct uuid *alloc, const struct unit_item *items, s
     return false;
 }
 
-/* Listed after the networks, so another agent's new one has its slice by now. Slices that a killed
- * agent has left may be on their way out. */
+/* The units are listed after the networks, so another agent's new network has its slice by now.
+ * Slices that a killed agent has left may still be stopping. */
 static void on_units(void *user, int r, const struct unit_item *items, size_t n,
                      const struct err *err unused_arg)
 {
@@ -150,7 +150,7 @@ static void on_sweep_timer(void *user)
     send_ask(c, ask_new(c, HELPER_LIST, on_listed));
 }
 
-/* ---- all is there ---- */
+/* ---- repairing networks ---- */
 
 static void on_keep_timer(void *user);
 
@@ -174,7 +174,7 @@ static int add_network(struct network_ask *ask, const struct alloc_runner *ar)
 static void on_restored(struct client_env *env, struct network_ask *ask)
 {
     if (ask->error < 0)
-        above(env)->networks.state = 0; /* all again */
+        above(env)->networks.state = 0; /* The next check restores all of them again. */
 }
 
 static size_t count_ports(const struct alloc_runner *ar)
@@ -223,7 +223,7 @@ static void on_looked(struct client_env *env, struct network_ask *ask)
 static void on_keep_timer(void *user)
 {
     struct client *c = user;
-    if (++c->networks.looks % SWEEP_EVERY == 0) /* what could not be removed */
+    if (++c->networks.looks % SWEEP_EVERY == 0) /* Retry failed removals. */
         on_sweep_timer(c);
     c->networks.looking = send_ask(c, ask_new(c, HELPER_KEEP, on_looked));
 }
@@ -258,7 +258,7 @@ void client_make_bridge(struct client *c)
     send_ask(c, ask_new(c, HELPER_KEEP, on_bridge));
 }
 
-/* ---- can there be any? ---- */
+/* ---- probing ---- */
 
 static void on_probed(struct client_env *env, struct network_ask *ask)
 {
@@ -319,7 +319,7 @@ static void on_secrets_gone(struct client_env *env, struct network_ask *ask)
     stop_helper(above(env));
 }
 
-/* Others may have networks or secrets here: their helper stays. */
+/* The helper stays if other agents still have networks or secrets on this host. */
 static void on_machine_cleared(struct client_env *env, struct network_ask *ask)
 {
     struct client *c = above(env);

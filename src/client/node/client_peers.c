@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Fingerprints the node's Consul agent and its Vault clusters, and reports when one of them fails.
- * The attributes of a peer that has answered once stay on disk. A peer that is away therefore moves
- * no task, and a node knows after a restart that it has a Consul. */
+/* Fingerprints the node's "peers", its Consul agent and Vault clusters, and reports when one fails.
+ * Once a peer has responded, its attributes are stored on disk. An unreachable peer therefore moves
+ * no task, and a node knows after a restart that it has Consul. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -28,13 +28,13 @@ static SCHEMA(attributes_schema, "PeerAttributes", attribute_fields);
 
 struct peer {
     struct client *c;
-    struct vault *vault; /* It is NULL for Consul. */
+    struct vault *vault; /* NULL for Consul. */
     struct node_token *token;
     const char *name, *path;
     struct client_timer *timer;
     struct consul_call *consul_call;
     bool is_probing, was_probed;
-    struct arena *arena; /* It owns `known`. */
+    struct arena *arena; /* Owns `known`. */
     struct peer_attributes known;
     char *error; /* Why the last probe has failed, or NULL. */
 };
@@ -89,7 +89,7 @@ static void end_probe(struct peer *p, const char *error)
     env_timer_start(p->timer, probe, PROBE_MS);
 }
 
-/* Whatever refuses the request, fails in the TLS handshake or hangs is taken for a Consul. */
+/* A server that refuses the request, fails the TLS handshake or hangs is assumed to be Consul. */
 static void consul_response_cb(void *user, int status, struct str body)
 {
     struct peer *p = user;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which providers of secrets this node has: the two that are built in, and the operator's programs,
- * which are asked for their version when they are new, have changed or have failed. */
+/* Fingerprints the node's secret providers: the two built-in ones and the operator's plugins. A
+ * plugin is queried for its version when it is new, has changed or has failed. */
 #include <errno.h>
 
 #include "base/log.h"
@@ -11,15 +11,16 @@
 
 #define LOOK_MS 60000
 #define SOON_MS 200
-#define BUILT_IN "1.0.0" /* as Nomad's nodes say it, whose servers want that attribute */
+/* The version that Nomad's nodes report. Its servers require the attribute. */
+#define BUILT_IN "1.0.0"
 
 struct plugin_look {
     struct client_plugins *all;
-    struct program_run *run;    /* under way */
-    const char *name, *version; /* NULL: it has not said one */
+    struct program_run *run;    /* The query in progress. */
+    const char *name, *version; /* The version is NULL until the plugin reports it. */
 };
 
-/* Of the files as they were at some time. */
+/* The result of one scan of the plugin directory. */
 struct plugin_looks {
     struct arena *arena;
     struct plugin_look *items;
@@ -30,9 +31,9 @@ struct client_plugins {
     struct client *c;
     void (*news)(struct client *c);
     struct client_timer *timer;
-    struct plugin_looks known, next; /* next: until all have answered */
-    uint64_t mark;                   /* of the files */
-    bool has_failure;                /* A program has failed, so it is asked again. */
+    struct plugin_looks known, next; /* `next` replaces `known` once all plugins have responded. */
+    uint64_t mark;                   /* The hash from plugin_list(). */
+    bool has_failure;                /* A plugin has failed, so it is queried again. */
     bool is_retry; /* The files have not changed, and their problems have been logged. */
 };
 
@@ -113,7 +114,7 @@ static void on_look(void *user)
     struct strs names = {0};
     uint64_t mark = 0;
     env_timer_start(p->timer, on_look, p->c->allocs.units_known ? LOOK_MS : SOON_MS);
-    if (!p->c->allocs.units_known) /* what an earlier agent has left is ended first */
+    if (!p->c->allocs.units_known) /* An earlier agent's units must be stopped first. */
         return;
     if (!a || p->next.asked ||
         plugin_list(a, p->c->env.config.common_plugin_dir, &names, &mark) < 0 ||

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Coming back: what the records say against what systemd runs. Identity is unit name and invocation
- * id. Only then are the servers spoken to, so a stale picture is never acted on. */
+/* Restores the allocations after an agent restart, by reconciling their records with systemd's
+ * units. A task is identified by its unit's name and invocation ID. The servers are contacted only
+ * afterwards, so nothing acts on stale state. */
 #include <errno.h>
 
 #include "base/log.h"
@@ -32,7 +33,8 @@ static const struct unit_item *find_item(const struct unit_item *items, size_t n
     return NULL;
 }
 
-/* This attempt's unit. Its name alone says nothing: it may be another's by now. */
+/* Finds the unit of the current attempt. The name is not enough, because another unit may have it
+ * by now. */
 static const struct unit_item *find_unit(const struct task_runner *tr,
                                          const struct unit_item *items, size_t n)
 {
@@ -57,17 +59,17 @@ static bool is_attempt_of(const struct alloc_runner *ar, const char *unit)
     return false;
 }
 
-/* Units of this node that no record explains. Ended attempts are only forgotten; what runs is
- * reported and left alone, unless this is -dev, where nothing of an earlier run may remain. */
+/* Handles a unit of this node that no record explains. Ended attempts are reaped. A running task is
+ * logged and left alone, except with -dev, where nothing of an earlier run may remain. */
 static void judge(struct client *c, const struct unit_item *it)
 {
     const struct alloc_runner *ar = client_find(c, &it->parts.alloc);
     if (it->parts.kind == UNIT_NAME_SERVICE) {
         if (!uuid_eq(&it->state.node_id, &c->env.node_id) || is_attempt_of(ar, it->name) ||
-            units_is_watched(c->env.units, it->name)) /* this agent is at work on a volume */
+            units_is_watched(c->env.units, it->name)) /* This agent's own volume operation. */
             return;
         if (ar && it->state.main_pid != 0 && has_prefix(it->parts.task, HOLDER_UNIT))
-            return; /* it ends with the slice */
+            return; /* It is stopped with the slice. */
         if ((ar && it->state.main_pid == 0) || has_prefix(it->parts.task, HOLDER_UNIT) ||
             has_prefix(it->parts.task, ERRAND_ARTIFACT) ||
             has_prefix(it->parts.task, ERRAND_IMAGE) || has_prefix(it->parts.task, ERRAND_VOLUME) ||
@@ -86,8 +88,8 @@ static void judge(struct client *c, const struct unit_item *it)
     }
 }
 
-/* Tasks of another node, which may be another agent's. If that was this one before its data was
- * lost, nobody else would ever speak of them. */
+/* Warns of running tasks with another node's ID. They may be another agent's, but if this agent has
+ * lost its data directory, nobody else would report them. */
 static void report_strangers(const struct client *c, const struct unit_item *items, size_t n)
 {
     const struct unit_item *first = NULL;
@@ -107,7 +109,7 @@ static void report_strangers(const struct client *c, const struct unit_item *ite
                  count, UUID_Z(&first->state.node_id), first->name);
 }
 
-/* A slice stays until it is stopped, whatever its tasks do: without it the host has restarted. */
+/* A slice stays until it is stopped, whatever its tasks do, so a missing slice means a reboot. */
 static bool has_slice(const struct alloc_runner *ar, const struct unit_item *items, size_t n)
 {
     struct unit_name slice = unit_name_slice(&ar->home.id);
@@ -194,7 +196,7 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
                      const struct err *err)
 {
     struct client *c = user;
-    if (r < 0) { /* asked again when the bus is back */
+    if (r < 0) { /* This is retried when the system bus is back. */
         log_warn("client", "cannot list units: %s", err->text);
         c->listing = false;
         return;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* An agent without a server: what it cannot answer itself goes to one. */
+/* Routes the RPC calls of an agent that is not a server. Calls that it cannot handle itself are
+ * forwarded to a server. */
 #include <limits.h>
 #include <stdio.h>
 
@@ -20,7 +21,7 @@ static uint64_t dice(void)
     return v;
 }
 
-/* A call about an allocation or a node that is here. */
+/* Returns whether the call concerns this node or one of its allocations. */
 static bool is_about_us(const struct client *c, const struct rpc_call *call)
 {
     const struct uuid *node = rpc_subject_id(call, SUBJECT_NODE);
@@ -38,7 +39,7 @@ static bool names_a_server(const struct rpc_call *call)
     return f && !field_is_empty(f, call->args);
 }
 
-/* What a server asks is not sent back to it. */
+/* A call from a server is never sent back to it. */
 static bool here(void *ctx, const struct rpc_call *call)
 {
     return call->from || call->method->flags & RPC_AGENT ||

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the client says to the servers: registration and heartbeats. One call at a time, so that the
- * servers never take an older word for the last. */
+/* Registers the node and sends its heartbeats. Only one such call is in flight at a time, so that
+ * the servers cannot apply them out of order. */
 #include <stdio.h>
 
 #include "base/log.h"
@@ -37,7 +37,7 @@ static void call_servers(struct client *c, struct rpc_call *call, client_call_cb
         try_later(c);
 }
 
-/* Of a node that leaves, a registration would count as a new start. */
+/* A leaving node must not register again, because that would count as a new start. */
 static bool has_news(const struct client *c)
 {
     return c->node_news && !c->leaving;
@@ -63,7 +63,7 @@ static void on_unknown(struct client *c)
     c->env.servers_in_doubt = true;
 }
 
-/* The servers do not know the node, or not by what it has shown. The identity stays on disk until a
+/* The servers do not know the node, or reject its credentials. The identity stays on disk until a
  * registration succeeds, because a corrected configuration may make it valid again. */
 static void on_denied(struct client *c)
 {
@@ -84,7 +84,7 @@ static void follow_ttl(struct client *c, const struct node_update_reply *reply)
     c->heard = c->last_heartbeat;
     c->trouble[0] = '\0';
     client_watch_silence(c);
-    /* A little before the end: the servers' grace is not ours to use up. */
+    /* Send the next one shortly before the TTL ends, without relying on the grace period. */
     uint64_t ms = (uint64_t)(ttl / NSEC_MSEC * 9 / 10);
     /* A new region has no signing key for a moment. Old servers never sign, so this ends. */
     enum { EARLY_HEARTBEATS = 12, EARLY_STEP_MS = 50 };
@@ -102,7 +102,7 @@ static void resend_services(struct client *c)
     registry_resume(c->registry);
 }
 
-/* The servers thought that this node was gone. */
+/* The servers have considered this node down. */
 static void tell_again(struct client *c)
 {
     client_update_all(c);
@@ -125,7 +125,7 @@ static void on_status(struct client *c, struct rpc_call *call, void *user unused
     c->ready = true;
     if (((const struct node_status_args *)call->args)->renew_identity)
         c->renew_identity = false;
-    /* The answer that said so may have been lost. */
+    /* The response that reported the node as down may have been lost. */
     bool was_silent = c->trouble[0] && now_mono() - c->last_heartbeat > c->heartbeat_ttl;
     if (((const struct node_update_reply *)call->reply)->node_modify_index || was_silent)
         tell_again(c);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Keeps allocations in the proportion that their tasks ask for (drivers/limits.h). Their slices'
- * weights have the scale that the largest needs, and what they protect of their memory is protected
- * by nomad.slice, too: without that the kernel takes it all the same (cgroup-v2, "memory.low"). */
+/* Sets the weights of the allocations' slices in proportion to their resources (drivers/limits.h),
+ * on a scale that fits the largest. Their protected memory is also set on nomad.slice, because the
+ * kernel otherwise reclaims it anyway (see "memory.low" in the cgroup v2 documentation). */
 #include <errno.h>
 
 #include "base/log.h"
 #include "client/node/client_internal.h"
 
-#define NOTHING 4096 /* a page, as 0 stands for "not set" */
+#define NOTHING 4096 /* One page, because 0 means "not set". */
 #define UNKNOWN UINT64_MAX
 
 void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret)
@@ -51,7 +51,8 @@ static void protect(struct client *c, uint64_t low)
         c->memory_low = UNKNOWN;
 }
 
-/* A scale that follows each coming and going of a large one would change all others each time. */
+/* The scale has hysteresis, or each start and stop of a large allocation would change all others.
+ * Returns whether it has changed. */
 static bool scale(unsigned *shift, uint64_t most)
 {
     unsigned needed = weight_shift(most), before = *shift;

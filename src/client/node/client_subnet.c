@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The bridge's rules and its DNS responder serve one subnet, so a change of it would cut running
- * allocations off. The kernel knows which one they are in, because the bridge keeps its addresses
- * and each link is named after its allocation's. */
+/* Keeps the bridge's subnet while allocations use it. Its firewall rules and DNS responder serve
+ * only one subnet, so a change would cut running allocations off. The subnet in use is read from
+ * the kernel: the bridge keeps its addresses, and each interface is named after its allocation's
+ * address. */
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 

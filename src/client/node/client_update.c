@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Telling the servers: every allocation whose state they do not know yet, in one call. People wait
- * for an allocation to run or to end, so that goes at once, or after a short pause if a report has
- * just left (base/pace.h). Other news wait 200 ms for more. */
+/* Reports the changed allocations to the servers in batches. Users wait for an allocation to start
+ * or end, so a new status is sent at once, or after a short pause if a report has just been sent
+ * (base/pace.h). Other changes are collected for 200 ms. */
 #include "base/log.h"
 #include "base/retry.h"
 #include "client/node/client_internal.h"
@@ -10,9 +10,9 @@
 #define BATCH_MS 200
 #define REGISTRATION_POLL_MS 1000
 #define BATCH_MAX 1000
-/* A report becomes one entry of the log, which takes 4 MiB. Every allocation fits into a batch. */
+/* A report becomes one Raft entry, which may have 4 MiB. Every allocation fits into a batch. */
 #define BATCH_BYTES (3 << 20)
-#define EVENTS_BYTES (2 << 20) /* of all tasks of an allocation */
+#define EVENTS_BYTES (2 << 20) /* For all tasks of an allocation together. */
 
 struct sent {
     struct uuid id;
@@ -113,7 +113,7 @@ static int32_t status_to_report(struct alloc_runner *ar, const char **ret_text)
     return status;
 }
 
-/* That it has ended is told once nothing of it is left: its place and its ports are free then. */
+/* An allocation's end is reported only once it is gone, when its resources and ports are free. */
 static bool has_news(struct alloc_runner *ar)
 {
     struct allocation now = {0};
@@ -214,7 +214,7 @@ static void on_updated(struct client *c, struct rpc_call *call, void *user)
         retry_update(c);
     else if (more)
         start_timer(c);
-    client_gc(c); /* what has ended may go now */
+    client_gc(c); /* Allocations whose end is reported may be collected now. */
 }
 
 struct batch {
@@ -237,7 +237,7 @@ static bool awaits_record(struct batch *b, struct alloc_runner *ar)
     return waits;
 }
 
-/* Returns false if the batch has no room for the allocation. */
+/* Returns false if the allocation does not fit into the batch. */
 static bool add_to_batch(struct batch *b, struct alloc_runner *ar)
 {
     struct objs *all = &((struct alloc_update_args *)b->call->args)->allocs;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Volumes that are made on this node, and their methods. */
+/* Connects the volume manager to the client, and implements the RPC methods for dynamic host
+ * volumes. */
 #include <errno.h>
 
 #include "base/log.h"

@@ -1,25 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a client agent shows servers to prove which node it is. All take the node's secret once it
- * has registered. Servers of Nomad since 1.11 sign an identity, too, and renew it; from a node that
- * they do not know they want that, an operator's introduction or nothing at all. Pure. */
+/* Chooses the token with which a client authenticates to the servers. All servers accept the node's
+ * secret once it has registered. Since Nomad 1.11, servers also sign and renew a node identity.
+ * From an unknown node they expect that identity, an operator's introduction token, or no token at
+ * all. The functions do no I/O; client_identity.c stores the credentials. */
 #pragma once
 #include "base/uuid.h"
 
 struct credentials {
     char secret[UUID_TEXT_LEN + 1];
-    char *identity;    /* NULL: none, or it was refused */
-    const char *intro; /* borrowed; NULL or "": none */
-    unsigned denials;  /* of registrations without an identity, in a row */
+    char *identity;    /* Owned. NULL if there is none, or if it was refused. */
+    const char *intro; /* The introduction token, borrowed. NULL or "" if there is none. */
+    unsigned denials;  /* Consecutive denied registrations without an identity. */
 };
 
-/* For a registration: never the secret, which tells nothing to who does not know the node. */
+/* Returns the token for a registration. This is never the secret, which a server cannot verify for
+ * an unknown node. */
 const char *credentials_to_register(const struct credentials *c);
-/* For everything else. */
+/* Returns the token for all other calls: the identity, or else the secret. */
 const char *credentials_to_call(const struct credentials *c);
-/* Takes what a server has signed. False: nothing new. */
+/* Stores a copy of an identity that a server has signed. Returns whether it is a new one. */
 bool credentials_renew(struct credentials *c, const char *identity);
-/* A registration was taken. */
+/* Records a successful registration. */
 void credentials_taken(struct credentials *c);
-/* One was denied, or a heartbeat: the next registration shows something else. */
+/* Records a denied registration or heartbeat, so that the next registration tries another token. */
 void credentials_denied(struct credentials *c);
 void credentials_free(struct credentials *c);

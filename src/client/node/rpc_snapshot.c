@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The data of an allocation or of a volume, for the node where they are to go on. Whoever asks
- * shows the token that the servers have given him for it. */
+/* Streams the data of an allocation or a volume to the node that it migrates to. The caller must
+ * present the migration token that the servers have issued for it. */
 #include <errno.h>
 #include <fcntl.h>
 
@@ -18,9 +18,9 @@
 #define RECHECK_AFTER NSEC_SEC
 
 struct sending {
-    struct env_work work; /* packs a part on the thread pool, while `busy` */
+    struct env_work work; /* Packs the next part on the thread pool while `busy` is set. */
     struct client_env *env;
-    struct rpc_stream *to; /* NULL: nobody reads any more */
+    struct rpc_stream *to; /* NULL once the receiver has disconnected. */
     struct pack *pack;
     struct buf part;
     struct err err;
@@ -226,7 +226,7 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
         rpc_fail(call, 404, PACK_GONE " \"%s\"", UUID_Z(&args->alloc_id));
     else if (!alloc_runner_is_done(ar) || (kept && !alloc_runner_is_done(kept)))
         rpc_fail(call, 503, PACK_FAILURE ": allocation %s has not ended", UUID_Z(&args->alloc_id));
-    else if ((taker = alloc_runner_disk_taker(ar))) /* What is left would pass for an empty disk. */
+    else if ((taker = alloc_runner_disk_taker(ar))) /* The remains would look like an empty disk. */
         rpc_fail(call, 503, PACK_FAILURE ": allocation %.8s has taken them over",
                  UUID_Z(&taker->home.id));
     else if (alloc_data_roots(call->arena, ar->home.group, &roots) < 0 ||

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Allocations.Stats: readings of cgroups at the moment of asking. */
+/* The RPC method Allocations.Stats, which reads the cgroups on demand. */
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
 
@@ -35,7 +35,7 @@ void client_alloc_stats(void *impl, struct rpc_call *call)
     }
     const struct node_cpu *cpu = c->env.node->resources->cpu;
     struct cgstat_sample all = {0};
-    (void)task_home_sample(&ar->home, NULL, &all); /* before its first start: nothing */
+    (void)task_home_sample(&ar->home, NULL, &all); /* All zero before the first start. */
     struct alloc_stats_reply *reply = rpc_reply(call);
     struct val tasks = tasks_usage(call->arena, ar, args->task, cpu);
     reply->stats = stats_reading(call->arena, &all, &ar->seen, cpu, "Tasks", tasks);

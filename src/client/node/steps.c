@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* All that is done around tasks and allocations, in its order (client/task/steps.h). */
+/* The hooks of allocations and tasks, in the order in which they run (client/task/hooks.h). */
 #include "client/alloc/alloc_holder.h"
 #include "client/consul/task_consul.h"
 #include "client/node/client_internal.h"
