@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Decides which downloads may be cached, and names their entries in the artifact cache. */
 #include <errno.h>
 #include <openssl/evp.h>
 #include <stdio.h>
@@ -11,7 +12,7 @@ bool fetch_is_cacheable(const struct fetch_spec *s)
            (streq(s->digest_type, "sha256") || streq(s->digest_type, "sha512"));
 }
 
-/* Each text with its end, so that no two requests read alike. */
+/* Each string is hashed with its NUL, so that different requests cannot produce the same input. */
 static void add(EVP_MD_CTX *ctx, const char *text)
 {
     EVP_DigestUpdate(ctx, nonull(text), strlen(nonull(text)) + 1);

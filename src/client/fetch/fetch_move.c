@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What an allocation has left on another node (client/fetch/pack.h), unpacked while it comes in: a
- * disk need not have room for it twice. A thread has the connection, which is taken up again where
- * it broke; this one unpacks, then packs the copy to compare. */
+/* Receives an ephemeral disk or a volume from another node (client/fetch/pack.h). The archive is
+ * unpacked as it arrives, so the disk need not hold it twice. One thread downloads, and resumes
+ * after a broken connection. The main thread unpacks, then packs the copy to compare the
+ * digests. */
 #include <archive.h>
 #include <archive_entry.h>
 #include <errno.h>
@@ -21,7 +22,7 @@
 
 #define CHUNK 65536
 
-/* Set at the end: what is made in it changes a directory. */
+/* A directory's mode and time are set at the end, because creating files in it changes it. */
 struct directory {
     char *path;
     mode_t mode;
@@ -34,14 +35,15 @@ struct move {
     fetch_progress_cb progress;
     void *user;
     int pipe[2];
-    int came; /* how the thread has ended */
+    int came; /* The result of the download thread. */
     struct err came_err;
-    struct renewal *renewal; /* of a whole directory, where something like it may be; else NULL */
+    /* For a volume, which may have an older copy in place. Otherwise NULL. */
+    struct renewal *renewal;
     VEC(struct directory) directories;
     struct map literal; /* It becomes pack_owner.literal for the comparison. */
     bool has_end_marker;
     char chunk[CHUNK];
-    char last[PACK_DIGEST_LEN + 1]; /* bytes that were read */
+    char last[PACK_DIGEST_LEN + 1]; /* The last bytes read, which end up as the digest. */
 };
 
 static void *receive(void *user)
@@ -71,7 +73,7 @@ static la_ssize_t on_read(struct archive *a, void *user, const void **ret)
     return n;
 }
 
-/* The user of tasks has its own number here. */
+/* Maps the task user to its IDs on this node. */
 static int take_owner(struct move *m, struct archive_entry *e)
 {
     struct pack_literal literal = {0};
@@ -114,7 +116,7 @@ static int finish_directory(const struct directory *d)
     return fd < 0 || fchmod(fd, d->mode) < 0 || futimens(fd, times) < 0 ? -errno : 0;
 }
 
-/* The innermost first. After a failure, which `r` is, the list is only freed. */
+/* Finishes the innermost directories first. If `r` is an error, the list is only freed. */
 static int finish_directories(struct move *m, int r, struct err *err)
 {
     while (m->directories.n) {
@@ -200,7 +202,7 @@ static int run(struct move *m, struct err *err)
         r = archive_read_open(in, m, NULL, on_read, NULL) == ARCHIVE_OK
                 ? unpack(in, disk, m, err)
                 : refuse(err, -EHOSTUNREACH, "", in);
-    for (ssize_t n = 1; n > 0;) /* what comes after the archive */
+    for (ssize_t n = 1; n > 0;) /* Read the digest after the archive. */
         if ((n = read(m->pipe[0], m->chunk, r == 0 ? CHUNK : 0)) > 0)
             remember(m, (size_t)n);
     archive_read_free(in);
@@ -215,7 +217,7 @@ static int flush_to_disk(struct err *err)
     return fd < 0 || syncfs(fd) < 0 ? err_errno(err, -errno, "writing the copy to the disk") : 0;
 }
 
-/* Into the working directory. */
+/* Unpacks into the working directory. */
 static int take(struct move *m, struct err *err)
 {
     bool whole = pack_is_volume(&m->s->moved);
@@ -250,7 +252,7 @@ static int compare(const struct move *m, int dir, struct err *err)
                    has_digest ? m->last : "none");
 }
 
-/* "host:port" of the other node */
+/* Returns the "host:port" of the other node. */
 static struct str address_of(const struct fetch_spec *s)
 {
     const char *at = strstr(s->url, "://");
@@ -276,7 +278,7 @@ int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress, 
         return r;
     }
     r = take(&m, err);
-    close(m.pipe[0]); /* whoever still writes is told */
+    close(m.pipe[0]); /* The thread gets EPIPE if it is still writing. */
     pthread_join(thread, NULL);
     if (m.came < 0 && m.came != -EPIPE) {
         const struct str from = address_of(s);

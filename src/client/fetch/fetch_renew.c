@@ -18,11 +18,11 @@
 #define PART 65536
 
 struct renewal {
-    VEC(uint64_t) named; /* hashes of paths */
+    VEC(uint64_t) named; /* Hashes of the paths in the archive. */
     char old[PART];
 };
 
-/* "./a/" is "a" to both, the archive and the walk. */
+/* Normalizes "./a/" to "a", so that the archive and the walk agree. */
 static uint64_t hash_of(const char *path)
 {
     while (has_prefix(path, "./"))
@@ -55,7 +55,7 @@ static int open_here(const char *path, int flags)
     return fd < 0 ? -errno : fd;
 }
 
-/* ---- what is in the way, or not named ---- */
+/* ---- removing files that conflict with the archive or are not in it ---- */
 
 /* A mount at `path` is left as it is, and one below it is an error. */
 static int remove_tree(const char *path, struct err *err)
@@ -91,7 +91,7 @@ static int compare_hashes(const void *a, const void *b)
 int renewal_finish(struct renewal *r, struct err *err)
 {
     int e = 0;
-    if (!r->named.n) /* not even the directory: nothing has come */
+    if (!r->named.n) /* Nothing has arrived, not even the root directory. */
         return 0;
     qsort(r->named.items, r->named.n, sizeof(uint64_t), compare_hashes);
     FTS *walk = fts_open((char *[]){".", NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
@@ -108,9 +108,9 @@ int renewal_finish(struct renewal *r, struct err *err)
     return walk ? e : -ENOMEM;
 }
 
-/* ---- a file that is there already ---- */
+/* ---- updating an existing file ---- */
 
-/* p: NULL: zeros. Writes only what is not the same. */
+/* Writes only the blocks that differ. A NULL `p` stands for zeros. */
 static int put(struct renewal *r, int fd, const char *p, size_t n, off_t at)
 {
     static const char zeros[PART];
@@ -120,7 +120,7 @@ static int put(struct renewal *r, int fd, const char *p, size_t n, off_t at)
         ssize_t had = pread(fd, r->old, part, at);
         if (had < 0)
             return -errno;
-        bool beyond = !p && had == 0; /* ftruncate() will do */
+        bool beyond = !p && had == 0; /* ftruncate() adds these zeros. */
         if (!beyond && ((size_t)had < part || memcmp(r->old, now, part) != 0) &&
             (p || fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, at, (off_t)part) < 0) &&
             pwrite(fd, now, part, at) != (ssize_t)part)
@@ -177,7 +177,7 @@ int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e
         return 0;
     if (S_ISDIR(st.st_mode) && archive_entry_filetype(e) != AE_IFDIR)
         return remove_tree(path, err);
-    if (!plain || !S_ISREG(st.st_mode) || st.st_nlink != 1) /* else another would change, too */
+    if (!plain || !S_ISREG(st.st_mode) || st.st_nlink != 1) /* A hard link would change too. */
         return 0;
     cleanup_fd int fd = open_here(path, O_RDWR);
     int x = fd < 0 ? fd : rewrite(r, in, archive_entry_size(e), fd);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A directory becomes what an archive has, where it was something like it before: what is the same
- * is not written again, so that snapshots taken in between share it, and what the archive does not
- * have goes. For the working directory. */
+/* Updates an existing directory tree to match an archive, like `rsync --inplace --delete`.
+ * Unchanged data is not rewritten, so a moved volume still shares it with its snapshots. The
+ * fetcher process uses this on its working directory: it calls tree_sync_entry() and
+ * tree_sync_set_attributes() for each entry, then tree_sync_finish(). */
 #pragma once
 #include "base/err.h"
 
@@ -10,11 +11,12 @@ struct archive_entry;
 struct pack_owner;
 struct renewal;
 
-struct renewal *renewal_new(void);               /* NULL: memory is short */
-struct renewal *renewal_free(struct renewal *r); /* accepts NULL, returns it */
-/* Of each entry, before it is unpacked. 1: it is done; 0: it is still to be; or -errno. */
+struct renewal *renewal_new(void);               /* Returns NULL if memory is short. */
+struct renewal *renewal_free(struct renewal *r); /* Accepts NULL and returns NULL. */
+/* Call this before unpacking an entry. Returns 1 if an existing file has been updated in place, 0
+ * if the caller must unpack the entry, or a negative errno. */
 int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e, struct err *err);
-/* Removes what no entry has named. */
+/* Removes the files that were not in the archive. */
 int renewal_finish(struct renewal *r, struct err *err);
 /* Gives the file that was just unpacked the entry's extended attributes (xattrs.h). */
 int renewal_set_attributes(struct archive_entry *e, const struct pack_owner *tasks,

@@ -19,7 +19,7 @@
 #include "client/fetch/xattrs.h"
 
 #define CHUNK 65536
-#define PART (1024 * 1024) /* of what one call goes through */
+#define PART (1024 * 1024) /* The amount that one pack_read() processes. */
 
 enum { MEMORY_MIB = 256, BYTES_PER_NAME = 64 };
 
@@ -30,22 +30,22 @@ struct linked_file {
 };
 
 struct level {
-    size_t bytes; /* What its names were charged. */
-    char **names; /* sorted */
+    size_t bytes; /* The memory charged for its names. */
+    char **names; /* Sorted. */
     size_t n, at;
-    size_t path_len; /* of the directory */
+    size_t path_len; /* The length of the directory's path. */
 };
 
 struct pack {
     int dir;
     struct pack_owner tasks;
     struct archive *out;
-    struct map links;     /* By inode: the linked_file of which not all names have been packed. */
+    struct map links;     /* A linked_file for each inode that has names left to pack. */
     struct budget memory; /* It counts `links` and the names in `levels`. */
     EVP_MD_CTX *digest;
-    VEC(struct level) levels; /* the first has the roots */
+    VEC(struct level) levels; /* The first level holds the roots. */
     struct buf path;
-    int file; /* whose content is under way; -1: none */
+    int file; /* The file whose content is being packed, or -1. */
     int64_t file_left;
     int64_t position, skip;
     struct buf *into; /* NULL outside of pack_read(). */
@@ -123,7 +123,7 @@ static int read_names(DIR *d, struct budget *memory, struct level *ret)
     return r < 0 ? r : -errno;
 }
 
-/* The directory at p->path. */
+/* Enters the directory at p->path. */
 static int enter(struct pack *p, struct err *err)
 {
     struct level l = {.path_len = p->path.n};
@@ -173,7 +173,7 @@ static int set_link(const struct pack *p, int fd, struct archive_entry *e)
     return 0;
 }
 
-/* Nothing of this machine or of the moment, which another copy has otherwise. */
+/* Clears the fields that would differ in another copy. */
 static void make_plain(struct archive_entry *e, const struct stat *st)
 {
     archive_entry_unset_atime(e);
@@ -234,7 +234,7 @@ static int write_entry(struct pack *p, int fd, const struct stat *st, struct err
     return r;
 }
 
-/* The entry at p->path. */
+/* Starts the entry for p->path. */
 static int begin_entry(struct pack *p, struct err *err)
 {
     struct stat st;
@@ -292,7 +292,7 @@ static int finish(struct pack *p, struct err *err)
     return 0;
 }
 
-/* 1: there is more */
+/* Returns 1 if there is more to pack. */
 static int step(struct pack *p, struct err *err)
 {
     int r;
@@ -335,7 +335,7 @@ int64_t pack_position(const struct pack *p)
     return p->position;
 }
 
-/* ---- making one ---- */
+/* ---- creating and freeing ---- */
 
 static bool set_up(struct pack *p, const struct strs *roots)
 {

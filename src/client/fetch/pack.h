@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Directories as an archive that is the same each time: what an allocation leaves to the one that
- * replaces it on another node. Entries are in the order of their names. After the archive comes the
- * SHA-256 of it in hexadecimal, which readers of tar do not look at. Whoever has unpacked it packs
- * his copy and compares: so content, modes, times and owners are known to be the same. */
+/* Packs directories into a reproducible tar archive, to migrate an ephemeral disk or a volume to
+ * another node. Entries are sorted by name. The archive is followed by its SHA-256 in hexadecimal,
+ * which tar readers ignore. The receiver packs its unpacked copy and compares the digests, which
+ * verifies content, modes, times and owners.
+ *
+ * The sender calls pack_new(), then pack_read() on the thread pool until it returns 0. */
 #pragma once
 #include <sys/types.h>
 
@@ -14,44 +16,49 @@
 enum { PACK_DIGEST_LEN = 64 };
 /* The body of a response with status 500 begins with this if the sender could not pack its data. */
 #define PACK_FAILURE "the node cannot pack the data"
-/* That of a response with status 404 begins with this if the sender has deleted them. */
+/* The body of a response with status 404 begins with this if the sender has deleted the data. */
 #define PACK_GONE PACK_FAILURE ": unknown allocation"
-#define PACK_NO_BYTES INT64_MAX /* to skip: all but the digest */
+#define PACK_NO_BYTES INT64_MAX /* A value for `skip` that outputs only the digest. */
 
-/* The user of tasks has another number on each node; it travels as `nobody`, with this name. */
+/* The user that tasks run as has different IDs on each node. In the archive it has this name and
+ * the IDs of `nobody`. */
 #define PACK_TASK_USER "nomad-task"
 #define PACK_NOBODY 65534
 
+/* The IDs of that user on this node. */
 struct pack_owner {
     uid_t uid;
     gid_t gid;
-    /* The paths that have one of these IDs by coincidence, each with its pack_literal; or NULL. */
+    /* Maps the paths that have one of these IDs only by coincidence to their pack_literal. May be
+     * NULL. */
     const struct map *literal;
 };
+/* Marks the IDs of one file that must not be translated. */
 struct pack_literal {
     bool uid, gid;
-    uint16_t acl_offsets[2][2]; /* The entry by [is default ACL][is group], or 0 for none. */
+    uint16_t acl_offsets[2][2]; /* The ACL entry's offset by [is default ACL][is group], or 0. */
 };
 
-/* A volume is packed as a whole directory, and with its extended attributes (xattrs.h). */
+/* Returns whether `roots` describes a volume, which is packed as a whole and with its extended
+ * attributes (xattrs.h). */
 static inline bool pack_is_volume(const struct strs *roots)
 {
     return roots->n == 1 && streq(roots->items[0], ".");
 }
 
 struct pack;
-/* roots: directories below `dir`, of which none is a link. Links are packed, never followed, and
- * what belongs to no disk (sockets, devices, other file systems) is left out. The first `skip`
- * bytes are not given out. A directory that is not there is left out, too. All is copied. NULL when
- * memory is short. */
+/* Prepares to pack `roots`, which are directories below `dir` and not links. Missing roots,
+ * sockets, devices and other file systems are left out. Links are packed, never followed. The first
+ * `skip` bytes are omitted from the output, to resume a transfer. The arguments are copied, except
+ * for `tasks->literal`. Returns NULL if memory is short. */
 struct pack *pack_new(int dir, const struct strs *roots, const struct pack_owner *tasks,
                       int64_t skip);
 struct pack *pack_free(struct pack *p);
-/* Adds some more of it, about a megabyte, perhaps nothing yet. 1: there is more; 0: that was all; a
- * negative errno. Blocks while the disk does. */
+/* Packs about another megabyte and appends it to `out`, unless it is skipped. Returns 1 if there is
+ * more, 0 at the end, or a negative errno. It blocks on disk I/O. */
 int pack_read(struct pack *p, struct buf *out, struct err *err);
-/* What it has gone through, in bytes. */
+/* Returns the number of bytes packed so far, including skipped ones. */
 int64_t pack_position(const struct pack *p);
-/* The digest of all, without the bytes. */
+/* Computes the archive's digest without outputting the archive. */
 int pack_digest(int dir, const struct strs *roots, const struct pack_owner *tasks,
                 char ret[PACK_DIGEST_LEN + 1], struct err *err);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Artifacts from S3-compatible object stores. */
+/* Downloads artifacts from S3-compatible object stores: either one object, or all objects below a
+ * prefix. The agent uses the pure functions of the first section to parse and validate a source.
+ * The others run in the fetcher process, and the downloads block. */
 #pragma once
 #include <curl/curl.h>
 
@@ -9,21 +11,23 @@
 
 /* Returns true for "s3::...", "s3://..." and a host name of Amazon S3 without a scheme. */
 bool s3_is_source(const char *source);
-/* Returns such a source as an http or https URL. -EOPNOTSUPP. */
+/* Converts such a source to an http or https URL. Returns -EOPNOTSUPP if it names no server. */
 int s3_source_url(struct arena *a, const char *source, const char **ret, struct err *err);
 /* Fills s->s3 from s->url, and rewrites the path in the encoding that is signed. The query stays.
- * The region is set only if the host name contains one. -EINVAL. */
+ * The region is set only if the host name contains one. Returns -EINVAL for an invalid URL. */
 int s3_locate(struct arena *a, struct fetch_spec *s, struct err *err);
-/* Applies defaults after the options were read, and refuses those that contradict. -EINVAL. */
+/* Applies defaults after the options have been read. Returns -EINVAL if they contradict each
+ * other. */
 int s3_check_options(struct fetch_spec *s, struct err *err);
 /* Returns true if the key can only be a prefix: it is empty or ends with a slash. */
 bool s3_key_is_prefix(const char *key);
-/* Refuses a key with a "." or ".." segment. libcurl would remove it and request another object,
- * and version 8.14 does not sign with CURLOPT_PATH_AS_IS. -EOPNOTSUPP. */
+/* Returns -EOPNOTSUPP for a key with a "." or ".." segment. libcurl would remove it and request
+ * another object, and version 8.14 does not sign with CURLOPT_PATH_AS_IS. */
 int s3_check_key(const char *key, struct err *err);
 /* Returns the job's credentials, or else those in s->env. All are empty for anonymous access. */
 struct s3_credentials s3_credentials_of(const struct fetch_spec *s);
-/* Checks the result of s3_credentials_of(). The error names no value. -EINVAL. */
+/* Returns -EINVAL if the result of s3_credentials_of() is incomplete or malformed. The message
+ * quotes no value. */
 int s3_check_credentials(const struct fetch_spec *s, struct err *err);
 /* libcurl 7.88 signs the path and the query as they are written, so these two return URLs in
  * canonical form: strictly encoded, with sorted parameters. NULL means that memory is short. */
@@ -36,12 +40,12 @@ const char *s3_list_url(struct arena *a, const char *bucket_url, const char *pre
 
 struct s3_page {
     struct strs keys;
-    const char *next_token; /* It is NULL on the last page. */
+    const char *next_token; /* NULL on the last page. */
 };
-/* Parses a response to ListObjectsV2. -EREMOTEIO. */
+/* Parses a response to ListObjectsV2. Returns -EREMOTEIO if it is invalid. */
 int s3_parse_page(struct arena *a, struct str xml, struct s3_page *ret, struct err *err);
-/* Returns "Code: Message" of an error response, or NULL if the body is none. A message that repeats
- * one of the credentials is left out. */
+/* Returns "Code: Message" from an error response, or NULL if `xml` is not one. A message that
+ * repeats one of the credentials is left out. */
 const char *s3_error_text(struct arena *a, struct str xml, const struct s3_credentials *hidden);
 
 /* ---- s3_download.c ---- */
@@ -51,7 +55,7 @@ struct s3_session {
     const struct fetch_spec *spec;
     struct s3_credentials credentials;
     CURL *curl;
-    nsec_t deadline; /* This is monotonic time, or 0 for no limit. */
+    nsec_t deadline; /* Monotonic time, or 0 for no limit. */
     long status;     /* The HTTP status of the last response. */
 };
 int s3_session_open(const struct fetch_spec *s, struct s3_session *ret, struct err *err);
@@ -66,7 +70,8 @@ int s3_download_prefix(struct s3_session *session, int dir_fd, fetch_progress_cb
 /* ---- s3_sign.c ---- */
 
 /* Prepares the session's handle for a signed request, and fills an empty map with the headers to
- * send. The URL is from s3_object_url() or s3_list_url(). -ENOMEM, -EOPNOTSUPP. */
+ * send. The URL is from s3_object_url() or s3_list_url(). Returns 0, -ENOMEM, or -EOPNOTSUPP if
+ * libcurl cannot sign. */
 int s3_sign(const struct s3_session *s, struct arena *a, const char *url, struct smap *headers);
 
 /* ---- fetch_download.c ---- */

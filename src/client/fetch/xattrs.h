@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The extended attributes that move with a volume: POSIX ACLs and those of the "user" namespace.
- * Others, such as file capabilities and security labels, are neither sent nor accepted. ACL entries
- * for the user and group of tasks get the IDs that these have on the other node.
+/* Packs and restores the extended attributes of a volume that moves to another node (pack.h): POSIX
+ * ACLs and the "user" namespace. Others, such as file capabilities and security labels, are neither
+ * sent nor accepted. ACL entries for the user and group that tasks run as (`tasks`) get the IDs
+ * that these have on the receiving node.
  *
- * `fd` may have been opened with O_PATH, and must not be a link. Errors are returned as a
- * negative errno. */
+ * `fd` may have been opened with O_PATH, and must not be a link. The functions block, and return
+ * errors as a negative errno. */
 #pragma once
 #include <stdbool.h>
 
@@ -12,8 +13,8 @@ struct archive_entry;
 struct pack_literal;
 struct pack_owner;
 
-/* Notes the ACL entries of an arriving file that have an ID of `tasks` by coincidence. Returns
- * whether there are any. */
+/* Records in `literal` the ACL entries of a received file that have an ID of `tasks` only by
+ * coincidence. Returns whether there are any. */
 bool xattrs_find_literal(struct archive_entry *e, const struct pack_owner *tasks,
                          struct pack_literal *literal);
 
