@@ -212,12 +212,12 @@ void alloc_runner_remove(struct alloc_runner *ar);
 void alloc_runner_drop_disk(struct alloc_runner *ar);
 /* Saves the record, and schedules the deferred pass and a report to the servers. */
 void alloc_runner_changed(struct alloc_runner *ar);
-/* ---- time limits (alloc_clock.c) ---- */
-/* Enforces the time limits and schedules. Returns the wall-clock time of the next check, or 0 for
- * never. */
+/* Enforces the time limits and schedules (alloc_clock.c). Returns the wall-clock time of the next
+ * check, or 0 for never. */
 nsec_t alloc_runner_check_clock(struct alloc_runner *ar);
 /* Ends all tasks without their shutdown_delay, poststop tasks too. Their events give the reason. */
 void alloc_runner_end_without_delay(struct alloc_runner *ar, const char *why);
+/* Overrides a task's schedule, or returns to it with PAUSE_BY_SCHEDULE. */
 void alloc_runner_pause(struct task_runner *tr, enum task_pause to);
 /* Schedules an evaluation for wall-clock time `at`, creating `*timer` if needed (allocs.c). */
 void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at);

@@ -73,8 +73,7 @@ struct check {
     bool runs_early;
 
     struct check_state state;
-    /* The status comes from a result, not just from initial_status or an old poll. */
-    bool has_result;
+    bool has_result;         /* The status comes from a result, not just from initial_status. */
     bool awaits_pass;        /* The check has not passed since its task started. */
     bool is_starting;        /* The service's phase is REGISTRATION_STARTING. */
     nsec_t restarting_until; /* The wall-clock time when REGISTRATION_RESTARTING ends, or 0. */

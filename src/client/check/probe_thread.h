@@ -12,8 +12,8 @@ struct probe_request;
 
 /* Returns NULL on failure. */
 struct probe_thread *probe_thread_new(uv_loop_t *loop);
-/* Waits for the thread. Every request must have ended or been cancelled, and the loop must run once
- * more afterwards. Accepts NULL and returns NULL. */
+/* Joins the thread. Every request must have ended or been cancelled, and the event loop must run
+ * once more afterwards. Accepts NULL and returns NULL. */
 struct probe_thread *probe_thread_free(struct probe_thread *t);
 
 /* Works like check_probe_start(), but copies the check and the target's address, port and reach.

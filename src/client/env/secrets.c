@@ -138,7 +138,7 @@ bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb, int
     const struct tree_usage max = {.entries = mb * MB / FILE_BYTES, .bytes = mb * MB};
     struct tree_usage used;
     snprintf(path, sizeof(path), "%s/%s/secrets", d->secrets, task);
-    (void)tree_measure(path, &max, &used); /* What was counted until an error is a lower bound. */
+    (void)tree_measure(path, &max, &used); /* After an error the sum is a lower bound. */
     return used.bytes + used.entries * FILE_BYTES + more_bytes > mb * MB;
 }
 

@@ -27,7 +27,8 @@ struct step {
     /* If true, the hook begins before each attempt and is undone after it. Otherwise it runs once
      * and is undone at the very end. */
     bool each;
-    /* The hook also serves a completed task; see task_keeps_credentials(). */
+    /* The hook also serves a completed task (see task_keeps_credentials()). It must then have
+     * `started` and `undo`. */
     bool outlives_process;
     /* Does the hook's work. Returns 0, a negative errno, or HOOK_WAITS, after which the hook must
      * call hooks_complete() once. On failure it may adjust `f`, which defaults to
@@ -36,7 +37,7 @@ struct step {
     /* Rechecks the condition for which `begin` waits, as an alternative to hooks_complete(). It is
      * called by hooks_retry() and returns the same values as `begin`. */
     int (*retry)(void *of, struct step_failure *f);
-    /* Aborts a waiting `begin` that is no longer wanted, or when the agent exits. If this is NULL,
+    /* Aborts a waiting `begin` when it is no longer wanted or the agent exits. If this is NULL,
      * undoing waits until `begin` has completed. */
     void (*cancel)(void *of);
     /* For a hook without `cancel`: asks a waiting `begin` to finish soon, as only its end is

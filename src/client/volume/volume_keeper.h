@@ -56,7 +56,7 @@ void volume_keeper_look(struct volume_keeper *k);
 /* Adds the volumes and the attributes of the backends to a node. Returns 0 or -ENOMEM. */
 int volume_keeper_add(const struct volume_keeper *k, struct arena *a, struct node *n);
 
-/* VOLUME_OP_FORGET drops a volume's record but keeps its data, which belongs to another node
+/* MANAGER_OP_FORGET drops a volume's record but keeps its data, which belongs to another node
  * now. */
 enum keeper_task {
     KEEPER_CREATE,
