@@ -142,7 +142,7 @@ static bool has_unit(void *user, const char *unit)
 {
     struct known_units *k = user;
     struct err err;
-    if (!k->asked && units_loaded_ask("nomad-*.service", &k->list, &err) < 0)
+    if (!k->asked && units_loaded_query("nomad-*.service", &k->list, &err) < 0)
         log_warn("docker", "no container is tidied up: %s", err.text);
     k->asked = true;
     return !k->list || units_loaded_has(k->list, unit);
@@ -166,8 +166,8 @@ static void tidy(const struct driver_host *h)
         containers_tidy(&e, &t);
     units_loaded_free(units.list);
     images_tidy(&e, image_dir(h, a), o->gc.image_delay);
-    image_access_tidy(&e, access_dir(h, a));
-    image_locks_tidy(h->run_dir);
+    image_access_prune(&e, access_dir(h, a));
+    image_locks_prune(h->run_dir);
 }
 
 static int check_image(const struct docker_config *c, struct err *err)

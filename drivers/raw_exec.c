@@ -187,7 +187,7 @@ static const char *const *limit_env(struct arena *a, const char *const *env, con
 static int check_mount(const struct driver_mount *m, const struct raw_exec_options *o,
                        struct err *err)
 {
-    if (strstr(m->source, VOLUME_TRAP))
+    if (strstr(m->source, VOLUME_NOFOLLOW_MARK))
         return err_set(err, -EPERM,
                        "volume %s is in another one, where tasks can write: raw_exec cannot mount "
                        "it",

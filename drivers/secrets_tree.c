@@ -10,7 +10,7 @@
 #include "base/macros.h"
 #include "base/str.h"
 
-size_t secrets_part_of(const char *rel)
+size_t secrets_prefix_length(const char *rel)
 {
     size_t n = strcspn(rel, "/");
     size_t slashes = strspn(rel + n, "/");
@@ -25,7 +25,7 @@ int secrets_tree_open(const char *tree, const char *rel)
     char part[PATH_MAX];
     struct stat st;
     rel += strspn(rel, "/");
-    size_t n = secrets_part_of(rel);
+    size_t n = secrets_prefix_length(rel);
     if (isempty(tree) || n == 0 || n >= sizeof(part))
         return -ENOENT;
     snprintf(part, sizeof(part), "%.*s", (int)n, rel);

@@ -13,7 +13,7 @@
 
 /* Returns the length of the prefix "TASK/secrets" of `rel`, a path relative to the allocation
  * directory, or 0 if it has no such prefix. */
-size_t secrets_part_of(const char *rel);
+size_t secrets_prefix_length(const char *rel);
 /* Returns an O_PATH descriptor of `tree` if `rel` must be resolved there. Returns -ENOENT if it
  * must be resolved in the allocation directory, as always if `tree` is NULL or "". */
 int secrets_tree_open(const char *tree, const char *rel);

@@ -63,7 +63,7 @@ int fingerprint_check(const struct fingerprint_input *in, struct err *err)
         r = check_cores("reserved cores", in->reserved_cores, err);
     for (size_t i = 0; r == 0 && i < in->host_networks.n; i++) {
         const struct host_network *h = in->host_networks.items[i].value;
-        r = network_check_cidrs(h->cidr, err);
+        r = cidr_list_validate(h->cidr, err);
         if (r < 0)
             err_wrap(err, r, "host_network \"%s\"", in->host_networks.items[i].key);
     }

@@ -125,7 +125,7 @@ int links_read(struct arena *a, struct links *ret, struct err *err)
 static bool is_link_local_only(const struct link *l)
 {
     for (size_t i = 0; i < l->n_addresses; i++)
-        if (!network_has("fe80::/10", &l->addresses[i]))
+        if (!cidr_list_contains("fe80::/10", &l->addresses[i]))
             return false;
     return true;
 }

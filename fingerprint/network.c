@@ -104,7 +104,7 @@ static int add_address(const struct fingerprint_input *in, struct arena *a, stru
     size_t before = w->addresses.n;
     for (size_t i = 0; i < in->host_networks.n; i++) {
         const struct host_network *h = in->host_networks.items[i].value;
-        if ((isempty(h->cidr) || network_has(h->cidr, x)) &&
+        if ((isempty(h->cidr) || cidr_list_contains(h->cidr, x)) &&
             (isempty(h->interface) || streq(h->interface, w->device)) &&
             add_alias(a, w, x, in->host_networks.items[i].key, h->reserved_ports) < 0)
             return -ENOMEM;

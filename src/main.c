@@ -15,6 +15,6 @@ int main(int argc, char **argv)
     if (argc > 1 && strcmp(argv[1], "artifact-fetch") == 0)
         return fetch_main(0, 1);
     if (argc > 1 && strcmp(argv[1], "volume-make") == 0)
-        return maker_main(0, 1);
+        return volume_backend_main(0, 1);
     return cli_main(argc, argv);
 }

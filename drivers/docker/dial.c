@@ -122,7 +122,7 @@ int dial_tcp(const char *host_port, int timeout_ms)
 
 /* ---- TLS, through a proxy process that runs until either side closes ---- */
 
-static int run(const char *const *argv, int fd)
+static int start_tls_proxy(const char *const *argv, int fd)
 {
     int status = 0;
     const struct child_spec spec = {
@@ -144,7 +144,7 @@ static int dial_tls(const char *address, int timeout_ms)
     argv[n] = timeout;
     if (!text || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair) < 0)
         return text ? -errno : -ENOMEM;
-    int r = run(argv, pair[1]);
+    int r = start_tls_proxy(argv, pair[1]);
     close(pair[1]);
     if (r == 0)
         return pair[0];

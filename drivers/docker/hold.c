@@ -55,7 +55,7 @@ static void add_archive(struct buf *out, struct str program)
     buf_add(out, zero, sizeof(zero));
 }
 
-static int give_image(const char *socket, struct err *err)
+static int import_pause_image(const char *socket, struct err *err)
 {
     struct engine e = {.socket = socket, .timeout = NSEC_MIN};
     cleanup_buf struct buf program = {0}, archive = {0};
@@ -84,12 +84,12 @@ static int give_image(const char *socket, struct err *err)
     return bad ? err_wrap(err, -EIO, "image of " DOCKER_PAUSE) : r;
 }
 
-int hold_run(const void *order)
+int hold_run(const void *request)
 {
-    const struct docker_order *o = order;
+    const struct docker_order *o = request;
     struct err err = {0};
-    int r = give_image(o->socket, &err);
+    int r = import_pause_image(o->socket, &err);
     if (r < 0)
         report_never_ran(engine_is_away(r) ? -EHOSTDOWN : r, err.text);
-    return attendant_run(order);
+    return attendant_run(request);
 }

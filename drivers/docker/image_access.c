@@ -90,7 +90,8 @@ int image_access_announce(struct engine *e, const char *dir, const char *name, s
     return r;
 }
 
-static int protect_arrival(struct engine *e, const char *dir, char *announcement, struct err *err)
+static int protect_pulled_image(struct engine *e, const char *dir, char *announcement,
+                                struct err *err)
 {
     cleanup_buf struct buf ids = {0};
     const char *name = strsep(&announcement, "\n");
@@ -103,7 +104,8 @@ static int protect_arrival(struct engine *e, const char *dir, char *announcement
     return r;
 }
 
-static int settle_pull(struct engine *e, const char *dir, const char *file, struct err *err)
+static int process_announcement(struct engine *e, const char *dir, const char *file,
+                                struct err *err)
 {
     char path[PATH_MAX];
     cleanup_free char *text = NULL;
@@ -112,14 +114,15 @@ static int settle_pull(struct engine *e, const char *dir, const char *file, stru
     if (!f)
         return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", path);
     const bool has_ended = flock(fileno(f), LOCK_SH | LOCK_NB) == 0;
-    int r = getdelim(&text, &(size_t){0}, '\0', f) > 0 ? protect_arrival(e, dir, text, err) : 0;
+    int r =
+        getdelim(&text, &(size_t){0}, '\0', f) > 0 ? protect_pulled_image(e, dir, text, err) : 0;
     if (r == 0 && has_ended)
         (void)unlink(path);
     fclose(f);
     return MIN(r, 0);
 }
 
-static int settle_pulls(struct engine *e, const char *dir, struct err *err)
+static int process_announcements(struct engine *e, const char *dir, struct err *err)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/" PULLS, dir);
@@ -128,7 +131,7 @@ static int settle_pulls(struct engine *e, const char *dir, struct err *err)
         return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", path);
     int r = 0;
     for (const struct dirent *d; r == 0 && (d = readdir(list));)
-        r = *d->d_name == '.' ? 0 : settle_pull(e, dir, d->d_name, err);
+        r = *d->d_name == '.' ? 0 : process_announcement(e, dir, d->d_name, err);
     closedir(list);
     return r;
 }
@@ -136,15 +139,15 @@ static int settle_pulls(struct engine *e, const char *dir, struct err *err)
 int image_access_check(struct engine *e, const char *dir, const char *id, const char *ns,
                        struct err *err)
 {
-    int r = settle_pulls(e, dir, err);
+    int r = process_announcements(e, dir, err);
     return r < 0 ? r : is_allowed(dir, id, ns);
 }
 
-void image_access_tidy(struct engine *e, const char *dir)
+void image_access_prune(struct engine *e, const char *dir)
 {
     char path[320];
     DIR *list = dir ? opendir(dir) : NULL;
-    int status = list ? settle_pulls(e, dir, NULL) : 0;
+    int status = list ? process_announcements(e, dir, NULL) : 0;
     for (const struct dirent *d; list && status >= 0 && (d = readdir(list));) {
         if (*d->d_name == '.')
             continue;

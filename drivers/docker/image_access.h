@@ -20,4 +20,4 @@ int image_access_check(struct engine *e, const char *dir, const char *id, const 
 /* Records that the registry gave a private image to that namespace. */
 int image_access_grant(const char *dir, const char *id, const char *ns, struct err *err);
 /* Removes the files of images that dockerd no longer has. Accepts NULL for `dir`. */
-void image_access_tidy(struct engine *e, const char *dir);
+void image_access_prune(struct engine *e, const char *dir);

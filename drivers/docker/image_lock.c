@@ -37,7 +37,7 @@ int image_lock_try(const char *dir, const char *image, struct err *err)
     return take_lock(fd) ? take_fd(&fd) : -EAGAIN;
 }
 
-void image_locks_tidy(const char *dir)
+void image_locks_prune(const char *dir)
 {
     DIR *list = isempty(dir) ? NULL : opendir(dir);
     if (!list)

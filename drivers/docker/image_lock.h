@@ -8,4 +8,4 @@
  * closed, -EAGAIN if the caller should retry later, or another negative errno. */
 int image_lock_try(const char *dir, const char *image, struct err *err);
 /* Removes the lock files that nobody holds. */
-void image_locks_tidy(const char *dir);
+void image_locks_prune(const char *dir);

@@ -10,7 +10,7 @@ struct scanner {
     size_t length;
 };
 
-static void feed_string(struct scanner *s, char c, struct buf *out)
+static void scan_string_char(struct scanner *s, char c, struct buf *out)
 {
     const struct str text = str_n(s->text, s->length);
     s->in_string = s->is_escaped || c != '"';
@@ -21,12 +21,12 @@ static void feed_string(struct scanner *s, char c, struct buf *out)
         buf_printf(out, STR_FMT "\n", STR_ARG(text));
 }
 
-static void feed(struct scanner *s, struct str piece, struct buf *out)
+static void scan_chunk(struct scanner *s, struct str piece, struct buf *out)
 {
     for (size_t i = 0; i < piece.n; i++) {
         const char c = piece.p[i];
         if (s->in_string) {
-            feed_string(s, c, out);
+            scan_string_char(s, c, out);
         } else if (c == '"') {
             s->in_string = true;
             s->length = 0;
@@ -47,7 +47,7 @@ int engine_list_ids(struct engine *e, const char *path, struct buf *out, struct 
     const int status =
         engine_open(e, &(struct engine_request){.method = "GET", .path = path}, &s, err);
     while (status == 200 && (r = engine_read(e, &s, &piece)) > 0)
-        feed(&scanner, piece, out);
+        scan_chunk(&scanner, piece, out);
     engine_close(&s);
     return r < 0 ? err_errno(err, r, "cannot read dockerd's answer to %s", path) : status;
 }

@@ -42,7 +42,7 @@ int main(int argc, char **argv)
                  {"remove", &docker_order_schema, attendant_remove},
                  {"pull", &docker_pull_schema, pull_run}};
     void *order = NULL;
-    leave_no_core();
+    disable_core_dumps();
     if (argc > 1 && streq(argv[1], "exec"))
         return run_exec(argc, argv);
     struct arena *a = arena_new(0);

@@ -82,7 +82,7 @@ static int make_one(const struct docker_order *o, int root, size_t i)
     cleanup_fd int secrets = secrets_tree_open(tree, o->sources.items[i]);
     const char *path = o->sources.items[i];
     cleanup_fd int fd = secrets < 0 ? open_source(root, path, strcspn(path, "/"))
-                                    : open_source(secrets, path, secrets_part_of(path));
+                                    : open_source(secrets, path, secrets_prefix_length(path));
     if (fd < 0 || fstat(fd, &st) < 0)
         return fd < 0 ? fd : -errno;
     docker_mount_path(o->run_dir, o->unit, i, target);

@@ -27,7 +27,7 @@ struct pump {
     short tls_events;     /* The poll events that OpenSSL waits for. */
 };
 
-static int say(const char *what)
+static int print_tls_error(const char *what)
 {
     char text[256];
     ERR_error_string_n(ERR_get_error(), text, sizeof(text));
@@ -38,7 +38,7 @@ static int say(const char *what)
 /* ---- relaying ---- */
 
 /* Returns 1 on success, 0 if the call would block, or -1 if the connection has ended. */
-static int judge(struct pump *p, int r)
+static int classify_ssl_result(struct pump *p, int r)
 {
     int e = SSL_get_error(p->ssl, r);
     if (r > 0)
@@ -49,18 +49,18 @@ static int judge(struct pump *p, int r)
     return 0;
 }
 
-static bool waits(ssize_t n)
+static bool would_block(ssize_t n)
 {
     return n < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
 /* Returns false once this direction is closed. */
-static bool move_up(struct pump *p, bool *moved)
+static bool relay_to_dockerd(struct pump *p, bool *moved)
 {
     struct flow *f = &p->up;
     if (f->n == 0 && !f->ended) {
         ssize_t n = recv(p->plain, f->bytes, sizeof(f->bytes), 0);
-        if (waits(n))
+        if (would_block(n))
             return true;
         *moved = true;
         f->at = 0;
@@ -69,19 +69,19 @@ static bool move_up(struct pump *p, bool *moved)
         if (f->ended)
             SSL_shutdown(p->ssl); /* A half-close; the response can still arrive. */
     }
-    int r = f->n > 0 ? judge(p, SSL_write(p->ssl, f->bytes + f->at, (int)f->n)) : 0;
+    int r = f->n > 0 ? classify_ssl_result(p, SSL_write(p->ssl, f->bytes + f->at, (int)f->n)) : 0;
     if (r > 0)
         f->n = 0;
     *moved |= r > 0;
     return r >= 0;
 }
 
-static bool move_down(struct pump *p, bool *moved)
+static bool relay_from_dockerd(struct pump *p, bool *moved)
 {
     struct flow *f = &p->down;
     if (f->n == 0) {
         int n = SSL_read(p->ssl, f->bytes, sizeof(f->bytes));
-        int r = judge(p, n);
+        int r = classify_ssl_result(p, n);
         if (r <= 0)
             return r == 0;
         f->at = 0;
@@ -93,15 +93,15 @@ static bool move_down(struct pump *p, bool *moved)
         f->n -= (size_t)n;
         *moved = true;
     }
-    return n > 0 || waits(n);
+    return n > 0 || would_block(n);
 }
 
-static void pump(struct pump *p)
+static void run_relay(struct pump *p)
 {
     for (;;) {
         bool moved = false;
         p->tls_events = 0;
-        if (!move_up(p, &moved) || !move_down(p, &moved))
+        if (!relay_to_dockerd(p, &moved) || !relay_from_dockerd(p, &moved))
             return;
         if (moved)
             continue;
@@ -118,7 +118,7 @@ static void pump(struct pump *p)
 
 /* ---- the connection ---- */
 
-static SSL_CTX *settings(const char *ca, const char *cert, const char *key)
+static SSL_CTX *create_tls_context(const char *ca, const char *cert, const char *key)
 {
     SSL_CTX *c = SSL_CTX_new(TLS_client_method());
     if (!c)
@@ -135,7 +135,7 @@ static SSL_CTX *settings(const char *ca, const char *cert, const char *key)
 }
 
 /* Sets the IP address or host name that the certificate must match. */
-static bool expect(SSL *s, const char *host_port)
+static bool set_expected_host(SSL *s, const char *host_port)
 {
     char host[DIAL_HOST_MAX];
     (void)dial_split(host_port, host);
@@ -144,12 +144,12 @@ static bool expect(SSL *s, const char *host_port)
     return SSL_set1_host(s, host) == 1 && SSL_set_tlsext_host_name(s, host) == 1;
 }
 
-static int shake_hands(struct pump *p, int timeout_ms)
+static int run_handshake(struct pump *p, int timeout_ms)
 {
-    for (int r; (r = judge(p, SSL_connect(p->ssl))) != 1;) {
+    for (int r; (r = classify_ssl_result(p, SSL_connect(p->ssl))) != 1;) {
         struct pollfd at = {.fd = SSL_get_fd(p->ssl), .events = p->tls_events};
         if (r < 0)
-            return say("no TLS connection to dockerd");
+            return print_tls_error("no TLS connection to dockerd");
         if (poll(&at, 1, timeout_ms) == 0)
             return ETIMEDOUT;
         p->tls_events = 0;
@@ -167,17 +167,17 @@ int main(int argc, char **argv)
     }
     signal(SIGPIPE, SIG_IGN); /* OpenSSL writes without MSG_NOSIGNAL. */
     int timeout_ms = atoi(argv[5]), fd = dial_tcp(argv[1], timeout_ms);
-    SSL_CTX *c = settings(argv[2], argv[3], argv[4]);
+    SSL_CTX *c = create_tls_context(argv[2], argv[3], argv[4]);
     p.ssl = c ? SSL_new(c) : NULL;
     if (fd < 0)
         return -fd;
-    if (!p.ssl || SSL_set_fd(p.ssl, fd) != 1 || !expect(p.ssl, argv[1]))
-        return say("the files of docker's tls block cannot be used");
-    int r = shake_hands(&p, timeout_ms);
+    if (!p.ssl || SSL_set_fd(p.ssl, fd) != 1 || !set_expected_host(p.ssl, argv[1]))
+        return print_tls_error("the files of docker's tls block cannot be used");
+    int r = run_handshake(&p, timeout_ms);
     if (r != 0)
         return r;
     pid_t child = fork();
     if (child == 0)
-        pump(&p);
+        run_relay(&p);
     _exit(child < 0 ? errno : 0);
 }

@@ -28,7 +28,8 @@ struct acl acl_of_nobody = {.caller = BIT(NONE)};
 /* --- merging policies --- */
 
 /* `known` maps kind, name and path to the merged rule; its keys are allocated in `keys`. */
-static bool add(struct acl *a, const struct acl_rule *r, struct map *known, struct arena *keys)
+static bool merge_rule(struct acl *a, const struct acl_rule *r, struct map *known,
+                       struct arena *keys)
 {
     const char *key =
         arena_printf(keys, "%d %zu %s%s", (int)r->about, strlen(r->name), r->name, nonull(r->path));
@@ -80,7 +81,7 @@ struct acl *acl_new(const struct acl_rules *const *policies, size_t n, const str
         a->area |= policies[i]->area;
         denied |= policies[i]->area_denied;
         for (size_t k = 0; ok && k < policies[i]->n; k++)
-            ok = add(a, &policies[i]->items[k], &rules_by_key, keys);
+            ok = merge_rule(a, &policies[i]->items[k], &rules_by_key, keys);
     }
     if (!ok || (task && !add_task(a, task)))
         return acl_unref(a);
@@ -132,7 +133,7 @@ struct acl *acl_unref(struct acl *a)
 
 /* `*` stands for any text. The first occurrence of each part between two stars is as good as any
  * other, so one pass over the text decides. */
-static bool matches(const char *pattern, const char *text)
+static bool wildcard_matches(const char *pattern, const char *text)
 {
     const char *star = strchr(pattern, '*');
     if (!star)
@@ -152,7 +153,7 @@ static bool matches(const char *pattern, const char *text)
 
 /* Returns 0 for a pattern without stars, and otherwise 1 plus the number of characters that the
  * stars match. */
-static size_t distance(const char *pattern, const char *text)
+static size_t wildcard_distance(const char *pattern, const char *text)
 {
     size_t stars = 0, letters = 0;
     for (const char *p = nonull(pattern); *p; p++)
@@ -171,17 +172,17 @@ static bool wins_tie(const struct acl_rule *r, const struct acl_rule *other)
 }
 
 /* Returns the rule that applies to the name, or NULL. */
-static const struct acl_rule *closest(const struct acl *a, enum cap_about about, const char *name,
-                                      const char *path)
+static const struct acl_rule *find_closest_rule(const struct acl *a, enum cap_about about,
+                                                const char *name, const char *path)
 {
     const struct acl_rule *best = NULL;
     size_t least = SIZE_MAX;
     for (size_t i = 0; i < a->n; i++) {
         const struct acl_rule *r = &a->rules[i];
-        if (r->about != about || !matches(r->name, name) ||
-            (r->path && !matches(r->path, nonull(path))))
+        if (r->about != about || !wildcard_matches(r->name, name) ||
+            (r->path && !wildcard_matches(r->path, nonull(path))))
             continue;
-        size_t d = distance(r->name, name) + distance(r->path, path);
+        size_t d = wildcard_distance(r->name, name) + wildcard_distance(r->path, path);
         if (!best || d < least || (d == least && wins_tie(r, best))) {
             least = d;
             best = r;
@@ -190,7 +191,7 @@ static const struct acl_rule *closest(const struct acl *a, enum cap_about about,
     return best;
 }
 
-static bool in_any(const struct acl *a, enum cap_about about, uint64_t bit)
+static bool any_rule_grants(const struct acl *a, enum cap_about about, uint64_t bit)
 {
     for (size_t i = 0; i < a->n; i++)
         if (a->rules[i].about == about && a->rules[i].caps & bit)
@@ -237,15 +238,17 @@ bool acl_may(const struct acl *a, enum capability c, const char *ns, const char 
     const char *in =
         about == ABOUT_NAMESPACE || about == ABOUT_VARIABLE ? nonull(ns) : nonull(name);
     if (about <= ABOUT_VARIABLE && streq(in, "*"))
-        return in_any(a, about, bit) || (a->task && may_as_task(a->task, c, a->task->ns, name));
-    const struct acl_rule *r = closest(a, about, in, about == ABOUT_VARIABLE ? name : NULL);
-    bool exact = r && !distance(r->name, in) && !distance(r->path, name);
+        return any_rule_grants(a, about, bit) ||
+               (a->task && may_as_task(a->task, c, a->task->ns, name));
+    const struct acl_rule *r =
+        find_closest_rule(a, about, in, about == ABOUT_VARIABLE ? name : NULL);
+    bool exact = r && !wildcard_distance(r->name, in) && !wildcard_distance(r->path, name);
     if (!exact && may_as_task(a->task, c, ns, name))
         return true;
     if (!r || !(r->caps & bit))
         return false;
     const struct acl_rule *around =
-        about == ABOUT_VARIABLE ? closest(a, ABOUT_NAMESPACE, in, NULL) : NULL;
+        about == ABOUT_VARIABLE ? find_closest_rule(a, ABOUT_NAMESPACE, in, NULL) : NULL;
     return !around || !around->deny;
 }
 
@@ -253,7 +256,7 @@ bool acl_may_anywhere(const struct acl *a, enum capability c)
 {
     if (cap_about(c) <= ABOUT_VARIABLE)
         return acl_may(a, c, "*", "nomad/jobs");
-    return acl_is_management(a) || in_any(a, cap_about(c), cap_bit(c));
+    return acl_is_management(a) || any_rule_grants(a, cap_about(c), cap_bit(c));
 }
 
 bool acl_is_management(const struct acl *a)

@@ -10,11 +10,11 @@
 
 #define N(ID) (1ULL << (CAP_##ID % CAPS_OF_A_KIND))
 
-struct reading {
+struct policy_parser {
     struct arena *a;
     bool strict;
     struct acl_rules *rules;
-    size_t room;
+    size_t cap;
     struct err *err;
 };
 
@@ -69,7 +69,7 @@ static const struct {
     {N(HOST_VOLUME_CREATE), N(HOST_VOLUME_READ)},
 };
 
-static uint64_t with_included(enum cap_about about, uint64_t caps)
+static uint64_t with_implied(enum cap_about about, uint64_t caps)
 {
     if (about == ABOUT_VARIABLE && caps & N(READ_VARIABLE))
         return caps | N(LIST_VARIABLE);
@@ -83,18 +83,19 @@ static uint64_t with_included(enum cap_about about, uint64_t caps)
 
 /* --- values: HCL's blocks are lists of maps, JSON's may be a map --- */
 
-static size_t count(struct val v)
+static size_t value_count(struct val v)
 {
     return v.type == VAL_LIST ? v.list.n : v.type != VAL_NULL;
 }
-static struct val nth(struct val v, size_t i)
+static struct val value_at(struct val v, size_t i)
 {
     return v.type == VAL_LIST ? v.list.items[i] : v;
 }
 
-static int wrong(struct reading *r, const char *where, const char *name, const char *fmt, ...)
-    printf_like(4, 5);
-static int wrong(struct reading *r, const char *where, const char *name, const char *fmt, ...)
+static int policy_error(struct policy_parser *r, const char *where, const char *name,
+                        const char *fmt, ...) printf_like(4, 5);
+static int policy_error(struct policy_parser *r, const char *where, const char *name,
+                        const char *fmt, ...)
 {
     char text[256];
     va_list ap;
@@ -105,55 +106,57 @@ static int wrong(struct reading *r, const char *where, const char *name, const c
                 : err_set(r->err, -EINVAL, "%s: %s", where, text);
 }
 
-static int unknown_key(struct reading *r, const char *where, const char *name, struct str key)
+static int unknown_key(struct policy_parser *r, const char *where, const char *name, struct str key)
 {
-    return r->strict ? wrong(r, where, name, "Invalid or duplicate policy keys: %s", key.p) : 0;
+    return r->strict ? policy_error(r, where, name, "Invalid or duplicate policy keys: %s", key.p)
+                     : 0;
 }
 
-static int add(struct reading *r, const struct acl_rule *rule)
+static int append_rule(struct policy_parser *r, const struct acl_rule *rule)
 {
     struct acl_rules *l = r->rules;
-    if (l->n == r->room) {
-        size_t room = r->room ? r->room * 2 : 8;
-        struct acl_rule *items = arena_alloc(r->a, room * sizeof(*items));
+    if (l->n == r->cap) {
+        size_t cap = r->cap ? r->cap * 2 : 8;
+        struct acl_rule *items = arena_alloc(r->a, cap * sizeof(*items));
         if (!items)
             return -ENOMEM;
         if (l->n)
             memcpy(items, l->items, l->n * sizeof(*items));
         l->items = items;
-        r->room = room;
+        r->cap = cap;
     }
     l->items[l->n++] = *rule;
     return 0;
 }
 
-static int read_caps(struct reading *r, const char *where, struct val v, struct acl_rule *rule)
+static int read_caps(struct policy_parser *r, const char *where, struct val v,
+                     struct acl_rule *rule)
 {
-    for (size_t i = 0; i < count(v); i++) {
-        struct val one = nth(v, i);
+    for (size_t i = 0; i < value_count(v); i++) {
+        struct val one = value_at(v, i);
         uint64_t bit = one.type == VAL_STR ? cap_find(rule->about, one.s) : 0;
         if (one.type == VAL_STR && str_eqz(one.s, "deny"))
             rule->deny = true;
         else if (!bit)
-            return wrong(r, where, rule->name, "invalid capability '%s'",
-                         one.type == VAL_STR ? one.s.p : val_type_name(one));
+            return policy_error(r, where, rule->name, "invalid capability '%s'",
+                                one.type == VAL_STR ? one.s.p : val_type_name(one));
         rule->caps |= bit;
     }
     return 0;
 }
 
-static int read_policy(struct reading *r, const char *where, const struct shorthand *known,
+static int read_policy(struct policy_parser *r, const char *where, const struct shorthand *known,
                        struct val v, struct acl_rule *rule)
 {
     if (v.type == VAL_STR && str_eqz(v.s, "deny"))
         rule->deny = true;
     else if (v.type != VAL_STR)
-        return wrong(r, where, rule->name, "policy is no text");
+        return policy_error(r, where, rule->name, "policy is no text");
     else if (v.s.n) {
         while (known->policy && !str_eqz(v.s, known->policy))
             known++;
         if (!known->policy)
-            return wrong(r, where, rule->name, "invalid policy '%s'", v.s.p);
+            return policy_error(r, where, rule->name, "invalid policy '%s'", v.s.p);
         rule->caps |= known->caps;
     }
     rule->policy = v.s.p;
@@ -162,14 +165,15 @@ static int read_policy(struct reading *r, const char *where, const struct shorth
 
 /* --- variables { path "a/b" { capabilities = [...] } } --- */
 
-static int read_path(struct reading *r, const char *ns, struct str path, struct val body)
+static int read_path(struct policy_parser *r, const char *ns, struct str path, struct val body)
 {
     struct acl_rule rule = {.about = ABOUT_VARIABLE, .name = ns, .path = path.p};
     if (!path.n || path.p[0] == '/')
-        return wrong(r, "namespace", ns,
-                     "invalid variable path \"%s\": it is empty or starts with a '/'", path.p);
-    for (size_t i = 0; i < count(body); i++) {
-        struct val one = nth(body, i);
+        return policy_error(r, "namespace", ns,
+                            "invalid variable path \"%s\": it is empty or starts with a '/'",
+                            path.p);
+    for (size_t i = 0; i < value_count(body); i++) {
+        struct val one = value_at(body, i);
         for (size_t k = 0; one.type == VAL_MAP && k < one.map.n; k++) {
             const struct val_entry *e = &one.map.entries[k];
             int q = str_eqz(e->key, "capabilities") ? read_caps(r, "namespace", e->value, &rule)
@@ -178,17 +182,17 @@ static int read_path(struct reading *r, const char *ns, struct str path, struct 
                 return q;
         }
     }
-    rule.written = rule.caps = with_included(rule.about, rule.caps);
-    return add(r, &rule);
+    rule.written = rule.caps = with_implied(rule.about, rule.caps);
+    return append_rule(r, &rule);
 }
 
-static int read_variables(struct reading *r, const char *ns, struct val v)
+static int read_variables(struct policy_parser *r, const char *ns, struct val v)
 {
     size_t paths = 0;
-    for (size_t i = 0; i < count(v); i++) {
-        const struct val *all = val_get(nth(v, i), str_of("path"));
-        for (size_t j = 0; all && j < count(*all); j++) {
-            struct val one = nth(*all, j);
+    for (size_t i = 0; i < value_count(v); i++) {
+        const struct val *all = val_get(value_at(v, i), str_of("path"));
+        for (size_t j = 0; all && j < value_count(*all); j++) {
+            struct val one = value_at(*all, j);
             for (size_t k = 0; one.type == VAL_MAP && k < one.map.n; k++, paths++) {
                 int q = read_path(r, ns, one.map.entries[k].key, one.map.entries[k].value);
                 if (q < 0)
@@ -196,7 +200,7 @@ static int read_variables(struct reading *r, const char *ns, struct val v)
             }
         }
     }
-    return paths ? 0 : wrong(r, "namespace", ns, "variables has no path");
+    return paths ? 0 : policy_error(r, "namespace", ns, "variables has no path");
 }
 
 /* --- namespace "x" { ... }, node_pool, host_volume --- */
@@ -210,7 +214,7 @@ static const struct named_block {
                     {"node_pool", ABOUT_NODE_POOL, pool_policies, "-_*"},
                     {"host_volume", ABOUT_HOST_VOLUME, volume_policies, "-*"}};
 
-static int read_settings(struct reading *r, const struct named_block *b, struct val body,
+static int read_settings(struct policy_parser *r, const struct named_block *b, struct val body,
                          struct acl_rule *rule)
 {
     for (size_t k = 0; body.type == VAL_MAP && k < body.map.n; k++) {
@@ -230,28 +234,29 @@ static int read_settings(struct reading *r, const struct named_block *b, struct 
     return 0;
 }
 
-static int read_one(struct reading *r, const struct named_block *b, const struct val_entry *e)
+static int read_named_block(struct policy_parser *r, const struct named_block *b,
+                            const struct val_entry *e)
 {
     struct acl_rule rule = {.about = b->about, .name = e->key.p};
     int q = 0;
     if (!name_is_valid(e->key, b->punctuation) ||
         (e->value.type != VAL_MAP && e->value.type != VAL_LIST))
-        return wrong(r, b->name, e->key.p, "invalid name, or the name is missing");
-    for (size_t i = 0; q == 0 && i < count(e->value); i++)
-        q = read_settings(r, b, nth(e->value, i), &rule);
+        return policy_error(r, b->name, e->key.p, "invalid name, or the name is missing");
+    for (size_t i = 0; q == 0 && i < value_count(e->value); i++)
+        q = read_settings(r, b, value_at(e->value, i), &rule);
     rule.written = rule.caps;
-    rule.caps = with_included(rule.about, rule.caps);
-    return q < 0 ? q : add(r, &rule);
+    rule.caps = with_implied(rule.about, rule.caps);
+    return q < 0 ? q : append_rule(r, &rule);
 }
 
-static int read_named(struct reading *r, const struct named_block *b, struct val v)
+static int read_named(struct policy_parser *r, const struct named_block *b, struct val v)
 {
-    for (size_t i = 0; i < count(v); i++) {
-        struct val one = nth(v, i);
+    for (size_t i = 0; i < value_count(v); i++) {
+        struct val one = value_at(v, i);
         if (one.type != VAL_MAP || !one.map.n)
-            return wrong(r, b->name, NULL, "the name is missing");
+            return policy_error(r, b->name, NULL, "the name is missing");
         for (size_t k = 0; k < one.map.n; k++) {
-            int q = read_one(r, b, &one.map.entries[k]);
+            int q = read_named_block(r, b, &one.map.entries[k]);
             if (q < 0)
                 return q;
         }
@@ -277,7 +282,7 @@ static const struct area {
     {"sentinel", 0, 0, 0}, /* Accepted, but Sentinel is not implemented. */
 };
 
-static int read_area(struct reading *r, const struct area *area, struct val v)
+static int read_area(struct policy_parser *r, const struct area *area, struct val v)
 {
     const struct shorthand policies[] = {{"read", area->read},
                                          {"write", area->write},
@@ -286,10 +291,11 @@ static int read_area(struct reading *r, const struct area *area, struct val v)
                                          {NULL, 0}};
     struct acl_rule rule = {.about = ABOUT_AREA};
     bool sentinel = !area->write;
-    for (size_t i = 0; i < count(v); i++) {
-        struct val one = nth(v, i);
+    for (size_t i = 0; i < value_count(v); i++) {
+        struct val one = value_at(v, i);
         if (one.type != VAL_MAP)
-            return wrong(r, area->name, NULL, "is a block: %s { policy = \"read\" }", area->name);
+            return policy_error(r, area->name, NULL, "is a block: %s { policy = \"read\" }",
+                                area->name);
         for (size_t k = 0; k < one.map.n; k++) {
             const struct val_entry *e = &one.map.entries[k];
             int q = 0;
@@ -314,7 +320,7 @@ static int read_area(struct reading *r, const struct area *area, struct val v)
 
 /* --- the whole policy --- */
 
-static int read_entry(struct reading *r, const struct val_entry *e)
+static int read_entry(struct policy_parser *r, const struct val_entry *e)
 {
     for (size_t i = 0; i < ARRAY_LEN(named_blocks); i++)
         if (str_eqz(e->key, named_blocks[i].name))
@@ -325,7 +331,7 @@ static int read_entry(struct reading *r, const struct val_entry *e)
     return unknown_key(r, "policy", NULL, e->key);
 }
 
-static int read_text(struct reading *r, struct str text, struct val *ret)
+static int read_text(struct policy_parser *r, struct str text, struct val *ret)
 {
     struct hcl_options none = {0};
     struct hcl_body *root;
@@ -340,7 +346,7 @@ static int read_text(struct reading *r, struct str text, struct val *ret)
 int acl_parse(struct arena *a, struct str text, bool strict, struct acl_rules *ret, struct err *err)
 {
     struct acl_rules rules = {0};
-    struct reading r = {.a = a, .strict = strict, .rules = &rules, .err = err};
+    struct policy_parser r = {.a = a, .strict = strict, .rules = &rules, .err = err};
     struct val all;
     int q = read_text(&r, text, &all);
     if (q == 0 && strict && val_has_nul(all))

@@ -234,7 +234,7 @@ static void learn(void *ctx, struct rpc_call *call, void (*learned)(void *arg), 
     const bool may_be_abroad = call->screening && !(call->method->flags & RPC_AGENT) &&
                                !isempty(rpc_common_of(call)->region);
     q->region = may_be_abroad ? rpc_common_of(call)->region : q->a->config->region;
-    if (jwt_is(str_of(secret)))
+    if (jwt_is_token(str_of(secret)))
         ask(q, "ACL.GetClaimPolicies", on_policies);
     else if (*secret)
         ask(q, "ACL.ResolveToken", on_token);

@@ -61,7 +61,7 @@ struct audit_caller *audit_visitor(struct arena *a, const struct rpc_visitor *fr
     const struct cgroup_tree cgroups = agent_cgroups();
     const struct net_owner *o = from->owner(from, &cgroups);
     who->address = arena_strdup(a, from->address);
-    who->local = o && o->place == OWNER_HERE;
+    who->local = o && o->location == OWNER_LOCAL;
     if (who->local) {
         who->uid = o->uid;
         who->cgroup = arena_strdup(a, o->cgroup);

@@ -179,7 +179,7 @@ static int run(const struct agent_config *c)
     log_outputs_start(c);
     ignore_signals();
     raise_descriptor_limit();
-    leave_no_core();
+    disable_core_dumps();
     keep_memory_small();
     if (uv_loop_init(&loop) < 0)
         return 1;

@@ -131,7 +131,7 @@ static int check_raft_address(const struct agent_config *c, struct err *err)
 {
     const size_t max = sizeof(((struct raft_server *)0)->address) - 1;
     const char *address = nonull(c->advertise.rpc);
-    const size_t port = address_of(address).port.n ? 0 : strlen(":65535");
+    const size_t port = address_split(address).port.n ? 0 : strlen(":65535");
     if (!c->server.enabled || strlen(address) + port <= max)
         return 0;
     return config_refuse(c, &c->advertise.rpc, err, "must not exceed %zu bytes with its port", max);

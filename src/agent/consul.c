@@ -15,7 +15,7 @@
 
 struct agent_consul {
     struct consul *consul;
-    struct consul_keeper *keeper;
+    struct consul_sync *keeper;
     struct agent_keys *keys; /* NULL: none are followed */
     nsec_t asked;            /* for servers; monotonic */
     struct arena *search;    /* It exists while a search for servers is under way. */
@@ -50,10 +50,10 @@ struct consul_config agent_consul_config(const struct agent_config *c)
         .cert_file = or_env(c, "consul.cert_file", c->consul.cert_file, "CONSUL_CLIENT_CERT"),
         .key_file = or_env(c, "consul.key_file", c->consul.key_file, "CONSUL_CLIENT_KEY"),
         .ssl = or_env_bool(c, "consul.ssl", c->consul.ssl, "CONSUL_HTTP_SSL"),
-        .trusts_all =
+        .skip_verify =
             !or_env_bool(c, "consul.verify_ssl", c->consul.verify_ssl, "CONSUL_HTTP_SSL_VERIFY"),
         .timeout = c->consul.timeout,
-        .is_named =
+        .is_configured =
             agent_config_names(c, "consul.address") || agent_config_names(c, "consul.token"),
     };
 }
@@ -89,7 +89,7 @@ static void advertise(struct agent *a, const struct port_service *p)
     cleanup_arena struct arena *m = arena_new(0);
     cleanup_buf struct buf body = {0};
     struct consul_service s = {.name = p->name};
-    const struct address place = address_of(p->place);
+    const struct address place = address_split(p->place);
     if (!m || parse_i64(place.port, &s.port) < 0 ||
         !(s.address = arena_strndup(m, place.host.p, place.host.n)))
         return;
@@ -104,7 +104,7 @@ static void advertise(struct agent *a, const struct port_service *p)
                                     .timeout = 2 * NSEC_SEC,
                                     .failures_before_critical = p->failures_before_critical,
                                     .failures_before_warning = p->failures_before_warning};
-    const struct address checked = c->consul.checks_use_advertise ? place : address_of(p->local);
+    const struct address checked = c->consul.checks_use_advertise ? place : address_split(p->local);
     struct consul_check check = {.id = arena_printf(m, "%s%s-%016llx", CONSUL_CHECK_PREFIX, p->role,
                                                     (unsigned long long)hash),
                                  .check = &k,
@@ -118,7 +118,7 @@ static void advertise(struct agent *a, const struct port_service *p)
     for (size_t i = 0; i < c->consul.tags.n; i++)
         (void)strs_add(m, &s.tags, c->consul.tags.items[i]);
     consul_service_write(&s, &body);
-    if (body.failed || consul_keep(a->consul->keeper, s.id, buf_str(&body)) < 0)
+    if (body.failed || consul_register(a->consul->keeper, s.id, buf_str(&body)) < 0)
         log_warn("consul", "this agent is not registered: out of memory");
 }
 
@@ -215,7 +215,7 @@ static void query_servers(struct agent *a, struct str datacenter)
     buf_printf(&path, "?tag=%s&near=_agent&stale=&dc=", a->server ? "serf" : "rpc");
     percent_encode(&path, datacenter);
     if (path.failed ||
-        consul_ask(a->consul->consul, "GET", path.p, (struct str){0}, on_servers, a) < 0)
+        consul_send_simple(a->consul->consul, "GET", path.p, (struct str){0}, on_servers, a) < 0)
         end_search(a->consul);
 }
 
@@ -259,8 +259,8 @@ static void on_servers(void *user, int status, struct str body)
         end_search(k);
     } else if (k->datacenters.type == VAL_LIST) {
         query_next_datacenter(a);
-    } else if (consul_ask(k->consul, "GET", "/v1/catalog/datacenters", (struct str){0},
-                          on_datacenters, a) < 0) {
+    } else if (consul_send_simple(k->consul, "GET", "/v1/catalog/datacenters", (struct str){0},
+                                  on_datacenters, a) < 0) {
         end_search(k);
     }
 }
@@ -306,19 +306,19 @@ int agent_consul_start(struct agent *a)
         k->keys = agent_keys_new(a, k->consul);
     if (!a->config->consul.auto_advertise)
         return 0;
-    k->keeper = consul_keeper_new(
-        a->loop, &(struct consul_keeper_options){.consul = k->consul, .is_quiet = a->client});
+    k->keeper = consul_sync_new(
+        a->loop, &(struct consul_sync_options){.consul = k->consul, .is_quiet = a->client});
     if (!k->keeper)
         return -ENOMEM;
     advertise_all(a);
-    consul_settle(k->keeper);
+    consul_sync_start(k->keeper);
     return 0;
 }
 
 void agent_consul_leave(struct agent *a, void (*left)(void *agent))
 {
     if (a->consul && a->consul->keeper)
-        consul_drop_all(a->consul->keeper, left, a);
+        consul_deregister_all(a->consul->keeper, left, a);
     else
         left(a);
 }
@@ -331,7 +331,7 @@ void agent_consul_stop(struct agent *a)
     agent_keys_stop(k->keys);
     end_search(k);
     k->consul = consul_free(k->consul);
-    k->keeper = consul_keeper_free(k->keeper);
+    k->keeper = consul_sync_free(k->keeper);
     free(k);
     a->consul = NULL;
 }

@@ -174,7 +174,7 @@ static void on_keys(void *user, int status, struct str body)
     struct val all;
     const char *prefix = k->a->config->consul.follow_keys;
     const uint64_t index = consul_index(take_ptr(k->call));
-    int r = m ? consul_query_answer(&k->query, status, body, &b, &err) : -ENOMEM;
+    int r = m ? consul_query_result(&k->query, status, body, &b, &err) : -ENOMEM;
     if (r == 0)
         r = val_from_json_exact(m, buf_str(&b), &all, &err);
     if (r < 0) {
@@ -209,7 +209,7 @@ static void ask(struct agent_keys *k, bool waits)
     const struct consul_request r = {
         .method = "GET", .path = path.p, .wait = waits ? WAIT + WAIT_MORE : 0};
     k->waits = waits;
-    (void)consul_begin(k->consul, &r, on_keys, k, &k->call);
+    (void)consul_send(k->consul, &r, on_keys, k, &k->call);
 }
 
 /* ---- life ---- */
@@ -237,7 +237,7 @@ struct agent_keys *agent_keys_new(struct agent *a, struct consul *consul)
     if (!k)
         return NULL;
     *k = (struct agent_keys){.a = a, .consul = consul};
-    if (consul_query_read(a->arena, &(struct strs){words, 2}, &k->query, &err) < 0) {
+    if (consul_query_parse(a->arena, &(struct strs){words, 2}, &k->query, &err) < 0) {
         log_warn("consul", "no keys are followed: %s", err.text);
         return NULL;
     }

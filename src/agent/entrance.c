@@ -77,7 +77,7 @@ static bool matters(const struct agent_entrance *e, struct rpc_call *call)
     if (e->closed)
         return streq(m->name, "ACL.Bootstrap");
     if (m->capability == CAP_READ_VARIABLE)
-        return !jwt_is(str_of(nonull(rpc_common_of(call)->auth_token)));
+        return !jwt_is_token(str_of(nonull(rpc_common_of(call)->auth_token)));
     return rpc_changes(m) || submits_following_job(call);
 }
 
@@ -129,12 +129,12 @@ static void try_out(const struct cgroup_tree *cgroups)
         connect(client, (void *)&at, sizeof(at)) < 0 || getsockname(client, (void *)&from, &n) < 0)
         return;
     net_owner_of_tcp(cgroups, (const void *)&from, (const void *)&at, &o);
-    if (o.place != OWNER_HERE)
+    if (o.location != OWNER_LOCAL)
         log_warn(
             "agent",
             "local_operators: the kernel does not say who calls on this machine (%s), so nobody "
             "there may change anything; it takes Linux 5.9, cgroup v2 and AF_NETLINK",
-            strerror(-o.why));
+            strerror(-o.error));
 }
 
 static bool group_exists(const char *name)

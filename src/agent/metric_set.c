@@ -168,7 +168,7 @@ static void write_metric(struct json_writer *w, const struct metric *m)
     if (m->kind == METRIC_GAUGE)
         put_num(w, "Value", m->value);
     else
-        write_sum(w, &m->lately);
+        write_sum(w, &m->recent);
     jw_key(w, "Labels");
     jw_obj_begin(w);
     for (size_t i = 0; i < m->n_labels; i++) {
@@ -185,7 +185,7 @@ static void write_list(struct json_writer *w, const char *key, const struct metr
     jw_arr_begin(w);
     for (size_t i = 0; i < s->all.n; i++) {
         const struct metric *m = &s->all.items[i];
-        if ((int)m->kind == kind && (kind == METRIC_GAUGE || m->lately.count))
+        if ((int)m->kind == kind && (kind == METRIC_GAUGE || m->recent.count))
             write_metric(w, m);
     }
     jw_arr_end(w);

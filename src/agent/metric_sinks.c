@@ -109,7 +109,7 @@ void metric_sinks_send(void *sinks, const struct metric *m)
 static int dial(struct sink *s)
 {
     char host[256];
-    const struct address to = address_of(s->address);
+    const struct address to = address_split(s->address);
     struct addrinfo hint = {.ai_socktype = s->type}, *found = NULL;
     snprintf(host, sizeof(host), STR_FMT, STR_ARG(to.host));
     if (getaddrinfo(host, to.port.n ? to.port.p : "8125", &hint, &found) != 0)
@@ -220,7 +220,7 @@ int metric_sinks_new(const struct metric_rules *r, struct metric_sinks **ret)
         free(s);
         return -ENOMEM;
     }
-    metric_tap(metric_sinks_send, s);
+    metric_set_sink(metric_sinks_send, s);
     *ret = s;
     return 0;
 }
@@ -229,7 +229,7 @@ struct metric_sinks *metric_sinks_free(struct metric_sinks *s)
 {
     if (!s)
         return NULL;
-    metric_tap(NULL, NULL);
+    metric_set_sink(NULL, NULL);
     pthread_mutex_lock(&s->lock);
     s->stop = true;
     pthread_cond_signal(&s->cond);

@@ -63,7 +63,7 @@ static int answer(struct asked *x, struct stats_reply *reply)
 {
     const struct agent_args *args = x->call->args;
     cleanup_buf struct buf b = {0};
-    metrics_recorded(metric_set_add, &x->set, now_mono());
+    metrics_foreach(metric_set_add, &x->set, now_mono());
     metric_set_sort(&x->set);
     if (streq(args->format, "prometheus")) {
         metric_set_prometheus(&x->set, &b);

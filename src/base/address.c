@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/address.h"
 
-struct address address_of(const char *text)
+struct address address_split(const char *text)
 {
     const struct str all = str_of(nonull(text));
     const char *end = all.p + all.n, *colon = strrchr(all.p, ':');

@@ -9,4 +9,4 @@ struct address {
 };
 /* Splits an address such as "10.0.0.1:80", "[::1]:80", "example.org" or "::1". The result points
  * into `text`, which may be NULL. */
-struct address address_of(const char *text);
+struct address address_split(const char *text);

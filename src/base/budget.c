@@ -7,7 +7,7 @@
 
 enum { POLL_STEPS = 1 << 16, MIB = 1 << 20 };
 
-static bool refuse(struct budget *b, enum budget_state why)
+static bool refuse_charge(struct budget *b, enum budget_state why)
 {
     if (b->state == BUDGET_OK)
         b->state = why;
@@ -34,9 +34,9 @@ bool budget_check(struct budget *b)
     if (b->state != BUDGET_OK)
         return false;
     if (b->max.steps && b->steps > b->max.steps)
-        return refuse(b, BUDGET_OUT_OF_STEPS);
+        return refuse_charge(b, BUDGET_OUT_OF_STEPS);
     if (b->cancel.cancelled && b->cancel.cancelled(b->cancel.ctx))
-        return refuse(b, BUDGET_CANCELLED);
+        return refuse_charge(b, BUDGET_CANCELLED);
     schedule_check(b);
     return true;
 }
@@ -78,7 +78,7 @@ bool budget_charge_time(struct budget *b)
 bool budget_enter(struct budget *b)
 {
     if (b->state != BUDGET_OK || (b->max.depth && b->depth == b->max.depth))
-        return refuse(b, BUDGET_TOO_DEEP);
+        return refuse_charge(b, BUDGET_TOO_DEEP);
     b->depth++;
     return true;
 }
@@ -87,7 +87,7 @@ bool budget_fits(struct budget *b, size_t n)
 {
     size_t used = b->held + (b->arena ? arena_used(b->arena) - b->arena_base : 0);
     if (b->max.bytes && (used > b->max.bytes || n > b->max.bytes - used))
-        return refuse(b, BUDGET_OUT_OF_MEMORY);
+        return refuse_charge(b, BUDGET_OUT_OF_MEMORY);
     return b->state == BUDGET_OK;
 }
 

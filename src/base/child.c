@@ -37,7 +37,7 @@ static int open_stream(bool keep)
     return keep ? memfd_create("nomad-child", MFD_CLOEXEC) : open("/dev/null", O_RDWR | O_CLOEXEC);
 }
 
-static int spawn(const struct child_spec *spec, const int fds[3], pid_t *ret)
+static int spawn_child(const struct child_spec *spec, const int fds[3], pid_t *ret)
 {
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
@@ -74,7 +74,7 @@ int child_start(const struct child_spec *spec, struct child *ret, struct err *er
     const int fds[] = {spec->input_fd > 0 ? spec->input_fd : in, out,
                        spec->stderr_mode == CHILD_STDERR_MERGE ? out : errors};
     if (r == 0)
-        r = spawn(spec, fds, &c.pid);
+        r = spawn_child(spec, fds, &c.pid);
     if (r == 0 && (c.pidfd = pidfd_open(c.pid, 0)) < 0) {
         r = -errno;
         (void)kill(c.pid, SIGKILL);
@@ -88,7 +88,7 @@ int child_start(const struct child_spec *spec, struct child *ret, struct err *er
     return 0;
 }
 
-static bool exceeds(int fd, size_t max)
+static bool file_exceeds(int fd, size_t max)
 {
     struct stat st;
     return fd >= 0 && fstat(fd, &st) == 0 && (uint64_t)st.st_size > max;
@@ -96,7 +96,7 @@ static bool exceeds(int fd, size_t max)
 
 static bool wrote_too_much(const struct child *c)
 {
-    return exceeds(c->stdout_fd, c->output_max) || exceeds(c->stderr_fd, STDERR_MAX);
+    return file_exceeds(c->stdout_fd, c->output_max) || file_exceeds(c->stderr_fd, STDERR_MAX);
 }
 
 int child_last_line(struct str text, struct err *err)

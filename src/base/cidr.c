@@ -42,7 +42,7 @@ static bool next_part(const char **list, struct str *ret)
     return ret->n > 0;
 }
 
-bool network_has(const char *cidrs, const struct link_address *x)
+bool cidr_list_contains(const char *cidrs, const struct link_address *x)
 {
     struct str part;
     for (const char *p = cidrs; next_part(&p, &part);)
@@ -51,7 +51,7 @@ bool network_has(const char *cidrs, const struct link_address *x)
     return false;
 }
 
-int network_check_cidrs(const char *cidrs, struct err *err)
+int cidr_list_validate(const char *cidrs, struct err *err)
 {
     struct str part;
     struct link_address x;

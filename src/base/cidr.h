@@ -20,6 +20,6 @@ struct link_address {
 int cidr_parse(struct str text, struct link_address *ret);
 /* Validates a list such as "10.0.0.0/8,fd00::/8". Returns -EINVAL with an error that names the
  * invalid element. */
-int network_check_cidrs(const char *cidrs, struct err *err);
+int cidr_list_validate(const char *cidrs, struct err *err);
 /* Returns whether one of the networks in the comma-separated list contains the address. */
-bool network_has(const char *cidrs, const struct link_address *x);
+bool cidr_list_contains(const char *cidrs, const struct link_address *x);

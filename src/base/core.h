@@ -5,7 +5,7 @@
 #pragma once
 #include <sys/resource.h>
 
-static inline void leave_no_core(void)
+static inline void disable_core_dumps(void)
 {
     struct rlimit l;
     if (getrlimit(RLIMIT_CORE, &l) < 0)

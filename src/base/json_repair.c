@@ -20,7 +20,7 @@ static char char_at(struct str s, size_t i)
     return i < s.n ? s.p[i] : '\0';
 }
 
-static size_t skip(struct str s, size_t i, const char *set)
+static size_t skip_chars(struct str s, size_t i, const char *set)
 {
     while (char_at(s, i) && strchr(set, s.p[i]))
         i++;
@@ -28,7 +28,7 @@ static size_t skip(struct str s, size_t i, const char *set)
 }
 
 /* Drops `n` bytes at offset `at`. The caller then appends their replacement. */
-static void drop(struct repair *r, size_t at, size_t n)
+static void drop_bytes(struct repair *r, size_t at, size_t n)
 {
     buf_add(r->out, r->text.p + r->copied, at - r->copied);
     r->copied = at + n;
@@ -72,11 +72,11 @@ static size_t repair_string(struct repair *r, size_t i)
     while (end < r->text.n && r->text.p[end] != '"')
         end += r->text.p[end] == '\\' ? 2 : 1;
     const struct str s = str_n(r->text.p, MIN(end, r->text.n));
-    const bool is_key = char_at(r->text, skip(r->text, end + 1, " \t\r\n")) == ':';
+    const bool is_key = char_at(r->text, skip_chars(r->text, end + 1, " \t\r\n")) == ':';
     while (i < s.n) {
         const int n = measure_character(s, i, r->flags & JSON_REPAIR_KEEP_NUL && !is_key);
         if (n < 0) {
-            drop(r, i, (size_t)-n);
+            drop_bytes(r, i, (size_t)-n);
             buf_addz(r->out, REPLACEMENT);
         }
         i += (size_t)abs(n);
@@ -88,7 +88,7 @@ static size_t repair_string(struct repair *r, size_t i)
 
 static size_t skip_digits(struct str s, size_t i)
 {
-    return skip(s, i, "0123456789");
+    return skip_chars(s, i, "0123456789");
 }
 
 size_t json_number_length(struct str text)
@@ -107,17 +107,17 @@ size_t json_number_length(struct str text)
 /* Returns the offset behind the characters of a number that begin at `i`. */
 static size_t repair_number(struct repair *r, size_t i)
 {
-    const size_t end = skip(r->text, i, "0123456789+-.eE");
+    const size_t end = skip_chars(r->text, i, "0123456789+-.eE");
     const struct str number = str_n(r->text.p + i, end - i);
     int64_t value;
     if ((parse_i64(number, &value) == 0 && !str_eqz(number, "-0")) ||
         json_number_length(number) != number.n)
         return end;
     if (r->flags & JSON_REPAIR_NUMBER_OFFSETS) {
-        drop(r, i, number.n);
+        drop_bytes(r, i, number.n);
         buf_printf(r->out, "%zu.0", i);
     } else if (skip_digits(number, 1) == number.n) {
-        drop(r, end, 0);
+        drop_bytes(r, end, 0);
         buf_addz(r->out, ".0");
     }
     return end;
@@ -136,6 +136,6 @@ struct str json_repair(struct str text, unsigned flags, struct buf *scratch)
     }
     if (!r.copied)
         return text;
-    drop(&r, text.n, 0);
+    drop_bytes(&r, text.n, 0);
     return buf_str(scratch);
 }

@@ -6,7 +6,7 @@
 #include "base/hash.h"
 
 #define INTERVAL (10 * NSEC_SEC)
-#define KEPT NSEC_MIN
+#define RECORD_TTL NSEC_MIN
 enum { RECENT = 64 };
 
 struct record {
@@ -22,12 +22,12 @@ struct record {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct map records; /* (lock) struct record, keyed by build_key() */
-static metric_cb tap;      /* (lock) */
-static void *tap_ctx;
-static nsec_t looked; /* (lock) The time of the last expire_records(). */
+static metric_cb sink;     /* (lock) */
+static void *sink_ctx;
+static nsec_t last_expiry; /* (lock) The time of the last expire_records(). */
 
 /* Builds the key "name\0label\0value\0…". */
-static void key_of(const struct metric *m, struct buf *b)
+static void build_key(const struct metric *m, struct buf *b)
 {
     buf_add(b, m->name, strlen(m->name) + 1);
     for (size_t i = 0; i < m->n_labels; i++) {
@@ -68,7 +68,7 @@ static struct record *record_new(const struct metric *m, struct buf *key)
     return NULL;
 }
 
-static void add(struct metric_sum *s, double v)
+static void sum_add(struct metric_sum *s, double v)
 {
     s->min = s->count ? MIN(s->min, v) : v;
     s->max = s->count ? MAX(s->max, v) : v;
@@ -77,7 +77,7 @@ static void add(struct metric_sum *s, double v)
     s->squares += v * v;
 }
 
-static void turn(struct record *r, nsec_t now)
+static void advance_interval(struct record *r, nsec_t now)
 {
     int64_t interval = now / INTERVAL;
     if (interval == r->interval)
@@ -87,13 +87,13 @@ static void turn(struct record *r, nsec_t now)
     r->interval = interval;
 }
 
-static void forget_old(nsec_t now)
+static void expire_records(nsec_t now)
 {
     struct map_slot *slot;
-    looked = now;
+    last_expiry = now;
     for (size_t i = 0; (slot = map_next(&records, &i));) {
         struct record *r = slot->value;
-        if (!r->m.n_labels || now - r->touched <= KEPT)
+        if (!r->m.n_labels || now - r->touched <= RECORD_TTL)
             continue;
         map_del(&records, buf_str(&r->text));
         record_free(r);
@@ -104,25 +104,25 @@ void metric_record(const struct metric *m)
 {
     cleanup_buf struct buf key = {0};
     nsec_t now = now_mono();
-    key_of(m, &key);
+    build_key(m, &key);
     if (key.failed)
         return;
     pthread_mutex_lock(&lock);
-    if (now - looked > KEPT)
-        forget_old(now);
+    if (now - last_expiry > RECORD_TTL)
+        expire_records(now);
     struct record *r = map_get(&records, buf_str(&key));
     if (!r)
         r = record_new(m, &key);
     if (r) {
-        turn(r, now);
+        advance_interval(r, now);
         if (r->recent)
             r->recent[r->m.total.count % RECENT] = (float)m->value;
-        add(&r->now, m->value);
-        add(&r->m.total, m->value);
+        sum_add(&r->now, m->value);
+        sum_add(&r->m.total, m->value);
         r->touched = now;
     }
-    if (tap)
-        tap(tap_ctx, m);
+    if (sink)
+        sink(sink_ctx, m);
     pthread_mutex_unlock(&lock);
 }
 
@@ -137,11 +137,11 @@ void metric_time(const char *name, nsec_t since)
         .name = name, .kind = METRIC_SAMPLE, .value = (double)(now_mono() - since) / NSEC_MSEC});
 }
 
-void metric_tap(metric_cb cb, void *ctx)
+void metric_set_sink(metric_cb cb, void *ctx)
 {
     pthread_mutex_lock(&lock);
-    tap = cb;
-    tap_ctx = ctx;
+    sink = cb;
+    sink_ctx = ctx;
     pthread_mutex_unlock(&lock);
 }
 
@@ -151,7 +151,7 @@ static int by_value(const void *x, const void *y)
     return (a > b) - (a < b);
 }
 
-static void rank(struct record *r)
+static void compute_quantiles(struct record *r)
 {
     static const double at[] = {0.5, 0.9, 0.99};
     float sorted[RECENT];
@@ -164,16 +164,16 @@ static void rank(struct record *r)
         r->m.quantiles[i] = (double)sorted[MIN((size_t)(at[i] * (double)n), n - 1)];
 }
 
-void metrics_recorded(metric_cb cb, void *ctx, nsec_t now)
+void metrics_foreach(metric_cb cb, void *ctx, nsec_t now)
 {
     struct map_slot *slot;
     pthread_mutex_lock(&lock);
-    forget_old(now);
+    expire_records(now);
     for (size_t i = 0; (slot = map_next(&records, &i));) {
         struct record *r = slot->value;
-        turn(r, now);
-        r->m.lately = r->before.count ? r->before : r->now;
-        rank(r);
+        advance_interval(r, now);
+        r->m.recent = r->before.count ? r->before : r->now;
+        compute_quantiles(r);
         cb(ctx, &r->m);
     }
     pthread_mutex_unlock(&lock);

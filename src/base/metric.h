@@ -25,7 +25,7 @@ struct metric {
     /* Set by metrics_foreach(). `total` covers all values. `recent` covers the last complete
      * interval of ten seconds or, if that had no values, the current one. A count of 0 means no
      * values. */
-    struct metric_sum total, lately;
+    struct metric_sum total, recent;
     double quantiles[3]; /* The 0.5, 0.9 and 0.99 quantiles of a sample's latest values. */
 };
 /* `m` is valid only during the call. */
@@ -39,7 +39,7 @@ void metric_count(const char *name, double n);
 void metric_time(const char *name, nsec_t since);
 /* Sets the callback that receives each value immediately, on the recording thread. NULL removes it.
  * The callback must not record metrics. */
-void metric_tap(metric_cb cb, void *ctx);
+void metric_set_sink(metric_cb cb, void *ctx);
 /* Calls `cb` for every recorded metric. Metrics with labels expire a minute after their last value,
  * because the object that they describe may no longer exist. */
-void metrics_recorded(metric_cb cb, void *ctx, nsec_t now);
+void metrics_foreach(metric_cb cb, void *ctx, nsec_t now);

@@ -10,7 +10,7 @@ struct cursor {
     const char *p, *end, *why;
 };
 
-static int wrong(struct cursor *l, const char *why)
+static int syntax_error(struct cursor *l, const char *why)
 {
     l->why = why;
     return -EINVAL;
@@ -30,7 +30,7 @@ static void add_utf8(struct buf *b, uint32_t c)
 }
 
 /* Parses a numeric escape: \x41, \u00e9, \U0001f600 or \101. */
-static int escape_number(struct cursor *l, char kind, struct buf *b)
+static int parse_numeric_escape(struct cursor *l, char kind, struct buf *b)
 {
     bool octal = kind >= '0' && kind <= '7';
     int n = kind == 'x' ? 2 : kind == 'u' ? 4 : kind == 'U' ? 8 : 3;
@@ -47,7 +47,7 @@ static int escape_number(struct cursor *l, char kind, struct buf *b)
     }
     bool is_byte = octal || kind == 'x';
     if (n > 0 || c > (is_byte ? 0xff : 0x10ffff) || (c >= 0xd800 && c < 0xe000))
-        return wrong(l, "the escape is not valid");
+        return syntax_error(l, "the escape is not valid");
     if (is_byte)
         buf_addc(b, (char)c);
     else
@@ -55,7 +55,7 @@ static int escape_number(struct cursor *l, char kind, struct buf *b)
     return 0;
 }
 
-static int escape(struct cursor *l, struct buf *b)
+static int parse_escape(struct cursor *l, struct buf *b)
 {
     static const char from[] = "abfnrtv\\\"", to[] = "\a\b\f\n\r\t\v\\\"";
     char c = l->p < l->end ? *l->p++ : 0;
@@ -65,13 +65,13 @@ static int escape(struct cursor *l, struct buf *b)
         return 0;
     }
     if (c && strchr("xuU01234567", c))
-        return escape_number(l, c, b);
+        return parse_numeric_escape(l, c, b);
     l->p -= c != 0;
-    return wrong(l, "no escape begins so; a backslash is written \\\\, or the text in `…`");
+    return syntax_error(l, "no escape begins so; a backslash is written \\\\, or the text in `…`");
 }
 
-int quoted_text(struct arena *a, const char **at, const char *end, struct str *ret,
-                const char **ret_why)
+int quoted_parse(struct arena *a, const char **at, const char *end, struct str *ret,
+                 const char **ret_why)
 {
     cleanup_buf struct buf b = {0};
     struct cursor l = {*at + 1, end, NULL};
@@ -82,7 +82,7 @@ int quoted_text(struct arena *a, const char **at, const char *end, struct str *r
         if (c != '\\' || quote == '`')
             buf_addc(&b, c);
         else
-            r = escape(&l, &b);
+            r = parse_escape(&l, &b);
     }
     if (r == 0 && l.p == end) {
         *ret_why = "the text has no end";

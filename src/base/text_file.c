@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-static bool starts(struct str s, const char *mark, size_t n)
+static bool starts_with(struct str s, const char *mark, size_t n)
 {
     return s.n >= n && memcmp(s.p, mark, n) == 0;
 }
@@ -11,9 +11,9 @@ static bool starts(struct str s, const char *mark, size_t n)
 /* Detects UTF-16 or UTF-32 by the byte-order mark or by zero bytes in the first characters. */
 static const char *wide_encoding(struct str s)
 {
-    if (starts(s, "\xff\xfe\0\0", 4) || starts(s, "\0\0\xfe\xff", 4))
+    if (starts_with(s, "\xff\xfe\0\0", 4) || starts_with(s, "\0\0\xfe\xff", 4))
         return "UTF-32";
-    if (starts(s, "\xff\xfe", 2) || starts(s, "\xfe\xff", 2))
+    if (starts_with(s, "\xff\xfe", 2) || starts_with(s, "\xfe\xff", 2))
         return "UTF-16";
     if (s.n >= 4 && !s.p[0] != !s.p[1] && !s.p[2] != !s.p[3] && !s.p[0] == !s.p[2])
         return "UTF-16";
@@ -46,7 +46,7 @@ int text_file_check(const char *name, struct str *text, struct err *err)
                        "%s holds a NUL byte in line %zu: remove it, or encode binary data, as with "
                        "base64",
                        name, line_of(*text, nul));
-    if (starts(*text, "\xef\xbb\xbf", 3))
+    if (starts_with(*text, "\xef\xbb\xbf", 3))
         *text = str_n(text->p + 3, text->n - 3);
     bool old_mac = text->n && memchr(text->p, '\r', text->n) && !memchr(text->p, '\n', text->n);
     if (old_mac && !text_is_json(*text)) /* JSON treats a carriage return as white space. */

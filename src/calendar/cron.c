@@ -5,13 +5,13 @@
 
 enum { SUNDAY = 0, MONDAY = 1, FRIDAY = 5, SATURDAY = 6 };
 
-static bool has(const struct cron *c, enum cron_field f, int64_t v)
+static bool field_matches(const struct cron *c, enum cron_field f, int64_t v)
 {
     return c->values[f][v / 64] >> v % 64 & 1;
 }
 
 /* Returns the bit set of the days whose nearest working day within the month is `day`. */
-static uint64_t stands_for(int day, int weekday, int days)
+static uint64_t days_nearest_to(int day, int weekday, int days)
 {
     uint64_t self = UINT64_C(1) << day;
     if (weekday == MONDAY)
@@ -22,13 +22,13 @@ static uint64_t stands_for(int day, int weekday, int days)
 }
 
 /* If both day and weekday are restricted, either may match, as in crontab(5). */
-static bool is_day(const struct cron *c, int day, int weekday, int days)
+static bool day_matches(const struct cron *c, int day, int weekday, int days)
 {
     uint64_t near = c->near_days | (uint64_t)c->last_working_day << days;
     unsigned week = 1U << (day + 6) / 7 | (day + 7 > days);
-    bool by_day = has(c, CRON_DAY, day) || (c->last_day && day == days) ||
-                  near & stands_for(day, weekday, days),
-         by_weekday = has(c, CRON_WEEKDAY, weekday) || c->weeks[weekday] & week;
+    bool by_day = field_matches(c, CRON_DAY, day) || (c->last_day && day == days) ||
+                  near & days_nearest_to(day, weekday, days),
+         by_weekday = field_matches(c, CRON_WEEKDAY, weekday) || c->weeks[weekday] & week;
     return c->any[CRON_DAY] ? by_weekday : by_day || (by_weekday && !c->any[CRON_WEEKDAY]);
 }
 
@@ -37,11 +37,11 @@ static bool is_day(const struct cron *c, int day, int weekday, int days)
 static int64_t first_of_day(const struct cron *c, int64_t s)
 {
     while (s < DAY_SECONDS) {
-        if (!has(c, CRON_HOUR, s / 3600))
+        if (!field_matches(c, CRON_HOUR, s / 3600))
             s += 3600 - s % 3600;
-        else if (!has(c, CRON_MINUTE, s / 60 % 60))
+        else if (!field_matches(c, CRON_MINUTE, s / 60 % 60))
             s += 60 - s % 60;
-        else if (!has(c, CRON_SECOND, s % 60))
+        else if (!field_matches(c, CRON_SECOND, s % 60))
             s++;
         else
             break;
@@ -54,7 +54,7 @@ static int64_t first_of_month(const struct cron *c, int64_t year, int month, int
     int64_t first = month_start(year, month);
     int days = month_days(year, month);
     for (int64_t day = MAX(first, from / DAY_SECONDS); day < first + days; day++) {
-        if (!is_day(c, (int)(day - first) + 1, weekday_of(day), days))
+        if (!day_matches(c, (int)(day - first) + 1, weekday_of(day), days))
             continue;
         int64_t s = first_of_day(c, MAX(from - day * DAY_SECONDS, (int64_t)0));
         if (s < DAY_SECONDS)
@@ -70,7 +70,8 @@ static int64_t first_from(const struct cron *c, int64_t from)
     for (int64_t year = year_of(MAX(from, (int64_t)0) / DAY_SECONDS);
          year <= CRON_LAST_YEAR && at == CRON_NEVER; year++)
         for (int month = 1; month <= 12 && at == CRON_NEVER; month++)
-            if (has(c, CRON_YEAR, year - CRON_FIRST_YEAR) && has(c, CRON_MONTH, month))
+            if (field_matches(c, CRON_YEAR, year - CRON_FIRST_YEAR) &&
+                field_matches(c, CRON_MONTH, month))
                 at = first_of_month(c, year, month, from);
     return at;
 }

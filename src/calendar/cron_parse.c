@@ -34,16 +34,16 @@ static const char *const shorthands[][2] = {
     {"@annually", "0 0 1 1 *"},
 };
 
-static bool take_n(const char **p, const char *word, size_t n)
+static bool take_prefix(const char **p, const char *word, size_t n)
 {
     bool there = strncasecmp(*p, word, n) == 0;
     *p += there ? n : 0;
     return there;
 }
 
-static bool take(const char **p, const char *word)
+static bool take_word(const char **p, const char *word)
 {
-    return take_n(p, word, strlen(word));
+    return take_prefix(p, word, strlen(word));
 }
 
 /* Returns -1 if there is no number in the range. */
@@ -59,14 +59,14 @@ static int take_number(const char **p, int min, int max)
 static int take_value(const char **p, enum cron_field f)
 {
     for (int i = 0; fields[f].words && fields[f].words[i]; i++)
-        if (take(p, fields[f].words[i]) || take_n(p, fields[f].words[i], 3))
+        if (take_word(p, fields[f].words[i]) || take_prefix(p, fields[f].words[i], 3))
             return fields[f].min + i;
     return take_number(p, fields[f].min, fields[f].max + (f == CRON_WEEKDAY));
 }
 
 static bool take_range(const char **p, enum cron_field f, int first, int last, struct cron *c)
 {
-    int step = take(p, "/") ? take_number(p, 1, fields[f].max) : 1;
+    int step = take_word(p, "/") ? take_number(p, 1, fields[f].max) : 1;
     if (f == CRON_WEEKDAY && first == 7 && last != 7)
         first = 0;
     if (f == CRON_WEEKDAY && first > 0 && last == 0)
@@ -80,18 +80,18 @@ static bool take_range(const char **p, enum cron_field f, int first, int last, s
 
 static bool take_item(const char **p, enum cron_field f, struct cron *c)
 {
-    if (take(p, "*") || take(p, "?")) {
+    if (take_word(p, "*") || take_word(p, "?")) {
         c->any[f] |= **p != '/';
         return take_range(p, f, fields[f].min, fields[f].max, c);
     }
-    if (f == CRON_DAY && take(p, "L")) {
-        *(take(p, "W") ? &c->last_working_day : &c->last_day) = true;
+    if (f == CRON_DAY && take_word(p, "L")) {
+        *(take_word(p, "W") ? &c->last_working_day : &c->last_day) = true;
         return true;
     }
     int v = take_value(p, f);
     if (v < 0)
         return false;
-    if (f == CRON_DAY && take(p, "W")) {
+    if (f == CRON_DAY && take_word(p, "W")) {
         c->near_days |= UINT32_C(1) << v;
         return true;
     }
@@ -100,7 +100,7 @@ static bool take_item(const char **p, enum cron_field f, struct cron *c)
         c->weeks[v % 7] |= (uint8_t)(1U << MAX(week, 0));
         return week >= 0;
     }
-    int last = take(p, "-") ? take_value(p, f) : **p == '/' ? fields[f].max : v;
+    int last = take_word(p, "-") ? take_value(p, f) : **p == '/' ? fields[f].max : v;
     return take_range(p, f, v, last, c);
 }
 

@@ -43,7 +43,7 @@ static bool read_block(struct reader *r, uint64_t time_size, struct tz *z)
            reader_bytes(r, n[LEAPS] * (time_size + 4) + n[STANDARD] + n[UT], &rest) == 0;
 }
 
-static bool is_whole(const struct tz *z)
+static bool is_consistent(const struct tz *z)
 {
     for (size_t i = 0; i < z->type_after.n; i++)
         if ((uint8_t)z->type_after.p[i] >= z->types.n / TYPE_SIZE)
@@ -62,7 +62,7 @@ int tz_parse(struct arena *a, struct str file, const struct tz **ret)
     struct str line;
     if (!z)
         return -ENOMEM;
-    if (!read_block(&r, 4, z) || !read_block(&r, 8, z) || !is_whole(z) ||
+    if (!read_block(&r, 4, z) || !read_block(&r, 8, z) || !is_consistent(z) ||
         reader_bytes(&r, reader_left(&r), &line) < 0 ||
         (line.n > 2 && !tz_rule_parse(str_n(line.p + 1, line.n - 2), &z->rule)))
         return -EBADMSG;
@@ -70,7 +70,7 @@ int tz_parse(struct arena *a, struct str file, const struct tz **ret)
     return 0;
 }
 
-static int load(struct arena *a, const char *path, const struct tz **ret)
+static int load_file(struct arena *a, const char *path, const struct tz **ret)
 {
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
     struct stat st;
@@ -96,10 +96,10 @@ int tz_load(struct arena *a, const char *name, const struct tz **ret)
     if (*name == '/' || strstr(name, ".."))
         return -ENOENT;
     const char *path = local ? own : arena_printf(a, "/usr/share/zoneinfo/%s", name);
-    return path ? load(a, path, ret) : -ENOMEM;
+    return path ? load_file(a, path, ret) : -ENOMEM;
 }
 
-static int64_t change_at(const struct tz *z, size_t i)
+static int64_t transition_at(const struct tz *z, size_t i)
 {
     return i < z->type_after.n ? (int64_t)number_at(z->times.p + 8 * i, 8) : INT64_MAX;
 }
@@ -109,7 +109,7 @@ struct tz_span tz_at(const struct tz *z, int64_t t)
     size_t past = 0, high = z->type_after.n;
     while (past < high) {
         size_t middle = (past + high) / 2;
-        if (change_at(z, middle) <= t)
+        if (transition_at(z, middle) <= t)
             past = middle + 1;
         else
             high = middle;
@@ -119,5 +119,5 @@ struct tz_span tz_at(const struct tz *z, int64_t t)
     const char *type =
         z->types.p + (past ? (size_t)(uint8_t)z->type_after.p[past - 1] * TYPE_SIZE : 0);
     return (struct tz_span){(int32_t)number_at(type, 4), str_of(z->names.p + (uint8_t)type[5]),
-                            change_at(z, past)};
+                            transition_at(z, past)};
 }

@@ -5,9 +5,9 @@
 
 #include "base/date.h"
 
-#define FAR (INT64_C(1) << 40) /* Seconds; far beyond any realistic date. */
+#define TIME_LIMIT (INT64_C(1) << 40) /* Seconds; far beyond any realistic date. */
 
-static bool take(struct str *s, char c)
+static bool take_char(struct str *s, char c)
 {
     if (!s->n || *s->p != c)
         return false;
@@ -26,22 +26,23 @@ static bool take_number(struct str *s, int min, int max, int *ret)
 
 static bool take_name(struct str *s, struct str *ret)
 {
-    bool quoted = take(s, '<');
+    bool quoted = take_char(s, '<');
     size_t n = 0;
     while (n < s->n && (quoted ? s->p[n] != '>' : isalpha((unsigned char)s->p[n])))
         n++;
     *ret = str_n(s->p, n);
     *s = str_n(s->p + n, s->n - n);
-    return n && (!quoted || take(s, '>'));
+    return n && (!quoted || take_char(s, '>'));
 }
 
 static bool take_time(struct str *s, int sign, int32_t *ret)
 {
     int hours, minutes = 0, seconds = 0;
-    if (!take(s, '+') && take(s, '-'))
+    if (!take_char(s, '+') && take_char(s, '-'))
         sign = -sign;
-    if (!take_number(s, 0, 167, &hours) || (take(s, ':') && !take_number(s, 0, 59, &minutes)) ||
-        (take(s, ':') && !take_number(s, 0, 59, &seconds)))
+    if (!take_number(s, 0, 167, &hours) ||
+        (take_char(s, ':') && !take_number(s, 0, 59, &minutes)) ||
+        (take_char(s, ':') && !take_number(s, 0, 59, &seconds)))
         return false;
     *ret = sign * (hours * 3600 + minutes * 60 + seconds);
     return true;
@@ -49,14 +50,17 @@ static bool take_time(struct str *s, int sign, int32_t *ret)
 
 static bool take_change(struct str *s, struct tz_change *ret)
 {
-    if (!take(s, ','))
+    if (!take_char(s, ','))
         return false;
-    *ret = (struct tz_change){.kind = take(s, 'M') ? 'M' : take(s, 'J') ? 'J' : '0', .time = 7200};
+    *ret = (struct tz_change){.kind = take_char(s, 'M')   ? 'M'
+                                      : take_char(s, 'J') ? 'J'
+                                                          : '0',
+                              .time = 7200};
     bool ok = ret->kind != 'M' ? take_number(s, 0, 365, &ret->day)
-                               : take_number(s, 1, 12, &ret->month) && take(s, '.') &&
-                                     take_number(s, 1, 5, &ret->week) && take(s, '.') &&
+                               : take_number(s, 1, 12, &ret->month) && take_char(s, '.') &&
+                                     take_number(s, 1, 5, &ret->week) && take_char(s, '.') &&
                                      take_number(s, 0, 6, &ret->day);
-    return ok && (!take(s, '/') || take_time(s, 1, &ret->time));
+    return ok && (!take_char(s, '/') || take_time(s, 1, &ret->time));
 }
 
 bool tz_rule_parse(struct str s, struct tz_rule *ret)
@@ -95,7 +99,7 @@ static int64_t next_change(const struct tz_change *c, int32_t offset, int64_t t)
 
 struct tz_span tz_rule_at(const struct tz_rule *r, int64_t t)
 {
-    if (!r->summer.name.n || t < -FAR || t > FAR)
+    if (!r->summer.name.n || t < -TIME_LIMIT || t > TIME_LIMIT)
         return r->winter;
     int64_t summer = next_change(&r->to_summer, r->winter.offset, t),
             winter = next_change(&r->to_winter, r->summer.offset, t);

@@ -44,7 +44,7 @@ static int listen_at(const char *host, const char *port)
 
 int callback_listen(struct cli *c, const char *address, struct callback **ret)
 {
-    const struct address at = address_of(address);
+    const struct address at = address_split(address);
     struct callback *cb = arena_new_of(c->arena, struct callback);
     if (!at.port.n)
         return err_set(&c->err, -EINVAL, "%s: no port; <host>:<port> is wanted", address);

@@ -54,7 +54,7 @@ static struct response send_request(struct integration *s, const char *method, c
                     s->extra_header},
     };
     s->c->err.text[0] = '\0';
-    response.result = remote_ask(s->remote, &request, response_cb, &response, NULL);
+    response.result = remote_send(s->remote, &request, response_cb, &response, NULL);
     if (response.result == 0)
         uv_run(&s->loop, UV_RUN_DEFAULT);
     if (response.result < 0)

@@ -40,7 +40,7 @@ static int consul_configure(struct integration *s)
     int r = integration_env_bool(s, "CONSUL_HTTP_SSL", &s->config.ssl);
     if (r == 0)
         r = integration_env_bool(s, "CONSUL_HTTP_SSL_VERIFY", &verify);
-    s->config.trusts_all = !verify;
+    s->config.skip_verify = !verify;
     return r < 0 ? r : read_token(s);
 }
 

@@ -25,13 +25,13 @@ static int vault_configure(struct integration *s)
     s->extra_header = (struct remote_header){"X-Vault-Request", "true"};
     if (!vault_namespace_is_valid(s->ns))
         return err_set(&s->c->err, -EINVAL, "VAULT_NAMESPACE is not a valid namespace");
-    return integration_env_bool(s, "VAULT_SKIP_VERIFY", &s->config.trusts_all);
+    return integration_env_bool(s, "VAULT_SKIP_VERIFY", &s->config.skip_verify);
 }
 
 static int vault_decode(struct cli *c, int status, struct str body, struct val *ret)
 {
-    struct vault_answer answer;
-    int r = vault_read(c->arena, status, body, &answer, &c->err);
+    struct vault_response answer;
+    int r = vault_response_parse(c->arena, status, body, &answer, &c->err);
     if (r == 0)
         *ret = answer.data.type == VAL_NULL ? answer.all : answer.data;
     else if (r == -EACCES)

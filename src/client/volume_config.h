@@ -14,7 +14,7 @@ struct volume_config {
     const char *owner, *mode;
     /* Runtime state, not settings: whether the path was missing at the last probe, and whether a
      * probe is running. See client/volume/volume_look.h. */
-    bool missing, looking;
+    bool missing, probing;
 };
 extern const struct schema volume_config_schema;
 

@@ -4,7 +4,7 @@
 
 #include "consul/consul.h"
 
-static int add(struct arena *a, struct smap *to, const char *key, struct val v)
+static int add_attribute(struct arena *a, struct smap *to, const char *key, struct val v)
 {
     const char *text = v.type == VAL_STR    ? arena_strndup(a, nonull(v.s.p), v.s.n)
                        : v.type == VAL_BOOL ? (v.b ? "true" : "false")
@@ -41,7 +41,7 @@ int consul_attributes(struct arena *a, struct val self, struct smap *ret)
     if (version.type != VAL_STR) /* The server at this address is not Consul. */
         return 0;
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
-        if (add(a, ret, all[i].key, all[i].value) < 0)
+        if (add_attribute(a, ret, all[i].key, all[i].value) < 0)
             return -ENOMEM;
     return 0;
 }

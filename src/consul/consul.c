@@ -17,18 +17,18 @@ struct consul {
 
 struct consul *consul_new(uv_loop_t *loop, const struct consul_config *cf)
 {
-    const struct remote_config there = {
+    const struct remote_config remote_cf = {
         .address = isempty(cf->address) ? DEFAULT_ADDRESS : cf->address,
         .auth = cf->auth,
         .ca_file = cf->ca_file,
         .cert_file = cf->cert_file,
         .key_file = cf->key_file,
         .ssl = cf->ssl,
-        .trusts_all = cf->trusts_all,
+        .skip_verify = cf->skip_verify,
         .timeout = cf->timeout,
     };
     struct consul *c = calloc(1, sizeof(*c));
-    if (!c || !(c->arena = arena_new(0)) || !(c->remote = remote_new(loop, &there)) ||
+    if (!c || !(c->arena = arena_new(0)) || !(c->remote = remote_new(loop, &remote_cf)) ||
         !(c->outbox = outbox_new(loop, c->remote)) ||
         !(c->token = arena_strdup(c->arena, nonull(cf->token))) ||
         !(c->ns = arena_strdup(c->arena, nonull(cf->ns))))
@@ -80,11 +80,11 @@ static struct remote_request request_of(const struct consul *c, const struct con
     };
 }
 
-int consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
-                 void *user, struct consul_call **ret)
+int consul_send(struct consul *c, const struct consul_request *r, consul_response_cb cb, void *user,
+                struct consul_call **ret)
 {
     const struct remote_request q = request_of(c, r);
-    return remote_ask(c->remote, &q, answer, user, (struct remote_call **)ret);
+    return remote_send(c->remote, &q, cb, user, (struct remote_call **)ret);
 }
 
 int consul_post(struct consul *c, const char *key, const struct consul_request *r, const char *what,
@@ -108,14 +108,14 @@ int consul_failure(int status, struct str body, struct err *err)
                    status, STR_ARG(body));
 }
 
-int consul_ask(struct consul *c, const char *method, const char *path, struct str body,
-               consul_answer_cb answer, void *user)
+int consul_send_simple(struct consul *c, const char *method, const char *path, struct str body,
+                       consul_response_cb cb, void *user)
 {
     const struct consul_request r = {.method = method, .path = path, .body = body};
-    return consul_begin(c, &r, answer, user, NULL);
+    return consul_send(c, &r, cb, user, NULL);
 }
 
-bool consul_name_leaves_path(struct str name)
+bool consul_name_escapes_path(struct str name)
 {
     for (size_t start = 0, i = 0; name.n && i <= name.n; i++) {
         if (i < name.n && name.p[i] != '/')
@@ -135,10 +135,10 @@ void consul_cancel(struct consul_call *k)
 
 uint64_t consul_index(const struct consul_call *k)
 {
-    return remote_number((const struct remote_call *)k, "X-Consul-Index");
+    return remote_header_number((const struct remote_call *)k, "X-Consul-Index");
 }
 
-bool consul_is_absent(const struct consul_call *k)
+bool consul_is_unreachable(const struct consul_call *k)
 {
-    return remote_is_absent((const struct remote_call *)k);
+    return remote_is_unreachable((const struct remote_call *)k);
 }

@@ -16,10 +16,10 @@ struct consul_config {
     const char *token, *ns;
     const char *auth; /* "user:password" */
     const char *ca_file, *cert_file, *key_file;
-    bool is_named;   /* The agent's configuration sets an address or a token for Consul. */
-    bool ssl;        /* An address without a scheme means HTTPS. */
-    bool trusts_all; /* Skips the verification of Consul's certificate. */
-    nsec_t timeout;  /* The limit for one request. 0 means 5 seconds. */
+    bool is_configured; /* The agent's configuration sets an address or a token for Consul. */
+    bool ssl;           /* An address without a scheme means HTTPS. */
+    bool skip_verify;   /* Skips the verification of Consul's certificate. */
+    nsec_t timeout;     /* The limit for one request. 0 means 5 seconds. */
 };
 
 struct consul;
@@ -39,11 +39,11 @@ const char *consul_tenancy(const struct consul *c, const char *name);
 
 /* `status` is the HTTP status. It is 0 if there was no response, and then `body` is the reason. The
  * body is valid only during the call. */
-typedef void (*consul_answer_cb)(void *user, int status, struct str body);
+typedef void (*consul_response_cb)(void *user, int status, struct str body);
 /* Sends a request with the configured token and namespace to a path such as "/v1/agent/self".
  * `body` is JSON or {0}. Calls `cb` once, later. Returns 0 or -ENOMEM. */
-int consul_ask(struct consul *c, const char *method, const char *path, struct str body,
-               consul_answer_cb answer, void *user);
+int consul_send_simple(struct consul *c, const char *method, const char *path, struct str body,
+                       consul_response_cb cb, void *user);
 
 /* A request that can carry a token of its own, such as a task's, or be a blocking query. */
 struct consul_request {
@@ -56,15 +56,15 @@ struct consul_request {
 struct consul_call;
 /* Sends a request and calls `cb` once, later. `*ret` is valid until `cb` returns; `ret` may be
  * NULL. Returns 0 or -ENOMEM. */
-int consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
-                 void *user, struct consul_call **ret);
+int consul_send(struct consul *c, const struct consul_request *r, consul_response_cb cb, void *user,
+                struct consul_call **ret);
 /* Cancels a request without calling its callback. Do not call this from that callback. */
 void consul_cancel(struct consul_call *k);
 /* Returns the response's X-Consul-Index, or 0 if it has none. Call this only from the callback. */
 uint64_t consul_index(const struct consul_call *k);
 
 /* Returns whether nothing listens at Consul's address. Call this only from the callback. */
-bool consul_is_absent(const struct consul_call *k);
+bool consul_is_unreachable(const struct consul_call *k);
 /* Queues a fire-and-forget request with retries. See outbox_put() for the parameters. */
 int consul_post(struct consul *c, const char *key, const struct consul_request *r, const char *what,
                 nsec_t until);
@@ -76,7 +76,7 @@ int consul_failure(int status, struct str body, struct err *err);
 /* Returns whether a key, name or ID has "." or ".." between slashes. As part of a URL it would lead
  * to another endpoint, and the request would carry the agent's token and certificate there. Pure.
  */
-bool consul_name_leaves_path(struct str name);
+bool consul_name_escapes_path(struct str name);
 
 /* Adds Nomad's node attributes, such as "consul.version", from the response of /v1/agent/self.
  * Returns 0 or -ENOMEM. Pure. */

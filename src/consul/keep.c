@@ -14,25 +14,25 @@
 #define POLL_PAUSE (500 * NSEC_MSEC)
 #define LEAVE_MS 1000
 
-struct kept {
+struct registration {
     struct sync_item item;
     struct list node;
-    struct consul_keeper *keeper;
+    struct consul_sync *sync;
     struct buf body;
     bool is_dropped;
     bool is_registered; /* Consul has accepted or listed it with this body. */
-    bool is_doubted;    /* The next comparison registers it again. */
+    bool is_stale;      /* The next comparison registers it again. */
     char id[];
 };
 
-struct consul_keeper {
-    struct consul_keeper_options o;
+struct consul_sync {
+    struct consul_sync_options o;
     struct sync_set set;
     struct list all;
     struct map by_id;
-    bool is_settled, is_gone;
-    void (*gone)(void *user); /* The callback of consul_deregister_all(). */
-    void *gone_user;
+    bool is_started, is_done;
+    void (*done)(void *user); /* The callback of consul_deregister_all(). */
+    void *done_user;
 
     struct loop_timer *timer;
     nsec_t poll_at, polled_at, compare_at, compared_at; /* Monotonic. */
@@ -46,20 +46,20 @@ struct consul_keeper {
 
 /* ---- registrations ---- */
 
-static void kept_free(struct kept *s)
+static void registration_free(struct registration *s)
 {
-    map_del(&s->keeper->by_id, str_of(s->id));
+    map_del(&s->sync->by_id, str_of(s->id));
     list_del(&s->node);
     buf_free(&s->body);
     free(s->item.error);
     free(s);
 }
 
-static struct kept *find_or_add(struct consul_keeper *k, const char *id)
+static struct registration *find_or_add(struct consul_sync *k, const char *id)
 {
-    struct kept *s = map_get_or_create(&k->by_id, id, offsetof(struct kept, id));
-    if (s && !s->keeper) {
-        s->keeper = k;
+    struct registration *s = map_get_or_create(&k->by_id, id, offsetof(struct registration, id));
+    if (s && !s->sync) {
+        s->sync = k;
         /* The IDs of one allocation begin alike, so allocations take turns. */
         s->item.flow = hash_bytes(id, strnlen(id, strlen(CONSUL_TASK_PREFIX) + UUID_TEXT_LEN), 0);
         list_add_tail(&k->all, &s->node);
@@ -67,18 +67,18 @@ static struct kept *find_or_add(struct consul_keeper *k, const char *id)
     return s;
 }
 
-static void gone_cb(void *user)
+static void all_deregistered_cb(void *user)
 {
-    struct consul_keeper *k = user;
+    struct consul_sync *k = user;
     sync_set_pause(&k->set, true);
-    k->is_gone = true;
-    k->gone(k->gone_user);
+    k->is_done = true;
+    k->done(k->done_user);
 }
 
 static void response_cb(void *user, int status, struct str body)
 {
-    struct kept *s = user;
-    struct consul_keeper *k = s->keeper;
+    struct registration *s = user;
+    struct consul_sync *k = s->sync;
     struct err err;
     /* With ACLs, Consul 1.7 reports an unknown service with status 500 instead of 404. */
     const bool is_unknown =
@@ -97,16 +97,16 @@ static void response_cb(void *user, int status, struct str body)
     else if (differs && s->is_registered && !k->o.responded)
         log_info("consul", "service %s is registered", s->id);
     if (s->is_dropped && s->item.state == SYNC_DONE)
-        kept_free(s);
+        registration_free(s);
     else if (k->o.responded && (differs || s->is_registered))
         k->o.responded(k->o.user, s->id);
-    if (k->gone && !k->is_gone && list_empty(&k->all))
-        loop_timer_start(k->timer, gone_cb, 0);
+    if (k->done && !k->is_done && list_empty(&k->all))
+        loop_timer_start(k->timer, all_deregistered_cb, 0);
 }
 
 static void send_service(struct sync_set *set unused_arg, struct sync_item *item)
 {
-    struct kept *s = container_of(item, struct kept, item);
+    struct registration *s = container_of(item, struct registration, item);
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf path = {0};
     struct consul_request r = {.method = "PUT"};
@@ -121,54 +121,54 @@ static void send_service(struct sync_set *set unused_arg, struct sync_item *item
     if (a && val_from_json_exact(a, buf_str(&s->body), &body, NULL) == 0)
         r.ns = val_at(body, "Namespace").type == VAL_STR ? val_text_at(body, "Namespace") : NULL;
     r.path = path.p;
-    if (path.failed || consul_begin(s->keeper->o.consul, &r, response_cb, s, NULL) < 0)
+    if (path.failed || consul_send(s->sync->o.consul, &r, response_cb, s, NULL) < 0)
         response_cb(s, 0, str_of(strerror(ENOMEM)));
 }
 
-static void change(struct kept *s)
+static void mark_changed(struct registration *s)
 {
-    s->is_registered = s->is_doubted = false;
-    sync_item_change(&s->keeper->set, &s->item);
+    s->is_registered = s->is_stale = false;
+    sync_item_change(&s->sync->set, &s->item);
 }
 
-static void drop(struct kept *s)
+static void mark_dropped(struct registration *s)
 {
     if (!s || s->is_dropped)
         return;
     s->is_dropped = true;
-    change(s);
+    mark_changed(s);
 }
 
 /* ---- polls ---- */
 
 static void poll_cb(void *user);
 
-static void poll_within(struct consul_keeper *k, nsec_t delay)
+static void poll_within(struct consul_sync *k, nsec_t delay)
 {
     const nsec_t at = now_mono() + delay;
-    if (k->gone || (loop_timer_is_set(k->timer) && k->poll_at <= at))
+    if (k->done || (loop_timer_is_set(k->timer) && k->poll_at <= at))
         return;
     k->poll_at = at;
     loop_timer_start(k->timer, poll_cb, (uint64_t)((delay + NSEC_MSEC - 1) / NSEC_MSEC));
 }
 
 /* An earlier agent may have ended before it could deregister a service. */
-static void drop_leftovers(struct consul_keeper *k, struct val services)
+static void drop_leftovers(struct consul_sync *k, struct val services)
 {
     for (size_t i = 0; !isempty(k->o.prefix) && i < services.map.n; i++) {
         const char *id = services.map.entries[i].key.p;
         if (!has_prefix(id, k->o.prefix) || map_get(&k->by_id, str_of(id)) ||
-            consul_name_leaves_path(str_of(id)) || (k->o.is_held && k->o.is_held(k->o.user, id)))
+            consul_name_escapes_path(str_of(id)) || (k->o.is_held && k->o.is_held(k->o.user, id)))
             continue;
-        struct kept *s = find_or_add(k, id);
+        struct registration *s = find_or_add(k, id);
         if (s)
             /* The listing has the service's namespace. */
             val_to_json(services.map.entries[i].value, &s->body, 0);
-        drop(s);
+        mark_dropped(s);
     }
 }
 
-static void compare(struct consul_keeper *k)
+static void reconcile_services(struct consul_sync *k)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct val services, body;
@@ -177,21 +177,21 @@ static void compare(struct consul_keeper *k)
         return;
     drop_leftovers(k, services);
     list_for_each (it, &k->all) {
-        struct kept *s = list_item(it, struct kept, node);
+        struct registration *s = list_item(it, struct registration, node);
         cleanup_arena struct arena *own = s->item.state == SYNC_DONE ? arena_new(0) : NULL;
         if (!own || val_from_json_exact(own, buf_str(&s->body), &body, NULL) < 0)
             continue;
         const bool was_registered = s->is_registered;
         s->is_registered =
-            !s->is_doubted && consul_service_is_there(body, val_at(services, s->id), k->checks);
+            !s->is_stale && consul_service_matches(body, val_at(services, s->id), k->checks);
         if (!s->is_registered)
-            change(s);
+            mark_changed(s);
         else if (!was_registered && k->o.responded)
             k->o.responded(k->o.user, s->id);
     }
 }
 
-static void end_poll(struct consul_keeper *k, const char *error, bool is_absent)
+static void end_poll(struct consul_sync *k, const char *error, bool is_absent)
 {
     static const struct retry_policy policy = {NSEC_SEC, 5 * NSEC_SEC};
     if (!k->o.is_quiet && error && !streq(error, k->error))
@@ -211,7 +211,7 @@ static void end_poll(struct consul_keeper *k, const char *error, bool is_absent)
         k->failures = 0;
     }
     if (!error && k->services.n)
-        compare(k);
+        reconcile_services(k);
     buf_free(&k->services);
     sync_set_pause(&k->set, error);
     poll_within(k, error ? retry_delay(&policy, &k->failures) : MAX(k->compare_at - now_mono(), 0));
@@ -219,25 +219,25 @@ static void end_poll(struct consul_keeper *k, const char *error, bool is_absent)
         k->o.polled(k->o.user);
 }
 
-static void fail_poll(struct consul_keeper *k, int status, struct str body)
+static void fail_poll(struct consul_sync *k, int status, struct str body)
 {
     struct err err;
     (void)consul_failure(status, status == 200 ? str_of("the answer is not Consul's") : body, &err);
     end_poll(k, err.text, !status && str_has_prefix(body, "cannot connect"));
 }
 
-static void request_list(struct consul_keeper *k, const char *path, consul_answer_cb cb)
+static void request_list(struct consul_sync *k, const char *path, consul_response_cb cb)
 {
     const bool has_namespaces = consul_edition(k->o.consul) == CONSUL_ENTERPRISE;
     const struct consul_request r = {
         .method = "GET", .path = path, .ns = has_namespaces ? "*" : NULL};
-    if (consul_begin(k->o.consul, &r, cb, k, NULL) < 0)
+    if (consul_send(k->o.consul, &r, cb, k, NULL) < 0)
         end_poll(k, strerror(ENOMEM), false);
 }
 
 static void checks_cb(void *user, int status, struct str body)
 {
-    struct consul_keeper *k = user;
+    struct consul_sync *k = user;
     cleanup_arena struct arena *a = arena_new(0);
     struct val checks;
     if (status != 200 || !a || val_from_json_exact(a, body, &checks, NULL) < 0 ||
@@ -253,7 +253,7 @@ static void checks_cb(void *user, int status, struct str body)
 
 static void services_cb(void *user, int status, struct str body)
 {
-    struct consul_keeper *k = user;
+    struct consul_sync *k = user;
     if (status != 200) {
         fail_poll(k, status, body);
         return;
@@ -264,7 +264,7 @@ static void services_cb(void *user, int status, struct str body)
 
 static void poll_cb(void *user)
 {
-    struct consul_keeper *k = user;
+    struct consul_sync *k = user;
     const bool compares = k->compare_at <= now_mono();
     if (k->is_polling)
         return;
@@ -273,19 +273,19 @@ static void poll_cb(void *user)
         k->compared_at = now_mono();
         k->compare_at = k->compared_at + COMPARE_INTERVAL;
     }
-    if (compares && k->is_settled)
+    if (compares && k->is_started)
         request_list(k, "/v1/agent/services", services_cb);
     else
         request_list(k, "/v1/agent/checks", checks_cb);
 }
 
-void consul_poll_checks(struct consul_keeper *k)
+void consul_poll_checks(struct consul_sync *k)
 {
     if (!k->is_polling && !k->error)
         poll_within(k, MAX(k->polled_at + POLL_PAUSE - now_mono(), 0));
 }
 
-void consul_compare_soon(struct consul_keeper *k)
+void consul_compare_soon(struct consul_sync *k)
 {
     k->compare_at = MIN(k->compare_at, k->compared_at + 5 * NSEC_SEC);
     poll_within(k, MAX(k->compare_at - now_mono(), 0));
@@ -293,29 +293,29 @@ void consul_compare_soon(struct consul_keeper *k)
 
 /* ---- public functions ---- */
 
-struct consul_keeper *consul_keeper_new(uv_loop_t *loop, const struct consul_keeper_options *o)
+struct consul_sync *consul_sync_new(uv_loop_t *loop, const struct consul_sync_options *o)
 {
     static const struct sync_ops ops = {
         .send = send_service, .retry = {NSEC_SEC, 30 * NSEC_SEC}, .max_sending = 8};
-    struct consul_keeper *k = calloc(1, sizeof(*k));
+    struct consul_sync *k = calloc(1, sizeof(*k));
     if (!k)
         return NULL;
     k->o = *o;
     list_init(&k->all);
     if (sync_set_init(&k->set, loop, &ops) < 0 || !(k->timer = loop_timer_new(loop, k)))
-        return consul_keeper_free(k);
+        return consul_sync_free(k);
     sync_set_pause(&k->set, true);
     poll_within(k, 0);
     return k;
 }
 
-struct consul_keeper *consul_keeper_free(struct consul_keeper *k)
+struct consul_sync *consul_sync_free(struct consul_sync *k)
 {
     if (!k)
         return NULL;
     sync_set_clear(&k->set);
     list_for_each_safe (it, &k->all)
-        kept_free(list_item(it, struct kept, node));
+        registration_free(list_item(it, struct registration, node));
     map_free(&k->by_id);
     loop_timer_free(k->timer);
     arena_free(k->arena);
@@ -325,9 +325,9 @@ struct consul_keeper *consul_keeper_free(struct consul_keeper *k)
     return NULL;
 }
 
-int consul_keep(struct consul_keeper *k, const char *id, struct str body)
+int consul_register(struct consul_sync *k, const char *id, struct str body)
 {
-    struct kept *s = find_or_add(k, id);
+    struct registration *s = find_or_add(k, id);
     if (!s)
         return -ENOMEM;
     if (!s->is_dropped && str_eq(buf_str(&s->body), body))
@@ -335,67 +335,68 @@ int consul_keep(struct consul_keeper *k, const char *id, struct str body)
     buf_reset(&s->body);
     buf_add_str(&s->body, body);
     s->is_dropped = false;
-    if (k->is_settled) /* Otherwise the first comparison decides. */
-        change(s);
+    if (k->is_started) /* Otherwise the first comparison decides. */
+        mark_changed(s);
     return s->body.failed ? -ENOMEM : 0;
 }
 
-void consul_doubt_service(struct consul_keeper *k, const char *id)
+void consul_reregister(struct consul_sync *k, const char *id)
 {
-    struct kept *s = map_get(&k->by_id, str_of(id));
+    struct registration *s = map_get(&k->by_id, str_of(id));
     if (!s || !s->is_registered)
         return;
     s->is_registered = false;
-    s->is_doubted = true;
+    s->is_stale = true;
     consul_compare_soon(k);
 }
 
-void consul_drop(struct consul_keeper *k, const char *id)
+void consul_deregister(struct consul_sync *k, const char *id)
 {
-    drop(map_get(&k->by_id, str_of(id)));
+    mark_dropped(map_get(&k->by_id, str_of(id)));
 }
 
-void consul_drop_all(struct consul_keeper *k, void (*gone)(void *user), void *user)
+void consul_deregister_all(struct consul_sync *k, void (*done)(void *user), void *user)
 {
     list_for_each (it, &k->all)
-        drop(list_item(it, struct kept, node));
-    k->gone = gone;
-    k->gone_user = user;
-    loop_timer_start(k->timer, gone_cb, k->arena && !list_empty(&k->all) ? LEAVE_MS : 0);
+        mark_dropped(list_item(it, struct registration, node));
+    k->done = done;
+    k->done_user = user;
+    loop_timer_start(k->timer, all_deregistered_cb,
+                     k->arena && !list_empty(&k->all) ? LEAVE_MS : 0);
 }
 
-void consul_settle(struct consul_keeper *k)
+void consul_sync_start(struct consul_sync *k)
 {
-    if (k->is_settled)
+    if (k->is_started)
         return;
-    k->is_settled = true;
+    k->is_started = true;
     k->compare_at = 0;
     poll_within(k, 0);
 }
 
-bool consul_is_there(const struct consul_keeper *k)
+bool consul_is_available(const struct consul_sync *k)
 {
     return k->arena;
 }
 
-const char *consul_poll_error(const struct consul_keeper *k)
+const char *consul_poll_error(const struct consul_sync *k)
 {
     return k->error;
 }
 
-bool consul_has_service(const struct consul_keeper *k, const char *id)
+bool consul_has_service(const struct consul_sync *k, const char *id)
 {
-    const struct kept *s = map_get(&k->by_id, str_of(id));
-    return s && s->is_registered && consul_is_there(k);
+    const struct registration *s = map_get(&k->by_id, str_of(id));
+    return s && s->is_registered && consul_is_available(k);
 }
 
-const char *consul_service_error(const struct consul_keeper *k, const char *id)
+const char *consul_service_error(const struct consul_sync *k, const char *id)
 {
-    const struct kept *s = map_get(&k->by_id, str_of(id));
+    const struct registration *s = map_get(&k->by_id, str_of(id));
     return s ? s->item.error : NULL;
 }
 
-struct val consul_find_check(const struct consul_keeper *k, const char *id)
+struct val consul_find_check(const struct consul_sync *k, const char *id)
 {
     return val_at(k->checks, id);
 }

@@ -16,15 +16,15 @@ enum consul_status { PASSING, WARNING, CRITICAL, MAINTENANCE, N_STATUSES };
 static const char *const statuses[] = {"passing", "warning", "critical", "maintenance"};
 
 typedef int shape_cb(const struct consul_query *q, struct arena *a, struct val *v);
-static shape_cb key_text, key_values, fitting_services, sorted_nodes, sorted_texts, sorted_tags;
+static shape_cb key_text, key_values, filter_services, sort_nodes, sort_strings, sort_tags;
 
 struct consul_form {
     const char *function, *path;
-    const char *more;  /* Fixed query parameters. */
+    const char *params; /* Fixed query parameters. */
     const char *parts; /* The marks that may follow the name: "?query @datacenter ~near |filter". */
     const char *name;  /* The punctuation allowed in the name, or NULL for any. */
-    const char *between; /* The separator that joins several arguments. */
-    shape_cb *shape;     /* Optionally transforms the response. Returns 0, -EINVAL or -ENOMEM. */
+    const char *separator; /* The separator that joins several arguments. */
+    shape_cb *shape;       /* Optionally transforms the response. Returns 0, -EINVAL or -ENOMEM. */
     bool nameless, tagged, polled;
 };
 
@@ -42,11 +42,11 @@ static const struct consul_form forms[] = {
     KEY("key"),
     KEYS("ls"),
     KEYS("tree"),
-    {"service", "/v1/health/service/", "", "?@~|", "_-.=:", "|", fitting_services, .tagged = true},
-    {"services", "/v1/catalog/services", "", "?@", "", "", sorted_tags, .nameless = true},
+    {"service", "/v1/health/service/", "", "?@~|", "_-.=:", "|", filter_services, .tagged = true},
+    {"services", "/v1/catalog/services", "", "?@", "", "", sort_tags, .nameless = true},
     {"node", "/v1/catalog/node/", "", "?@", "_-.", "", NULL, .nameless = true},
-    {"nodes", "/v1/catalog/nodes", "", "?@~", "", "", sorted_nodes, .nameless = true},
-    {"datacenters", "/v1/catalog/datacenters", "", "", "", "", sorted_texts, .nameless = true,
+    {"nodes", "/v1/catalog/nodes", "", "?@~", "", "", sort_nodes, .nameless = true},
+    {"datacenters", "/v1/catalog/datacenters", "", "", "", "", sort_strings, .nameless = true,
      .polled = true},
 };
 
@@ -55,7 +55,7 @@ const char *const consul_query_functions[] = {"key",  "ls",    "tree",        "s
 
 /* ---- parsing queries ---- */
 
-struct reading {
+struct query_parser {
     struct arena *arena;
     const struct consul_form *form;
     const char *text; /* The whole query, for error messages. */
@@ -64,7 +64,7 @@ struct reading {
     struct err *err;
 };
 
-static int wrong(const struct reading *r, const char *why)
+static int syntax_error(const struct query_parser *r, const char *why)
 {
     return err_set(r->err, -EINVAL, "%s \"%s\": %s", r->form->function, r->text, why);
 }
@@ -92,14 +92,14 @@ static void add_path(struct buf *b, struct str s)
             buf_addc(b, '/');
 }
 
-static void add_param(struct reading *r, const char *name, struct str value)
+static void add_param(struct query_parser *r, const char *name, struct str value)
 {
     buf_printf(&r->params, "&%s=", name);
     percent_encode(&r->params, value);
 }
 
 /* "ns=team&partition=x" */
-static int read_params(struct reading *r, struct str s)
+static int read_params(struct query_parser *r, struct str s)
 {
     static const char *const known[] = {"partition", "peer", "sameness-group"};
     while (s.n) {
@@ -119,14 +119,14 @@ static int read_params(struct reading *r, struct str s)
         while (i < ARRAY_LEN(known) && !str_eqz(name, known[i]))
             i++;
         if (i == ARRAY_LEN(known))
-            return wrong(r, "of queries it takes ns, partition, peer and sameness-group");
+            return syntax_error(r, "of queries it takes ns, partition, peer and sameness-group");
         if (value.n)
             add_param(r, known[i], value);
     }
     return 0;
 }
 
-static int read_statuses(struct reading *r, struct str s)
+static int read_statuses(struct query_parser *r, struct str s)
 {
     r->q->statuses = 0;
     while (s.n) {
@@ -137,14 +137,14 @@ static int read_statuses(struct reading *r, struct str s)
             if (str_eqz(one, statuses[i]))
                 found = 1U << i;
         if (!found && one.n)
-            return wrong(r, "a filter is any, passing, warning, critical or maintenance");
+            return syntax_error(r, "a filter is any, passing, warning, critical or maintenance");
         r->q->statuses |= found;
         s = str_n(s.p + one.n + (comma != NULL), s.n - one.n - (comma != NULL));
     }
     return 0;
 }
 
-static int read_part(struct reading *r, char mark, struct str s)
+static int read_part(struct query_parser *r, char mark, struct str s)
 {
     switch (mark) {
     case '?':
@@ -162,37 +162,37 @@ static int read_part(struct reading *r, char mark, struct str s)
 }
 
 /* Parses the parts after the name, which must be in the order of `form->parts`. */
-static int read_parts(struct reading *r, const char *s)
+static int read_parts(struct query_parser *r, const char *s)
 {
     for (const char *mark = r->form->parts; *mark; mark++) {
         if (*s != *mark)
             continue;
         size_t n = word_length(s + 1, *mark == '?' ? "_-=&" : *mark == '|' ? "_," : "_-.");
-        int e = n ? read_part(r, *mark, str_n(s + 1, n)) : wrong(r, "something is missing");
+        int e = n ? read_part(r, *mark, str_n(s + 1, n)) : syntax_error(r, "something is missing");
         if (e < 0)
             return e;
         s += 1 + n;
     }
-    return *s ? wrong(r, "not in the form that Consul's functions take") : 0;
+    return *s ? syntax_error(r, "not in the form that Consul's functions take") : 0;
 }
 
 /* "tag.name" */
-static int take_tag(struct reading *r, struct str *name)
+static int parse_tag(struct query_parser *r, struct str *name)
 {
     const char *dot = memrchr(nonull(name->p), '.', name->n);
     if (dot) {
         struct str tag = str_n(name->p, (size_t)(dot - name->p));
         if (!tag.n)
-            return wrong(r, "its tag is missing");
+            return syntax_error(r, "its tag is missing");
         add_param(r, "tag", tag);
         *name = str_n(dot + 1, name->n - tag.n - 1);
     }
     if (!name->n || word_length(name->p, "_-") < name->n)
-        return wrong(r, "not the name of a service");
+        return syntax_error(r, "not the name of a service");
     return 0;
 }
 
-static int read_text(struct reading *r)
+static int read_text(struct query_parser *r)
 {
     const struct consul_form *f = r->form;
     const char *s = r->text;
@@ -201,10 +201,10 @@ static int read_text(struct reading *r)
                                : f->name ? word_length(s, f->name)
                                          : strcspn(s, f->parts));
     if (named && !name.n && (*s || !f->nameless))
-        return wrong(r, "its name is missing");
-    if (consul_name_leaves_path(name))
-        return wrong(r, "a name may not have the parts \".\" and \"..\"");
-    int e = f->tagged ? take_tag(r, &name) : 0;
+        return syntax_error(r, "its name is missing");
+    if (consul_name_escapes_path(name))
+        return syntax_error(r, "a name may not have the parts \".\" and \"..\"");
+    int e = f->tagged ? parse_tag(r, &name) : 0;
     r->q->statuses = 1U << PASSING;
     if (e == 0)
         e = read_parts(r, name.p + name.n);
@@ -212,11 +212,11 @@ static int read_text(struct reading *r)
         return e;
     if (f->tagged && r->q->statuses == 1U << PASSING)
         buf_addz(&r->params, ONLY_PASSING);
-    r->q->itself = named && !name.n;
+    r->q->is_local_node = named && !name.n;
     cleanup_buf struct buf path = {0};
     buf_addz(&path, f->path);
     add_path(&path, name);
-    buf_printf(&path, "?stale=%s%s", f->more, nonull(r->params.p));
+    buf_printf(&path, "?stale=%s%s", f->params, nonull(r->params.p));
     r->q->path = path.failed || r->params.failed ? NULL : arena_strdup(r->arena, path.p);
     return r->q->path ? 0 : -ENOMEM;
 }
@@ -229,8 +229,8 @@ static const struct consul_form *find_form(const char *function)
     return NULL;
 }
 
-int consul_query_read(struct arena *a, const struct strs *words, struct consul_query *ret,
-                      struct err *err)
+int consul_query_parse(struct arena *a, const struct strs *words, struct consul_query *ret,
+                       struct err *err)
 {
     const struct consul_form *f = words->n ? find_form(words->items[0]) : NULL;
     cleanup_buf struct buf text = {0};
@@ -238,11 +238,11 @@ int consul_query_read(struct arena *a, const struct strs *words, struct consul_q
         return err_set(err, -EINVAL, "not a function of Consul's");
     buf_addz(&text, "");
     for (size_t i = 1; i < words->n && !f->polled; i++)
-        buf_printf(&text, "%s%s", i > 1 ? nonull(f->between) : "", words->items[i]);
+        buf_printf(&text, "%s%s", i > 1 ? nonull(f->separator) : "", words->items[i]);
     if (text.failed)
         return -ENOMEM;
     struct consul_query q = {.form = f, .polled = f->polled};
-    struct reading r = {.arena = a, .form = f, .text = nonull(text.p), .q = &q, .err = err};
+    struct query_parser r = {.arena = a, .form = f, .text = nonull(text.p), .q = &q, .err = err};
     int e = read_text(&r);
     buf_free(&r.params);
     if (e == 0)
@@ -254,10 +254,10 @@ int consul_query_path(const struct consul_query *q, const char *self, uint64_t i
                       struct buf *ret)
 {
     size_t n = strcspn(q->path, "?");
-    if (q->itself && isempty(self))
+    if (q->is_local_node && isempty(self))
         return -ENOENT;
     buf_add(ret, q->path, n);
-    if (q->itself)
+    if (q->is_local_node)
         add_path(ret, str_of(self));
     const bool drops_filter = q->wants_failing && has_suffix(q->path, ONLY_PASSING);
     buf_add(ret, q->path + n, strlen(q->path + n) - (drops_filter ? strlen(ONLY_PASSING) : 0));
@@ -270,7 +270,7 @@ int consul_query_path(const struct consul_query *q, const char *self, uint64_t i
 /* ---- responses ---- */
 
 /* Bytes that are not UTF-8 cannot be a JSON string, and become {"Base64": "…"}. */
-static int decode(struct arena *a, struct val *value)
+static int decode_value(struct arena *a, struct val *value)
 {
     struct str bytes = str_of("");
     int r = value->type == VAL_NULL  ? 0
@@ -296,7 +296,7 @@ static int key_values(const struct consul_query *q unused_arg, struct arena *a, 
         *v = (struct val){.type = VAL_LIST};
     for (size_t i = 0; v->type == VAL_LIST && i < v->list.n; i++) {
         struct val *value = (struct val *)val_get(v->list.items[i], str_of("Value"));
-        int r = value ? decode(a, value) : -EINVAL;
+        int r = value ? decode_value(a, value) : -EINVAL;
         if (r < 0)
             return r;
     }
@@ -342,7 +342,7 @@ static int by_node_and_id(const void *pa, const void *pb)
                       val_text_at(val_at(*b, "Service"), "ID"));
 }
 
-static int fitting_services(const struct consul_query *q, struct arena *a unused_arg, struct val *v)
+static int filter_services(const struct consul_query *q, struct arena *a unused_arg, struct val *v)
 {
     size_t n = 0;
     if (v->type != VAL_LIST)
@@ -365,7 +365,7 @@ static int by_node_and_address(const void *pa, const void *pb)
     return r ? r : strcmp(val_text_at(*a, "Address"), val_text_at(*b, "Address"));
 }
 
-static int sorted_nodes(const struct consul_query *q, struct arena *a unused_arg, struct val *v)
+static int sort_nodes(const struct consul_query *q, struct arena *a unused_arg, struct val *v)
 {
     if (v->type == VAL_LIST && v->list.n && !q->near)
         qsort(v->list.items, v->list.n, sizeof(*v->list.items), by_node_and_address);
@@ -379,7 +379,7 @@ static int by_text(const void *pa, const void *pb)
                                                     : (int)a->type - (int)b->type;
 }
 
-static int sorted_texts(const struct consul_query *q unused_arg, struct arena *a unused_arg,
+static int sort_strings(const struct consul_query *q unused_arg, struct arena *a unused_arg,
                         struct val *v)
 {
     if (v->type == VAL_LIST && v->list.n)
@@ -388,14 +388,14 @@ static int sorted_texts(const struct consul_query *q unused_arg, struct arena *a
 }
 
 /* Consul lists the tags of each service in random order. */
-static int sorted_tags(const struct consul_query *q, struct arena *a, struct val *v)
+static int sort_tags(const struct consul_query *q, struct arena *a, struct val *v)
 {
     for (size_t i = 0; v->type == VAL_MAP && i < v->map.n; i++)
-        (void)sorted_texts(q, a, &v->map.entries[i].value);
+        (void)sort_strings(q, a, &v->map.entries[i].value);
     return 0;
 }
 
-int consul_query_answer(const struct consul_query *q, int status, struct str body, struct buf *ret,
+int consul_query_result(const struct consul_query *q, int status, struct str body, struct buf *ret,
                         struct err *err)
 {
     bool none = status == 404 && has_prefix(q->path, "/v1/kv/");

@@ -17,8 +17,8 @@ struct consul_query {
     const char *ns;    /* The namespace that the query names, or NULL for the caller's. */
     unsigned statuses; /* For `service`, the wanted health states, as bits by enum consul_status. */
     bool near;         /* Consul sorts the result by distance, and that order is kept. */
-    bool itself;       /* A `node` query for this machine's own Consul node. */
-    bool polled;       /* The endpoint has no blocking queries and must be polled. */
+    bool is_local_node; /* A `node` query for this machine's own Consul node. */
+    bool polled;        /* The endpoint has no blocking queries and must be polled. */
     /* Also requests the failing instances, which consul_query_result() filters out. */
     bool wants_failing;
 };
@@ -28,8 +28,8 @@ extern const char *const consul_query_functions[];
 
 /* Parses `words`, a function's name and its arguments. Returns 0, -ENOMEM, or -EINVAL with a
  * message. */
-int consul_query_read(struct arena *a, const struct strs *words, struct consul_query *ret,
-                      struct err *err);
+int consul_query_parse(struct arena *a, const struct strs *words, struct consul_query *ret,
+                       struct err *err);
 /* Appends the request's path, such as "/v1/kv/app/x?stale=&dc=dc2". A nonzero `index` makes it a
  * blocking query that waits up to `wait`. `self` is the local Consul node's name, if known. Returns
  * 0, -ENOMEM, or -ENOENT if the query needs `self` and it is unknown. */
@@ -39,5 +39,5 @@ int consul_query_path(const struct consul_query *q, const char *self, uint64_t i
  * The other functions give Consul's lists and objects, with KV values decoded and services and
  * nodes sorted. A value that is not UTF-8 becomes {"Base64": "…"}, and a missing object becomes
  * null. Returns 0, -ENOMEM, or -EIO if the request failed or the response is malformed. */
-int consul_query_answer(const struct consul_query *q, int status, struct str body, struct buf *ret,
+int consul_query_result(const struct consul_query *q, int status, struct str body, struct buf *ret,
                         struct err *err);

@@ -40,7 +40,7 @@ static void put_duration(struct json_writer *w, const char *key, nsec_t d)
     put_text(w, key, b.p);
 }
 
-static void put_place(struct buf *b, const char *address, int64_t port)
+static void put_host_port(struct buf *b, const char *address, int64_t port)
 {
     buf_printf(b, strchr(nonull(address), ':') ? "[%s]:%lld" : "%s:%lld", nonull(address),
                (long long)port);
@@ -51,7 +51,7 @@ static void put_http(struct json_writer *w, const struct consul_check *k)
     const struct service_check *c = k->check;
     cleanup_buf struct buf url = {0};
     buf_printf(&url, "%s://", isempty(c->protocol) ? "http" : c->protocol);
-    put_place(&url, k->address, k->port);
+    put_host_port(&url, k->address, k->port);
     percent_add_path(&url, nonull(c->path));
     put_text(w, "HTTP", url.p);
     put_text(w, "Method", c->method);
@@ -68,10 +68,11 @@ static void put_kind(struct json_writer *w, const struct consul_check *k)
     cleanup_buf struct buf place = {0};
     bool script = streq(c->type, "script");
     if (script || k->run_by_client) {
-        put_duration(w, "TTL", c->interval + (script ? CONSUL_TTL_MORE : CONSUL_NETWORK_TTL_MORE));
+        put_duration(w, "TTL",
+                     c->interval + (script ? CONSUL_TTL_MARGIN : CONSUL_NETWORK_TTL_MARGIN));
         return;
     }
-    put_place(&place, k->address, k->port);
+    put_host_port(&place, k->address, k->port);
     if (streq(c->type, "http"))
         put_http(w, k);
     else if (streq(c->type, "tcp"))
@@ -115,7 +116,7 @@ static void put_tagged(struct json_writer *w, const struct consul_service *s)
     jw_key(w, "TaggedAddresses");
     jw_obj_begin(w);
     for (size_t i = 0; i < s->tagged_addresses.n; i++) {
-        const struct address to = address_of(s->tagged_addresses.items[i].value);
+        const struct address to = address_split(s->tagged_addresses.items[i].value);
         int64_t port = s->port;
         (void)parse_i64(to.port, &port);
         jw_key(w, s->tagged_addresses.items[i].key);
@@ -176,7 +177,7 @@ void consul_check_result_write(const char *status, const char *output, struct bu
 
 /* ---- comparing ---- */
 
-static bool is_nothing(struct val v)
+static bool is_empty(struct val v)
 {
     return v.type == VAL_NULL || (v.type == VAL_STR && !v.s.n) || (v.type == VAL_BOOL && !v.b) ||
            (v.type == VAL_LIST && !v.list.n) || (v.type == VAL_MAP && !v.map.n) ||
@@ -185,15 +186,15 @@ static bool is_nothing(struct val v)
 
 static bool is_same(struct val a, struct val b)
 {
-    return (is_nothing(a) && is_nothing(b)) || val_eq(a, b);
+    return (is_empty(a) && is_empty(b)) || val_eq(a, b);
 }
 
 /* Allows extra entries, because Consul adds some of its own. */
-static bool has_all(struct val wanted, struct val there)
+static bool has_all(struct val wanted, struct val listed)
 {
     for (size_t i = 0; wanted.type == VAL_MAP && i < wanted.map.n; i++) {
         const struct val *v =
-            there.type == VAL_MAP ? val_get(there, wanted.map.entries[i].key) : NULL;
+            listed.type == VAL_MAP ? val_get(listed, wanted.map.entries[i].key) : NULL;
         if (!v || !is_same(wanted.map.entries[i].value, *v))
             return false;
     }
@@ -202,31 +203,31 @@ static bool has_all(struct val wanted, struct val there)
 
 /* Whether Consul or the client runs a check can change with an upgrade or a setting. Old versions
  * of Consul do not report the type. */
-static bool check_is_there(struct val wanted, struct val there)
+static bool check_matches(struct val wanted, struct val listed)
 {
-    struct val type = val_at(there, "Type");
+    struct val type = val_at(listed, "Type");
     if (type.type != VAL_STR || !type.s.n)
-        return there.type == VAL_MAP;
-    return str_eqz(type.s, "ttl") == !is_nothing(val_at(wanted, "TTL"));
+        return listed.type == VAL_MAP;
+    return str_eqz(type.s, "ttl") == !is_empty(val_at(wanted, "TTL"));
 }
 
-bool consul_service_is_there(struct val body, struct val there, struct val checks)
+bool consul_service_matches(struct val body, struct val listed, struct val checks)
 {
     struct val own = val_at(body, "Checks"), override = val_at(body, "EnableTagOverride");
-    if (there.type != VAL_MAP || !is_same(val_at(body, "Name"), val_at(there, "Service")) ||
-        !is_same(val_at(body, "Address"), val_at(there, "Address")) ||
-        !is_same(val_at(body, "Kind"), val_at(there, "Kind")) ||
-        !is_same(val_at(body, "Port"), val_at(there, "Port")) ||
-        !is_same(val_at(body, "Meta"), val_at(there, "Meta")) ||
-        !is_same(override, val_at(there, "EnableTagOverride")) ||
-        !has_all(val_at(body, "TaggedAddresses"), val_at(there, "TaggedAddresses")) ||
-        !has_all(val_at(body, "Weights"), val_at(there, "Weights")))
+    if (listed.type != VAL_MAP || !is_same(val_at(body, "Name"), val_at(listed, "Service")) ||
+        !is_same(val_at(body, "Address"), val_at(listed, "Address")) ||
+        !is_same(val_at(body, "Kind"), val_at(listed, "Kind")) ||
+        !is_same(val_at(body, "Port"), val_at(listed, "Port")) ||
+        !is_same(val_at(body, "Meta"), val_at(listed, "Meta")) ||
+        !is_same(override, val_at(listed, "EnableTagOverride")) ||
+        !has_all(val_at(body, "TaggedAddresses"), val_at(listed, "TaggedAddresses")) ||
+        !has_all(val_at(body, "Weights"), val_at(listed, "Weights")))
         return false;
-    if (is_nothing(override) && !is_same(val_at(body, "Tags"), val_at(there, "Tags")))
+    if (is_empty(override) && !is_same(val_at(body, "Tags"), val_at(listed, "Tags")))
         return false;
     for (size_t i = 0; own.type == VAL_LIST && i < own.list.n; i++)
-        if (!check_is_there(own.list.items[i],
-                            val_at(checks, nonull(val_at(own.list.items[i], "CheckID").s.p))))
+        if (!check_matches(own.list.items[i],
+                           val_at(checks, nonull(val_at(own.list.items[i], "CheckID").s.p))))
             return false;
     return true;
 }

@@ -10,10 +10,10 @@
 #define CONSUL_TASK_PREFIX "_nomad-task-"
 #define CONSUL_CHECK_PREFIX "_nomad-check-"
 /* The TTL of a script check is its interval plus this margin. */
-#define CONSUL_TTL_MORE (31 * NSEC_SEC)
+#define CONSUL_TTL_MARGIN (31 * NSEC_SEC)
 /* The TTL margin for a network check that the client runs. It is long enough that a restart or an
  * upgrade of the client takes no service out of Consul. */
-#define CONSUL_NETWORK_TTL_MORE (10 * NSEC_MIN)
+#define CONSUL_NETWORK_TTL_MARGIN (10 * NSEC_MIN)
 
 struct consul_check {
     const char *id;
@@ -43,4 +43,4 @@ void consul_check_result_write(const char *status, const char *output, struct bu
 /* Returns whether Consul has the service and its checks as registered. `body` is the parsed output
  * of consul_service_write(), `listed` is the service's entry in /v1/agent/services, and `checks` is
  * the whole response of /v1/agent/checks. */
-bool consul_service_is_there(struct val body, struct val there, struct val checks);
+bool consul_service_matches(struct val body, struct val listed, struct val checks);

@@ -8,12 +8,12 @@
 #include "dns/responder.h"
 
 enum {
-    WAITING_MAX = 4096,       /* Further queries for the same service fail. */
-    FIRST_UPDATE_MS = 2000,   /* Resolvers repeat their query after some seconds. */
-    STALE_UPDATE_MS = 500,    /* After this time, a query gets the data of an earlier agent. */
-    KEPT_MS = 10 * 60 * 1000, /* An entry stays this long after its last query. */
-    KEPT_EMPTY_MS = 10000,    /* An entry without instances stays this long. */
-    AGENT_RESTART_MS = 5000,  /* After this time without an agent, no query waits for one. */
+    WAITING_MAX = 4096,           /* Further queries for the same service fail. */
+    FIRST_UPDATE_MS = 2000,       /* Resolvers repeat their query after some seconds. */
+    STALE_UPDATE_MS = 500,        /* After this time, a query gets the data of an earlier agent. */
+    IDLE_TTL_MS = 10 * 60 * 1000, /* An entry stays this long after its last query. */
+    EMPTY_TTL_MS = 10000,         /* An entry without instances stays this long. */
+    AGENT_RESTART_MS = 5000,      /* After this time without an agent, no query waits for one. */
     UNUSED_SHARE = 10,   /* Entries without instances displace others only up to this fraction. */
     SMALL_SERVICE = 256, /* Larger services take turns with one response each. */
 };
@@ -57,20 +57,20 @@ static void entry_free(struct entry *e)
     free(e);
 }
 
-static void schedule_turn(struct entry *e)
+static void schedule_response(struct entry *e)
 {
     enum { BYTES_PER_INSTANCE = 256 };
     if (e->n_waiting && !e->awaits_update)
         net_later(e->responder->net, &e->turn, e->service->members.n * BYTES_PER_INSTANCE);
 }
 
-static void on_turn(struct net_soon *turn)
+static void respond_next_cb(struct net_soon *turn)
 {
     struct entry *e = container_of(turn, struct entry, turn);
     struct dns_request *r = list_item(e->waiting.next, struct dns_request, node);
     list_del(&r->node);
     e->n_waiting--;
-    schedule_turn(e); /* The reply may free the entry. */
+    schedule_response(e); /* The reply may free the entry. */
     r->found(r, e->service);
 }
 
@@ -78,13 +78,13 @@ static void on_timer(void *entry)
 {
     struct entry *e = entry;
     const uint64_t age = uv_now(e->responder->loop) - e->queried_ms;
-    const uint64_t kept = e->service && e->service->members.n ? KEPT_MS : KEPT_EMPTY_MS;
+    const uint64_t kept = e->service && e->service->members.n ? IDLE_TTL_MS : EMPTY_TTL_MS;
     if (!e->service || (age >= kept && e->responder->agent.stream && !e->n_waiting)) {
         entry_free(e);
         return;
     }
     e->awaits_update = false;
-    schedule_turn(e);
+    schedule_response(e);
     loop_timer_start(e->timer, on_timer, age < kept ? kept - age : kept);
 }
 
@@ -101,7 +101,7 @@ static struct entry *entry_get(struct dns_responder *d, const char *ns, const ch
     e = calloc(1, sizeof(*e));
     if (!e)
         return NULL;
-    *e = (struct entry){.responder = d, .turn.run = on_turn, .queried_ms = uv_now(d->loop)};
+    *e = (struct entry){.responder = d, .turn.run = respond_next_cb, .queried_ms = uv_now(d->loop)};
     snprintf(e->ns, sizeof(e->ns), "%s", ns);
     snprintf(e->name, sizeof(e->name), "%s", name);
     memcpy(e->key, key, sizeof(key));
@@ -116,7 +116,7 @@ static struct entry *entry_get(struct dns_responder *d, const char *ns, const ch
 
 /* Refusing new names would let one task lock out all others. But made-up names should not displace
  * real services, which cannot be fetched again while the agent or the servers are down. */
-static void evict(struct dns_responder *d)
+static void evict_entry(struct dns_responder *d)
 {
     struct entry *oldest_unused = NULL;
     size_t unused = 0;
@@ -137,7 +137,7 @@ static void evict(struct dns_responder *d)
         entry_free(list_item(d->services_lru.next, struct entry, node));
 }
 
-static void subscribe(struct entry *e)
+static void subscribe_entry(struct entry *e)
 {
     send_verb(e, DNS_SUBSCRIBE);
     e->awaits_update = !e->service || e->responder->agent.stream;
@@ -149,7 +149,7 @@ void dns_catalog_find(struct dns_responder *d, struct dns_request *r)
 {
     const bool expects_agent =
         d->agent.stream ||
-        (!d->is_complete && uv_now(d->loop) - d->alone_since_ms < AGENT_RESTART_MS);
+        (!d->is_complete && uv_now(d->loop) - d->disconnected_ms < AGENT_RESTART_MS);
     const bool is_service = r->name.kind == DNS_NAME_SERVICE;
     struct entry *e = is_service ? entry_get(d, r->name.ns, r->name.service, expects_agent) : NULL;
     if (!e || e->n_waiting >= WAITING_MAX) {
@@ -161,15 +161,15 @@ void dns_catalog_find(struct dns_responder *d, struct dns_request *r)
     list_del(&e->node);
     list_add_tail(&d->services_lru, &e->node);
     if (!e->is_subscribed)
-        subscribe(e);
+        subscribe_entry(e);
     if (!e->awaits_update && e->service->members.n <= SMALL_SERVICE) {
         r->found(r, e->service);
         return;
     }
     list_add_tail(&e->waiting, &r->node);
     e->n_waiting++;
-    schedule_turn(e);
-    evict(d);
+    schedule_response(e);
+    evict_entry(d);
 }
 
 void dns_catalog_update(struct dns_responder *d, const struct dns_control *update)
@@ -183,9 +183,9 @@ void dns_catalog_update(struct dns_responder *d, const struct dns_control *updat
     dns_service_free(e->service);
     e->service = s;
     e->awaits_update = false;
-    schedule_turn(e);
-    loop_timer_start(e->timer, on_timer, KEPT_EMPTY_MS);
-    evict(d);
+    schedule_response(e);
+    loop_timer_start(e->timer, on_timer, EMPTY_TTL_MS);
+    evict_entry(d);
 }
 
 void dns_catalog_discard(struct dns_responder *d)

@@ -100,7 +100,7 @@ static void remember_silent_servers(const struct forward *f, const struct attemp
 }
 
 /* Returns false if the bytes are not a response to the query. */
-static bool take_response(struct attempt *a, struct str response)
+static bool handle_response(struct attempt *a, struct str response)
 {
     struct forward *f = a->forward;
     if (!is_response_to(response, buf_str(&f->query)))
@@ -122,7 +122,7 @@ static bool take_response(struct attempt *a, struct str response)
 static void on_datagram(void *attempt, struct str datagram)
 {
     if (datagram.p)
-        (void)take_response(attempt, datagram);
+        (void)handle_response(attempt, datagram);
     else
         attempt_fail(attempt);
 }
@@ -135,7 +135,7 @@ static void on_data(struct net_stream *s, const void *p, size_t n)
     buf_add(&a->in, p, n);
     net_took(s, n);
     const size_t length = a->in.n < 2 ? 0 : ldns_read_uint16(a->in.p);
-    if (a->in.failed || (a->in.n >= 2 + length && !take_response(a, str_n(a->in.p + 2, length))))
+    if (a->in.failed || (a->in.n >= 2 + length && !handle_response(a, str_n(a->in.p + 2, length))))
         attempt_fail(a);
 }
 

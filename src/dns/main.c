@@ -72,7 +72,7 @@ static _Noreturn void save_and_exit(void)
 
 /* ---- configuration ---- */
 
-static bool is_at(const struct dns_listener *l, const struct dns_endpoint *e)
+static bool matches_endpoint(const struct dns_listener *l, const struct dns_endpoint *e)
 {
     const struct dns_address address = dns_address_parse(e->address);
     return l->port == e->port && memcmp(&l->address, &address, sizeof(address)) == 0;
@@ -82,7 +82,7 @@ static void close_unless_listed(struct dns_listener *l, const struct objs *endpo
 {
     char name[NAME_SIZE];
     OBJS_FOR (const struct dns_endpoint, e, *endpoints)
-        if (is_at(l, e))
+        if (matches_endpoint(l, e))
             return;
     notify_fd_remove(socket_name(l->address, l->port, name));
     dns_listener_close(l);
@@ -94,7 +94,7 @@ static void ensure_listener(struct arena *a, struct dns_endpoint *e)
     struct err err = {0};
     list_for_each (it, &responder.listeners) {
         struct dns_listener *l = list_item(it, struct dns_listener, node);
-        if (is_at(l, e)) {
+        if (matches_endpoint(l, e)) {
             l->forwards = e->forwards;
             return;
         }
@@ -109,7 +109,7 @@ static void ensure_listener(struct arena *a, struct dns_endpoint *e)
     e->error = arena_strdup(a, *err.text ? err.text : strerror(-fd));
 }
 
-static void configure(const struct dns_control *m)
+static void apply_configuration(const struct dns_control *m)
 {
     cleanup_arena struct arena *a = arena_new(0);
     /* Without a domain it only forwards, and "invalid" has no names anywhere (RFC 6761). */
@@ -140,7 +140,7 @@ static void on_message(struct dns_channel *agent, const struct dns_control *m)
         dns_catalog_discard(&responder);
     responder.is_complete |= m->verb == DNS_COMPLETE;
     if (m->verb == DNS_CONFIGURE)
-        configure(m);
+        apply_configuration(m);
     if ((m->verb == DNS_CONFIGURE || m->verb == DNS_DISCARD) && agent)
         save_state();
 }
@@ -163,7 +163,7 @@ static void on_agent_gone(struct dns_channel *agent unused_arg)
 {
     if (is_child)
         _exit(0);
-    responder.alone_since_ms = uv_now(responder.loop);
+    responder.disconnected_ms = uv_now(responder.loop);
     save_state();
 }
 
@@ -216,7 +216,7 @@ int main(int argc, char **argv)
         log_error("dns", "no socket: nomad-dns.socket starts this program");
         return 1;
     }
-    responder.alone_since_ms = uv_now(responder.loop);
+    responder.disconnected_ms = uv_now(responder.loop);
     restore_state();
     if (uv_signal_init(responder.loop, &sigterm) == 0)
         (void)uv_signal_start(&sigterm, on_sigterm, SIGTERM);

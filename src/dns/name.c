@@ -63,7 +63,7 @@ static enum dns_name_kind parse_service(const struct str *labels, size_t n, stru
 }
 
 /* `labels` are those below the domain. */
-static enum dns_name_kind classify(const struct str *labels, size_t n, struct dns_name *ret)
+static enum dns_name_kind classify_name(const struct str *labels, size_t n, struct dns_name *ret)
 {
     if (n == 0)
         return DNS_NAME_APEX;
@@ -92,7 +92,7 @@ struct dns_name dns_name_parse(const ldns_rdf *name, const ldns_rdf *domain)
     for (size_t i = 0; i < suffix.n; i++)
         if (i == own.n || !str_eq(own.items[i], suffix.items[i]))
             return ret;
-    ret.kind = classify(own.items + suffix.n, own.n - suffix.n, &ret);
+    ret.kind = classify_name(own.items + suffix.n, own.n - suffix.n, &ret);
     return ret;
 }
 

@@ -5,15 +5,15 @@
 
 #include "dns/responder.h"
 
-enum { ALIASES_MAX = 8 };
+enum { CNAMES_MAX = 8 };
 
-static void finish(struct dns_request *r, struct str response)
+static void finish_request(struct dns_request *r, struct str response)
 {
     ldns_pkt_free(take_ptr(r->response));
     r->send(r, response);
 }
 
-static struct str encode(const struct dns_request *r, ldns_pkt *message, size_t max)
+static struct str encode_message(const struct dns_request *r, ldns_pkt *message, size_t max)
 {
     ldns_buffer *wire = r->listener->responder->wire;
     return message && dns_message_encode(message, max, wire) == 0
@@ -21,23 +21,23 @@ static struct str encode(const struct dns_request *r, ldns_pkt *message, size_t 
                : (struct str){0};
 }
 
-static void respond(struct dns_request *r)
+static void send_response(struct dns_request *r)
 {
     ldns_pkt_set_ra(r->response, r->listener->forwards);
-    finish(r, encode(r, r->response, r->max));
+    finish_request(r, encode_message(r, r->response, r->max));
 }
 
 static void respond_with_error(struct dns_request *r, ldns_pkt_rcode rcode)
 {
     ldns_pkt_set_rcode(r->response, (uint8_t)rcode);
     ldns_pkt_set_aa(r->response, false);
-    respond(r);
+    send_response(r);
 }
 
 static void on_query_forwarded(struct dns_request *r, struct str response)
 {
     if (response.n)
-        finish(r, response);
+        finish_request(r, response);
     else
         respond_with_error(r, LDNS_RCODE_SERVFAIL);
 }
@@ -79,7 +79,7 @@ static void on_target_forwarded(struct dns_request *r, struct str response)
     const bool is_resolved = from && merge_target(r, from);
     ldns_pkt_free(from);
     if (is_resolved || !r->listener->forwards)
-        respond(r);
+        send_response(r);
     else
         respond_with_error(r, LDNS_RCODE_SERVFAIL);
 }
@@ -94,7 +94,7 @@ static void forward_target(struct dns_request *r)
         ldns_pkt_set_id(query, id);
         ldns_pkt_set_edns_udp_size(query, DNS_UDP_MAX);
     }
-    const struct str wire = encode(r, query, DNS_UDP_MAX);
+    const struct str wire = encode_message(r, query, DNS_UDP_MAX);
     ldns_pkt_free(query);
     if (wire.n)
         dns_forward(r, wire, on_target_forwarded);
@@ -113,19 +113,19 @@ static void answer_from_zone(struct dns_request *r, struct dns_service *service)
                                      .max = r->max};
     const ldns_rdf *target = dns_zone_answer(&q, r->response);
     if (!target) {
-        respond(r);
+        send_response(r);
         return;
     }
     r->owner = target;
     r->name = dns_name_parse(target, d->domain);
-    if (++r->aliases > ALIASES_MAX)
+    if (++r->cnames > CNAMES_MAX)
         respond_with_error(r, LDNS_RCODE_SERVFAIL);
     else if (r->name.kind != DNS_NAME_FOREIGN)
         dns_catalog_find(d, r);
     else if (ldns_pkt_rd(r->response))
         forward_target(r);
     else
-        respond(r);
+        send_response(r);
 }
 
 void dns_resolve(struct dns_request *r, struct str query)
@@ -135,11 +135,11 @@ void dns_resolve(struct dns_request *r, struct str query)
     r->max = r->over_tcp ? DNS_TCP_MAX : r->max;
     r->found = answer_from_zone;
     if (!r->response) {
-        finish(r, (struct str){0});
+        finish_request(r, (struct str){0});
         return;
     }
     if (dns_has_error(r->response)) {
-        respond(r);
+        send_response(r);
         return;
     }
     r->owner = ldns_rr_owner(dns_question(r->response));

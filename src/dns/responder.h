@@ -22,8 +22,8 @@ struct dns_responder {
     struct map services;      /* The entries of catalog.c, keyed by namespace and service name. */
     struct list services_lru; /* The same entries, least recently queried first. */
     bool is_complete; /* DNS_COMPLETE was received, and no agent has reached the servers since. */
-    uint64_t alone_since_ms; /* The time at which the last agent disconnected. */
-    struct list forwarded;   /* The forwarded queries in progress, oldest first. */
+    uint64_t disconnected_ms; /* The time at which the last agent disconnected. */
+    struct list forwarded;    /* The forwarded queries in progress, oldest first. */
     size_t n_forwarded;
     struct list idle_upstreams; /* Reusable sockets; see upstream.h. */
     /* Until this time, each server counts as unresponsive and gets a shorter wait. */
@@ -55,7 +55,7 @@ struct dns_request {
     size_t max;            /* The client accepts this many bytes. */
     const ldns_rdf *owner; /* The name that is being resolved. */
     struct dns_name name;
-    unsigned aliases; /* The number of CNAME records followed. */
+    unsigned cnames; /* The number of CNAME records followed. */
 
     struct list node; /* The catalog uses these while the request waits. */
     void (*found)(struct dns_request *r, struct dns_service *service);

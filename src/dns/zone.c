@@ -67,7 +67,7 @@ static void add_soa(struct answer *a, ldns_pkt_section section)
     add_record(a, section, a->q->domain, LDNS_RR_TYPE_SOA, fields, ARRAY_LEN(fields));
 }
 
-static bool wants(const struct answer *a, ldns_rr_type type)
+static bool wants_type(const struct answer *a, ldns_rr_type type)
 {
     return a->type == type || a->type == LDNS_RR_TYPE_ANY;
 }
@@ -75,14 +75,14 @@ static bool wants(const struct answer *a, ldns_rr_type type)
 static bool wants_address(const struct answer *a, const struct dns_address *address)
 {
     return address->family &&
-           wants(a, address->family == AF_INET ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA);
+           wants_type(a, address->family == AF_INET ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA);
 }
 
 static void answer_apex(struct answer *a)
 {
-    if (wants(a, LDNS_RR_TYPE_SOA))
+    if (wants_type(a, LDNS_RR_TYPE_SOA))
         add_soa(a, LDNS_SECTION_ANSWER);
-    if (!wants(a, LDNS_RR_TYPE_NS))
+    if (!wants_type(a, LDNS_RR_TYPE_NS))
         return;
     ldns_rdf *server = dns_name_of_address(a->q->server, a->q->domain);
     add_record(a, LDNS_SECTION_ANSWER, a->q->owner, LDNS_RR_TYPE_NS, &server, 1);
@@ -122,7 +122,7 @@ static const ldns_rdf *answer_service(struct answer *a)
         return NULL;
     ldns_rdf *target = ldns_dname_new_frm_str(alias->instance.address);
     add_record(a, LDNS_SECTION_ANSWER, a->q->owner, LDNS_RR_TYPE_CNAME, &target, 1);
-    return wants(a, LDNS_RR_TYPE_CNAME) ? NULL : target;
+    return wants_type(a, LDNS_RR_TYPE_CNAME) ? NULL : target;
 }
 
 const ldns_rdf *dns_zone_answer(const struct dns_zone_query *q, ldns_pkt *response)

@@ -10,11 +10,11 @@
 struct local {
     const struct local *outer;
     const char *name;
-    struct thing thing;
+    struct datum datum;
 };
 
 struct walk {
-    const struct thing *root;
+    const struct datum *root;
     bool check;
     struct err *err; /* Used only by filter_check(). */
     struct budget *budget;
@@ -24,7 +24,7 @@ static int eval(const struct walk *w, const struct expr *e, const struct local *
 
 /* ---- selectors ---- */
 
-static int in_selector(const struct walk *w, const struct strs *path, size_t i)
+static int selector_error(const struct walk *w, const struct strs *path, size_t i)
 {
     char where[256] = "";
     size_t n = 0;
@@ -33,25 +33,25 @@ static int in_selector(const struct walk *w, const struct strs *path, size_t i)
     return err_wrap(w->err, -EINVAL, "error finding value in datum: %s at part %zu", where, i);
 }
 
-static int find(const struct walk *w, const struct strs *path, const struct local *locals,
-                struct thing *ret)
+static int resolve_selector(const struct walk *w, const struct strs *path,
+                            const struct local *locals, struct datum *ret)
 {
-    struct thing t = *w->root;
+    struct datum t = *w->root;
     size_t i = 0;
     for (const struct local *l = locals; l; l = l->outer)
         if (streq(l->name, path->items[0])) {
-            t = l->thing;
+            t = l->datum;
             i = 1;
             break;
         }
     for (; i < path->n; i++) {
-        bool many = t.type == THING_LIST || t.type == THING_MAP;
-        struct thing sample = w->check && many ? thing_sample(&t) : (struct thing){0};
-        if (thing_part(&t, path->items[i], &t, w->err) < 0) {
+        bool many = t.type == DATUM_LIST || t.type == DATUM_MAP;
+        struct datum sample = w->check && many ? datum_sample(&t) : (struct datum){0};
+        if (datum_lookup(&t, path->items[i], &t, w->err) < 0) {
             if (w->check)
-                return in_selector(w, path, i);
+                return selector_error(w, path, i);
             /* The type is dynamic, so filter_check() could not reject this. */
-            t = (struct thing){0};
+            t = (struct datum){0};
         }
         if (w->check && many)
             t = sample;
@@ -63,13 +63,13 @@ static int find(const struct walk *w, const struct strs *path, const struct loca
 /* ---- one comparison: 1, 0, or -EINVAL when these two cannot be compared ---- */
 
 /* Charges a pass over the text. eval_match() notices if that exhausts the budget. */
-static struct str read_text(const struct walk *w, const struct thing *t, struct uuid_text *scratch)
+static struct str read_text(const struct walk *w, const struct datum *t, struct uuid_text *scratch)
 {
-    struct str text = thing_text(t, scratch);
+    struct str text = datum_text(t, scratch);
     return budget_scan(w->budget, text.n) ? text : str_of("");
 }
 
-static int equals(const struct walk *w, const struct thing *t, struct str z)
+static int equals(const struct walk *w, const struct datum *t, struct str z)
 {
     struct uuid_text scratch;
     uint64_t u;
@@ -77,15 +77,15 @@ static int equals(const struct walk *w, const struct thing *t, struct str z)
     double d;
     bool b;
     switch (t->type) {
-    case THING_BOOL:
+    case DATUM_BOOL:
         return parse_bool(z, &b) < 0 ? -EINVAL : b == t->b;
-    case THING_INT:
+    case DATUM_INT:
         return parse_i64(z, &i) < 0 ? -EINVAL : i == t->i;
-    case THING_UINT:
+    case DATUM_UINT:
         return parse_u64(z, &u) < 0 ? -EINVAL : u == t->u;
-    case THING_NUM:
+    case DATUM_NUM:
         return parse_double(z, &d) < 0 ? -EINVAL : d == t->d;
-    case THING_TEXT:
+    case DATUM_TEXT:
         return str_eq(read_text(w, t, &scratch), z);
     default:
         return -EINVAL;
@@ -94,7 +94,7 @@ static int equals(const struct walk *w, const struct thing *t, struct str z)
 
 /* memmem() is many times slower on repetitive text than on other text, and cannot be charged for
  * that. This search charges a step for each block that it compares. */
-static bool has_part(struct budget *b, struct str s, struct str part)
+static bool has_substring(struct budget *b, struct str s, struct str part)
 {
     if (part.n == 0 || part.n > s.n)
         return part.n == 0;
@@ -112,47 +112,47 @@ static bool has_part(struct budget *b, struct str s, struct str part)
     return false;
 }
 
-static int contains(const struct walk *w, const struct thing *t, const char *value)
+static int contains(const struct walk *w, const struct datum *t, const char *value)
 {
     struct uuid_text scratch;
-    struct thing key, item;
+    struct datum key, item;
     struct str wanted = str_of(value);
-    if (t->type == THING_TEXT)
-        return has_part(w->budget, read_text(w, t, &scratch), wanted);
-    if (t->type != THING_LIST && t->type != THING_MAP)
+    if (t->type == DATUM_TEXT)
+        return has_substring(w->budget, read_text(w, t, &scratch), wanted);
+    if (t->type != DATUM_LIST && t->type != DATUM_MAP)
         return -EINVAL;
-    if (w->check && t->type == THING_LIST) {
-        item = thing_sample(t);
-        return item.type == THING_NONE ? 0 : equals(w, &item, wanted);
+    if (w->check && t->type == DATUM_LIST) {
+        item = datum_sample(t);
+        return item.type == DATUM_NONE ? 0 : equals(w, &item, wanted);
     }
     size_t steps_per_item = 1 + wanted.n / BUDGET_STEP_BYTES;
-    for (size_t i = 0; i < thing_count(t) && budget_step(w->budget, steps_per_item); i++) {
-        item = thing_at(t, i, &key);
-        if (equals(w, t->type == THING_MAP ? &key : &item, wanted) > 0)
+    for (size_t i = 0; i < datum_count(t) && budget_step(w->budget, steps_per_item); i++) {
+        item = datum_at(t, i, &key);
+        if (equals(w, t->type == DATUM_MAP ? &key : &item, wanted) > 0)
             return 1;
     }
     return 0;
 }
 
-static int is_empty(const struct walk *w, const struct thing *t)
+static int is_empty(const struct walk *w, const struct datum *t)
 {
     struct uuid_text scratch;
-    if (t->type == THING_TEXT)
+    if (t->type == DATUM_TEXT)
         return read_text(w, t, &scratch).n == 0;
-    return t->type == THING_LIST || t->type == THING_MAP ? thing_count(t) == 0 : -EINVAL;
+    return t->type == DATUM_LIST || t->type == DATUM_MAP ? datum_count(t) == 0 : -EINVAL;
 }
 
-static bool is_nil(const struct thing *t)
+static bool is_nil(const struct datum *t)
 {
-    if (t->type == THING_LIST || t->type == THING_MAP)
-        return thing_count(t) == 0;
-    return t->type == THING_OBJECT && !t->p;
+    if (t->type == DATUM_LIST || t->type == DATUM_MAP)
+        return datum_count(t) == 0;
+    return t->type == DATUM_OBJECT && !t->p;
 }
 
-static int compare(const struct walk *w, const struct expr *e, const struct thing *t)
+static int apply_operator(const struct walk *w, const struct expr *e, const struct datum *t)
 {
     struct uuid_text scratch;
-    if (t->type == THING_NONE)
+    if (t->type == DATUM_NONE)
         return e->op == OP_EMPTY || e->op == OP_NIL;
     switch (e->op) {
     case OP_EQUAL:
@@ -160,8 +160,8 @@ static int compare(const struct walk *w, const struct expr *e, const struct thin
     case OP_CONTAINS:
         return contains(w, t, e->value);
     case OP_MATCHES:
-        return t->type == THING_TEXT
-                   ? regexp_matches(e->re, thing_text(t, &scratch), w->budget, UINT64_MAX)
+        return t->type == DATUM_TEXT
+                   ? regexp_matches(e->re, datum_text(t, &scratch), w->budget, UINT64_MAX)
                    : -EINVAL;
     case OP_EMPTY:
         return is_empty(w, t);
@@ -171,13 +171,13 @@ static int compare(const struct walk *w, const struct expr *e, const struct thin
     return -EINVAL;
 }
 
-static int unfit(const struct walk *w, const struct expr *e, enum thing_type type)
+static int type_error(const struct walk *w, const struct expr *e, enum datum_type type)
 {
     static const char *const types[] = {
-        [THING_NONE] = "nothing",   [THING_BOOL] = "true or false", [THING_INT] = "a number",
-        [THING_UINT] = "a number",  [THING_NUM] = "a number",       [THING_TEXT] = "a text",
-        [THING_LIST] = "a list",    [THING_MAP] = "a map",          [THING_OBJECT] = "an object",
-        [THING_OTHER] = "not text",
+        [DATUM_NONE] = "nothing",   [DATUM_BOOL] = "true or false", [DATUM_INT] = "a number",
+        [DATUM_UINT] = "a number",  [DATUM_NUM] = "a number",       [DATUM_TEXT] = "a text",
+        [DATUM_LIST] = "a list",    [DATUM_MAP] = "a map",          [DATUM_OBJECT] = "an object",
+        [DATUM_OTHER] = "not text",
     };
     static const char *const ops[] = {
         [OP_EQUAL] = "compared with ",
@@ -191,47 +191,47 @@ static int unfit(const struct walk *w, const struct expr *e, enum thing_type typ
                    types[type], ops[e->op], quote, nonull(e->value), quote);
 }
 
-static int match(const struct walk *w, const struct expr *e, const struct local *locals)
+static int eval_match(const struct walk *w, const struct expr *e, const struct local *locals)
 {
-    struct thing t;
-    if (find(w, &e->path, locals, &t) < 0)
+    struct datum t;
+    if (resolve_selector(w, &e->path, locals, &t) < 0)
         return -EINVAL;
-    int r = compare(w, e, &t);
+    int r = apply_operator(w, e, &t);
     if (w->budget->state != BUDGET_OK)
         return -E2BIG;
     if (r < 0 && w->check)
-        return unfit(w, e, t.type);
+        return type_error(w, e, t.type);
     return (r > 0) != e->negated;
 }
 
 /* ---- any and all ---- */
 
-static int one_item(const struct walk *w, const struct expr *e, const struct local *locals,
-                    bool is_map, const struct thing *key, const struct thing *item)
+static int eval_item(const struct walk *w, const struct expr *e, const struct local *locals,
+                     bool is_map, const struct datum *key, const struct datum *item)
 {
     struct local one = {locals, e->one, is_map ? *key : *item};
     struct local k = {&one, e->key, *key}, i = {&k, e->item, *item};
     return eval(w, e->first, &i);
 }
 
-static int each(const struct walk *w, const struct expr *e, const struct local *locals)
+static int eval_collection(const struct walk *w, const struct expr *e, const struct local *locals)
 {
-    struct thing t, key, item;
-    if (find(w, &e->path, locals, &t) < 0)
+    struct datum t, key, item;
+    if (resolve_selector(w, &e->path, locals, &t) < 0)
         return -EINVAL;
-    bool is_map = t.type == THING_MAP, all = e->kind == EXPR_ALL;
-    if (w->check && t.type != THING_NONE && t.type != THING_LIST && !is_map)
+    bool is_map = t.type == DATUM_MAP, all = e->kind == EXPR_ALL;
+    if (w->check && t.type != DATUM_NONE && t.type != DATUM_LIST && !is_map)
         return err_set(w->err, -EINVAL, "%s is not a list or a map", e->path.items[e->path.n - 1]);
     if (w->check) {
-        item = t.type == THING_NONE ? t : thing_sample(&t);
-        key = is_map ? (struct thing){.type = THING_TEXT, .s = str_of("")}
-                     : (struct thing){.type = THING_INT};
-        return one_item(w, e, locals, is_map, &key, &item);
+        item = t.type == DATUM_NONE ? t : datum_sample(&t);
+        key = is_map ? (struct datum){.type = DATUM_TEXT, .s = str_of("")}
+                     : (struct datum){.type = DATUM_INT};
+        return eval_item(w, e, locals, is_map, &key, &item);
     }
-    size_t n = t.type == THING_LIST || is_map ? thing_count(&t) : 0;
+    size_t n = t.type == DATUM_LIST || is_map ? datum_count(&t) : 0;
     for (size_t i = 0; i < n; i++) {
-        item = thing_at(&t, i, &key);
-        int r = one_item(w, e, locals, is_map, &key, &item);
+        item = datum_at(&t, i, &key);
+        int r = eval_item(w, e, locals, is_map, &key, &item);
         if (r != all)
             return r;
     }
@@ -245,10 +245,10 @@ static int eval(const struct walk *w, const struct expr *e, const struct local *
         return -E2BIG;
     switch (e->kind) {
     case EXPR_MATCH:
-        return match(w, e, locals);
+        return eval_match(w, e, locals);
     case EXPR_ANY:
     case EXPR_ALL:
-        return each(w, e, locals);
+        return eval_collection(w, e, locals);
     case EXPR_NOT:
         r = eval(w, e->first, locals);
         return r < 0 ? r : !r;
@@ -265,7 +265,7 @@ static int eval(const struct walk *w, const struct expr *e, const struct local *
 
 int filter_check(const struct filter *f, const struct schema *s, struct err *err)
 {
-    struct thing root = thing_object(s, NULL);
+    struct datum root = datum_object(s, NULL);
     struct err local_err;
     int r = eval(&(struct walk){&root, true, err ? err : &local_err, f->budget}, f->root, NULL);
     return r == -E2BIG ? budget_error(f->budget, err, -EINVAL) : MIN(r, 0);
@@ -273,7 +273,7 @@ int filter_check(const struct filter *f, const struct schema *s, struct err *err
 
 int filter_matches(const struct filter *f, const struct schema *s, const void *obj)
 {
-    struct thing root = thing_object(s, obj);
+    struct datum root = datum_object(s, obj);
     f->budget->max.steps += FILTER_STEPS_PER_OBJECT;
     return eval(&(struct walk){&root, false, NULL, f->budget}, f->root, NULL);
 }

@@ -62,7 +62,7 @@ bool lex_word(struct lexer *l, const char *word)
     return false;
 }
 
-static void digits(struct lexer *l)
+static void skip_digits(struct lexer *l)
 {
     while (l->p < l->end && isdigit((unsigned char)*l->p))
         l->p++;
@@ -73,10 +73,10 @@ struct str lex_number(struct lexer *l, bool whole)
     const char *from = l->p;
     if (!whole && l->p < l->end && *l->p == '-')
         l->p++;
-    digits(l);
+    skip_digits(l);
     if (!whole && l->p + 1 < l->end && *l->p == '.' && isdigit((unsigned char)l->p[1])) {
         l->p++;
-        digits(l);
+        skip_digits(l);
     }
     return str_n(from, (size_t)(l->p - from));
 }
@@ -85,7 +85,7 @@ int lex_text(struct lexer *l, const char **ret)
 {
     const char *why;
     struct str text;
-    int r = quoted_text(l->arena, &l->p, l->end, &text, &why);
+    int r = quoted_parse(l->arena, &l->p, l->end, &text, &why);
     if (r == 0 && memchr(text.p, '\0', text.n))
         return lex_error(l, "the escape is not valid");
     *ret = r < 0 ? NULL : text.p;

@@ -37,7 +37,7 @@ static int add_part(struct parser *p, struct strs *path, struct str part)
 }
 
 /* ["os.name"] */
-static int bracket(struct parser *p, struct strs *path)
+static int parse_bracket(struct parser *p, struct strs *path)
 {
     const char *key;
     char c = lex_peek(&p->l);
@@ -53,13 +53,13 @@ static int bracket(struct parser *p, struct strs *path)
 
 /* Parses a selector such as Attributes["os.name"] or TaskGroups.0.Name. No space may precede a dot
  * or a bracket. */
-static int name_path(struct parser *p, struct strs *path)
+static int parse_selector(struct parser *p, struct strs *path)
 {
     struct lexer *l = &p->l;
     int r = add_part(p, path, lex_name(l));
     while (r == 0 && l->p < l->end && (*l->p == '.' || *l->p == '[')) {
         if (*l->p++ == '[') {
-            r = bracket(p, path);
+            r = parse_bracket(p, path);
             continue;
         }
         struct str part = lex_name(l);
@@ -71,7 +71,7 @@ static int name_path(struct parser *p, struct strs *path)
 }
 
 /* "/Meta/a~1b": RFC 6901. The text is kept as a value, too. */
-static int pointer_path(struct parser *p, const char *text, struct strs *path)
+static int parse_pointer(struct parser *p, const char *text, struct strs *path)
 {
     while (*text == '/') {
         size_t n = strcspn(++text, "/"), w = 0;
@@ -90,20 +90,20 @@ static int pointer_path(struct parser *p, const char *text, struct strs *path)
     return 0;
 }
 
-static int operand(struct parser *p, struct operand *ret)
+static int parse_operand(struct parser *p, struct operand *ret)
 {
     struct lexer *l = &p->l;
     char c = lex_peek(l);
     *ret = (struct operand){0};
     if (isalpha((unsigned char)c)) {
         const char *from = l->p;
-        int r = name_path(p, &ret->path);
+        int r = parse_selector(p, &ret->path);
         ret->value = arena_strndup(l->arena, from, (size_t)(l->p - from));
         return r == 0 && !ret->value ? -ENOMEM : r;
     }
     if (c == '"' || c == '`') {
         int r = lex_text(l, &ret->value);
-        return r < 0 || c == '`' ? r : pointer_path(p, ret->value, &ret->path);
+        return r < 0 || c == '`' ? r : parse_pointer(p, ret->value, &ret->path);
     }
     struct str number = lex_number(l, false);
     if (!number.n)
@@ -137,7 +137,7 @@ static int set_value(struct parser *p, struct expr *e, const char *value)
     return 0;
 }
 
-static int is_what(struct parser *p, struct expr *e)
+static int parse_is(struct parser *p, struct expr *e)
 {
     e->negated = lex_word(&p->l, "not");
     if (lex_word(&p->l, "empty"))
@@ -150,7 +150,7 @@ static int is_what(struct parser *p, struct expr *e)
 }
 
 /* `in` has the selector on its right; `is` has no value. */
-static int operator(struct parser *p, struct expr *e, bool *ret_in, bool *ret_is)
+static int parse_operator(struct parser *p, struct expr *e, bool *ret_in, bool *ret_is)
 {
     struct lexer *l = &p->l;
     if (lex_take(l, "=="))
@@ -159,7 +159,7 @@ static int operator(struct parser *p, struct expr *e, bool *ret_in, bool *ret_is
     if (e->negated)
         return 0;
     if ((*ret_is = lex_word(l, "is")))
-        return is_what(p, e);
+        return parse_is(p, e);
     e->negated = lex_word(l, "not");
     *ret_in = lex_word(l, "in");
     if (*ret_in || lex_word(l, "contains"))
@@ -172,19 +172,19 @@ static int operator(struct parser *p, struct expr *e, bool *ret_in, bool *ret_is
     return 0;
 }
 
-static int comparison(struct parser *p, struct expr **ret)
+static int parse_comparison(struct parser *p, struct expr **ret)
 {
     struct operand left, right = {0};
     struct expr *e = *ret = new_expr(p, EXPR_MATCH);
     const char *from = p->l.p;
     bool in = false, is = false;
-    int r = e ? operand(p, &left) : -ENOMEM;
+    int r = e ? parse_operand(p, &left) : -ENOMEM;
     if (r == 0)
-        r = operator(p, e, &in, &is);
+        r = parse_operator(p, e, &in, &is);
     if (r == 0 && !is) {
         if (in)
             lex_peek(&p->l), from = p->l.p;
-        r = operand(p, &right);
+        r = parse_operand(p, &right);
     }
     if (r < 0)
         return r;
@@ -199,10 +199,10 @@ static int comparison(struct parser *p, struct expr **ret)
 
 /* ---- expressions ---- */
 
-static int disjunction(struct parser *p, struct expr **ret);
-static int nested(struct parser *p, struct expr **ret);
+static int parse_or(struct parser *p, struct expr **ret);
+static int parse_nested(struct parser *p, struct expr **ret);
 
-static int binding(struct parser *p, const char **ret)
+static int parse_binding(struct parser *p, const char **ret)
 {
     lex_peek(&p->l);
     struct str name = lex_name(&p->l);
@@ -212,27 +212,27 @@ static int binding(struct parser *p, const char **ret)
 }
 
 /* Parses the rest of `any TaskGroups as g { … }` after the keyword. */
-static int collection(struct parser *p, enum expr_kind kind, struct expr **ret)
+static int parse_collection(struct parser *p, enum expr_kind kind, struct expr **ret)
 {
     struct operand over;
     struct expr *e = *ret = new_expr(p, kind);
-    int r = e ? operand(p, &over) : -ENOMEM;
+    int r = e ? parse_operand(p, &over) : -ENOMEM;
     if (r < 0)
         return r;
     set_path(p, e, over.path);
     if (!e->path.n || !lex_word(&p->l, "as"))
         return lex_error(&p->l, "\"as\" and a name are expected after the list");
-    if ((r = binding(p, &e->one)) < 0)
+    if ((r = parse_binding(p, &e->one)) < 0)
         return r;
     if (lex_take(&p->l, ",")) {
         e->key = e->one;
         e->one = NULL;
-        if ((r = binding(p, &e->item)) < 0)
+        if ((r = parse_binding(p, &e->item)) < 0)
             return r;
     }
     if (!lex_take(&p->l, "{"))
         return lex_error(&p->l, "{ is expected");
-    r = disjunction(p, &e->first);
+    r = parse_or(p, &e->first);
     return r == 0 && !lex_take(&p->l, "}") ? lex_error(&p->l, "} is expected") : r;
 }
 
@@ -250,34 +250,34 @@ static bool is_keyword(struct parser *p, const char *word)
     return false;
 }
 
-static int primary(struct parser *p, struct expr **ret)
+static int parse_primary(struct parser *p, struct expr **ret)
 {
     if (is_keyword(p, "not")) {
         *ret = new_expr(p, EXPR_NOT);
-        return *ret ? nested(p, &(*ret)->first) : -ENOMEM;
+        return *ret ? parse_nested(p, &(*ret)->first) : -ENOMEM;
     }
     if (is_keyword(p, "any"))
-        return collection(p, EXPR_ANY, ret);
+        return parse_collection(p, EXPR_ANY, ret);
     if (is_keyword(p, "all"))
-        return collection(p, EXPR_ALL, ret);
+        return parse_collection(p, EXPR_ALL, ret);
     if (!lex_take(&p->l, "("))
-        return comparison(p, ret);
-    int r = disjunction(p, ret);
+        return parse_comparison(p, ret);
+    int r = parse_or(p, ret);
     return r == 0 && !lex_take(&p->l, ")") ? lex_error(&p->l, ") is expected") : r;
 }
 
-static int nested(struct parser *p, struct expr **ret)
+static int parse_nested(struct parser *p, struct expr **ret)
 {
     struct budget *budget = p->filter->budget;
     if (!budget_enter(budget))
         return budget_error(budget, p->l.err, -EINVAL);
-    int r = primary(p, ret);
+    int r = parse_primary(p, ret);
     budget_leave(budget);
     return r;
 }
 
-static int chain(struct parser *p, enum expr_kind kind, const char *word,
-                 int (*part)(struct parser *, struct expr **), struct expr **ret)
+static int parse_chain(struct parser *p, enum expr_kind kind, const char *word,
+                       int (*part)(struct parser *, struct expr **), struct expr **ret)
 {
     struct expr *first = NULL, **last;
     int r = part(p, &first);
@@ -297,14 +297,14 @@ static int chain(struct parser *p, enum expr_kind kind, const char *word,
     return 0;
 }
 
-static int conjunction(struct parser *p, struct expr **ret)
+static int parse_and(struct parser *p, struct expr **ret)
 {
-    return chain(p, EXPR_AND, "and", nested, ret);
+    return parse_chain(p, EXPR_AND, "and", parse_nested, ret);
 }
 
-static int disjunction(struct parser *p, struct expr **ret)
+static int parse_or(struct parser *p, struct expr **ret)
 {
-    return chain(p, EXPR_OR, "or", conjunction, ret);
+    return parse_chain(p, EXPR_OR, "or", parse_and, ret);
 }
 
 struct budget filter_budget(void)
@@ -326,7 +326,7 @@ int filter_parse(struct arena *a, struct str text, struct budget *budget, struct
     if (!f)
         return -ENOMEM;
     f->budget = budget;
-    int r = disjunction(&p, &f->root);
+    int r = parse_or(&p, &f->root);
     if (r == 0 && lex_peek(&p.l))
         r = lex_error(&p.l, "\"and\", \"or\" or the end is expected");
     if (r == 0)

@@ -31,22 +31,22 @@ struct filter {
     struct budget *budget;
 };
 
-enum thing_type {
-    THING_NONE, /* A missing value. */
-    THING_BOOL,
-    THING_INT,
-    THING_UINT,
-    THING_NUM,
-    THING_TEXT,
-    THING_LIST,
-    THING_MAP,
-    THING_OBJECT,
-    THING_OTHER, /* A timestamp, which cannot be compared. */
+enum datum_type {
+    DATUM_NONE, /* A missing value. */
+    DATUM_BOOL,
+    DATUM_INT,
+    DATUM_UINT,
+    DATUM_NUM,
+    DATUM_TEXT,
+    DATUM_LIST,
+    DATUM_MAP,
+    DATUM_OBJECT,
+    DATUM_OTHER, /* A timestamp, which cannot be compared. */
 };
 
 /* A value that a selector has found. It points into the filtered object. */
-struct thing {
-    enum thing_type type;
+struct datum {
+    enum datum_type type;
     union {
         bool b;
         int64_t i;
@@ -63,14 +63,14 @@ struct thing {
     const struct schema *sub; /* The field table of an object, or of the items. */
 };
 
-struct thing thing_object(const struct schema *s, const void *obj);
+struct datum datum_object(const struct schema *s, const void *obj);
 /* Returns the string of a DATUM_TEXT. A UUID is formatted in `scratch`. */
-struct str thing_text(const struct thing *t, struct uuid_text *scratch);
-size_t thing_count(const struct thing *t); /* Returns the size of a list or map. */
+struct str datum_text(const struct datum *t, struct uuid_text *scratch);
+size_t datum_count(const struct datum *t); /* Returns the size of a list or map. */
 /* Returns item `i` of a list or map, and stores its index or key in `ret_key`. */
-struct thing thing_at(const struct thing *t, size_t i, struct thing *ret_key);
+struct datum datum_at(const struct datum *t, size_t i, struct datum *ret_key);
 /* Returns a zero value of the item type of a list or map, for type checking. */
-struct thing thing_sample(const struct thing *t);
+struct datum datum_sample(const struct datum *t);
 /* Looks up a field name, map key or list index. A missing key or index gives DATUM_NONE. Returns
  * -EINVAL if the type cannot have such a member. */
-int thing_part(const struct thing *t, const char *name, struct thing *ret, struct err *err);
+int datum_lookup(const struct datum *t, const char *name, struct datum *ret, struct err *err);

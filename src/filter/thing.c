@@ -4,110 +4,110 @@
 
 #include "filter/parts.h"
 
-struct thing thing_object(const struct schema *s, const void *obj)
+struct datum datum_object(const struct schema *s, const void *obj)
 {
-    return (struct thing){.type = THING_OBJECT, .p = obj, .sub = s};
+    return (struct datum){.type = DATUM_OBJECT, .p = obj, .sub = s};
 }
 
-static struct thing text(const char *z)
+static struct datum text_datum(const char *z)
 {
-    return (struct thing){.type = THING_TEXT, .z = nonull(z), .form = TEXT_TERMINATED};
+    return (struct datum){.type = DATUM_TEXT, .z = nonull(z), .form = TEXT_TERMINATED};
 }
 
-static struct thing number(int64_t i)
+static struct datum int_datum(int64_t i)
 {
-    return (struct thing){.type = THING_INT, .i = i};
+    return (struct datum){.type = DATUM_INT, .i = i};
 }
 
-static struct thing boolean(bool b)
+static struct datum bool_datum(bool b)
 {
-    return (struct thing){.type = THING_BOOL, .b = b};
+    return (struct datum){.type = DATUM_BOOL, .b = b};
 }
 
-static struct thing of_uuid(const struct uuid *u)
+static struct datum of_uuid(const struct uuid *u)
 {
-    return (struct thing){.type = THING_TEXT, .uuid = u, .form = TEXT_UUID};
+    return (struct datum){.type = DATUM_TEXT, .uuid = u, .form = TEXT_UUID};
 }
 
-static struct thing of_val(const struct val *v)
+static struct datum of_val(const struct val *v)
 {
     switch (v->type) {
     case VAL_BOOL:
-        return boolean(v->b);
+        return bool_datum(v->b);
     case VAL_INT:
-        return number(v->i);
+        return int_datum(v->i);
     case VAL_NUM:
-        return (struct thing){.type = THING_NUM, .d = v->d};
+        return (struct datum){.type = DATUM_NUM, .d = v->d};
     case VAL_STR:
-        return (struct thing){.type = THING_TEXT, .s = v->s};
+        return (struct datum){.type = DATUM_TEXT, .s = v->s};
     case VAL_LIST:
-        return (struct thing){.type = THING_LIST, .p = v, .of = FT_VAL};
+        return (struct datum){.type = DATUM_LIST, .p = v, .of = FT_VAL};
     case VAL_MAP:
-        return (struct thing){.type = THING_MAP, .p = v, .of = FT_VAL};
+        return (struct datum){.type = DATUM_MAP, .p = v, .of = FT_VAL};
     default:
-        return (struct thing){0};
+        return (struct datum){0};
     }
 }
 
-static struct thing of_int(const struct field *f, int64_t i)
+static struct datum of_int(const struct field *f, int64_t i)
 {
     if (f->flags & FF_OPT && i == INT_UNSET)
-        return (struct thing){0};
-    return number(i);
+        return (struct datum){0};
+    return int_datum(i);
 }
 
-static struct thing of_tri(int8_t t)
+static struct datum of_tri(int8_t t)
 {
     if (t == TRI_UNSET)
-        return (struct thing){0};
-    return boolean(t);
+        return (struct datum){0};
+    return bool_datum(t);
 }
 
 /* `p` points to the struct member. */
-static struct thing of_field(const struct field *f, const void *p)
+static struct datum of_field(const struct field *f, const void *p)
 {
     switch ((enum ftype)f->type) {
     case FT_BOOL:
-        return boolean(*(const bool *)p);
+        return bool_datum(*(const bool *)p);
     case FT_TRI:
         return of_tri(*(const int8_t *)p);
     case FT_INT:
     case FT_DUR:
         return of_int(f, *(const int64_t *)p);
     case FT_UINT:
-        return (struct thing){.type = THING_UINT, .u = *(const uint64_t *)p};
+        return (struct datum){.type = DATUM_UINT, .u = *(const uint64_t *)p};
     case FT_NUM:
-        return (struct thing){.type = THING_NUM, .d = *(const double *)p};
+        return (struct datum){.type = DATUM_NUM, .d = *(const double *)p};
     case FT_STR:
-        return text(*(const char *const *)p);
+        return text_datum(*(const char *const *)p);
     case FT_BYTES:
-        return (struct thing){.type = THING_TEXT, .s = *(const struct str *)p};
+        return (struct datum){.type = DATUM_TEXT, .s = *(const struct str *)p};
     case FT_ENUM:
-        return text(enum_text(f->texts, *(const int32_t *)p));
+        return text_datum(enum_text(f->texts, *(const int32_t *)p));
     case FT_UUID:
         return of_uuid(p);
     case FT_VAL:
         return of_val(p);
     case FT_OBJ:
-        return thing_object(f->sub, *(const void *const *)p);
+        return datum_object(f->sub, *(const void *const *)p);
     case FT_STRS:
     case FT_INTS:
     case FT_UUIDS:
     case FT_OBJS:
-        return (struct thing){.type = THING_LIST, .p = p, .of = f->type, .sub = f->sub};
+        return (struct datum){.type = DATUM_LIST, .p = p, .of = f->type, .sub = f->sub};
     case FT_SMAP:
     case FT_IMAP:
     case FT_BMAP:
     case FT_NMAP:
     case FT_OMAP:
     case FT_OLMAP:
-        return (struct thing){.type = THING_MAP, .p = p, .of = f->type, .sub = f->sub};
+        return (struct datum){.type = DATUM_MAP, .p = p, .of = f->type, .sub = f->sub};
     default:
-        return (struct thing){.type = THING_OTHER};
+        return (struct datum){.type = DATUM_OTHER};
     }
 }
 
-struct str thing_text(const struct thing *t, struct uuid_text *scratch)
+struct str datum_text(const struct datum *t, struct uuid_text *scratch)
 {
     if (t->form != TEXT_UUID)
         return t->form == TEXT_COUNTED ? t->s : str_of(t->z);
@@ -115,7 +115,7 @@ struct str thing_text(const struct thing *t, struct uuid_text *scratch)
     return str_of(uuid_is_zero(t->uuid) ? "" : scratch->z);
 }
 
-size_t thing_count(const struct thing *t)
+size_t datum_count(const struct datum *t)
 {
     const struct val *v = t->p;
     if (t->of == FT_VAL)
@@ -123,45 +123,45 @@ size_t thing_count(const struct thing *t)
     return ((const struct strs *)t->p)->n; /* all lists and maps have {items, n} */
 }
 
-struct thing thing_at(const struct thing *t, size_t i, struct thing *ret_key)
+struct datum datum_at(const struct datum *t, size_t i, struct datum *ret_key)
 {
     const void *p = t->p;
-    *ret_key = number((int64_t)i);
+    *ret_key = int_datum((int64_t)i);
     switch (t->of) {
     case FT_STRS:
-        return text(((const struct strs *)p)->items[i]);
+        return text_datum(((const struct strs *)p)->items[i]);
     case FT_INTS:
-        return number(((const struct ints *)p)->items[i]);
+        return int_datum(((const struct ints *)p)->items[i]);
     case FT_UUIDS:
         return of_uuid(&((const struct uuids *)p)->items[i]);
     case FT_OBJS:
-        return thing_object(t->sub, ((const struct objs *)p)->items[i]);
+        return datum_object(t->sub, ((const struct objs *)p)->items[i]);
     case FT_SMAP:
-        *ret_key = text(((const struct smap *)p)->items[i].key);
-        return text(((const struct smap *)p)->items[i].value);
+        *ret_key = text_datum(((const struct smap *)p)->items[i].key);
+        return text_datum(((const struct smap *)p)->items[i].value);
     case FT_IMAP:
-        *ret_key = text(((const struct imap *)p)->items[i].key);
-        return number(((const struct imap *)p)->items[i].value);
+        *ret_key = text_datum(((const struct imap *)p)->items[i].key);
+        return int_datum(((const struct imap *)p)->items[i].value);
     case FT_BMAP:
-        *ret_key = text(((const struct imap *)p)->items[i].key);
-        return boolean(((const struct imap *)p)->items[i].value);
+        *ret_key = text_datum(((const struct imap *)p)->items[i].key);
+        return bool_datum(((const struct imap *)p)->items[i].value);
     case FT_NMAP:
-        *ret_key = text(((const struct nmap *)p)->items[i].key);
-        return (struct thing){.type = THING_NUM, .d = ((const struct nmap *)p)->items[i].value};
+        *ret_key = text_datum(((const struct nmap *)p)->items[i].key);
+        return (struct datum){.type = DATUM_NUM, .d = ((const struct nmap *)p)->items[i].value};
     case FT_OMAP:
-        *ret_key = text(((const struct omap *)p)->items[i].key);
-        return thing_object(t->sub, ((const struct omap *)p)->items[i].value);
+        *ret_key = text_datum(((const struct omap *)p)->items[i].key);
+        return datum_object(t->sub, ((const struct omap *)p)->items[i].value);
     case FT_OLMAP:
-        *ret_key = text(((const struct omap *)p)->items[i].key);
-        return (struct thing){.type = THING_LIST,
+        *ret_key = text_datum(((const struct omap *)p)->items[i].key);
+        return (struct datum){.type = DATUM_LIST,
                               .p = ((const struct omap *)p)->items[i].value,
                               .of = FT_OBJS,
                               .sub = t->sub};
     default:
-        if (t->type == THING_LIST)
+        if (t->type == DATUM_LIST)
             return of_val(&((const struct val *)p)->list.items[i]);
         *ret_key =
-            (struct thing){.type = THING_TEXT, .s = ((const struct val *)p)->map.entries[i].key};
+            (struct datum){.type = DATUM_TEXT, .s = ((const struct val *)p)->map.entries[i].key};
         return of_val(&((const struct val *)p)->map.entries[i].value);
     }
 }
@@ -171,7 +171,7 @@ static const struct {
     _Alignas(16) char b[64];
 } zero;
 
-struct thing thing_sample(const struct thing *t)
+struct datum datum_sample(const struct datum *t)
 {
     static const enum ftype item_types[FT_MAX] = {
         [FT_STRS] = FT_STR, [FT_INTS] = FT_INT,   [FT_UUIDS] = FT_UUID, [FT_OBJS] = FT_OBJ,
@@ -198,7 +198,7 @@ static int no_field(const struct schema *s, const char *name, struct err *err)
                    near ? "\"?" : "");
 }
 
-static int object_part(const struct thing *t, const char *name, struct thing *ret, struct err *err)
+static int object_part(const struct datum *t, const char *name, struct datum *ret, struct err *err)
 {
     const struct field *f = schema_field(t->sub, str_of(name));
     if (!f || f->flags & (FF_LOCAL | FF_SECRET))
@@ -209,11 +209,11 @@ static int object_part(const struct thing *t, const char *name, struct thing *re
 }
 
 /* Maps are sorted by key. */
-static struct thing map_part(const struct thing *t, const char *name)
+static struct datum map_part(const struct datum *t, const char *name)
 {
-    for (size_t low = 0, high = thing_count(t); low < high;) {
+    for (size_t low = 0, high = datum_count(t); low < high;) {
         size_t middle = low + (high - low) / 2;
-        struct thing key, item = thing_at(t, middle, &key);
+        struct datum key, item = datum_at(t, middle, &key);
         int order = strcmp(key.form == TEXT_COUNTED ? key.s.p : key.z, name);
         if (order == 0)
             return item;
@@ -222,25 +222,25 @@ static struct thing map_part(const struct thing *t, const char *name)
         else
             high = middle;
     }
-    return (struct thing){0};
+    return (struct datum){0};
 }
 
-int thing_part(const struct thing *t, const char *name, struct thing *ret, struct err *err)
+int datum_lookup(const struct datum *t, const char *name, struct datum *ret, struct err *err)
 {
-    struct thing key;
+    struct datum key;
     uint64_t i;
     switch (t->type) {
-    case THING_OBJECT:
+    case DATUM_OBJECT:
         return object_part(t, name, ret, err);
-    case THING_MAP:
+    case DATUM_MAP:
         *ret = map_part(t, name);
         return 0;
-    case THING_LIST:
+    case DATUM_LIST:
         if (parse_u64(str_of(name), &i) < 0)
             return err_set(err, -EINVAL, "\"%s\" is no position in a list", name);
-        *ret = i < thing_count(t) ? thing_at(t, i, &key) : (struct thing){0};
+        *ret = i < datum_count(t) ? datum_at(t, i, &key) : (struct datum){0};
         return 0;
-    case THING_NONE:
+    case DATUM_NONE:
         *ret = *t;
         return 0;
     default:

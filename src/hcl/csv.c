@@ -11,7 +11,7 @@ struct csv {
 
 typedef VEC(struct val) cells;
 
-static int bad(const struct csv *v, const char *why)
+static int csv_error(const struct csv *v, const char *why)
 {
     return fn_fail(v->c, 0, "line %zu: %s", v->line, why);
 }
@@ -42,12 +42,12 @@ static int read_quoted(struct csv *v, struct buf *b)
         } else {
             v->p++;
             if (!at_break(v) && *v->p != ',')
-                return bad(v, "a quotation mark inside of a quoted field is written twice");
+                return csv_error(v, "a quotation mark inside of a quoted field is written twice");
             v->line += breaks;
             return 0;
         }
     }
-    return bad(v, "a quoted field is not closed");
+    return csv_error(v, "a quoted field is not closed");
 }
 
 static int read_cell(struct csv *v, struct val *ret)
@@ -58,7 +58,7 @@ static int read_cell(struct csv *v, struct val *ret)
         r = read_quoted(v, &b);
     for (; r == 0 && !at_break(v) && *v->p != ','; v->p++) {
         if (*v->p == '"')
-            return bad(v, "a field with a quotation mark must be quoted");
+            return csv_error(v, "a field with a quotation mark must be quoted");
         buf_addc(&b, *v->p);
     }
     return r < 0 ? r : site_buf(&v->c->s, &b, ret);

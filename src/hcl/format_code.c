@@ -5,11 +5,11 @@
 enum kind {
     NOTHING,
     NAME,
-    WORD, /* numbers, strings and comments */
-    MARK, /* binary operators, "=", ":" and "?" */
-    SIGN, /* unary operators */
-    GLUE, /* "." and "~" */
-    DOTS, /* "..." */
+    WORD,   /* numbers, strings and comments */
+    BINARY, /* binary operators, "=", ":" and "?" */
+    UNARY,  /* unary operators */
+    GLUE,   /* "." and "~" */
+    DOTS,   /* "..." */
     COMMA,
     OPEN, /* "(" and "[" */
     CLOSE,
@@ -91,14 +91,14 @@ static size_t number_length(const char *p, const char *end, bool behind_dot)
     return (size_t)(q - p);
 }
 
-static struct word mark(const char *p, const char *end, enum kind before)
+static struct word scan_punctuation(const char *p, const char *end, enum kind before)
 {
     static const char *const longer[] = {"==", "!=", "<=", ">=", "&&", "||", "=>"};
-    bool starts = before == NOTHING || before == MARK || before == SIGN || before == COMMA ||
+    bool starts = before == NOTHING || before == BINARY || before == UNARY || before == COMMA ||
                   before == OPEN || before == OPEN_BRACE;
     for (size_t i = 0; i < ARRAY_LEN(longer); i++)
         if (end - p > 1 && p[0] == longer[i][0] && p[1] == longer[i][1])
-            return (struct word){str_n(p, 2), MARK};
+            return (struct word){str_n(p, 2), BINARY};
     if (end - p > 2 && memcmp(p, "...", 3) == 0)
         return (struct word){str_n(p, 3), DOTS};
     struct str one = str_n(p, 1);
@@ -119,24 +119,24 @@ static struct word mark(const char *p, const char *end, enum kind before)
     case '~':
         return (struct word){one, GLUE};
     case '!':
-        return (struct word){one, SIGN};
+        return (struct word){one, UNARY};
     case '-':
-        return (struct word){one, starts ? SIGN : MARK};
+        return (struct word){one, starts ? UNARY : BINARY};
     case '*':
-        return (struct word){one, before == GLUE || before == OPEN ? WORD : MARK};
+        return (struct word){one, before == GLUE || before == OPEN ? WORD : BINARY};
     default:
-        return (struct word){one, MARK};
+        return (struct word){one, BINARY};
     }
 }
 
 static struct word next_word(const char *p, const char *end, struct word before)
 {
     struct str heredoc;
-    bool remark = end - p > 1 && p[0] == '/' && p[1] == '*';
+    bool is_comment = end - p > 1 && p[0] == '/' && p[1] == '*';
     if (*p == '#' || (end - p > 1 && p[0] == '/' && p[1] == '/') ||
         format_heredoc(p, end, &heredoc))
         return (struct word){str_n(p, (size_t)(end - p)), WORD};
-    if (remark) {
+    if (is_comment) {
         const char *close = memmem(p + 2, (size_t)(end - p - 2), "*/", 2);
         return (struct word){str_n(p, (size_t)((close ? close + 2 : end) - p)), WORD};
     }
@@ -146,12 +146,12 @@ static struct word next_word(const char *p, const char *end, struct word before)
         return (struct word){str_n(p, name_length(p, end)), NAME};
     if (is_digit(*p))
         return (struct word){str_n(p, number_length(p, end, before.kind == GLUE)), WORD};
-    return mark(p, end, before.kind);
+    return scan_punctuation(p, end, before.kind);
 }
 
-static bool wants_blank(struct word a, struct word b)
+static bool needs_space(struct word a, struct word b)
 {
-    if (a.kind == NOTHING || a.kind == SIGN || a.kind == GLUE || a.kind == OPEN)
+    if (a.kind == NOTHING || a.kind == UNARY || a.kind == GLUE || a.kind == OPEN)
         return false;
     if (b.kind == GLUE || b.kind == DOTS || b.kind == COMMA)
         return false;
@@ -175,7 +175,7 @@ void format_code(struct str code, struct buf *out)
             continue;
         }
         struct word w = next_word(p, end, before);
-        if (wants_blank(before, w))
+        if (needs_space(before, w))
             buf_addc(out, ' ');
         if (*p == '"')
             format_template(w.text, out);

@@ -20,13 +20,13 @@ struct reader_yaml {
     size_t nodes;
 };
 
-static int bad(const struct reader_yaml *y, yaml_mark_t at, const char *why)
+static int yaml_fail(const struct reader_yaml *y, yaml_mark_t at, const char *why)
 {
     return site_fail(y->s, "yamldecode(): line %zu, column %zu: %s", at.line + 1, at.column + 1,
                      why);
 }
 
-static int next(struct reader_yaml *y, yaml_event_t *ret)
+static int next_event(struct reader_yaml *y, yaml_event_t *ret)
 {
     int r = site_work(y->s, 1);
     if (r < 0)
@@ -35,7 +35,8 @@ static int next(struct reader_yaml *y, yaml_event_t *ret)
         return 0;
     if (y->parser.error == YAML_MEMORY_ERROR)
         return site_oom(y->s);
-    return bad(y, y->parser.problem_mark, y->parser.problem ? y->parser.problem : "is no YAML");
+    return yaml_fail(y, y->parser.problem_mark,
+                     y->parser.problem ? y->parser.problem : "is no YAML");
 }
 
 static bool is_one_of(struct str s, const char *const *words)
@@ -111,7 +112,7 @@ static int plain_value(struct reader_yaml *y, const yaml_event_t *e, struct str 
                                              "+.INF", "-.inf", "-.Inf", "-.INF", NULL};
     *ret = val_null();
     if (is_one_of(s, nan) || is_one_of(s, inf))
-        return bad(y, e->start_mark, "the number is not finite");
+        return yaml_fail(y, e->start_mark, "the number is not finite");
     if (is_one_of(s, nulls) || to_bool(s, ret) || to_number(y->s->c->a, s, ret) ||
         to_time(y, s, ret))
         return 0;
@@ -133,7 +134,7 @@ static int tagged_value(struct reader_yaml *y, const yaml_event_t *e, const char
         return plain_value(y, e, s, ret);
     return is_one_of(str_of(tag), types) || is_one_of(str_of(tag), texts)
                ? site_str(y->s, s, ret)
-               : bad(y, e->start_mark, "the tag is not known");
+               : yaml_fail(y, e->start_mark, "the tag is not known");
 }
 
 static int read_scalar(struct reader_yaml *y, const yaml_event_t *e, struct val *ret)
@@ -155,7 +156,7 @@ static int read_sequence(struct reader_yaml *y, unsigned depth, struct val *ret)
     for (bool more = true; r == 0 && more;) {
         yaml_event_t e;
         struct val v;
-        if ((r = next(y, &e)) < 0)
+        if ((r = next_event(y, &e)) < 0)
             break;
         more = e.type != YAML_SEQUENCE_END_EVENT;
         if (more && (r = read_node(y, &e, depth + 1, &v)) == 0 && vec_push(&items, v) < 0)
@@ -171,16 +172,16 @@ static int read_sequence(struct reader_yaml *y, unsigned depth, struct val *ret)
 typedef VEC(struct val_entry) entries;
 
 /* Handles `<<: *other`. As in Nomad, later entries win, also within a list of maps. */
-static int merge(struct reader_yaml *y, yaml_mark_t at, struct val from, entries *to)
+static int merge_mapping(struct reader_yaml *y, yaml_mark_t at, struct val from, entries *to)
 {
     if (from.type == VAL_LIST) {
         int r = site_work(y->s, from.list.n);
         for (size_t i = 0; r == 0 && i < from.list.n; i++)
-            r = merge(y, at, from.list.items[i], to);
+            r = merge_mapping(y, at, from.list.items[i], to);
         return r;
     }
     if (from.type != VAL_MAP)
-        return bad(y, at, "only a mapping can be merged by \"<<\"");
+        return yaml_fail(y, at, "only a mapping can be merged by \"<<\"");
     for (size_t i = 0; i < from.map.n; i++)
         if (vec_push(to, from.map.entries[i]) < 0)
             return site_oom(y->s);
@@ -199,13 +200,13 @@ static int read_pair(struct reader_yaml *y, const yaml_event_t *k, unsigned dept
     if (r < 0)
         return r;
     if (key.type == VAL_NULL || key.type == VAL_LIST || key.type == VAL_MAP)
-        return bad(y, k->start_mark, "a key must be a text");
-    if ((r = site_text(y->s, key, "the key", &pair.key)) < 0 || (r = next(y, &e)) < 0)
+        return yaml_fail(y, k->start_mark, "a key must be a text");
+    if ((r = site_text(y->s, key, "the key", &pair.key)) < 0 || (r = next_event(y, &e)) < 0)
         return r;
     r = read_node(y, &e, depth + 1, &pair.value);
     yaml_event_delete(&e);
     if (r == 0 && merges)
-        return merge(y, k->start_mark, pair.value, to);
+        return merge_mapping(y, k->start_mark, pair.value, to);
     return r < 0 ? r : vec_push(to, pair) < 0 ? site_oom(y->s) : 0;
 }
 
@@ -215,7 +216,7 @@ static int read_mapping(struct reader_yaml *y, unsigned depth, struct val *ret)
     int r = 0;
     for (bool more = true; r == 0 && more;) {
         yaml_event_t k;
-        if ((r = next(y, &k)) < 0)
+        if ((r = next_event(y, &k)) < 0)
             break;
         more = k.type != YAML_MAPPING_END_EVENT;
         if (more)
@@ -239,12 +240,14 @@ static int read_alias(struct reader_yaml *y, const yaml_event_t *e, struct val *
         if (!streq(a->name, (const char *)e->data.alias.anchor))
             continue;
         if (a->open)
-            return bad(y, e->start_mark, "an anchor is used inside of what it names");
+            return yaml_fail(y, e->start_mark, "an anchor is used inside of what it names");
         y->nodes += a->weight;
         *ret = a->value;
-        return y->nodes > HCL_VALUE_MAX ? bad(y, e->start_mark, "the value has too many parts") : 0;
+        return y->nodes > HCL_VALUE_MAX
+                   ? yaml_fail(y, e->start_mark, "the value has too many parts")
+                   : 0;
     }
-    return bad(y, e->start_mark, "no anchor of this name stands before");
+    return yaml_fail(y, e->start_mark, "no anchor of this name stands before");
 }
 
 static int read_content(struct reader_yaml *y, const yaml_event_t *e, unsigned depth,
@@ -258,14 +261,14 @@ static int read_content(struct reader_yaml *y, const yaml_event_t *e, unsigned d
     case YAML_MAPPING_START_EVENT:
         return read_mapping(y, depth, ret);
     default:
-        return bad(y, e->start_mark, "a value is missing");
+        return yaml_fail(y, e->start_mark, "a value is missing");
     }
 }
 
 static int read_node(struct reader_yaml *y, const yaml_event_t *e, unsigned depth, struct val *ret)
 {
     if (depth > HCL_DEPTH_MAX)
-        return bad(y, e->start_mark, "nested too deep");
+        return yaml_fail(y, e->start_mark, "nested too deep");
     if (e->type == YAML_ALIAS_EVENT)
         return read_alias(y, e, ret);
     const yaml_char_t *name = e->type == YAML_SCALAR_EVENT           ? e->data.scalar.anchor
@@ -292,14 +295,14 @@ static int read_document(struct reader_yaml *y, struct val *ret)
     int r = 0;
     for (int at = START; r == 0 && at <= END; at++) {
         yaml_event_t e;
-        if ((r = next(y, &e)) < 0)
+        if ((r = next_event(y, &e)) < 0)
             return r;
         if (at == DOCUMENT && e.type != YAML_DOCUMENT_START_EVENT)
-            r = bad(y, e.start_mark, "the text is empty");
+            r = yaml_fail(y, e.start_mark, "the text is empty");
         else if (at == VALUE)
             r = read_node(y, &e, 1, ret);
         else if (at == END && e.type != YAML_STREAM_END_EVENT)
-            r = bad(y, e.start_mark, "there is something behind the value");
+            r = yaml_fail(y, e.start_mark, "there is something behind the value");
         yaml_event_delete(&e);
     }
     return r;

@@ -7,7 +7,7 @@
 
 #include "base/hash.h"
 
-#define KEPT 3 /* The network, gateway and broadcast addresses. */
+#define RESERVED_ADDRESSES 3 /* The network, gateway and broadcast addresses. */
 
 int source_ports_parse(const char *text, struct source_ports *ret, struct err *err)
 {
@@ -63,7 +63,7 @@ int subnet_parse(const char *subnet, const char *subnet6, struct subnet *ret, st
     return 0;
 }
 
-static void nth(const struct subnet *s, uint32_t n, struct address *ret)
+static void nth_address(const struct subnet *s, uint32_t n, struct address *ret)
 {
     struct in_addr ip = {htonl(s->base + n)};
     struct in6_addr ip6 = s->base6;
@@ -77,12 +77,12 @@ static void nth(const struct subnet *s, uint32_t n, struct address *ret)
 
 void subnet_gateway(const struct subnet *s, struct address *ret)
 {
-    nth(s, 1, ret);
+    nth_address(s, 1, ret);
 }
 
 uint32_t subnet_size(const struct subnet *s)
 {
-    return (1U << (32 - s->bits)) - KEPT;
+    return (1U << (32 - s->bits)) - RESERVED_ADDRESSES;
 }
 
 /* Starts at a hash of the ID, so that a just-released address is not reused first: peers may still
@@ -92,7 +92,7 @@ void subnet_choose(const struct subnet *s, const struct uuid *alloc, uint32_t tr
 {
     uint32_t size = subnet_size(s);
     uint64_t first = hash_bytes(alloc->b, sizeof(alloc->b), 0) % size;
-    nth(s, 2 + (uint32_t)((first + try) % size), ret);
+    nth_address(s, 2 + (uint32_t)((first + try) % size), ret);
 }
 
 void subnet_address(const struct subnet *s, const char *ip, struct address *ret)
@@ -102,8 +102,8 @@ void subnet_address(const struct subnet *s, const char *ip, struct address *ret)
     if (inet_pton(AF_INET, nonull(ip), &x) != 1)
         return;
     uint32_t n = ntohl(x.s_addr) - s->base;
-    if (n < subnet_size(s) + KEPT)
-        nth(s, n, ret);
+    if (n < subnet_size(s) + RESERVED_ADDRESSES)
+        nth_address(s, n, ret);
     else
         snprintf(ret->ip, sizeof(ret->ip), "%s", ip);
 }

@@ -9,14 +9,14 @@
 #include "base/retry.h"
 #include "helper/message.h"
 
-#define ANSWER_TIMEOUT (30 * NSEC_SEC) /* CNI plugins may take most of it. */
+#define RESPONSE_TIMEOUT (30 * NSEC_SEC) /* CNI plugins may take most of it. */
 
 /* The helper may end during any request, and its socket may be starting at this moment. These
  * attempts cover about three seconds. */
 enum { ATTEMPTS = 16 };
 static const struct retry_policy retry = {20 * NSEC_MSEC, 350 * NSEC_MSEC};
 
-static int dial(const char *run_dir, int *ret, struct err *err)
+static int connect_helper(const char *run_dir, int *ret, struct err *err)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
     if (snprintf(to.sun_path, sizeof(to.sun_path), "%s/" HELPER_SOCKET, run_dir) >=
@@ -37,21 +37,21 @@ static int send_request(struct helper_call *c, struct err *err)
     cleanup_buf struct buf request = {0};
     cleanup_fd int s = -1;
     model_encode(&helper_request_schema, c->request, &request);
-    const int r =
-        request.failed ? err_errno(err, -ENOMEM, "nomad-helper") : dial(c->run_dir, &s, err);
+    const int r = request.failed ? err_errno(err, -ENOMEM, "nomad-helper")
+                                 : connect_helper(c->run_dir, &s, err);
     if (r < 0)
         return r;
     if (send(s, request.p, request.n, MSG_NOSIGNAL) < 0)
         return err_set(err, -ENOTCONN, "asking nomad-helper: %s", strerror(errno));
     c->fd = take_fd(&s);
     c->is_sent = true;
-    c->deadline = now_mono() + ANSWER_TIMEOUT;
+    c->deadline = now_mono() + RESPONSE_TIMEOUT;
     return HELPER_CALL_WAITS;
 }
 
-static int receive_answer(struct helper_call *c, struct buf *answer, struct err *err)
+static int receive_response(struct helper_call *c, struct buf *response, struct err *err)
 {
-    char *p = buf_reserve(answer, HELPER_MESSAGE_MAX);
+    char *p = buf_reserve(response, HELPER_MESSAGE_MAX);
     if (!p)
         return err_errno(err, -ENOMEM, "nomad-helper");
     const ssize_t n = recv(c->fd, p, HELPER_MESSAGE_MAX, 0);
@@ -62,16 +62,16 @@ static int receive_answer(struct helper_call *c, struct buf *answer, struct err 
         return err_set(err, -ENOTCONN, "nomad-helper gave no answer: %s",
                        error ? strerror(error == EAGAIN ? ETIMEDOUT : error)
                              : "it ended, see journalctl -u nomad-helper");
-    answer->n = (size_t)n;
+    response->n = (size_t)n;
     return 0;
 }
 
-int helper_call_step(struct helper_call *c, struct helper_answer **ret, struct err *err)
+int helper_call_step(struct helper_call *c, struct helper_response **ret, struct err *err)
 {
-    cleanup_buf struct buf answer = {0};
+    cleanup_buf struct buf response = {0};
     struct err why = {0};
     void *got = NULL;
-    int r = c->is_sent ? receive_answer(c, &answer, &why) : send_request(c, &why);
+    int r = c->is_sent ? receive_response(c, &response, &why) : send_request(c, &why);
     if (r == HELPER_CALL_WAITS)
         return r;
     helper_call_close(c);
@@ -82,11 +82,11 @@ int helper_call_step(struct helper_call *c, struct helper_answer **ret, struct e
     }
     if (r < 0)
         return err_set(err, r, "%s", why.text);
-    struct reader in = reader_of(answer.p, answer.n);
-    r = model_decode(&helper_answer_schema, c->a, &in, &got);
+    struct reader in = reader_of(response.p, response.n);
+    r = model_decode(&helper_response_schema, c->a, &in, &got);
     if (r < 0)
         return err_errno(err, r, "answer of nomad-helper");
-    const struct helper_answer *x = got;
+    const struct helper_response *x = got;
     if (x->error < 0)
         return err_set(err, (int)x->error, "%s", nonull(x->text));
     *ret = got;

@@ -22,7 +22,7 @@ static int run_commands(struct networks *n, const struct buf *commands, struct e
 
 static int check_routes(struct networks *n, const struct bridge *b, struct err *err)
 {
-    const int r = routes_check(&b->subnet, (int)if_nametoindex(b->asked->name), err);
+    const int r = routes_check(&b->subnet, (int)if_nametoindex(b->config->name), err);
     if (r > 0) {
         log_warn("helper", "%s", err->text);
         n->overlap = *err;
@@ -31,30 +31,30 @@ static int check_routes(struct networks *n, const struct bridge *b, struct err *
     return MIN(r, 0);
 }
 
-int bridge_ensure(struct networks *n, const struct helper_bridge *asked, bool for_networks,
+int bridge_ensure(struct networks *n, const struct helper_bridge *config, bool for_networks,
                   struct bridge *b, struct err *err)
 {
-    const bool has_had_networks = desired_exists(n->dir, desired_name_of_table(asked->name).z);
-    const struct helper_request record = {.verb = HELPER_KEEP, .bridge = (void *)asked};
+    const bool has_had_networks = desired_exists(n->dir, desired_name_of_table(config->name).z);
+    const struct helper_request record = {.verb = HELPER_KEEP, .bridge = (void *)config};
     bool made = false;
-    *b = (struct bridge){.asked = asked, .table = rules_table_of(asked->name)};
-    b->applied = map_get_or_create(&n->tables, asked->name, sizeof(*b->applied));
+    *b = (struct bridge){.config = config, .table = rules_table_of(config->name)};
+    b->applied = map_get_or_create(&n->tables, config->name, sizeof(*b->applied));
     if (!b->applied)
         return -ENOMEM;
-    int r = subnet_parse(asked->subnet, asked->subnet6, &b->subnet, err);
+    int r = subnet_parse(config->subnet, config->subnet6, &b->subnet, err);
     struct subnet routed = b->subnet;
     if (!for_networks && !has_had_networks)
         routed = (struct subnet){.base = b->subnet.base, .bits = 32};
-    else if (r == 0 && (!has_had_networks || !if_nametoindex(asked->name)))
+    else if (r == 0 && (!has_had_networks || !if_nametoindex(config->name)))
         r = check_routes(n, b, err);
     if (r == 0)
-        r = desired_save(n->dir, desired_name_of_bridge(asked->name).z, &record, err);
+        r = desired_save(n->dir, desired_name_of_bridge(config->name).z, &record, err);
     if (r == 0)
-        r = links_bridge(n->host, asked->name, &routed, &b->index, &made, err);
+        r = links_ensure_bridge(n->host, config->name, &routed, &b->index, &made, err);
     if (made) {
         links_remove_orphans(n->host);
-        forwarding_ignore_routers(asked->name);
-        nft_forget(n->nft); /* The allocations' veths must be attached to the new bridge. */
+        forwarding_ignore_routers(config->name);
+        nft_invalidate(n->nft); /* The allocations' veths must be attached to the new bridge. */
         n->epoch++;
     }
     return r;
@@ -70,7 +70,7 @@ static uint64_t hash_handles(struct networks *n, const struct bridge *b)
 }
 
 /* Running allocations get no task event, so each new warning is logged. */
-void bridge_find_obstacles(struct networks *n, const struct bridge *b)
+void bridge_update_warnings(struct networks *n, const struct bridge *b)
 {
     struct applied_table *t = b->applied;
     cleanup_arena struct arena *a = t->surveyed_state == t->state ? NULL : arena_new(0);
@@ -78,13 +78,13 @@ void bridge_find_obstacles(struct networks *n, const struct bridge *b)
     if (!a)
         return;
     t->surveyed_state = t->state;
-    doors_survey(n->nft, b->asked, desired_exists(n->dir, DESIRED_DNS), a, &found);
+    firewall_check(n->nft, b->config, desired_exists(n->dir, DESIRED_DNS), a, &found);
     for (size_t i = 0; i < found.n; i++)
-        if (!strs_has(&t->obstacles, found.items[i]))
+        if (!strs_has(&t->warnings, found.items[i]))
             log_warn("helper", "%s", found.items[i]);
     arena_free(t->a);
     t->a = take_ptr(a);
-    t->obstacles = found;
+    t->warnings = found;
 }
 
 static int apply_rules(struct networks *n, const struct bridge *b, struct buf *rules,
@@ -101,7 +101,7 @@ static int apply_rules(struct networks *n, const struct bridge *b, struct buf *r
         return r;
     t->handles = hash_handles(n, b);
     t->was_replaced |= nft_state(n->nft) != state;
-    doors_open(n->nft, b->asked);
+    firewall_open(n->nft, b->config);
     buf_swap(&t->rules, rules);
     t->state = state;
     return 0;
@@ -110,28 +110,28 @@ static int apply_rules(struct networks *n, const struct bridge *b, struct buf *r
 int bridge_ensure_table(struct networks *n, const struct bridge *b, bool check_interfaces,
                         struct err *err)
 {
-    const struct helper_bridge *asked = b->asked;
+    const struct helper_bridge *config = b->config;
     char key[sizeof(b->applied->key)];
-    snprintf(key, sizeof(key), "%s %s %s %s", asked->name, asked->subnet, nonull(asked->subnet6),
-             nonull(asked->source_ports));
+    snprintf(key, sizeof(key), "%s %s %s %s", config->name, config->subnet, nonull(config->subnet6),
+             nonull(config->source_ports));
     if (!check_interfaces && streq(key, b->applied->key) && b->applied->state == nft_state(n->nft))
         return 0;
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf rules = {0};
-    struct rules_closure closure;
+    struct rules_forwarding forwarding;
     *b->applied->key = '\0';
-    int r = a ? desired_write(n->dir, desired_name_of_table(asked->name).z, (struct str){0}, err)
+    int r = a ? desired_write(n->dir, desired_name_of_table(config->name).z, (struct str){0}, err)
               : -ENOMEM;
     if (r == 0)
-        r = forwarding_plan(n->dir, b->subnet.bits6, a, &closure, err);
+        r = forwarding_plan(n->dir, b->subnet.bits6, a, &forwarding, err);
     if (r < 0)
         return r;
-    rules_print(asked, &b->subnet, &closure, &rules);
+    rules_print(config, &b->subnet, &forwarding, &rules);
     r = apply_rules(n, b, &rules, err);
     if (r == 0)
-        r = forwarding_allow_loopback(asked->name, err);
+        r = forwarding_allow_loopback(config->name, err);
     if (r == 0)
-        r = forwarding_enable(&closure, asked->name, b->subnet.bits6, err);
+        r = forwarding_enable(&forwarding, config->name, b->subnet.bits6, err);
     if (r == 0)
         memcpy(b->applied->key, key, sizeof(key));
     return r;
@@ -144,7 +144,7 @@ int bridge_map_ports(struct networks *n, const struct bridge *b, const struct he
         .alloc = w->alloc, .address = at->ip, .address6 = at->ip6, .ports = w->ports};
     void *items[] = {&mapped};
     const struct helper_request record = {
-        .verb = HELPER_KEEP, .bridge = (void *)b->asked, .networks = {items, 1}};
+        .verb = HELPER_KEEP, .bridge = (void *)b->config, .networks = {items, 1}};
     struct elements add = {0};
     elements_add_link(&add, at);
     elements_add_ports(&add, &w->ports, at);
@@ -172,7 +172,7 @@ void bridge_restore_network(struct networks *n, const struct bridge *b,
         return;
     subnet_address(&b->subnet, w->address, &at);
     unmap_outdated_ports(n->nft, b->table.z, w, &at);
-    int r = links_attach(n->host, b->index, link_name_of(at.ip).z, &err);
+    int r = veth_attach(n->host, b->index, link_name_of(at.ip).z, &err);
     if (r == 0)
         r = bridge_map_ports(n, b, w, &at, &err);
     if (r < 0 && nft_state(n->nft) == b->applied->state) /* Otherwise another repair follows. */
@@ -241,7 +241,7 @@ int bridge_remove_table(struct networks *n, const char *table, struct err *err)
     return r == -ENOENT ? 0 : r;
 }
 
-void bridges_forget(struct networks *n)
+void bridges_free_tables(struct networks *n)
 {
     const struct map_slot *slot;
     for (size_t i = 0; (slot = map_next(&n->tables, &i));) {
@@ -262,12 +262,12 @@ int bridges_remove(struct networks *n, const struct helper_bridge *also, struct 
         return -ENOMEM;
     OBJS_FOR (const struct helper_bridge, b, all)
         six |= !isempty(b->subnet6);
-    forwarding_end(n->dir, six);
-    bridges_forget(n);
+    forwarding_revert(n->dir, six);
+    bridges_free_tables(n);
     OBJS_FOR (const struct helper_bridge, b, all) {
         desired_remove(n->dir, desired_name_of_table(b->name).z);
         desired_remove(n->dir, desired_name_of_bridge(b->name).z);
-        doors_close(n->nft, b);
+        firewall_close(n->nft, b);
         if (bridge_remove_table(n, rules_table_of(b->name).z, err) < 0 ||
             links_remove_bridge(n->host, b->name, err) < 0)
             r = -EIO;

@@ -164,7 +164,7 @@ int cni_input(const json_t *record, size_t plugin, struct buf *ret)
 
 /* ---- plugin output ---- */
 
-int cni_take_result(json_t *record, struct str output, struct err *err)
+int cni_store_result(json_t *record, struct str output, struct err *err)
 {
     json_error_t e;
     cleanup_json json_t *result = json_loadb(output.n ? output.p : "", output.n, 0, &e);
@@ -195,7 +195,7 @@ static bool is_inside(const json_t *result, const json_t *ip)
                                             "sandbox");
 }
 
-static int take_address(const char *text, struct arena *a, struct helper_answer *ret)
+static int copy_address(const char *text, struct arena *a, struct helper_response *ret)
 {
     struct in6_addr ip;
     char *z = arena_strndup(a, text, strcspn(text, "/"));
@@ -208,7 +208,8 @@ static int take_address(const char *text, struct arena *a, struct helper_answer 
     return 0;
 }
 
-int cni_addresses(const json_t *record, struct arena *a, struct helper_answer *ret, struct err *err)
+int cni_addresses(const json_t *record, struct arena *a, struct helper_response *ret,
+                  struct err *err)
 {
     static const char *const old_keys[] = {"ip4", "ip6"}; /* Versions before 0.3.0 have these. */
     int r = 0;
@@ -216,13 +217,13 @@ int cni_addresses(const json_t *record, struct arena *a, struct helper_answer *r
     ret->address = ret->address6 = NULL;
     for (size_t i = 0; r == 0 && i < json_array_size(ips); i++)
         if (is_inside(result, json_array_get(ips, i)))
-            r = take_address(text_of(json_array_get(ips, i), "address"), a, ret);
+            r = copy_address(text_of(json_array_get(ips, i), "address"), a, ret);
     /* As in Nomad, any address will do if none is inside. */
     const bool has_inside = ret->address || ret->address6;
     for (size_t i = 0; r == 0 && !has_inside && i < json_array_size(ips); i++)
-        r = take_address(text_of(json_array_get(ips, i), "address"), a, ret);
+        r = copy_address(text_of(json_array_get(ips, i), "address"), a, ret);
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(old_keys); i++)
-        r = take_address(text_of(json_object_get(result, old_keys[i]), "ip"), a, ret);
+        r = copy_address(text_of(json_object_get(result, old_keys[i]), "ip"), a, ret);
     if (r == 0 && !ret->address)
         ret->address = ret->address6; /* As in Nomad, an IPv6 address is the fallback. */
     return r == 0 && !ret->address
@@ -230,7 +231,7 @@ int cni_addresses(const json_t *record, struct arena *a, struct helper_answer *r
                : r;
 }
 
-static int take_words(const json_t *list, struct arena *a, struct strs *ret)
+static int copy_strings(const json_t *list, struct arena *a, struct strs *ret)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
         const char *word = json_string_value(json_array_get(list, i));
@@ -244,9 +245,9 @@ int cni_dns(const json_t *record, struct arena *a, struct dns_config **ret)
 {
     const json_t *from = json_object_get(json_object_get(record, "Result"), "dns");
     struct dns_config *dns = model_new(&dns_schema, a);
-    if (!dns || take_words(json_object_get(from, "nameservers"), a, &dns->servers) < 0 ||
-        take_words(json_object_get(from, "search"), a, &dns->searches) < 0 ||
-        take_words(json_object_get(from, "options"), a, &dns->options) < 0)
+    if (!dns || copy_strings(json_object_get(from, "nameservers"), a, &dns->servers) < 0 ||
+        copy_strings(json_object_get(from, "search"), a, &dns->searches) < 0 ||
+        copy_strings(json_object_get(from, "options"), a, &dns->options) < 0)
         return -ENOMEM;
     const char *domain = arena_strdup(a, text_of(from, "domain"));
     if (!dns->searches.n && !isempty(domain) && strs_add(a, &dns->searches, domain) < 0)

@@ -45,12 +45,12 @@ int cni_record_ports(const json_t *record, struct arena *a, struct objs *ret);
 /* Builds a plugin's standard input: its configuration and the result of the preceding plugins. */
 int cni_input(const json_t *record, size_t plugin, struct buf *ret);
 /* Stores the standard output of a successful ADD as the record's result. */
-int cni_take_result(json_t *record, struct str output, struct err *err);
+int cni_store_result(json_t *record, struct str output, struct err *err);
 /* Sets `err` for a failed plugin, to "message: details" from its output or else to a description of
  * its wait status. */
 void cni_failure(struct str output, int status, struct err *err);
 /* Gets the allocation's addresses from the record's result. Returns -ENOENT if there are none. */
-int cni_addresses(const json_t *record, struct arena *a, struct helper_answer *ret,
+int cni_addresses(const json_t *record, struct arena *a, struct helper_response *ret,
                   struct err *err);
 /* Gets the result's DNS settings, or NULL if it names no server. Returns 0 or -ENOMEM. */
 int cni_dns(const json_t *record, struct arena *a, struct dns_config **ret);

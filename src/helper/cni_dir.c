@@ -15,7 +15,7 @@ static int is_configuration(const struct dirent *e)
            has_suffix(e->d_name, ".json");
 }
 
-static int read_one(const char *dir, const char *name, json_t **ret, struct err *err)
+static int read_config(const char *dir, const char *name, json_t **ret, struct err *err)
 {
     char path[PATH_MAX];
     cleanup_buf struct buf text = {0};
@@ -29,7 +29,8 @@ static int read_one(const char *dir, const char *name, json_t **ret, struct err 
 }
 
 /* Calls `cb` for each valid configuration until it returns nonzero. */
-static int each(const char *dir, int (*cb)(void *ctx, json_t *list), void *ctx, struct err *err)
+static int for_each_config(const char *dir, int (*cb)(void *ctx, json_t *list), void *ctx,
+                           struct err *err)
 {
     struct dirent **files = NULL;
     int r = 0, n = scandir(dir, &files, is_configuration, alphasort);
@@ -37,7 +38,7 @@ static int each(const char *dir, int (*cb)(void *ctx, json_t *list), void *ctx, 
         return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", dir);
     for (int i = 0; i < n; i++) {
         cleanup_json json_t *list = NULL;
-        if (r == 0 && read_one(dir, files[i]->d_name, &list, err) == 0)
+        if (r == 0 && read_config(dir, files[i]->d_name, &list, err) == 0)
             r = cb(ctx, list);
         free(files[i]);
     }
@@ -50,7 +51,7 @@ struct names {
     struct strs *to;
 };
 
-static int add_name(void *ctx, json_t *list)
+static int add_name_cb(void *ctx, json_t *list)
 {
     const struct names *n = ctx;
     for (size_t i = 0; i < n->to->n; i++)
@@ -63,7 +64,7 @@ static int add_name(void *ctx, json_t *list)
 int cni_dir_names(const char *dir, struct arena *a, struct strs *ret, struct err *err)
 {
     struct names n = {a, ret};
-    return each(dir, add_name, &n, err);
+    return for_each_config(dir, add_name_cb, &n, err);
 }
 
 struct wanted {
@@ -71,7 +72,7 @@ struct wanted {
     json_t *list;
 };
 
-static int take_named(void *ctx, json_t *list)
+static int match_name_cb(void *ctx, json_t *list)
 {
     struct wanted *w = ctx;
     if (!streq(w->name, cni_list_name(list)))
@@ -84,7 +85,7 @@ int cni_dir_find(const char *dir, const char *name, json_t **ret, struct err *er
 {
     struct wanted w = {.name = name};
     struct err why = {0};
-    int r = each(dir, take_named, &w, &why);
+    int r = for_each_config(dir, match_name_cb, &w, &why);
     *ret = w.list;
     if (r < 0)
         return err_set(err, r, "%s", why.text);

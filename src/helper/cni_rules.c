@@ -71,7 +71,7 @@ void cni_rules_select(struct str all, const char *id, const char *address, struc
 }
 
 /* Marks the chain or rule as present in the table, and returns whether it already was. */
-static bool note_present(struct map *present, struct str table, struct str item, struct buf *out)
+static bool mark_present(struct map *present, struct str table, struct str item, struct buf *out)
 {
     cleanup_buf struct buf key = {0};
     buf_printf(&key, STR_FMT " " STR_FMT, STR_ARG(table), STR_ARG(item));
@@ -88,7 +88,7 @@ static void add_rule(const struct saved_rule *r, struct map *present, struct buf
     const bool is_first = (is_shared(r->target) && !is_private(r->chain)) ||
                           (is_shared(r->chain) && is_private(r->target));
     for (size_t i = 0; i < ARRAY_LEN(chains); i++)
-        if (str_has_prefix(chains[i], PREFIX) && !note_present(present, r->table, chains[i], out))
+        if (str_has_prefix(chains[i], PREFIX) && !mark_present(present, r->table, chains[i], out))
             buf_printf(out, "-N " STR_FMT "\n", STR_ARG(chains[i]));
     buf_printf(out, "-%c%.*s\n", is_first ? 'I' : 'A', (int)r->line.n - 2, r->line.p + 2);
 }
@@ -98,9 +98,9 @@ void cni_rules_missing(struct str wanted, struct str present, struct buf *out)
     struct map items = {0};
     struct str table = {0};
     for (struct saved_rule r = {.rest = present}; saved_rule_next(&r);)
-        (void)note_present(&items, r.table, r.is_declaration ? r.chain : r.line, out);
+        (void)mark_present(&items, r.table, r.is_declaration ? r.chain : r.line, out);
     for (struct saved_rule r = {.rest = wanted}; saved_rule_next(&r);) {
-        if (r.is_declaration || note_present(&items, r.table, r.line, out))
+        if (r.is_declaration || mark_present(&items, r.table, r.line, out))
             continue;
         if (!str_eq(table, r.table))
             buf_printf(out, "%s" STR_FMT "\n", table.n ? "COMMIT\n" : "", STR_ARG(r.table));

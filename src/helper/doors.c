@@ -15,13 +15,13 @@ struct search {
     const struct helper_bridge *bridge;
     bool serves_dns;
     struct arena *a;
-    struct strs *obstacles;
+    struct strs *warnings;
     bool has_read_iptables[FILTER_TABLES];
 };
 
 static void report_failure(const struct search *s, const char *firewall, const struct err *err)
 {
-    (void)strs_add(s->a, s->obstacles,
+    (void)strs_add(s->a, s->warnings,
                    arena_printf(s->a,
                                 "%s takes no rule for interface %s (%s): packets of allocations "
                                 "may be dropped",
@@ -38,7 +38,7 @@ static void report_chain(const struct search *s, enum filter_hook hook, struct s
                          const char *firewall)
 {
     const bool is_input = hook == FILTER_INPUT;
-    (void)strs_add(s->a, s->obstacles,
+    (void)strs_add(s->a, s->warnings,
                    arena_printf(s->a,
                                 "%s of allocations may be dropped by chain \"" STR_FMT
                                 "\" of %s: it should accept interface %s %s",
@@ -141,34 +141,34 @@ static void report_other_chains(const struct search *s)
     }
 }
 
-static void open_all(struct search *s)
+static void add_accept_rules(struct search *s)
 {
     struct err err = {0};
     for (size_t i = 0; i < FILTER_TABLES; i++)
         s->has_read_iptables[i] = open_iptables(s, &filter_tables[i]);
     if (firewalld_open(s->nft, s->bridge, &err) < 0)
-        (void)strs_add(s->a, s->obstacles, arena_strdup(s->a, err.text));
+        (void)strs_add(s->a, s->warnings, arena_strdup(s->a, err.text));
 }
 
-void doors_open(struct nft *n, const struct helper_bridge *bridge)
+void firewall_open(struct nft *n, const struct helper_bridge *bridge)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct strs ignored = {0};
-    struct search s = {.nft = n, .bridge = bridge, .a = a, .obstacles = &ignored};
+    struct search s = {.nft = n, .bridge = bridge, .a = a, .warnings = &ignored};
     if (a)
-        open_all(&s);
+        add_accept_rules(&s);
 }
 
-void doors_survey(struct nft *n, const struct helper_bridge *bridge, bool serves_dns,
-                  struct arena *a, struct strs *ret_obstacles)
+void firewall_check(struct nft *n, const struct helper_bridge *bridge, bool serves_dns,
+                    struct arena *a, struct strs *ret_warnings)
 {
     struct search s = {
-        .nft = n, .bridge = bridge, .serves_dns = serves_dns, .a = a, .obstacles = ret_obstacles};
-    open_all(&s);
+        .nft = n, .bridge = bridge, .serves_dns = serves_dns, .a = a, .warnings = ret_warnings};
+    add_accept_rules(&s);
     report_other_chains(&s);
 }
 
-void doors_close(struct nft *n, const struct helper_bridge *bridge)
+void firewall_close(struct nft *n, const struct helper_bridge *bridge)
 {
     for (size_t i = 0; i < FILTER_TABLES; i++)
         close_iptables(n, &filter_tables[i], bridge);

@@ -7,11 +7,11 @@
 #include "helper/message.h"
 
 /* Adds the bridge's accept rules where they are missing. */
-void doors_open(struct nft *n, const struct helper_bridge *bridge);
+void firewall_open(struct nft *n, const struct helper_bridge *bridge);
 /* Adds the rules like firewall_open(), and appends a warning, allocated in `a`, for each firewall
  * that may still drop the bridge's packets. Input chains are checked only if `serves_dns` says that
  * tasks query the DNS responder. */
-void doors_survey(struct nft *n, const struct helper_bridge *bridge, bool serves_dns,
-                  struct arena *a, struct strs *ret_obstacles);
+void firewall_check(struct nft *n, const struct helper_bridge *bridge, bool serves_dns,
+                    struct arena *a, struct strs *ret_warnings);
 /* Removes the bridge's accept rules. */
-void doors_close(struct nft *n, const struct helper_bridge *bridge);
+void firewall_close(struct nft *n, const struct helper_bridge *bridge);

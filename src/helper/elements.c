@@ -7,7 +7,7 @@
 #include "base/vec.h"
 
 /* The kernel pads each part to a multiple of four bytes. */
-static void put(struct element_data *d, const void *part, size_t n)
+static void put_padded(struct element_data *d, const void *part, size_t n)
 {
     assert(d->n + n <= sizeof(d->bytes));
     memcpy(d->bytes + d->n, part, n);
@@ -19,14 +19,14 @@ static bool put_address(struct element_data *d, bool six, const char *ip)
     struct in6_addr address;
     if (inet_pton(six ? AF_INET6 : AF_INET, ip, &address) != 1)
         return false;
-    put(d, &address, six ? sizeof(struct in6_addr) : sizeof(struct in_addr));
+    put_padded(d, &address, six ? sizeof(struct in6_addr) : sizeof(struct in_addr));
     return true;
 }
 
 static void put_port(struct element_data *d, int64_t port)
 {
     const uint16_t number = htons((uint16_t)port);
-    put(d, &number, sizeof(number));
+    put_padded(d, &number, sizeof(number));
 }
 
 void elements_add(struct elements *list, const struct element *e)
@@ -41,7 +41,7 @@ bool element_of_port(bool six, const struct helper_port *p, uint8_t protocol, st
     struct element e = {.set = maps[!isempty(p->address)][six]};
     if (!isempty(p->address) && !put_address(&e.key, six, p->address))
         return false;
-    put(&e.key, &protocol, sizeof(protocol));
+    put_padded(&e.key, &protocol, sizeof(protocol));
     put_port(&e.key, p->host);
     *ret = e;
     return true;
@@ -85,8 +85,8 @@ void elements_add_link(struct elements *list, const struct address *at)
     struct element address = {.in_bridge_table = true, .set = "addresses"};
     if (!put_address(&address.key, true, at->ip6))
         return;
-    put(&link.key, name.z, sizeof(name.z));
-    put(&address.key, name.z, sizeof(name.z));
+    put_padded(&link.key, name.z, sizeof(name.z));
+    put_padded(&address.key, name.z, sizeof(name.z));
     elements_add(list, &link);
     elements_add(list, &address);
 }

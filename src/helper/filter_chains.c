@@ -69,7 +69,7 @@ static bool matches_subnet(const struct walk *w, const char *rule, const char *k
            (!isempty(w->bridge->subnet6) && strstr(value, w->bridge->subnet6));
 }
 
-static void note_rule(struct walk *w, enum filter_hook hook, const char *rule)
+static void inspect_rule(struct walk *w, enum filter_hook hook, const char *rule)
 {
     const char *states = strstr(rule, "ct state "), *ports = strstr(rule, "dport ");
     if (!(strstr(rule, "accept") || strstr(rule, "jump ") || strstr(rule, "goto ")) ||
@@ -99,7 +99,7 @@ static bool walk_chain(struct walk *w, struct filter_chain c, unsigned jumps)
         const char *rule = skip_bookkeeping(line + strspn(line, "\t"));
         if (has_prefix(rule, "drop") || has_prefix(rule, "reject"))
             return true;
-        note_rule(w, c.hook, rule);
+        inspect_rule(w, c.hook, rule);
         if (!jumps || !(has_prefix(rule, "jump ") || has_prefix(rule, "goto ")))
             continue;
         const char *name = rule + strlen("jump ");

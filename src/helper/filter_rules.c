@@ -9,7 +9,7 @@
 #define DOCKER_CHAIN "DOCKER-USER"
 enum { RULES_PER_CHAIN = 2, RULE_MAX = 160, JUMPS_MAX = 3 };
 
-static const struct opening {
+static const struct accept_rules {
     const char *chain;
     bool is_dockers;
     const char *ufw_chain; /* This chain exists while ufw is enabled. */
@@ -17,7 +17,7 @@ static const struct opening {
         const char *direction, *match;
         const char *narrow_match; /* An extra match, used if the administrator chose the default. */
     } rules[RULES_PER_CHAIN];
-} openings[FILTER_HOOKS] = {
+} rules_by_hook[FILTER_HOOKS] = {
     {"FORWARD",
      true,
      "user-forward",
@@ -33,7 +33,7 @@ enum section { EXPLICIT_RULES, CLOSING_LOGS, DEFAULT_RULE };
 
 struct survey {
     struct str saved;
-    const struct opening *opening;
+    const struct accept_rules *accept;
     const struct helper_bridge *bridge;
     bool has_docker, has_ufw;
     bool is_named;                 /* A rule of the administrator accepts packets of the bridge. */
@@ -60,9 +60,9 @@ struct rule_text {
 static struct rule_text text_of(const struct survey *s, size_t i, bool is_old)
 {
     struct rule_text t;
-    snprintf(t.z, sizeof(t.z), "%s%s%s%s%s -j ACCEPT", s->opening->rules[i].direction,
-             s->bridge->name, s->opening->rules[i].match,
-             (s->has_ufw || s->has_rejection) && !is_old ? s->opening->rules[i].narrow_match : "",
+    snprintf(t.z, sizeof(t.z), "%s%s%s%s%s -j ACCEPT", s->accept->rules[i].direction,
+             s->bridge->name, s->accept->rules[i].match,
+             (s->has_ufw || s->has_rejection) && !is_old ? s->accept->rules[i].narrow_match : "",
              is_old ? "" : COMMENT);
     return t;
 }
@@ -92,7 +92,7 @@ static bool names_bridge(const struct survey *s, const struct saved_rule *r, con
 
 static bool is_own(const struct survey *s, const struct saved_rule *r)
 {
-    return str_eqz(r->chain, s->opening->chain) && str_has_suffix(r->line, COMMENT " -j ACCEPT") &&
+    return str_eqz(r->chain, s->accept->chain) && str_has_suffix(r->line, COMMENT " -j ACCEPT") &&
            (has_option(r, " -i ", s->bridge->name) || has_option(r, " -o ", s->bridge->name));
 }
 
@@ -131,7 +131,7 @@ static bool leads_to(const struct survey *s, const struct saved_rule *jump,
 
 static bool is_reached(const struct survey *s, struct str chain, unsigned jumps)
 {
-    if (str_eqz(chain, s->opening->chain))
+    if (str_eqz(chain, s->accept->chain))
         return true;
     struct str last = {0};
     for (struct saved_rule r = {.rest = s->saved}; jumps && saved_rule_next(&r);) {
@@ -159,13 +159,13 @@ static bool is_permission(const struct survey *s, const struct saved_rule *r)
 
 /* A rule that accepts some packets of the bridge would be pointless beside ours, so it shows that
  * the others are unwanted. In DOCKER-USER it is an exception from a denial there. */
-static void note_permission(struct survey *s, const struct saved_rule *r, size_t i)
+static void inspect_permission(struct survey *s, const struct saved_rule *r, size_t i)
 {
-    const char *direction = s->opening->rules[i].direction;
+    const char *direction = s->accept->rules[i].direction;
     if (!names_bridge(s, r, direction) || !is_permission(s, r))
         return;
     const struct str port = saved_rule_option(r, " --dport ");
-    const struct str own_port = saved_word_after(str_of(s->opening->rules[i].match), " --dport ");
+    const struct str own_port = saved_word_after(str_of(s->accept->rules[i].match), " --dport ");
     const bool accepts_all =
         accepts(r) && (saved_rule_is_unconditional(r, direction) ||
                        saved_rule_is_unconditional(r, address_option(direction)));
@@ -175,23 +175,23 @@ static void note_permission(struct survey *s, const struct saved_rule *r, size_t
         return;
     s->is_named = true;
     /* The jump to another chain may have a condition. */
-    s->has_allow_list |= !accepts_all || !str_eqz(r->chain, s->opening->chain);
+    s->has_allow_list |= !accepts_all || !str_eqz(r->chain, s->accept->chain);
 }
 
-static void note_owners(struct survey *s, const struct saved_rule *r)
+static void detect_firewalls(struct survey *s, const struct saved_rule *r)
 {
-    s->has_docker |= s->opening->is_dockers && str_eqz(r->chain, DOCKER_CHAIN);
-    s->has_ufw |= is_ufw_chain(r->chain, s->opening->ufw_chain);
+    s->has_docker |= s->accept->is_dockers && str_eqz(r->chain, DOCKER_CHAIN);
+    s->has_ufw |= is_ufw_chain(r->chain, s->accept->ufw_chain);
     for (size_t i = 0; i < RULES_PER_CHAIN; i++)
-        note_permission(s, r, i);
+        inspect_permission(s, r, i);
     if (rejects_all(r))
         s->ended_chain = r->chain;
-    s->has_rejection |= str_eqz(s->ended_chain, s->opening->chain);
+    s->has_rejection |= str_eqz(s->ended_chain, s->accept->chain);
 }
 
 /* Until the administrator has named the bridge, a final rejection is a default, which dockerd
  * overrules for its containers too. */
-static void note_foreign_rule(struct survey *s, const struct saved_rule *r)
+static void inspect_foreign_rule(struct survey *s, const struct saved_rule *r)
 {
     const bool is_barrier = saved_rule_is_unconditional(r, NULL) && leads_to(s, r, rejects_all);
     s->foreign++;
@@ -208,7 +208,7 @@ static void note_foreign_rule(struct survey *s, const struct saved_rule *r)
     }
 }
 
-static void note_rule(struct survey *s, const struct saved_rule *r)
+static void inspect_rule(struct survey *s, const struct saved_rule *r)
 {
     if (r->is_declaration) {
         s->has_drop_policy = str_has_prefix(saved_rule_body(r), " DROP");
@@ -217,19 +217,19 @@ static void note_rule(struct survey *s, const struct saved_rule *r)
                           !str_eqz(saved_rule_body(r), text_of(s, s->own, false).z);
         s->own++;
     } else if (s->section != DEFAULT_RULE) {
-        note_foreign_rule(s, r);
+        inspect_foreign_rule(s, r);
     }
 }
 
-static struct survey survey_of(struct str saved, const struct opening *o,
-                               const struct helper_bridge *bridge)
+static struct survey survey_chain(struct str saved, const struct accept_rules *o,
+                                  const struct helper_bridge *bridge)
 {
-    struct survey s = {.saved = saved, .opening = o, .bridge = bridge};
+    struct survey s = {.saved = saved, .accept = o, .bridge = bridge};
     for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);)
-        note_owners(&s, &r);
+        detect_firewalls(&s, &r);
     for (struct saved_rule r = {.rest = saved}; saved_rule_next(&r);)
         if (str_eqz(r.chain, o->chain))
-            note_rule(&s, &r);
+            inspect_rule(&s, &r);
     return s;
 }
 
@@ -246,7 +246,7 @@ static void delete_old_rules(const struct survey *s, struct buf *out)
 {
     struct saved_rule before = {0};
     for (struct saved_rule r = {.rest = s->saved}; saved_rule_next(&r); before = r)
-        if ((str_eqz(r.chain, DOCKER_CHAIN) || is_ufw_chain(r.chain, s->opening->ufw_chain)) &&
+        if ((str_eqz(r.chain, DOCKER_CHAIN) || is_ufw_chain(r.chain, s->accept->ufw_chain)) &&
             str_eq(before.chain, r.chain) &&
             str_eqz(saved_rule_body(&before), text_of(s, 1, true).z) &&
             str_eqz(saved_rule_body(&r), text_of(s, 0, true).z)) {
@@ -272,9 +272,9 @@ static void plan_chain(const struct survey *s, bool is_wanted, struct buf *out)
             delete_rule(&r, out);
     for (size_t i = 0; i < wanted; i++) {
         if (s->section != EXPLICIT_RULES)
-            buf_printf(out, "-I %s %zu", s->opening->chain, s->place + i + 1);
+            buf_printf(out, "-I %s %zu", s->accept->chain, s->place + i + 1);
         else
-            buf_printf(out, "-A %s", s->opening->chain);
+            buf_printf(out, "-A %s", s->accept->chain);
         buf_printf(out, "%s\n", text_of(s, i, false).z);
     }
 }
@@ -296,8 +296,8 @@ static unsigned plan_table(struct str saved, const struct helper_bridge *bridge,
 {
     cleanup_buf struct buf changes = {0};
     unsigned closed = 0;
-    for (size_t i = 0; i < ARRAY_LEN(openings); i++) {
-        const struct survey s = survey_of(saved, &openings[i], bridge);
+    for (size_t i = 0; i < ARRAY_LEN(rules_by_hook); i++) {
+        const struct survey s = survey_chain(saved, &rules_by_hook[i], bridge);
         plan_chain(&s, is_wanted, &changes);
         closed |= (unsigned)stays_closed(&s) << i;
     }

@@ -10,10 +10,10 @@
 /* The zones end with a rejection, so these rules stand first. firewalld accepts the packets of
  * mapped ports and of established connections itself, so none is needed for packets to the bridge.
  */
-static const struct opening {
+static const struct accept_rules {
     const char *chain;
     const char *matches[2];
-} openings[] = {
+} rules_by_chain[] = {
     {"filter_FORWARD", {""}},
     {"filter_INPUT", {"tcp dport 53 ", "udp dport 53 "}},
 };
@@ -38,7 +38,7 @@ static bool has_interface(const char *rules, const char *bridge)
 }
 
 /* The chain is missing while firewalld reloads, and another repair follows that. */
-static int add_rules(struct nft *n, const struct opening *o, const char *present,
+static int add_rules(struct nft *n, const struct accept_rules *o, const char *present,
                      const char *bridge)
 {
     cleanup_buf struct buf rules = {0};
@@ -51,7 +51,7 @@ static int add_rules(struct nft *n, const struct opening *o, const char *present
     return r == -ENOENT ? 0 : r;
 }
 
-static bool is_own_match(const struct opening *o, const char *rule)
+static bool is_own_match(const struct accept_rules *o, const char *rule)
 {
     for (size_t i = 0; i < ARRAY_LEN(o->matches) && o->matches[i]; i++)
         if (has_prefix(rule, o->matches[i]) && has_prefix(rule + strlen(o->matches[i]), "counter "))
@@ -59,7 +59,7 @@ static bool is_own_match(const struct opening *o, const char *rule)
     return false;
 }
 
-static void remove_rules(struct nft *n, const struct opening *o, const char *present,
+static void remove_rules(struct nft *n, const struct accept_rules *o, const char *present,
                          const char *bridge)
 {
     static const char verdict[] = " accept # handle ";
@@ -77,17 +77,18 @@ static void remove_rules(struct nft *n, const struct opening *o, const char *pre
         (void)nft_run(n, rules.p, NULL);
 }
 
-static void remove_all(struct nft *n, const char *table, const char *bridge, struct arena *a)
+static void remove_all_rules(struct nft *n, const char *table, const char *bridge, struct arena *a)
 {
-    for (size_t i = 0; table && i < ARRAY_LEN(openings); i++)
-        remove_rules(n, &openings[i], nft_find_chain(table, str_of(openings[i].chain), a), bridge);
+    for (size_t i = 0; table && i < ARRAY_LEN(rules_by_chain); i++)
+        remove_rules(n, &rules_by_chain[i],
+                     nft_find_chain(table, str_of(rules_by_chain[i].chain), a), bridge);
 }
 
 void firewalld_close(struct nft *n, const char *bridge)
 {
     cleanup_arena struct arena *a = arena_new(0);
     if (has_table(n))
-        remove_all(n, list_table(a), bridge, a);
+        remove_all_rules(n, list_table(a), bridge, a);
 }
 
 /* The chain that assigns interfaces to zones has the second name since version 2. */
@@ -115,11 +116,12 @@ int firewalld_open(struct nft *n, const struct helper_bridge *b, struct err *err
             "interface %s may be missing, or may overrule its zone until firewalld is reloaded",
             bridge);
     if (has_zone(table, b, a)) {
-        remove_all(n, table, bridge, a);
+        remove_all_rules(n, table, bridge, a);
         return 0;
     }
-    for (size_t i = 0; r == 0 && i < ARRAY_LEN(openings); i++)
-        r = add_rules(n, &openings[i], nft_find_chain(table, str_of(openings[i].chain), a), bridge);
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(rules_by_chain); i++)
+        r = add_rules(n, &rules_by_chain[i],
+                      nft_find_chain(table, str_of(rules_by_chain[i].chain), a), bridge);
     if (r == 0)
         return 0;
     return err_set(

@@ -43,7 +43,7 @@ static bool is_sent_by_allocation(const struct purge *p, const struct nfnl_ct *c
 }
 
 /* Returns whether NAT rewrites the source address in this direction. */
-static bool hides_sender(const struct nfnl_ct *ct, int direction)
+static bool is_source_translated(const struct nfnl_ct *ct, int direction)
 {
     return nl_addr_cmp(nfnl_ct_get_src(ct, direction), nfnl_ct_get_dst(ct, !direction)) != 0;
 }
@@ -53,11 +53,12 @@ static bool is_outdated(const struct purge *p, const struct nfnl_ct *ct)
     for (int direction = ORIGINAL; direction <= REPLY; direction++)
         if (!nfnl_ct_get_src(ct, direction) || !nfnl_ct_get_dst(ct, direction))
             return false;
-    const bool is_translated = hides_sender(ct, ORIGINAL) || hides_sender(ct, REPLY);
+    const bool is_translated =
+        is_source_translated(ct, ORIGINAL) || is_source_translated(ct, REPLY);
     if (nfnl_ct_get_proto(ct) != IPPROTO_UDP || (p->only_untranslated && is_translated))
         return false;
     for (int direction = ORIGINAL; direction <= REPLY; direction++)
-        if ((p->only_untranslated ? direction == ORIGINAL : hides_sender(ct, direction)) &&
+        if ((p->only_untranslated ? direction == ORIGINAL : is_source_translated(ct, direction)) &&
             is_sent_by_allocation(p, ct, direction))
             return true;
     return p->has_port[nfnl_ct_get_dst_port(ct, ORIGINAL)] &&
@@ -126,7 +127,7 @@ static void purge_run(struct purge *p)
     map_free(&p->addresses);
 }
 
-void flows_forget(const char *address, const char *address6, const struct objs *ports)
+void conntrack_purge(const char *address, const char *address6, const struct objs *ports)
 {
     struct purge p = {0};
     purge_add(&p,
@@ -134,7 +135,7 @@ void flows_forget(const char *address, const char *address6, const struct objs *
     purge_run(&p);
 }
 
-void flows_forget_untranslated(const struct objs *networks)
+void conntrack_purge_untranslated(const struct objs *networks)
 {
     struct purge p = {.only_untranslated = true};
     OBJS_FOR (const struct helper_network, w, *networks)

@@ -8,7 +8,7 @@
 
 /* Removes the NATed UDP flows of an allocation's addresses, either of which may be empty, and all
  * UDP flows to the host ports in `ports` (helper_port). A failure is logged. */
-void flows_forget(const char *address, const char *address6, const struct objs *ports);
+void conntrack_purge(const char *address, const char *address6, const struct objs *ports);
 /* Removes the UDP flows of `networks` (helper_network) that have no NAT, because they may have
  * begun while the rules were missing. */
-void flows_forget_untranslated(const struct objs *networks);
+void conntrack_purge_untranslated(const struct objs *networks);

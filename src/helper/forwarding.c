@@ -24,7 +24,7 @@ static const struct family {
 static const struct family *const ipv4 = &families[0], *const ipv6 = &families[1];
 
 /* Returns the value's first character, or 0 if it cannot be read. */
-static char get(const struct family *f, const char *interface, const char *setting)
+static char sysctl_get(const struct family *f, const char *interface, const char *setting)
 {
     char path[PATH_MAX], c = 0;
     snprintf(path, sizeof(path), SYS "%s/conf/%s/%s", f->directory, interface, setting);
@@ -32,11 +32,11 @@ static char get(const struct family *f, const char *interface, const char *setti
     return fd >= 0 && read(fd, &c, 1) == 1 ? c : 0;
 }
 
-static int set(const struct family *f, const char *interface, const char *setting, char value,
-               struct err *err)
+static int sysctl_set(const struct family *f, const char *interface, const char *setting,
+                      char value, struct err *err)
 {
     char path[PATH_MAX];
-    if (get(f, interface, setting) == value)
+    if (sysctl_get(f, interface, setting) == value)
         return 0;
     snprintf(path, sizeof(path), SYS "%s/conf/%s/%s", f->directory, interface, setting);
     cleanup_fd int fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -45,7 +45,7 @@ static int set(const struct family *f, const char *interface, const char *settin
 
 static bool is_globally_on(const struct family *f)
 {
-    return get(f, "all", "forwarding") == '1';
+    return sysctl_get(f, "all", "forwarding") == '1';
 }
 
 static void free_interfaces(struct if_nameindex **all)
@@ -83,7 +83,7 @@ static int plan_interfaces(const char *dir, const struct family *f, const struct
         const bool is_recorded = ranges_have(before.p, i->if_index) == 1;
         if (!is_recorded && (!bridges || !needs_forwarding(i->if_name, bridges)))
             continue;
-        const char value = get(f, i->if_name, f->interface_setting);
+        const char value = sysctl_get(f, i->if_name, f->interface_setting);
         if (value != '0' && !(value == f->own_value && (is_recorded || f == ipv4)))
             continue;
         const char *name = arena_strdup(a, i->if_name);
@@ -100,7 +100,7 @@ static int plan_interfaces(const char *dir, const struct family *f, const struct
  * shows whether somebody has written after us. */
 static int plan_global6(const char *dir, bool is_needed, bool *ret_is_ours, struct err *err)
 {
-    if (is_globally_on(ipv6) && get(ipv6, "default", "forwarding") == '1')
+    if (is_globally_on(ipv6) && sysctl_get(ipv6, "default", "forwarding") == '1')
         desired_remove(dir, GLOBAL6_MARK);
     const int r = is_needed && !is_globally_on(ipv6)
                       ? desired_write(dir, GLOBAL6_MARK, (struct str){0}, err)
@@ -116,18 +116,18 @@ static int enable_global6(struct err *err)
     cleanup_interfaces struct if_nameindex *all = if_nameindex();
     cleanup_buf struct buf was_host = {0}, accepted = {0};
     for (const struct if_nameindex *i = all; i && i->if_index; i++) {
-        const bool is_host = get(ipv6, i->if_name, "forwarding") == '0';
+        const bool is_host = sysctl_get(ipv6, i->if_name, "forwarding") == '0';
         buf_addc(&was_host, is_host);
-        buf_addc(&accepted, get(ipv6, i->if_name, "accept_ra") == '1' &&
-                                set(ipv6, i->if_name, "accept_ra", '2', NULL) == 0);
+        buf_addc(&accepted, sysctl_get(ipv6, i->if_name, "accept_ra") == '1' &&
+                                sysctl_set(ipv6, i->if_name, "accept_ra", '2', NULL) == 0);
     }
-    const int r = set(ipv6, "all", "forwarding", '1', err);
-    (void)set(ipv6, "default", "forwarding", '0', NULL);
+    const int r = sysctl_set(ipv6, "all", "forwarding", '1', err);
+    (void)sysctl_set(ipv6, "default", "forwarding", '0', NULL);
     for (size_t i = 0; i < MIN(was_host.n, accepted.n); i++) {
         if (was_host.p[i])
-            (void)set(ipv6, all[i].if_name, "forwarding", '0', NULL);
+            (void)sysctl_set(ipv6, all[i].if_name, "forwarding", '0', NULL);
         if (accepted.p[i])
-            (void)set(ipv6, all[i].if_name, "accept_ra", '1', NULL);
+            (void)sysctl_set(ipv6, all[i].if_name, "accept_ra", '1', NULL);
     }
     return r;
 }
@@ -136,15 +136,15 @@ static int enable_global6(struct err *err)
 
 static bool has_interface_setting(const struct family *f)
 {
-    return get(f, "lo", f->interface_setting);
+    return sysctl_get(f, "lo", f->interface_setting);
 }
 
-int forwarding_plan(const char *dir, bool six, struct arena *a, struct rules_closure *ret,
+int forwarding_plan(const char *dir, bool six, struct arena *a, struct rules_forwarding *ret,
                     struct err *err)
 {
     const bool by_interface = six && has_interface_setting(ipv6);
     struct objs bridges = {0};
-    *ret = (struct rules_closure){.had_ip_forward = is_globally_on(ipv4)};
+    *ret = (struct rules_forwarding){.had_ip_forward = is_globally_on(ipv4)};
     if (desired_bridges(dir, a, &bridges) < 0)
         return -ENOMEM;
     OBJS_FOR (const struct helper_bridge, b, bridges)
@@ -166,29 +166,29 @@ int forwarding_plan(const char *dir, bool six, struct arena *a, struct rules_clo
 /* Somebody may have turned an interface on since the plan, or may turn on the global setting
  * between our read and our write. If our value replaced theirs, their packets would be dropped for
  * good. */
-static void enable_interfaces(const struct rules_closure *plan)
+static void enable_interfaces(const struct rules_forwarding *plan)
 {
     for (size_t k = 0; k < RULES_FAMILIES; k++)
         for (size_t i = 0; i < plan->interfaces[k].n; i++) {
             const struct family *f = &families[k];
             const char *name = plan->interfaces[k].items[i];
-            if (get(f, name, f->interface_setting) != '0')
+            if (sysctl_get(f, name, f->interface_setting) != '0')
                 continue;
-            (void)set(f, name, f->interface_setting, f->own_value, NULL);
+            (void)sysctl_set(f, name, f->interface_setting, f->own_value, NULL);
             if (f == ipv4 && !plan->had_ip_forward && is_globally_on(f))
-                (void)set(f, name, f->interface_setting, '1', NULL);
+                (void)sysctl_set(f, name, f->interface_setting, '1', NULL);
         }
 }
 
-int forwarding_enable(const struct rules_closure *plan, const char *bridge, bool six,
+int forwarding_enable(const struct rules_forwarding *plan, const char *bridge, bool six,
                       struct err *err)
 {
     enable_interfaces(plan);
-    const int r = set(ipv4, bridge, ipv4->interface_setting, '1', err);
+    const int r = sysctl_set(ipv4, bridge, ipv4->interface_setting, '1', err);
     if (r < 0 || !six || is_globally_on(ipv6))
         return r;
     return plan->is_global[1] ? enable_global6(err)
-                              : set(ipv6, bridge, ipv6->interface_setting, '1', err);
+                              : sysctl_set(ipv6, bridge, ipv6->interface_setting, '1', err);
 }
 
 bool forwarding_is_inherited(const char *dir)
@@ -196,39 +196,39 @@ bool forwarding_is_inherited(const char *dir)
     return desired_exists(dir, OLD_MARK);
 }
 
-void forwarding_end_interfaces(const char *dir)
+void forwarding_revert_interfaces(const char *dir)
 {
     cleanup_arena struct arena *a = arena_new(0);
     for (const struct family *f = families; a && f < families + RULES_FAMILIES; f++) {
         struct strs names = {0};
         (void)plan_interfaces(dir, f, NULL, a, &names, NULL);
         for (size_t i = 0; i < names.n; i++)
-            (void)set(f, names.items[i], f->interface_setting, '0', NULL);
+            (void)sysctl_set(f, names.items[i], f->interface_setting, '0', NULL);
         desired_remove(dir, f->record);
     }
 }
 
-void forwarding_end(const char *dir, bool six)
+void forwarding_revert(const char *dir, bool six)
 {
     bool is_ours = false;
-    forwarding_end_interfaces(dir);
+    forwarding_revert_interfaces(dir);
     (void)plan_global6(dir, false, &is_ours, NULL);
     if (is_ours || (six && desired_exists(dir, OLD_MARK)))
-        (void)set(ipv6, "all", "forwarding", '0', NULL);
+        (void)sysctl_set(ipv6, "all", "forwarding", '0', NULL);
     if (desired_exists(dir, OLD_MARK))
-        (void)set(ipv4, "all", "forwarding", '0', NULL);
+        (void)sysctl_set(ipv4, "all", "forwarding", '0', NULL);
     desired_remove(dir, GLOBAL6_MARK);
     desired_remove(dir, OLD_MARK);
 }
 
 void forwarding_ignore_routers(const char *bridge)
 {
-    (void)set(ipv6, bridge, "accept_ra", '0', NULL); /* The kernel may have no IPv6. */
+    (void)sysctl_set(ipv6, bridge, "accept_ra", '0', NULL); /* The kernel may have no IPv6. */
 }
 
 int forwarding_allow_loopback(const char *bridge, struct err *err)
 {
-    return set(ipv4, bridge, "route_localnet", '1', err);
+    return sysctl_set(ipv4, bridge, "route_localnet", '1', err);
 }
 
 int forwarding_enable_ipv6(void *unused unused_arg, struct err *err)
@@ -236,7 +236,7 @@ int forwarding_enable_ipv6(void *unused unused_arg, struct err *err)
     static const char *const interfaces[] = {"all", "default", "lo", "eth0"};
     int r = 0;
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(interfaces); i++)
-        if (get(ipv6, interfaces[i], "disable_ipv6") == '1')
-            r = set(ipv6, interfaces[i], "disable_ipv6", '0', err);
+        if (sysctl_get(ipv6, interfaces[i], "disable_ipv6") == '1')
+            r = sysctl_set(ipv6, interfaces[i], "disable_ipv6", '0', err);
     return r;
 }

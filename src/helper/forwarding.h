@@ -13,15 +13,15 @@
 
 /* Determines which settings must be enabled, and records them in `dir` so that they can be
  * reverted. The plan is allocated in `a`. */
-int forwarding_plan(const char *dir, bool six, struct arena *a, struct rules_closure *ret,
+int forwarding_plan(const char *dir, bool six, struct arena *a, struct rules_forwarding *ret,
                     struct err *err);
 /* Enables the planned settings. The plan's firewall rules must already be in place. */
-int forwarding_enable(const struct rules_closure *plan, const char *bridge, bool six,
+int forwarding_enable(const struct rules_forwarding *plan, const char *bridge, bool six,
                       struct err *err);
 /* Disables the settings that the helper enabled, unless somebody else has enabled them too. */
-void forwarding_end(const char *dir, bool six);
+void forwarding_revert(const char *dir, bool six);
 /* Works like forwarding_revert(), but only on the per-interface settings. */
-void forwarding_end_interfaces(const char *dir);
+void forwarding_revert_interfaces(const char *dir);
 /* Returns whether an earlier release has turned the global settings on. */
 bool forwarding_is_inherited(const char *dir);
 /* Ignores router advertisements on the bridge, so that a task with raw sockets cannot change the

@@ -12,7 +12,7 @@
 #include <netlink/route/route.h>
 
 /* Converts a libnl error code to a negative errno and sets `err`. */
-static int failed(struct err *err, int code, const char *what, const char *which)
+static int libnl_error(struct err *err, int code, const char *what, const char *which)
 {
     static const struct {
         int nl, r;
@@ -68,7 +68,7 @@ static int add_address(struct nl_sock *s, int index, const char *ip, unsigned bi
     return r == -NLE_EXIST ? 0 : r;
 }
 
-static int add_way_out(struct nl_sock *s, int index, const char *gateway)
+static int add_default_route(struct nl_sock *s, int index, const char *gateway)
 {
     struct nl_addr *via = NULL, *all = NULL;
     struct rtnl_route *route = rtnl_route_alloc();
@@ -124,7 +124,7 @@ static struct nl_addr *mac_of(uint32_t ip)
     return nl_addr_build(AF_LLC, mac, sizeof(mac));
 }
 
-static int make_bridge(struct nl_sock *s, const char *name, const struct subnet *subnet)
+static int create_bridge(struct nl_sock *s, const char *name, const struct subnet *subnet)
 {
     struct rtnl_link *l = rtnl_link_alloc();
     struct nl_addr *address = mac_of(subnet->base + 1);
@@ -145,7 +145,7 @@ static int find_bridge(struct nl_sock *s, const char *name, int *ret_index, stru
     struct rtnl_link *l = NULL;
     int r = rtnl_link_get_kernel(s, 0, name, &l);
     if (r < 0)
-        return failed(err, r, "bridge", name);
+        return libnl_error(err, r, "bridge", name);
     bool ours = streq(rtnl_link_get_type(l), "bridge");
     *ret_index = rtnl_link_get_ifindex(l);
     rtnl_link_put(l);
@@ -164,7 +164,7 @@ static int index_of(struct nl_sock *s, const char *name)
 
 /* Returns the name of one end of the bridge's placeholder port. A bridge without ports has no
  * carrier, and systemd-resolved sends no queries through such an interface. */
-static struct link_name port_of(int bridge, char end)
+static struct link_name placeholder_name(int bridge, char end)
 {
     struct link_name n;
     snprintf(n.z, sizeof(n.z), "nm%c%d", end, bridge);
@@ -173,12 +173,12 @@ static struct link_name port_of(int bridge, char end)
 
 /* The placeholder's other end must not answer ARP for the host's addresses, because the rules drop
  * its packets. */
-static int add_port(struct nl_sock *host, int bridge)
+static int add_placeholder_port(struct nl_sock *host, int bridge)
 {
-    struct link_name port = port_of(bridge, 'p'), other = port_of(bridge, 'q');
+    struct link_name port = placeholder_name(bridge, 'p'), other = placeholder_name(bridge, 'q');
     int index = index_of(host, other.z);
     if (index > 0) {
-        (void)links_attach(host, bridge, port.z, NULL);
+        (void)veth_attach(host, bridge, port.z, NULL);
         return set_flags(host, index, IFF_UP | IFF_NOARP);
     }
     struct rtnl_link *l = rtnl_link_veth_alloc();
@@ -198,16 +198,16 @@ static int add_port(struct nl_sock *host, int bridge)
     return index < 0 ? index : set_flags(host, index, IFF_UP | IFF_NOARP);
 }
 
-int links_bridge(struct nl_sock *host, const char *name, const struct subnet *s, int *ret_index,
-                 bool *ret_made, struct err *err)
+int links_ensure_bridge(struct nl_sock *host, const char *name, const struct subnet *s,
+                        int *ret_index, bool *ret_made, struct err *err)
 {
     struct address at;
     int r = find_bridge(host, name, ret_index, err);
     *ret_made = r == -ENODEV;
     if (*ret_made) {
-        r = make_bridge(host, name, s);
+        r = create_bridge(host, name, s);
         if (r < 0)
-            return failed(err, r, "making bridge", name);
+            return libnl_error(err, r, "making bridge", name);
         r = find_bridge(host, name, ret_index, err);
     }
     if (r < 0)
@@ -219,20 +219,20 @@ int links_bridge(struct nl_sock *host, const char *name, const struct subnet *s,
     if (r == 0)
         r = set_up(host, *ret_index);
     if (r == 0)
-        r = add_port(host, *ret_index);
+        r = add_placeholder_port(host, *ret_index);
     const uint32_t base = htonl(s->base);
     if (r == 0 && s->bits < 32)
         restore_subnet_route(host, *ret_index, AF_INET, &base, s->bits);
     if (r == 0 && s->bits6)
         restore_subnet_route(host, *ret_index, AF_INET6, &s->base6, s->bits6);
-    return r < 0 ? failed(err, r, "setting up bridge", name) : 0;
+    return r < 0 ? libnl_error(err, r, "setting up bridge", name) : 0;
 }
 
 /* ---- veth pairs ---- */
 
 /* Enables hairpin mode, so that an allocation can reach itself through its mapped port even if
  * br_netfilter passes bridged packets to the firewall. */
-static int allow_return(struct nl_sock *s, int index)
+static int enable_hairpin(struct nl_sock *s, int index)
 {
     struct ifinfomsg i = {.ifi_family = AF_BRIDGE, .ifi_index = index};
     struct nl_msg *m = nlmsg_alloc_simple(RTM_SETLINK, NLM_F_REQUEST | NLM_F_ACK);
@@ -249,7 +249,7 @@ static int allow_return(struct nl_sock *s, int index)
     return nl_send_sync(s, m);
 }
 
-int links_pair(struct nl_sock *host, int bridge, int ns, const char *name, struct err *err)
+int veth_create(struct nl_sock *host, int bridge, int ns, const char *name, struct err *err)
 {
     struct rtnl_link *l = rtnl_link_veth_alloc();
     struct rtnl_link *peer = l ? rtnl_link_veth_get_peer(l) : NULL;
@@ -262,7 +262,7 @@ int links_pair(struct nl_sock *host, int bridge, int ns, const char *name, struc
         rtnl_link_set_name(l, name);
         rtnl_link_set_master(l, bridge);
         rtnl_link_set_flags(l, IFF_UP);
-        rtnl_link_set_name(peer, INSIDE_NAME);
+        rtnl_link_set_name(peer, ALLOC_IFNAME);
         rtnl_link_set_ns_fd(peer, ns);
         r = rtnl_link_add(host, l, NLM_F_CREATE | NLM_F_EXCL);
     }
@@ -271,11 +271,11 @@ int links_pair(struct nl_sock *host, int bridge, int ns, const char *name, struc
     if (l)
         rtnl_link_veth_release(l);
     int index = r < 0 ? r : index_of(host, name);
-    r = index < 0 ? index : allow_return(host, index);
-    return r < 0 ? failed(err, r, "making link", name) : 0;
+    r = index < 0 ? index : enable_hairpin(host, index);
+    return r < 0 ? libnl_error(err, r, "making link", name) : 0;
 }
 
-int links_attach(struct nl_sock *host, int bridge, const char *name, struct err *err)
+int veth_attach(struct nl_sock *host, int bridge, const char *name, struct err *err)
 {
     struct rtnl_link *l = NULL, *change = rtnl_link_alloc();
     int r = change ? rtnl_link_get_kernel(host, 0, name, &l) : -NLE_NOMEM;
@@ -284,22 +284,22 @@ int links_attach(struct nl_sock *host, int bridge, const char *name, struct err 
         rtnl_link_set_flags(change, IFF_UP);
         r = rtnl_link_change(host, l, change, 0);
         if (r == 0)
-            r = allow_return(host, rtnl_link_get_ifindex(l));
+            r = enable_hairpin(host, rtnl_link_get_ifindex(l));
     }
     rtnl_link_put(l);
     rtnl_link_put(change);
-    return r < 0 ? failed(err, r, "link", name) : 0;
+    return r < 0 ? libnl_error(err, r, "link", name) : 0;
 }
 
-int links_inside(struct nl_sock *in, const struct subnet *s, const struct address *at,
-                 struct err *err)
+int links_configure_netns(struct nl_sock *in, const struct subnet *s, const struct address *at,
+                          struct err *err)
 {
     struct address gateway;
     int r = set_up(in, 1); /* The loopback always has index 1. */
     if (r < 0 || !at)
-        return r < 0 ? failed(err, r, "interface", "lo") : 0;
+        return r < 0 ? libnl_error(err, r, "interface", "lo") : 0;
     subnet_gateway(s, &gateway);
-    int index = r = index_of(in, INSIDE_NAME);
+    int index = r = index_of(in, ALLOC_IFNAME);
     if (r > 0)
         r = add_address(in, index, at->ip, s->bits);
     if (r == 0 && s->bits6)
@@ -307,16 +307,16 @@ int links_inside(struct nl_sock *in, const struct subnet *s, const struct addres
     if (r == 0)
         r = set_up(in, index);
     if (r == 0)
-        r = add_way_out(in, index, gateway.ip);
+        r = add_default_route(in, index, gateway.ip);
     if (r == 0 && s->bits6)
-        r = add_way_out(in, index, gateway.ip6);
-    return r < 0 ? failed(err, r, "interface of the allocation with address", at->ip) : 0;
+        r = add_default_route(in, index, gateway.ip6);
+    return r < 0 ? libnl_error(err, r, "interface of the allocation with address", at->ip) : 0;
 }
 
-bool links_find(struct nl_sock *host, struct nl_sock *in, char ret_ip[INET_ADDRSTRLEN])
+bool veth_find_address(struct nl_sock *host, struct nl_sock *in, char ret_ip[INET_ADDRSTRLEN])
 {
     struct rtnl_link *inner = NULL, *outer = NULL;
-    bool found = rtnl_link_get_kernel(in, 0, INSIDE_NAME, &inner) == 0 &&
+    bool found = rtnl_link_get_kernel(in, 0, ALLOC_IFNAME, &inner) == 0 &&
                  rtnl_link_get_kernel(host, rtnl_link_get_link(inner), NULL, &outer) == 0 &&
                  link_name_address(rtnl_link_get_name(outer), ret_ip);
     rtnl_link_put(inner);
@@ -333,12 +333,12 @@ static int remove_link(struct nl_sock *s, const char *name, struct err *err)
     rtnl_link_put(l);
     return r == 0 || r == -NLE_NODEV || r == -NLE_OBJ_NOTFOUND
                ? 0
-               : failed(err, r, "removing link", name);
+               : libnl_error(err, r, "removing link", name);
 }
 
-int links_remove(struct nl_sock *in, struct err *err)
+int veth_remove(struct nl_sock *in, struct err *err)
 {
-    return remove_link(in, INSIDE_NAME, err);
+    return remove_link(in, ALLOC_IFNAME, err);
 }
 
 int links_remove_bridge(struct nl_sock *host, const char *name, struct err *err)
@@ -346,7 +346,7 @@ int links_remove_bridge(struct nl_sock *host, const char *name, struct err *err)
     int index, r = find_bridge(host, name, &index, err);
     if (r < 0)
         return r == -ENODEV ? 0 : r;
-    r = remove_link(host, port_of(index, 'p').z, err); /* the other end goes with it */
+    r = remove_link(host, placeholder_name(index, 'p').z, err); /* the other end goes with it */
     return r < 0 ? r : remove_link(host, name, err);
 }
 
@@ -366,7 +366,7 @@ void links_remove_orphans(struct nl_sock *host)
     nl_cache_free(all);
 }
 
-bool links_are_detached(struct nl_sock *host)
+bool veth_any_detached(struct nl_sock *host)
 {
     char ip[INET_ADDRSTRLEN];
     struct nl_cache *all = NULL;
@@ -382,7 +382,7 @@ bool links_are_detached(struct nl_sock *host)
     return found;
 }
 
-int links_each(struct nl_sock *host, void (*cb)(void *ctx, const char *ip), void *ctx)
+int veth_foreach(struct nl_sock *host, void (*cb)(void *ctx, const char *ip), void *ctx)
 {
     char ip[INET_ADDRSTRLEN];
     struct nl_cache *all = NULL;

@@ -49,7 +49,7 @@ static sigset_t block_sigterm(int how)
     return set;
 }
 
-static void send_answer(int to, struct helper_answer *x, int r, struct err *err)
+static void send_response(int to, struct helper_response *x, int r, struct err *err)
 {
     cleanup_buf struct buf out = {0};
     if (r < 0 && !*err->text)
@@ -57,7 +57,7 @@ static void send_answer(int to, struct helper_answer *x, int r, struct err *err)
     x->answered = true;
     x->error = r;
     x->text = err->text;
-    model_encode(&helper_answer_schema, x, &out);
+    model_encode(&helper_response_schema, x, &out);
     if (!out.failed && send(to, out.p, out.n, MSG_NOSIGNAL) < 0)
         log_warn("helper", "an answer was not taken: %s", strerror(errno));
 }
@@ -73,12 +73,12 @@ static const struct uuid *find_plugin_work(const struct helper *h, const struct 
     return has_plugins ? alloc : NULL;
 }
 
-static void answer(struct helper *h, struct str bytes, int to)
+static void handle_request(struct helper *h, struct str bytes, int to)
 {
     struct err err = {0};
     struct helper_request *q;
     cleanup_arena struct arena *a = arena_new(0);
-    struct helper_answer *x = a ? model_new(&helper_answer_schema, a) : NULL;
+    struct helper_response *x = a ? model_new(&helper_response_schema, a) : NULL;
     if (!x)
         return;
     int r = helper_request_read(a, bytes, &q, &err);
@@ -94,29 +94,29 @@ static void answer(struct helper *h, struct str bytes, int to)
         r = networks_new(h->dir, &h->networks, &err);
     }
     if (r == 0)
-        r = q->verb == HELPER_LIMIT ? volume_limit(q->volume, &x->used, &err)
-            : q->directories.n      ? memory_do(q, &err)
-                                    : networks_do(h->networks, q, a, x, &err);
-    send_answer(to, x, r, &err);
+        r = q->verb == HELPER_LIMIT_VOLUME ? volume_limit(q->volume, &x->used, &err)
+            : q->directories.n             ? tmpfs_handle_request(q, &err)
+                                           : networks_handle(h->networks, q, a, x, &err);
+    send_response(to, x, r, &err);
     if (is_worker)
         _exit(0);
 }
 
 /* Only root can connect. The timeouts keep a stalled client from blocking the others. */
-static void serve(struct helper *h, int from, char *room)
+static void serve_connection(struct helper *h, int from, char *buffer)
 {
-    static const struct timeval patience = {.tv_sec = 1};
-    (void)setsockopt(from, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
-    (void)setsockopt(from, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
-    ssize_t got = recv(from, room, HELPER_MESSAGE_MAX, 0);
+    static const struct timeval timeout = {.tv_sec = 1};
+    (void)setsockopt(from, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
+    (void)setsockopt(from, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
+    ssize_t got = recv(from, buffer, HELPER_MESSAGE_MAX, 0);
     if (got > 0)
-        answer(h, str_n(room, (size_t)got), from);
+        handle_request(h, str_n(buffer, (size_t)got), from);
 }
 
 /* ---- background repair ---- */
 
 /* Only the fact that there are notifications matters, so some may be lost. */
-static int subscribe(int protocol, uint32_t groups)
+static int netlink_subscribe(int protocol, uint32_t groups)
 {
     const struct sockaddr_nl to = {.nl_family = AF_NETLINK, .nl_groups = groups};
     cleanup_fd int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
@@ -130,10 +130,10 @@ static void open_sources(struct helper *h)
         [REQUESTS] = LISTEN_FD,
         [SIGNALS] = signalfd(-1, &signals, SFD_CLOEXEC),
         [NAME_FILES] = inotify_init1(IN_NONBLOCK | IN_CLOEXEC),
-        [FIREWALL] = subscribe(NETLINK_NETFILTER, 1U << (NFNLGRP_NFTABLES - 1)),
-        [INTERFACES] = subscribe(NETLINK_ROUTE, RTMGRP_LINK | RTMGRP_IPV4_IFADDR |
-                                                    1U << (RTNLGRP_IPV4_NETCONF - 1) |
-                                                    1U << (RTNLGRP_IPV6_NETCONF - 1))};
+        [FIREWALL] = netlink_subscribe(NETLINK_NETFILTER, 1U << (NFNLGRP_NFTABLES - 1)),
+        [INTERFACES] = netlink_subscribe(NETLINK_ROUTE, RTMGRP_LINK | RTMGRP_IPV4_IFADDR |
+                                                            1U << (RTNLGRP_IPV4_NETCONF - 1) |
+                                                            1U << (RTNLGRP_IPV6_NETCONF - 1))};
     for (size_t i = 0; i < SOURCES; i++)
         h->sources[i] = (struct pollfd){.fd = fds[i], .events = POLLIN};
 }
@@ -157,7 +157,7 @@ static bool is_uninstalled(void)
     return program_state() == PROGRAM_REMOVED && !tasks_are_running();
 }
 
-static void report(struct helper *h, int r, const struct err *err)
+static void log_new_error(struct helper *h, int r, const struct err *err)
 {
     if (r < 0 && !streq(err->text, h->last_error.text))
         log_warn("helper", "%s", err->text);
@@ -173,7 +173,7 @@ static bool discard_notifications(int fd)
     return has_any;
 }
 
-static void repair(struct helper *h)
+static void run_repair(struct helper *h)
 {
     struct err err = {0};
     (void)discard_notifications(h->sources[FIREWALL].fd);
@@ -182,7 +182,7 @@ static void repair(struct helper *h)
     name_mounts_update(h->dir, h->sources[NAME_FILES].fd);
     (void)workers_reap(&h->workers);
     const int r = networks_repair(h->networks, &h->workers, &err);
-    report(h, r, &err);
+    log_new_error(h, r, &err);
     h->repaired_at = now_mono();
     h->repair_at = h->repaired_at + (r > 0 ? REPAIR_PAUSE : REPAIR_PERIOD);
 }
@@ -201,7 +201,7 @@ static bool await_request(struct helper *h)
         if (now_mono() >= h->repair_at && is_uninstalled())
             return false;
         if (now_mono() >= h->repair_at)
-            repair(h);
+            run_repair(h);
         const nsec_t soon = h->repaired_at + REPAIR_PAUSE;
         const nfds_t n = h->repair_at <= soon ? FIREWALL : SOURCES;
         if (poll(h->sources, n, (int)(MAX(h->repair_at - now_mono(), 0) / NSEC_MSEC) + 1) <= 0)
@@ -249,16 +249,16 @@ int main(int argc, char **argv)
         return 1;
     }
     open_sources(&h);
-    char *room = malloc(HELPER_MESSAGE_MAX);
-    while (room && await_request(&h)) {
+    char *buffer = malloc(HELPER_MESSAGE_MAX);
+    while (buffer && await_request(&h)) {
         cleanup_fd int from = accept4(LISTEN_FD, NULL, NULL, SOCK_CLOEXEC);
         if (from >= 0)
-            serve(&h, from, room);
+            serve_connection(&h, from, buffer);
     }
     if (is_uninstalled())
-        report(&h, networks_uninstall(h.networks, &err), &err);
+        log_new_error(&h, networks_uninstall(h.networks, &err), &err);
     else
         networks_suspend(h.networks);
-    free(room);
+    free(buffer);
     networks_free(h.networks);
 }

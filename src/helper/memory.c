@@ -12,7 +12,7 @@
 #include "helper/place.h"
 #include "helper/strays.h"
 
-#define FILES_A_MB 1024 /* Each inode takes memory of its own. */
+#define INODES_PER_MB 1024 /* Each inode takes memory of its own. */
 
 static bool is_mounted(int place)
 {
@@ -21,7 +21,7 @@ static bool is_mounted(int place)
            st.stx_attributes & STATX_ATTR_MOUNT_ROOT;
 }
 
-static int set(int fs, const char *key, const char *format, int64_t value)
+static int set_fs_option(int fs, const char *key, const char *format, int64_t value)
 {
     char text[32];
     snprintf(text, sizeof(text), format, (long long)value);
@@ -29,18 +29,18 @@ static int set(int fs, const char *key, const char *format, int64_t value)
 }
 
 /* Creates a detached tmpfs and returns its descriptor. */
-static int make(const struct helper_directory *d)
+static int create_tmpfs(const struct helper_directory *d)
 {
     cleanup_fd int fs = fsopen("tmpfs", FSOPEN_CLOEXEC);
-    int r = fs < 0 ? -errno : set(fs, "size", "%lldm", d->mb);
+    int r = fs < 0 ? -errno : set_fs_option(fs, "size", "%lldm", d->mb);
     if (r == 0)
-        r = set(fs, "nr_inodes", "%lld", d->mb * FILES_A_MB);
+        r = set_fs_option(fs, "nr_inodes", "%lld", d->mb * INODES_PER_MB);
     if (r == 0)
-        r = set(fs, "mode", "%llo", d->mode);
+        r = set_fs_option(fs, "mode", "%llo", d->mode);
     if (r == 0)
-        r = set(fs, "uid", "%lld", d->uid);
+        r = set_fs_option(fs, "uid", "%lld", d->uid);
     if (r == 0)
-        r = set(fs, "gid", "%lld", d->gid);
+        r = set_fs_option(fs, "gid", "%lld", d->gid);
     if (r == 0 && fsconfig(fs, FSCONFIG_SET_STRING, "source", SECRETS_MOUNT_SOURCE, 0) < 0)
         r = -errno;
     if (r == 0) /* Linux before 6.4 lacks this option and may swap the files out. */
@@ -60,16 +60,16 @@ static int unmount_renamed(const struct helper_directory *d)
     if (!slash)
         return 0;
     cleanup_free char *task = strndup(d->path, (size_t)(slash - d->path));
-    cleanup_fd int dir = task ? place_open(d->base, task, O_PATH) : -ENOMEM;
+    cleanup_fd int dir = task ? subdir_open(d->base, task, O_PATH) : -ENOMEM;
     return dir == -ENOENT ? 0 : dir < 0 ? dir : strays_unmount(dir);
 }
 
-static int hide(const struct helper_directory *d)
+static int mount_tmpfs(const struct helper_directory *d)
 {
-    cleanup_fd int place = place_open(d->base, d->path, O_PATH);
+    cleanup_fd int place = subdir_open(d->base, d->path, O_PATH);
     if (place < 0 || is_mounted(place))
         return MIN(place, 0);
-    cleanup_fd int fs = make(d);
+    cleanup_fd int fs = create_tmpfs(d);
     if (fs < 0)
         return fs;
     return move_mount(fs, "", place, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) < 0
@@ -77,21 +77,21 @@ static int hide(const struct helper_directory *d)
                : 0;
 }
 
-static int show(const struct helper_directory *d)
+static int unmount_tmpfs(const struct helper_directory *d)
 {
     char path[40];
-    cleanup_fd int place = place_open(d->base, d->path, O_PATH);
+    cleanup_fd int place = subdir_open(d->base, d->path, O_PATH);
     if (place < 0 || !is_mounted(place))
         return unmount_renamed(d);
     snprintf(path, sizeof(path), "/proc/self/fd/%d", place);
     return umount2(path, MNT_DETACH) < 0 ? -errno : 0;
 }
 
-int memory_do(const struct helper_request *q, struct err *err)
+int tmpfs_handle_request(const struct helper_request *q, struct err *err)
 {
     int first = 0;
     OBJS_FOR (const struct helper_directory, d, q->directories) {
-        int r = q->verb == HELPER_HIDE ? hide(d) : show(d);
+        int r = q->verb == HELPER_MOUNT_TMPFS ? mount_tmpfs(d) : unmount_tmpfs(d);
         if (r < 0 && first == 0)
             first = err_errno(err, r, "%s/%s in memory", d->base, d->path);
     }

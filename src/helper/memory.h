@@ -6,4 +6,4 @@
 
 /* Handles HELPER_MOUNT_TMPFS or HELPER_UNMOUNT_TMPFS. Processes all of the request's directories
  * and returns the first error. */
-int memory_do(const struct helper_request *q, struct err *err);
+int tmpfs_handle_request(const struct helper_request *q, struct err *err);

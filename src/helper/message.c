@@ -46,9 +46,9 @@ static SCHEMA(bridge_schema, "HelperBridge", bridge_fields);
 
 #define S struct helper_plugins
 static const struct field plugins_fields[] = {
-    F(1, name, "Name", NULL, FT_STR, N),    F(2, config_dir, "ConfigDir", NULL, FT_STR, N),
-    F(3, path, "Path", NULL, FT_STR, N),    F(4, args, "Args", NULL, FT_STR, N),
-    F(5, again, "Again", NULL, FT_BOOL, N),
+    F(1, name, "Name", NULL, FT_STR, N),         F(2, config_dir, "ConfigDir", NULL, FT_STR, N),
+    F(3, path, "Path", NULL, FT_STR, N),         F(4, args, "Args", NULL, FT_STR, N),
+    F(5, ran_before, "Again", NULL, FT_BOOL, N),
 };
 static SCHEMA(plugins_schema, "HelperPlugins", plugins_fields);
 #undef S
@@ -72,10 +72,11 @@ static SCHEMA(volume_of_schema, "HelperVolume", volume_fields);
 #undef S
 
 static const char *const verbs[] = {
-    [HELPER_PROBE] = "probe", [HELPER_ADD] = "add",   [HELPER_REMOVE] = "remove",
-    [HELPER_LIST] = "list",   [HELPER_KEEP] = "keep", [HELPER_CLEAR] = "clear",
-    [HELPER_HIDE] = "hide",   [HELPER_SHOW] = "show", [HELPER_LIMIT] = "limit",
-    [HELPER_DNS] = "dns"};
+    [HELPER_PROBE] = "probe",        [HELPER_ADD] = "add",
+    [HELPER_REMOVE] = "remove",      [HELPER_LIST] = "list",
+    [HELPER_KEEP] = "keep",          [HELPER_CLEAR] = "clear",
+    [HELPER_MOUNT_TMPFS] = "hide",   [HELPER_UNMOUNT_TMPFS] = "show",
+    [HELPER_LIMIT_VOLUME] = "limit", [HELPER_DNS] = "dns"};
 static const struct enum_def verb_texts = {verbs, ARRAY_LEN(verbs)};
 
 #define S struct helper_request
@@ -92,21 +93,21 @@ static const struct field request_fields[] = {
 SCHEMA(helper_request_schema, "HelperRequest", request_fields);
 #undef S
 
-#define S struct helper_answer
-static const struct field answer_fields[] = {
+#define S struct helper_response
+static const struct field response_fields[] = {
     F(1, error, "Error", NULL, FT_INT, N),
     F(2, text, "Text", NULL, FT_STR, N),
     F(3, interface, "Interface", NULL, FT_STR, N),
     F(4, address, "Address", NULL, FT_STR, N),
     F(5, address6, "AddressIPv6", NULL, FT_STR, N),
     F(6, allocs, "Allocs", NULL, FT_UUIDS, N),
-    F(7, obstacles, "Obstacles", NULL, FT_STRS, N),
+    F(7, warnings, "Obstacles", NULL, FT_STRS, N),
     F(8, state, "State", NULL, FT_UINT, N),
     F(9, answered, "Answered", NULL, FT_BOOL, N),
     F(10, used, "Used", NULL, FT_INT, N),
     F(11, dns, "DNS", NULL, FT_OBJ, N, .sub = &dns_schema),
 };
-SCHEMA(helper_answer_schema, "HelperAnswer", answer_fields);
+SCHEMA(helper_response_schema, "HelperAnswer", response_fields);
 #undef S
 
 /* ---- validation ---- */
@@ -173,8 +174,8 @@ static int check_directories(const struct helper_request *q, struct err *err)
         return err_set(err, -EINVAL, "%zu directories in a request", q->directories.n);
     OBJS_FOR (const struct helper_directory, d, q->directories)
         if (!has_prefix(d->base, "/") || isempty(d->path) || *d->path == '/' ||
-            (q->verb == HELPER_HIDE && (d->mb < 1 || d->mb > INT32_MAX || d->uid < 0 ||
-                                        d->gid < 0 || d->mode < 0 || d->mode > 0777)))
+            (q->verb == HELPER_MOUNT_TMPFS && (d->mb < 1 || d->mb > INT32_MAX || d->uid < 0 ||
+                                               d->gid < 0 || d->mode < 0 || d->mode > 0777)))
             return err_set(err, -EINVAL, "directory \"%s\" of \"%s\"", nonull(d->path),
                            nonull(d->base));
     return 0;
@@ -198,20 +199,20 @@ static int check_dns(const struct helper_request *q, struct err *err)
     return check_port(&(struct helper_port){.host = q->dns_port, .inside = q->dns_port}, err);
 }
 
-static int check(const struct helper_request *q, struct err *err)
+static int check_request(const struct helper_request *q, struct err *err)
 {
     bool one = q->verb == HELPER_ADD || q->verb == HELPER_REMOVE;
     int r = 0;
     if (q->verb < 0 || q->verb >= HELPER_VERB_MAX)
         return err_set(err, -EINVAL, "this helper does not know request %d", q->verb);
-    if (q->bridge && (q->verb == HELPER_HIDE || q->verb == HELPER_SHOW || q->verb == HELPER_LIMIT ||
-                      q->verb == HELPER_DNS))
+    if (q->bridge && (q->verb == HELPER_MOUNT_TMPFS || q->verb == HELPER_UNMOUNT_TMPFS ||
+                      q->verb == HELPER_LIMIT_VOLUME || q->verb == HELPER_DNS))
         return err_set(err, -EINVAL, "request \"%s\" takes no bridge", verbs[q->verb]);
-    if (q->verb == HELPER_HIDE || q->verb == HELPER_SHOW)
+    if (q->verb == HELPER_MOUNT_TMPFS || q->verb == HELPER_UNMOUNT_TMPFS)
         return check_directories(q, err);
     if (q->directories.n)
         return err_set(err, -EINVAL, "request \"%s\" takes no directories", verbs[q->verb]);
-    if (q->verb == HELPER_LIMIT)
+    if (q->verb == HELPER_LIMIT_VOLUME)
         return check_volume(q->volume, err);
     if (q->verb == HELPER_DNS)
         return check_dns(q, err);
@@ -236,7 +237,7 @@ int helper_request_read(struct arena *a, struct str bytes, struct helper_request
     int r = model_decode(&helper_request_schema, a, &in, &q);
     if (r < 0)
         return err_errno(err, r, "request");
-    r = check(q, err);
+    r = check_request(q, err);
     if (r == 0)
         *ret = q;
     return r;

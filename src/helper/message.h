@@ -33,10 +33,10 @@ enum helper_verb {
     HELPER_KEEP, /* Restores the bridge and `networks`, and keeps restoring them from now on. */
     /* Undoes all changes to the host. If networks remain, it only lists them in `allocs`. */
     HELPER_CLEAR,
-    HELPER_HIDE,  /* Mounts a tmpfs on each of `directories` that does not have one yet. */
-    HELPER_SHOW,  /* Unmounts the tmpfs of each of `directories`, discarding its content. */
-    HELPER_LIMIT, /* Sets the size limit of `volume` and reports its usage in `used`. */
-    HELPER_DNS,   /* Redirects port 53 of `dns_addresses`, and of no others, to `dns_port`. */
+    HELPER_MOUNT_TMPFS,   /* Mounts a tmpfs on each of `directories` that does not have one yet. */
+    HELPER_UNMOUNT_TMPFS, /* Unmounts the tmpfs of each of `directories`, discarding its content. */
+    HELPER_LIMIT_VOLUME,  /* Sets the size limit of `volume` and reports its usage in `used`. */
+    HELPER_DNS, /* Redirects port 53 of `dns_addresses`, and of no others, to `dns_port`. */
     HELPER_VERB_MAX
 };
 
@@ -67,7 +67,7 @@ struct helper_plugins {
     const char *path;              /* The plugins' directories, separated by ":". */
     const char *args;              /* CNI_ARGS, as in "KEY=value;KEY=value". */
     /* The allocation ran here before, so plugins may still hold its address after a reboot. */
-    bool again;
+    bool ran_before;
 };
 /* The mount point and options of a tmpfs. */
 struct helper_directory {
@@ -95,7 +95,7 @@ struct helper_request {
     int64_t dns_port;
 };
 
-struct helper_answer {
+struct helper_response {
     bool answered; /* Always true, because an empty message would read as end of file. */
     int64_t error; /* 0 or a negative errno */
     /* The error message. */
@@ -104,11 +104,11 @@ struct helper_answer {
     struct uuids allocs;
     uint64_t state;         /* Changes when the helper has restarted or has recreated the bridge. */
     struct dns_config *dns; /* The DNS settings from the CNI plugins, or NULL. */
-    struct strs obstacles;  /* Warnings about firewalls and routes that may block traffic. */
+    struct strs warnings;   /* Warnings about firewalls and routes that may block traffic. */
     int64_t used;           /* The volume's usage in bytes. */
 };
 
-extern const struct schema helper_request_schema, helper_answer_schema;
+extern const struct schema helper_request_schema, helper_response_schema;
 
 /* Decodes a request into `a` and validates it. Returns -EBADMSG or -EINVAL if the helper must not
  * act on it. */
@@ -131,7 +131,7 @@ enum { HELPER_CALL_WAITS = 1 };
 /* Starts or continues the call without blocking. After HELPER_CALL_WAITS, call it again when `fd`,
  * which may be -1, is readable or at `deadline`. Otherwise returns 0 with the response, the
  * response's error, or -ENOTCONN if no helper can be reached. */
-int helper_call_step(struct helper_call *c, struct helper_answer **ret, struct err *err);
+int helper_call_step(struct helper_call *c, struct helper_response **ret, struct err *err);
 
 /* Abandons a call that is still waiting. The helper completes a request that it has received. */
 static inline void helper_call_close(struct helper_call *c)

@@ -57,8 +57,8 @@ static int open_dangling_link(const char *target, const struct stat *of_host unu
                : -1;
 }
 
-static void mount_again(int ns, int home, const char *source, const char *target,
-                        open_target_cb open_target)
+static void remount_file(int ns, int host_ns, const char *source, const char *target,
+                         open_target_cb open_target)
 {
     struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY, .propagation = MS_PRIVATE};
     struct stat of_host;
@@ -74,7 +74,7 @@ static void mount_again(int ns, int home, const char *source, const char *target
     /* systemd makes a unit's mounts slaves of the host's, so this one does not propagate there. */
     if (at >= 0)
         (void)move_mount(tree, "", at, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH);
-    if (setns(home, CLONE_NEWNS) < 0)
+    if (setns(host_ns, CLONE_NEWNS) < 0)
         abort(); /* The helper must not continue in a task's namespace. */
 }
 
@@ -85,7 +85,7 @@ static bool is_same_namespace(int a, int b)
 }
 
 /* The task's namespace is that of its first process, unless that has entered the host's. */
-static int open_task_namespace(const char *cgroup, int home)
+static int open_task_namespace(const char *cgroup, int host_ns)
 {
     char path[PATH_MAX], text[32] = "";
     snprintf(path, sizeof(path), "%s/cgroup.procs", cgroup);
@@ -94,40 +94,40 @@ static int open_task_namespace(const char *cgroup, int home)
         return -1;
     snprintf(path, sizeof(path), "/proc/%ld/ns/mnt", strtol(text, NULL, 10));
     cleanup_fd int ns = open(path, O_RDONLY | O_CLOEXEC);
-    return is_same_namespace(ns, home) ? -1 : take_fd(&ns);
+    return is_same_namespace(ns, host_ns) ? -1 : take_fd(&ns);
 }
 
 /* The files are beside the link to the task's cgroup. */
-static void restore_own_files(const char *cgroup, int ns, int home)
+static void restore_own_files(const char *cgroup, int ns, int host_ns)
 {
     char path[PATH_MAX];
     for (size_t i = 0; i < ARRAY_LEN(host_files); i++) {
         snprintf(path, sizeof(path), "%.*s%s", (int)(strrchr(cgroup, '/') - cgroup), cgroup,
                  strrchr(host_files[i], '/'));
-        mount_again(ns, home, path, host_files[i], open_host_file);
+        remount_file(ns, host_ns, path, host_files[i], open_host_file);
     }
 }
 
 /* A task could make the mount writable in a namespace that it has created itself. */
-static void restore_linked_files(const char *cgroup unused_arg, int ns, int home)
+static void restore_linked_files(const char *cgroup unused_arg, int ns, int host_ns)
 {
-    cleanup_fd int owner = ioctl(ns, NS_GET_USERNS), own = ioctl(home, NS_GET_USERNS);
+    cleanup_fd int owner = ioctl(ns, NS_GET_USERNS), own = ioctl(host_ns, NS_GET_USERNS);
     if (!is_same_namespace(owner, own))
         return;
     for (size_t i = 0; i < ARRAY_LEN(host_files); i++)
-        mount_again(ns, home, host_files[i], host_files[i], open_dangling_link);
+        remount_file(ns, host_ns, host_files[i], host_files[i], open_dangling_link);
 }
 
-static void restore_tasks(const char *cgroups, void (*restore)(const char *, int ns, int home))
+static void restore_tasks(const char *cgroups, void (*restore)(const char *, int ns, int host_ns))
 {
     glob_t found;
-    cleanup_fd int home = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
-    if (home < 0 || glob(cgroups, GLOB_NOSORT | GLOB_BRACE, NULL, &found) != 0)
+    cleanup_fd int host_ns = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+    if (host_ns < 0 || glob(cgroups, GLOB_NOSORT | GLOB_BRACE, NULL, &found) != 0)
         return;
     for (size_t i = 0; i < found.gl_pathc; i++) {
-        cleanup_fd int ns = open_task_namespace(found.gl_pathv[i], home);
+        cleanup_fd int ns = open_task_namespace(found.gl_pathv[i], host_ns);
         if (ns >= 0)
-            restore(found.gl_pathv[i], ns, home);
+            restore(found.gl_pathv[i], ns, host_ns);
     }
     globfree(&found);
 }

@@ -15,20 +15,20 @@
 
 #define SELF "/proc/self/ns/net"
 
-static int home = -1; /* The host's network namespace. */
+static int host_ns = -1; /* The host's network namespace. */
 
-static int remember_home(void)
+static int open_host_ns(void)
 {
-    if (home < 0)
-        home = open(SELF, O_RDONLY | O_CLOEXEC);
-    return home < 0 ? -errno : 0;
+    if (host_ns < 0)
+        host_ns = open(SELF, O_RDONLY | O_CLOEXEC);
+    return host_ns < 0 ? -errno : 0;
 }
 
 /* Aborts on failure, because the helper must not continue in another namespace. systemd restarts
  * it. */
-static void go_home(void)
+static void return_to_host(void)
 {
-    if (setns(home, CLONE_NEWNET) < 0)
+    if (setns(host_ns, CLONE_NEWNET) < 0)
         abort();
 }
 
@@ -52,7 +52,7 @@ int netns_find(const char *dir, const struct uuid *alloc, int *ret_fd)
     return 0;
 }
 
-static int make_place(const char *dir, const char *path)
+static int create_mount_point(const char *dir, const char *path)
 {
     if (mkdir(dir, 0755) < 0 && errno != EEXIST)
         return -errno;
@@ -60,31 +60,31 @@ static int make_place(const char *dir, const char *path)
     return place < 0 ? -errno : 0;
 }
 
-static int make(const char *path)
+static int create_namespace(const char *path)
 {
-    int r = remember_home();
+    int r = open_host_ns();
     if (r < 0 || unshare(CLONE_NEWNET) < 0)
         return r < 0 ? r : -errno;
     r = mount(SELF, path, NULL, MS_BIND, NULL) < 0 ? -errno : 0;
-    go_home();
+    return_to_host();
     return r;
 }
 
 /* Returns whether both paths are the same namespace. The mounted one may belong to an earlier
  * process. */
-static bool is_of(const char *path, const char *bound)
+static bool is_same_namespace(const char *path, const char *bound)
 {
     struct stat a, b;
     return stat(path, &a) == 0 && stat(bound, &b) == 0 && a.st_ino == b.st_ino;
 }
 
-static int take_over(const char *path, int process)
+static int adopt_namespace(const char *path, int process)
 {
     char of[40];
     snprintf(of, sizeof(of), "/proc/%d/ns/net", process);
-    if (is_of(of, path))
+    if (is_same_namespace(of, path))
         return 0;
-    if (is_of(of, SELF))
+    if (is_same_namespace(of, SELF))
         return -EINVAL; /* The process is in the host's namespace. */
     while (umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0)
         ;
@@ -98,9 +98,9 @@ int netns_open(const char *dir, const struct uuid *alloc, int process, int *ret_
     int r = process ? -ENOENT : netns_find(dir, alloc, ret_fd);
     if (r == 0)
         return 0;
-    r = make_place(dir, path);
+    r = create_mount_point(dir, path);
     if (r == 0)
-        r = process ? take_over(path, process) : make(path);
+        r = process ? adopt_namespace(path, process) : create_namespace(path);
     if (r == 0)
         r = netns_find(dir, alloc, ret_fd);
     return r < 0 ? err_errno(err, r, "network namespace %s", path) : 0;
@@ -117,7 +117,7 @@ int netns_remove(const char *dir, const struct uuid *alloc, struct err *err)
     return 0;
 }
 
-int netns_each(const char *dir, void (*cb)(void *ctx, const struct uuid *alloc), void *ctx)
+int netns_foreach(const char *dir, void (*cb)(void *ctx, const struct uuid *alloc), void *ctx)
 {
     struct uuid alloc;
     DIR *d = opendir(dir);
@@ -132,11 +132,11 @@ int netns_each(const char *dir, void (*cb)(void *ctx, const struct uuid *alloc),
 
 int netns_run(int ns, int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err)
 {
-    int r = remember_home();
+    int r = open_host_ns();
     if (r < 0 || setns(ns, CLONE_NEWNET) < 0)
         return err_errno(err, r < 0 ? r : -errno, "entering a network namespace");
     r = cb(ctx, err);
-    go_home();
+    return_to_host();
     return r;
 }
 
@@ -156,12 +156,12 @@ int netns_socket(int ns, struct nl_sock **ret, struct err *err)
     return r;
 }
 
-int netns_try(int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err)
+int netns_run_temporary(int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err)
 {
-    int r = remember_home();
+    int r = open_host_ns();
     if (r < 0 || unshare(CLONE_NEWNET) < 0)
         return err_errno(err, r < 0 ? r : -errno, "making a network namespace");
     r = cb(ctx, err);
-    go_home();
+    return_to_host();
     return r;
 }

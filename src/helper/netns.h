@@ -18,11 +18,11 @@ int netns_find(const char *dir, const struct uuid *alloc, int *ret_fd);
  * process has exited. */
 int netns_remove(const char *dir, const struct uuid *alloc, struct err *err);
 /* Calls `cb` for each allocation that has a namespace file. */
-int netns_each(const char *dir, void (*cb)(void *ctx, const struct uuid *alloc), void *ctx);
+int netns_foreach(const char *dir, void (*cb)(void *ctx, const struct uuid *alloc), void *ctx);
 
 /* Creates a route netlink socket in the namespace `ns`. The caller frees it. */
 int netns_socket(int ns, struct nl_sock **ret, struct err *err);
 /* Calls `cb` in the namespace `ns` and returns its result. */
 int netns_run(int ns, int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err);
 /* Calls `cb` in a new, temporary namespace and returns its result. */
-int netns_try(int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err);
+int netns_run_temporary(int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err);

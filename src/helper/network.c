@@ -23,7 +23,7 @@ struct networks *networks_free(struct networks *n)
         return NULL;
     nft_free(n->nft);
     nl_socket_free(n->host);
-    bridges_forget(n);
+    bridges_free_tables(n);
     free(n);
     return NULL;
 }
@@ -47,15 +47,15 @@ int networks_new(const char *run_dir, struct networks **ret, struct err *err)
 
 /* ---- add ---- */
 
-static int make_links(struct networks *n, const struct bridge *b, const struct uuid *alloc, int ns,
-                      struct address *ret, struct err *err)
+static int allocate_veth(struct networks *n, const struct bridge *b, const struct uuid *alloc,
+                         int ns, struct address *ret, struct err *err)
 {
     int r = -EEXIST;
     for (uint32_t i = 0; r == -EEXIST && i < subnet_size(&b->subnet); i++) {
         subnet_choose(&b->subnet, alloc, i, ret);
-        r = links_pair(n->host, b->index, ns, link_name_of(ret->ip).z, err);
+        r = veth_create(n->host, b->index, ns, link_name_of(ret->ip).z, err);
     }
-    return r == -EEXIST ? err_set(err, -ENOSPC, "no address of %s is free", b->asked->subnet) : r;
+    return r == -EEXIST ? err_set(err, -ENOSPC, "no address of %s is free", b->config->subnet) : r;
 }
 
 /* A firewall reload may have removed the table since it was applied. */
@@ -73,35 +73,36 @@ static int map_ports(struct networks *n, const struct bridge *b, const struct he
     return r;
 }
 
-static int connect_to(struct networks *n, const struct bridge *b, const struct helper_network *w,
-                      int ns, struct nl_sock *in, struct address *at, struct err *err)
+static int connect_to_bridge(struct networks *n, const struct bridge *b,
+                             const struct helper_network *w, int ns, struct nl_sock *in,
+                             struct address *at, struct err *err)
 {
     char ip[INET_ADDRSTRLEN];
     int r = 0;
-    if (links_find(n->host, in, ip)) {
+    if (veth_find_address(n->host, in, ip)) {
         subnet_address(&b->subnet, ip, at);
-        r = links_attach(n->host, b->index, link_name_of(ip).z, err);
+        r = veth_attach(n->host, b->index, link_name_of(ip).z, err);
     } else {
-        r = links_remove(in, err);
+        r = veth_remove(in, err);
         if (r == 0)
-            r = make_links(n, b, &w->alloc, ns, at, err);
+            r = allocate_veth(n, b, &w->alloc, ns, at, err);
     }
     if (r == 0 && b->subnet.bits6)
         r = netns_run(ns, forwarding_enable_ipv6, NULL, err);
     if (r == 0)
-        r = links_inside(in, &b->subnet, at, err);
+        r = links_configure_netns(in, &b->subnet, at, err);
     return r < 0 ? r : map_ports(n, b, w, at, err);
 }
 
 /* Copies the warnings into the response, because the next request may free the originals. */
-static int tell_obstacles(struct networks *n, const struct bridge *b, struct arena *a,
-                          struct helper_answer *ret)
+static int copy_warnings(struct networks *n, const struct bridge *b, struct arena *a,
+                         struct helper_response *ret)
 {
-    int r = *n->overlap.text ? strs_add(a, &ret->obstacles, arena_strdup(a, n->overlap.text)) : 0;
+    int r = *n->overlap.text ? strs_add(a, &ret->warnings, arena_strdup(a, n->overlap.text)) : 0;
     *n->overlap.text = '\0';
-    bridge_find_obstacles(n, b);
-    for (size_t i = 0; r == 0 && i < b->applied->obstacles.n; i++)
-        r = strs_add(a, &ret->obstacles, arena_strdup(a, b->applied->obstacles.items[i]));
+    bridge_update_warnings(n, b);
+    for (size_t i = 0; r == 0 && i < b->applied->warnings.n; i++)
+        r = strs_add(a, &ret->warnings, arena_strdup(a, b->applied->warnings.items[i]));
     return r;
 }
 
@@ -116,8 +117,8 @@ static int protect_dns(struct networks *n, const struct helper_network *w, struc
     return 0;
 }
 
-static int add(struct networks *n, const struct helper_request *q, struct arena *a,
-               struct helper_answer *ret, struct err *err)
+static int add_network(struct networks *n, const struct helper_request *q, struct arena *a,
+                       struct helper_response *ret, struct err *err)
 {
     const struct helper_network *w = q->networks.items[0];
     cleanup_fd int ns = -1;
@@ -134,7 +135,8 @@ static int add(struct networks *n, const struct helper_request *q, struct arena 
     if (r == 0)
         r = netns_socket(ns, &in, err);
     if (r == 0)
-        r = q->bridge ? connect_to(n, &b, w, ns, in, &at, err) : links_inside(in, NULL, NULL, err);
+        r = q->bridge ? connect_to_bridge(n, &b, w, ns, in, &at, err)
+                      : links_configure_netns(in, NULL, NULL, err);
     nl_socket_free(in);
     if (r == 0 && q->plugins)
         r = protect_dns(n, w, err);
@@ -142,16 +144,17 @@ static int add(struct networks *n, const struct helper_request *q, struct arena 
         return plugins_add(n->dir, q, ns, a, ret, err);
     if (r < 0 || !q->bridge)
         return r;
-    flows_forget(at.ip, at.ip6, &w->ports);
-    ret->interface = INSIDE_NAME;
+    conntrack_purge(at.ip, at.ip6, &w->ports);
+    ret->interface = ALLOC_IFNAME;
     ret->address = arena_strdup(a, at.ip);
     ret->address6 = arena_strdup(a, at.ip6);
-    return ret->address && ret->address6 ? tell_obstacles(n, &b, a, ret) : -ENOMEM;
+    return ret->address && ret->address6 ? copy_warnings(n, &b, a, ret) : -ENOMEM;
 }
 
 /* ---- remove ---- */
 
-static int disconnect(struct networks *n, const struct helper_request *q, int ns, struct err *err)
+static int disconnect_network(struct networks *n, const struct helper_request *q, int ns,
+                              struct err *err)
 {
     const struct helper_network *w = q->networks.items[0];
     char ip[INET_ADDRSTRLEN];
@@ -162,7 +165,7 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
     int r = netns_socket(ns, &in, err);
     if (r < 0)
         return r;
-    if (q->bridge && links_find(n->host, in, ip) &&
+    if (q->bridge && veth_find_address(n->host, in, ip) &&
         subnet_parse(q->bridge->subnet, q->bridge->subnet6, &subnet, NULL) == 0) {
         subnet_address(&subnet, ip, &at);
         unmap_ports(n->nft, rules_table_of(q->bridge->name).z, &w->ports, &at);
@@ -171,9 +174,9 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
         /* The search takes 10 ms or more. Without mapped ports, all flows are within the source
          * ports, and the next owner of the address removes them. */
         if (w->ports.n)
-            flows_forget(at.ip, at.ip6, &w->ports);
+            conntrack_purge(at.ip, at.ip6, &w->ports);
     }
-    r = links_remove(in, err);
+    r = veth_remove(in, err);
     if (r == 0 && q->bridge)
         (void)nft_delete_elements(n->nft, rules_table_of(q->bridge->name).z, &untie);
     free(untie.items);
@@ -191,13 +194,13 @@ int networks_remove_one(struct networks *n, const struct helper_request *q, stru
     desired_remove(n->dir, desired_name_of(&w->alloc).z);
     r = netns_find(n->dir, &w->alloc, &ns);
     if (r == 0)
-        r = disconnect(n, q, ns, err);
+        r = disconnect_network(n, q, ns, err);
     return r < 0 && r != -ENOENT ? r : netns_remove(n->dir, &w->alloc, err);
 }
 
 /* ---- list ---- */
 
-struct census {
+struct inventory {
     struct arena *a;
     struct uuids *allocs;
     const struct subnet *subnet;
@@ -205,22 +208,22 @@ struct census {
     bool failed;
 };
 
-static void count_namespace(void *ctx, const struct uuid *alloc)
+static void collect_namespace_cb(void *ctx, const struct uuid *alloc)
 {
-    struct census *c = ctx;
+    struct inventory *c = ctx;
     c->failed |= uuids_add(c->a, c->allocs, alloc) < 0;
 }
 
 int networks_list(const struct networks *n, struct arena *a, struct uuids *ret)
 {
-    struct census c = {.a = a, .allocs = ret};
-    const int r = netns_each(n->dir, count_namespace, &c);
+    struct inventory c = {.a = a, .allocs = ret};
+    const int r = netns_foreach(n->dir, collect_namespace_cb, &c);
     return c.failed ? -ENOMEM : r;
 }
 
-static void count_link(void *ctx, const char *ip)
+static void collect_address_cb(void *ctx, const char *ip)
 {
-    struct census *c = ctx;
+    struct inventory *c = ctx;
     struct address *at = arena_new_of(c->a, struct address);
     if (at)
         subnet_address(c->subnet, ip, at);
@@ -228,37 +231,38 @@ static void count_link(void *ctx, const char *ip)
                  (*at->ip6 && map_put(&c->addresses, str_of(at->ip6), at, NULL) < 0);
 }
 
-int networks_unmap_lost(struct networks *n, const struct helper_bridge *b, struct arena *a,
-                        struct err *err)
+int networks_unmap_orphans(struct networks *n, const struct helper_bridge *b, struct arena *a,
+                           struct err *err)
 {
     struct subnet subnet;
-    struct census c = {.a = a, .subnet = &subnet};
+    struct inventory c = {.a = a, .subnet = &subnet};
     int r = subnet_parse(b->subnet, b->subnet6, &subnet, err);
     if (r == 0)
-        r = links_each(n->host, count_link, &c);
+        r = veth_foreach(n->host, collect_address_cb, &c);
     if (r == 0)
-        r = c.failed ? -ENOMEM : unmap_lost_ports(n->nft, rules_table_of(b->name).z, &c.addresses);
+        r = c.failed ? -ENOMEM
+                     : unmap_orphaned_ports(n->nft, rules_table_of(b->name).z, &c.addresses);
     map_free(&c.addresses);
     return r;
 }
 
 /* A helper that died between links and ports has left mappings. A repair may have preferred them to
  * those of the port's next owner, so another one follows. */
-static int list(struct networks *n, const struct helper_request *q, struct arena *a,
-                struct helper_answer *ret, struct err *err)
+static int list_networks(struct networks *n, const struct helper_request *q, struct arena *a,
+                         struct helper_response *ret, struct err *err)
 {
     int r = networks_list(n, a, &ret->allocs);
     if (r == 0)
-        r = networks_unmap_lost(n, q->bridge, a, err);
+        r = networks_unmap_orphans(n, q->bridge, a, err);
     if (r > 0)
-        nft_forget(n->nft);
+        nft_invalidate(n->nft);
     return MIN(r, 0);
 }
 
 /* ---- clear ---- */
 
-static int clear(struct networks *n, const struct helper_request *q, struct arena *a,
-                 struct helper_answer *ret, struct err *err)
+static int clear_host(struct networks *n, const struct helper_request *q, struct arena *a,
+                      struct helper_response *ret, struct err *err)
 {
     const int r = networks_list(n, a, &ret->allocs);
     return r < 0 || ret->allocs.n ? r : bridges_remove(n, q->bridge, err);
@@ -268,7 +272,7 @@ static int clear(struct networks *n, const struct helper_request *q, struct aren
 
 /* Creates everything that a network needs. This runs in a temporary namespace, so the host is not
  * affected. */
-static int try_bridge(void *ctx, struct err *err)
+static int probe_bridge_cb(void *ctx, struct err *err)
 {
     const struct helper_request *q = ctx;
     const struct uuid alloc = {{1}};
@@ -283,15 +287,15 @@ static int try_bridge(void *ctx, struct err *err)
     if (r == 0)
         r = subnet_parse(q->bridge->subnet, q->bridge->subnet6, &subnet, err);
     if (r == 0)
-        r = links_bridge(s, q->bridge->name, &subnet, &index, &made, err);
+        r = links_ensure_bridge(s, q->bridge->name, &subnet, &index, &made, err);
     if (r == 0)
         subnet_choose(&subnet, &alloc, 0, &at);
     if (r == 0)
-        r = links_pair(s, index, ns, link_name_of(at.ip).z, err);
+        r = veth_create(s, index, ns, link_name_of(at.ip).z, err);
     if (r == 0)
         r = nft_new(&nft, err);
     if (r == 0)
-        rules_print(q->bridge, &subnet, &(struct rules_closure){.is_global = {true}}, &rules);
+        rules_print(q->bridge, &subnet, &(struct rules_forwarding){.is_global = {true}}, &rules);
     if (r == 0)
         r = rules.failed ? -ENOMEM : nft_run(nft, rules.p, err);
     nft_free(nft);
@@ -304,28 +308,28 @@ bool networks_have_plugins(const struct networks *n, const struct uuid *alloc)
     return plugins_have_record(n->dir, alloc);
 }
 
-int networks_do(struct networks *n, const struct helper_request *q, struct arena *a,
-                struct helper_answer *ret, struct err *err)
+int networks_handle(struct networks *n, const struct helper_request *q, struct arena *a,
+                    struct helper_response *ret, struct err *err)
 {
     switch ((enum helper_verb)q->verb) {
     case HELPER_PROBE:
-        return netns_try(try_bridge, (void *)q, err);
+        return netns_run_temporary(probe_bridge_cb, (void *)q, err);
     case HELPER_ADD:
-        return add(n, q, a, ret, err);
+        return add_network(n, q, a, ret, err);
     case HELPER_REMOVE:
         return networks_remove_one(n, q, err);
     case HELPER_LIST:
-        return list(n, q, a, ret, err);
+        return list_networks(n, q, a, ret, err);
     case HELPER_KEEP:
         ret->state = n->epoch;
         return networks_keep(n, q, a, err);
     case HELPER_DNS:
         return networks_redirect_dns(n, q, err);
     case HELPER_CLEAR:
-        return clear(n, q, a, ret, err);
-    case HELPER_HIDE:
-    case HELPER_SHOW:
-    case HELPER_LIMIT:
+        return clear_host(n, q, a, ret, err);
+    case HELPER_MOUNT_TMPFS:
+    case HELPER_UNMOUNT_TMPFS:
+    case HELPER_LIMIT_VOLUME:
     case HELPER_VERB_MAX:
         break;
     }

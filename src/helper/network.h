@@ -14,8 +14,8 @@ int networks_new(const char *run_dir, struct networks **ret, struct err *err);
 struct networks *networks_free(struct networks *n); /* Accepts NULL and returns NULL. */
 /* Handles a request and fills in `ret`, allocating in `a`. The caller sets the response's `error`
  * and `text` from the result. */
-int networks_do(struct networks *n, const struct helper_request *q, struct arena *a,
-                struct helper_answer *ret, struct err *err);
+int networks_handle(struct networks *n, const struct helper_request *q, struct arena *a,
+                    struct helper_response *ret, struct err *err);
 /* Restores the bridge, the rules and the forwarding settings that others have changed. It leaves
  * the allocations of `workers` (workers.h) alone. Returns 1 if it has to be called again. */
 int networks_repair(struct networks *n, const struct list *workers, struct err *err);

@@ -22,7 +22,7 @@ struct applied_table {
     /* The table may have lacked its rules for a while, or may have outdated mappings. */
     bool was_replaced;
     struct arena *a;
-    struct strs obstacles;   /* The warnings from firewall_check(), allocated in `a`. */
+    struct strs warnings;    /* The warnings from firewall_check(), allocated in `a`. */
     uint64_t surveyed_state; /* The value of `state` for which the warnings were computed. */
 };
 
@@ -40,7 +40,7 @@ struct networks {
 
 /* A bridge during one request or repair. bridge_ensure() fills it in. */
 struct bridge {
-    const struct helper_bridge *asked;
+    const struct helper_bridge *config;
     struct subnet subnet;
     struct rules_table table;
     struct applied_table *applied;
@@ -51,7 +51,7 @@ struct bridge {
 
 /* Creates the bridge if it is missing. Until a call sets `for_networks`, the bridge serves only
  * systemd-resolved, and has its address without a route to its subnet. */
-int bridge_ensure(struct networks *n, const struct helper_bridge *asked, bool for_networks,
+int bridge_ensure(struct networks *n, const struct helper_bridge *config, bool for_networks,
                   struct bridge *ret, struct err *err);
 /* Lets the bridge carry networks: applies its table and turns forwarding on. Unless
  * `check_interfaces` is set, it does nothing while the firewall has not changed. */
@@ -59,7 +59,7 @@ int bridge_ensure_table(struct networks *n, const struct bridge *b, bool check_i
                         struct err *err);
 /* Recomputes the firewall warnings if the table has been applied since the last call. This is slow
  * on hosts with large nftables sets. */
-void bridge_find_obstacles(struct networks *n, const struct bridge *b);
+void bridge_update_warnings(struct networks *n, const struct bridge *b);
 /* Records a network, with its addresses, and maps its ports. */
 int bridge_map_ports(struct networks *n, const struct bridge *b, const struct helper_network *w,
                      const struct address *at, struct err *err);
@@ -76,14 +76,14 @@ int bridge_remove_table(struct networks *n, const char *table, struct err *err);
 /* Removes the recorded bridges, and `also` unless it is NULL, and turns forwarding off again. */
 int bridges_remove(struct networks *n, const struct helper_bridge *also, struct err *err);
 /* Frees all entries of `n->tables`. */
-void bridges_forget(struct networks *n);
+void bridges_free_tables(struct networks *n);
 
 /* ---- network.c ---- */
 
 /* Appends the IDs of the allocations that have a namespace. */
 int networks_list(const struct networks *n, struct arena *a, struct uuids *ret);
 /* Removes the bridge's port mappings whose target has no veth pair. Returns 1 if there were any. */
-int networks_unmap_lost(struct networks *n, const struct helper_bridge *b, struct arena *a,
-                        struct err *err);
+int networks_unmap_orphans(struct networks *n, const struct helper_bridge *b, struct arena *a,
+                           struct err *err);
 /* Handles HELPER_REMOVE. */
 int networks_remove_one(struct networks *n, const struct helper_request *q, struct err *err);

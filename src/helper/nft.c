@@ -128,7 +128,7 @@ static int on_generation(struct nl_msg *m, void *user)
     return NL_STOP;
 }
 
-static uint32_t generation(struct nft *n)
+static uint32_t get_generation(struct nft *n)
 {
     uint32_t id = 0;
     struct nl_msg *m = request_new(NFT_MSG_GETGEN, AF_UNSPEC);
@@ -186,20 +186,20 @@ static uint32_t count_harmless(struct nft *n, uint32_t elapsed)
 
 /* Advances `state` if others have made transactions. `own` is the number that we have made since
  * the last call. */
-static void compare(struct nft *n, uint32_t own)
+static void detect_changes(struct nft *n, uint32_t own)
 {
-    const uint32_t now = generation(n), elapsed = now - n->generation;
+    const uint32_t now = get_generation(n), elapsed = now - n->generation;
     n->state += (elapsed && elapsed > own + count_harmless(n, elapsed)) || now == 0;
     n->generation = now;
 }
 
 uint64_t nft_state(struct nft *n)
 {
-    compare(n, 0);
+    detect_changes(n, 0);
     return n->state;
 }
 
-void nft_forget(struct nft *n)
+void nft_invalidate(struct nft *n)
 {
     n->state++;
 }
@@ -261,7 +261,7 @@ static int change_elements(struct nft *n, int type, const char *table, const str
         batch_add(&batch, element_request_new(type, table, &list->items[i]));
     batch_add_boundary(&batch, NFNL_MSG_BATCH_END);
     const int r = batch.failed ? -ENOMEM : batch_run(nl_socket_get_fd(n->sock), &batch);
-    compare(n, r == 0);
+    detect_changes(n, r == 0);
     return r;
 }
 
@@ -279,7 +279,7 @@ int nft_delete_elements(struct nft *n, const char *table, const struct elements 
 /* ---- commands ---- */
 
 /* Derives an errno from a message such as "Error: Could not process rule: File exists". */
-static int code_of(const char *text)
+static int errno_from_text(const char *text)
 {
     static const int codes[] = {EEXIST, EBUSY, ENOENT, EPERM, EOPNOTSUPP};
     for (size_t i = 0; i < ARRAY_LEN(codes); i++)
@@ -290,14 +290,14 @@ static int code_of(const char *text)
 
 int nft_run(struct nft *n, const char *commands, struct err *err)
 {
-    compare(n, 0);
+    detect_changes(n, 0);
     int r = nft_run_cmd_from_buffer(n->ctx, commands);
     const char *text = nonull(nft_ctx_get_error_buffer(n->ctx));
-    compare(n, r == 0 && !has_prefix(commands, "list "));
+    detect_changes(n, r == 0 && !has_prefix(commands, "list "));
     if (r == 0)
         return 0;
     text += has_prefix(text, "Error: ") ? strlen("Error: ") : 0;
-    return err_set(err, code_of(text), "nftables: %.*s", (int)strcspn(text, "\n"), text);
+    return err_set(err, errno_from_text(text), "nftables: %.*s", (int)strcspn(text, "\n"), text);
 }
 
 int nft_run_with_handles(struct nft *n, const char *commands, struct err *err)
@@ -346,7 +346,7 @@ int nft_new(struct nft **ret, struct err *err)
     nl_socket_disable_seq_check(n->changes);
     (void)nl_socket_add_membership(n->changes, NFNLGRP_NFTABLES);
     nft_ctx_output_set_flags(n->ctx, NFT_CTX_OUTPUT_NUMERIC_ALL);
-    n->generation = generation(n);
+    n->generation = get_generation(n);
     *ret = n;
     return 0;
 }

@@ -34,4 +34,4 @@ uint64_t nft_table_handle(struct nft *n, const char *table);
  * changes neither advance it nor hide those of others. Changes to the set elements of foreign
  * tables usually do not count. */
 uint64_t nft_state(struct nft *n);
-void nft_forget(struct nft *n); /* Advances nft_state(), which forces the next repair. */
+void nft_invalidate(struct nft *n); /* Advances nft_state(), which forces the next repair. */

@@ -43,11 +43,11 @@ static char *copy_block(struct arena *a, const char *text, const char *opening, 
     return end ? arena_strndup(a, start, (size_t)(end - start)) : NULL;
 }
 
-const char *nft_list_table(struct str table, enum nft_listing_way way, struct arena *a)
+const char *nft_list_table(struct str table, enum nft_listing_method method, struct arena *a)
 {
     cleanup_buf struct buf text = {0};
     const char *name = nonull(arena_strndup(a, table.p, table.n));
-    const char *command = way == NFT_LISTING_BY_TABLE
+    const char *command = method == NFT_LISTING_BY_TABLE
                               ? arena_printf(a, "list table %s", name)
                               : arena_printf(a, "list ruleset %.*s", (int)strcspn(name, " "), name);
     if (!command || !run_in_child(command, &text))

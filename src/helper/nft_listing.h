@@ -8,7 +8,7 @@
 #include "base/arena.h"
 #include "base/str.h"
 
-enum nft_listing_way {
+enum nft_listing_method {
     /* Uses "list ruleset FAMILY", which is slow if any table has many rules or large anonymous
      * sets. */
     NFT_LISTING_BY_FAMILY,
@@ -18,6 +18,6 @@ enum nft_listing_way {
 
 /* Returns the listing of a table such as "inet filter", with handles, allocated in `a`. Returns
  * NULL if the table is missing or listing it takes too long. */
-const char *nft_list_table(struct str table, enum nft_listing_way way, struct arena *a);
+const char *nft_list_table(struct str table, enum nft_listing_method method, struct arena *a);
 /* Returns a copy of one chain in such a listing, or NULL if the chain or the listing is missing. */
 char *nft_find_chain(const char *table, struct str chain, struct arena *a);

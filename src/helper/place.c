@@ -8,7 +8,7 @@
 
 #include "base/macros.h"
 
-int place_open(const char *base, const char *path, int mode)
+int subdir_open(const char *base, const char *path, int mode)
 {
     struct open_how how = {
         .flags = (uint64_t)(mode | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC),

@@ -4,4 +4,4 @@
 
 /* Opens the directory `path` below `base` without following any symbolic link in `path`. `mode` is
  * O_PATH or O_RDONLY. Returns the descriptor or a negative errno. */
-int place_open(const char *base, const char *path, int mode);
+int subdir_open(const char *base, const char *path, int mode);

@@ -17,7 +17,7 @@ static const char *const programs[] = {"iptables", "ip6tables"};
 /* Returns the allocation's address of that IP version, or NULL. */
 static const char *address_of(const struct attachment *j, bool six, struct arena *a)
 {
-    struct helper_answer x = {0};
+    struct helper_response x = {0};
     if (cni_addresses(j->record, a, &x, NULL) < 0)
         return NULL;
     return six ? x.address6 : strchr(x.address, ':') ? NULL : x.address;
@@ -56,15 +56,17 @@ static struct {
     uint64_t missing; /* A hash of the rules that the last restore left missing. */
     unsigned count;
     nsec_t paused_until;
-} futile[ARRAY_LEN(rules_keys)];
+} failed_restores[ARRAY_LEN(rules_keys)];
 
-static void note_result(bool six, const struct buf *missing)
+static void track_restore_result(bool six, const struct buf *missing)
 {
     enum { ATTEMPTS = 4 };
     const uint64_t hash = missing->n ? hash_bytes(missing->p, missing->n, 0) : 0;
-    futile[six].count = hash && hash == futile[six].missing ? futile[six].count + 1 : 0;
-    futile[six].missing = hash;
-    futile[six].paused_until = futile[six].count >= ATTEMPTS ? now_mono() + 10 * NSEC_MIN : 0;
+    failed_restores[six].count =
+        hash && hash == failed_restores[six].missing ? failed_restores[six].count + 1 : 0;
+    failed_restores[six].missing = hash;
+    failed_restores[six].paused_until =
+        failed_restores[six].count >= ATTEMPTS ? now_mono() + 10 * NSEC_MIN : 0;
 }
 
 static int find_missing(const struct buf *wanted, bool six, struct buf *ret, struct err *err)
@@ -77,24 +79,24 @@ static int find_missing(const struct buf *wanted, bool six, struct buf *ret, str
     return ret->failed || wanted->failed ? -ENOMEM : r;
 }
 
-static int restore_rules(const struct objs *jobs, bool six, struct arena *a, struct err *err)
+static int restore_rules(const struct objs *attachments, bool six, struct arena *a, struct err *err)
 {
     cleanup_buf struct buf wanted = {0}, missing = {0};
     struct objs networks = {0};
-    OBJS_FOR (const struct attachment, j, *jobs)
+    OBJS_FOR (const struct attachment, j, *attachments)
         buf_addz(&wanted, cni_record_text(j->record, rules_keys[six]));
     int r = find_missing(&wanted, six, &missing, err);
     if (r < 0 || !missing.n ||
-        (now_mono() < futile[six].paused_until &&
-         hash_bytes(missing.p, missing.n, 0) == futile[six].missing))
+        (now_mono() < failed_restores[six].paused_until &&
+         hash_bytes(missing.p, missing.n, 0) == failed_restores[six].missing))
         return r;
     if ((r = iptables_restore(programs[six], buf_str(&missing), err)) < 0 ||
         (r = find_missing(&wanted, six, &missing, err)) < 0)
         return r;
-    note_result(six, &missing);
-    OBJS_FOR (const struct attachment, j, *jobs)
+    track_restore_result(six, &missing);
+    OBJS_FOR (const struct attachment, j, *attachments)
         add_network(j, six, a, &networks);
-    flows_forget_untranslated(&networks);
+    conntrack_purge_untranslated(&networks);
     return 0;
 }
 
@@ -110,7 +112,7 @@ static void complete_record(struct attachment *j)
 void plugins_repair(const char *dir, const struct uuids *allocs, const struct list *workers)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct objs jobs = {0};
+    struct objs attachments = {0};
     struct err err = {0};
     for (size_t i = 0; a && i < allocs->n; i++) {
         struct attachment j;
@@ -120,14 +122,14 @@ void plugins_repair(const char *dir, const struct uuids *allocs, const struct li
                              !workers_are_busy_with(workers, &j.alloc)
                          ? arena_memdup(a, &j, sizeof(j))
                          : NULL;
-        if (!copy || objs_add(a, &jobs, copy) < 0)
+        if (!copy || objs_add(a, &attachments, copy) < 0)
             json_decref(j.record);
     }
-    OBJS_FOR (struct attachment, j, jobs)
+    OBJS_FOR (struct attachment, j, attachments)
         complete_record(j);
     for (size_t six = 0; six < ARRAY_LEN(rules_keys); six++)
-        if (restore_rules(&jobs, six, a, &err) < 0)
+        if (restore_rules(&attachments, six, a, &err) < 0)
             log_warn("helper", "cannot restore the rules of CNI plugins: %s", err.text);
-    OBJS_FOR (const struct attachment, j, jobs)
+    OBJS_FOR (const struct attachment, j, attachments)
         json_decref(j->record);
 }

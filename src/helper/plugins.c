@@ -42,7 +42,7 @@ static int run_program(const struct attachment *j, const char *program, const ch
     const char *env[] = {arena_printf(a, "CNI_COMMAND=%s", command),
                          arena_printf(a, "CNI_CONTAINERID=%s", UUID_Z(&j->alloc)),
                          arena_printf(a, "CNI_NETNS=%s", j->ns),
-                         arena_printf(a, "CNI_IFNAME=%s", INSIDE_NAME),
+                         arena_printf(a, "CNI_IFNAME=%s", ALLOC_IFNAME),
                          arena_printf(a, "CNI_ARGS=%s", cni_record_text(j->record, "Args")),
                          arena_printf(a, "CNI_PATH=%s", cni_record_text(j->record, "Path")),
                          arena_printf(a, "PATH=%s", nonull(getenv("PATH"))),
@@ -72,7 +72,7 @@ static int run_plugin(const struct attachment *j, size_t i, const char *command,
     if (r == 0)
         r = run_program(j, program, command, &input, &output, &why);
     if (r == 0 && streq(command, "ADD"))
-        r = cni_take_result(j->record, buf_str(&output), &why);
+        r = cni_store_result(j->record, buf_str(&output), &why);
     if (r == 0)
         return 0;
     if (!*why.text)
@@ -85,7 +85,7 @@ static int run_plugin(const struct attachment *j, size_t i, const char *command,
 /* Runs DEL for each plugin in reverse order and returns the first error. If a retry will follow,
  * the address is kept while a port may still be mapped to it, so that its next owner does not
  * receive that traffic. */
-static int undo(struct attachment *j, bool will_retry, struct err *err)
+static int run_del(struct attachment *j, bool will_retry, struct err *err)
 {
     int r = 0;
     for (size_t i = cni_record_plugins(j->record); i-- > 0;) {
@@ -104,7 +104,7 @@ static int undo(struct attachment *j, bool will_retry, struct err *err)
     return r;
 }
 
-static int run_all(struct attachment *j, json_t *list, const struct helper_request *q, ino_t ns,
+static int run_add(struct attachment *j, json_t *list, const struct helper_request *q, ino_t ns,
                    struct err *err)
 {
     json_decref(j->record);
@@ -123,10 +123,10 @@ static int run_all(struct attachment *j, json_t *list, const struct helper_reque
 
 /* Runs DEL once, and keeps the record only after a timeout. A configuration whose ADD fails often
  * fails DEL too, which must not be retried forever. */
-static int give_up(struct attachment *j)
+static int roll_back(struct attachment *j)
 {
     struct err err = {0};
-    int r = undo(j, false, &err);
+    int r = run_del(j, false, &err);
     if (r < 0)
         log_warn("helper", "network of allocation %s: %s", UUID_Z(&j->alloc), err.text);
     if (r < 0 && r != -ETIMEDOUT)
@@ -134,29 +134,29 @@ static int give_up(struct attachment *j)
     return r;
 }
 
-static int connect_to(struct attachment *j, const struct helper_request *q, ino_t ns,
-                      struct err *err)
+static int attach_network(struct attachment *j, const struct helper_request *q, ino_t ns,
+                          struct err *err)
 {
     cleanup_json json_t *list = NULL;
     int r = cni_dir_find(q->plugins->config_dir, q->plugins->name, &list, err);
-    if (r == 0 && !j->record && q->plugins->again)
+    if (r == 0 && !j->record && q->plugins->ran_before)
         j->record = cni_record_new(list, q);
     if (r == 0 && j->record)
-        (void)give_up(j);
+        (void)roll_back(j);
     /* ADD gets a new deadline. If the agent repeats the request meanwhile, the repetition waits for
      * this worker. */
     j->until = now_mono() + PLUGINS_TIMEOUT;
     if (r == 0 && cni_list_maps_ports(list))
         r = listeners_check(q->networks.items[0], false, NULL, err);
     if (r == 0)
-        r = run_all(j, list, q, ns, err);
+        r = run_add(j, list, q, ns, err);
     if (r < 0 && j->record)
-        (void)give_up(j);
+        (void)roll_back(j);
     return r;
 }
 
 int plugins_add(const char *dir, const struct helper_request *q, int ns, struct arena *a,
-                struct helper_answer *ret, struct err *err)
+                struct helper_response *ret, struct err *err)
 {
     struct stat st;
     struct attachment j;
@@ -166,15 +166,15 @@ int plugins_add(const char *dir, const struct helper_request *q, int ns, struct 
     attachment_load(&j, dir, &w->alloc);
     int r = 0;
     if (json_integer_value(json_object_get(j.record, "Namespace")) != (json_int_t)st.st_ino)
-        r = connect_to(&j, q, st.st_ino, err);
+        r = attach_network(&j, q, st.st_ino, err);
     if (r == 0)
         r = cni_addresses(j.record, a, ret, err);
     if (r == 0)
         r = cni_dns(j.record, a, &ret->dns);
     if (r == 0)
-        flows_forget(ret->address, ret->address6, &w->ports);
+        conntrack_purge(ret->address, ret->address6, &w->ports);
     json_decref(j.record);
-    ret->interface = INSIDE_NAME;
+    ret->interface = ALLOC_IFNAME;
     return r < 0 ? err_wrap(err, r, "network cni/%s", q->plugins->name) : 0;
 }
 
@@ -191,7 +191,7 @@ static void release_unrecorded(struct attachment *j, const struct helper_request
     cleanup_json json_t *list = NULL;
     if (cni_dir_find(q->plugins->config_dir, q->plugins->name, &list, NULL) == 0 &&
         (j->record = cni_record_new(list, q)))
-        (void)give_up(j);
+        (void)roll_back(j);
     (void)unlink(j->file);
     json_decref(take_ptr(j->record));
 }
@@ -200,13 +200,13 @@ int plugins_remove(const char *dir, const struct helper_request *q, struct err *
 {
     struct attachment j;
     attachment_load(&j, dir, &((const struct helper_network *)q->networks.items[0])->alloc);
-    if (!j.record && q->plugins && q->plugins->again && access(j.ns, F_OK) < 0)
+    if (!j.record && q->plugins && q->plugins->ran_before && access(j.ns, F_OK) < 0)
         release_unrecorded(&j, q);
-    int r = j.record ? undo(&j, true, err) : 0;
-    struct helper_answer was = {0};
+    int r = j.record ? run_del(&j, true, err) : 0;
+    struct helper_response was = {0};
     cleanup_arena struct arena *a = j.record ? arena_new(0) : NULL;
     if (a && cni_addresses(j.record, a, &was, NULL) == 0)
-        flows_forget(was.address, was.address6, &(struct objs){0});
+        conntrack_purge(was.address, was.address6, &(struct objs){0});
     json_decref(j.record);
     return r;
 }

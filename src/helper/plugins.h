@@ -11,7 +11,7 @@
  * `ret`. If the network already exists, returns its recorded result. A failed ADD is rolled
  * back. */
 int plugins_add(const char *dir, const struct helper_request *q, int ns, struct arena *a,
-                struct helper_answer *ret, struct err *err);
+                struct helper_response *ret, struct err *err);
 /* Runs DEL for each plugin, and succeeds if there is no record. After a failure the record stays
  * for a retry. */
 int plugins_remove(const char *dir, const struct helper_request *q, struct err *err);

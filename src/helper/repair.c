@@ -23,7 +23,7 @@ static int restore_networks(struct networks *n, const struct bridge *b, const st
     for (size_t i = 0; i < allocs->n; i++) {
         const struct helper_request *q =
             desired_load(n->dir, desired_name_of(&allocs->items[i]).z, a);
-        if (!q || q->networks.n != 1 || !q->bridge || !streq(q->bridge->name, b->asked->name))
+        if (!q || q->networks.n != 1 || !q->bridge || !streq(q->bridge->name, b->config->name))
             continue;
         bridge_restore_network(n, b, q->networks.items[0]);
         if (objs_add(a, &restored, q->networks.items[0]) < 0)
@@ -32,26 +32,26 @@ static int restore_networks(struct networks *n, const struct bridge *b, const st
     if (!b->applied->was_replaced)
         return 0;
     b->applied->was_replaced = false;
-    flows_forget_untranslated(&restored);
-    return networks_unmap_lost(n, b->asked, a, err) < 0 ? -EIO : 0;
+    conntrack_purge_untranslated(&restored);
+    return networks_unmap_orphans(n, b->config, a, err) < 0 ? -EIO : 0;
 }
 
 /* `allocs` is NULL unless the firewall or a link has changed. */
-static int repair_bridge(struct networks *n, const struct helper_bridge *asked,
+static int repair_bridge(struct networks *n, const struct helper_bridge *config,
                          const struct uuids *allocs, struct arena *a, struct err *err)
 {
     struct bridge b;
-    if (!desired_exists(n->dir, desired_name_of_table(asked->name).z))
+    if (!desired_exists(n->dir, desired_name_of_table(config->name).z))
         return 0;
-    int r = bridge_ensure(n, asked, true, &b, err);
+    int r = bridge_ensure(n, config, true, &b, err);
     if (r == 0)
         r = bridge_ensure_table(n, &b, true, err);
     if (r == 0 && !allocs && now_mono() - n->changed_at > RELOAD_TIME)
-        bridge_find_obstacles(n, &b);
+        bridge_update_warnings(n, &b);
     return r == 0 && allocs ? restore_networks(n, &b, allocs, a, err) : r;
 }
 
-static void note_link(void *has_links, const char *ip unused_arg)
+static void found_link_cb(void *has_links, const char *ip unused_arg)
 {
     *(bool *)has_links = true;
 }
@@ -64,7 +64,7 @@ static bool is_stray_table(struct networks *n, const char *table)
     bool has_links = false;
     if (!bridge_name_is_valid(bridge) || !streq(rules_table_of(bridge).z, table) ||
         desired_exists(n->dir, desired_name_of_table(bridge).z) ||
-        forwarding_is_inherited(n->dir) || links_each(n->host, note_link, &has_links) < 0 ||
+        forwarding_is_inherited(n->dir) || veth_foreach(n->host, found_link_cb, &has_links) < 0 ||
         has_links)
         return false;
     snprintf(command, sizeof(command), "list map inet %s address_ports6", table);
@@ -90,14 +90,14 @@ static void notice_legacy_changes(struct networks *n)
 {
     const uint64_t state = iptables_legacy_state();
     if (state != n->legacy_state)
-        nft_forget(n->nft);
+        nft_invalidate(n->nft);
     n->legacy_state = state;
 }
 
 void networks_check_links(struct networks *n)
 {
-    if (links_are_detached(n->host))
-        nft_forget(n->nft);
+    if (veth_any_detached(n->host))
+        nft_invalidate(n->nft);
 }
 
 int networks_repair(struct networks *n, const struct list *workers, struct err *err)
@@ -130,8 +130,8 @@ int networks_repair(struct networks *n, const struct list *workers, struct err *
 void networks_suspend(struct networks *n)
 {
     bool has_links = false;
-    if (links_each(n->host, note_link, &has_links) == 0 && !has_links)
-        forwarding_end_interfaces(n->dir);
+    if (veth_foreach(n->host, found_link_cb, &has_links) == 0 && !has_links)
+        forwarding_revert_interfaces(n->dir);
 }
 
 int networks_uninstall(struct networks *n, struct err *err)

@@ -37,7 +37,7 @@ static void add_maps(struct buf *out)
  *
  * A mapping of port 53 exempts the resolvers on other loopback addresses, such as systemd-resolved,
  * and nomad-dns on the bridge. */
-static void add_mapping(const struct subnet *s, struct buf *out)
+static void add_dnat_chains(const struct subnet *s, struct buf *out)
 {
     static const char port[] = "meta l4proto . th dport";
     struct address gateway;
@@ -75,7 +75,7 @@ static void add_translation(const struct helper_bridge *b, struct buf *out)
 
 /* Masquerades outgoing traffic. Traffic to a mapped port from the host's loopback or from an
  * allocation gets the bridge's address too, because its replies would otherwise bypass the NAT. */
-static void add_sources(const struct helper_bridge *b, const struct subnet *s, struct buf *out)
+static void add_snat_chain(const struct helper_bridge *b, const struct subnet *s, struct buf *out)
 {
     buf_printf(out, "chain postrouting { type nat hook postrouting priority srcnat;\n");
     buf_printf(out, "oifname \"%s\" ct status dnat ip saddr { 127.0.0.0/8, %s } goto translate\n",
@@ -92,7 +92,7 @@ static void add_sources(const struct helper_bridge *b, const struct subnet *s, s
 /* The bridge may send packets of 127.0.0.0/8, so that mapped ports answer there. An allocation
  * must not use that to reach what listens on the machine's loopback alone (CVE-2020-8558). Nor may
  * it send from an IPv6 address that is not on the bridge. */
-static void add_guard(const char *bridge, struct buf *out)
+static void add_guard_chain(const char *bridge, struct buf *out)
 {
     buf_printf(out, "chain guard { type filter hook prerouting priority raw;\n");
     buf_printf(out, "iifname \"nmq*\" drop\n"); /* The host's end of the placeholder port. */
@@ -104,7 +104,7 @@ static void add_guard(const char *bridge, struct buf *out)
 
 /* With the global setting, there is no telling who else relies on it. Bridges, tunnels and veth
  * pairs belong to somebody who does, such as dockerd. Hardware has no kind and matches no line. */
-static void add_global_closure(const char *family, struct buf *out)
+static void add_global_drop(const char *family, struct buf *out)
 {
     static const char *const ways[] = {"i", "o"};
     for (size_t i = 0; i < ARRAY_LEN(ways); i++)
@@ -116,7 +116,7 @@ static void add_global_closure(const char *family, struct buf *out)
 }
 
 /* With br_netfilter, the frames that another bridge switches pass this hook too. */
-static void add_interface_closure(const char *family, const struct strs *names, struct buf *out)
+static void add_interface_drop(const char *family, const struct strs *names, struct buf *out)
 {
     buf_printf(out, "meta iifkind \"bridge\" iifname . oifname {");
     for (size_t i = 0; i < names->n; i++)
@@ -127,7 +127,7 @@ static void add_interface_closure(const char *family, const struct strs *names, 
     buf_printf(out, " } drop\n");
 }
 
-static void add_closure(const struct rules_closure *c, struct buf *out)
+static void add_forward_chain(const struct rules_forwarding *c, struct buf *out)
 {
     static const char *const families[RULES_FAMILIES] = {"ipv4", "ipv6"};
     buf_printf(out, "chain forward { type filter hook forward priority filter;\n");
@@ -136,9 +136,9 @@ static void add_closure(const struct rules_closure *c, struct buf *out)
                    c->bridges.items[i]);
     for (size_t i = 0; i < RULES_FAMILIES; i++)
         if (c->is_global[i])
-            add_global_closure(families[i], out);
+            add_global_drop(families[i], out);
         else if (c->interfaces[i].n)
-            add_interface_closure(families[i], &c->interfaces[i], out);
+            add_interface_drop(families[i], &c->interfaces[i], out);
     buf_printf(out, "}\n");
 }
 
@@ -156,16 +156,16 @@ static void add_link_table(const char *table, struct buf *out)
 }
 
 void rules_print(const struct helper_bridge *b, const struct subnet *s,
-                 const struct rules_closure *closure, struct buf *out)
+                 const struct rules_forwarding *forwarding, struct buf *out)
 {
     struct rules_table t = rules_table_of(b->name);
     buf_printf(out, "add table inet %s\nflush table inet %s\ntable inet %s {\n", t.z, t.z, t.z);
     add_maps(out);
-    add_mapping(s, out);
+    add_dnat_chains(s, out);
     add_translation(b, out);
-    add_sources(b, s, out);
-    add_guard(b->name, out);
-    add_closure(closure, out);
+    add_snat_chain(b, s, out);
+    add_guard_chain(b->name, out);
+    add_forward_chain(forwarding, out);
     buf_printf(out, "}\n");
     if (s->bits6)
         add_link_table(t.z, out);
@@ -187,7 +187,7 @@ static void add_dns_exemptions(const struct strs *addresses, struct buf *out)
 
 /* Queries change their port after all other chains, and responses before them. So the host's
  * firewall and connection tracking see port 53 only, and the table itself needs no tracking. */
-void rules_print_dns(const struct helper_request *q, bool has_rivals, struct buf *out)
+void rules_print_dns(const struct helper_request *q, bool bypass_nat, struct buf *out)
 {
     static const char table[] = "table ip nomad_dns";
     cleanup_buf struct buf input = {0}, output = {0};
@@ -206,7 +206,7 @@ void rules_print_dns(const struct helper_request *q, bool has_rivals, struct buf
                "%s {\nchain input { type filter hook input priority 2000000000;\n%s}\n"
                "chain output { type filter hook output priority -450;\n%s}\n",
                table, nonull(input.p), nonull(output.p));
-    if (has_rivals)
+    if (bypass_nat)
         add_dns_exemptions(&q->dns_addresses, out);
     buf_addz(out, "}\n");
 }

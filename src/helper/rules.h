@@ -17,7 +17,7 @@ enum { RULES_FAMILIES = 2 }; /* Index 0 is IPv4, and index 1 is IPv6. */
 
 /* Describes where forwarding is enabled only for the bridge's sake, so that the rules can drop all
  * other forwarded packets there. forwarding_plan() fills it in. */
-struct rules_closure {
+struct rules_forwarding {
     struct strs bridges; /* The helper's bridges, whose packets are always forwarded. */
     /* The interfaces on which the helper enables forwarding. */
     struct strs interfaces[RULES_FAMILIES];
@@ -28,12 +28,12 @@ struct rules_closure {
 /* Appends commands that replace all rules of the table in one transaction. The elements of its maps
  * are preserved. */
 void rules_print(const struct helper_bridge *b, const struct subnet *s,
-                 const struct rules_closure *closure, struct buf *out);
+                 const struct rules_forwarding *forwarding, struct buf *out);
 
 /* Appends commands that replace the table that redirects DNS queries, as a HELPER_DNS request
  * specifies. With `bypass_nat`, the table also exempts the queries from other programs' NAT rules,
  * which requires connection tracking. */
-void rules_print_dns(const struct helper_request *q, bool has_rivals, struct buf *out);
+void rules_print_dns(const struct helper_request *q, bool bypass_nat, struct buf *out);
 
 extern const char *const rules_maps[]; /* The names of the port maps, NULL-terminated. */
 

@@ -64,7 +64,7 @@ static void select_listed(struct removal *r, const char *map, struct str key)
     select_port(r, has_suffix(map, "6"), &p, (uint8_t)protocol, NULL);
 }
 
-bool unmap_lost_ports(struct nft *nft, const char *table, const struct map *addresses)
+bool unmap_orphaned_ports(struct nft *nft, const char *table, const struct map *addresses)
 {
     struct removal r = {.nft = nft, .table = table};
     for (size_t i = 0; rules_maps[i]; i++) {

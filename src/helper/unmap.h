@@ -13,7 +13,7 @@ void unmap_ports(struct nft *nft, const char *table, const struct objs *ports,
                  const struct address *to);
 /* Lists all mappings and removes those whose target address is not a key of `addresses`. Returns
  * whether there were any. */
-bool unmap_lost_ports(struct nft *nft, const char *table, const struct map *addresses);
+bool unmap_orphaned_ports(struct nft *nft, const char *table, const struct map *addresses);
 /* Removes the mappings of `w->withdrawn`, and those of all the network's ports on
  * `w->outdated_addresses`. `to` is as in unmap_ports(). */
 void unmap_outdated_ports(struct nft *nft, const char *table, const struct helper_network *w,

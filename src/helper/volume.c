@@ -18,7 +18,7 @@
 
 #define SECTOR 512 /* The unit of quota values, in bytes. */
 
-static int ask_quota(int fd, int command, uint32_t project, void *data)
+static int project_quotactl(int fd, int command, uint32_t project, void *data)
 {
     return syscall(SYS_quotactl_fd, fd, QCMD(command, PRJQUOTA), project, data) < 0 ? -errno : 0;
 }
@@ -29,7 +29,7 @@ static int check_project(int fd, const struct helper_volume *v, struct err *err)
 {
     struct fsxattr attr;
     struct fs_quota_stat state = {.qs_version = FS_QSTAT_VERSION};
-    int r = ask_quota(fd, Q_XGETQSTAT, 0, &state);
+    int r = project_quotactl(fd, Q_XGETQSTAT, 0, &state);
     if (r < 0 || !(state.qs_flags & FS_QUOTA_PDQ_ENFD))
         return err_set(err, -EOPNOTSUPP,
                        "the file system of %s has no project quota: it has to be mounted with "
@@ -50,7 +50,7 @@ static int limit_project(int fd, const struct helper_volume *v, int64_t *ret_use
     int r = check_project(fd, v, err);
     if (r < 0)
         return r;
-    r = ask_quota(fd, Q_XGETQUOTA, id, &q);
+    r = project_quotactl(fd, Q_XGETQUOTA, id, &q);
     if (r < 0 && r != -ENOENT) /* -ENOENT means that the project has no usage yet. */
         return err_errno(err, r, "quota of project %u", id);
     *ret_used = (int64_t)q.d_bcount * SECTOR;
@@ -64,7 +64,7 @@ static int limit_project(int fd, const struct helper_volume *v, int64_t *ret_use
                                .d_id = id,
                                .d_blk_hardlimit = (uint64_t)(v->bytes + SECTOR - 1) / SECTOR};
     q.d_blk_softlimit = q.d_blk_hardlimit;
-    r = ask_quota(fd, Q_XSETQLIM, id, &q);
+    r = project_quotactl(fd, Q_XSETQLIM, id, &q);
     return r < 0 ? err_errno(err, r, "quota of project %u", id) : 0;
 }
 
@@ -114,7 +114,7 @@ static int limit_subvolume(int fd, const struct helper_volume *v, int64_t *ret_u
 int volume_limit(const struct helper_volume *v, int64_t *ret_used, struct err *err)
 {
     struct statfs fs;
-    cleanup_fd int fd = place_open(v->base, v->path, O_RDONLY);
+    cleanup_fd int fd = subdir_open(v->base, v->path, O_RDONLY);
     if (fd < 0 || fstatfs(fd, &fs) < 0)
         return err_errno(err, fd < 0 ? fd : -errno, "%s/%s", v->base, v->path);
     return fs.f_type == BTRFS_SUPER_MAGIC ? limit_subvolume(fd, v, ret_used, err)

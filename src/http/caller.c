@@ -74,12 +74,12 @@ static void look_up(const struct http_caller *c, const struct cgroup_tree *cgrou
     struct sockaddr_storage ours = {0};
     socklen_t n = sizeof(ours);
     if (getsockname(http_fd_of(c->conn), (void *)&ours, &n) < 0) {
-        ret->place = OWNER_GONE;
+        ret->location = OWNER_GONE;
         return;
     }
     const union http_ends *front = ours.ss_family == AF_UNIX ? (const void *)theirs : NULL;
     if (front && front->of.certified) /* whoever has one may be anywhere */
-        ret->place = OWNER_REMOTE;
+        ret->location = OWNER_REMOTE;
     else
         net_owner_of_tcp(cgroups, theirs, front ? (const void *)&front->of.ours : (void *)&ours,
                          ret);

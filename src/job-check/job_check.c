@@ -9,8 +9,8 @@
 #include "drivers/container_user.h"
 #include "drivers/driver.h"
 
-static int add(struct arena *a, struct strs *to, const struct task_group *g, const struct task *t,
-               const char *text)
+static int add_message(struct arena *a, struct strs *to, const struct task_group *g,
+                       const struct task *t, const char *text)
 {
     const char *whole = arena_printf(a, "Task group %s: Task %s: %s", nonull(g->name),
                                      nonull(t->name), nonull(text));
@@ -42,20 +42,20 @@ static int check_driver(struct arena *a, const struct task_group *g, const struc
     if (isempty(t->driver)) /* Job validation has already reported this. */
         return 0;
     if (!d)
-        return add(a, warnings, g, t, unknown_driver(a, t->driver));
+        return add_message(a, warnings, g, t, unknown_driver(a, t->driver));
     int r = driver_config_check(d, a, t->config, &err);
     if (r < 0)
-        return r == -ENOMEM ? r : add(a, errors, g, t, err.text);
+        return r == -ENOMEM ? r : add_message(a, errors, g, t, err.text);
     struct strs texts = {0};
     r = driver_config_warnings(d, a, t, &texts);
     for (size_t i = 0; r == 0 && i < texts.n; i++)
-        r = add(a, warnings, g, t, texts.items[i]);
+        r = add_message(a, warnings, g, t, texts.items[i]);
     return r;
 }
 
 /* Returns the top-level directory of a path relative to the task directory. The result is empty if
  * there is none, the path leaves the task directory, or the node interpolates it (${…}). */
-static struct str top_of(const char *path)
+static struct str top_directory(const char *path)
 {
     struct str top = {0};
     size_t depth = 0;
@@ -90,13 +90,13 @@ static int warn_unseen(struct arena *a, const struct task_group *g, const struct
                                                                                  "dev", "proc",
                                                                                  "sys", NULL};
     const struct driver *d = driver_find(t->driver);
-    struct str top = top_of(x->destination);
+    struct str top = top_directory(x->destination);
     if (!d || !d->own_root || !top.n ||
         is_one_of(top, d->own_image ? shared : covered) == d->own_image)
         return 0;
-    return add(a, warnings, g, t,
-               arena_printf(a, "it does not see artifacts in \"%s\"%s", x->destination,
-                            d->own_image ? ", only in local, secrets and alloc" : ""));
+    return add_message(a, warnings, g, t,
+                       arena_printf(a, "it does not see artifacts in \"%s\"%s", x->destination,
+                                    d->own_image ? ", only in local, secrets and alloc" : ""));
 }
 
 static int warn_unknown_owner(struct arena *a, const struct task_group *g, const struct task *t,
@@ -106,9 +106,10 @@ static int warn_unknown_owner(struct arena *a, const struct task_group *g, const
     uid_t uid;
     if (!x->chown || !d || !d->own_image || container_uid(t->user, &uid))
         return 0;
-    return add(a, warnings, g, t,
-               "chown of an artifact has no effect, because only the image knows the user's ID: "
-               "set the task's user to a number");
+    return add_message(
+        a, warnings, g, t,
+        "chown of an artifact has no effect, because only the image knows the user's ID: "
+        "set the task's user to a number");
 }
 
 /* A container joins its group's network, unless it names another one. */
@@ -125,8 +126,8 @@ static int warn_own_network(struct arena *a, const struct task_group *g, const s
         return 0;
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(options); i++)
         if (val_at(t->config, options[i]).type != VAL_NULL)
-            r = add(a, warnings, g, t,
-                    arena_printf(a, "%s has no effect in the group's network", options[i]));
+            r = add_message(a, warnings, g, t,
+                            arena_printf(a, "%s has no effect in the group's network", options[i]));
     return r;
 }
 
@@ -137,10 +138,11 @@ static int warn_unused_by_s3(struct arena *a, const struct task_group *g, const 
     const char *region = smap_get(&x->options, "region");
     int r = 0;
     if (x->headers.n && isempty(spec->digest_url))
-        r = add(a, warnings, g, t, "artifact \"headers\" have no effect on an S3 source");
+        r = add_message(a, warnings, g, t, "artifact \"headers\" have no effect on an S3 source");
     if (r == 0 && !isempty(region) && !streq(region, spec->s3.region))
-        r = add(a, warnings, g, t,
-                "artifact option \"region\" has no effect, because the host name has a region");
+        r = add_message(
+            a, warnings, g, t,
+            "artifact option \"region\" has no effect, because the host name has a region");
     return r;
 }
 
@@ -156,11 +158,11 @@ static int check_artifacts(struct arena *a, const struct task_group *g, const st
         if (isempty(x->source) || strstr(x->source, "${") || text_awaits_value(x->source))
             continue;
         int r = fetch_spec_of(a, x, &spec, &err);
-        if (r == -EOPNOTSUPP && add(a, errors, g, t, err.text) < 0)
+        if (r == -EOPNOTSUPP && add_message(a, errors, g, t, err.text) < 0)
             return -ENOMEM;
         if (r == 0 && spec.mode == FETCH_FILE && smap_get(&x->options, "filename") &&
-            add(a, warnings, g, t, "artifact option \"filename\" has no effect in mode \"file\"") <
-                0)
+            add_message(a, warnings, g, t,
+                        "artifact option \"filename\" has no effect in mode \"file\"") < 0)
             return -ENOMEM;
         if (r == 0 && fetch_is_s3(&spec) && warn_unused_by_s3(a, g, t, x, &spec, warnings) < 0)
             return -ENOMEM;
@@ -213,7 +215,7 @@ static int warn_hidden(struct arena *a, const struct task_group *g, const struct
     OBJS_FOR (const struct artifact, x, t->artifacts)
         if (!text)
             text = find_hidden(a, &mounts, "artifact", x->destination);
-    return text ? add(a, warnings, g, t, text) : 0;
+    return text ? add_message(a, warnings, g, t, text) : 0;
 }
 
 int job_check_tasks(struct arena *a, const struct job *j, struct strs *errors,

@@ -51,15 +51,15 @@ int job_fill_checks(struct arena *a, struct service *s)
 /* ---- validation ---- */
 
 /* The check that is being validated, and its context. */
-struct checked {
+struct check_context {
     struct findings *f;
     const struct task_group *group;
     const struct service *service;
     const struct service_check *c;
 };
 
-static void wrong(const struct checked *k, const char *fmt, ...) printf_like(2, 3);
-static void wrong(const struct checked *k, const char *fmt, ...)
+static void report_invalid(const struct check_context *k, const char *fmt, ...) printf_like(2, 3);
+static void report_invalid(const struct check_context *k, const char *fmt, ...)
 {
     cleanup_buf struct buf b = {0};
     va_list ap;
@@ -84,21 +84,21 @@ static bool is_one_of(const char *text, const char *const *list, size_t n)
 
 /* Port labels of task-level networks, and labels that the node interpolates, cannot be checked
  * here. */
-static void check_port(const struct checked *k)
+static void check_port(const struct check_context *k)
 {
     const char *port = k->c->port_label;
     int64_t number;
     if (streq(k->c->type, "script"))
         return;
     if (isempty(port) && isempty(k->service->port_label))
-        wrong(k, "check requires a port but neither check nor service \"%s\" have a port",
-              nonull(k->service->name));
+        report_invalid(k, "check requires a port but neither check nor service \"%s\" have a port",
+                       nonull(k->service->name));
     else if (!isempty(port) && !strstr(port, "${") && parse_i64(str_of(port), &number) < 0 &&
              k->group->networks.n && !map_get(&k->f->group_ports, str_of(port)))
-        wrong(k, "port \"%s\" is no label of the group's network and no number", port);
+        report_invalid(k, "port \"%s\" is no label of the group's network and no number", port);
 }
 
-static void check_http(const struct checked *k)
+static void check_http(const struct check_context *k)
 {
     const struct service_check *c = k->c;
     static const char *const methods[] = {"GET",    "HEAD",    "POST",    "PUT",  "PATCH",
@@ -107,83 +107,85 @@ static void check_http(const struct checked *k)
     for (size_t i = 0; i < ARRAY_LEN(methods); i++)
         known |= strcasecmp(nonull(c->method), methods[i]) == 0;
     if (isempty(c->path))
-        wrong(k, "http type must have http path");
+        report_invalid(k, "http type must have http path");
     else if (strstr(c->path, "://") && strcspn(c->path, "/?#") > strcspn(c->path, ":"))
-        wrong(k, "http type must have relative http path");
+        report_invalid(k, "http type must have relative http path");
     if (!known)
-        wrong(k, "method type \"%s\" not supported in Nomad http check", c->method);
+        report_invalid(k, "method type \"%s\" not supported in Nomad http check", c->method);
     if (strstr(nonull(c->protocol), "${")) /* The node checks the value of a reference. */
         return;
     if (!isempty(c->protocol) && strcasecmp(c->protocol, "http") != 0 &&
         strcasecmp(c->protocol, "https") != 0)
-        wrong(k, "protocol \"%s\" is neither http nor https", c->protocol);
+        report_invalid(k, "protocol \"%s\" is neither http nor https", c->protocol);
 }
 
-static void check_script(const struct checked *k)
+static void check_script(const struct check_context *k)
 {
     const struct service_check *c = k->c;
     if (isempty(c->command))
-        wrong(k, "script type must have a valid script path");
+        report_invalid(k, "script type must have a valid script path");
     if (isempty(c->task_name) && k->group->tasks.n > 1)
-        wrong(k, "Service [%s]->%s or Check %s must specify task parameter", nonull(k->group->name),
-              nonull(k->service->name), nonull(c->name));
+        report_invalid(k, "Service [%s]->%s or Check %s must specify task parameter",
+                       nonull(k->group->name), nonull(k->service->name), nonull(c->name));
 }
 
-static void check_times(const struct checked *k)
+static void check_times(const struct check_context *k)
 {
     cleanup_buf struct buf interval = {0}, timeout = {0};
     duration_format(&interval, k->c->interval);
     duration_format(&timeout, k->c->timeout);
     if (k->c->interval == 0)
-        wrong(k, "missing required value interval. Interval cannot be less than 1s");
+        report_invalid(k, "missing required value interval. Interval cannot be less than 1s");
     else if (k->c->interval < TIME_MIN)
-        wrong(k, "interval (%s) cannot be lower than 1s", nonull(interval.p));
+        report_invalid(k, "interval (%s) cannot be lower than 1s", nonull(interval.p));
     if (k->c->timeout == 0)
-        wrong(k, "missing required value timeout. Timeout cannot be less than 1s");
+        report_invalid(k, "missing required value timeout. Timeout cannot be less than 1s");
     else if (k->c->timeout < TIME_MIN)
-        wrong(k, "timeout (%s) is lower than required minimum timeout 1s", nonull(timeout.p));
+        report_invalid(k, "timeout (%s) is lower than required minimum timeout 1s",
+                       nonull(timeout.p));
 }
 
-static void check_words(const struct checked *k)
+static void check_keywords(const struct check_context *k)
 {
     const struct service_check *c = k->c;
     if (!ONE_OF(c->initial_status, "", "passing", "warning", "critical"))
-        wrong(k,
-              "invalid initial check state (%s), must be one of \"passing\", \"warning\", "
-              "\"critical\" or empty",
-              c->initial_status);
+        report_invalid(k,
+                       "invalid initial check state (%s), must be one of \"passing\", \"warning\", "
+                       "\"critical\" or empty",
+                       c->initial_status);
     if (streq(c->address_mode, "auto"))
-        wrong(k, "invalid address_mode \"auto\" - auto only valid for services");
+        report_invalid(k, "invalid address_mode \"auto\" - auto only valid for services");
     else if (!ONE_OF(c->address_mode, "", "host", "driver", "alloc", "alloc_ipv6"))
-        wrong(k, "invalid address_mode \"%s\"", c->address_mode);
+        report_invalid(k, "invalid address_mode \"%s\"", c->address_mode);
     if (!ONE_OF(c->on_update, "", "require_healthy", "ignore_warnings", "ignore"))
-        wrong(k,
-              "on_update must be \"require_healthy\", \"ignore_warnings\", or \"ignore\"; got "
-              "\"%s\"",
-              c->on_update);
+        report_invalid(
+            k,
+            "on_update must be \"require_healthy\", \"ignore_warnings\", or \"ignore\"; got "
+            "\"%s\"",
+            c->on_update);
     if (strlen(nonull(c->notes)) > NOTES_MAX)
-        wrong(k, "notes must not be longer than 255 characters");
+        report_invalid(k, "notes must not be longer than 255 characters");
     if (c->expose)
-        wrong(k, "not supported: expose, which is of Consul Connect");
+        report_invalid(k, "not supported: expose, which is of Consul Connect");
 }
 
 /* A failure that on_update ignores must not cause restarts. */
-static void check_restart(const struct checked *k)
+static void check_restart(const struct check_context *k)
 {
     const struct service_check *c = k->c;
     if (!c->check_restart)
         return;
     if (streq(c->on_update, "ignore"))
-        wrong(k, "on_update value \"ignore\" is not compatible with check_restart");
+        report_invalid(k, "on_update value \"ignore\" is not compatible with check_restart");
     if (streq(c->on_update, "ignore_warnings") && !c->check_restart->ignore_warnings)
-        wrong(k, "on_update value \"ignore_warnings\" not supported with check_restart "
-                 "ignore_warnings value \"false\"");
+        report_invalid(k, "on_update value \"ignore_warnings\" not supported with check_restart "
+                          "ignore_warnings value \"false\"");
     if (c->check_restart->limit < 0)
-        wrong(k, "limit must be greater than or equal to 0 but found %lld",
-              (long long)c->check_restart->limit);
+        report_invalid(k, "limit must be greater than or equal to 0 but found %lld",
+                       (long long)c->check_restart->limit);
 }
 
-static void check_thresholds(const struct checked *k)
+static void check_thresholds(const struct check_context *k)
 {
     const struct {
         const char *name;
@@ -193,28 +195,29 @@ static void check_thresholds(const struct checked *k)
                {"failures_before_warning", k->c->failures_before_warning}};
     for (size_t i = 0; i < ARRAY_LEN(all) && streq(k->c->type, "script"); i++)
         if (all[i].value > 0)
-            wrong(k, "%s not supported for check of type \"script\"", all[i].name);
+            report_invalid(k, "%s not supported for check of type \"script\"", all[i].name);
 }
 
-static void check_task(const struct checked *k, const struct task *t)
+static void check_task(const struct check_context *k, const struct task *t)
 {
     const char *name = k->c->task_name;
     if (isempty(name))
         return;
     if (t && !streq(name, t->name))
-        wrong(k, "may only specify task the check belongs to, got \"%s\"", name);
+        report_invalid(k, "may only specify task the check belongs to, got \"%s\"", name);
     else if (!t && !map_get(&k->f->group_tasks, str_of(name)))
-        wrong(k, "refers to non-existent task %s", name);
+        report_invalid(k, "refers to non-existent task %s", name);
 }
 
 void validate_checks(struct findings *f, const struct task_group *g, const struct task *t,
                      const struct service *s)
 {
     OBJS_FOR (const struct service_check, c, s->checks) {
-        const struct checked k = {f, g, s, c};
+        const struct check_context k = {f, g, s, c};
         if (!ONE_OF(c->type, "grpc", "tcp", "http", "script")) {
-            wrong(&k, "invalid check type (\"%s\"), must be one of grpc, tcp, http, script",
-                  nonull(c->type));
+            report_invalid(&k,
+                           "invalid check type (\"%s\"), must be one of grpc, tcp, http, script",
+                           nonull(c->type));
             continue;
         }
         check_port(&k);
@@ -223,7 +226,7 @@ void validate_checks(struct findings *f, const struct task_group *g, const struc
         if (streq(c->type, "script"))
             check_script(&k);
         check_times(&k);
-        check_words(&k);
+        check_keywords(&k);
         check_restart(&k);
         check_thresholds(&k);
         check_task(&k, t);

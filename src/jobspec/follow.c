@@ -6,7 +6,7 @@
 /* The entry of `follows` with this suffix lists the variables that a field must never follow. */
 #define HIDDEN_SUFFIX " except"
 
-struct look {
+struct resolver {
     struct arena *a;
     const struct follow_values *v;
     struct smap known;   /* The job's previous `follows`. */
@@ -43,7 +43,7 @@ static bool next_part(struct str *text, struct str *ret_before, struct str *ret_
 }
 
 /* Returns whether `text` could result from substituting some values in `written`. */
-static bool comes_of(const char *written, const char *text)
+static bool matches_pattern(const char *written, const char *text)
 {
     struct str left = str_of(written), before, path;
     const char *p = text;
@@ -61,45 +61,48 @@ static bool comes_of(const char *written, const char *text)
     return true;
 }
 
-static int missing(const struct look *l, const char *place, const char *path, const char *why)
+static int report_unresolved(const struct resolver *l, const char *field, const char *path,
+                             const char *why)
 {
-    const char *text = why ? arena_printf(l->a, "task \"%s\": %s: %s", l->task, place, why)
+    const char *text = why ? arena_printf(l->a, "task \"%s\": %s: %s", l->task, field, why)
                            : arena_printf(l->a, "task \"%s\": %s: there is no variable \"%s\"",
-                                          l->task, place, path);
+                                          l->task, field, path);
     return text ? strs_add(l->a, l->errors, text) : -ENOMEM;
 }
 
 /* Sets `*ret` to the substituted text. Leaves it NULL if a value is missing or none has changed.
  * Returns 0 or -ENOMEM. */
-static int fill(const struct look *l, const char *place, const char *written, const char *hidden,
-                const char **ret)
+static int substitute_values(const struct resolver *l, const char *field, const char *written,
+                             const char *hidden, const char **ret)
 {
     cleanup_buf struct buf b = {0};
     struct str left = str_of(written), before, path;
-    bool whole = true, news = !l->stored;
+    bool whole = true, changed = !l->stored;
     while (next_part(&left, &before, &path)) {
         const char *name = arena_str(l->a, path), *why = NULL;
         uint64_t index = 0;
         const char *value = name ? l->v->find(l->v->ctx, l->a, name, hidden, &index, &why) : NULL;
-        if (!name || (!value && !l->stored && missing(l, place, name, why) < 0))
+        if (!name || (!value && !l->stored && report_unresolved(l, field, name, why) < 0))
             return -ENOMEM;
         buf_add_str(&b, before);
         buf_addz(&b, nonull(value));
-        news |= index > l->since;
+        changed |= index > l->since;
         whole &= value != NULL;
     }
     buf_add_str(&b, before);
     /* Such a text would later be taken for one that the submitter has written. */
     left = str_n(nonull(b.p), b.n);
     if (whole && next_part(&left, &before, &path))
-        return l->stored ? 0 : missing(l, place, NULL, "a value may not name another variable");
-    if (whole && news && !b.failed)
+        return l->stored
+                   ? 0
+                   : report_unresolved(l, field, NULL, "a value may not name another variable");
+    if (whole && changed && !b.failed)
         *ret = arena_strndup(l->a, nonull(b.p), b.n);
-    return b.failed || (whole && news && !*ret) ? -ENOMEM : 0;
+    return b.failed || (whole && changed && !*ret) ? -ENOMEM : 0;
 }
 
 /* Returns the `hidden` of follow_values.find for a submitted text, or NULL if memory is short. */
-static const char *list_unreadable(const struct look *l, const char *written)
+static const char *list_unreadable(const struct resolver *l, const char *written)
 {
     cleanup_buf struct buf b = {0};
     struct str left = str_of(written), before, path;
@@ -123,14 +126,14 @@ static size_t count_paths(const char *written)
 }
 
 /* `text` points to the job's image or artifact source. */
-static int look_at(struct look *l, const char *place, const char **text)
+static int resolve_field(struct resolver *l, const char *field, const char **text)
 {
-    const char *key = arena_printf(l->a, "%s %s", l->task, place), *value = NULL;
+    const char *key = arena_printf(l->a, "%s %s", l->task, field), *value = NULL;
     const char *known = key ? smap_get(&l->known, key) : NULL;
     bool fresh = !l->stored && text_awaits_value(*text);
     if (!key)
         return -ENOMEM;
-    if (!fresh && (!known || !comes_of(known, *text)))
+    if (!fresh && (!known || !matches_pattern(known, *text)))
         return 0;
     const char *written = fresh ? *text : known;
     const size_t earlier = l->n_paths;
@@ -138,8 +141,8 @@ static int look_at(struct look *l, const char *place, const char **text)
     if (fresh && l->n_paths > FOLLOW_PATHS_MAX)
         return earlier > FOLLOW_PATHS_MAX
                    ? 0
-                   : missing(l, place, NULL,
-                             "the job names variables too often (the limit is 1000)");
+                   : report_unresolved(l, field, NULL,
+                                       "the job names variables too often (the limit is 1000)");
     const char *hidden_key = arena_printf(l->a, "%s" HIDDEN_SUFFIX, key);
     const char *hidden = !hidden_key ? NULL
                          : fresh     ? list_unreadable(l, written)
@@ -148,7 +151,7 @@ static int look_at(struct look *l, const char *place, const char **text)
         return -ENOMEM;
     /* A job that goes back to an older version keeps that until the next change. */
     int r = fresh || (l->stored && l->n_paths <= FOLLOW_PATHS_MAX)
-                ? fill(l, place, written, hidden, &value)
+                ? substitute_values(l, field, written, hidden, &value)
                 : 0;
     if (r == 0 && value && !streq(value, *text)) {
         *text = value;
@@ -163,13 +166,13 @@ static const struct val *image_of(const struct task *t)
     return streq(t->driver, "docker") && image && image->type == VAL_STR ? image : NULL;
 }
 
-static int look_at_image(struct look *l, struct task *t)
+static int resolve_image(struct resolver *l, struct task *t)
 {
     const struct val *image = image_of(t);
     if (!image)
         return 0;
     const char *text = image->s.p;
-    int r = look_at(l, "image", &text);
+    int r = resolve_field(l, "image", &text);
     if (r < 0 || text == image->s.p)
         return r;
     struct val_entry *all =
@@ -183,25 +186,28 @@ static int look_at_image(struct look *l, struct task *t)
     return 0;
 }
 
-static int look_at_task(struct look *l, const struct task_group *g, struct task *t)
+static int resolve_task(struct resolver *l, const struct task_group *g, struct task *t)
 {
     size_t n = 0;
     l->task = arena_printf(l->a, "%s/%s", g->name, t->name);
-    int r = l->task ? look_at_image(l, t) : -ENOMEM;
+    int r = l->task ? resolve_image(l, t) : -ENOMEM;
     OBJS_FOR (struct artifact, x, t->artifacts) {
-        const char *place = r == 0 ? arena_printf(l->a, "artifact %zu", ++n) : NULL;
-        r = place && x->source ? look_at(l, place, &x->source) : r < 0 ? r : place ? 0 : -ENOMEM;
+        const char *field = r == 0 ? arena_printf(l->a, "artifact %zu", ++n) : NULL;
+        r = field && x->source ? resolve_field(l, field, &x->source)
+            : r < 0            ? r
+            : field            ? 0
+                               : -ENOMEM;
     }
     return r;
 }
 
-static int look_at_all(struct look *l, struct job *j)
+static int resolve_job(struct resolver *l, struct job *j)
 {
     int r = 0;
     l->known = j->follows;
     OBJS_FOR (struct task_group, g, j->task_groups)
         OBJS_FOR (struct task, t, g->tasks)
-            r = r < 0 ? r : look_at_task(l, g, t);
+            r = r < 0 ? r : resolve_task(l, g, t);
     j->follows = l->follows;
     j->follows_index = l->follows.n ? l->v->index : 0;
     return r;
@@ -226,16 +232,16 @@ int follow_each_new_path(struct arena *a, const struct job *j, const struct job 
 {
     int r = 0;
     for (size_t i = 0; r == 0 && i < j->follows.n; i++) {
-        const struct skv *place = &j->follows.items[i];
-        const char *hidden_key = arena_printf(a, "%s" HIDDEN_SUFFIX, place->key);
+        const struct skv *field = &j->follows.items[i];
+        const char *hidden_key = arena_printf(a, "%s" HIDDEN_SUFFIX, field->key);
         if (!hidden_key)
             return -ENOMEM;
         const char *hidden = nonull(smap_get(&j->follows, hidden_key));
-        if (has_suffix(place->key, HIDDEN_SUFFIX) ||
-            (current && streq(smap_get(&current->follows, place->key), place->value) &&
+        if (has_suffix(field->key, HIDDEN_SUFFIX) ||
+            (current && streq(smap_get(&current->follows, field->key), field->value) &&
              streq(nonull(smap_get(&current->follows, hidden_key)), hidden)))
             continue;
-        struct str left = str_of(nonull(place->value)), before, path;
+        struct str left = str_of(nonull(field->value)), before, path;
         while (r == 0 && next_part(&left, &before, &path)) {
             const char *name = arena_str(a, path);
             r = name ? visit(ctx, name, hidden) : -ENOMEM;
@@ -244,19 +250,19 @@ int follow_each_new_path(struct arena *a, const struct job *j, const struct job 
     return r;
 }
 
-int follow_settle(struct arena *a, struct job *j, const struct follow_values *v,
-                  struct strs *errors)
+int follow_resolve(struct arena *a, struct job *j, const struct follow_values *v,
+                   struct strs *errors)
 {
-    struct look l = {.a = a, .v = v, .errors = errors};
-    return look_at_all(&l, j);
+    struct resolver l = {.a = a, .v = v, .errors = errors};
+    return resolve_job(&l, j);
 }
 
-int follow_look(struct arena *a, const struct job *j, const struct follow_values *v,
-                struct job **ret)
+int follow_refresh(struct arena *a, const struct job *j, const struct follow_values *v,
+                   struct job **ret)
 {
-    struct look l = {.a = a, .v = v, .stored = true, .since = j->follows_index};
+    struct resolver l = {.a = a, .v = v, .stored = true, .since = j->follows_index};
     struct job *copy = model_copy(&job_schema, a, j);
-    int r = copy ? look_at_all(&l, copy) : -ENOMEM;
+    int r = copy ? resolve_job(&l, copy) : -ENOMEM;
     *ret = r == 0 && l.changed ? copy : NULL;
     return r;
 }

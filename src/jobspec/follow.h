@@ -25,7 +25,7 @@ struct follow_values {
     uint64_t index; /* The Raft index of the state that the callbacks read. */
 };
 
-/* Returns whether follow_settle() would read a variable for this job. */
+/* Returns whether follow_resolve() would read a variable for this job. */
 bool follow_reads_variables(const struct job *j);
 /* Calls `visit` with each path that the job follows and the `hidden` list that applies to it, until
  * `visit` returns nonzero. Skips the fields that `current`, which may be NULL, follows in the same
@@ -35,9 +35,9 @@ int follow_each_new_path(struct arena *a, const struct job *j, const struct job 
 /* Substitutes the values in a job that a user submitted or that was derived from a stored one. A
  * field that already follows a variable keeps doing so if its text still matches the original
  * pattern. References that cannot be resolved are reported in `errors`. Returns 0 or -ENOMEM. */
-int follow_settle(struct arena *a, struct job *j, const struct follow_values *v,
-                  struct strs *errors);
+int follow_resolve(struct arena *a, struct job *j, const struct follow_values *v,
+                   struct strs *errors);
 /* Sets `*ret` to a copy of a stored job with the values that have changed since, or to NULL if none
  * has. A field whose variable was deleted keeps its value. Returns 0 or -ENOMEM. */
-int follow_look(struct arena *a, const struct job *j, const struct follow_values *v,
-                struct job **ret);
+int follow_refresh(struct arena *a, const struct job *j, const struct follow_values *v,
+                   struct job **ret);

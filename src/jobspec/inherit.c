@@ -20,8 +20,8 @@ static bool has_secret(const struct task *t, const char *name)
     return false;
 }
 
-static int give_secret(struct decode *d, struct hcl_range range, struct task *t,
-                       const struct secret_source *s)
+static int inherit_secret(struct decode *d, struct hcl_range range, struct task *t,
+                          const struct secret_source *s)
 {
     size_t steps_per_name = 1 + strlen(nonull(s->name)) / 64;
     int r = hcl_charge(d->ctx, range, (1 + t->secrets.n / 4) * steps_per_name, d->err);
@@ -32,8 +32,8 @@ static int give_secret(struct decode *d, struct hcl_range range, struct task *t,
 }
 
 /* Each task gets copies, so the cost is the product of tasks and blocks. */
-static int give(struct decode *d, struct hcl_range range, const struct task_group *g,
-                const struct task *from)
+static int copy_to_tasks(struct decode *d, struct hcl_range range, const struct task_group *g,
+                         const struct task *from)
 {
     OBJS_FOR (struct task, t, g->tasks) {
         int r = hcl_charge(d->ctx, range, 1, d->err);
@@ -41,7 +41,7 @@ static int give(struct decode *d, struct hcl_range range, const struct task_grou
             !(t->vault = model_copy(&vault_schema, d->arena, from->vault)))
             return -ENOMEM;
         for (size_t i = 0; r == 0 && i < from->secrets.n; i++)
-            r = give_secret(d, range, t, from->secrets.items[i]);
+            r = inherit_secret(d, range, t, from->secrets.items[i]);
         if (r < 0)
             return r;
     }
@@ -69,8 +69,8 @@ int inherit_blocks(struct decode *d, const struct schema *s, const struct hcl_bo
         if (inherits_block(s, body->blocks[i].type))
             r = read_block(d, &body->blocks[i], &common);
     if (r < 0 || s == &task_group_schema)
-        return r < 0 ? r : give(d, body->range, obj, &common);
+        return r < 0 ? r : copy_to_tasks(d, body->range, obj, &common);
     OBJS_FOR (const struct task_group, g, ((const struct job *)obj)->task_groups)
-        r = r == 0 ? give(d, body->range, g, &common) : r;
+        r = r == 0 ? copy_to_tasks(d, body->range, g, &common) : r;
     return r;
 }

@@ -33,7 +33,7 @@ static const char *const name_fields[] = {"Name",   "Namespace",   "TaskName",  
                                           "Mode",   "HealthCheck", "DelayFunction", "Attribute",
                                           "Driver", "HostNetwork"};
 
-struct place {
+struct field_ref {
     const struct schema *schema;
     const struct field *field;
 };
@@ -59,7 +59,7 @@ static int add_text(struct job_size *z, const char *text)
     return check_totals(z);
 }
 
-static int check_length(const struct job_size *z, struct place at, size_t n, size_t max)
+static int check_length(const struct job_size *z, struct field_ref at, size_t n, size_t max)
 {
     for (size_t i = 0; n > 1 && i < ARRAY_LEN(short_lists); i++)
         if (streq(at.field->name, short_lists[i].field))
@@ -70,19 +70,19 @@ static int check_length(const struct job_size *z, struct place at, size_t n, siz
     return check_totals(z);
 }
 
-static int add_values(struct job_size *z, struct place at, size_t n)
+static int add_values(struct job_size *z, struct field_ref at, size_t n)
 {
     z->values += n;
     return check_length(z, at, n, VALUES_PER_LIST_MAX);
 }
 
-static int add_blocks(struct job_size *z, struct place at, size_t n)
+static int add_blocks(struct job_size *z, struct field_ref at, size_t n)
 {
     z->blocks += n;
     return check_length(z, at, n, BLOCKS_PER_LIST_MAX);
 }
 
-static int add_string_field(struct job_size *z, struct place at, const char *text)
+static int add_string_field(struct job_size *z, struct field_ref at, const char *text)
 {
     size_t n = strlen(nonull(text));
     for (size_t i = 0; n > NAME_BYTES_MAX && i < ARRAY_LEN(name_fields); i++)
@@ -94,7 +94,7 @@ static int add_string_field(struct job_size *z, struct place at, const char *tex
 }
 
 /* The diff of a plan names each value by all keys above it, so those count for each. */
-static int add_val(struct job_size *z, struct place at, struct val v, size_t path_bytes)
+static int add_val(struct job_size *z, struct field_ref at, struct val v, size_t path_bytes)
 {
     enum { INDEX_BYTES = 3 };
     size_t n = v.type == VAL_LIST ? v.list.n : v.type == VAL_MAP ? v.map.n : 0;
@@ -108,7 +108,7 @@ static int add_val(struct job_size *z, struct place at, struct val v, size_t pat
     return r;
 }
 
-static int add_val_field(struct job_size *z, struct place at, struct val v)
+static int add_val_field(struct job_size *z, struct field_ref at, struct val v)
 {
     int r = add_val(z, at, v, 0);
     if (r == 0 && val_has_nul(v))
@@ -117,7 +117,7 @@ static int add_val_field(struct job_size *z, struct place at, struct val v)
     return r;
 }
 
-static int add_strs(struct job_size *z, struct place at, const struct strs *l)
+static int add_strs(struct job_size *z, struct field_ref at, const struct strs *l)
 {
     int r = add_values(z, at, l->n);
     for (size_t i = 0; r == 0 && i < l->n; i++)
@@ -125,7 +125,7 @@ static int add_strs(struct job_size *z, struct place at, const struct strs *l)
     return r;
 }
 
-static int add_smap(struct job_size *z, struct place at, const struct smap *m)
+static int add_smap(struct job_size *z, struct field_ref at, const struct smap *m)
 {
     int r = add_values(z, at, m->n);
     for (size_t i = 0; r == 0 && i < m->n; i++)
@@ -136,7 +136,7 @@ static int add_smap(struct job_size *z, struct place at, const struct smap *m)
 
 static int add_object(struct job_size *z, const struct schema *s, const void *obj);
 
-static int add_objs(struct job_size *z, struct place at, const struct objs *l)
+static int add_objs(struct job_size *z, struct field_ref at, const struct objs *l)
 {
     int r = add_blocks(z, at, l->n);
     for (size_t i = 0; r == 0 && i < l->n; i++)
@@ -144,7 +144,7 @@ static int add_objs(struct job_size *z, struct place at, const struct objs *l)
     return r;
 }
 
-static int add_omap(struct job_size *z, struct place at, const struct omap *m)
+static int add_omap(struct job_size *z, struct field_ref at, const struct omap *m)
 {
     int r = add_blocks(z, at, m->n);
     for (size_t i = 0; r == 0 && i < m->n; i++)
@@ -154,7 +154,7 @@ static int add_omap(struct job_size *z, struct place at, const struct omap *m)
     return r;
 }
 
-static int add_field(struct job_size *z, struct place at, const void *p)
+static int add_field(struct job_size *z, struct field_ref at, const void *p)
 {
     switch ((enum ftype)at.field->type) {
     case FT_STR:
@@ -188,7 +188,7 @@ static int add_object(struct job_size *z, const struct schema *s, const void *ob
     int r = 0;
     for (size_t i = 0; obj && r == 0 && i < s->n_fields; i++)
         if (!field_is_empty(&s->fields[i], obj))
-            r = add_field(z, (struct place){s, &s->fields[i]}, field_ptr(&s->fields[i], obj));
+            r = add_field(z, (struct field_ref){s, &s->fields[i]}, field_ptr(&s->fields[i], obj));
     return r;
 }
 
@@ -318,7 +318,7 @@ void job_size_add(struct job_size *z, const struct schema *s, const void *obj)
 
 void job_size_add_config(struct job_size *z, const struct task *t)
 {
-    const struct place at = {&task_schema, schema_field(&task_schema, str_of("Config"))};
+    const struct field_ref at = {&task_schema, schema_field(&task_schema, str_of("Config"))};
     (void)add_val(z, at, t->config, 0);
 }
 

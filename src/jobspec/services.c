@@ -40,8 +40,8 @@ void validate_service(struct findings *f, const struct task_group *g, const stru
 }
 
 /* Returns why the service would be unreachable, or NULL. */
-static const char *flaw_of(struct findings *f, const struct task *t, const struct service *s,
-                           const struct map *task_ports)
+static const char *unreachable_reason(struct findings *f, const struct task *t,
+                                      const struct service *s, const struct map *task_ports)
 {
     const char *port = nonull(s->port_label);
     int64_t number;
@@ -61,7 +61,7 @@ void warn_services(struct findings *f, const struct task_group *g, const struct 
     if (t && t->resources)
         index_ports(f, &t->resources->networks, &task_ports);
     OBJS_FOR (const struct service, s, t ? t->services : g->services) {
-        const char *flaw = flaw_of(f, t, s, &task_ports);
+        const char *flaw = unreachable_reason(f, t, s, &task_ports);
         if (flaw)
             find(f, "service \"%s\" will not be registered: %s", nonull(s->name), flaw);
     }

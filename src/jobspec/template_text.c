@@ -40,8 +40,8 @@ static size_t length_of_line(struct str text)
 
 /* Maps a position in the template to the job file. This is exact only for a heredoc, whose lines
  * are the template's, possibly indented. */
-static struct hcl_range find(const struct template_text *t, struct hcl_range where, size_t line,
-                             size_t column)
+static struct hcl_range source_position(const struct template_text *t, struct hcl_range where,
+                                        size_t line, size_t column)
 {
     struct str source = hcl_range_text(where);
     if (source.n < 2 || memcmp(source.p, "<<", 2) != 0)
@@ -65,5 +65,5 @@ int template_text_check_at(const struct template_text *t, struct hcl_range where
         return r;
     if (sscanf(why.text, "%zu:%zu: %n", &line, &column, &n) < 2 || !n)
         return hcl_error(err, where, "template: %s", why.text);
-    return hcl_error(err, find(t, where, line, column), "template: %s", why.text + n);
+    return hcl_error(err, source_position(t, where, line, column), "template: %s", why.text + n);
 }

@@ -6,13 +6,14 @@
 #include "jobspec/template_text.h"
 #include "jobspec/validate.h"
 
-struct place {
+struct template_context {
     struct findings *f;
     size_t number;
 };
 
-static void say(const struct place *p, const char *fmt, ...) printf_like(2, 3);
-static void say(const struct place *p, const char *fmt, ...)
+static void report_invalid(const struct template_context *p, const char *fmt, ...)
+    printf_like(2, 3);
+static void report_invalid(const struct template_context *p, const char *fmt, ...)
 {
     cleanup_buf struct buf b = {0};
     va_list ap;
@@ -22,46 +23,49 @@ static void say(const struct place *p, const char *fmt, ...)
     find(p->f, "Template %zu validation failed: %s", p->number, nonull(b.p));
 }
 
-static void check_signal(const struct place *p, const struct template *t)
+static void check_signal(const struct template_context *p, const struct template *t)
 {
     if (isempty(t->change_signal))
-        say(p, "Must specify signal value when change mode is signal");
+        report_invalid(p, "Must specify signal value when change mode is signal");
     else if (signal_parse(t->change_signal, &(int){0}) < 0)
-        say(p, "change_signal \"%s\" is no signal (such as \"SIGHUP\")", t->change_signal);
+        report_invalid(p, "change_signal \"%s\" is no signal (such as \"SIGHUP\")",
+                       t->change_signal);
     if (t->envvars)
-        say(p, "cannot use signals with env var templates");
+        report_invalid(p, "cannot use signals with env var templates");
 }
 
-static void check_change(const struct place *p, const struct template *t)
+static void check_change(const struct template_context *p, const struct template *t)
 {
     if (streq(t->change_mode, "signal"))
         check_signal(p, t);
     else if (streq(t->change_mode, "script") && !t->change_script)
-        say(p, "must specify change script configuration value when change mode is script");
+        report_invalid(p,
+                       "must specify change script configuration value when change mode is script");
     else if (streq(t->change_mode, "script") && isempty(t->change_script->command))
-        say(p, "must specify script path value when change mode is script");
+        report_invalid(p, "must specify script path value when change mode is script");
     else if (!streq(t->change_mode, "script") && !streq(t->change_mode, "restart") &&
              !streq(t->change_mode, "noop"))
-        say(p, "invalid change_mode \"%s\"; must be one of: noop, restart, signal, script",
-            nonull(t->change_mode));
+        report_invalid(p,
+                       "invalid change_mode \"%s\"; must be one of: noop, restart, signal, script",
+                       nonull(t->change_mode));
 }
 
-static void check_file(const struct place *p, const struct template *t)
+static void check_file(const struct template_context *p, const struct template *t)
 {
     const char *end = nonull(t->perms) + strspn(nonull(t->perms), "01234567");
     if (isempty(t->source) && isempty(t->data))
-        say(p, "Must specify a source path or have an embedded template");
+        report_invalid(p, "Must specify a source path or have an embedded template");
     if (isempty(t->dest))
-        say(p, "Must specify a destination for the template");
+        report_invalid(p, "Must specify a destination for the template");
     else if (path_escapes(t->dest))
-        say(p, "destination escapes allocation directory");
+        report_invalid(p, "destination escapes allocation directory");
     if (*end || strtoul(nonull(t->perms), NULL, 8) > 07777)
-        say(p, "Failed to parse \"%s\" as octal", t->perms);
+        report_invalid(p, "Failed to parse \"%s\" as octal", t->perms);
     if (t->uid >= UINT32_MAX || t->gid >= UINT32_MAX)
-        say(p, "uid and gid must be less than %u", UINT32_MAX);
+        report_invalid(p, "uid and gid must be less than %u", UINT32_MAX);
 }
 
-static void check_text(const struct place *p, const struct template *t)
+static void check_text(const struct template_context *p, const struct template *t)
 {
     enum { STEPS_PER_BYTE = 4 };
     const struct template_text text = {nonull(t->data), t->left_delim, t->right_delim};
@@ -71,12 +75,12 @@ static void check_text(const struct place *p, const struct template *t)
                 : 0;
     p->f->no_memory |= r == -ENOMEM;
     if (r == -EINVAL)
-        say(p, "%s", err.text);
+        report_invalid(p, "%s", err.text);
 }
 
 void validate_templates(struct findings *f, const struct task *t)
 {
-    struct place p = {.f = f};
+    struct template_context p = {.f = f};
     cleanup_map struct map seen = {0};
     OBJS_FOR (const struct template, x, t->templates) {
         size_t first = first_named(f, &seen, x->dest, p.number++) + 1;
@@ -86,10 +90,10 @@ void validate_templates(struct findings *f, const struct task *t)
         check_text(&p, x);
         check_change(&p, x);
         if (x->splay < 0)
-            say(&p, "Must specify positive splay value");
+            report_invalid(&p, "Must specify positive splay value");
         if (x->wait && x->wait->min != INT_UNSET && x->wait->max != INT_UNSET &&
             x->wait->min > x->wait->max)
-            say(&p, "wait: min is greater than max");
+            report_invalid(&p, "wait: min is greater than max");
     }
 }
 

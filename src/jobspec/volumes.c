@@ -64,7 +64,7 @@ void validate_volumes(struct findings *f, const struct job *j, const struct task
     }
 }
 
-static void find_undefined(struct findings *f, const struct task_group *g, const char *name)
+static void report_undefined(struct findings *f, const struct task_group *g, const char *name)
 {
     enum { NAMES_SHOWN = 20 };
     cleanup_buf struct buf have = {0};
@@ -86,7 +86,7 @@ void validate_volume_mounts(struct findings *f, const struct task_group *g, cons
         if (isempty(m->volume))
             find(f, "volume_mount: volume is missing");
         else if (!omap_get(&g->volumes, m->volume))
-            find_undefined(f, g, m->volume);
+            report_undefined(f, g, m->volume);
         if (isempty(m->destination))
             find(f, "volume_mount of \"%s\": destination is missing", nonull(m->volume));
         if (!is_one_of(m->propagation_mode, propagation, ARRAY_LEN(propagation)))

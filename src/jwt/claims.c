@@ -26,14 +26,14 @@ static int check_times(const json_t *claims, const struct jwt_rules *rules, stru
     if ((r = time_of(claims, "exp", &exp, err)) < 0 ||
         (r = time_of(claims, "nbf", &nbf, err)) < 0 || (r = time_of(claims, "iat", &iat, err)) < 0)
         return r;
-    if (!exp && rules->life) {
+    if (!exp && rules->default_ttl) {
         if (!nbf && !iat)
             return err_set(err, -EACCES, "the token has none of \"exp\", \"nbf\" and \"iat\"");
-        exp = MAX(nbf, iat) + rules->life;
+        exp = MAX(nbf, iat) + rules->default_ttl;
     }
     if (exp && rules->now >= exp + rules->leeway)
         return err_set(err, -EKEYEXPIRED, "the token has expired");
-    if (!rules->begun && MAX(nbf, iat) > rules->now + rules->leeway)
+    if (!rules->allow_future && MAX(nbf, iat) > rules->now + rules->leeway)
         return err_set(err, -EACCES, "the token is not valid yet; compare the clocks");
     return 0;
 }
@@ -54,7 +54,7 @@ static bool audience_fits(const json_t *aud, const struct jwt_rules *rules)
     return found;
 }
 
-int jwt_check(const json_t *claims, const struct jwt_rules *rules, struct err *err)
+int jwt_check_claims(const json_t *claims, const struct jwt_rules *rules, struct err *err)
 {
     const char *issuer = json_string_value(json_object_get(claims, "iss"));
     if (rules->issuer && !streq(issuer, rules->issuer))

@@ -68,15 +68,15 @@ int jwt_keys_write(const struct jwt_keys *l, struct buf *out);
 enum { JWT_MAX = 64 << 10 }; /* The maximum size of a token in bytes. */
 
 /* Returns whether the text has the form of a JWT, which no other kind of secret has. */
-bool jwt_is(struct str token);
+bool jwt_is_token(struct str token);
 /* Returns the token's key ID ("kid") without verifying anything, so that the caller can choose a
  * key set. The result is allocated in `a`. It is "" if the token has no key ID, and NULL if the
  * token is malformed or memory runs out. */
-const char *jwt_names_key(struct arena *a, struct str token);
+const char *jwt_peek_key_id(struct arena *a, struct str token);
 
 /* Appends the signing input: the encoded header and claims, joined by a dot. Returns 0 or
  * -ENOMEM. */
-int jwt_put(const struct json_t *header, const struct json_t *claims, struct buf *out);
+int jwt_signing_input(const struct json_t *header, const struct json_t *claims, struct buf *out);
 /* Appends a signed token. `header` has additional header fields, or is NULL. Returns 0, -ENOMEM, or
  * -EINVAL for a public key. */
 int jwt_sign(const struct jwt_key *k, const struct json_t *header, const struct json_t *claims,
@@ -92,10 +92,10 @@ struct jwt_rules {
     size_t n_algorithms;
     /* The lifetime of a token without "exp", counted from "nbf" or "iat", one of which it must then
      * have. With 0, such a token never expires. */
-    nsec_t life;
+    nsec_t default_ttl;
     /* Accepts "nbf" and "iat" in the future. Use this if the signer never postdates tokens, so that
      * such a time only shows clock skew. */
-    bool begun;
+    bool allow_future;
 };
 
 /* Verifies the signature and the claims. The caller releases `*ret_claims` with json_decref().
@@ -105,4 +105,4 @@ int jwt_verify(const struct jwt_keys *keys, struct str token, const struct jwt_r
                struct json_t **ret_claims, struct err *err);
 /* Checks claims that were obtained in another way against the rules. Returns 0, -EKEYEXPIRED or
  * -EACCES. */
-int jwt_check(const struct json_t *claims, const struct jwt_rules *rules, struct err *err);
+int jwt_check_claims(const struct json_t *claims, const struct jwt_rules *rules, struct err *err);

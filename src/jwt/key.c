@@ -121,7 +121,7 @@ int jwt_key_new(const char *alg, const char *id, struct jwt_key **ret, struct er
 /* ---- parsing and serializing ---- */
 
 /* Keeps OpenSSL from prompting for a password on the terminal. */
-static int no_password(char *room, int n, int writing, void *ctx)
+static int no_password(char *buffer, int n, int writing, void *ctx)
 {
     return -1;
 }

@@ -18,7 +18,7 @@ struct token {
     struct str header, claims, signature, signed_text;
 };
 
-static bool split(struct str t, struct token *ret)
+static bool split_token(struct str t, struct token *ret)
 {
     const char *end = t.p + t.n, *one, *two;
     if (!t.n || t.n > JWT_MAX || !(one = memchr(t.p, '.', t.n)) ||
@@ -49,16 +49,16 @@ static json_t *read_object(struct arena *a, struct str text)
     return j;
 }
 
-bool jwt_is(struct str token)
+bool jwt_is_token(struct str token)
 {
     struct token t;
-    return split(token, &t) && t.header.n && t.claims.n;
+    return split_token(token, &t) && t.header.n && t.claims.n;
 }
 
-const char *jwt_names_key(struct arena *a, struct str token)
+const char *jwt_peek_key_id(struct arena *a, struct str token)
 {
     struct token t;
-    json_t *header = split(token, &t) ? read_object(a, t.header) : NULL;
+    json_t *header = split_token(token, &t) ? read_object(a, t.header) : NULL;
     const char *id = nonull(json_string_value(json_object_get(header, "kid")));
     const char *copy = header ? arena_strdup(a, id) : NULL;
     json_decref(header);
@@ -124,8 +124,8 @@ static int make_signature(const struct jwt_key *k, const struct jwt_alg *alg, st
     return ok && !out->failed ? 0 : -ENOMEM;
 }
 
-static bool signature_fits(const struct jwt_key *k, const struct jwt_alg *alg, struct str text,
-                           struct str sig)
+static bool verify_signature(const struct jwt_key *k, const struct jwt_alg *alg, struct str text,
+                             struct str sig)
 {
     uint8_t der[2 * NUMBER_MAX + 16];
     const unsigned char *p = (const unsigned char *)sig.p;
@@ -156,7 +156,7 @@ static int add_object(const json_t *j, struct buf *out)
     return out->failed ? -ENOMEM : 0;
 }
 
-int jwt_put(const json_t *header, const json_t *claims, struct buf *out)
+int jwt_signing_input(const json_t *header, const json_t *claims, struct buf *out)
 {
     int r = add_object(header, out);
     buf_addc(out, '.');
@@ -181,7 +181,7 @@ int jwt_sign(const struct jwt_key *k, const json_t *header, const json_t *claims
     if (!k || !k->private)
         return -EINVAL;
     json_t *h = make_header(k, header);
-    int r = h ? jwt_put(h, claims, &b) : -ENOMEM;
+    int r = h ? jwt_signing_input(h, claims, &b) : -ENOMEM;
     json_decref(h);
     if (r < 0)
         return r;
@@ -222,7 +222,7 @@ static int check_signature(const struct jwt_keys *keys, const json_t *header, co
             (k->only && k->only != alg))
             continue;
         tried++;
-        if (signature_fits(k, alg, t->signed_text, sig))
+        if (verify_signature(k, alg, t->signed_text, sig))
             return 0;
     }
     return tried ? err_set(err, -ENOKEY, "the token's signature is wrong")
@@ -237,7 +237,7 @@ int jwt_verify(const struct jwt_keys *keys, struct str token, const struct jwt_r
     struct str sig;
     if (!a)
         return -ENOMEM;
-    if (!split(token, &t) || base64url_decode(a, t.signature, &sig) < 0)
+    if (!split_token(token, &t) || base64url_decode(a, t.signature, &sig) < 0)
         return err_set(err, -EBADMSG, "this is no signed web token");
     json_t *header = read_object(a, t.header);
     int r = header ? check_signature(keys, header, &t, sig, rules, err)
@@ -245,7 +245,7 @@ int jwt_verify(const struct jwt_keys *keys, struct str token, const struct jwt_r
     json_decref(header);
     json_t *claims = r == 0 ? read_object(a, t.claims) : NULL;
     if (r == 0)
-        r = claims ? jwt_check(claims, rules, err)
+        r = claims ? jwt_check_claims(claims, rules, err)
                    : err_set(err, -EBADMSG, "the token's claims are no JSON object");
     if (r == 0)
         *ret_claims = claims;

@@ -9,7 +9,7 @@
 
 /* Sends the error to systemd as the unit's status, if systemd is still reachable. The agent turns
  * it into a task event. */
-static void tell_status(const char *what, const char *which, int error)
+static void notify_failure(const char *what, const char *which, int error)
 {
     char text[512];
     snprintf(text, sizeof(text), "STATUS=%s%s%s: %s", what, *which ? " " : "", which,
@@ -22,7 +22,7 @@ _Noreturn void fail(int status, const char *what, const char *which, int error)
     main_pid_wait();
     lseek(0, LAUNCH_FAILED_POSITION, SEEK_SET);
     if (status == LAUNCH_EXIT_SANDBOX)
-        tell_status(what, which, error);
+        notify_failure(what, which, error);
     dprintf(2, "nomad: %s%s%s: %s\n", what, *which ? " " : "", which, strerror(error));
     _exit(status);
 }

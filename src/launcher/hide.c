@@ -122,7 +122,7 @@ static bool has_own_file(const struct secrets *s, const char *path)
     return false;
 }
 
-static enum merge_choice choose(const void *secrets, const char *path, mode_t mode)
+static enum merge_choice choose_entry_cb(const void *secrets, const char *path, mode_t mode)
 {
     const struct secrets *s = secrets;
     enum merge_choice choice = MERGE_SHOW;
@@ -140,7 +140,7 @@ static enum merge_choice choose(const void *secrets, const char *path, mode_t mo
     return choice;
 }
 
-static void mask(int tree, const char *path)
+static void mask_secret(int tree, const char *path)
 {
     struct stat st;
     if (find_secret(tree, path, &st))
@@ -155,7 +155,7 @@ int hide_secrets(int tree, bool shows_owners, const struct launch_mount *m,
     const struct secrets s = secrets_of(m, end);
     if (*m->kind == *LAUNCH_MOUNT_PUBLIC &&
         (shows_owners || has_own_file(&s, NULL) || task_owns_a_secret(m, end))) {
-        const int listing = merge_filtered(tree, choose, &s);
+        const int listing = merge_filtered(tree, choose_entry_cb, &s);
         for (const struct launch_mount *later = m + 1; later < end; later++)
             if (own_file_of(&s, later)) /* The host may have no such file. */
                 close(mounts_find_target(listing, own_file_of(&s, later), false));
@@ -164,7 +164,7 @@ int hide_secrets(int tree, bool shows_owners, const struct launch_mount *m,
         tree = listing;
     } else {
         for (size_t i = 0; i < s.n; i++)
-            mask(tree, s.paths[i]);
+            mask_secret(tree, s.paths[i]);
     }
     free(s.paths);
     return tree;

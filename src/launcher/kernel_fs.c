@@ -35,7 +35,7 @@ static mode_t mode_of(int base, const char *path)
 }
 
 /* Covers a file or directory of the kernel, if it exists, with an empty one. */
-static void mask(int dev, int base, const char *path)
+static void mask_path(int dev, int base, const char *path)
 {
     const mode_t mode = mode_of(base, path);
     if (mode)
@@ -51,7 +51,7 @@ static void protect_proc_entry(int dev, int proc, const char *name)
     if (S_ISLNK(mode))
         return;
     if (!(mode & S_IROTH) || strcmp(name, "keys") == 0)
-        mask(dev, proc, name);
+        mask_path(dev, proc, name);
     else if (mount(name, name, NULL, MS_BIND, NULL) < 0)
         mounts_fail("protecting the entry of /proc", name);
 }
@@ -59,7 +59,7 @@ static void protect_proc_entry(int dev, int proc, const char *name)
 /* Only the directories of processes are the task's. All other entries are the host's, and with its
  * default capabilities a task could write to them, change their modes, or read those that are for
  * root. The kernel lists them before the processes. */
-static int make_proc(int root, int dev)
+static int mount_proc(int root, int dev)
 {
     struct mount_attr writable = {.attr_clr = MOUNT_ATTR_RDONLY};
     const int proc = mount_new(root, "/proc", "proc", "", ATTR_DATA | MOUNT_ATTR_RDONLY);
@@ -75,7 +75,7 @@ static int make_proc(int root, int dev)
     return proc;
 }
 
-static int make_dev(int root, bool own_ipc)
+static int mount_dev(int root, bool own_ipc)
 {
     static const char *const nodes[] = {"null", "zero", "full", "random", "urandom", "tty"};
     static const char *const links[][2] = {{"/proc/self/fd", "fd"},
@@ -106,22 +106,22 @@ static int make_dev(int root, bool own_ipc)
 }
 
 /* In its own cgroup namespace a program finds its limits where it looks for them first. */
-static void make_sys(int root, int dev)
+static void mount_sys(int root, int dev)
 {
     const int sys = mount_new(root, "/sys", "sysfs", "", ATTR_DATA | MOUNT_ATTR_RDONLY);
     mounts_attach(mounts_create("cgroup2", ""), sys, "fs/cgroup", ATTR_DATA | MOUNT_ATTR_RDONLY);
-    mask(dev, sys, "firmware");
-    mask(dev, sys, "devices/virtual/powercap");
+    mask_path(dev, sys, "firmware");
+    mask_path(dev, sys, "devices/virtual/powercap");
     close(sys);
 }
 
 int kernel_fs_mount(int root, bool own_ipc)
 {
-    const int dev = make_dev(root, own_ipc);
+    const int dev = mount_dev(root, own_ipc);
     if (mknodat(dev, EMPTY_FILE, S_IFREG | 0444, 0) < 0)
         mounts_fail("making /dev/", EMPTY_FILE);
-    const int proc = make_proc(root, dev);
-    make_sys(root, dev);
+    const int proc = mount_proc(root, dev);
+    mount_sys(root, dev);
     if (unlinkat(dev, EMPTY_FILE, 0) < 0)
         mounts_fail("removing /dev/", EMPTY_FILE);
     close(dev);

@@ -90,7 +90,7 @@ static void add_rule(struct sock_fprog *program, const struct rule *r)
 }
 
 /* Without the flag, older kernels turn off some speculation for the task, which slows it down. */
-static bool install(const struct sock_fprog *program)
+static bool install_filter(const struct sock_fprog *program)
 {
     return syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, program) ==
            0;
@@ -104,9 +104,9 @@ void syscall_filter_install(unsigned sets)
         if (rules[i].set & sets)
             add_rule(&program, &rules[i]);
     code[program.len++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW);
-    if (!sets || install(&program))
+    if (!sets || install_filter(&program))
         return;
     /* A process without CAP_SYS_ADMIN has to give up set-id programs first. */
-    if (errno != EACCES || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 || !install(&program))
+    if (errno != EACCES || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 || !install_filter(&program))
         fail(LAUNCH_EXIT_SANDBOX, "installing the filter of system calls", "", errno);
 }

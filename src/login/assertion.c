@@ -13,7 +13,7 @@
 #include "base/read.h"
 #include "login/oidc.h"
 
-enum { FILE_LIMIT = 1 << 16, LIFE_S = 300 };
+enum { FILE_LIMIT = 1 << 16, LIFETIME_SECONDS = 300 };
 
 /* Gets `text`, or the content of the file if that is empty. Returns 0, or a negative errno with a
  * message. */
@@ -74,7 +74,7 @@ static json_t *make_claims(const struct auth_config *c, const char *id, nsec_t n
     json_int_t t = now / NSEC_SEC;
     return json_pack("{s:s, s:s, s:o, s:s, s:I, s:I, s:I}", "iss", c->client_id, "sub",
                      c->client_id, "aud", make_audience(c), "jti", id, "iat", t, "nbf", t, "exp",
-                     t + LIFE_S);
+                     t + LIFETIME_SECONDS);
 }
 
 static int sign_with_secret(const struct auth_config *c, json_t *header, const json_t *claims,
@@ -88,7 +88,7 @@ static int sign_with_secret(const struct auth_config *c, json_t *header, const j
     unsigned n = 0;
     if (json_object_set_new(header, "alg", json_string(name)) < 0 ||
         json_object_set_new(header, "typ", json_string("JWT")) < 0 ||
-        jwt_put(header, claims, out) < 0 ||
+        jwt_signing_input(header, claims, out) < 0 ||
         !HMAC(md, c->client_secret, (int)strlen(c->client_secret), (const unsigned char *)out->p,
               out->n, mac, &n))
         return -ENOMEM;
@@ -136,7 +136,7 @@ int oidc_assertion(struct arena *a, const struct auth_config *c, const struct jw
     return r;
 }
 
-const char *oidc_assertion_fault(const struct auth_config *c)
+const char *oidc_assertion_error(const struct auth_config *c)
 {
     const struct client_assertion *s = c->assertion;
     const struct client_key *k = s->key;

@@ -20,7 +20,7 @@ struct vars {
 
 /* Returns whether the auth method maps a claim to `name`. Such a variable is "" if the claim is
  * missing. */
-static bool is_known(const struct smap *mappings, const char *name)
+static bool is_mapped(const struct smap *mappings, const char *name)
 {
     for (size_t i = 0; i < mappings->n; i++)
         if (streq(mappings->items[i].value, name))
@@ -41,12 +41,12 @@ static const char *value_of(const struct vars *v, const char *name)
     if (!has_prefix(name, "value."))
         return NULL;
     const char *value = smap_get(&v->claims->value, name + 6);
-    return value ? value : is_known(&c->claims, name + 6) ? "" : NULL;
+    return value ? value : is_mapped(&c->claims, name + 6) ? "" : NULL;
 }
 
 /* Replaces each ${name} with its value, and "$${" with "${". Returns 1 if a value was empty. */
-static int expand(struct arena *a, const char *text, const struct vars *v, const char **ret,
-                  struct err *err)
+static int expand_variables(struct arena *a, const char *text, const struct vars *v,
+                            const char **ret, struct err *err)
 {
     cleanup_buf struct buf out = {0};
     bool has_empty = false;
@@ -84,7 +84,7 @@ int login_token_name(struct arena *a, const struct auth_method *m,
     struct vars v = {.method = m, .claims = claims};
     const char *format =
         isempty(m->token_name) ? "${auth_method_type}-${auth_method_name}" : m->token_name;
-    const int r = expand(a, format, &v, ret, err);
+    const int r = expand_variables(a, format, &v, ret, err);
     return r < 0 ? r : 0;
 }
 
@@ -99,7 +99,7 @@ static int add_name(struct arena *a, const struct binding_rule *r, const struct 
                     struct strs *names, struct err *err)
 {
     const char *name;
-    int q = expand(a, nonull(r->bind_name), v, &name, err);
+    int q = expand_variables(a, nonull(r->bind_name), v, &name, err);
     if (q < 0)
         return err_wrap(err, q, "binding rule %s", UUID_Z(&r->id));
     /* A list of groups may have items that are meant for other services. */
@@ -123,7 +123,7 @@ static int add_names(struct arena *a, const struct binding_rule *r, struct vars 
         return add_name(a, r, &v, names, err);
     const struct val *l = val_get(v.claims->list, str_of(v.list));
     int q = 0;
-    if (!l && !is_known(&v.method->config->list_claims, v.list))
+    if (!l && !is_mapped(&v.method->config->list_claims, v.list))
         return add_name(a, r, &v, names, err); /* This reports the unknown variable. */
     if (l && l->list.n > NAMES_MAX)
         return err_set(err, -EINVAL, "binding rule %s: \"%s\" has more than %d items",
@@ -136,8 +136,8 @@ static int add_names(struct arena *a, const struct binding_rule *r, struct vars 
 }
 
 /* A selector that does not parse matches nobody. It was validated when the rule was stored. */
-static int fits(struct arena *a, const struct binding_rule *r, const struct login_claims *claims,
-                struct budget *budget)
+static int selector_matches(struct arena *a, const struct binding_rule *r,
+                            const struct login_claims *claims, struct budget *budget)
 {
     struct filter *f;
     struct err err;
@@ -146,9 +146,9 @@ static int fits(struct arena *a, const struct binding_rule *r, const struct logi
     int q = filter_parse(a, str_of(r->selector), budget, &f, &err);
     if (q < 0)
         return q == -ENOMEM ? q : false;
-    int is_so = filter_matches(f, &login_claims_schema, claims);
+    int matches = filter_matches(f, &login_claims_schema, claims);
     filter_free(f);
-    return is_so;
+    return matches;
 }
 
 int login_bind(struct arena *a, const struct objs *rules, const struct auth_method *m,
@@ -158,7 +158,7 @@ int login_bind(struct arena *a, const struct objs *rules, const struct auth_meth
     struct budget budget = filter_budget();
     budget.max.subject = "the selector";
     OBJS_FOR (const struct binding_rule, r, *rules) {
-        int q = streq(r->method, m->name) ? fits(a, r, claims, &budget) : 0;
+        int q = streq(r->method, m->name) ? selector_matches(a, r, claims, &budget) : 0;
         if (budget.state != BUDGET_OK)
             return err_wrap(err, budget_error(&budget, err, -EINVAL), "binding rule %s",
                             UUID_Z(&r->id));

@@ -15,7 +15,7 @@ SCHEMA(login_claims_schema, "Claims", claims_fields);
 #undef S
 
 /* Unescapes one segment of a JSON pointer (RFC 6901). */
-static const char *unescaped(struct arena *a, const char *p, size_t n)
+static const char *unescape_segment(struct arena *a, const char *p, size_t n)
 {
     char *z = arena_strndup(a, p, n), *to = z;
     for (const char *from = z; from && *from; from++) {
@@ -38,7 +38,7 @@ static const json_t *claim_at(struct arena *a, const json_t *all, const char *na
         return json_object_get(all, name);
     while (v && *name) {
         size_t n = strcspn(++name, "/");
-        const char *part = unescaped(a, name, n);
+        const char *part = unescape_segment(a, name, n);
         if (json_is_array(v))
             v = part && parse_u64(str_of(part), &i) == 0 ? json_array_get(v, i) : NULL;
         else
@@ -48,7 +48,7 @@ static const json_t *claim_at(struct arena *a, const json_t *all, const char *na
     return v;
 }
 
-static int dumped(struct arena *a, const json_t *v, const char **ret)
+static int dump_json(struct arena *a, const json_t *v, const char **ret)
 {
     char *text = json_dumps(v, JSON_COMPACT | JSON_ENCODE_ANY);
     *ret = arena_strdup(a, text);
@@ -76,7 +76,7 @@ static int text_of(struct arena *a, const json_t *v, const char **ret)
         *ret = arena_printf(a, "%lld", (long long)json_real_value(v));
         break;
     case JSON_ARRAY:
-        return dumped(a, v, ret);
+        return dump_json(a, v, ret);
     default:
         return -EINVAL;
     }

@@ -10,7 +10,7 @@
 #include "base/percent.h"
 
 /* The lifetime of a token that lacks an expiry or a start time. */
-#define FIRST_LIFE (150 * NSEC_SEC)
+#define DEFAULT_LIFETIME (150 * NSEC_SEC)
 #define SKEW (60 * NSEC_SEC)
 
 /* --- forms --- */
@@ -23,14 +23,14 @@ static void add_param(struct buf *b, const char *name, const char *value)
     percent_encode(b, str_of(nonull(value)));
 }
 
-static const char *taken(struct arena *a, const struct buf *b)
+static const char *copy_to_arena(struct arena *a, const struct buf *b)
 {
     return b->failed ? NULL : arena_strndup(a, nonull(b->p), b->n);
 }
 
 /* --- the provider --- */
 
-const char *oidc_discovery(struct arena *a, const char *url)
+const char *oidc_discovery_url(struct arena *a, const char *url)
 {
     size_t n = strlen(url);
     while (n && url[n - 1] == '/')
@@ -45,7 +45,7 @@ static const char *text_in(struct arena *a, const json_t *o, const char *name)
     return arena_strdup(a, nonull(z));
 }
 
-static bool has(const json_t *list, const char *text)
+static bool array_contains(const json_t *list, const char *text)
 {
     for (size_t i = 0; i < json_array_size(list); i++)
         if (streq(json_string_value(json_array_get(list, i)), text))
@@ -80,10 +80,10 @@ int oidc_read_provider(struct arena *a, const char *url, struct str text, struct
         .token = text_in(a, o, "token_endpoint"),
         .keys = text_in(a, o, "jwks_uri"),
         .user_info = text_in(a, o, "userinfo_endpoint"),
-        .names_itself =
+        .sends_issuer =
             json_is_true(json_object_get(o, "authorization_response_iss_parameter_supported")),
-        .secret_in_body =
-            has(methods, "client_secret_post") && !has(methods, "client_secret_basic"),
+        .secret_in_body = array_contains(methods, "client_secret_post") &&
+                          !array_contains(methods, "client_secret_basic"),
     };
     json_decref(o);
     if (!p.issuer || !p.authorization || !p.token || !p.keys || !p.user_info)
@@ -99,7 +99,7 @@ int oidc_read_provider(struct arena *a, const char *url, struct str text, struct
 /* --- the browser --- */
 
 /* Returns the part of a loopback URI after its host and port, or NULL for any other host. */
-static const char *after_own_host(const char *uri)
+static const char *skip_loopback_host(const char *uri)
 {
     static const char *const hosts[] = {"http://localhost", "http://127.0.0.1", "http://[::1]"};
     for (size_t i = 0; i < ARRAY_LEN(hosts); i++) {
@@ -113,9 +113,9 @@ static const char *after_own_host(const char *uri)
 
 bool oidc_may_redirect(const struct auth_config *c, const char *uri)
 {
-    const char *rest = after_own_host(uri);
+    const char *rest = skip_loopback_host(uri);
     for (size_t i = 0; i < c->redirect_uris.n; i++) {
-        const char *allowed = c->redirect_uris.items[i], *its_rest = after_own_host(allowed);
+        const char *allowed = c->redirect_uris.items[i], *its_rest = skip_loopback_host(allowed);
         size_t host = strcspn(allowed + strlen("http://"), ":/?");
         if (streq(allowed, uri) || (rest && its_rest && streq(rest, its_rest) &&
                                     strncmp(allowed, uri, strlen("http://") + host) == 0))
@@ -152,7 +152,7 @@ const char *oidc_auth_url(struct arena *a, const struct oidc_provider *p,
         add_param(&b, "code_challenge", hash.p);
         add_param(&b, "code_challenge_method", "S256");
     }
-    return taken(a, &b);
+    return copy_to_arena(a, &b);
 }
 
 /* --- tokens --- */
@@ -177,10 +177,11 @@ const char *oidc_code_form(struct arena *a, const struct oidc_provider *p,
                   "urn:ietf:params:oauth:client-assertion-type:jwt-bearer");
         add_param(&b, "client_assertion", assertion);
     }
-    return taken(a, &b);
+    return copy_to_arena(a, &b);
 }
 
-const char *oidc_basic(struct arena *a, const struct oidc_provider *p, const struct auth_config *c)
+const char *oidc_basic_auth(struct arena *a, const struct oidc_provider *p,
+                            const struct auth_config *c)
 {
     cleanup_buf struct buf plain = {0}, b = {0};
     if (isempty(c->client_secret) || p->secret_in_body || c->assertion)
@@ -190,7 +191,7 @@ const char *oidc_basic(struct arena *a, const struct oidc_provider *p, const str
     percent_encode(&plain, str_of(c->client_secret));
     buf_addz(&b, "Basic ");
     base64_encode(&b, buf_str(&plain));
-    return taken(a, &b);
+    return copy_to_arena(a, &b);
 }
 
 static bool is_word(const char *z)
@@ -235,11 +236,11 @@ static int check_issuer(const struct auth_config *c, const json_t *claims, struc
 }
 
 /* A token that has only "exp" is accepted only shortly before that time. */
-static int check_begin(const struct auth_config *c, const json_t *claims, nsec_t now,
-                       struct err *err)
+static int check_not_before(const struct auth_config *c, const json_t *claims, nsec_t now,
+                            struct err *err)
 {
     double end = json_number_value(json_object_get(claims, "exp"));
-    nsec_t early = leeway(c->not_before_leeway, FIRST_LIFE) + leeway(c->skew_leeway, SKEW);
+    nsec_t early = leeway(c->not_before_leeway, DEFAULT_LIFETIME) + leeway(c->skew_leeway, SKEW);
     if (json_object_get(claims, "nbf") || json_object_get(claims, "iat") || !end)
         return 0;
     return end - (double)early / 1e9 > (double)now / 1e9
@@ -247,8 +248,8 @@ static int check_begin(const struct auth_config *c, const json_t *claims, nsec_t
                : 0;
 }
 
-static int check_browser(const struct auth_config *c, const json_t *claims,
-                         const struct oidc_request *r, struct err *err)
+static int check_id_token(const struct auth_config *c, const json_t *claims,
+                          const struct oidc_request *r, struct err *err)
 {
     const char *party = json_string_value(json_object_get(claims, "azp"));
     if (!streq(json_string_value(json_object_get(claims, "nonce")), r->nonce))
@@ -269,7 +270,7 @@ int oidc_verify(const struct jwt_keys *keys, const char *token, const struct aut
     struct jwt_rules rules = {
         .now = now,
         .leeway = leeway(c->skew_leeway, SKEW),
-        .life = MAX(leeway(c->expiration_leeway, FIRST_LIFE), 1),
+        .default_ttl = MAX(leeway(c->expiration_leeway, DEFAULT_LIFETIME), 1),
         .issuer = p ? p->issuer : NULL,
         .audiences = any && r ? &self : c->audiences.items,
         .n_audiences = any && r ? 1 : c->audiences.n,
@@ -280,8 +281,8 @@ int oidc_verify(const struct jwt_keys *keys, const char *token, const struct aut
     int q = jwt_verify(keys, str_of(token), &rules, &claims, err);
     if (q < 0)
         return q;
-    if ((q = check_issuer(c, claims, err)) < 0 || (q = check_begin(c, claims, now, err)) < 0 ||
-        (r && (q = check_browser(c, claims, r, err)) < 0)) {
+    if ((q = check_issuer(c, claims, err)) < 0 || (q = check_not_before(c, claims, now, err)) < 0 ||
+        (r && (q = check_id_token(c, claims, r, err)) < 0)) {
         json_decref(claims);
         return q;
     }
@@ -289,7 +290,7 @@ int oidc_verify(const struct jwt_keys *keys, const char *token, const struct aut
     return 0;
 }
 
-int oidc_add_user(json_t *claims, struct str text, struct err *err)
+int oidc_merge_userinfo(json_t *claims, struct str text, struct err *err)
 {
     json_t *user = read_object(text, "what the provider says of the user", err), *value;
     const char *name;

@@ -15,7 +15,7 @@
 struct oidc_provider {
     const char *issuer, *authorization, *token, *keys, *user_info; /* URLs; user_info may be NULL */
     /* The provider adds "iss" to its redirect (RFC 9207), which must then be checked. */
-    bool names_itself;
+    bool sends_issuer;
     /* The client secret goes into the form instead of the Authorization header. */
     bool secret_in_body;
 };
@@ -29,7 +29,7 @@ struct oidc_tokens {
 };
 
 /* Returns the URL of the discovery document for the issuer `url`. */
-const char *oidc_discovery(struct arena *a, const char *url);
+const char *oidc_discovery_url(struct arena *a, const char *url);
 /* Parses a discovery document, whose issuer must equal `url`. Returns 0, -EINVAL or -ENOMEM. */
 int oidc_read_provider(struct arena *a, const char *url, struct str json, struct oidc_provider *ret,
                        struct err *err);
@@ -50,13 +50,14 @@ const char *oidc_code_form(struct arena *a, const struct oidc_provider *p,
 int oidc_assertion(struct arena *a, const struct auth_config *c, const struct jwt_key *own,
                    const char *id, nsec_t now, const char **ret, struct err *err);
 /* Returns why `c->assertion` is invalid, or NULL. */
-const char *oidc_assertion_fault(const struct auth_config *c);
+const char *oidc_assertion_error(const struct auth_config *c);
 /* Stores the assertion's defaults in the configuration, because Terraform reads them back. Accepts
  * NULL. */
 int oidc_assertion_fill_defaults(struct arena *a, struct auth_config *c);
 /* Returns the Authorization header for the token request, or NULL if no client secret is sent that
  * way. */
-const char *oidc_basic(struct arena *a, const struct oidc_provider *p, const struct auth_config *c);
+const char *oidc_basic_auth(struct arena *a, const struct oidc_provider *p,
+                            const struct auth_config *c);
 /* Parses the token response. Returns -EINVAL with the provider's error, or -EACCES if the provider
  * rejected the client. After -EACCES the caller may retry with the secret in the form, because many
  * providers do not URL-decode the header as RFC 6749 requires. */
@@ -68,4 +69,4 @@ int oidc_verify(const struct jwt_keys *keys, const char *token, const struct aut
                 struct json_t **ret_claims, struct err *err);
 /* Merges a UserInfo response into `claims`, except for "iss" and "sub". Returns -EINVAL if it
  * describes another user. */
-int oidc_add_user(struct json_t *claims, struct str json, struct err *err);
+int oidc_merge_userinfo(struct json_t *claims, struct str json, struct err *err);

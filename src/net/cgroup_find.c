@@ -11,7 +11,7 @@
 
 #include "base/str.h"
 
-enum { DEPTH_MAX = 32, KNOWN = 128, ROOT_OF_ALL = 1 };
+enum { DEPTH_MAX = 32, CACHE_SIZE = 128, ROOT_CGROUP_ID = 1 };
 
 struct search {
     uint64_t id;
@@ -19,10 +19,10 @@ struct search {
     char path[PATH_MAX];
 };
 
-static bool look_in(struct search *s, int parent, const char *name, size_t n, unsigned depth);
+static bool search_dir(struct search *s, int parent, const char *name, size_t n, unsigned depth);
 
 /* Searches the child cgroups. The directory also lists the cgroup's control files. */
-static bool look_below(struct search *s, DIR *dir, size_t n, unsigned depth)
+static bool search_children(struct search *s, DIR *dir, size_t n, unsigned depth)
 {
     const struct dirent *e;
     while ((e = readdir(dir))) {
@@ -31,13 +31,13 @@ static bool look_below(struct search *s, DIR *dir, size_t n, unsigned depth)
         size_t more = (size_t)snprintf(s->path + n, sizeof(s->path) - n, "/%s", e->d_name);
         if (more >= sizeof(s->path) - n)
             continue;
-        if (e->d_ino == s->id || look_in(s, dirfd(dir), e->d_name, n + more, depth + 1))
+        if (e->d_ino == s->id || search_dir(s, dirfd(dir), e->d_name, n + more, depth + 1))
             return true;
     }
     return false;
 }
 
-static bool look_in(struct search *s, int parent, const char *name, size_t n, unsigned depth)
+static bool search_dir(struct search *s, int parent, const char *name, size_t n, unsigned depth)
 {
     int fd = depth > DEPTH_MAX ? -1 : openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
@@ -46,27 +46,27 @@ static bool look_in(struct search *s, int parent, const char *name, size_t n, un
             close(fd);
         return false;
     }
-    bool found = look_below(s, dir, n, depth);
+    bool found = search_children(s, dir, n, depth);
     closedir(dir);
     return found;
 }
 
-static bool search(const struct cgroup_tree *t, struct search *s)
+static bool search_tree(const struct cgroup_tree *t, struct search *s)
 {
     struct stat st;
     cleanup_fd int top = open(t->root, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (top < 0 || fstat(top, &st) < 0)
         return false;
     snprintf(s->path, sizeof(s->path), "/");
-    if (s->id == ROOT_OF_ALL || s->id == st.st_ino)
+    if (s->id == ROOT_CGROUP_ID || s->id == st.st_ino)
         return true;
     s->skip = t->last;
-    if (look_in(s, top, ".", 0, 0))
+    if (search_dir(s, top, ".", 0, 0))
         return true;
     s->skip = NULL;
     size_t n = (size_t)snprintf(s->path, sizeof(s->path), "/%s", t->last);
     return (fstatat(top, t->last, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_ino == s->id) ||
-           look_in(s, top, t->last, n, 1);
+           search_dir(s, top, t->last, n, 1);
 }
 
 static struct {
@@ -75,27 +75,27 @@ static struct {
     struct {
         uint64_t id;
         char path[248];
-    } known[KNOWN];
-} seen = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    } known[CACHE_SIZE];
+} cache = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-static bool recall(uint64_t id, char *ret, size_t size)
+static bool cache_get(uint64_t id, char *ret, size_t size)
 {
     bool found = false;
-    pthread_mutex_lock(&seen.lock);
-    for (size_t i = 0; !found && i < KNOWN; i++)
-        if ((found = seen.known[i].id == id))
-            snprintf(ret, size, "%s", seen.known[i].path);
-    pthread_mutex_unlock(&seen.lock);
+    pthread_mutex_lock(&cache.lock);
+    for (size_t i = 0; !found && i < CACHE_SIZE; i++)
+        if ((found = cache.known[i].id == id))
+            snprintf(ret, size, "%s", cache.known[i].path);
+    pthread_mutex_unlock(&cache.lock);
     return found;
 }
 
-static void remember(uint64_t id, const char *path)
+static void cache_put(uint64_t id, const char *path)
 {
-    pthread_mutex_lock(&seen.lock);
-    size_t at = seen.next++ % KNOWN;
-    seen.known[at].id = id;
-    snprintf(seen.known[at].path, sizeof(seen.known[at].path), "%s", path);
-    pthread_mutex_unlock(&seen.lock);
+    pthread_mutex_lock(&cache.lock);
+    size_t at = cache.next++ % CACHE_SIZE;
+    cache.known[at].id = id;
+    snprintf(cache.known[at].path, sizeof(cache.known[at].path), "%s", path);
+    pthread_mutex_unlock(&cache.lock);
 }
 
 int cgroup_find(const struct cgroup_tree *t, uint64_t id, char *ret, size_t size)
@@ -103,11 +103,11 @@ int cgroup_find(const struct cgroup_tree *t, uint64_t id, char *ret, size_t size
     struct search s = {.id = id};
     if (id == 0)
         return -ENOENT;
-    if (recall(id, ret, size))
+    if (cache_get(id, ret, size))
         return 0;
-    if (!search(t, &s))
+    if (!search_tree(t, &s))
         return -ENOENT;
-    remember(id, s.path);
+    cache_put(id, s.path);
     snprintf(ret, size, "%s", s.path);
     return 0;
 }

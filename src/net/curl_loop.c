@@ -35,7 +35,7 @@ struct curl_transfer {
 /* ---- finished transfers ---- */
 
 /* The callbacks may start and cancel other transfers. */
-static void tell_ended(struct curl_loop *l)
+static void complete_transfers(struct curl_loop *l)
 {
     int left;
     for (const CURLMsg *m; (m = curl_multi_info_read(l->multi, &left));) {
@@ -67,7 +67,7 @@ static void on_ready(uv_poll_t *p, int status unused_arg, int what unused_arg)
                                      (e & (EPOLLERR | EPOLLHUP) ? CURL_CSELECT_ERR : 0),
                                  &running);
     }
-    tell_ended(l);
+    complete_transfers(l);
 }
 
 static void on_timer(uv_timer_t *t)
@@ -75,7 +75,7 @@ static void on_timer(uv_timer_t *t)
     struct curl_loop *l = container_of(t, struct curl_loop, timer);
     int running;
     curl_multi_socket_action(l->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    tell_ended(l);
+    complete_transfers(l);
 }
 
 static int set_timer(CURLM *multi unused_arg, long ms, void *user)

@@ -77,7 +77,7 @@ static void try_next(struct net_dialling *d)
 
 static void add_address(struct net_dialling *d, const char *numeric)
 {
-    const struct address to = address_of(numeric);
+    const struct address to = address_split(numeric);
     const int port = (int)strtol(to.port.p, NULL, 10);
     struct sockaddr_storage sa;
     char host[NI_MAXHOST];

@@ -103,7 +103,7 @@ static struct name_query *query_find_or_start(struct net *n, struct address to)
 
 struct net_lookup *net_resolve(struct net *n, const char *address, net_found_cb found, void *ctx)
 {
-    const struct address to = address_of(address);
+    const struct address to = address_split(address);
     if (!to.port.n || to.port.n >= 8)
         return NULL;
     struct net_lookup *l = malloc(sizeof(*l));

@@ -36,7 +36,7 @@ static void pending_free(struct pending *p)
     free(p);
 }
 
-static void finish(struct pending *p, const char *error)
+static void finish_attempt(struct pending *p, const char *error)
 {
     if (error && !p->item.error && p->what)
         log_warn("client", "cannot %s, and will retry: %s", p->what, error);
@@ -54,16 +54,16 @@ static void response_cb(void *user, int status, struct str body)
     const bool is_refused = status >= 400 && status < 429 && status != 412;
     if (is_refused && p->outbox->refused)
         p->outbox->refused(p->outbox->user, p->key);
-    finish(p, status / 100 == 2 || is_refused ? NULL : err.text);
+    finish_attempt(p, status / 100 == 2 || is_refused ? NULL : err.text);
 }
 
 static void send_pending(struct sync_set *set unused_arg, struct sync_item *item)
 {
     struct pending *p = container_of(item, struct pending, item);
     if (p->until <= now_wall())
-        finish(p, NULL);
-    else if (remote_ask(p->outbox->remote, &p->request, response_cb, p, &p->call) < 0)
-        finish(p, strerror(ENOMEM));
+        finish_attempt(p, NULL);
+    else if (remote_send(p->outbox->remote, &p->request, response_cb, p, &p->call) < 0)
+        finish_attempt(p, strerror(ENOMEM));
 }
 
 struct outbox *outbox_new(uv_loop_t *loop, struct remote *remote)

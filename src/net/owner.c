@@ -15,7 +15,7 @@
 
 /* ---- TCP ---- */
 
-static unsigned put_end(const struct sockaddr *sa, __be16 *port, __be32 address[4])
+static unsigned put_endpoint(const struct sockaddr *sa, __be16 *port, __be32 address[4])
 {
     const struct sockaddr_in *v4 = (const void *)sa;
     const struct sockaddr_in6 *v6 = (const void *)sa;
@@ -30,7 +30,7 @@ static unsigned put_end(const struct sockaddr *sa, __be16 *port, __be32 address[
 }
 
 /* Looks up exactly the peer's socket, which is on this machine, with sock_diag. */
-static int find_socket(const struct sockaddr *theirs, const struct sockaddr *ours, void *room)
+static int find_socket(const struct sockaddr *theirs, const struct sockaddr *ours, void *buffer)
 {
     struct inet_diag_req_v2 r = {
         .sdiag_family = (uint8_t)theirs->sa_family,
@@ -38,11 +38,11 @@ static int find_socket(const struct sockaddr *theirs, const struct sockaddr *our
         .idiag_states = UINT32_MAX,
         .id.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE},
     };
-    struct netlink_question q;
-    r.id.idiag_if = put_end(theirs, &r.id.idiag_sport, r.id.idiag_src);
-    put_end(ours, &r.id.idiag_dport, r.id.idiag_dst);
+    struct netlink_request q;
+    r.id.idiag_if = put_endpoint(theirs, &r.id.idiag_sport, r.id.idiag_src);
+    put_endpoint(ours, &r.id.idiag_dport, r.id.idiag_dst);
     netlink_begin(&q, SOCK_DIAG_BY_FAMILY, &r, sizeof(r));
-    return netlink_ask(NETLINK_SOCK_DIAG, &q, room);
+    return netlink_call(NETLINK_SOCK_DIAG, &q, buffer);
 }
 
 /* Returns whether a process still holds the peer's socket. An orphaned socket appears to belong to
@@ -53,37 +53,38 @@ static bool is_held(const struct inet_diag_msg *m)
     return m->idiag_inode && m->idiag_state != TCP_SYN_SENT && m->idiag_state != TCP_LISTEN;
 }
 
-static enum owner_place look_up(const struct cgroup_tree *cgroups, const struct sockaddr *theirs,
-                                const struct sockaddr *ours, struct net_owner *o)
+static enum owner_location lookup_tcp_owner(const struct cgroup_tree *cgroups,
+                                            const struct sockaddr *theirs,
+                                            const struct sockaddr *ours, struct net_owner *o)
 {
-    _Alignas(struct nlmsghdr) char room[NETLINK_ANSWER_MAX];
-    const struct inet_diag_msg *m = NLMSG_DATA((struct nlmsghdr *)(void *)room);
+    _Alignas(struct nlmsghdr) char buffer[NETLINK_RESPONSE_MAX];
+    const struct inet_diag_msg *m = NLMSG_DATA((struct nlmsghdr *)(void *)buffer);
     uint64_t id;
-    int r = find_socket(theirs, ours, room);
+    int r = find_socket(theirs, ours, buffer);
     if (r == -ENOENT || (r == 0 && !is_held(m)))
         return OWNER_GONE;
-    const struct nlattr *a = r == 0 ? netlink_find(room, sizeof(*m), INET_DIAG_CGROUP_ID) : NULL;
-    o->why = r < 0 ? r : -ENOSYS; /* Linux before 5.9 */
+    const struct nlattr *a = r == 0 ? netlink_find(buffer, sizeof(*m), INET_DIAG_CGROUP_ID) : NULL;
+    o->error = r < 0 ? r : -ENOSYS; /* Linux before 5.9 */
     if (!a)
         return OWNER_HIDDEN;
     o->uid = m->idiag_uid;
     memcpy(&id, netlink_value(a), sizeof(id));
-    o->why = r = cgroup_find(cgroups, id, o->cgroup, sizeof(o->cgroup));
-    return r == 0 ? OWNER_HERE : OWNER_HIDDEN;
+    o->error = r = cgroup_find(cgroups, id, o->cgroup, sizeof(o->cgroup));
+    return r == 0 ? OWNER_LOCAL : OWNER_HIDDEN;
 }
 
 void net_owner_of_tcp(const struct cgroup_tree *cgroups, const struct sockaddr *theirs,
                       const struct sockaddr *ours, struct net_owner *ret)
 {
     *ret = (struct net_owner){.gid = (gid_t)-1};
-    ret->place = owner_place_at(theirs, ret->link);
-    if (ret->place == OWNER_HERE)
-        ret->place = look_up(cgroups, theirs, ours, ret);
+    ret->location = owner_locate_address(theirs, ret->link);
+    if (ret->location == OWNER_LOCAL)
+        ret->location = lookup_tcp_owner(cgroups, theirs, ours, ret);
 }
 
 /* ---- Unix sockets ---- */
 
-static enum owner_place read_cgroup(pid_t pid, struct net_owner *o)
+static enum owner_location read_cgroup(pid_t pid, struct net_owner *o)
 {
     char path[64], text[8192];
     snprintf(path, sizeof(path), "/proc/%d/cgroup", pid);
@@ -100,17 +101,17 @@ static enum owner_place read_cgroup(pid_t pid, struct net_owner *o)
         return OWNER_HIDDEN;
     line[strcspn(line, "\n")] = '\0';
     snprintf(o->cgroup, sizeof(o->cgroup), "%s", line);
-    return OWNER_HERE;
+    return OWNER_LOCAL;
 }
 
 void net_owner_of_unix(int fd, struct net_owner *ret)
 {
     struct ucred who;
     socklen_t n = sizeof(who);
-    *ret = (struct net_owner){.place = OWNER_HIDDEN, .gid = (gid_t)-1};
+    *ret = (struct net_owner){.location = OWNER_HIDDEN, .gid = (gid_t)-1};
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &n) < 0)
         return;
     ret->uid = who.uid;
     ret->gid = who.gid;
-    ret->place = read_cgroup(who.pid, ret);
+    ret->location = read_cgroup(who.pid, ret);
 }

@@ -15,22 +15,22 @@
 #define OWNER_UID_HEALTH_CHECK 65535
 
 /* Where the peer is, relative to this machine. */
-enum owner_place {
+enum owner_location {
     OWNER_REMOTE, /* On another machine, which may be a virtual one. */
-    OWNER_HERE,
-    OWNER_BESIDE, /* In another network namespace of this machine. */
-    OWNER_GONE,   /* Local, but the socket is closed or its process has exited. */
-    OWNER_HIDDEN, /* Local, but the kernel does not reveal the user or the cgroup. */
+    OWNER_LOCAL,
+    OWNER_CONTAINER, /* In another network namespace of this machine. */
+    OWNER_GONE,      /* Local, but the socket is closed or its process has exited. */
+    OWNER_HIDDEN,    /* Local, but the kernel does not reveal the user or the cgroup. */
 };
 struct net_owner {
-    enum owner_place place;
+    enum owner_location location;
     char link[16]; /* For OWNER_CONTAINER, the interface that leads to its network. */
     /* `uid`, `gid` and `cgroup` are valid for OWNER_LOCAL. */
     uid_t uid;
     gid_t gid; /* Known only for Unix sockets; otherwise (gid_t)-1. */
     /* A path such as "/system.slice/ssh.service", possibly truncated; "/" is the root cgroup. */
     char cgroup[256];
-    int why; /* For OWNER_HIDDEN, the reason as a negative errno. */
+    int error; /* For OWNER_HIDDEN, the reason as a negative errno. */
     /* The caller's cached group membership check: 1 for a member, -1 for none, 0 if not yet
      * known. */
     int8_t member;
@@ -61,4 +61,4 @@ struct owner_route {
     const char *port;
 };
 /* Classifies a route as OWNER_LOCAL, OWNER_CONTAINER or OWNER_REMOTE. Pure. */
-enum owner_place owner_place_of(const struct owner_route *r);
+enum owner_location owner_classify_route(const struct owner_route *r);

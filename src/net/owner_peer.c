@@ -23,6 +23,6 @@ struct net_owner *net_peer_owner(const struct net_peer *p, const struct cgroup_t
     if (net_peer_local(p, &ours) == 0)
         net_owner_of_tcp(cgroups, (const void *)&p->addr, (const void *)&ours, o);
     else
-        o->place = OWNER_GONE;
+        o->location = OWNER_GONE;
     return o;
 }

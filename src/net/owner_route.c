@@ -12,9 +12,9 @@
 #include "base/str.h"
 #include "net/netlink.h"
 
-union answer {
+union response {
     struct nlmsghdr h;
-    char room[NETLINK_ANSWER_MAX];
+    char buffer[NETLINK_RESPONSE_MAX];
 };
 
 struct address {
@@ -31,24 +31,24 @@ static struct address address_in(const struct sockaddr *sa)
                                   &((const struct sockaddr_in6 *)(const void *)sa)->sin6_addr};
 }
 
-static int ask(struct netlink_question *q, union answer *ret)
+static int route_call(struct netlink_request *q, union response *ret)
 {
-    return netlink_ask(NETLINK_ROUTE, q, ret->room);
+    return netlink_call(NETLINK_ROUTE, q, ret->buffer);
 }
 
 /* Gets an interface's name and its kind, such as "veth" or "bridge". The kind stays "" for
  * hardware. */
-static void find_kind(unsigned link, char ret[32], char ret_name[16])
+static void get_link_kind(unsigned link, char ret[32], char ret_name[16])
 {
     const struct ifinfomsg m = {.ifi_index = (int)link};
-    union answer a;
-    struct netlink_question q;
+    union response a;
+    struct netlink_request q;
     netlink_begin(&q, RTM_GETLINK, &m, sizeof(m));
-    if (ask(&q, &a) < 0)
+    if (route_call(&q, &a) < 0)
         return;
     const struct nlattr *name = netlink_find(&a, sizeof(m), IFLA_IFNAME);
     const struct nlattr *info = netlink_find(&a, sizeof(m), IFLA_LINKINFO);
-    const struct nlattr *kind = netlink_within(info, IFLA_INFO_KIND);
+    const struct nlattr *kind = netlink_find_nested(info, IFLA_INFO_KIND);
     if (name)
         memccpy(ret_name, netlink_value(name), '\0', 15);
     if (kind)
@@ -59,12 +59,13 @@ static void find_kind(unsigned link, char ret[32], char ret_name[16])
 static unsigned find_port(unsigned bridge, struct address at)
 {
     struct ndmsg m = {.ndm_family = at.family, .ndm_ifindex = (int)bridge};
-    union answer a;
-    struct netlink_question q;
+    union response a;
+    struct netlink_request q;
     char mac[6];
     netlink_begin(&q, RTM_GETNEIGH, &m, sizeof(m));
     netlink_add(&q, NDA_DST, at.p, at.n);
-    const struct nlattr *found = ask(&q, &a) < 0 ? NULL : netlink_find(&a, sizeof(m), NDA_LLADDR);
+    const struct nlattr *found =
+        route_call(&q, &a) < 0 ? NULL : netlink_find(&a, sizeof(m), NDA_LLADDR);
     if (!found || found->nla_len != NLA_HDRLEN + sizeof(mac))
         return 0;
     memcpy(mac, netlink_value(found), sizeof(mac));
@@ -72,7 +73,7 @@ static unsigned find_port(unsigned bridge, struct address at)
     netlink_begin(&q, RTM_GETNEIGH, &m, sizeof(m));
     netlink_add(&q, NDA_MASTER, &bridge, sizeof(bridge));
     netlink_add(&q, NDA_LLADDR, mac, sizeof(mac));
-    return ask(&q, &a) < 0 ? 0 : (unsigned)((struct ndmsg *)NLMSG_DATA(&a.h))->ndm_ifindex;
+    return route_call(&q, &a) < 0 ? 0 : (unsigned)((struct ndmsg *)NLMSG_DATA(&a.h))->ndm_ifindex;
 }
 
 static bool is_container(const char *kind)
@@ -83,31 +84,31 @@ static bool is_container(const char *kind)
 /* The host's end of a container's veth pair is either a bridge port or has a host route to the
  * container. A machine that is itself a container also reaches others through a veth, but with a
  * route to a whole network. */
-enum owner_place owner_place_of(const struct owner_route *r)
+enum owner_location owner_classify_route(const struct owner_route *r)
 {
     if (r->own)
-        return OWNER_HERE;
+        return OWNER_LOCAL;
     if (r->gateway)
         return OWNER_REMOTE;
     return is_container(streq(r->link, "bridge") ? r->port
                         : r->host                ? r->link
                                                  : "")
-               ? OWNER_BESIDE
+               ? OWNER_CONTAINER
                : OWNER_REMOTE;
 }
 
-enum owner_place owner_place_at(const struct sockaddr *theirs, char ret_link[16])
+enum owner_location owner_locate_address(const struct sockaddr *theirs, char ret_link[16])
 {
     const struct address at = address_in(theirs);
     const struct rtmsg m = {
         .rtm_family = at.family, .rtm_dst_len = (uint8_t)(at.n * 8), .rtm_flags = RTM_F_FIB_MATCH};
     char link[32] = "", port[32] = "", name[16];
-    union answer a;
-    struct netlink_question q;
+    union response a;
+    struct netlink_request q;
     unsigned out = 0, behind;
     netlink_begin(&q, RTM_GETROUTE, &m, sizeof(m));
     netlink_add(&q, RTA_DST, at.p, at.n);
-    if (ask(&q, &a) < 0)
+    if (route_call(&q, &a) < 0)
         return OWNER_REMOTE;
     const struct rtmsg *found = NLMSG_DATA(&a.h);
     const struct nlattr *oif = netlink_find(&a, sizeof(m), RTA_OIF);
@@ -123,9 +124,9 @@ enum owner_place owner_place_at(const struct sockaddr *theirs, char ret_link[16]
     if (oif)
         memcpy(&out, netlink_value(oif), sizeof(out));
     if (r.own || r.gateway || !out)
-        return owner_place_of(&r);
-    find_kind(out, link, ret_link);
+        return owner_classify_route(&r);
+    get_link_kind(out, link, ret_link);
     if (streq(link, "bridge") && (behind = find_port(out, at)))
-        find_kind(behind, port, name);
-    return owner_place_of(&r);
+        get_link_kind(behind, port, name);
+    return owner_classify_route(&r);
 }

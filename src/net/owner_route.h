@@ -6,4 +6,4 @@
 /* Classifies a peer's address as OWNER_LOCAL, OWNER_CONTAINER or OWNER_REMOTE by the kernel's route
  * to it. If the peer is on a directly attached network, writes the interface's name to
  * `ret_link`. */
-enum owner_place owner_place_at(const struct sockaddr *theirs, char ret_link[16]);
+enum owner_location owner_locate_address(const struct sockaddr *theirs, char ret_link[16]);

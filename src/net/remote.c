@@ -31,7 +31,7 @@ struct remote_call {
     struct curl_transfer *transfer;
     struct curl_slist *headers, *connect_to;
     struct buf request, response;
-    remote_answer_cb cb;
+    remote_response_cb cb;
     void *user;
     unsigned redirects_left;
     CURLcode result;
@@ -133,7 +133,7 @@ static int set_url(struct remote_call *k, const char *url)
                : -ENOMEM;
 }
 
-static size_t data_cb(char *p, size_t size, size_t n, void *user)
+static size_t response_data_cb(char *p, size_t size, size_t n, void *user)
 {
     struct remote_call *k = user;
     if (k->response.n + size * n > k->remote->cf.max_response)
@@ -142,7 +142,7 @@ static size_t data_cb(char *p, size_t size, size_t n, void *user)
     return k->response.failed ? 0 : size * n;
 }
 
-static void done_cb(void *user, CURL *h, CURLcode result);
+static void transfer_done_cb(void *user, CURL *h, CURLcode result);
 
 /* Returns whether the request has been sent again. */
 static bool follow_redirect(struct remote_call *k, long status)
@@ -160,7 +160,7 @@ static bool follow_redirect(struct remote_call *k, long status)
     k->redirects_left--;
     buf_reset(&k->response);
     return set_url(k, to) == 0 &&
-           curl_loop_start(k->remote->curl, k->h, done_cb, k, &k->transfer) == 0;
+           curl_loop_start(k->remote->curl, k->h, transfer_done_cb, k, &k->transfer) == 0;
 }
 
 /* Failures with the same cause must have the same text, because callers report each change of it.
@@ -186,7 +186,7 @@ static const char *describe_failure(struct remote_call *k)
     return *k->error ? k->error : curl_easy_strerror(k->result);
 }
 
-static void done_cb(void *user, CURL *h, CURLcode result)
+static void transfer_done_cb(void *user, CURL *h, CURLcode result)
 {
     struct remote_call *k = user;
     long status = 0;
@@ -213,12 +213,12 @@ static void set_tls(const struct remote *c, CURL *h, const char *ca)
         curl_easy_setopt(h, CURLOPT_CAINFO_BLOB, &blob);
     else if (!isempty(c->cf.ca_path))
         ca_directory_use(c->cf.ca_path, h);
-    else if (isempty(c->cf.ca_file) && !c->cf.trusts_all)
+    else if (isempty(c->cf.ca_file) && !c->cf.skip_verify)
         system_ca_use(curl_loop_system_ca(c->curl), h);
     curl_easy_setopt(h, CURLOPT_SSLCERT, c->cf.cert_file);
     curl_easy_setopt(h, CURLOPT_SSLKEY, c->cf.key_file);
-    curl_easy_setopt(h, CURLOPT_SSL_VERIFYPEER, c->cf.trusts_all ? 0L : 1L);
-    curl_easy_setopt(h, CURLOPT_SSL_VERIFYHOST, c->cf.trusts_all ? 0L : 2L);
+    curl_easy_setopt(h, CURLOPT_SSL_VERIFYPEER, c->cf.skip_verify ? 0L : 1L);
+    curl_easy_setopt(h, CURLOPT_SSL_VERIFYHOST, c->cf.skip_verify ? 0L : 2L);
 }
 
 static void set_options(const struct remote *c, struct remote_call *k,
@@ -238,7 +238,7 @@ static void set_options(const struct remote *c, struct remote_call *k,
     curl_easy_setopt(k->h, CURLOPT_UNIX_SOCKET_PATH, c->socket);
     curl_easy_setopt(k->h, CURLOPT_USERPWD, c->cf.auth);
     set_tls(c, k->h, q->ca);
-    curl_easy_setopt(k->h, CURLOPT_WRITEFUNCTION, data_cb);
+    curl_easy_setopt(k->h, CURLOPT_WRITEFUNCTION, response_data_cb);
     curl_easy_setopt(k->h, CURLOPT_WRITEDATA, k);
     curl_easy_setopt(k->h, CURLOPT_ERRORBUFFER, k->error);
     if (!is_get) {
@@ -261,7 +261,7 @@ static int add_header(struct remote_call *k, const struct remote_header *header)
     return curl_easy_setopt(k->h, CURLOPT_HTTPHEADER, more) == CURLE_OK ? 0 : -ENOMEM;
 }
 
-static int prepare(struct remote_call *k, const struct remote_request *q)
+static int prepare_request(struct remote_call *k, const struct remote_request *q)
 {
     cleanup_buf struct buf url = {0};
     buf_add_str(&k->request, q->body);
@@ -276,17 +276,17 @@ static int prepare(struct remote_call *k, const struct remote_request *q)
     return r < 0 ? r : set_url(k, url.p);
 }
 
-int remote_ask(struct remote *c, const struct remote_request *q, remote_answer_cb answer,
-               void *user, struct remote_call **ret)
+int remote_send(struct remote *c, const struct remote_request *q, remote_response_cb cb, void *user,
+                struct remote_call **ret)
 {
     struct remote_call *k = malloc(sizeof(*k));
     if (!k)
         return -ENOMEM;
-    *k = (struct remote_call){.remote = c, .h = curl_easy_init(), .cb = answer, .user = user};
+    *k = (struct remote_call){.remote = c, .h = curl_easy_init(), .cb = cb, .user = user};
     list_add_tail(&c->calls, &k->node);
-    int r = prepare(k, q);
+    int r = prepare_request(k, q);
     if (r == 0)
-        r = curl_loop_start(c->curl, k->h, done_cb, k, &k->transfer);
+        r = curl_loop_start(c->curl, k->h, transfer_done_cb, k, &k->transfer);
     if (r < 0)
         remote_cancel(k);
     else if (ret)
@@ -294,7 +294,7 @@ int remote_ask(struct remote *c, const struct remote_request *q, remote_answer_c
     return r;
 }
 
-uint64_t remote_number(const struct remote_call *k, const char *header)
+uint64_t remote_header_number(const struct remote_call *k, const char *header)
 {
     struct curl_header *h;
     uint64_t n;
@@ -304,7 +304,7 @@ uint64_t remote_number(const struct remote_call *k, const char *header)
                : 0;
 }
 
-bool remote_is_absent(const struct remote_call *k)
+bool remote_is_unreachable(const struct remote_call *k)
 {
     return k->result == CURLE_COULDNT_CONNECT || k->result == CURLE_COULDNT_RESOLVE_HOST;
 }

@@ -29,7 +29,7 @@ struct remote_config {
     const char *cert_file, *key_file;
     const char *server_name; /* The name in the server's certificate, if it is not the host's. */
     bool ssl;                /* An address without a scheme means HTTPS. */
-    bool trusts_all;         /* Skips the verification of the server's certificate. */
+    bool skip_verify;        /* Skips the verification of the server's certificate. */
     nsec_t timeout;          /* The limit for one request. 0 means 5 seconds. */
     size_t max_response;     /* 0 means 16 MiB. */
     enum remote_redirects redirects;
@@ -58,17 +58,17 @@ struct remote_call;
 
 /* `status` is the HTTP status. It is 0 if there was no response, and then `body` is the reason. The
  * body is valid until the callback returns. */
-typedef void (*remote_answer_cb)(void *user, int status, struct str body);
+typedef void (*remote_response_cb)(void *user, int status, struct str body);
 /* Sends a request and calls `cb` once, from the event loop. `*ret` is valid until that callback
  * returns; `ret` may be NULL. Returns 0 or -ENOMEM. */
-int remote_ask(struct remote *c, const struct remote_request *q, remote_answer_cb answer,
-               void *user, struct remote_call **ret);
+int remote_send(struct remote *c, const struct remote_request *q, remote_response_cb cb, void *user,
+                struct remote_call **ret);
 /* Cancels a request without calling its callback. Do not call this from the request's own callback.
  * Accepts NULL and returns NULL. */
 struct remote_call *remote_cancel(struct remote_call *k);
 
 /* The next two functions may be called only from the request's callback. */
 /* Returns the numeric value of a response header, or 0. */
-uint64_t remote_number(const struct remote_call *k, const char *header);
+uint64_t remote_header_number(const struct remote_call *k, const char *header);
 /* Returns whether the request failed because the host could not be resolved or connected to. */
-bool remote_is_absent(const struct remote_call *k);
+bool remote_is_unreachable(const struct remote_call *k);

@@ -13,7 +13,7 @@ static nsec_t time_of(const ASN1_TIME *t)
     return ASN1_TIME_to_tm(t, &tm) == 1 ? timegm(&tm) * NSEC_SEC : 0;
 }
 
-static const char *date(nsec_t t, char ret[32])
+static const char *format_date(nsec_t t, char ret[32])
 {
     time_t s = t / NSEC_SEC;
     struct tm tm;
@@ -35,11 +35,11 @@ static int check_dates(const X509 *x, const char *whose, nsec_t now, struct err 
     char a[32], b[32];
     if (now < from)
         return err_set(err, -EINVAL, "%sis not valid before %s, and this machine's clock says %s",
-                       whose, date(from, a), date(now, b));
-    return now > to ? err_set(err, -EINVAL, "%sexpired on %s", whose, date(to, a)) : 0;
+                       whose, format_date(from, a), format_date(now, b));
+    return now > to ? err_set(err, -EINVAL, "%sexpired on %s", whose, format_date(to, a)) : 0;
 }
 
-static int explain(X509_STORE_CTX *sc, X509 *own, nsec_t now, struct err *err)
+static int explain_verify_error(X509_STORE_CTX *sc, X509 *own, nsec_t now, struct err *err)
 {
     int why = X509_STORE_CTX_get_error(sc);
     X509 *at = X509_STORE_CTX_get_current_cert(sc);
@@ -65,7 +65,7 @@ static int explain(X509_STORE_CTX *sc, X509 *own, nsec_t now, struct err *err)
 
 /* Verifies the chain from the agent's certificate to a CA in ca_file. A `purpose` or `now` of 0
  * skips that check. Returns NULL if memory runs out. */
-static X509_STORE_CTX *verify(SSL_CTX *ctx, int purpose, nsec_t now, int *ret_ok)
+static X509_STORE_CTX *verify_chain(SSL_CTX *ctx, int purpose, nsec_t now, int *ret_ok)
 {
     X509_STORE_CTX *sc = X509_STORE_CTX_new();
     STACK_OF(X509) *chain = NULL;
@@ -87,13 +87,13 @@ static X509_STORE_CTX *verify(SSL_CTX *ctx, int purpose, nsec_t now, int *ret_ok
     return sc;
 }
 
-static int check_for(SSL_CTX *ctx, int purpose, nsec_t now, struct err *err)
+static int check_purpose(SSL_CTX *ctx, int purpose, nsec_t now, struct err *err)
 {
     int ok = 0;
-    X509_STORE_CTX *sc = verify(ctx, purpose, now, &ok);
+    X509_STORE_CTX *sc = verify_chain(ctx, purpose, now, &ok);
     int r = !sc       ? err_set(err, -ENOMEM, "out of memory")
             : ok == 1 ? 0
-                      : explain(sc, SSL_CTX_get0_certificate(ctx), now, err);
+                      : explain_verify_error(sc, SSL_CTX_get0_certificate(ctx), now, err);
     X509_STORE_CTX_free(sc);
     return r;
 }
@@ -104,9 +104,9 @@ int tls_config_check(struct tls_config *c, const struct tls_use *u, nsec_t now, 
     X509 *own = SSL_CTX_get0_certificate(ctx);
     int r = own ? check_dates(own, "", now, err) : 0;
     if (own && r == 0 && u->calls)
-        r = check_for(ctx, X509_PURPOSE_SSL_CLIENT, now, err);
+        r = check_purpose(ctx, X509_PURPOSE_SSL_CLIENT, now, err);
     if (own && r == 0 && u->serves)
-        r = check_for(ctx, X509_PURPOSE_SSL_SERVER, now, err);
+        r = check_purpose(ctx, X509_PURPOSE_SSL_SERVER, now, err);
     if (own && r == 0 && u->name &&
         X509_check_host(own, u->name, 0, X509_CHECK_FLAG_NO_WILDCARDS, NULL) != 1)
         r = err_set(err, -EINVAL, "lacks the DNS name \"%s\", by which others know a server",
@@ -122,7 +122,7 @@ void tls_config_ends(struct tls_config *c, nsec_t *ret_certificate, nsec_t *ret_
     int ok = 0;
     *ret_certificate = own ? time_of(X509_get0_notAfter(own)) : 0;
     *ret_ca = 0;
-    X509_STORE_CTX *sc = own ? verify(ctx, 0, 0, &ok) : NULL;
+    X509_STORE_CTX *sc = own ? verify_chain(ctx, 0, 0, &ok) : NULL;
     STACK_OF(X509) *chain = sc && ok == 1 ? X509_STORE_CTX_get0_chain(sc) : NULL;
     for (int i = 1; chain && i < sk_X509_num(chain); i++) {
         nsec_t t = time_of(X509_get0_notAfter(sk_X509_value(chain, i)));

@@ -47,7 +47,7 @@ static void handle_event(struct workers *w, void *data)
     pthread_mutex_unlock(&w->lock);
 }
 
-static void *work(void *arg)
+static void *worker_main(void *arg)
 {
     struct workers *w = arg;
     for (;;) {
@@ -67,7 +67,7 @@ static int add_worker(struct workers *w)
         return -ENOMEM;
     pthread_attr_init(&attr);
     pthread_attr_setstacksize(&attr, STACK_BYTES);
-    int r = pthread_create(&w->threads.items[w->threads.n - 1], &attr, work, w);
+    int r = pthread_create(&w->threads.items[w->threads.n - 1], &attr, worker_main, w);
     pthread_attr_destroy(&attr);
     w->threads.n -= r != 0;
     return -r;

@@ -39,12 +39,12 @@ int neighbour_judge(const struct neighbour_rule *r, struct net_owner *o, struct 
     bool all = streq(r->group, "*");
     if (isempty(r->group))
         return 0;
-    switch (o->place) {
+    switch (o->location) {
     case OWNER_REMOTE:
         return 0;
-    case OWNER_HERE:
+    case OWNER_LOCAL:
         return judge_here(r, o, err);
-    case OWNER_BESIDE:
+    case OWNER_CONTAINER:
         if (all && !streq(o->link, r->bridge))
             return 0;
         return refuse(err, "a container of this machine",

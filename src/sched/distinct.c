@@ -6,7 +6,7 @@
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
-static bool asks(const struct objs *constraints)
+static bool has_distinct(const struct objs *constraints)
 {
     OBJS_FOR (const struct constraint, c, *constraints)
         if (has_prefix(nonull(c->operand), "distinct_"))
@@ -16,23 +16,23 @@ static bool asks(const struct objs *constraints)
 
 bool asks_distinct(const struct job *j, const struct task_group *g)
 {
-    bool any = asks(&j->constraints) || asks(&g->constraints);
+    bool any = has_distinct(&j->constraints) || has_distinct(&g->constraints);
     OBJS_FOR (const struct task, t, g->tasks)
-        any |= asks(&t->constraints);
+        any |= has_distinct(&t->constraints);
     return any;
 }
 
-struct place {
+struct distinct_check {
     struct reconciler *r;
     const struct node *node;
-    bool enter; /* Counts the allocation; otherwise it is only tested. */
+    bool counts; /* Counts the allocation; otherwise it is only tested. */
     bool fits;
 };
 
 /* Checks one value that at most `allowed` allocations of the group may share, or of the whole job
  * if `group` is NULL. */
-static int share(struct place *p, const struct task_group *group, size_t rule, const char *value,
-                 int64_t allowed)
+static int check_value(struct distinct_check *p, const struct task_group *group, size_t rule,
+                       const char *value, int64_t allowed)
 {
     enum { STEPS = 16 };
     struct reconciler *r = p->r;
@@ -45,7 +45,7 @@ static int share(struct place *p, const struct task_group *group, size_t rule, c
         return -ENOMEM;
     int64_t *n = map_get(&r->taken, buf_str(&key));
     p->fits &= value && (n ? *n : 0) < allowed;
-    if (!p->enter)
+    if (!p->counts)
         return 0;
     if (!n) {
         const char *copy = arena_memdup(r->a, key.p, key.n);
@@ -57,27 +57,27 @@ static int share(struct place *p, const struct task_group *group, size_t rule, c
     return 0;
 }
 
-static int look(struct place *p, const struct task_group *g)
+static int check_node(struct distinct_check *p, const struct task_group *g)
 {
     const struct feasible *f = group_checker(p->r, g);
     struct uuid_text scratch, id = uuid_text(&p->node->id);
     int e = f ? 0 : -ENOMEM;
     if (e == 0 && f->distinct_hosts_job)
-        e = share(p, NULL, 0, id.z, 1);
+        e = check_value(p, NULL, 0, id.z, 1);
     if (e == 0 && f->distinct_hosts_group)
-        e = share(p, g, 0, id.z, 1);
+        e = check_value(p, g, 0, id.z, 1);
     for (size_t i = 0; e == 0 && i < f->n_distinct; i++) {
         const struct distinct_property *d = &f->distinct[i];
-        e = share(p, d->whole_job ? NULL : g, i + 1, target_value(&d->target, p->node, &scratch),
-                  d->allowed);
+        e = check_value(p, d->whole_job ? NULL : g, i + 1,
+                        target_value(&d->target, p->node, &scratch), d->allowed);
     }
     return e;
 }
 
-static int enter(struct reconciler *r, const struct task_group *g, const struct node *n)
+static int count_allocation(struct reconciler *r, const struct task_group *g, const struct node *n)
 {
-    struct place p = {.r = r, .node = n, .enter = true};
-    return look(&p, g);
+    struct distinct_check p = {.r = r, .node = n, .counts = true};
+    return check_node(&p, g);
 }
 
 /* On a node that may not be used, a system job's allocation stays as it is. */
@@ -95,7 +95,7 @@ static int compare_groups(const void *left, const void *right)
 }
 
 /* This goes group by group, because only one group's constraints are compiled at a time. */
-static int enter_settled(struct reconciler *r)
+static int count_unchanged(struct reconciler *r)
 {
     if (r->taken_known)
         return 0;
@@ -108,7 +108,7 @@ static int enter_settled(struct reconciler *r)
         const struct task_group *g = job_find_group(r->in->job, x->task_group);
         const struct node *n = alloc_terminal(x) ? NULL : r->in->node_cb(r->in->ctx, &x->node_id);
         if (g && n && (update_class(r, g, x) == 0 || is_out_of_reach(r, x, n)) &&
-            enter(r, g, n) < 0)
+            count_allocation(r, g, n) < 0)
             return -ENOMEM;
     }
     r->taken_known = true;
@@ -118,9 +118,10 @@ static int enter_settled(struct reconciler *r)
 int keep_distinct(struct reconciler *r, const struct task_group *g, const struct allocation *x,
                   bool *ret_stays)
 {
-    struct place p = {.r = r, .node = r->in->node_cb(r->in->ctx, &x->node_id), .fits = true};
-    if (enter_settled(r) < 0 || (p.node && look(&p, g) < 0))
+    struct distinct_check p = {
+        .r = r, .node = r->in->node_cb(r->in->ctx, &x->node_id), .fits = true};
+    if (count_unchanged(r) < 0 || (p.node && check_node(&p, g) < 0))
         return -ENOMEM;
     *ret_stays = p.node && p.fits;
-    return *ret_stays ? enter(r, g, p.node) : 0;
+    return *ret_stays ? count_allocation(r, g, p.node) : 0;
 }

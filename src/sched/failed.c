@@ -37,7 +37,7 @@ enum replace replace_when(const struct reconciler *r, const struct allocation *x
 /* The new allocation starts with all of its reschedule attempts. The exception is a version that is
  * tried again after its deployment has failed, because that could go on for ever. */
 static int replace_by_other_version(struct reconciler *r, struct place_request p,
-                                    const struct place_request *if_no_room,
+                                    const struct place_request *fallback,
                                     struct reconcile_group *out)
 {
     if (!r->versions.has_failed || !uuid_is_zero(&p.previous->deployment_id)) {
@@ -45,7 +45,7 @@ static int replace_by_other_version(struct reconciler *r, struct place_request p
         p.stop_description = p.job ? STOP_FALLING_BACK : STOP_UPDATING;
     }
     out->updates.destructive++;
-    if (if_no_room && versions_add_fallback(r, &p, if_no_room) < 0)
+    if (fallback && versions_add_fallback(r, &p, fallback) < 0)
         return -ENOMEM;
     return add_request(r, p, out);
 }

@@ -62,7 +62,7 @@ static struct address *add_address(struct host_ports *p, const char *text)
     return p->all.items[p->first_gap] = a;
 }
 
-int host_ports_number(struct host_ports **p, const char *address, int64_t port, int64_t *ret)
+int host_ports_key(struct host_ports **p, const char *address, int64_t port, int64_t *ret)
 {
     const char *text = nonull(address);
     *ret = -1;
@@ -85,25 +85,25 @@ static int add_port(struct held_set **set, int64_t port)
     return *set || (*set = held_new(PORTS_MAX)) ? held_add(*set, port) : -ENOMEM;
 }
 
-int host_ports_add(struct host_ports *p, int64_t number)
+int host_ports_add(struct host_ports *p, int64_t key)
 {
-    if (number < 0)
+    if (key < 0)
         return 0;
-    struct address *a = p->all.items[number / PORTS_MAX];
-    const int r = add_port(&a->held, number % PORTS_MAX);
+    struct address *a = p->all.items[key / PORTS_MAX];
+    const int r = add_port(&a->held, key % PORTS_MAX);
     a->holders += r == 0;
-    return r < 0 || a->index < FEW_ADDRESSES ? r : add_port(&p->rest, number % PORTS_MAX);
+    return r < 0 || a->index < FEW_ADDRESSES ? r : add_port(&p->rest, key % PORTS_MAX);
 }
 
-void host_ports_drop(struct host_ports *p, int64_t number)
+void host_ports_drop(struct host_ports *p, int64_t key)
 {
-    struct address *a = number < 0 ? NULL : p->all.items[number / PORTS_MAX];
-    if (!a || !held_has(a->held, number % PORTS_MAX))
+    struct address *a = key < 0 ? NULL : p->all.items[key / PORTS_MAX];
+    if (!a || !held_has(a->held, key % PORTS_MAX))
         return;
-    held_drop(a->held, number % PORTS_MAX);
+    held_drop(a->held, key % PORTS_MAX);
     a->holders--;
     if (a->index >= FEW_ADDRESSES)
-        held_drop(p->rest, number % PORTS_MAX);
+        held_drop(p->rest, key % PORTS_MAX);
 }
 
 static size_t count_on(const struct address *a, int64_t port)

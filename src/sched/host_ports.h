@@ -13,9 +13,9 @@ struct host_ports *host_ports_free(struct host_ports *p);
 void host_ports_prune(struct host_ports *p);
 /* Gets the key for a port on an address, which stays valid until the address is pruned. Allocates
  * `*p` if it is NULL. Returns 0 or -ENOMEM. */
-int host_ports_number(struct host_ports **p, const char *address, int64_t port, int64_t *ret);
-int host_ports_add(struct host_ports *p, int64_t number); /* Returns 0 or -ENOMEM. */
-void host_ports_drop(struct host_ports *p, int64_t number);
+int host_ports_key(struct host_ports **p, const char *address, int64_t port, int64_t *ret);
+int host_ports_add(struct host_ports *p, int64_t key); /* Returns 0 or -ENOMEM. */
+void host_ports_drop(struct host_ports *p, int64_t key);
 /* Returns how often the port is taken on the address, or anywhere if there is no address. */
 size_t host_ports_count(const struct host_ports *p, const char *address, int64_t port);
 static inline bool host_ports_has(const struct host_ports *p, const char *address, int64_t port)

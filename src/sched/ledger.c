@@ -257,7 +257,7 @@ static int change_port_cb(void *ctx, const char *address, int64_t port)
 {
     const struct held_change *c = ctx;
     int64_t number;
-    if (host_ports_number(&c->l->ports[c->slot], address, port, &number) < 0)
+    if (host_ports_key(&c->l->ports[c->slot], address, port, &number) < 0)
         return -ENOMEM;
     if (!c->drop)
         return number < 0 ? 0 : host_ports_add(c->l->ports[c->slot], number);
@@ -535,9 +535,9 @@ int ledger_alloc(struct ledger *l, const struct allocation *old, const struct al
     if (c)
         claim_undo(l, c);
     if (old)
-        volumes_end(&l->volumes, old);
+        volumes_remove_writer(&l->volumes, old);
     if ((old && drop_alloc(l, old) < 0) || (fresh && add_alloc(l, fresh) < 0) ||
-        (fresh && volumes_write(&l->volumes, fresh, NULL) < 0))
+        (fresh && volumes_add_writer(&l->volumes, fresh, NULL) < 0))
         return -ENOMEM;
     int e = stop_again ? ledger_claim_stop(l, fresh) : 0;
     return MIN(e, 0);
@@ -552,7 +552,7 @@ static int keep_port_cb(void *ctx, const char *address, int64_t port)
 {
     const struct claiming *x = ctx;
     int64_t number;
-    int e = host_ports_number(&x->l->ports[x->c->slot], address, port, &number);
+    int e = host_ports_key(&x->l->ports[x->c->slot], address, port, &number);
     return e < 0 ? e : vec_push(&x->c->ports, number);
 }
 
@@ -593,7 +593,7 @@ int ledger_claim(struct ledger *l, const struct allocation *placed)
         return -EEXIST;
     if (claim_new(l, placed, false, &c) < 0)
         return -ENOMEM;
-    if (volumes_write(&l->volumes, placed, &c->writes) < 0)
+    if (volumes_add_writer(&l->volumes, placed, &c->writes) < 0)
         return -ENOMEM;
     c->use = alloc_usage(placed->resources);
     use_room(l, c->slot, c->use, 1);

@@ -68,7 +68,7 @@ static int add_held_cb(void *ctx, const char *address, int64_t port)
 {
     struct inheritance *h = ctx;
     int64_t number;
-    int e = host_ports_number(&h->held, address, port, &number);
+    int e = host_ports_key(&h->held, address, port, &number);
     return e < 0 ? e : host_ports_add(h->held, number);
 }
 

@@ -10,7 +10,7 @@
 
 /* Returns the group's effective count. Allocations that serve under its new name fill its vacant
  * slots. */
-static int64_t count_in_force(const struct outgoing *o, int64_t count)
+static int64_t effective_count(const struct outgoing *o, int64_t count)
 {
     int64_t vacant = count;
     for (size_t i = 0; i < o->allocs.n; i++) {
@@ -28,7 +28,7 @@ int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconc
     if (!d)
         return -ENOMEM;
     if (!r->everywhere)
-        g->count = count_in_force(o, g->count);
+        g->count = effective_count(o, g->count);
     j->task_groups.items[0] = g;
     d->status = DEPLOYMENT_FAILED;
     uuid_from_seed(r->seed, &d->id);
@@ -57,8 +57,8 @@ static bool has_failed(const struct reconciler *r)
 
 /* Returns whether the allocation has only a part of the tasks of the outgoing group `g`, and the
  * group that has the rest has failed. It is then no substitute, even if it serves. */
-static bool is_lone_half(const struct reconciler *r, const struct outgoing *o,
-                         const struct task_group *g, const struct allocation *x)
+static bool is_partial_successor(const struct reconciler *r, const struct outgoing *o,
+                                 const struct task_group *g, const struct allocation *x)
 {
     const struct task_group *half =
         has_failed(r) ? job_find_group(r->in->job, x->task_group) : NULL;
@@ -82,7 +82,7 @@ static int find_successors(struct reconciler *r, const struct outgoing *o,
         if (x->job_version <= o->version->version || job_find_group(o->version, x->task_group))
             continue;
         const struct task_group *own = x->job ? job_find_group(x->job, x->task_group) : NULL;
-        const bool is_substitute = is_proven(r, x) && !is_lone_half(r, o, g, x);
+        const bool is_substitute = is_proven(r, x) && !is_partial_successor(r, o, g, x);
         const bool is_wanted = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
         ret->have_written |= alloc_has_begun(x) && own && group_writes_for(own, g);
         if ((o->is_held_back ? is_substitute : is_wanted) &&
@@ -106,7 +106,7 @@ static bool may_place(struct successors *s, const struct place_request *p)
 }
 
 /* Gives the request a real version of the job. Returns whether that may be placed. */
-static bool adopt(struct reconciler *r, const struct outgoing *o, struct place_request *p)
+static bool assign_version(struct reconciler *r, const struct outgoing *o, struct place_request *p)
 {
     p->job = p->job ? p->job : o->version;
     p->group = job_find_group(p->job, p->group->name);
@@ -117,10 +117,10 @@ static int add_outgoing_request(struct reconciler *r, const struct outgoing *o,
                                 struct place_request p)
 {
     struct reconcile_group *out = &r->out->groups[o->group];
-    if (!adopt(r, o, &p))
+    if (!assign_version(r, o, &p))
         return 0;
     struct place_request *fallback = p.fallback ? arena_memdup(r->a, p.fallback, sizeof(p)) : NULL;
-    p.fallback = fallback && adopt(r, o, fallback) ? fallback : NULL;
+    p.fallback = fallback && assign_version(r, o, fallback) ? fallback : NULL;
     out->updates.place++;
     if (!o->is_held_back)
         return add_request(r, p, out);

@@ -24,7 +24,7 @@ void quotas_clear(struct ledger *l)
     map_free(&l->quotas);
 }
 
-static struct quota_room *room_make(struct ledger *l, const char *name)
+static struct quota_room *get_or_add_entry(struct ledger *l, const char *name)
 {
     struct quota_room *r = map_get(&l->quotas, str_of(name));
     size_t n = strlen(name) + 1;
@@ -38,7 +38,7 @@ static struct quota_room *room_make(struct ledger *l, const char *name)
 }
 
 /* Frees the entry if its quota has been deleted and nothing refers to it. */
-static void room_release(struct ledger *l, struct quota_room *r)
+static void free_unused_entry(struct ledger *l, struct quota_room *r)
 {
     if (r->quota || r->users)
         return;
@@ -51,13 +51,13 @@ int ledger_namespace(struct ledger *l, const char *name, const char *quota)
     struct quota_member *m = map_del(&l->quota_members, str_of(name));
     if (m) {
         m->room->users--;
-        room_release(l, m->room);
+        free_unused_entry(l, m->room);
         free(m);
     }
     if (isempty(quota))
         return 0;
     size_t n = strlen(name) + 1;
-    struct quota_room *r = room_make(l, quota);
+    struct quota_room *r = get_or_add_entry(l, quota);
     if (!r || !(m = malloc(sizeof(*m) + n)))
         return -ENOMEM;
     memcpy(m->ns, name, n);
@@ -72,7 +72,7 @@ int ledger_namespace(struct ledger *l, const char *name, const char *quota)
 
 int ledger_quota(struct ledger *l, const char *name, const struct quota *quota)
 {
-    struct quota_room *r = room_make(l, name);
+    struct quota_room *r = get_or_add_entry(l, name);
     struct arena *a = quota ? arena_new(0) : NULL;
     if (!r || (quota && !a))
         return -ENOMEM;
@@ -81,17 +81,17 @@ int ledger_quota(struct ledger *l, const char *name, const struct quota *quota)
     r->quota = a ? model_copy(&quota_schema, a, quota) : NULL;
     if (quota && !r->quota)
         return -ENOMEM;
-    room_release(l, r);
+    free_unused_entry(l, r);
     return 0;
 }
 
 int ledger_quota_used(struct ledger *l, const char *name, const struct quota_use *used)
 {
-    struct quota_room *r = room_make(l, name);
+    struct quota_room *r = get_or_add_entry(l, name);
     if (!r)
         return -ENOMEM;
     r->used = *used;
-    room_release(l, r);
+    free_unused_entry(l, r);
     return 0;
 }
 
@@ -131,5 +131,5 @@ void quota_unclaim(struct ledger *l, struct quota_claim *c)
         return;
     quota_use_add(&c->room->claimed, &c->use, -1);
     c->room->users--;
-    room_release(l, c->room);
+    free_unused_entry(l, c->room);
 }

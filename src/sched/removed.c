@@ -194,7 +194,7 @@ static const struct succession *find_succession(struct removal *m, const struct 
     return &m->known;
 }
 
-static int decide(struct removal *m, size_t k, bool may_be_outgoing)
+static int stop_or_keep_group(struct removal *m, size_t k, bool may_be_outgoing)
 {
     struct reconciler *r = m->r;
     const char *name = r->out->groups[k].name;
@@ -260,7 +260,7 @@ int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, con
     }
     int e = 0;
     for (size_t k = n_living; e == 0 && k < r->out->n_groups; k++)
-        e = decide(&m, k, is_unproven);
+        e = stop_or_keep_group(&m, k, is_unproven);
     if (e < 0 || !m.offered.n)
         return e;
     return offer_vacancies(r, r->in->job->task_groups.items[m.taker], &m.offered,

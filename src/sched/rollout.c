@@ -10,7 +10,7 @@
 
 /* Nomad's clients report the health of system jobs since 1.11. This project's clients, which set
  * nomad.release, always do. */
-static bool tells_health(const struct node *n)
+static bool reports_health(const struct node *n)
 {
     const char *version = smap_get(&n->attributes, "nomad.version");
     return !version || smap_get(&n->attributes, "nomad.release") ||
@@ -28,7 +28,7 @@ static bool system_deploys(const struct reconciler *r, const struct group_sets *
         return false;
     for (size_t i = 0; i < in->n_nodes; i++) {
         const struct node *n = in->nodes[i];
-        if (node_is_ready(n) && job_targets(in->job, n) && !tells_health(n))
+        if (node_is_ready(n) && job_targets(in->job, n) && !reports_health(n))
             return false;
     }
     return true;
@@ -114,7 +114,8 @@ int rollout_init(struct reconciler *r)
 
 /* --- existing canaries --- */
 
-static int see_dead_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
+static int classify_dead_canary(struct reconciler *r, struct group_sets *s,
+                                const struct allocation *x)
 {
     nsec_t at = 0;
     if (x->client_status != ALLOC_FAILED || x->desired_status != ALLOC_RUN ||
@@ -130,7 +131,8 @@ static int see_dead_canary(struct reconciler *r, struct group_sets *s, const str
     return alloc_list_add(r->a, &s->canaries, x);
 }
 
-static int see_absent_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
+static int classify_absent_canary(struct reconciler *r, struct group_sets *s,
+                                  const struct allocation *x)
 {
     enum absent a;
     if (see_absent(r, x, &a) < 0)
@@ -142,12 +144,12 @@ static int see_absent_canary(struct reconciler *r, struct group_sets *s, const s
 int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
     if (alloc_terminal(x))
-        return see_dead_canary(r, s, x);
+        return classify_dead_canary(r, s, x);
     if (!awaits_promotion(r, x))
         return node_lost(r, x) ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
                                : add_stop(r, x, STOP_NOT_NEEDED, -1);
     if (node_lost(r, x))
-        return see_absent_canary(r, s, x);
+        return classify_absent_canary(r, s, x);
     if (alloc_is_told_to_migrate(x))
         return add_stop(r, x, STOP_MIGRATING, -1); /* The shortfall then causes a new canary. */
     return alloc_list_add(r->a, &s->canaries, x);
@@ -230,8 +232,8 @@ static int place_canaries(struct reconciler *r, struct task_group *g, struct gro
 
 /* --- advancing one group --- */
 
-static bool deploys(const struct reconciler *r, const struct update_strategy *u,
-                    const struct group_sets *s)
+static bool uses_deployment(const struct reconciler *r, const struct update_strategy *u,
+                            const struct group_sets *s)
 {
     if (r->frozen || r->is_outgoing)
         return true;
@@ -271,7 +273,7 @@ int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets 
 {
     const struct deployment *d = r->deployment;
     const struct update_strategy *u = rollout_strategy(r, g);
-    *ro = (struct rollout){.on = deploys(r, u, s)};
+    *ro = (struct rollout){.on = uses_deployment(r, u, s)};
     const bool held = r->stays_paused || (d && !deployment_runs(d));
     if (ro->on) {
         ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
@@ -311,8 +313,9 @@ int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group
 
 /* The honesty rule of docs/updates.md: a deployment succeeds only if the new version serves. The
  * caller also checks that nothing is left to place. */
-static bool is_done(const struct reconciler *r, const struct group_sets *s,
-                    const struct reconcile_group *out, const struct rollout *ro, size_t n_outdated)
+static bool is_group_deployed(const struct reconciler *r, const struct group_sets *s,
+                              const struct reconcile_group *out, const struct rollout *ro,
+                              size_t n_outdated)
 {
     if (!r->deployment || ro->waits || n_outdated || out->updates.in_place || s->migrate.n ||
         s->n_later || (ro->on && s->failed.n) || (ro->known && !s->keep.n))
@@ -328,7 +331,8 @@ static bool is_done(const struct reconciler *r, const struct group_sets *s,
 
 /* Adds the group to the deployment of a new or changed job, and creates that deployment if
  * needed. */
-static int begin(struct reconciler *r, const struct task_group *g, int64_t total, int64_t canaries)
+static int add_deployment_group(struct reconciler *r, const struct task_group *g, int64_t total,
+                                int64_t canaries)
 {
     struct deployment_state *s = model_new(&deployment_state_schema, r->a);
     if (!r->out->begun && !(r->out->begun = new_deployment(r)))
@@ -344,9 +348,9 @@ static int begin(struct reconciler *r, const struct task_group *g, int64_t total
     return omap_push(r->a, &r->out->begun->task_groups, g->name, s);
 }
 
-static void note_progress(const struct reconciler *r, const struct task_group *g,
-                          struct group_sets *s, const struct rollout *ro,
-                          const struct reconcile_group *out)
+static void record_progress(const struct reconciler *r, const struct task_group *g,
+                            struct group_sets *s, const struct rollout *ro,
+                            const struct reconcile_group *out)
 {
     struct group_progress *p = &s->progress;
     for (size_t i = 0; i < s->keep.n; i++)
@@ -368,14 +372,15 @@ int rollout_end(struct reconciler *r, struct task_group *g, struct group_sets *s
     const struct desired_updates *u = &out->updates;
     const bool is_at_once = g->update && g->update->max_parallel <= 0;
     if (ro->on && !is_at_once && r->in->job->version && !r->in->job->stable)
-        note_progress(r, g, s, ro, out);
-    r->all_done &= is_done(r, s, out, ro, n_outdated);
+        record_progress(r, g, s, ro, out);
+    r->all_done &= is_group_deployed(r, s, out, ro, n_outdated);
     r->places |= u->place || out->queued;
     /* Earlier formats mark a scaled version as stable before it is deployed. */
     const bool was_deployed = s->ran || (r->in->job->stable && r->in->has_format_6);
     const bool is_update = !was_deployed || n_outdated || u->in_place;
-    return ro->on && !r->deployment && total > 0 && is_update ? begin(r, g, total, ro->canaries)
-                                                              : 0;
+    return ro->on && !r->deployment && total > 0 && is_update
+               ? add_deployment_group(r, g, total, ro->canaries)
+               : 0;
 }
 
 int rollout_finish(struct reconciler *r)

@@ -32,7 +32,7 @@ int system_place(struct reconciler *r, struct place_request p, const struct roll
 
 struct members {
     int64_t all, canaries;
-    size_t resting; /* healthy, and placed less than `stagger` ago */
+    size_t staggered; /* healthy, and placed less than `stagger` ago */
 };
 
 static struct members count_members(const struct reconciler *r, const struct task_group *g,
@@ -47,7 +47,7 @@ static struct members count_members(const struct reconciler *r, const struct tas
             continue;
         m.all++;
         m.canaries += alloc_is_canary(x);
-        m.resting += pause && deployment_health_of(x) == 1 && r->in->now - x->create_time < pause;
+        m.staggered += pause && deployment_health_of(x) == 1 && r->in->now - x->create_time < pause;
     }
     return m;
 }
@@ -61,7 +61,7 @@ int system_step(struct reconciler *r, struct task_group *g, struct group_sets *s
     const struct members m = count_members(r, g, s);
     const size_t first = r->n_destructive;
     size_t most = SIZE_MAX;
-    int64_t limit = MAX(rollout_max_parallel(r, g, s, ro) - (int64_t)m.resting, (int64_t)0);
+    int64_t limit = MAX(rollout_max_parallel(r, g, s, ro) - (int64_t)m.staggered, (int64_t)0);
     out->wanted = m.all + (int64_t)outdated->n + out->updates.in_place + out->queued;
     out->most_canaries = m.canaries + (int64_t)outdated->n + out->updates.canary;
     if (!m.all) /* Nothing has been tried, so the next node gets a canary. */

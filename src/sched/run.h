@@ -99,7 +99,7 @@ struct run {
     size_t n_statics, n_dynamic;
     struct allocated_resources *plain; /* what every allocation of the group gets */
     uint64_t request_steps;            /* What run_charge_request() charges. */
-    struct volume_ask *volumes;
+    struct volume_demand *volumes;
     size_t n_volumes;
     struct uuid replaced; /* the allocation whose place the one at hand takes; it ends first */
 };

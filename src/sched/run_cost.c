@@ -5,7 +5,7 @@
 
 enum { ARRAY_ITEMS_PER_STEP = 8, LOOKUP_STEPS = 4, PORT_STEPS = 12, VOLUME_STEPS = 32 };
 
-static bool charge(const struct run *r, uint64_t steps)
+static bool charge_budget(const struct run *r, uint64_t steps)
 {
     return budget_step(&r->x->budget, steps) && budget_fits(&r->x->budget, 0);
 }
@@ -41,11 +41,12 @@ bool run_charge_begin(struct run *r)
                               count_targets(&g->spreads) + g->volumes.n + ports;
     r->request_steps = rules + g->tasks.n + ports * PORT_STEPS + volume_steps(g) +
                        (rules * nodes + j->task_groups.n) / ARRAY_ITEMS_PER_STEP;
-    return charge(r, (1 + per_node) * (nodes + 16) +
-                         (members ? members->cap : 0) * (1 + distinct) / ARRAY_ITEMS_PER_STEP);
+    return charge_budget(r, (1 + per_node) * (nodes + 16) + (members ? members->cap : 0) *
+                                                                (1 + distinct) /
+                                                                ARRAY_ITEMS_PER_STEP);
 }
 
 bool run_charge_request(const struct run *r)
 {
-    return charge(r, r->request_steps);
+    return charge_budget(r, r->request_steps);
 }

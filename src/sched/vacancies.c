@@ -49,7 +49,7 @@ static int add_resources(struct arena *a, struct allocated_resources *sum,
 
 /* Makes the first allocation represent the resources of all of them, for an update that merges
  * groups. */
-static int join_places(struct arena *a, struct vacancy *v)
+static int merge_vacancy(struct arena *a, struct vacancy *v)
 {
     struct allocation *all = arena_memdup(a, v->alloc, sizeof(*all));
     struct allocated_resources *sum = arena_new_of(a, struct allocated_resources);
@@ -72,7 +72,7 @@ static bool has_group(const struct vacancy *v, const char *name)
 }
 
 /* Adds a combined vacancy for each node in the list, with one allocation of every group there. */
-static int add_joint_places(struct reconciler *r, struct vacancy_list *l)
+static int add_merged_vacancies(struct reconciler *r, struct vacancy_list *l)
 {
     cleanup_map struct map by_node = {0};
     struct objs joint = {0};
@@ -89,7 +89,7 @@ static int add_joint_places(struct reconciler *r, struct vacancy_list *l)
     }
     OBJS_FOR (struct vacancy, v, joint)
         if (v->others.n &&
-            (join_places(r->a, v) < 0 || arena_push(r->a, l->items, l->n, l->cap, *v) < 0))
+            (merge_vacancy(r->a, v) < 0 || arena_push(r->a, l->items, l->n, l->cap, *v) < 0))
             return -ENOMEM;
     return 0;
 }
@@ -106,8 +106,8 @@ static struct str key_of(const struct reconciler *r, const struct task_group *g,
     return str_of(group_is_indexed(g) ? nonull(strrchr(name, '[')) : "");
 }
 
-static int sort_places(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
-                       struct map *ret)
+static int index_vacancies(struct reconciler *r, const struct task_group *g,
+                           struct alloc_list *allocs, struct map *ret)
 {
     struct objs lists = {0};
     alloc_list_sort(allocs);
@@ -127,7 +127,7 @@ static int sort_places(struct reconciler *r, const struct task_group *g, struct 
             return -ENOMEM;
     }
     OBJS_FOR (struct vacancy_list, l, lists)
-        if (add_joint_places(r, l) < 0)
+        if (add_merged_vacancies(r, l) < 0)
             return -ENOMEM;
     return 0;
 }
@@ -154,7 +154,7 @@ int offer_vacancies(struct reconciler *r, const struct task_group *g, struct all
     if (!allocs->n || terms.most <= 0)
         return 0;
     struct vacancy_terms *shared = arena_memdup(r->a, &terms, sizeof(terms));
-    if (!shared || sort_places(r, g, allocs, &places) < 0 ||
+    if (!shared || index_vacancies(r, g, allocs, &places) < 0 ||
         !budget_step(&r->budget, r->n_destructive + r->out->n_place))
         return -ENOMEM;
     for (size_t i = 0; i < r->n_destructive; i++)

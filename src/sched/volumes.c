@@ -17,7 +17,7 @@ struct known_claim {
 
 /* --- keys --- */
 
-static struct str join(struct buf *b, struct str a, const char *x, const char *y)
+static struct str join_key(struct buf *b, struct str a, const char *x, const char *y)
 {
     buf_reset(b);
     buf_add(b, a.p, a.n);
@@ -26,9 +26,9 @@ static struct str join(struct buf *b, struct str a, const char *x, const char *y
     return str_n(b->p, b->failed ? 0 : b->n);
 }
 
-static struct str place_key(struct buf *b, const struct uuid *node, const char *name)
+static struct str writers_key(struct buf *b, const struct uuid *node, const char *name)
 {
-    return join(b, str_n((const char *)node->b, sizeof(node->b)), name, "");
+    return join_key(b, str_n((const char *)node->b, sizeof(node->b)), name, "");
 }
 
 /* --- updates from the Raft log --- */
@@ -68,7 +68,7 @@ int ledger_volume_claim(struct ledger *l, const struct uuid *id, const struct vo
     struct known_claim *k = a ? arena_new_of(a, struct known_claim) : NULL;
     if (!c)
         return 0;
-    struct str key = join(&b, str_n(c->ns, strlen(c->ns) + 1), c->alloc_name, c->volume_name);
+    struct str key = join_key(&b, str_n(c->ns, strlen(c->ns) + 1), c->alloc_name, c->volume_name);
     if (k)
         *k = (struct known_claim){a, model_copy(&volume_claim_schema, a, c),
                                   str_n(arena_strndup(a, key.p, key.n), key.n)};
@@ -95,7 +95,7 @@ const struct volume_claim *volumes_claim_of(const struct ledger_volumes *l, cons
     if (!l->claimed.n)
         return NULL;
     const struct known_claim *k =
-        map_get(&l->claimed, join(&b, str_n(ns, strlen(ns) + 1), alloc_name, volume));
+        map_get(&l->claimed, join_key(&b, str_n(ns, strlen(ns) + 1), alloc_name, volume));
     return k ? k->c : NULL;
 }
 
@@ -174,7 +174,7 @@ static int writers_add(const struct ledger_volumes *l, struct volume_writers *w,
     return ret ? vec_push(ret, w) : 0;
 }
 
-int volumes_write(struct ledger_volumes *l, const struct allocation *x, volume_writes *ret)
+int volumes_add_writer(struct ledger_volumes *l, const struct allocation *x, volume_writes *ret)
 {
     const struct task_group *g = writing_group(x);
     cleanup_arena struct arena *a = g ? arena_new(0) : NULL;
@@ -185,7 +185,7 @@ int volumes_write(struct ledger_volumes *l, const struct allocation *x, volume_w
         const char *name = a ? volume_source(a, q, x->name) : NULL;
         if (q->read_only)
             continue;
-        struct str key = name ? place_key(&b, &x->node_id, name) : (struct str){0};
+        struct str key = name ? writers_key(&b, &x->node_id, name) : (struct str){0};
         struct volume_writers *w = key.n ? writers_make(l, key) : NULL;
         struct volume_writer one = {x->id, volume_is_exclusive(q)};
         if (!w || writers_add(l, w, one, ret) < 0)
@@ -194,7 +194,7 @@ int volumes_write(struct ledger_volumes *l, const struct allocation *x, volume_w
     return 0;
 }
 
-void volumes_end(struct ledger_volumes *l, const struct allocation *x)
+void volumes_remove_writer(struct ledger_volumes *l, const struct allocation *x)
 {
     const struct task_group *g = writing_group(x);
     cleanup_arena struct arena *a = g ? arena_new(0) : NULL;
@@ -204,7 +204,7 @@ void volumes_end(struct ledger_volumes *l, const struct allocation *x)
         const struct volume_request *q = g->volumes.items[i].value;
         const char *name = a ? volume_source(a, q, x->name) : NULL;
         struct volume_writers *w =
-            name && !q->read_only ? map_get(&l->writers, place_key(&b, &x->node_id, name)) : NULL;
+            name && !q->read_only ? map_get(&l->writers, writers_key(&b, &x->node_id, name)) : NULL;
         if (!w || w->pass == l->passes)
             continue;
         w->pass = l->passes;
@@ -222,14 +222,16 @@ void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc, volume_wri
 /* --- conflicts --- */
 
 static const struct volume_writer *other_writer(const struct ledger_volumes *l,
-                                                const struct node *n, const struct volume_ask *ask,
+                                                const struct node *n,
+                                                const struct volume_demand *demand,
                                                 const struct uuid *replaced)
 {
     cleanup_buf struct buf b = {0};
-    const struct volume_writers *w = ask->q->read_only || !l->writers.n
-                                         ? NULL
-                                         : map_get(&l->writers, place_key(&b, &n->id, ask->name));
-    const bool exclusive = volume_is_exclusive(ask->q);
+    const struct volume_writers *w =
+        demand->q->read_only || !l->writers.n
+            ? NULL
+            : map_get(&l->writers, writers_key(&b, &n->id, demand->name));
+    const bool exclusive = volume_is_exclusive(demand->q);
     for (size_t i = 0; w && (exclusive || w->n_exclusive) && i < w->all.n; i++) {
         const struct volume_writer *x = &w->all.items[i];
         if ((x->exclusive || exclusive) && !(replaced && uuid_eq(replaced, &x->alloc)))
@@ -248,12 +250,12 @@ static const char *configured_refusal(const struct host_volume *h, const struct 
     return h->read_only && !q->read_only ? "is read-only there" : NULL;
 }
 
-static const char *refusal(const struct ledger_volumes *l, const struct node *n, const char *ns,
-                           const struct volume_ask *ask)
+static const char *find_refusal(const struct ledger_volumes *l, const struct node *n,
+                                const char *ns, const struct volume_demand *demand)
 {
-    const struct host_volume *h = omap_get(&n->host_volumes, ask->name);
+    const struct host_volume *h = omap_get(&n->host_volumes, demand->name);
     if (!h || uuid_is_zero(&h->id))
-        return configured_refusal(h, ask->q);
+        return configured_refusal(h, demand->q);
     const struct volume *v = volumes_get(l, &h->id);
     if (!v)
         return "is not ready";
@@ -263,18 +265,18 @@ static const char *refusal(const struct ledger_volumes *l, const struct node *n,
         return v->unconfirmed || !isempty(v->conflict)
                    ? "is recorded on another node (see `nomad volume status`)"
                    : "is a copy there that is to go";
-    if (ask->claim && !uuid_eq(&ask->claim->volume_id, &v->id))
+    if (demand->claim && !uuid_eq(&demand->claim->volume_id, &v->id))
         return "is another one there than this allocation has a claim on";
-    return volume_refusal(v, ask->q);
+    return volume_refusal(v, demand->q);
 }
 
 struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const struct node *n,
-                                        const char *ns, const struct volume_ask *ask,
+                                        const char *ns, const struct volume_demand *demand,
                                         const struct uuid *replaced)
 {
-    const char *why = refusal(l, n, ns, ask);
-    const struct volume_writer *w = why ? NULL : other_writer(l, n, ask, replaced);
-    struct volume_conflict c = {.name = ask->name, .why = w ? "has another writer" : why};
+    const char *why = find_refusal(l, n, ns, demand);
+    const struct volume_writer *w = why ? NULL : other_writer(l, n, demand, replaced);
+    struct volume_conflict c = {.name = demand->name, .why = w ? "has another writer" : why};
     if (w)
         c.writer = w->alloc;
     return c;

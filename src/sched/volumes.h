@@ -39,14 +39,14 @@ typedef VEC(struct volume_writers *) volume_writes;
 
 /* Records the allocation as a writer of the volumes that it requests read-write. Unless `ret` is
  * NULL, the changed entries are appended to it for volumes_undo(). Returns 0 or -ENOMEM. */
-int volumes_write(struct ledger_volumes *l, const struct allocation *x, volume_writes *ret);
+int volumes_add_writer(struct ledger_volumes *l, const struct allocation *x, volume_writes *ret);
 /* Removes the allocation from the writers of its volumes. */
-void volumes_end(struct ledger_volumes *l, const struct allocation *x);
+void volumes_remove_writer(struct ledger_volumes *l, const struct allocation *x);
 /* Reverts volumes_add_writer(), given its `ret`, and frees that list. */
 void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc, volume_writes *w);
 
 /* A group's volume request, resolved for one allocation. */
-struct volume_ask {
+struct volume_demand {
     const struct volume_request *q;
     const char *name;                 /* The volume's name on the node. */
     const struct volume_claim *claim; /* The allocation's claim, or NULL. */
@@ -58,7 +58,7 @@ struct volume_conflict {
 /* Checks whether the node's volume can be used as requested. `replaced` is an allocation that will
  * stop first and so does not conflict, or NULL. */
 struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const struct node *n,
-                                        const char *ns, const struct volume_ask *ask,
+                                        const char *ns, const struct volume_demand *demand,
                                         const struct uuid *replaced);
 const struct volume *volumes_get(const struct ledger_volumes *l, const struct uuid *id);
 const struct volume_claim *volumes_claim_of(const struct ledger_volumes *l, const char *ns,

@@ -17,12 +17,12 @@ bool volumes_by_allocation(const struct task_group *g)
 int run_collect_volumes(struct run *r)
 {
     const struct omap *all = &r->group->volumes;
-    r->volumes = all->n ? arena_array(r->f->arena, struct volume_ask, all->n) : NULL;
+    r->volumes = all->n ? arena_array(r->f->arena, struct volume_demand, all->n) : NULL;
     if (all->n && !r->volumes)
         return -ENOMEM;
     for (size_t i = 0; i < all->n; i++) {
         const struct volume_request *q = all->items[i].value;
-        r->volumes[r->n_volumes++] = (struct volume_ask){.q = q, .name = nonull(q->source)};
+        r->volumes[r->n_volumes++] = (struct volume_demand){.q = q, .name = nonull(q->source)};
     }
     return 0;
 }
@@ -32,7 +32,7 @@ int run_ask_volumes(struct run *r, const struct place_request *q)
     const char *ns = r->in->job->ns;
     r->replaced = q && q->previous ? q->previous->id : (struct uuid){{0}};
     for (size_t i = 0; q && i < r->n_volumes; i++) {
-        struct volume_ask *v = &r->volumes[i];
+        struct volume_demand *v = &r->volumes[i];
         if (!(v->name = volume_source(r->f->arena, v->q, q->name)))
             return -ENOMEM;
         v->claim = v->q->sticky && !job_runs_everywhere(r->in->job)
@@ -42,7 +42,7 @@ int run_ask_volumes(struct run *r, const struct place_request *q)
     return 0;
 }
 
-static struct volume_conflict conflict(const struct run *r, uint32_t slot)
+static struct volume_conflict find_conflict(const struct run *r, uint32_t slot)
 {
     struct volume_conflict c = {0};
     for (size_t i = 0; !c.why && i < r->n_volumes && budget_step(&r->x->budget, 2); i++)
@@ -53,12 +53,12 @@ static struct volume_conflict conflict(const struct run *r, uint32_t slot)
 
 bool run_has_volumes(const struct run *r, uint32_t slot)
 {
-    return !conflict(r, slot).why;
+    return !find_conflict(r, slot).why;
 }
 
 /* --- reasons --- */
 
-#define NAMED 3 /* A reason names this many nodes and counts the others. */
+#define NAMED_NODES_MAX 3 /* A reason names this many nodes and counts the others. */
 
 /* A reason for a conflict, and the nodes to which it applies. */
 struct reason {
@@ -71,7 +71,7 @@ struct reasons {
 };
 
 /* The last entry counts the nodes of all reasons that have no entry of their own. */
-static int note(struct run *r, struct reasons *all, const char *text, const char *node)
+static int add_reason(struct run *r, struct reasons *all, const char *text, const char *node)
 {
     size_t i = 0;
     while (i < all->n && text && !streq(all->items[i].text, text))
@@ -85,18 +85,19 @@ static int note(struct run *r, struct reasons *all, const char *text, const char
     struct reason *x = &all->items[i];
     if (i == all->n)
         *x = (struct reason){text, "", 0}, all->n++;
-    if (x->n++ < NAMED)
+    if (x->n++ < NAMED_NODES_MAX)
         x->where = arena_printf(r->a, "%s%s%s", x->where, x->n > 1 ? ", " : "", nonull(node));
     return x->where ? 0 : -ENOMEM;
 }
 
-static int tell(struct run *r, struct alloc_metric *m, const struct reasons *all)
+static int report_reasons(struct run *r, struct alloc_metric *m, const struct reasons *all)
 {
     for (size_t i = 0; i < all->n; i++) {
         const struct reason *x = &all->items[i];
-        const char *text = x->n > NAMED ? arena_printf(r->a, "%s: %s and %lld more", x->text,
-                                                       x->where, (long long)(x->n - NAMED))
-                                        : arena_printf(r->a, "%s: %s", x->text, x->where);
+        const char *text = x->n > NAMED_NODES_MAX
+                               ? arena_printf(r->a, "%s: %s and %lld more", x->text, x->where,
+                                              (long long)(x->n - NAMED_NODES_MAX))
+                               : arena_printf(r->a, "%s: %s", x->text, x->where);
         if (!text || imap_add(r->a, &m->volumes_missing, text, x->n) < 0)
             return -ENOMEM;
     }
@@ -112,14 +113,14 @@ static const char *text_of(struct run *r, const struct volume_conflict *c)
 }
 
 /* Without a claim, an allocation waits for a volume if no usable node has one of that name. */
-static const struct volume *awaited_volume(const struct run *r, const struct volume_ask *ask)
+static const struct volume *awaited_volume(const struct run *r, const struct volume_demand *demand)
 {
     const struct volume *found = NULL;
-    if (ask->claim)
-        return volumes_get(&r->l->volumes, &ask->claim->volume_id);
+    if (demand->claim)
+        return volumes_get(&r->l->volumes, &demand->claim->volume_id);
     for (uint32_t i = 0; i < r->l->n; i++) {
         const struct node *n = r->l->nodes[i];
-        const struct host_volume *h = n ? omap_get(&n->host_volumes, ask->name) : NULL;
+        const struct host_volume *h = n ? omap_get(&n->host_volumes, demand->name) : NULL;
         const struct volume *v = h ? volumes_get(&r->l->volumes, &h->id) : NULL;
         if (v && (!streq(v->ns, r->in->job->ns) || !uuid_eq(&v->node_id, &n->id)))
             continue;
@@ -132,9 +133,9 @@ static const struct volume *awaited_volume(const struct run *r, const struct vol
 
 /* Explains that the allocation's volume is on a node that cannot be used now. The data may still be
  * written there, so the volume is not replaced until an operator declares the node gone. */
-static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_ask *ask)
+static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_demand *demand)
 {
-    const struct volume *v = awaited_volume(r, ask);
+    const struct volume *v = awaited_volume(r, demand);
     uint32_t slot = v ? ledger_slot(r->l, &v->node_id) : SLOT_NONE;
     const struct node *n = slot == SLOT_NONE ? NULL : r->l->nodes[slot];
     if (!v || (n && r->l->ready[slot]))
@@ -148,7 +149,7 @@ static int explain_wait(struct run *r, struct alloc_metric *m, const struct volu
                    : "nomad node eligibility -enable makes it so";
     const char *text =
         arena_printf(r->a, "waits for host volume \"%s\" (%.8s) on node %s, which is %s. %s",
-                     ask->name, UUID_Z(&v->id), n ? nonull(n->name) : UUID_Z(&v->node_id),
+                     demand->name, UUID_Z(&v->id), n ? nonull(n->name) : UUID_Z(&v->node_id),
                      !n         ? "gone"
                      : away     ? "down"
                      : n->drain ? "being drained"
@@ -164,11 +165,11 @@ int run_explain_volumes(struct run *r, struct alloc_metric *m)
     for (uint32_t i = 0; e == 0 && r->n_volumes && i < r->l->n; i++) {
         if (!r->l->ready[i] || r->by_class[r->l->class_id[i]] != FEAS_OK || !r->x->out[i])
             continue;
-        struct volume_conflict c = conflict(r, i);
+        struct volume_conflict c = find_conflict(r, i);
         if (c.why)
-            e = note(r, &all, text_of(r, &c), r->l->nodes[i]->name);
+            e = add_reason(r, &all, text_of(r, &c), r->l->nodes[i]->name);
     }
-    e = e ? e : tell(r, m, &all);
+    e = e ? e : report_reasons(r, m, &all);
     for (size_t i = 0; e == 0 && i < r->n_volumes; i++)
         e = explain_wait(r, m, &r->volumes[i]);
     return e;

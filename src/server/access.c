@@ -277,7 +277,7 @@ static int identify(struct server *s, const struct snap *snap, struct rpc_call *
     const char *text = nonull(rpc_common_of(call)->auth_token);
     const struct acl_token *t = nobody();
     struct uuid secret;
-    if (jwt_is(str_of(text)))
+    if (jwt_is_token(str_of(text)))
         return identify_bearer(s, snap, call, text);
     if (*text) {
         if (uuid_parse(str_of(text), &secret) < 0)
@@ -305,7 +305,7 @@ static struct uuid calling_node(struct server *s, const struct snap *snap, struc
     const struct node *n;
     struct uuid id = {{0}}, secret;
     struct workload w;
-    if (jwt_is(token))
+    if (jwt_is_token(token))
         (void)server_find_bearer(s, snap, call->arena, token, &w, &id, NULL);
     else if (uuid_parse(token, &secret) == 0 && !uuid_is_zero(&secret) &&
              (n = node_of_secret(&s->access, snap, &secret)))
@@ -360,7 +360,7 @@ static int admit_node(struct server *s, struct rpc_call *call)
 static int admit_all(struct server *s, struct rpc_call *call)
 {
     const char *token = nonull(rpc_common_of(call)->auth_token);
-    if (cap_about(call->method->capability) != ABOUT_VARIABLE || !jwt_is(str_of(token)))
+    if (cap_about(call->method->capability) != ABOUT_VARIABLE || !jwt_is_token(str_of(token)))
         return 0;
     cleanup_snap struct snap *snap = state_pin(s->state);
     int r = identify_bearer(s, snap, call, token);

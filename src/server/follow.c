@@ -154,7 +154,7 @@ int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j
     struct value_reader r = {s, snap, call, j->ns};
     const struct follow_values v = {value_of, find_unreadable, &r, state_index(snap)};
     struct err err = {0};
-    int e = follow_settle(call->arena, j, &v, errors);
+    int e = follow_resolve(call->arena, j, &v, errors);
     reader_free(&r);
     if (e == 0 && !errors->n)
         e = server_check_follower(snap, call, j, &err);
@@ -219,7 +219,7 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
         struct value_reader reader = {s, snap, NULL, j->ns};
         const struct follow_values v = {value_of, find_unreadable, &reader, snap_index(snap)};
         struct job *fresh;
-        r = follow_look(a, j, &v, &fresh);
+        r = follow_refresh(a, j, &v, &fresh);
         reader_free(&reader);
         if (r == 0 && fresh && is_sound(s, a, fresh)) {
             fresh->submit_time = now;

@@ -123,7 +123,7 @@ static void start(struct login *l, const struct remote_request *q, login_next ne
 {
     l->next = next;
     l->requested = q->path;
-    if (!q->path || remote_ask(l->s->logins->web, q, on_answer, l, &l->web) < 0)
+    if (!q->path || remote_send(l->s->logins->web, q, on_answer, l, &l->web) < 0)
         refuse(l, 503, "the provider cannot be asked", "out of memory");
 }
 
@@ -159,7 +159,7 @@ static const char *provider_ca(const struct login *l)
 static void on_user(struct login *l, int r, struct str body, const struct err *err)
 {
     struct err own = *err;
-    if (r < 0 || oidc_add_user(l->claims, body, &own) < 0)
+    if (r < 0 || oidc_merge_userinfo(l->claims, body, &own) < 0)
         refuse(l, 500, "failed to retrieve the user info claims", own.text);
     else
         make_token(l);
@@ -271,7 +271,7 @@ static void ask_tokens(struct login *l)
     const struct login_args *args = l->call->args;
     const struct auth_config *c = l->method->config;
     struct arena *a = l->call->arena;
-    if (l->provider.names_itself && !streq(args->iss, l->provider.issuer)) {
+    if (l->provider.sends_issuer && !streq(args->iss, l->provider.issuer)) {
         refuse(l, 400, "the browser's answer", "invalid or missing issuer parameter in callback");
         return;
     }
@@ -290,7 +290,7 @@ static void ask_tokens(struct login *l)
                                .path = l->provider.token,
                                .ca = provider_ca(l),
                                .body = str_of(nonull(form)),
-                               .headers = {{"Authorization", oidc_basic(a, &l->provider, c)}}};
+                               .headers = {{"Authorization", oidc_basic_auth(a, &l->provider, c)}}};
     ask(l, &q, on_tokens);
 }
 
@@ -325,7 +325,7 @@ static void on_provider(struct login *l, int r, struct str body, const struct er
 
 static void ask_provider(struct login *l)
 {
-    const char *url = oidc_discovery(l->call->arena, l->method->config->discovery_url);
+    const char *url = oidc_discovery_url(l->call->arena, l->method->config->discovery_url);
     read_document(l, url, provider_ca(l), on_provider);
 }
 
@@ -428,7 +428,7 @@ void login_with_token(void *server, struct rpc_call *call)
         rpc_fail(call, 400, "the login token is too long (the limit is %d KiB)", JWT_MAX >> 10);
         return;
     }
-    if (!jwt_is(str_of(args->token))) { /* nobody is asked about it */
+    if (!jwt_is_token(str_of(args->token))) { /* nobody is asked about it */
         rpc_fail(call, 401, "unable to validate provided token: it is no JSON Web Token");
         return;
     }

@@ -34,7 +34,8 @@ const char *proxy_token_for(struct server *s, struct rpc_call *call, const struc
     if (s->o.legacy_clients) /* They do not know ACL.WhoAmI. */
         return token;
     if (call->method->capability == CAP_NONE) /* The node itself checks a migration's token. */
-        return jwt_is(str_of(token)) || uuid_parse(str_of(token), &secret) == 0 ? NULL : token;
+        return jwt_is_token(str_of(token)) || uuid_parse(str_of(token), &secret) == 0 ? NULL
+                                                                                      : token;
     return s->o.acl ? derive_token(s, call->arena, node_id) : NULL;
 }
 

@@ -42,7 +42,7 @@ static const char *tag(const struct gossip_member *m, const char *key)
 
 int regions_tags(struct arena *a, const struct server_intro *i, struct smap *ret)
 {
-    const struct address rpc = address_of(i->rpc_addr);
+    const struct address rpc = address_split(i->rpc_addr);
     const struct {
         const char *key, *value;
     } tags[] = {
@@ -84,12 +84,12 @@ static enum port_kind port_kind(const struct server *s, const char *address)
     cleanup_arena struct arena *a = arena_new(0);
     const char *whole = a ? net_with_port(a, address, 0) : NULL;
     uint64_t port = 0, own = 0;
-    if (!whole || parse_u64(address_of(whole).port, &port) < 0 || !port)
+    if (!whole || parse_u64(address_split(whole).port, &port) < 0 || !port)
         return PORT_NONE;
     if (port == s->o.gossip.port)
         return PORT_GOSSIP;
-    bool rpc =
-        port == USUAL_RPC || (parse_u64(address_of(s->o.rpc_addr).port, &own) == 0 && port == own);
+    bool rpc = port == USUAL_RPC ||
+               (parse_u64(address_split(s->o.rpc_addr).port, &own) == 0 && port == own);
     return rpc ? PORT_RPC : PORT_STRANGE;
 }
 
@@ -382,7 +382,7 @@ static int open_gossip(struct regions *r, struct err *err)
     const struct server *s = r->s;
     cleanup_arena struct arena *a = arena_new(0);
     const struct server_intro *self = a ? cluster_introduce(s, a) : NULL;
-    const struct address told = address_of(s->o.gossip.advertise);
+    const struct address told = address_split(s->o.gossip.advertise);
     uint64_t port = 0;
     struct gossip_options o = {
         .net = s->o.net,

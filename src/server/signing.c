@@ -22,7 +22,7 @@ struct uuid signing_key_id(const struct ring_key *ring, bool ed25519)
 
 int signing_root_of(const struct snap *snap, struct arena *a, struct str token, struct uuid *ret)
 {
-    const char *name = jwt_names_key(a, token);
+    const char *name = jwt_peek_key_id(a, token);
     struct uuid id;
     if (!name || uuid_parse(str_of(name), &id) < 0)
         return -EINVAL;
@@ -144,7 +144,7 @@ static int check_token(struct server *s, const struct snap *snap, struct arena *
     static const char *const audience[] = {IDENTITY_AUDIENCE};
     const struct jwt_rules rules = {.now = s->env->now(s->env),
                                     .leeway = NSEC_MIN, /* another server may have signed it */
-                                    .begun = true,
+                                    .allow_future = true,
                                     .audiences = audience,
                                     .n_audiences = 1};
     cleanup_ring_key struct ring_key *ring = NULL;

@@ -9,16 +9,17 @@ static const struct socket_unit unit = {
     .description = "Nomad log relay",
     .program = "nomad-relay",
     .type = "notify",
-    .stored_max = 14000, /* their names, 9 bytes each, must fit one environment string of 128 KiB */
-    .always = true,
+    .fd_store_max =
+        14000, /* their names, 9 bytes each, must fit one environment string of 128 KiB */
+    .restart_always = true,
     .file = RELAY_SOCKET,
-    .usual_dir = RELAY_DIR,
+    .default_dir = RELAY_DIR,
     .dir_mode = 0700,
 };
 
 int relay_ensure(struct units *u, const struct relay_config *c, units_done_cb cb, void *user,
                  struct err *err)
 {
-    const struct socket_unit_at at = {c->dir, c->binary};
+    const struct socket_unit_paths at = {c->dir, c->binary};
     return socket_unit_ensure(u, &unit, &at, cb, user, err);
 }

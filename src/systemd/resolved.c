@@ -14,13 +14,13 @@
 #define MANAGER SERVICE ".Manager"
 #define cleanup_bus __attribute__((cleanup(sd_bus_flush_close_unrefp)))
 
-static int begin(sd_bus *bus, const char *method, sd_bus_message **ret)
+static int new_method_call(sd_bus *bus, const char *method, sd_bus_message **ret)
 {
     return sd_bus_message_new_method_call(bus, ret, SERVICE, OBJECT, MANAGER, method);
 }
 
 /* Sends the method call and releases `m`. */
-static int call(sd_bus *bus, sd_bus_message *m, struct err *err)
+static int call_method(sd_bus *bus, sd_bus_message *m, struct err *err)
 {
     sd_bus_error e = SD_BUS_ERROR_NULL;
     int r = sd_bus_call(bus, m, TIMEOUT_USEC, &e, NULL);
@@ -40,7 +40,8 @@ static int set_server(sd_bus *bus, int link, const char *server, struct err *err
     sd_bus_message *m = NULL;
     struct in6_addr at;
     bool v4 = inet_pton(AF_INET, server, &at) == 1;
-    int r = v4 || inet_pton(AF_INET6, server, &at) == 1 ? begin(bus, "SetLinkDNS", &m) : -EINVAL;
+    int r = v4 || inet_pton(AF_INET6, server, &at) == 1 ? new_method_call(bus, "SetLinkDNS", &m)
+                                                        : -EINVAL;
     if (r >= 0)
         r = sd_bus_message_append(m, "i", link);
     if (r >= 0)
@@ -56,22 +57,22 @@ static int set_server(sd_bus *bus, int link, const char *server, struct err *err
     if (r >= 0)
         r = sd_bus_message_close_container(m);
     if (r >= 0)
-        return call(bus, m, err);
+        return call_method(bus, m, err);
     sd_bus_message_unref(m);
     return err_errno(err, r, "name server %s", server);
 }
 
-static int call_with(sd_bus *bus, struct err *err, const char *method, const char *format, ...)
+static int call_with_args(sd_bus *bus, struct err *err, const char *method, const char *format, ...)
 {
     sd_bus_message *m = NULL;
     va_list ap;
-    int r = begin(bus, method, &m);
+    int r = new_method_call(bus, method, &m);
     va_start(ap, format);
     if (r >= 0)
         r = sd_bus_message_appendv(m, format, ap);
     va_end(ap);
     if (r >= 0)
-        return call(bus, m, err);
+        return call_method(bus, m, err);
     sd_bus_message_unref(m);
     return err_errno(err, r, "%s", method);
 }
@@ -88,7 +89,7 @@ static bool is_running(sd_bus *bus)
     return there;
 }
 
-bool resolved_is_there(void)
+bool resolved_is_running(void)
 {
     cleanup_bus sd_bus *bus = NULL;
     return sd_bus_open_system(&bus) >= 0 && is_running(bus);
@@ -126,13 +127,13 @@ static struct server_count count_servers(sd_bus *bus, const char *property, cons
 /* The server comes last, so that no other query reaches it meanwhile. */
 static int set_route(sd_bus *bus, int link, const char *server, const char *domain, struct err *err)
 {
-    int r = call_with(bus, err, "SetLinkDomains", "ia(sb)", link, 1, domain, true);
+    int r = call_with_args(bus, err, "SetLinkDomains", "ia(sb)", link, 1, domain, true);
     if (r == 0)
-        r = call_with(bus, err, "SetLinkDefaultRoute", "ib", link, false);
+        r = call_with_args(bus, err, "SetLinkDefaultRoute", "ib", link, false);
     if (r < 0)
         return r;
-    (void)call_with(bus, NULL, "SetLinkDNSSEC", "is", link, "no");
-    (void)call_with(bus, NULL, "SetLinkDNSOverTLS", "is", link, "no");
+    (void)call_with_args(bus, NULL, "SetLinkDNSSEC", "is", link, "no");
+    (void)call_with_args(bus, NULL, "SetLinkDNSOverTLS", "is", link, "no");
     return set_server(bus, link, server, err);
 }
 
@@ -149,7 +150,7 @@ int resolved_route(int link, const char *server, const char *domain, bool is_rep
     const struct server_count servers = count_servers(bus, "DNS", server);
     if (has_fallback && !servers.others) {
         if (servers.own)
-            (void)call_with(bus, NULL, "RevertLink", "i", link);
+            (void)call_with_args(bus, NULL, "RevertLink", "i", link);
         r = err_set(err, -EBUSY,
                     "systemd-resolved has only its fallback servers, and would stop using them; "
                     "name a server with DNS= in /etc/systemd/resolved.conf");
@@ -159,11 +160,11 @@ int resolved_route(int link, const char *server, const char *domain, bool is_rep
     return r == 0 && has_fallback ? RESOLVED_HAS_FALLBACK : r;
 }
 
-int resolved_forget(int link, struct err *err)
+int resolved_revert_link(int link, struct err *err)
 {
     cleanup_bus sd_bus *bus = NULL;
     int r = sd_bus_open_system(&bus);
     if (r < 0)
         return err_errno(err, r, "cannot reach the system bus");
-    return call_with(bus, err, "RevertLink", "i", link);
+    return call_with_args(bus, err, "RevertLink", "i", link);
 }

@@ -6,7 +6,7 @@
 #pragma once
 #include "base/err.h"
 
-bool resolved_is_there(void);
+bool resolved_is_running(void);
 enum { RESOLVED_HAS_FALLBACK = 1 };
 /* Routes `domain` to `server`, a numeric address, at port 53. The call is idempotent. Repeat it
  * periodically with `is_repeated` set, because other interfaces come and go. Returns 0, or -ENOENT
@@ -18,4 +18,4 @@ enum { RESOLVED_HAS_FALLBACK = 1 };
 int resolved_route(int link, const char *server, const char *domain, bool is_repeated,
                    struct err *err);
 /* Removes the interface's DNS settings from systemd-resolved. */
-int resolved_forget(int link, struct err *err);
+int resolved_revert_link(int link, struct err *err);

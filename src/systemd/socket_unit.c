@@ -8,7 +8,7 @@
 
 #include "systemd/units_internal.h"
 
-static void started(struct unit_op *op, const char *result)
+static void start_job_done_cb(struct unit_op *op, const char *result)
 {
     struct err err;
     int r = streq(result, "done") ? 0 : -EIO;
@@ -26,29 +26,30 @@ static void wait_job(struct unit_op *op, int r, sd_bus_message *reply, const str
         unit_op_end(op, r, err);
 }
 
-static void transient_cb(void *user, int r, sd_bus_message *reply, const struct err *err)
+static void start_transient_cb(void *user, int r, sd_bus_message *reply, const struct err *err)
 {
     wait_job(user, r, reply, err);
 }
 
-static void start_cb(void *user, int r, sd_bus_message *reply, const struct err *err)
+static void start_unit_cb(void *user, int r, sd_bus_message *reply, const struct err *err)
 {
     struct unit_op *op = user;
     if (r != -ENOENT || !op->message) {
         wait_job(op, r, reply, err);
         return;
     }
-    r = unit_op_send(op, take_ptr(op->message), transient_cb);
+    r = unit_op_send(op, take_ptr(op->message), start_transient_cb);
     if (r < 0)
         unit_op_end(op, r, err);
 }
 
-static const char *dir_of(const struct socket_unit *s, const struct socket_unit_at *at)
+static const char *dir_of(const struct socket_unit *s, const struct socket_unit_paths *at)
 {
-    return isempty(at->dir) ? s->usual_dir : at->dir;
+    return isempty(at->dir) ? s->default_dir : at->dir;
 }
 
-static int add_exec(sd_bus_message *m, const struct socket_unit *s, const struct socket_unit_at *at)
+static int add_exec(sd_bus_message *m, const struct socket_unit *s,
+                    const struct socket_unit_paths *at)
 {
     return sd_bus_message_append(m, "(sv)", "ExecStart", "a(sasb)", 1, at->binary, 3, s->program,
                                  "--dir", dir_of(s, at), 0);
@@ -62,7 +63,7 @@ static int add_service(sd_bus_message *m, const struct socket_unit *s)
         {"Description", s->description},
         {"Type", s->type},
         {"NotifyAccess", "main"},
-        {"Restart", s->always ? "always" : "on-abnormal"},
+        {"Restart", s->restart_always ? "always" : "on-abnormal"},
         {"CollectMode", "inactive"},
         {"StandardInput", "null"},
         {"KillMode", s->kill_mode ?: "control-group"},
@@ -80,15 +81,15 @@ static int add_service(sd_bus_message *m, const struct socket_unit *s)
         r = sd_bus_message_append(m, "(sv)", texts[i].name, "s", texts[i].value);
     for (size_t i = 0; i < ARRAY_LEN(numbers) && r >= 0; i++)
         r = sd_bus_message_append(m, "(sv)", numbers[i].name, "t", numbers[i].value);
-    if (r >= 0 && s->stored_max)
-        r = sd_bus_message_append(m, "(sv)", "FileDescriptorStoreMax", "u", s->stored_max);
+    if (r >= 0 && s->fd_store_max)
+        r = sd_bus_message_append(m, "(sv)", "FileDescriptorStoreMax", "u", s->fd_store_max);
     if (r >= 0)
         r = sd_bus_message_append(m, "(sv)", "Requires", "as", 1, s->socket);
     return r < 0 ? r : sd_bus_message_append(m, "(sv)", "OOMScoreAdjust", "i", -900);
 }
 
 static int add_socket(sd_bus_message *m, const struct socket_unit *s,
-                      const struct socket_unit_at *at)
+                      const struct socket_unit_paths *at)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/%s", dir_of(s, at), s->file);
@@ -104,7 +105,7 @@ static int add_socket(sd_bus_message *m, const struct socket_unit *s,
 }
 
 static int add_auxiliary(sd_bus_message *m, const struct socket_unit *s,
-                         const struct socket_unit_at *at)
+                         const struct socket_unit_paths *at)
 {
     int r = sd_bus_message_open_container(m, 'r', "sa(sv)");
     if (r >= 0)
@@ -122,7 +123,7 @@ static int add_auxiliary(sd_bus_message *m, const struct socket_unit *s,
 
 /* Builds one call that defines both units but starts only the socket. */
 static int build_transient(struct unit_op *op, const struct socket_unit *s,
-                           const struct socket_unit_at *at)
+                           const struct socket_unit_paths *at)
 {
     int r = unit_op_message(op, "StartTransientUnit", &op->message);
     if (r >= 0)
@@ -141,7 +142,7 @@ static int build_transient(struct unit_op *op, const struct socket_unit *s,
 }
 
 int socket_unit_ensure(struct units *u, const struct socket_unit *s,
-                       const struct socket_unit_at *at, units_done_cb cb, void *user,
+                       const struct socket_unit_paths *at, units_done_cb cb, void *user,
                        struct err *err)
 {
     sd_bus_message *m = NULL;
@@ -151,14 +152,14 @@ int socket_unit_ensure(struct units *u, const struct socket_unit *s,
     if (!op)
         return err_errno(err, -ENOMEM, "%s", s->socket);
     op->done_cb = cb;
-    op->job_cb = started;
+    op->job_cb = start_job_done_cb;
     int r = isempty(at->binary) ? 0 : build_transient(op, s, at);
     if (r >= 0)
         r = unit_op_message(op, "StartUnit", &m);
     if (r >= 0)
         r = sd_bus_message_append(m, "s", "replace");
     if (r >= 0)
-        r = unit_op_send(op, take_ptr(m), start_cb);
+        r = unit_op_send(op, take_ptr(m), start_unit_cb);
     sd_bus_message_unref(m);
     return r < 0 ? unit_op_drop(op, err_errno(err, r, "%s", s->socket)) : 0;
 }

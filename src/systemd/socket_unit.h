@@ -9,19 +9,19 @@
 struct socket_unit {
     const char *socket, *service; /* The unit names. */
     const char *description;
-    const char *program;   /* argv[0]. The option --dir and the socket's directory follow it. */
-    const char *type;      /* The service's Type=, "notify" or "exec". */
-    const char *kill_mode; /* KillMode=, or NULL for systemd's default. */
-    unsigned stored_max;   /* FileDescriptorStoreMax= */
-    bool always;           /* Selects Restart=always instead of Restart=on-abnormal. */
-    bool is_stream;        /* Otherwise the socket's type is SOCK_SEQPACKET. */
-    const char *file;      /* The socket's file name within its directory. */
-    const char *usual_dir; /* The socket's directory in the installed unit files. */
+    const char *program;     /* argv[0]. The option --dir and the socket's directory follow it. */
+    const char *type;        /* The service's Type=, "notify" or "exec". */
+    const char *kill_mode;   /* KillMode=, or NULL for systemd's default. */
+    unsigned fd_store_max;   /* FileDescriptorStoreMax= */
+    bool restart_always;     /* Selects Restart=always instead of Restart=on-abnormal. */
+    bool is_stream;          /* Otherwise the socket's type is SOCK_SEQPACKET. */
+    const char *file;        /* The socket's file name within its directory. */
+    const char *default_dir; /* The socket's directory in the installed unit files. */
     unsigned dir_mode;
 };
 
 /* The paths for the transient units. */
-struct socket_unit_at {
+struct socket_unit_paths {
     const char *dir; /* The socket's directory, or NULL for `default_dir`. */
     /* The program's absolute path. If it is NULL, only installed units are used. */
     const char *binary;
@@ -30,5 +30,5 @@ struct socket_unit_at {
 /* Starts the socket unit and reports the result to `cb`. A socket that is already active counts as
  * success. */
 int socket_unit_ensure(struct units *u, const struct socket_unit *s,
-                       const struct socket_unit_at *at, units_done_cb cb, void *user,
+                       const struct socket_unit_paths *at, units_done_cb cb, void *user,
                        struct err *err);

@@ -25,7 +25,7 @@ bool units_loaded_has(const struct units_loaded *l, const char *name)
     return map_get(&l->names, str_of(name)) != NULL;
 }
 
-static int call(sd_bus *bus, const char *pattern, sd_bus_message **ret, struct err *err)
+static int list_units(sd_bus *bus, const char *pattern, sd_bus_message **ret, struct err *err)
 {
     sd_bus_error e = SD_BUS_ERROR_NULL;
     int r = sd_bus_set_method_call_timeout(bus, BUS_CALL_TIMEOUT_USEC);
@@ -39,7 +39,7 @@ static int call(sd_bus *bus, const char *pattern, sd_bus_message **ret, struct e
     return r;
 }
 
-static int take_names(struct units_loaded *l)
+static int index_names(struct units_loaded *l)
 {
     const char *name;
     int r = sd_bus_message_enter_container(l->reply, 'a', "(ssssssouso)");
@@ -49,14 +49,14 @@ static int take_names(struct units_loaded *l)
     return r;
 }
 
-int units_loaded_ask(const char *pattern, struct units_loaded **ret, struct err *err)
+int units_loaded_query(const char *pattern, struct units_loaded **ret, struct err *err)
 {
     sd_bus *bus = NULL;
     struct units_loaded *l = calloc(1, sizeof(*l));
     int r = l ? sd_bus_open_system(&bus) : -ENOMEM;
     if (r < 0)
         err_errno(err, r, "cannot reach systemd");
-    else if ((r = call(bus, pattern, &l->reply, err)) >= 0 && (r = take_names(l)) < 0)
+    else if ((r = list_units(bus, pattern, &l->reply, err)) >= 0 && (r = index_names(l)) < 0)
         err_errno(err, r, "cannot read the list of units");
     sd_bus_flush_close_unref(bus);
     if (r < 0) {

@@ -8,6 +8,6 @@ struct units_loaded;
 
 /* Lists the units whose names match a pattern such as "nomad-*.service". The caller frees the
  * result with units_loaded_free(). */
-int units_loaded_ask(const char *pattern, struct units_loaded **ret, struct err *err);
+int units_loaded_query(const char *pattern, struct units_loaded **ret, struct err *err);
 struct units_loaded *units_loaded_free(struct units_loaded *l);
 bool units_loaded_has(const struct units_loaded *l, const char *name);

@@ -4,7 +4,7 @@
 #include "systemd/unit_props.h"
 #include "systemd/units_internal.h"
 
-static void answered_cb(void *user, int r, sd_bus_message *reply, const struct err *err)
+static void after_property_cb(void *user, int r, sd_bus_message *reply, const struct err *err)
 {
     struct units *u = user;
     char **after = NULL;
@@ -26,6 +26,6 @@ void units_ask_order(struct units *u)
     unit_path_of_name(UNIT_ROOT_SLICE, path);
     if (bus_method(u->bus, path, DBUS_PROPERTIES, "Get", &m) >= 0 &&
         sd_bus_message_append(m, "ss", SYSTEMD_UNIT, "After") >= 0)
-        (void)bus_call(u->bus, m, answered_cb, u);
+        (void)bus_call(u->bus, m, after_property_cb, u);
     sd_bus_message_unref(m);
 }

@@ -5,7 +5,7 @@
 
 /* Marks where the task-writable part of a path begins. In "/srv/./db", tasks can write to /srv, so
  * no symbolic link below /srv is followed. */
-#define VOLUME_TRAP "/./"
+#define VOLUME_NOFOLLOW_MARK "/./"
 
 /* Returns a close-on-exec O_PATH descriptor, or a negative errno. */
 int volume_open(const char *path);

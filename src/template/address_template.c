@@ -41,7 +41,7 @@ static void search_free(struct search *s)
 }
 
 /* Returns 1 for a match, 0 for none, or -EINVAL. */
-static int by_regex(struct search *s, const char *pattern, const char *text)
+static int match_regex(struct search *s, const char *pattern, const char *text)
 {
     regex_t re;
     if (regcomp(&re, pattern, REG_EXTENDED | REG_NOSUB) != 0)
@@ -51,15 +51,15 @@ static int by_regex(struct search *s, const char *pattern, const char *text)
     return r;
 }
 
-static int by_network(struct search *s, const char *list, const struct found *f)
+static int match_network(struct search *s, const char *list, const struct found *f)
 {
     char *cidrs = arena_strdup(s->a, list);
     for (char *p = cidrs; p && (p = strchr(p, '|'));)
         *p = ',';
     if (!cidrs)
         return -ENOMEM;
-    int r = network_check_cidrs(cidrs, s->err);
-    return r < 0 ? r : network_has(cidrs, &f->address);
+    int r = cidr_list_validate(cidrs, s->err);
+    return r < 0 ? r : cidr_list_contains(cidrs, &f->address);
 }
 
 static const struct {
@@ -80,41 +80,43 @@ static const struct {
 };
 
 /* Returns 1 or 0. The selector may be a plural, as in "flags". */
-static int by_known(struct search *s, const char *selector, struct str value, const struct found *f)
+static int match_class(struct search *s, const char *selector, struct str value,
+                       const struct found *f)
 {
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
         const bool is_negated = known[i].networks[0] == '!';
         if (strncasecmp(selector, known[i].selector, strlen(known[i].selector)) == 0 &&
             value.n == strlen(known[i].value) && strncasecmp(value.p, known[i].value, value.n) == 0)
-            return network_has(known[i].networks + is_negated, &f->address) != is_negated;
+            return cidr_list_contains(known[i].networks + is_negated, &f->address) != is_negated;
     }
     return err_set(s->err, -EINVAL, "\"%s\" \"" STR_FMT "\" is not supported here", selector,
                    STR_ARG(value));
 }
 
 /* Returns 1 or 0. One of several values between "|" is enough. */
-static int matches(struct search *s, const char *selector, const char *value, const struct found *f)
+static int match_selector(struct search *s, const char *selector, const char *value,
+                          const struct found *f)
 {
     if (strcasecmp(selector, "name") == 0)
-        return by_regex(s, value, f->interface);
+        return match_regex(s, value, f->interface);
     if (strcasecmp(selector, "address") == 0)
-        return by_regex(s, value, f->address.text);
+        return match_regex(s, value, f->address.text);
     if (strcasecmp(selector, "network") == 0)
-        return by_network(s, value, f);
+        return match_network(s, value, f);
     for (;;) {
         const size_t n = strcspn(value, "|");
-        const int r = by_known(s, selector, str_n(value, n), f);
+        const int r = match_class(s, selector, str_n(value, n), f);
         if (r != 0 || !value[n])
             return r;
         value += n + 1;
     }
 }
 
-static int filter(struct search *s, const char *selector, const char *value, bool keep)
+static int filter_addresses(struct search *s, const char *selector, const char *value, bool keep)
 {
     size_t n = 0;
     for (size_t i = 0; i < s->found.n; i++) {
-        int r = matches(s, selector, value, &s->found.items[i]);
+        int r = match_selector(s, selector, value, &s->found.items[i]);
         if (r < 0)
             return r;
         if (r == keep)
@@ -127,7 +129,7 @@ static int filter(struct search *s, const char *selector, const char *value, boo
 enum sort_key { BY_ADDRESS, BY_DEFAULT, BY_NAME, BY_PRIVATE, BY_SIZE, BY_TYPE };
 
 /* Default and private addresses, large networks and IPv4 come first. */
-static int compare(enum sort_key key, const struct found *x, const struct found *y)
+static int compare_addresses(enum sort_key key, const struct found *x, const struct found *y)
 {
     const int type = (x->address.family == AF_INET6) - (y->address.family == AF_INET6);
     switch (key) {
@@ -138,7 +140,7 @@ static int compare(enum sort_key key, const struct found *x, const struct found 
     case BY_NAME:
         return strcmp(x->interface, y->interface);
     case BY_PRIVATE:
-        return network_has(SPECIAL, &y->address) - network_has(SPECIAL, &x->address);
+        return cidr_list_contains(SPECIAL, &y->address) - cidr_list_contains(SPECIAL, &x->address);
     case BY_SIZE:
         return type ? type : (int)x->address.prefix_length - (int)y->address.prefix_length;
     default:
@@ -153,24 +155,24 @@ static void sort_by(struct search *s, enum sort_key key, int direction)
     for (size_t i = 1; i < s->found.n; i++) {
         const struct found f = items[i];
         size_t at = i;
-        for (; at > 0 && direction * compare(key, &items[at - 1], &f) > 0; at--)
+        for (; at > 0 && direction * compare_addresses(key, &items[at - 1], &f) > 0; at--)
             items[at] = items[at - 1];
         items[at] = f;
     }
 }
 
 /* Sorts by a list such as "default,-size", beginning with its least significant key. */
-static int sort(struct search *s, const char *list)
+static int sort_addresses(struct search *s, const char *list)
 {
     static const char *const names[] = {"address", "default", "name", "private", "size", "type"};
     for (struct str rest = str_of(list); rest.n;) {
-        struct str word = answer_cut(&rest, ',');
+        struct str word = response_cut(&rest, ',');
         if (!word.n) {
             word = rest;
             rest.n = 0;
         }
-        word = answer_trim(word, ' ');
-        const struct str name = answer_trim(answer_trim(word, '+'), '-');
+        word = response_trim(word, ' ');
+        const struct str name = response_trim(response_trim(word, '+'), '-');
         size_t key = 0;
         while (key < ARRAY_LEN(names) && !str_eqz(name, names[key]))
             key++;
@@ -181,12 +183,12 @@ static int sort(struct search *s, const char *list)
     return 0;
 }
 
-static int take_all(struct search *s, bool only_default)
+static int load_addresses(struct search *s, bool only_default)
 {
     for (size_t i = 0; s->addresses.type == VAL_LIST && i < s->addresses.list.n; i++) {
-        const struct val item = s->addresses.list.items[i], name = answer_at(item, "Interface"),
-                         cidr = answer_at(item, "CIDR");
-        struct found f = {.is_default = val_eq(answer_at(item, "Default"), val_bool(true))};
+        const struct val item = s->addresses.list.items[i], name = response_at(item, "Interface"),
+                         cidr = response_at(item, "CIDR");
+        struct found f = {.is_default = val_eq(response_at(item, "Default"), val_bool(true))};
         if (name.type != VAL_STR || cidr.type != VAL_STR || cidr_parse(cidr.s, &f.address) < 0 ||
             (only_default && !f.is_default))
             continue;
@@ -199,7 +201,7 @@ static int take_all(struct search *s, bool only_default)
     return 0;
 }
 
-static int join(struct search *s, const char *what, const char *between, size_t max)
+static int join_attribute(struct search *s, const char *what, const char *between, size_t max)
 {
     cleanup_buf struct buf b = {0};
     const bool is_name = strcasecmp(what, "name") == 0, is_cidr = strcasecmp(what, "string") == 0;
@@ -217,7 +219,7 @@ static int join(struct search *s, const char *what, const char *between, size_t 
 
 /* Runs the first command of a pipeline, such as GetPrivateIP, GetPrivateIPs or
  * GetPrivateInterfaces. */
-static int begin(struct search *s, const char *verb, const char *arg)
+static int run_source(struct search *s, const char *verb, const char *arg)
 {
     static const char *const kinds[] = {"GetAll", "GetDefault", "GetPrivate", "GetPublic",
                                         "GetInterface"};
@@ -228,19 +230,19 @@ static int begin(struct search *s, const char *verb, const char *arg)
     bool list = streq(what, "Interfaces"), one = streq(what, "IP"), all = streq(what, "IPs");
     if (k < 2 ? !list : k < 4 ? !list && !one && !all : !one && !all)
         return err_set(s->err, -EINVAL, "\"%s\" is not known here", verb);
-    int r = take_all(s, k == 1);
+    int r = load_addresses(s, k == 1);
     if (r == 0 && k >= 2)
-        r = sort(s, k == 4 || all ? "type,size" : "default,type,size");
+        r = sort_addresses(s, k == 4 || all ? "type,size" : "default,type,size");
     if (r == 0 && k >= 2 && !(k == 4 && all))
-        r = filter(s, "flag", "forwardable", true);
+        r = filter_addresses(s, "flag", "forwardable", true);
     if (r == 0 && (k == 2 || k == 3))
-        r = filter(s, "rfc", "6890", k == 2);
+        r = filter_addresses(s, "rfc", "6890", k == 2);
     if (r == 0 && k == 4)
-        r = filter(s, "name", arg, true);
-    return r < 0 || list ? r : join(s, "address", " ", one ? 1 : SIZE_MAX);
+        r = filter_addresses(s, "name", arg, true);
+    return r < 0 || list ? r : join_attribute(s, "address", " ", one ? 1 : SIZE_MAX);
 }
 
-static int limit(struct search *s, const char *number)
+static int limit_addresses(struct search *s, const char *number)
 {
     uint64_t n;
     if (parse_u64(str_of(number), &n) < 0)
@@ -251,22 +253,22 @@ static int limit(struct search *s, const char *number)
 
 enum { WORDS_MAX = 3 };
 
-static int run(struct search *s, const char *const *w, bool first)
+static int run_stage(struct search *s, const char *const *w, bool first)
 {
     if (first)
-        return begin(s, w[0], w[1]);
+        return run_source(s, w[0], w[1]);
     if (s->text)
         return err_set(s->err, -EINVAL, "nothing can follow where addresses have become text");
     if (streq(w[0], "include") || streq(w[0], "exclude"))
-        return filter(s, w[1], w[2], *w[0] == 'i');
+        return filter_addresses(s, w[1], w[2], *w[0] == 'i');
     if (streq(w[0], "limit"))
-        return limit(s, w[1]);
+        return limit_addresses(s, w[1]);
     if (streq(w[0], "sort"))
-        return sort(s, w[1]);
+        return sort_addresses(s, w[1]);
     if (streq(w[0], "attr"))
-        return join(s, w[1], "", 1);
+        return join_attribute(s, w[1], "", 1);
     if (streq(w[0], "join"))
-        return join(s, w[1], w[2], SIZE_MAX);
+        return join_attribute(s, w[1], w[2], SIZE_MAX);
     return err_set(s->err, -EINVAL,
                    "\"%s\" is not known here (include, exclude, sort, limit, attr, join)", w[0]);
 }
@@ -285,7 +287,7 @@ static int next_word(struct search *s, struct str *rest, const char **ret)
     const char *end = rest->p + rest->n, *from = skip_blanks(rest->p, end), *p = from, *why = "";
     if (p < end && (*p == '"' || *p == '`')) {
         struct str text;
-        int r = quoted_text(s->a, &p, end, &text, &why);
+        int r = quoted_parse(s->a, &p, end, &text, &why);
         if (r < 0)
             return err_set(s->err, r, "%s", why);
         *ret = text.p;
@@ -312,7 +314,7 @@ int address_expression(struct arena *a, struct val addresses, struct str express
         if (r == 0 && rest.n && *rest.p != '|')
             r = err_set(err, -EINVAL, "there is something behind \"%s\"", words[0]);
         if (r == 0)
-            r = run(&s, words, first);
+            r = run_stage(&s, words, first);
         if (r < 0)
             return r;
         if (rest.n)

@@ -63,13 +63,13 @@ static const struct function number_methods[] = {{"Float64", "", fn_number_float
 static const struct function tags_methods[] = {{"Contains", "s", fn_contains}, {0}};
 static const struct function nano_methods[] = {{"Time", "", fn_time}, {0}};
 
-const struct any_type answer_type_tags = {.name = "dependency.ServiceTags",
-                                          .kind = ANY_LIST,
-                                          .elem = &any_type_string,
-                                          .methods = tags_methods};
-const struct any_type answer_type_nano = {
+const struct any_type response_type_tags = {.name = "dependency.ServiceTags",
+                                            .kind = ANY_LIST,
+                                            .elem = &any_type_string,
+                                            .methods = tags_methods};
+const struct any_type response_type_nano = {
     .name = "dependency.nanoTime", .kind = ANY_INT64, .methods = nano_methods, .text = nano_text};
-const struct any_type answer_type_number = {
+const struct any_type response_type_number = {
     .name = "json.Number", .kind = ANY_STRING, .methods = number_methods};
 
 /* ---- lists and maps ---- */
@@ -80,14 +80,14 @@ static int by_text(const void *x, const void *y)
     return str_cmp(a->s, b->s);
 }
 
-int answer_text(struct arena *a, struct val v, struct any *ret)
+int response_text(struct arena *a, struct val v, struct any *ret)
 {
-    const struct val encoded = answer_at(v, "Base64");
+    const struct val encoded = response_at(v, "Base64");
     *ret = any_str(v.type == VAL_STR ? v.s : str_of(""));
     return encoded.type == VAL_STR ? base64_decode(a, encoded.s, &ret->s) : 0;
 }
 
-int answer_texts(struct arena *a, struct val v, const struct any_type *type, struct any *ret)
+int response_texts(struct arena *a, struct val v, const struct any_type *type, struct any *ret)
 {
     size_t n = v.type == VAL_LIST ? v.list.n : 0;
     struct any *items = arena_array(a, struct any, n + 1);
@@ -97,9 +97,9 @@ int answer_texts(struct arena *a, struct val v, const struct any_type *type, str
     return items ? 0 : -ENOMEM;
 }
 
-int answer_tags(struct arena *a, struct val v, struct any *ret)
+int response_tags(struct arena *a, struct val v, struct any *ret)
 {
-    int r = answer_texts(a, v, &answer_type_tags, ret);
+    int r = response_texts(a, v, &response_type_tags, ret);
     if (r == 0)
         qsort((void *)ret->list.items, ret->list.n, sizeof(struct any), by_text);
     return r;
@@ -120,14 +120,14 @@ static int text_map(struct arena *a, struct val v, struct any *ret)
 
 /* ---- Vault's data ---- */
 
-static int data(struct arena *a, struct val v, int depth, struct any *ret);
+static int convert_data(struct arena *a, struct val v, int depth, struct any *ret);
 
 static int data_list(struct arena *a, struct val v, int depth, struct any *ret)
 {
     struct any *items = arena_array(a, struct any, v.list.n + 1);
     int r = items ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < v.list.n; i++)
-        r = data(a, v.list.items[i], depth, &items[i]);
+        r = convert_data(a, v.list.items[i], depth, &items[i]);
     *ret = any_list_of(&any_type_list, items, v.list.n);
     return r;
 }
@@ -138,14 +138,14 @@ static int data_map(struct arena *a, struct val v, int depth, struct any *ret)
     int r = ret->type ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < v.map.n; i++) {
         struct any value;
-        r = data(a, v.map.entries[i].value, depth, &value);
+        r = convert_data(a, v.map.entries[i].value, depth, &value);
         if (r == 0)
             r = any_set(a, *ret, any_str(v.map.entries[i].key), value);
     }
     return r;
 }
 
-static int data(struct arena *a, struct val v, int depth, struct any *ret)
+static int convert_data(struct arena *a, struct val v, int depth, struct any *ret)
 {
     if (depth > DEPTH_MAX)
         return -EINVAL;
@@ -156,7 +156,7 @@ static int data(struct arena *a, struct val v, int depth, struct any *ret)
     if (!val_is_number(v))
         return any_from_val(a, v, ANY_ALL_FLOATS, ret);
     const char *z = number_text(a, v);
-    *ret = (struct any){.type = &answer_type_number, .s = str_of(z)};
+    *ret = (struct any){.type = &response_type_number, .s = str_of(z)};
     return z ? 0 : -ENOMEM;
 }
 
@@ -192,7 +192,7 @@ static struct val at_path(struct val v, struct str path)
     return val_null();
 }
 
-struct val answer_at(struct val v, const char *path)
+struct val response_at(struct val v, const char *path)
 {
     return at_path(v, str_of(path));
 }
@@ -200,17 +200,18 @@ struct val answer_at(struct val v, const char *path)
 static int time_field(struct arena *a, struct val v, struct any *ret)
 {
     struct any_time t;
-    (void)time_read(a, str_of(TIME_RFC3339), v.type == VAL_STR ? v.s : str_of(""), "UTC", &t);
+    (void)time_parse_layout(a, str_of(TIME_RFC3339), v.type == VAL_STR ? v.s : str_of(""), "UTC",
+                            &t);
     *ret = time_value(a, t);
     return ret->type ? 0 : -ENOMEM;
 }
 
-static int field(struct arena *a, char letter, struct val v, struct any *ret)
+static int convert_field(struct arena *a, char letter, struct val v, struct any *ret)
 {
     int64_t i = v.type == VAL_INT ? v.i : 0;
     switch (letter) {
     case 's':
-        return answer_text(a, v, ret);
+        return response_text(a, v, ret);
     case 'i':
         *ret = any_int(i);
         return 0;
@@ -222,21 +223,21 @@ static int field(struct arena *a, char letter, struct val v, struct any *ret)
     case 'D':
         return time_field(a, v, ret);
     case 't':
-        *ret = (struct any){.type = &answer_type_nano, .i = i};
+        *ret = (struct any){.type = &response_type_nano, .i = i};
         return 0;
     case 'b':
         *ret = any_bool(v.type == VAL_BOOL && v.b);
         return 0;
     case 'T':
-        return answer_tags(a, v, ret);
+        return response_tags(a, v, ret);
     case 'S':
         *ret = any_zero(&any_type_strings);
-        return v.type == VAL_LIST ? answer_texts(a, v, &any_type_strings, ret) : 0;
+        return v.type == VAL_LIST ? response_texts(a, v, &any_type_strings, ret) : 0;
     case 'm':
         return text_map(a, v, ret);
     case 'n':
         *ret = any_zero(&any_type_map);
-        return v.type == VAL_MAP && v.map.n ? data(a, v, 0, ret) : 0;
+        return v.type == VAL_MAP && v.map.n ? convert_data(a, v, 0, ret) : 0;
     case '-':
         *ret = any_nil();
         return 0;
@@ -245,7 +246,7 @@ static int field(struct arena *a, char letter, struct val v, struct any *ret)
     }
 }
 
-int answer_struct(struct arena *a, const struct answer_shape *s, struct val v, struct any *ret)
+int response_struct(struct arena *a, const struct response_shape *s, struct val v, struct any *ret)
 {
     struct any fields[FIELDS_MAX];
     size_t n = 0;
@@ -254,7 +255,7 @@ int answer_struct(struct arena *a, const struct answer_shape *s, struct val v, s
         return 0;
     for (; s->type->fields[n]; n++) {
         assert(n < FIELDS_MAX);
-        int r = field(a, s->from[n][0], at_path(v, str_of(s->from[n] + 2)), &fields[n]);
+        int r = convert_field(a, s->from[n][0], at_path(v, str_of(s->from[n] + 2)), &fields[n]);
         if (r < 0)
             return r;
     }
@@ -263,19 +264,19 @@ int answer_struct(struct arena *a, const struct answer_shape *s, struct val v, s
     return ret->fields ? 0 : -ENOMEM;
 }
 
-int answer_list(struct arena *a, const struct answer_shape *s, const struct any_type *list,
-                struct val v, struct any *ret)
+int response_list(struct arena *a, const struct response_shape *s, const struct any_type *list,
+                  struct val v, struct any *ret)
 {
     size_t n = v.type == VAL_LIST ? v.list.n : 0;
     struct any *items = arena_array(a, struct any, n + 1);
     int r = items ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < n; i++)
-        r = answer_struct(a, s, v.list.items[i], &items[i]);
+        r = response_struct(a, s, v.list.items[i], &items[i]);
     *ret = any_list_of(list, items, n);
     return r;
 }
 
-void answer_sort(struct any list, const char *by, const char *then)
+void response_sort(struct any list, const char *by, const char *then)
 {
     struct any *items = (struct any *)list.list.items;
     for (size_t i = 1; i < list.list.n; i++) {
@@ -295,7 +296,7 @@ void answer_sort(struct any list, const char *by, const char *then)
 
 /* ---- helpers for parsing queries ---- */
 
-struct str answer_trim(struct str s, char c)
+struct str response_trim(struct str s, char c)
 {
     while (s.n && *s.p == c)
         s = str_n(s.p + 1, s.n - 1);
@@ -304,7 +305,7 @@ struct str answer_trim(struct str s, char c)
     return s;
 }
 
-struct str answer_cut(struct str *s, char mark)
+struct str response_cut(struct str *s, char mark)
 {
     const char *at = s->n ? memrchr(s->p, mark, s->n) : NULL;
     if (!at)

@@ -6,7 +6,7 @@
 #pragma once
 #include "template/function.h"
 
-struct answer_shape {
+struct response_shape {
     const struct any_type *type;
     /* One entry for each field of `type`, in order: a conversion letter, a space and a path in the
      * JSON, such as "s Service.Address". The path "a|b" uses b if a is missing or empty.
@@ -18,25 +18,25 @@ struct answer_shape {
 
 /* Converts an object. If `v` is not one, the result is the type's zero value or a nil pointer.
  * Returns 0 or a negative errno. */
-int answer_struct(struct arena *a, const struct answer_shape *s, struct val v, struct any *ret);
+int response_struct(struct arena *a, const struct response_shape *s, struct val v, struct any *ret);
 /* Converts a list of objects, keeping their order. `list` is the type of the result. */
-int answer_list(struct arena *a, const struct answer_shape *s, const struct any_type *list,
-                struct val v, struct any *ret);
+int response_list(struct arena *a, const struct response_shape *s, const struct any_type *list,
+                  struct val v, struct any *ret);
 /* Sorts a list of structs stably by the string field `by`, and then by `then` unless that is
  * NULL. */
-void answer_sort(struct any list, const char *by, const char *then);
+void response_sort(struct any list, const char *by, const char *then);
 /* Converts a list of strings to sorted service tags. */
-int answer_tags(struct arena *a, struct val v, struct any *ret);
+int response_tags(struct arena *a, struct val v, struct any *ret);
 /* Converts a list of strings to a list of the given type. */
-int answer_texts(struct arena *a, struct val v, const struct any_type *type, struct any *ret);
+int response_texts(struct arena *a, struct val v, const struct any_type *type, struct any *ret);
 /* Reads a string, or bytes that are not UTF-8 and therefore come as {"Base64": "…"}. Anything else
  * is "". Returns -ENOMEM or -EINVAL. */
-int answer_text(struct arena *a, struct val v, struct any *ret);
+int response_text(struct arena *a, struct val v, struct any *ret);
 /* Returns the value at a path such as "Service.Weights", or null. */
-struct val answer_at(struct val v, const char *path);
+struct val response_at(struct val v, const char *path);
 
-struct str answer_trim(struct str s, char c); /* Strips `c` from both ends. */
+struct str response_trim(struct str s, char c); /* Strips `c` from both ends. */
 /* Cuts `*s` at its last `mark` and returns the part after it, or "" if there is no `mark`. */
-struct str answer_cut(struct str *s, char mark);
+struct str response_cut(struct str *s, char mark);
 
-extern const struct any_type answer_type_tags, answer_type_nano, answer_type_number;
+extern const struct any_type response_type_tags, response_type_nano, response_type_number;

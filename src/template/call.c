@@ -11,14 +11,14 @@ struct parameters {
     bool many;
 };
 
-static struct parameters parameters(const struct function *f)
+static struct parameters parse_parameters(const struct function *f)
 {
-    size_t n = strlen(nonull(f->takes));
-    bool many = n && f->takes[n - 1] == '*';
-    return (struct parameters){f->takes, many ? n - 2 : n, many};
+    size_t n = strlen(nonull(f->params));
+    bool many = n && f->params[n - 1] == '*';
+    return (struct parameters){f->params, many ? n - 2 : n, many};
 }
 
-static char letter(const struct parameters *p, size_t i)
+static char parameter_type(const struct parameters *p, size_t i)
 {
     return p->letters[MIN(i, p->n_fixed)];
 }
@@ -48,7 +48,7 @@ static int invoke_logic(struct run *r, struct any dot, const struct invocation *
     return 0;
 }
 
-static int finish(struct run *r, const struct invocation *i, const struct call *c, int q)
+static int wrap_error(struct run *r, const struct invocation *i, const struct call *c, int q)
 {
     if (q >= 0)
         return 0;
@@ -65,12 +65,12 @@ static int run_function(struct run *r, const struct invocation *i, const struct 
     struct call c = {r->arena, i->function->name, args, n, r};
     *ret = any_nil();
     *r->err->text = '\0';
-    return finish(r, i, &c, i->function->run(&c, ret));
+    return wrap_error(r, i, &c, i->function->run(&c, ret));
 }
 
 int call_invoke(struct run *r, struct any dot, const struct invocation *i, struct any *ret)
 {
-    struct parameters p = parameters(i->function);
+    struct parameters p = parse_parameters(i->function);
     size_t written = i->command ? i->command->n_args : 0, n = 0, own = i->receiver != NULL;
     size_t total = written + (i->piped != NULL);
     int q = check_count(r, i, &p, total);
@@ -86,10 +86,10 @@ int call_invoke(struct run *r, struct any dot, const struct invocation *i, struc
         args[0] = *i->receiver;
     const struct expr *e = written ? i->command->first->next : NULL;
     for (; q == 0 && e; e = e->next, n++)
-        q = eval_argument(r, dot, e, letter(&p, n), &args[own + n]);
+        q = eval_argument(r, dot, e, parameter_type(&p, n), &args[own + n]);
     if (q == 0 && i->piped) {
         args[own + n] = *i->piped;
-        q = check_type(r, i->at, letter(&p, n), &args[own + n]);
+        q = check_type(r, i->at, parameter_type(&p, n), &args[own + n]);
     }
     if (q == 0)
         q = run_function(r, i, args, total + own, ret);
@@ -104,12 +104,12 @@ int call_function(const struct call *c, const char *name, const struct any *args
     struct run *r = c->run;
     if (!i.function || !i.function->run)
         return call_fail(c, "function \"%s\" not defined", name);
-    struct parameters p = parameters(i.function);
+    struct parameters p = parse_parameters(i.function);
     struct any *checked = run_push(r, n);
     int q = checked ? check_count(r, &i, &p, n) : -ENOMEM;
     for (size_t k = 0; q == 0 && k < n; k++) {
         checked[k] = args[k];
-        q = check_type(r, i.at, letter(&p, k), &checked[k]);
+        q = check_type(r, i.at, parameter_type(&p, k), &checked[k]);
     }
     if (q == 0)
         q = run_function(r, &i, checked, n, ret);

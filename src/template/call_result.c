@@ -36,7 +36,7 @@ const char *call_strz(const struct call *c, struct str s)
     return arena_strndup(c->arena, nonull(s.p), s.n);
 }
 
-int call_room(const struct call *c, size_t size, size_t n)
+int call_check_size(const struct call *c, size_t size, size_t n)
 {
     size_t total;
     if (__builtin_mul_overflow(size, n, &total) || total > FORMAT_MAX)

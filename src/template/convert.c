@@ -62,7 +62,7 @@ int any_from_val(struct arena *a, struct val v, enum any_numbers how, struct any
 
 /* ---- to struct val ---- */
 
-static int out(struct arena *a, struct any v, int depth, struct val *ret);
+static int value_out(struct arena *a, struct any v, int depth, struct val *ret);
 
 static int text_out(struct arena *a, struct str s, struct val *ret)
 {
@@ -76,7 +76,7 @@ static int list_out(struct arena *a, struct any v, int depth, struct val *ret)
     struct val *items = arena_array(a, struct val, v.list.n + 1);
     int r = items ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < v.list.n; i++)
-        r = out(a, v.list.items[i], depth, &items[i]);
+        r = value_out(a, v.list.items[i], depth, &items[i]);
     ret->type = VAL_LIST;
     ret->list.items = items;
     ret->list.n = v.list.n;
@@ -102,7 +102,7 @@ static int map_out(struct arena *a, struct any v, int depth, struct val *ret)
     for (size_t i = 0; r == 0 && i < n; i++) {
         r = key_out(a, v.map->entries[i].key, &entries[i].key);
         if (r == 0)
-            r = out(a, v.map->entries[i].value, depth, &entries[i].value);
+            r = value_out(a, v.map->entries[i].value, depth, &entries[i].value);
     }
     if (r == 0)
         *ret = val_map_of(entries, n);
@@ -118,7 +118,7 @@ static int struct_out(struct arena *a, struct any v, int depth, struct val *ret)
     int r = entries ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < n; i++) {
         entries[i].key = str_of(v.type->fields[i]);
-        r = out(a, v.fields[i], depth, &entries[i].value);
+        r = value_out(a, v.fields[i], depth, &entries[i].value);
     }
     if (r == 0)
         *ret = val_map_of(entries, n);
@@ -152,7 +152,7 @@ static int unsigned_out(struct arena *a, uint64_t u, struct val *ret)
     return ret->exact ? 0 : -ENOMEM;
 }
 
-static int out(struct arena *a, struct any v, int depth, struct val *ret)
+static int value_out(struct arena *a, struct any v, int depth, struct val *ret)
 {
     if (depth > DEPTH_MAX)
         return -EINVAL;
@@ -187,5 +187,5 @@ static int out(struct arena *a, struct any v, int depth, struct val *ret)
 
 int any_to_val(struct arena *a, struct any v, struct val *ret)
 {
-    return out(a, v, 0, ret);
+    return value_out(a, v, 0, ret);
 }

@@ -4,7 +4,7 @@
 
 #include "template/run.h"
 
-static struct any item_of(const struct any_type *elem, struct any v)
+static struct any wrap_nil(const struct any_type *elem, struct any v)
 {
     return v.type || elem ? v : (struct any){.type = &any_type_interface};
 }
@@ -21,7 +21,7 @@ static int fn_string(const struct call *c, struct any *ret)
 
 static const struct function string_method = {"String", "", fn_string};
 
-static const struct function *method(struct any v, struct str name)
+static const struct function *find_method(struct any v, struct str name)
 {
     const struct function *f = v.type->methods;
     while (f && f->name && !str_eqz(name, f->name))
@@ -32,7 +32,7 @@ static const struct function *method(struct any v, struct str name)
 }
 
 /* Handles a missing map key according to the missingkey option. */
-static int no_entry(struct run *r, struct place at, struct any map, struct str name,
+static int no_entry(struct run *r, struct source_span at, struct any map, struct str name,
                     struct any *ret)
 {
     const struct any_type *elem = map.type->elem;
@@ -44,19 +44,19 @@ static int no_entry(struct run *r, struct place at, struct any map, struct str n
     return 0;
 }
 
-static int field_of_struct(struct run *r, struct place at, struct any v, struct str name,
+static int field_of_struct(struct run *r, struct source_span at, struct any v, struct str name,
                            struct any *ret)
 {
     for (size_t i = 0; v.type->fields && v.type->fields[i]; i++)
         if (str_eqz(name, v.type->fields[i])) {
-            *ret = item_of(NULL, v.fields[i]);
+            *ret = wrap_nil(NULL, v.fields[i]);
             return 0;
         }
     return run_fail(r, at, "can't evaluate field " STR_FMT " in type %s", STR_ARG(name),
                     v.type->name);
 }
 
-static int plain_field(struct run *r, struct place at, struct any v, struct str name,
+static int plain_field(struct run *r, struct source_span at, struct any v, struct str name,
                        struct any *ret)
 {
     if (v.type->kind == ANY_STRUCT)
@@ -67,13 +67,13 @@ static int plain_field(struct run *r, struct place at, struct any v, struct str 
     const struct any *found = any_get(v, any_str(name));
     if (!found)
         return no_entry(r, at, v, name, ret);
-    *ret = item_of(v.type->elem, *found);
+    *ret = wrap_nil(v.type->elem, *found);
     return 0;
 }
 
 /* Evaluates the field or method `name` of `v`. A method gets the arguments in `i`. */
-static int field(struct run *r, struct any dot, struct any v, struct str name, struct invocation *i,
-                 struct any *ret)
+static int eval_field(struct run *r, struct any dot, struct any v, struct str name,
+                      struct invocation *i, struct any *ret)
 {
     if (!v.type || v.type == &any_type_pointer) {
         *ret = any_nil();
@@ -83,7 +83,7 @@ static int field(struct run *r, struct any dot, struct any v, struct str name, s
     }
     if (v.type == &any_type_interface)
         return run_fail(r, i->at, "nil pointer evaluating interface {}." STR_FMT, STR_ARG(name));
-    i->function = method(v, name);
+    i->function = find_method(v, name);
     i->receiver = &v;
     if (i->function)
         return call_invoke(r, dot, i, ret);
@@ -93,8 +93,8 @@ static int field(struct run *r, struct any dot, struct any v, struct str name, s
 }
 
 /* Evaluates a chain such as .A.B. Only its last element gets the arguments. */
-static int walk(struct run *r, struct any dot, const struct expr *e, const struct command *c,
-                const struct any *piped, struct any *v)
+static int eval_chain(struct run *r, struct any dot, const struct expr *e, const struct command *c,
+                      const struct any *piped, struct any *v)
 {
     int q = 0;
     for (size_t i = 0; q == 0 && i < e->n_path; i++) {
@@ -103,7 +103,7 @@ static int walk(struct run *r, struct any dot, const struct expr *e, const struc
         call.command = last ? c : NULL;
         call.piped = last ? piped : NULL;
         struct any from = *v;
-        q = field(r, dot, from, e->path[i].s, &call, v);
+        q = eval_field(r, dot, from, e->path[i].s, &call, v);
     }
     return q;
 }
@@ -111,7 +111,7 @@ static int walk(struct run *r, struct any dot, const struct expr *e, const struc
 /* ---- values ---- */
 
 /* Evaluates an operand without its chain of fields. */
-static int root(struct run *r, struct any dot, const struct expr *e, struct any *ret)
+static int eval_term(struct run *r, struct any dot, const struct expr *e, struct any *ret)
 {
     switch (e->kind) {
     case EXPR_TEXT:
@@ -138,14 +138,14 @@ static int root(struct run *r, struct any dot, const struct expr *e, struct any 
 
 int eval_operand(struct run *r, struct any dot, const struct expr *e, struct any *ret)
 {
-    int q = root(r, dot, e, ret);
-    return q < 0 || !e->n_path ? q : walk(r, dot, e, NULL, NULL, ret);
+    int q = eval_term(r, dot, e, ret);
+    return q < 0 || !e->n_path ? q : eval_chain(r, dot, e, NULL, NULL, ret);
 }
 
 /* ---- pipelines ---- */
 
-static int command(struct run *r, struct any dot, const struct command *c, const struct any *piped,
-                   struct any *ret)
+static int eval_command(struct run *r, struct any dot, const struct command *c,
+                        const struct any *piped, struct any *ret)
 {
     const struct expr *e = c->first;
     if (e->kind == EXPR_FUNCTION && !e->n_path) {
@@ -156,8 +156,8 @@ static int command(struct run *r, struct any dot, const struct command *c, const
     if (!e->n_path && (c->n_args || piped))
         return run_fail(r, c->at,
                         "can't give argument to non-function: only functions take arguments");
-    int q = root(r, dot, e, ret);
-    return q < 0 || !e->n_path ? q : walk(r, dot, e, c, piped, ret);
+    int q = eval_term(r, dot, e, ret);
+    return q < 0 || !e->n_path ? q : eval_chain(r, dot, e, c, piped, ret);
 }
 
 int eval_pipe(struct run *r, struct any dot, const struct pipe *p, struct any *ret)
@@ -167,7 +167,7 @@ int eval_pipe(struct run *r, struct any dot, const struct pipe *p, struct any *r
     if (q < 0)
         return q;
     for (const struct command *c = p->first; q == 0 && c; c = c->next) {
-        q = command(r, dot, c, c == p->first ? NULL : &piped, ret);
+        q = eval_command(r, dot, c, c == p->first ? NULL : &piped, ret);
         if (ret->type == &any_type_interface)
             *ret = any_nil();
         piped = *ret;

@@ -26,7 +26,7 @@ static int fn_len(const struct call *c, struct any *ret)
 
 /* ---- index and slice ---- */
 
-static int position(const struct call *c, struct any at, size_t max, size_t *ret)
+static int check_index(const struct call *c, struct any at, size_t max, size_t *ret)
 {
     if (any_kind(at) == ANY_NIL)
         return call_fail(c, "cannot index slice/array with nil");
@@ -38,17 +38,17 @@ static int position(const struct call *c, struct any at, size_t max, size_t *ret
     return 0;
 }
 
-static bool is_whole(const struct any_type *t)
+static bool is_integer(const struct any_type *t)
 {
     return t && t->kind >= ANY_INT && t->kind <= ANY_UINT64;
 }
 
-static int entry(const struct call *c, struct any map, struct any key, struct any *ret)
+static int index_map(const struct call *c, struct any map, struct any key, struct any *ret)
 {
     const struct any_type *want = map.type->key;
     if (want && any_kind(key) == ANY_NIL)
         return call_fail(c, "value is nil; should be of type %s", want->name);
-    if (want && key.type != want && !(is_whole(want) && is_whole(key.type)))
+    if (want && key.type != want && !(is_integer(want) && is_integer(key.type)))
         return call_fail(c, "value has type %s; should be %s", key.type->name, want->name);
     key.type = want ? want : key.type;
     const struct any *found = any_get(map, key);
@@ -56,17 +56,17 @@ static int entry(const struct call *c, struct any map, struct any key, struct an
     return 0;
 }
 
-static int item(const struct call *c, struct any v, struct any at, struct any *ret)
+static int index_value(const struct call *c, struct any v, struct any at, struct any *ret)
 {
     size_t n = any_len(v), i;
     switch (any_kind(v)) {
     case ANY_NIL:
         return call_fail(c, "index of nil pointer");
     case ANY_MAP:
-        return entry(c, v, at, ret);
+        return index_map(c, v, at, ret);
     case ANY_STRING:
     case ANY_LIST:
-        if (position(c, at, n, &i) < 0)
+        if (check_index(c, at, n, &i) < 0)
             return -EINVAL;
         if (i == n)
             return call_fail(c, "reflect: %s index out of range",
@@ -86,7 +86,7 @@ static int fn_index(const struct call *c, struct any *ret)
     if (!ret->type)
         return call_fail(c, "index of untyped nil");
     for (size_t i = 1; i < c->n; i++)
-        if (item(c, *ret, c->args[i], ret) < 0)
+        if (index_value(c, *ret, c->args[i], ret) < 0)
             return -EINVAL;
     return 0;
 }
@@ -105,7 +105,7 @@ static int fn_slice(const struct call *c, struct any *ret)
     if (text && c->n == 4)
         return call_fail(c, "cannot 3-index slice a string");
     for (size_t i = 1; i < c->n; i++)
-        if (position(c, c->args[i], n, &at[i - 1]) < 0)
+        if (check_index(c, c->args[i], n, &at[i - 1]) < 0)
             return -EINVAL;
     for (size_t i = 0; i < 2; i++)
         if (at[i] > at[i + 1] && (i == 0 || c->n == 4))

@@ -29,7 +29,7 @@ static const struct any_type pairs_of_key = {.name = "map[string]*dependency.Key
 
 /* Checks that `v` is nil or a list of structs that have `field`, and is of `type` unless that is
  * NULL. */
-static int want(const struct call *c, struct any v, const char *type, const char *field)
+static int check_list(const struct call *c, struct any v, const char *type, const char *field)
 {
     bool fine = any_kind(v) == ANY_NIL || any_kind(v) == ANY_LIST;
     if (fine && type && v.type && !streq(v.type->name, type))
@@ -39,7 +39,7 @@ static int want(const struct call *c, struct any v, const char *type, const char
     return fine ? 0 : call_fail(c, "%s: wrong argument type %s", c->name, any_type_name(v));
 }
 
-static size_t count(struct any v)
+static size_t list_length(struct any v)
 {
     return any_kind(v) == ANY_LIST ? v.list.n : 0;
 }
@@ -51,8 +51,8 @@ static struct str text_field(struct any v, const char *name)
 }
 
 /* Appends to the list at `key` in place, which is safe because it is not shared yet. */
-static int add_to(const struct call *c, struct any map, const struct any_type *type, struct any key,
-                  struct any item)
+static int append_to_group(const struct call *c, struct any map, const struct any_type *type,
+                           struct any key, struct any item)
 {
     const struct any *old = any_get(map, key);
     struct any list = old ? *old : any_list_of(type, NULL, 0);
@@ -69,7 +69,7 @@ static int add_to(const struct call *c, struct any map, const struct any_type *t
 /* ---- keys ---- */
 
 /* Copies a pair and replaces its Key. */
-static int renamed(const struct call *c, struct any pair, struct str key, struct any *ret)
+static int copy_with_key(const struct call *c, struct any pair, struct str key, struct any *ret)
 {
     size_t n = 0;
     while (pair.type->fields[n])
@@ -84,9 +84,9 @@ static int renamed(const struct call *c, struct any pair, struct str key, struct
 
 static int fn_by_key(const struct call *c, struct any *ret)
 {
-    int r = want(c, c->args[0], "[]*dependency.KeyPair", "Key");
+    int r = check_list(c, c->args[0], "[]*dependency.KeyPair", "Key");
     *ret = any_map_new(c->arena, &pairs_of_top);
-    for (size_t i = 0; r == 0 && i < count(c->args[0]); i++) {
+    for (size_t i = 0; r == 0 && i < list_length(c->args[0]); i++) {
         struct any pair = c->args[0].list.items[i], sub;
         struct str key = text_field(pair, "Key");
         size_t slash = text_find(key, str_of("/"), 0);
@@ -96,7 +96,7 @@ static int fn_by_key(const struct call *c, struct any *ret)
         const struct any *old = any_get(*ret, any_str(top));
         sub = old ? *old : any_map_new(c->arena, &pairs_of_key);
         r = !sub.type ? -ENOMEM : old ? 0 : any_set(c->arena, *ret, any_str(top), sub);
-        if (r == 0 && (r = renamed(c, pair, rest, &pair)) == 0)
+        if (r == 0 && (r = copy_with_key(c, pair, rest, &pair)) == 0)
             r = any_set(c->arena, sub, any_str(rest), pair);
     }
     return !ret->type ? -ENOMEM : r;
@@ -127,9 +127,9 @@ static int put_deep(const struct call *c, struct any m, struct str key, struct a
 
 static int fn_explode(const struct call *c, struct any *ret)
 {
-    int r = want(c, c->args[0], "[]*dependency.KeyPair", "Key");
+    int r = check_list(c, c->args[0], "[]*dependency.KeyPair", "Key");
     *ret = any_map_new(c->arena, &any_type_map);
-    for (size_t i = 0; ret->type && r == 0 && i < count(c->args[0]); i++) {
+    for (size_t i = 0; ret->type && r == 0 && i < list_length(c->args[0]); i++) {
         struct any pair = c->args[0].list.items[i];
         r = put_deep(c, *ret, text_field(pair, "Key"), any_str(text_field(pair, "Value")));
     }
@@ -153,11 +153,12 @@ static int fn_by_port(const struct call *c, struct any *ret)
     struct any list = c->args[0];
     bool catalog = list.type && streq(list.type->name, "[]*dependency.CatalogService");
     const char *field = catalog ? "ServicePort" : "Port";
-    int r = want(c, list, NULL, field);
+    int r = check_list(c, list, NULL, field);
     *ret = any_map_new(c->arena, &by_number);
-    for (size_t i = 0; ret->type && r == 0 && i < count(list); i++)
-        r = add_to(c, *ret, &any_type_list,
-                   any_int(any_to_int(*any_field(list.list.items[i], field))), list.list.items[i]);
+    for (size_t i = 0; ret->type && r == 0 && i < list_length(list); i++)
+        r = append_to_group(c, *ret, &any_type_list,
+                            any_int(any_to_int(*any_field(list.list.items[i], field))),
+                            list.list.items[i]);
     return !ret->type ? -ENOMEM : r;
 }
 
@@ -166,12 +167,12 @@ static int fn_by_tag(const struct call *c, struct any *ret)
     struct any list = c->args[0];
     bool catalog = list.type && streq(list.type->name, "[]*dependency.CatalogService");
     const char *field = catalog ? "ServiceTags" : "Tags";
-    int r = want(c, list, NULL, field);
+    int r = check_list(c, list, NULL, field);
     *ret = any_map_new(c->arena, &by_text);
-    for (size_t i = 0; ret->type && r == 0 && i < count(list); i++) {
+    for (size_t i = 0; ret->type && r == 0 && i < list_length(list); i++) {
         struct any tags = *any_field(list.list.items[i], field);
-        for (size_t k = 0; r == 0 && k < count(tags); k++)
-            r = add_to(c, *ret, &any_type_list, tags.list.items[k], list.list.items[i]);
+        for (size_t k = 0; r == 0 && k < list_length(tags); k++)
+            r = append_to_group(c, *ret, &any_type_list, tags.list.items[k], list.list.items[i]);
     }
     return !ret->type ? -ENOMEM : r;
 }
@@ -208,18 +209,18 @@ static int fn_by_meta(const struct call *c, struct any *ret)
 {
     struct any list = c->args[1], metas, key;
     const struct any_type *type = list.type ? list.type : &any_type_list;
-    int r = want(c, list, list.type ? "[]*dependency.HealthService" : NULL, "ServiceMeta");
+    int r = check_list(c, list, list.type ? "[]*dependency.HealthService" : NULL, "ServiceMeta");
     if (r == 0)
         r = text_split(c, c->args[0].s, str_of(","), -1, &metas);
     *ret = any_map_new(c->arena, &by_meta);
-    for (size_t i = 0; ret->type && r == 0 && i < count(list); i++) {
+    for (size_t i = 0; ret->type && r == 0 && i < list_length(list); i++) {
         cleanup_buf struct buf b = {0};
         for (size_t k = 0; r == 0 && k < metas.list.n; k++) {
             buf_addz(&b, k ? "_" : "");
             r = add_meta(c, list.list.items[i], metas.list.items[k].s, &b);
         }
         if (r == 0 && (r = call_text(c, &b, &key)) == 0)
-            r = add_to(c, *ret, type, key, list.list.items[i]);
+            r = append_to_group(c, *ret, type, key, list.list.items[i]);
     }
     return !ret->type ? -ENOMEM : r;
 }

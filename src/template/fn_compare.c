@@ -6,7 +6,7 @@
 
 enum basic { NOT_BASIC, BASIC_BOOL, BASIC_INT, BASIC_FLOAT, BASIC_STRING, BASIC_UINT };
 
-static enum basic basic(struct any v)
+static enum basic basic_kind(struct any v)
 {
     return any_kind(v) == ANY_BOOL ? BASIC_BOOL
            : any_is_int(v)         ? BASIC_INT
@@ -17,9 +17,9 @@ static enum basic basic(struct any v)
 }
 
 /* JSON does not distinguish integers from floats, so `-t` templates compare them by value. */
-static bool by_value(const struct call *c, struct any *a, struct any *b)
+static bool promote_to_float(const struct call *c, struct any *a, struct any *b)
 {
-    if (c->run->world || (!any_is_float(*a) && !any_is_float(*b)))
+    if (c->run->inputs || (!any_is_float(*a) && !any_is_float(*b)))
         return false;
     if (any_is_int(*a))
         *a = any_float((double)a->i);
@@ -28,13 +28,13 @@ static bool by_value(const struct call *c, struct any *a, struct any *b)
     return any_is_float(*a) && any_is_float(*b);
 }
 
-static int unlike(const struct call *c, struct any a, struct any b)
+static int type_mismatch(const struct call *c, struct any a, struct any b)
 {
     return call_fail(c, "incompatible types for comparison: %s and %s", a.type->name, b.type->name);
 }
 
 /* Signed and unsigned integers compare by value. */
-static bool mixed(enum basic a, enum basic b)
+static bool mixes_signedness(enum basic a, enum basic b)
 {
     return (a == BASIC_INT && b == BASIC_UINT) || (a == BASIC_UINT && b == BASIC_INT);
 }
@@ -46,7 +46,7 @@ static bool is_nil(struct any v)
 }
 
 /* Compares two values of which neither is a bool, a number or a string. */
-static int same_others(const struct call *c, struct any a, struct any b, bool *ret)
+static int test_equal_composite(const struct call *c, struct any a, struct any b, bool *ret)
 {
     enum any_kind x = any_kind(a), y = any_kind(b);
     if (x != y && x != ANY_NIL && y != ANY_NIL)
@@ -57,24 +57,24 @@ static int same_others(const struct call *c, struct any a, struct any b, bool *r
     else if (x == ANY_LIST || x == ANY_MAP)
         return call_fail(c, "non-comparable type %s", b.type->name);
     else
-        *ret = any_same(a, b);
+        *ret = any_deep_equal(a, b);
     return 0;
 }
 
-static int same(const struct call *c, struct any a, struct any b, bool *ret)
+static int test_equal(const struct call *c, struct any a, struct any b, bool *ret)
 {
-    enum basic x = basic(a), y = basic(b);
+    enum basic x = basic_kind(a), y = basic_kind(b);
     *ret = false;
-    if (mixed(x, y)) {
+    if (mixes_signedness(x, y)) {
         *ret = a.u == b.u && a.i >= 0;
         return 0;
     }
-    if (x != y && by_value(c, &a, &b))
+    if (x != y && promote_to_float(c, &a, &b))
         x = y = BASIC_FLOAT;
     if (x != y)
-        return any_kind(a) == ANY_NIL || any_kind(b) == ANY_NIL ? 0 : unlike(c, a, b);
+        return any_kind(a) == ANY_NIL || any_kind(b) == ANY_NIL ? 0 : type_mismatch(c, a, b);
     if (x == NOT_BASIC)
-        return same_others(c, a, b, ret);
+        return test_equal_composite(c, a, b, ret);
     *ret = x == BASIC_FLOAT    ? a.d == b.d
            : x == BASIC_STRING ? str_eq(a.s, b.s)
            : x == BASIC_BOOL   ? a.b == b.b
@@ -88,7 +88,7 @@ static int fn_eq(const struct call *c, struct any *ret)
     if (c->n < 2)
         return call_fail(c, "missing argument for comparison");
     for (size_t i = 1; i < c->n && !found; i++)
-        if (same(c, c->args[0], c->args[i], &found) < 0)
+        if (test_equal(c, c->args[0], c->args[i], &found) < 0)
             return -EINVAL;
     *ret = any_bool(found);
     return 0;
@@ -101,18 +101,18 @@ static int fn_ne(const struct call *c, struct any *ret)
     return r;
 }
 
-static int less(const struct call *c, struct any a, struct any b, bool *ret)
+static int test_less(const struct call *c, struct any a, struct any b, bool *ret)
 {
-    enum basic x = basic(a), y = basic(b);
+    enum basic x = basic_kind(a), y = basic_kind(b);
     *ret = false;
     if (x == NOT_BASIC || y == NOT_BASIC || (x == y && x == BASIC_BOOL))
         return call_fail(c, "invalid type for comparison");
-    if (x != y && by_value(c, &a, &b))
+    if (x != y && promote_to_float(c, &a, &b))
         x = y = BASIC_FLOAT;
-    if (mixed(x, y))
+    if (mixes_signedness(x, y))
         *ret = x == BASIC_INT ? a.i < 0 || a.u < b.u : b.i >= 0 && a.u < b.u;
     else if (x != y)
-        return unlike(c, a, b);
+        return type_mismatch(c, a, b);
     else
         *ret = x == BASIC_FLOAT    ? a.d < b.d
                : x == BASIC_STRING ? str_cmp(a.s, b.s) < 0
@@ -125,9 +125,9 @@ static int less(const struct call *c, struct any a, struct any b, bool *ret)
 static int fn_order(const struct call *c, struct any *ret)
 {
     bool is, with_same = streq(c->name, "le") || streq(c->name, "gt");
-    int r = less(c, c->args[0], c->args[1], &is);
+    int r = test_less(c, c->args[0], c->args[1], &is);
     if (r == 0 && !is && with_same)
-        r = same(c, c->args[0], c->args[1], &is);
+        r = test_equal(c, c->args[0], c->args[1], &is);
     *ret = any_bool(*c->name == 'l' ? is : !is);
     return r;
 }

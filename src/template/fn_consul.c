@@ -41,7 +41,7 @@ static const struct any_type service_type = {.name = "*dependency.HealthService"
                                              .fields = service_fields};
 static const struct any_type services_type = {
     .name = "[]*dependency.HealthService", .kind = ANY_LIST, .elem = &service_type};
-static const struct answer_shape service_shape = {&service_type, service_from};
+static const struct response_shape service_shape = {&service_type, service_from};
 
 static const char *const address_fields[] = {"Address", "Port", NULL};
 static const char *const address_from[] = {"s Address", "i Port"};
@@ -55,14 +55,14 @@ static const struct any_type addresses_type = {.name = "map[string]api.ServiceAd
                                                .kind = ANY_MAP,
                                                .key = &any_type_string,
                                                .elem = &address_type};
-static const struct answer_shape address_shape = {&address_type, address_from};
+static const struct response_shape address_shape = {&address_type, address_from};
 
 static const char *const weights_fields[] = {"Passing", "Warning", NULL};
 static const char *const weights_from[] = {"i Passing", "i Warning"};
 static const struct any weights_zero[] = {{.type = &any_type_int}, {.type = &any_type_int}};
 static const struct any_type weights_type = {
     .name = "api.AgentWeights", .kind = ANY_STRUCT, .fields = weights_fields, .zero = weights_zero};
-static const struct answer_shape weights_shape = {&weights_type, weights_from};
+static const struct response_shape weights_shape = {&weights_type, weights_from};
 
 static const char *const check_fields[] = {
     "Node",        "CheckID",     "Name",        "Status",      "Notes",       "Output",
@@ -80,7 +80,7 @@ static const struct function checks_methods[] = {{"AggregatedStatus", "", fn_agg
                                                  {0}};
 static const struct any_type checks_type = {
     .name = "api.HealthChecks", .kind = ANY_LIST, .elem = &check_type, .methods = checks_methods};
-static const struct answer_shape check_shape = {&check_type, check_from};
+static const struct response_shape check_shape = {&check_type, check_from};
 
 static const char *const snippet_fields[] = {"Name", "Tags", NULL};
 static const struct any_type snippet_type = {.name = "*dependency.CatalogSnippet",
@@ -98,7 +98,7 @@ static const struct any_type node_type = {
     .name = "*dependency.Node", .kind = ANY_STRUCT, .pointer = true, .fields = node_fields};
 static const struct any_type nodes_type = {
     .name = "[]*dependency.Node", .kind = ANY_LIST, .elem = &node_type};
-static const struct answer_shape node_shape = {&node_type, node_from};
+static const struct response_shape node_shape = {&node_type, node_from};
 
 static const char *const own_fields[] = {"ID",      "Service",           "Tags", "Meta", "Port",
                                          "Address", "EnableTagOverride", NULL};
@@ -110,7 +110,7 @@ static const struct any_type own_type = {.name = "*dependency.CatalogNodeService
                                          .fields = own_fields};
 static const struct any_type owns_type = {
     .name = "[]*dependency.CatalogNodeService", .kind = ANY_LIST, .elem = &own_type};
-static const struct answer_shape own_shape = {&own_type, own_from};
+static const struct response_shape own_shape = {&own_type, own_from};
 
 static const char *const detail_fields[] = {"Node", "Services", NULL};
 static const struct any_type detail_type = {.name = "*dependency.CatalogNode",
@@ -149,7 +149,7 @@ static int tagged_addresses(struct arena *a, struct val v, struct any *ret)
     int r = ret->type ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && v.type == VAL_MAP && i < v.map.n; i++) {
         struct any address;
-        r = answer_struct(a, &address_shape, v.map.entries[i].value, &address);
+        r = response_struct(a, &address_shape, v.map.entries[i].value, &address);
         if (r == 0)
             r = any_set(a, *ret, any_str(v.map.entries[i].key), address);
     }
@@ -159,16 +159,16 @@ static int tagged_addresses(struct arena *a, struct val v, struct any *ret)
 /* Sets the fields of a service that have types of their own, and its status. */
 static int complete_service(struct arena *a, struct val entry, struct any *fields)
 {
-    int r = answer_list(a, &check_shape, &checks_type, answer_at(entry, "Checks"),
-                        &fields[SERVICE_CHECKS]);
+    int r = response_list(a, &check_shape, &checks_type, response_at(entry, "Checks"),
+                          &fields[SERVICE_CHECKS]);
     if (r < 0)
         return r;
     fields[SERVICE_STATUS] = status_of(fields[SERVICE_CHECKS]);
-    r = tagged_addresses(a, answer_at(entry, "Service.TaggedAddresses"),
+    r = tagged_addresses(a, response_at(entry, "Service.TaggedAddresses"),
                          &fields[SERVICE_ADDRESSES]);
     return r < 0 ? r
-                 : answer_struct(a, &weights_shape, answer_at(entry, "Service.Weights"),
-                                 &fields[SERVICE_WEIGHTS]);
+                 : response_struct(a, &weights_shape, response_at(entry, "Service.Weights"),
+                                   &fields[SERVICE_WEIGHTS]);
 }
 
 static int join_arguments(const struct call *c, const char *separator, struct any *ret)
@@ -177,7 +177,7 @@ static int join_arguments(const struct call *c, const char *separator, struct an
 }
 
 struct query {
-    struct str ask, tag, filter;
+    struct str text, tag, filter;
     bool near;
 };
 
@@ -188,31 +188,31 @@ static int parse_query(const struct call *c, struct query *ret)
     int r = join_arguments(c, "|", &joined);
     if (r < 0)
         return r;
-    const char *ask = call_strz(c, joined.s);
-    if (!ask)
+    const char *text = call_strz(c, joined.s);
+    if (!text)
         return -ENOMEM;
-    struct str rest = str_of(ask);
-    *ret = (struct query){.ask = rest};
-    ret->filter = answer_cut(&rest, '|');
-    struct str name = str_n(ask, strcspn(ask, "?@~|")), tag = name;
-    struct str bare = answer_cut(&tag, '.');
+    struct str rest = str_of(text);
+    *ret = (struct query){.text = rest};
+    ret->filter = response_cut(&rest, '|');
+    struct str name = str_n(text, strcspn(text, "?@~|")), tag = name;
+    struct str bare = response_cut(&tag, '.');
     bool tagged = tag.n < name.n;
     if (!name.n || (tagged && !bare.n) || c->n > 2)
-        return call_fail(c, "health.service: invalid format: \"%s\"", ask);
+        return call_fail(c, "health.service: invalid format: \"%s\"", text);
     ret->tag = tagged ? tag : str_of("");
-    ret->near = strchr(ask, '~') != NULL;
+    ret->near = strchr(text, '~') != NULL;
     return 0;
 }
 
 /* Matches a status against a filter such as "passing,warning". An empty filter means "passing". */
-static bool accepts(struct str filter, const char *status)
+static bool filter_accepts(struct str filter, const char *status)
 {
     if (!filter.n)
         return streq(status, "passing");
     while (filter.n) {
         const char *comma = memchr(filter.p, ',', filter.n);
         size_t n = comma ? (size_t)(comma - filter.p) : filter.n;
-        struct str one = answer_trim(str_n(filter.p, n), ' ');
+        struct str one = response_trim(str_n(filter.p, n), ' ');
         if (str_eqz(one, "any") || str_eqz(one, status))
             return true;
         filter = str_n(filter.p + n + (comma != NULL), filter.n - n - (comma != NULL));
@@ -237,10 +237,10 @@ static int fn_service(const struct call *c, struct any *ret)
     if (!c->n || !c->args[0].s.n)
         return 0;
     int r = parse_query(c, &q);
-    r = r < 0 ? r : call_answer(c, "service", &q.ask, 1, &v);
+    r = r < 0 ? r : call_lookup(c, "service", &q.text, 1, &v);
     if (r <= 0)
         return r;
-    r = answer_list(c->arena, &service_shape, &services_type, v, ret);
+    r = response_list(c->arena, &service_shape, &services_type, v, ret);
     struct any *items = (struct any *)ret->list.items;
     size_t n = 0;
     for (size_t i = 0; r == 0 && i < ret->list.n; i++) {
@@ -248,24 +248,24 @@ static int fn_service(const struct call *c, struct any *ret)
         if (!fields)
             continue;
         r = complete_service(c->arena, v.list.items[i], fields);
-        if (r == 0 && accepts(q.filter, fields[SERVICE_STATUS].s.p) &&
+        if (r == 0 && filter_accepts(q.filter, fields[SERVICE_STATUS].s.p) &&
             has_tag(fields[SERVICE_TAGS], q.tag))
             items[n++] = items[i];
     }
     ret->list.n = n;
     if (r == 0 && !q.near)
-        answer_sort(*ret, "Node", "ID");
+        response_sort(*ret, "Node", "ID");
     return r;
 }
 
 /* ---- the catalog ---- */
 
 /* The arguments together form the query. */
-static int ask(const struct call *c, struct val *ret)
+static int lookup_catalog(const struct call *c, struct val *ret)
 {
     struct any query;
     int r = join_arguments(c, "", &query);
-    return r < 0 ? r : call_answer(c, c->name, &query.s, query.s.n > 0, ret);
+    return r < 0 ? r : call_lookup(c, c->name, &query.s, query.s.n > 0, ret);
 }
 
 /* The response is a map from names to tags. */
@@ -273,7 +273,7 @@ static int fn_services(const struct call *c, struct any *ret)
 {
     struct val v;
     *ret = any_list_of(&snippets_type, NULL, 0);
-    int r = ask(c, &v);
+    int r = lookup_catalog(c, &v);
     if (r <= 0)
         return r;
     *ret = any_zero(&snippets_type);
@@ -287,7 +287,7 @@ static int fn_services(const struct call *c, struct any *ret)
             return -ENOMEM;
         fields[0] = any_str(v.map.entries[i].key);
         items[i] = (struct any){.type = &snippet_type, .fields = fields};
-        r = answer_tags(c->arena, v.map.entries[i].value, &fields[1]);
+        r = response_tags(c->arena, v.map.entries[i].value, &fields[1]);
     }
     *ret = any_list_of(&snippets_type, items, v.map.n);
     return r;
@@ -297,15 +297,15 @@ static int fn_nodes(const struct call *c, struct any *ret)
 {
     struct val v;
     *ret = any_list_of(&nodes_type, NULL, 0);
-    int r = ask(c, &v);
+    int r = lookup_catalog(c, &v);
     if (r <= 0)
         return r;
-    r = answer_list(c->arena, &node_shape, &nodes_type, v, ret);
+    r = response_list(c->arena, &node_shape, &nodes_type, v, ret);
     bool near = false;
     for (size_t i = 0; i < c->n; i++)
         near |= text_find(c->args[i].s, str_of("~"), 0) != SIZE_MAX;
     if (r == 0 && !near)
-        answer_sort(*ret, "Node", "Address");
+        response_sort(*ret, "Node", "Address");
     return r;
 }
 
@@ -316,26 +316,26 @@ static int own_services(struct arena *a, struct val v, struct any *ret)
     struct any *items = arena_array(a, struct any, n + 1);
     int r = items ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < n; i++)
-        r = answer_struct(a, &own_shape, v.map.entries[i].value, &items[i]);
+        r = response_struct(a, &own_shape, v.map.entries[i].value, &items[i]);
     *ret = any_list_of(&owns_type, items, n);
     if (r == 0)
-        answer_sort(*ret, "Service", "ID");
+        response_sort(*ret, "Service", "ID");
     return r;
 }
 
 static int fn_node(const struct call *c, struct any *ret)
 {
     struct val v;
-    int r = ask(c, &v);
+    int r = lookup_catalog(c, &v);
     if (r <= 0)
         return r;
     struct any *fields = arena_array(c->arena, struct any, 2);
     if (!fields)
         return -ENOMEM;
     fields[1] = any_zero(&owns_type);
-    r = answer_struct(c->arena, &node_shape, answer_at(v, "Node"), &fields[0]);
+    r = response_struct(c->arena, &node_shape, response_at(v, "Node"), &fields[0]);
     if (r == 0 && v.type == VAL_MAP)
-        r = own_services(c->arena, answer_at(v, "Services"), &fields[1]);
+        r = own_services(c->arena, response_at(v, "Services"), &fields[1]);
     *ret = (struct any){.type = &detail_type, .fields = fields};
     return r;
 }
@@ -348,10 +348,10 @@ static int fn_datacenters(const struct call *c, struct any *ret)
     if (c->n > 1)
         return call_fail(c, "datacenters: wrong number of arguments, expected 0 or 1, but got %zu",
                          c->n);
-    int r = call_answer(c, "datacenters", NULL, 0, &v);
+    int r = call_lookup(c, "datacenters", NULL, 0, &v);
     if (r <= 0)
         return r;
-    r = answer_tags(c->arena, v, ret);
+    r = response_tags(c->arena, v, ret);
     ret->type = &any_type_strings;
     return r;
 }

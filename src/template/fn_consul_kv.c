@@ -14,7 +14,7 @@ static const struct any_type pair_type = {
     .name = "*dependency.KeyPair", .kind = ANY_STRUCT, .pointer = true, .fields = pair_fields};
 static const struct any_type pairs_type = {
     .name = "[]*dependency.KeyPair", .kind = ANY_LIST, .elem = &pair_type};
-static const struct answer_shape pair_shape = {&pair_type, pair_from};
+static const struct response_shape pair_shape = {&pair_type, pair_from};
 
 /* Strips a leading slash, unless no name follows and it therefore means the root. */
 static struct str without_slash(struct str s)
@@ -29,7 +29,7 @@ static int fn_key(const struct call *c, struct any *ret)
     bool exists = streq(c->name, "keyExists");
     struct val v;
     *ret = exists ? any_bool(false) : c->n > 1 ? c->args[1] : any_strz("");
-    int r = key.n ? call_answer(c, "key", &key, 1, &v) : 0;
+    int r = key.n ? call_lookup(c, "key", &key, 1, &v) : 0;
     if (r <= 0)
         return r;
     if (exists)
@@ -37,7 +37,7 @@ static int fn_key(const struct call *c, struct any *ret)
     else if (v.type == VAL_NULL)
         return c->n == 1 ? call_wait(c, "key", &key, 1) : 0;
     else if (v.type != VAL_STR || v.s.n)
-        return answer_text(c->arena, v, ret);
+        return response_text(c->arena, v, ret);
     return 0;
 }
 
@@ -50,7 +50,7 @@ static struct str bare_prefix(struct str s)
     return s;
 }
 
-static struct str behind(struct str path, struct str prefix)
+static struct str strip_prefix(struct str path, struct str prefix)
 {
     if (path.n >= prefix.n && memcmp(path.p, prefix.p, prefix.n) == 0)
         path = str_n(path.p + prefix.n, path.n - prefix.n);
@@ -73,17 +73,17 @@ static int fn_pairs(const struct call *c, struct any *ret)
     const char *function = tree ? "tree" : "ls";
     struct val v;
     *ret = any_list_of(&pairs_type, NULL, 0);
-    int r = c->args[0].s.n ? call_answer(c, function, &prefix, 1, &v) : 0;
+    int r = c->args[0].s.n ? call_lookup(c, function, &prefix, 1, &v) : 0;
     if (r <= 0)
         return r;
-    r = answer_list(c->arena, &pair_shape, &pairs_type, v, ret);
+    r = response_list(c->arena, &pair_shape, &pairs_type, v, ret);
     struct any *items = (struct any *)ret->list.items;
     size_t n = 0;
     for (size_t i = 0; r == 0 && i < ret->list.n; i++) {
         struct any *fields = (struct any *)items[i].fields;
         if (!fields)
             continue;
-        fields[PAIR_KEY].s = behind(fields[PAIR_KEY].s, bare);
+        fields[PAIR_KEY].s = strip_prefix(fields[PAIR_KEY].s, bare);
         if (is_shown(fields[PAIR_KEY].s, tree))
             items[n++] = items[i];
     }

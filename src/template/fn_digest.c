@@ -53,7 +53,7 @@ static bool is_digit(char c, bool url)
 }
 
 /* Returns the offset of the first invalid byte as Go reports it, or SIZE_MAX if there is none. */
-static size_t misfit(struct str s, bool url)
+static size_t find_invalid_byte(struct str s, bool url)
 {
     size_t digits = 0, pads = 0;
     for (size_t i = 0; i < s.n; i++) {
@@ -73,7 +73,7 @@ int text_from_base64(const struct call *c, struct str s, bool url, struct any *r
 {
     cleanup_buf struct buf b = {0};
     struct str bytes = {0};
-    *ret_bad = misfit(s, url);
+    *ret_bad = find_invalid_byte(s, url);
     if (*ret_bad != SIZE_MAX)
         return 1;
     for (size_t i = 0; i < s.n; i++)
@@ -84,7 +84,7 @@ int text_from_base64(const struct call *c, struct str s, bool url, struct any *r
     return r;
 }
 
-static int decode(const struct call *c, bool url, struct any *ret)
+static int decode_argument(const struct call *c, bool url, struct any *ret)
 {
     size_t at;
     int r = text_from_base64(c, c->args[0].s, url, ret, &at);
@@ -93,12 +93,12 @@ static int decode(const struct call *c, bool url, struct any *ret)
 
 static int fn_base64_decode(const struct call *c, struct any *ret)
 {
-    return decode(c, false, ret);
+    return decode_argument(c, false, ret);
 }
 
 static int fn_base64_url_decode(const struct call *c, struct any *ret)
 {
-    return decode(c, true, ret);
+    return decode_argument(c, true, ret);
 }
 
 static int fn_base64_encode(const struct call *c, struct any *ret)

@@ -19,12 +19,12 @@ static int fn_env(const struct call *c, struct any *ret)
 
 static int fn_file(const struct call *c, struct any *ret)
 {
-    struct str path = answer_trim(c->args[0].s, ' ');
+    struct str path = response_trim(c->args[0].s, ' ');
     struct val v;
     *ret = any_strz("");
     if (!path.n)
         return 0;
-    int r = call_answer(c, "file", &path, 1, &v);
+    int r = call_lookup(c, "file", &path, 1, &v);
     if (r <= 0)
         return r;
     if (v.type != VAL_STR)

@@ -7,7 +7,7 @@
 #include "template/format.h"
 #include "template/function.h"
 
-static void shown(struct buf *b, const struct call *c)
+static void print_arguments(struct buf *b, const struct call *c)
 {
     for (size_t i = 0; i < c->n; i++) {
         if (i && !any_is_text(c->args[i]) && !any_is_text(c->args[i - 1]))
@@ -19,7 +19,7 @@ static void shown(struct buf *b, const struct call *c)
 static int fn_html(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf from = {0}, b = {0};
-    shown(&from, c);
+    print_arguments(&from, c);
     b.failed = from.failed;
     for (size_t i = 0; i < from.n; i++) {
         char x = from.p[i];
@@ -41,7 +41,7 @@ static int fn_html(const struct call *c, struct any *ret)
 static int fn_js(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf from = {0}, b = {0};
-    shown(&from, c);
+    print_arguments(&from, c);
     b.failed = from.failed;
     for (struct str s = buf_str(&from); s.n;) {
         struct str here = s;
@@ -60,7 +60,7 @@ static int fn_js(const struct call *c, struct any *ret)
 static int fn_urlquery(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf from = {0}, b = {0};
-    shown(&from, c);
+    print_arguments(&from, c);
     b.failed = from.failed;
     for (size_t i = 0; i < from.n; i++) {
         unsigned char x = (unsigned char)from.p[i];

@@ -55,14 +55,14 @@ static void add_float(struct writer *w, double d, int bits)
 }
 
 /* Writes the comma and the line break before an item. */
-static void begin(struct writer *w, bool first)
+static void begin_item(struct writer *w, bool first)
 {
     buf_addz(w->b, first ? "" : ",");
     if (w->form & JSON_PRETTY)
         buf_printf(w->b, "\n%*s", w->depth * 2, "");
 }
 
-static void end(struct writer *w, bool empty, char c)
+static void end_container(struct writer *w, bool empty, char c)
 {
     w->depth--;
     if (!empty && (w->form & JSON_PRETTY))
@@ -70,7 +70,7 @@ static void end(struct writer *w, bool empty, char c)
     buf_addc(w->b, c);
 }
 
-static void add(struct writer *w, struct any v);
+static void add_value(struct writer *w, struct any v);
 
 static void add_key(struct writer *w, struct str key)
 {
@@ -96,10 +96,10 @@ static void add_list(struct writer *w, struct any v)
     buf_addc(w->b, '[');
     w->depth++;
     for (size_t i = 0; i < v.list.n && !w->why; i++) {
-        begin(w, i == 0);
-        add(w, v.list.items[i]);
+        begin_item(w, i == 0);
+        add_value(w, v.list.items[i]);
     }
-    end(w, v.list.n == 0, ']');
+    end_container(w, v.list.n == 0, ']');
 }
 
 /* JSON sorts numeric keys as strings, which differs from the map's order. */
@@ -109,7 +109,7 @@ static int by_text(const void *a, const void *b)
                    (*(const struct any_entry *const *)b)->key.s);
 }
 
-static void add_numbered(struct writer *w, const struct any_map *m)
+static void add_numeric_keys(struct writer *w, const struct any_map *m)
 {
     cleanup_buf struct buf names = {0};
     cleanup_free struct any_entry *texts = calloc(m->n + 1, sizeof(*texts));
@@ -121,16 +121,16 @@ static void add_numbered(struct writer *w, const struct any_map *m)
     }
     for (size_t i = 0; i < m->n; i++) {
         size_t from = names.n;
-        any_add_whole(&names, m->entries[i].key);
+        any_add_integer(&names, m->entries[i].key);
         texts[i] =
             (struct any_entry){any_str(str_n(names.p + from, names.n - from)), m->entries[i].value};
         order[i] = &texts[i];
     }
     qsort(order, m->n, sizeof(*order), by_text);
     for (size_t i = 0; i < m->n && !w->why; i++) {
-        begin(w, i == 0);
+        begin_item(w, i == 0);
         add_key(w, order[i]->key.s);
-        add(w, order[i]->value);
+        add_value(w, order[i]->value);
     }
 }
 
@@ -149,13 +149,13 @@ static void add_map(struct writer *w, struct any v)
     buf_addc(w->b, '{');
     w->depth++;
     if (key != ANY_STRING)
-        add_numbered(w, m);
+        add_numeric_keys(w, m);
     for (size_t i = 0; i < m->n && key == ANY_STRING && !w->why; i++) {
-        begin(w, i == 0);
+        begin_item(w, i == 0);
         add_key(w, m->entries[i].key.s);
-        add(w, m->entries[i].value);
+        add_value(w, m->entries[i].value);
     }
-    end(w, m->n == 0, '}');
+    end_container(w, m->n == 0, '}');
 }
 
 static void add_struct(struct writer *w, struct any v)
@@ -174,14 +174,14 @@ static void add_struct(struct writer *w, struct any v)
     buf_addc(w->b, '{');
     w->depth++;
     for (; v.type->fields && v.type->fields[i] && !w->why; i++) {
-        begin(w, i == 0);
+        begin_item(w, i == 0);
         add_key(w, str_of(v.type->fields[i]));
-        add(w, v.fields[i]);
+        add_value(w, v.fields[i]);
     }
-    end(w, i == 0, '}');
+    end_container(w, i == 0, '}');
 }
 
-static void add(struct writer *w, struct any v)
+static void add_value(struct writer *w, struct any v)
 {
     if (w->depth > DEPTH_MAX || w->b->n > FORMAT_MAX) {
         w->why = w->depth > DEPTH_MAX ? "unsupported value: nested too deep, or in a circle"
@@ -196,7 +196,7 @@ static void add(struct writer *w, struct any v)
         buf_addz(w->b, v.b ? "true" : "false");
         break;
     case ANY_STRING:
-        if (v.type == &answer_type_number)
+        if (v.type == &response_type_number)
             buf_add_str(w->b, v.s.n ? v.s : str_of("0"));
         else
             add_text(w, v.s);
@@ -216,17 +216,17 @@ static void add(struct writer *w, struct any v)
         break;
     case ANY_TIME:
         buf_addc(w->b, '"');
-        time_add(w->b, *v.time, str_of(TIME_RFC3339_NANO));
+        time_format_layout(w->b, *v.time, str_of(TIME_RFC3339_NANO));
         buf_addc(w->b, '"');
         break;
     default:
-        any_add_whole(w->b, v);
+        any_add_integer(w->b, v);
     }
 }
 
 const char *json_write(struct buf *b, struct any v, unsigned form)
 {
     struct writer w = {.b = b, .form = form};
-    add(&w, v);
+    add_value(&w, v);
     return w.why;
 }

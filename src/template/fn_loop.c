@@ -9,7 +9,7 @@
 static const struct any_type type_loop = {
     .name = "<-chan int64", .kind = ANY_LIST, .elem = &any_type_int64};
 
-static int whole(const struct call *c, struct any v, int64_t *ret)
+static int to_integer(const struct call *c, struct any v, int64_t *ret)
 {
     if (any_is_int(v) || any_is_uint(v)) {
         *ret = v.i;
@@ -28,11 +28,11 @@ static int fn_loop_(const struct call *c, struct any *ret)
     int64_t from = 0, to = 0;
     if (c->n < 1 || c->n > 2)
         return call_fail(c, "loop: wrong number of arguments, expected 1 or 2, but got %zu", c->n);
-    int r = c->n == 2 ? whole(c, c->args[0], &from) : 0;
+    int r = c->n == 2 ? to_integer(c, c->args[0], &from) : 0;
     if (r == 0)
-        r = whole(c, c->args[c->n - 1], &to);
+        r = to_integer(c, c->args[c->n - 1], &to);
     size_t n = r == 0 && to > from ? (size_t)to - (size_t)from : 0;
-    if (r < 0 || call_steps(c, n) < 0 || call_room(c, sizeof(struct any), n) < 0)
+    if (r < 0 || call_steps(c, n) < 0 || call_check_size(c, sizeof(struct any), n) < 0)
         return -EINVAL;
     struct any *items = arena_array(c->arena, struct any, n + 1);
     for (size_t i = 0; items && i < n; i++)

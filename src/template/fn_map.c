@@ -9,7 +9,8 @@
 enum { DEPTH_MAX = 100 };
 
 /* A value is empty if `if` treats it as false, so a struct never is. */
-static int merge(const struct call *c, struct any to, struct any from, bool replace, int depth)
+static int merge_recursive(const struct call *c, struct any to, struct any from, bool replace,
+                           int depth)
 {
     int r = depth > DEPTH_MAX ? call_fail(c, "the maps are nested too deep") : 0;
     for (size_t i = 0; r == 0 && from.map && i < from.map->n; i++) {
@@ -19,7 +20,8 @@ static int merge(const struct call *c, struct any to, struct any from, bool repl
         if (any_kind(e->value) == ANY_NIL && !replace)
             continue;
         if (is_map && old && any_kind(*old) == ANY_MAP && old->map)
-            r = old->map == e->value.map ? 0 : merge(c, *old, e->value, replace, depth + 1);
+            r = old->map == e->value.map ? 0
+                                         : merge_recursive(c, *old, e->value, replace, depth + 1);
         else if (replace || !old || !any_is_true(*old))
             r = any_set(c->arena, to, e->key, e->value);
     }
@@ -28,7 +30,7 @@ static int merge(const struct call *c, struct any to, struct any from, bool repl
 
 int map_merge(const struct call *c, struct any to, struct any from, bool replace)
 {
-    return to.map == from.map ? 0 : merge(c, to, from, replace, 0);
+    return to.map == from.map ? 0 : merge_recursive(c, to, from, replace, 0);
 }
 
 static int fn_merge_map(const struct call *c, struct any *ret)
@@ -86,7 +88,7 @@ static int fn_contains(const struct call *c, struct any *ret)
 
 /* Searches the first argument for an item whose membership in the second equals `is_member`. The
  * result is `if_found` if there is one, and otherwise its negation. */
-static int some(const struct call *c, bool is, bool if_so, struct any *ret)
+static int test_items(const struct call *c, bool is_member, bool if_found, struct any *ret)
 {
     struct any list = c->args[0];
     bool found = false;
@@ -94,30 +96,30 @@ static int some(const struct call *c, bool is, bool if_so, struct any *ret)
         int r = is_in(c, c->args[1], list.list.items[i]);
         if (r < 0)
             return r;
-        found = (r > 0) == is;
+        found = (r > 0) == is_member;
     }
-    *ret = any_bool(found == if_so);
+    *ret = any_bool(found == if_found);
     return 0;
 }
 
 static int fn_contains_all(const struct call *c, struct any *ret)
 {
-    return some(c, false, false, ret);
+    return test_items(c, false, false, ret);
 }
 
 static int fn_contains_any(const struct call *c, struct any *ret)
 {
-    return some(c, true, true, ret);
+    return test_items(c, true, true, ret);
 }
 
 static int fn_contains_none(const struct call *c, struct any *ret)
 {
-    return some(c, true, false, ret);
+    return test_items(c, true, false, ret);
 }
 
 static int fn_contains_not_all(const struct call *c, struct any *ret)
 {
-    return some(c, false, true, ret);
+    return test_items(c, false, true, ret);
 }
 
 const struct function fn_maps[] = {

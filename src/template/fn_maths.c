@@ -19,7 +19,7 @@ static bool is_number(struct any v)
     return any_is_int(v) || any_is_uint(v) || any_is_float(v);
 }
 
-static int operands(const struct call *c, struct pair *ret)
+static int read_operands(const struct call *c, struct pair *ret)
 {
     *ret = (struct pair){.a = c->args[1], .b = c->args[0]};
     struct any bad = is_number(ret->a) ? ret->b : ret->a;
@@ -32,7 +32,7 @@ static int operands(const struct call *c, struct pair *ret)
 }
 
 /* Integers wrap around, as in Go. */
-static struct any whole(const struct pair *p, uint64_t u)
+static struct any integer_result(const struct pair *p, uint64_t u)
 {
     return p->mode == WITHOUT_SIGN ? any_uint64(u) : any_int64((int64_t)u);
 }
@@ -40,34 +40,34 @@ static struct any whole(const struct pair *p, uint64_t u)
 static int fn_add(const struct call *c, struct any *ret)
 {
     struct pair p;
-    int r = operands(c, &p);
+    int r = read_operands(c, &p);
     if (r == 0)
         *ret = p.mode == REAL ? any_float(any_to_float(p.a) + any_to_float(p.b))
-                              : whole(&p, p.a.u + p.b.u);
+                              : integer_result(&p, p.a.u + p.b.u);
     return r;
 }
 
 static int fn_subtract(const struct call *c, struct any *ret)
 {
     struct pair p;
-    int r = operands(c, &p);
+    int r = read_operands(c, &p);
     if (r == 0)
         *ret = p.mode == REAL ? any_float(any_to_float(p.a) - any_to_float(p.b))
-                              : whole(&p, p.a.u - p.b.u);
+                              : integer_result(&p, p.a.u - p.b.u);
     return r;
 }
 
 static int fn_multiply(const struct call *c, struct any *ret)
 {
     struct pair p;
-    int r = operands(c, &p);
+    int r = read_operands(c, &p);
     if (r == 0)
         *ret = p.mode == REAL ? any_float(any_to_float(p.a) * any_to_float(p.b))
-                              : whole(&p, p.a.u * p.b.u);
+                              : integer_result(&p, p.a.u * p.b.u);
     return r;
 }
 
-static int divide(const struct call *c, const struct pair *p, bool rest, struct any *ret)
+static int divide_integers(const struct call *c, const struct pair *p, bool rest, struct any *ret)
 {
     if (p->b.u == 0)
         return call_fail(c, "runtime error: integer divide by zero");
@@ -83,9 +83,9 @@ static int divide(const struct call *c, const struct pair *p, bool rest, struct 
 static int fn_divide(const struct call *c, struct any *ret)
 {
     struct pair p;
-    int r = operands(c, &p);
+    int r = read_operands(c, &p);
     if (r == 0 && p.mode != REAL)
-        return divide(c, &p, false, ret);
+        return divide_integers(c, &p, false, ret);
     if (r == 0)
         *ret = any_float(any_to_float(p.a) / any_to_float(p.b));
     return r;
@@ -94,38 +94,38 @@ static int fn_divide(const struct call *c, struct any *ret)
 static int fn_modulo(const struct call *c, struct any *ret)
 {
     struct pair p;
-    int r = operands(c, &p);
+    int r = read_operands(c, &p);
     if (r == 0 && p.mode == REAL)
         return call_fail(c, "modulo: unknown type (float64)");
-    return r < 0 ? r : divide(c, &p, true, ret);
+    return r < 0 ? r : divide_integers(c, &p, true, ret);
 }
 
-static struct any widened(struct any v)
+static struct any widen_number(struct any v)
 {
     return any_is_float(v) ? any_float(v.d) : any_is_uint(v) ? any_uint64(v.u) : any_int64(v.i);
 }
 
-static int choose(const struct call *c, bool least, struct any *ret)
+static int min_or_max(const struct call *c, bool least, struct any *ret)
 {
     struct pair p;
-    int r = operands(c, &p);
+    int r = read_operands(c, &p);
     if (r < 0)
         return r;
     double x = any_to_float(p.a), y = any_to_float(p.b);
     bool less = p.mode == REAL ? x < y : p.mode == WITH_SIGN ? p.a.i < p.b.i : p.a.u < p.b.u;
     bool more = p.mode == REAL ? x > y : p.mode == WITH_SIGN ? p.a.i > p.b.i : p.a.u > p.b.u;
-    *ret = widened((least ? less : more) ? p.a : p.b);
+    *ret = widen_number((least ? less : more) ? p.a : p.b);
     return 0;
 }
 
 static int fn_maximum(const struct call *c, struct any *ret)
 {
-    return choose(c, false, ret);
+    return min_or_max(c, false, ret);
 }
 
 static int fn_minimum(const struct call *c, struct any *ret)
 {
-    return choose(c, true, ret);
+    return min_or_max(c, true, ret);
 }
 
 const struct function fn_maths[] = {

@@ -17,7 +17,7 @@ static const struct any_type service_type = {.name = "*dependency.NomadService",
                                              .fields = service_fields};
 static const struct any_type services_type = {
     .name = "[]*dependency.NomadService", .kind = ANY_LIST, .elem = &service_type};
-static const struct answer_shape service_shape = {&service_type, service_from};
+static const struct response_shape service_shape = {&service_type, service_from};
 
 static const char *const snippet_fields[] = {"Name", "Tags", NULL};
 static const char *const snippet_from[] = {"s ServiceName", "T Tags"};
@@ -27,7 +27,7 @@ static const struct any_type snippet_type = {.name = "*dependency.NomadServicesS
                                              .fields = snippet_fields};
 static const struct any_type snippets_type = {
     .name = "[]*dependency.NomadServicesSnippet", .kind = ANY_LIST, .elem = &snippet_type};
-static const struct answer_shape snippet_shape = {&snippet_type, snippet_from};
+static const struct response_shape snippet_shape = {&snippet_type, snippet_from};
 
 static void keep_tagged(struct any *list, struct str tag)
 {
@@ -53,11 +53,12 @@ static bool is_name(struct str s)
 }
 
 /* Splits "tag.name@region" into the tag and the query "name@region". */
-static int split(const struct call *c, struct str what, struct str *ret_tag, struct str *ret_name)
+static int split_query(const struct call *c, struct str what, struct str *ret_tag,
+                       struct str *ret_name)
 {
     const char *at = memrchr(what.p, '@', what.n);
     struct str name = str_n(what.p, at ? (size_t)(at - what.p) : what.n), tag = name;
-    struct str bare = answer_cut(&tag, '.');
+    struct str bare = response_cut(&tag, '.');
     bool tagged = tag.n < name.n;
     if (!is_name(tagged ? bare : name) || (tagged && !tag.n))
         return call_fail(c, "nomad.service: invalid format: \"" STR_FMT "\"", STR_ARG(what));
@@ -79,20 +80,20 @@ static int fn_nomad_service(const struct call *c, struct any *ret)
         return call_fail(c, "expected integer for <count> and string for <key> argument");
     if (!any_is_text(c->args[c->n - 1]))
         return call_fail(c, "expected string for <service> argument");
-    if (split(c, c->args[c->n - 1].s, &tag, name) < 0)
+    if (split_query(c, c->args[c->n - 1].s, &tag, name) < 0)
         return -EINVAL;
     if (c->n == 3) {
         snprintf(count, sizeof(count), "%lld", (long long)c->args[0].i);
         words[0] = str_of(count);
         words[1] = c->args[1].s;
     }
-    int r = call_answer(c, "nomadService", words, c->n, &v);
+    int r = call_lookup(c, "nomadService", words, c->n, &v);
     if (r == 1)
-        r = answer_list(c->arena, &service_shape, &services_type, v, ret);
+        r = response_list(c->arena, &service_shape, &services_type, v, ret);
     if (r == 0 && tag.n)
         keep_tagged(ret, tag);
     if (r == 0)
-        answer_sort(*ret, "Name", NULL);
+        response_sort(*ret, "Name", NULL);
     return r;
 }
 
@@ -102,15 +103,15 @@ static int fn_nomad_services(const struct call *c, struct any *ret)
     struct str region = c->n ? c->args[0].s : str_of("");
     struct val v;
     *ret = (struct any){.type = &snippets_type};
-    int r = call_answer(c, "nomadServices", &region, region.n > 0, &v);
+    int r = call_lookup(c, "nomadServices", &region, region.n > 0, &v);
     if (r <= 0)
         return r;
     bool any = v.type == VAL_LIST && v.list.n;
     const struct val *services = any ? val_get(v.list.items[0], str_of("Services")) : NULL;
-    r = answer_list(c->arena, &snippet_shape, &snippets_type, services ? *services : val_null(),
-                    ret);
+    r = response_list(c->arena, &snippet_shape, &snippets_type, services ? *services : val_null(),
+                      ret);
     if (r == 0)
-        answer_sort(*ret, "Name", NULL);
+        response_sort(*ret, "Name", NULL);
     return r;
 }
 

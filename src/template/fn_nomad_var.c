@@ -23,7 +23,7 @@ static const struct any_type metas_type = {
     .name = "[]*dependency.NomadVarMeta", .kind = ANY_LIST, .elem = &meta_type};
 static const char *const meta_from[] = {"s Namespace",   "s Path",       "u CreateIndex",
                                         "u ModifyIndex", "t CreateTime", "t ModifyTime"};
-static const struct answer_shape meta_shape = {&meta_type, meta_from};
+static const struct response_shape meta_shape = {&meta_type, meta_from};
 
 /* The first fields are those of meta_fields. */
 static const char *const variable_fields[] = {
@@ -159,7 +159,7 @@ static int items_of(struct arena *a, struct val v, struct any *ret)
     const struct val *from = val_get(v, str_of("Items"));
     struct any meta, *fields = arena_array(a, struct any, META_FIELDS + 1);
     *ret = any_map_new(a, &items_type);
-    int r = fields && ret->type ? answer_struct(a, &meta_shape, v, &meta) : -ENOMEM;
+    int r = fields && ret->type ? response_struct(a, &meta_shape, v, &meta) : -ENOMEM;
     if (r < 0)
         return r;
     memcpy(fields, meta.fields, META_FIELDS * sizeof(*fields));
@@ -173,7 +173,7 @@ static int items_of(struct arena *a, struct val v, struct any *ret)
 /* "/nomad/jobs/api/ " is "nomad/jobs/api". */
 static struct str path_of(struct str s)
 {
-    return answer_trim(answer_trim(s, ' '), '/');
+    return response_trim(response_trim(s, ' '), '/');
 }
 
 static int fn_nomad_var(const struct call *c, struct any *ret)
@@ -184,7 +184,7 @@ static int fn_nomad_var(const struct call *c, struct any *ret)
     *ret = exists ? any_bool(false) : (struct any){.type = &items_type};
     if (!path.n)
         return 0;
-    int r = call_answer(c, "nomadVar", &path, 1, &v);
+    int r = call_lookup(c, "nomadVar", &path, 1, &v);
     if (r <= 0)
         return r;
     if (exists) {
@@ -206,9 +206,9 @@ static int fn_nomad_var_list(const struct call *c, struct any *ret)
                          "available variables");
     if (prefix.n && *prefix.p == '/')
         prefix = str_n(prefix.p + 1, prefix.n - 1);
-    int r = call_answer(c, "nomadVarList", &prefix, prefix.n > 0, &v);
+    int r = call_lookup(c, "nomadVarList", &prefix, prefix.n > 0, &v);
     if (r == 1)
-        r = answer_list(c->arena, &meta_shape, &metas_type, v, ret);
+        r = response_list(c->arena, &meta_shape, &metas_type, v, ret);
     if (r == 0 && !ret->list.n && streq(c->name, "nomadVarListSafe"))
         return call_wait(c, "nomadVarList", &prefix, prefix.n > 0);
     return r;

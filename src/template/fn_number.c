@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <math.h>
 
-static int digit(char c)
+static int digit_value(char c)
 {
     return c >= '0' && c <= '9'   ? c - '0'
            : c >= 'a' && c <= 'z' ? c - 'a' + 10
@@ -56,7 +56,7 @@ bool number_from_unsigned(struct str s, int base, uint64_t *ret)
     for (size_t i = 0; i < s.n; i++) {
         if (free_form && s.p[i] == '_')
             continue;
-        int d = digit(s.p[i]);
+        int d = digit_value(s.p[i]);
         if (d >= base || __builtin_mul_overflow(u, (uint64_t)base, &u) ||
             __builtin_add_overflow(u, (uint64_t)d, &u))
             return false;
@@ -109,7 +109,7 @@ bool number_from_float(struct str s, double *ret)
     return !*end && !(errno == ERANGE && isinf(*ret));
 }
 
-void any_add_whole(struct buf *b, struct any v)
+void any_add_integer(struct buf *b, struct any v)
 {
     if (any_is_uint(v))
         buf_printf(b, "%" PRIu64, v.u);

@@ -17,4 +17,4 @@ double any_to_float(struct any v);
 /* Truncates as Go does on amd64, on every machine: NaN and values out of range give INT64_MIN. */
 int64_t float_to_int(double d);
 /* Appends a signed or unsigned integer in decimal. */
-void any_add_whole(struct buf *b, struct any v);
+void any_add_integer(struct buf *b, struct any v);

@@ -4,7 +4,7 @@
 #include "template/fn_number.h"
 #include "template/function.h"
 
-static int not_one(const struct call *c, const char *go)
+static int conversion_error(const struct call *c, const char *go)
 {
     return call_fail(c, "%s: strconv.%s: parsing \"" STR_FMT "\": invalid syntax or out of range",
                      c->name, go, STR_ARG(c->args[0].s));
@@ -14,7 +14,7 @@ static int fn_parse_bool(const struct call *c, struct any *ret)
 {
     bool b = false;
     if (c->args[0].s.n && parse_bool(c->args[0].s, &b) < 0)
-        return not_one(c, "ParseBool");
+        return conversion_error(c, "ParseBool");
     *ret = any_bool(b);
     return 0;
 }
@@ -23,7 +23,7 @@ static int fn_parse_float(const struct call *c, struct any *ret)
 {
     double d = 0;
     if (c->args[0].s.n && !number_from_float(c->args[0].s, &d))
-        return not_one(c, "ParseFloat");
+        return conversion_error(c, "ParseFloat");
     *ret = any_float(d);
     return 0;
 }
@@ -32,7 +32,7 @@ static int fn_parse_int(const struct call *c, struct any *ret)
 {
     int64_t i = 0;
     if (c->args[0].s.n && !number_from(c->args[0].s, 10, &i))
-        return not_one(c, "ParseInt");
+        return conversion_error(c, "ParseInt");
     *ret = any_int64(i);
     return 0;
 }
@@ -41,7 +41,7 @@ static int fn_parse_uint(const struct call *c, struct any *ret)
 {
     uint64_t u = 0;
     if (c->args[0].s.n && !number_from_unsigned(c->args[0].s, 10, &u))
-        return not_one(c, "ParseUint");
+        return conversion_error(c, "ParseUint");
     *ret = any_uint64(u);
     return 0;
 }

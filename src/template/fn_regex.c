@@ -28,7 +28,7 @@ void regex_free(struct regex **re)
     *re = NULL;
 }
 
-static const char *compile(struct regex *re, struct str pattern)
+static const char *compile_pattern(struct regex *re, struct str pattern)
 {
     cleanup_buf struct buf b = {0};
     const char *why;
@@ -53,7 +53,7 @@ static const char *compile(struct regex *re, struct str pattern)
 struct regex *regex_new(const struct call *c, struct str pattern)
 {
     struct regex *re = arena_new_of(c->arena, struct regex);
-    const char *why = re ? compile(re, pattern) : "out of memory";
+    const char *why = re ? compile_pattern(re, pattern) : "out of memory";
     if (!why) {
         re->match = pcre2_match_data_create_from_pattern(re->code, NULL);
         re->limits = pcre2_match_context_create(NULL);
@@ -71,8 +71,8 @@ struct regex *regex_new(const struct call *c, struct str pattern)
 }
 
 /* Returns 1 for the first match at or after `at`, with its groups in re->match. */
-static int match(const struct call *c, struct regex *re, struct str s, size_t at,
-                 struct regex_match *ret)
+static int match_from(const struct call *c, struct regex *re, struct str s, size_t at,
+                      struct regex_match *ret)
 {
     int n = pcre2_match(re->code, (PCRE2_SPTR)nonull(s.p), s.n, at, 0, re->match, re->limits);
     if (n == PCRE2_ERROR_NOMATCH)
@@ -88,7 +88,7 @@ int regex_next(const struct call *c, struct regex *re, struct str s, struct rege
                struct regex_match *ret)
 {
     while (w->at <= s.n) {
-        int r = match(c, re, s, w->at, ret);
+        int r = match_from(c, re, s, w->at, ret);
         if (r <= 0)
             return r;
         /* An empty match directly after another match does not count. */
@@ -177,7 +177,7 @@ int regex_replace(const struct call *c, struct regex *re, struct str s, struct s
         else
             add_replacement(re, s, with, &b);
         done = m.to;
-        if (call_room(c, 1, b.n) < 0)
+        if (call_check_size(c, 1, b.n) < 0)
             return -EINVAL;
     }
     buf_add(&b, s.p + done, s.n - done);
@@ -190,7 +190,7 @@ static int fn_regex_match(const struct call *c, struct any *ret)
 {
     cleanup_regex struct regex *re = regex_new(c, c->args[0].s);
     struct regex_match m;
-    int r = re ? match(c, re, c->args[1].s, 0, &m) : -EINVAL;
+    int r = re ? match_from(c, re, c->args[1].s, 0, &m) : -EINVAL;
     *ret = any_bool(r > 0);
     return MIN(r, 0);
 }

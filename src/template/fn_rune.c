@@ -60,7 +60,7 @@ static const uint16_t exceptions[][4] = {
 };
 
 /* Converts a letter's case with the substitution "\U$0" or "\L$0". */
-static uint32_t convert(uint32_t c, int column, const char *how)
+static uint32_t convert_case(uint32_t c, int column, const char *how)
 {
     for (size_t i = 0; c < 0x400 && i < ARRAY_LEN(exceptions); i++)
         if (exceptions[i][0] == c)
@@ -81,24 +81,24 @@ uint32_t rune_upper(uint32_t c)
 {
     if (c < 0x80)
         return c >= 'a' && c <= 'z' ? c - 32 : c;
-    return convert(c, 1, "\\U$0");
+    return convert_case(c, 1, "\\U$0");
 }
 
 uint32_t rune_lower(uint32_t c)
 {
     if (c < 0x80)
         return c >= 'A' && c <= 'Z' ? c + 32 : c;
-    return convert(c, 2, "\\L$0");
+    return convert_case(c, 2, "\\L$0");
 }
 
 uint32_t rune_title(uint32_t c)
 {
     if (c >= 0x10d0 && c <= 0x10ff) /* Georgian has capitals for whole words only */
         return c;
-    return c < 0x80 ? rune_upper(c) : convert(c, 3, "\\U$0");
+    return c < 0x80 ? rune_upper(c) : convert_case(c, 3, "\\U$0");
 }
 
-static void change(struct buf *b, struct str s, uint32_t (*to)(uint32_t c))
+static void map_runes(struct buf *b, struct str s, uint32_t (*to)(uint32_t c))
 {
     while (s.n)
         utf8_add(b, to(utf8_next(&s)));
@@ -106,10 +106,10 @@ static void change(struct buf *b, struct str s, uint32_t (*to)(uint32_t c))
 
 void text_upper(struct buf *b, struct str s)
 {
-    change(b, s, rune_upper);
+    map_runes(b, s, rune_upper);
 }
 
 void text_lower(struct buf *b, struct str s)
 {
-    change(b, s, rune_lower);
+    map_runes(b, s, rune_lower);
 }

@@ -15,7 +15,7 @@ static int fn_sockaddr(const struct call *c, struct any *ret)
     *ret = any_strz(text);
     int r = text_join(c, any_list_of(&any_type_strings, c->args, c->n), str_of(" "), &expression);
     if (r == 0)
-        r = call_answer(c, "sockaddr", NULL, 0, &addresses);
+        r = call_lookup(c, "sockaddr", NULL, 0, &addresses);
     if (r <= 0)
         return r;
     r = address_expression(c->arena, addresses, expression.s, &text, &err);

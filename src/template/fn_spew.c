@@ -3,22 +3,22 @@
 #include "template/format.h"
 #include "template/function.h"
 
-static void dump(struct buf *b, struct any v, int depth);
+static void dump_value(struct buf *b, struct any v, int depth);
 
 static void dump_items(struct buf *b, struct any v, int depth)
 {
     for (size_t i = 0; i < any_len(v); i++) {
         buf_printf(b, "%*s", depth, "");
         if (any_kind(v) == ANY_MAP) {
-            dump(b, v.map->entries[i].key, depth);
+            dump_value(b, v.map->entries[i].key, depth);
             buf_addz(b, ": ");
         }
-        dump(b, any_kind(v) == ANY_MAP ? v.map->entries[i].value : v.list.items[i], depth);
+        dump_value(b, any_kind(v) == ANY_MAP ? v.map->entries[i].value : v.list.items[i], depth);
         buf_addz(b, i + 1 < any_len(v) ? ",\n" : "\n");
     }
 }
 
-static void dump(struct buf *b, struct any v, int depth)
+static void dump_value(struct buf *b, struct any v, int depth)
 {
     enum { DEPTH_MAX = 50 };
     if (b->n > FORMAT_MAX)
@@ -52,7 +52,7 @@ static int fn_spew_sdump(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
     for (size_t i = 0; i < c->n; i++) {
-        dump(&b, c->args[i], 0);
+        dump_value(&b, c->args[i], 0);
         buf_addc(&b, '\n');
     }
     return call_text(c, &b, ret);

@@ -11,10 +11,10 @@ int sprig_text(const struct call *c, struct any v, struct str *ret);
 int sprig_texts(const struct call *c, struct any v, struct any *ret);
 /* Charges a step for each value nested in `v`. Call this before a deep comparison, because a small
  * value can refer to another many times. Returns 0 or -EINVAL. */
-int sprig_weigh(const struct call *c, struct any v);
+int sprig_charge_value(const struct call *c, struct any v);
 /* Returns whether the value is nil, 0, false, "" or an empty list or map. A struct is never
  * empty. */
 bool sprig_is_empty(struct any v);
 /* Fails the call for an argument that is not a list, with a message such as "Cannot push on type
  * int". */
-int sprig_no_list(const struct call *c, const char *verb, struct any v);
+int sprig_list_error(const struct call *c, const char *verb, struct any v);

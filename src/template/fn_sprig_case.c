@@ -9,7 +9,8 @@ static bool is_connector(uint32_t c)
     return c == '-' || c == '_' || text_is_space(c);
 }
 
-static int change(const struct call *c, void (*how)(struct buf *b, struct str s), struct any *ret)
+static int transform_text(const struct call *c, void (*how)(struct buf *b, struct str s),
+                          struct any *ret)
 {
     cleanup_buf struct buf b = {0};
     how(&b, c->args[0].s);
@@ -18,17 +19,17 @@ static int change(const struct call *c, void (*how)(struct buf *b, struct str s)
 
 static int fn_lower(const struct call *c, struct any *ret)
 {
-    return change(c, text_lower, ret);
+    return transform_text(c, text_lower, ret);
 }
 
 static int fn_upper(const struct call *c, struct any *ret)
 {
-    return change(c, text_upper, ret);
+    return transform_text(c, text_upper, ret);
 }
 
 /* Capitalizes the first letter of each word. A word consists of letters, digits, "_" and non-ASCII
  * characters other than spaces. */
-static void title(struct buf *b, struct str s)
+static void to_title_case(struct buf *b, struct str s)
 {
     bool in_word = false;
     while (s.n) {
@@ -41,7 +42,7 @@ static void title(struct buf *b, struct str s)
 
 static int fn_title(const struct call *c, struct any *ret)
 {
-    return change(c, title, ret);
+    return transform_text(c, to_title_case, ret);
 }
 
 static void untitle(struct buf *b, struct str s)
@@ -56,10 +57,10 @@ static void untitle(struct buf *b, struct str s)
 
 static int fn_untitle(const struct call *c, struct any *ret)
 {
-    return change(c, untitle, ret);
+    return transform_text(c, untitle, ret);
 }
 
-static void swap(struct buf *b, struct str s)
+static void swap_case(struct buf *b, struct str s)
 {
     bool blank = true;
     while (s.n) {
@@ -78,7 +79,7 @@ static void swap(struct buf *b, struct str s)
 
 static int fn_swapcase(const struct call *c, struct any *ret)
 {
-    return change(c, swap, ret);
+    return transform_text(c, swap_case, ret);
 }
 
 /* initials and nospace treat each byte as a Latin-1 character. */
@@ -95,7 +96,7 @@ static void initials(struct buf *b, struct str s)
 
 static int fn_initials(const struct call *c, struct any *ret)
 {
-    return change(c, initials, ret);
+    return transform_text(c, initials, ret);
 }
 
 static int fn_nospace(const struct call *c, struct any *ret)
@@ -116,7 +117,7 @@ static int fn_nospace(const struct call *c, struct any *ret)
 
 /* Leading connectors stay, and a run of connectors loses only one. An all-caps word keeps only its
  * first capital. */
-static void camel(struct buf *b, struct str s)
+static void to_camel_case(struct buf *b, struct str s)
 {
     bool capitals = false, any_letter = false;
     uint32_t c = 0, before;
@@ -149,7 +150,7 @@ static void camel(struct buf *b, struct str s)
 
 static int fn_camelcase(const struct call *c, struct any *ret)
 {
-    return change(c, camel, ret);
+    return transform_text(c, to_camel_case, ret);
 }
 
 /* ---- snakecase and kebabcase ---- */
@@ -164,7 +165,7 @@ enum word {
     WORD_OTHER
 };
 
-static bool small(enum rune_class k)
+static bool is_non_capital(enum rune_class k)
 {
     return k == RUNE_LOWER || k == RUNE_LETTER;
 }
@@ -172,12 +173,12 @@ static bool small(enum rune_class k)
 static enum word kind_of(uint32_t c)
 {
     enum rune_class k = rune_class(c);
-    return is_connector(c)                       ? WORD_CONNECTOR
-           : k == RUNE_PUNCT                     ? WORD_PUNCT
-           : k == RUNE_UPPER                     ? WORD_UPPER
-           : small(k) && !rune_is_ideograph(c)   ? WORD_LETTERS
-           : k == RUNE_DIGIT || k == RUNE_NUMBER ? WORD_NUMBER
-                                                 : WORD_OTHER;
+    return is_connector(c)                              ? WORD_CONNECTOR
+           : k == RUNE_PUNCT                            ? WORD_PUNCT
+           : k == RUNE_UPPER                            ? WORD_UPPER
+           : is_non_capital(k) && !rune_is_ideograph(c) ? WORD_LETTERS
+           : k == RUNE_DIGIT || k == RUNE_NUMBER        ? WORD_NUMBER
+                                                        : WORD_OTHER;
 }
 
 /* Takes the next run of characters of one kind. In a run of capitals, the last one belongs to the
@@ -214,7 +215,7 @@ struct snake {
     char connector;
 };
 
-static void put(struct snake *x, enum word kind, struct str word)
+static void put_word(struct snake *x, enum word kind, struct str word)
 {
     if (kind == WORD_CONNECTOR)
         for (size_t i = utf8_count(word); i; i--)
@@ -229,10 +230,10 @@ static bool ends_word(enum word kind)
 }
 
 /* Lower-case letters and digits continue a word that starts with a number, as in "20x". */
-static void go_on(struct snake *x)
+static void continue_word(struct snake *x)
 {
     while (x->kind == WORD_LETTERS || x->kind == WORD_NUMBER) {
-        put(x, x->kind, x->word);
+        put_word(x, x->kind, x->word);
         x->kind = next_word(&x->rest, &x->word);
     }
     if (ends_word(x->kind))
@@ -240,22 +241,22 @@ static void go_on(struct snake *x)
 }
 
 /* A number after a word belongs to it ("bld4"), unless lower-case letters follow ("http_2xx"). */
-static void number(struct snake *x)
+static void put_number_word(struct snake *x)
 {
     struct str digits = x->word;
     x->kind = next_word(&x->rest, &x->word);
     if (x->kind == WORD_LETTERS) {
         buf_addc(x->b, x->connector);
-        put(x, WORD_NUMBER, digits);
-        go_on(x);
+        put_word(x, WORD_NUMBER, digits);
+        continue_word(x);
         return;
     }
-    put(x, WORD_NUMBER, digits);
+    put_word(x, WORD_NUMBER, digits);
     if (x->kind != WORD_CONNECTOR && x->kind != WORD_PUNCT)
         buf_addc(x->b, x->connector);
 }
 
-static int joined(const struct call *c, char connector, struct any *ret)
+static int join_words(const struct call *c, char connector, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
     struct snake x = {.b = &b, .rest = c->args[0].s, .connector = connector};
@@ -264,40 +265,40 @@ static int joined(const struct call *c, char connector, struct any *ret)
         enum word before = x.kind;
         struct str last = x.word;
         if (before != WORD_CONNECTOR)
-            put(&x, before, last);
+            put_word(&x, before, last);
         x.kind = next_word(&x.rest, &x.word);
         if (before == WORD_NUMBER)
-            go_on(&x);
+            continue_word(&x);
         else if (before == WORD_CONNECTOR)
-            put(&x, before, last);
+            put_word(&x, before, last);
         else if (before != WORD_PUNCT && x.kind != WORD_NUMBER && ends_word(x.kind))
             buf_addc(&b, connector);
         else if (before != WORD_PUNCT && x.kind == WORD_NUMBER && x.rest.n)
-            number(&x);
+            put_number_word(&x);
     }
-    put(&x, x.kind, x.word);
+    put_word(&x, x.kind, x.word);
     return call_text(c, &b, ret);
 }
 
 static int fn_kebabcase(const struct call *c, struct any *ret)
 {
-    return joined(c, '-', ret);
+    return join_words(c, '-', ret);
 }
 
 static int fn_snakecase(const struct call *c, struct any *ret)
 {
-    return joined(c, '_', ret);
+    return join_words(c, '_', ret);
 }
 
 /* ---- wrapping and abbreviation ---- */
 
 /* Breaks lines at spaces. Words longer than a line are split only if `cut` is set. */
-static int wrapped(const struct call *c, struct str s, int64_t width, struct str end, bool cut,
-                   struct any *ret)
+static int wrap_text(const struct call *c, struct str s, int64_t width, struct str end, bool cut,
+                     struct any *ret)
 {
     cleanup_buf struct buf b = {0};
     size_t at = 0, line = width < 1 ? 1 : (size_t)width;
-    if (call_room(c, end.n + 1, s.n) < 0)
+    if (call_check_size(c, end.n + 1, s.n) < 0)
         return -EINVAL;
     while (s.n - at > line) {
         if (s.p[at] == ' ') {
@@ -320,13 +321,13 @@ static int wrapped(const struct call *c, struct str s, int64_t width, struct str
 
 static int fn_wrap(const struct call *c, struct any *ret)
 {
-    return wrapped(c, c->args[1].s, c->args[0].i, str_of("\n"), false, ret);
+    return wrap_text(c, c->args[1].s, c->args[0].i, str_of("\n"), false, ret);
 }
 
 static int fn_wrap_with(const struct call *c, struct any *ret)
 {
     struct str end = c->args[1].s;
-    return wrapped(c, c->args[2].s, c->args[0].i, end.n ? end : str_of("\n"), true, ret);
+    return wrap_text(c, c->args[2].s, c->args[0].i, end.n ? end : str_of("\n"), true, ret);
 }
 
 /* Abbreviates to "...some words...". `from` is the offset at which the kept text may begin. */
@@ -334,21 +335,21 @@ static int abbreviate(const struct call *c, struct str s, int64_t from, int64_t 
                       struct any *ret)
 {
     cleanup_buf struct buf b = {0};
-    int64_t n = (int64_t)s.n, room = width - 3;
+    int64_t n = (int64_t)s.n, available = width - 3;
     *ret = any_str(s);
     if (n <= width)
         return 0;
     from = MIN(from, n);
-    if (n - from < room)
-        from = n - room;
+    if (n - from < available)
+        from = n - available;
     if (from > 4 && width < 7)
         s.n = 0;
     else if (from <= 4)
-        buf_printf(&b, "%.*s...", (int)room, s.p);
-    else if (from + room < n)
-        buf_printf(&b, "...%.*s...", (int)(room - 3), s.p + from);
+        buf_printf(&b, "%.*s...", (int)available, s.p);
+    else if (from + available < n)
+        buf_printf(&b, "...%.*s...", (int)(available - 3), s.p + from);
     else
-        buf_printf(&b, "...%.*s", (int)room, s.p + n - room);
+        buf_printf(&b, "...%.*s", (int)available, s.p + n - available);
     return call_text(c, &b, ret);
 }
 

@@ -46,7 +46,7 @@ static int fn_b64enc(const struct call *c, struct any *ret)
     return call_text(c, &b, ret);
 }
 
-static int corrupt(const struct call *c, const char *what, size_t at, struct any *ret)
+static int return_decode_error(const struct call *c, const char *what, size_t at, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
     buf_printf(&b, "illegal %s data at input byte %zu", what, at);
@@ -57,7 +57,7 @@ static int fn_b64dec(const struct call *c, struct any *ret)
 {
     size_t at;
     int r = text_from_base64(c, c->args[0].s, false, ret, &at);
-    return r > 0 ? corrupt(c, "base64", at, ret) : r;
+    return r > 0 ? return_decode_error(c, "base64", at, ret) : r;
 }
 
 static const char base32[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
@@ -92,7 +92,7 @@ static int fn_b32dec(const struct call *c, struct any *ret)
         if (s.p[i] == '\n' || s.p[i] == '\r')
             continue;
         if (s.p[i] == '=' ? digits % 8 < 2 : !digit || pads)
-            return corrupt(c, "base32", i, ret);
+            return return_decode_error(c, "base32", i, ret);
         *(digit ? &digits : &pads) += 1;
         if (!digit)
             continue;
@@ -102,7 +102,7 @@ static int fn_b32dec(const struct call *c, struct any *ret)
             buf_addc(&b, (char)(bits >> (n -= 8)));
     }
     if ((digits + pads) % 8)
-        return corrupt(c, "base32", s.n - (digits + pads) % 8, ret);
+        return return_decode_error(c, "base32", s.n - (digits + pads) % 8, ret);
     return call_text(c, &b, ret);
 }
 
@@ -236,8 +236,8 @@ static int fn_derive_password(const struct call *c, struct any *ret)
 
 enum { BLOCK = 16 };
 
-static bool aes(bool encrypt, struct str password, const char *iv, struct str in, char *out,
-                int *ret_n)
+static bool run_aes(bool encrypt, struct str password, const char *iv, struct str in, char *out,
+                    int *ret_n)
 {
     unsigned char key[32] = {0};
     int n = 0, last = 0;
@@ -265,7 +265,7 @@ static int fn_encrypt_aes(const struct call *c, struct any *ret)
     int r = out ? call_random(c, out, BLOCK) : -ENOMEM;
     if (r < 0)
         return r;
-    if (!aes(true, c->args[0].s, out, text, out + BLOCK, &n))
+    if (!run_aes(true, c->args[0].s, out, text, out + BLOCK, &n))
         return call_fail(c, "AES is not available on this machine");
     base64_encode(&b, str_n(out, (size_t)n + BLOCK));
     return call_text(c, &b, ret);
@@ -287,7 +287,8 @@ static int fn_decrypt_aes(const struct call *c, struct any *ret)
     char *out = arena_alloc(c->arena, bytes.s.n);
     if (!out)
         return -ENOMEM;
-    if (!aes(false, c->args[0].s, bytes.s.p, str_n(bytes.s.p + BLOCK, bytes.s.n - BLOCK), out, &n))
+    if (!run_aes(false, c->args[0].s, bytes.s.p, str_n(bytes.s.p + BLOCK, bytes.s.n - BLOCK), out,
+                 &n))
         return call_fail(c, "the password is not the text's");
     *ret = any_str(str_n(out, (size_t)n));
     return 0;

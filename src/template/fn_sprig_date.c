@@ -6,14 +6,14 @@
 #include "template/fn_number.h"
 #include "template/fn_time.h"
 
-static int want_time(const struct call *c, struct any v)
+static int check_time(const struct call *c, struct any v)
 {
     return any_kind(v) == ANY_TIME
                ? 0
                : call_fail(c, "wrong type for value; expected time.Time; got %s", any_type_name(v));
 }
 
-static nsec_t since(const struct call *c, struct any_time t)
+static nsec_t time_since(const struct call *c, struct any_time t)
 {
     return call_now(c) - (t.s * NSEC_SEC + t.ns);
 }
@@ -28,8 +28,8 @@ static int duration_of(const struct call *c, nsec_t d, struct any *ret)
 static int fn_ago(const struct call *c, struct any *ret)
 {
     struct any v = c->args[0];
-    nsec_t d = any_kind(v) == ANY_TIME ? since(c, *v.time)
-               : any_is_int(v)         ? since(c, (struct any_time){.s = v.i})
+    nsec_t d = any_kind(v) == ANY_TIME ? time_since(c, *v.time)
+               : any_is_int(v)         ? time_since(c, (struct any_time){.s = v.i})
                                        : 0;
     nsec_t half = d < 0 ? -NSEC_SEC / 2 : NSEC_SEC / 2;
     return duration_of(c, (d + half) / NSEC_SEC * NSEC_SEC, ret);
@@ -66,7 +66,7 @@ static int fn_duration_round(const struct call *c, struct any *ret)
     else if (any_kind(v) == ANY_INT64)
         d = v.i;
     else if (any_kind(v) == ANY_TIME)
-        d = since(c, *v.time);
+        d = time_since(c, *v.time);
     uint64_t u = d < 0 ? 0 - (uint64_t)d : (uint64_t)d;
     for (size_t i = 0; i < ARRAY_LEN(units); i++)
         if (u > (uint64_t)units[i].size) {
@@ -80,7 +80,7 @@ static int fn_duration_round(const struct call *c, struct any *ret)
 static int fn_must_date_modify(const struct call *c, struct any *ret)
 {
     nsec_t d;
-    int r = want_time(c, c->args[1]);
+    int r = check_time(c, c->args[1]);
     if (r == 0 && duration_parse(c->args[0].s, &d) < 0)
         r = call_fail(c, "time: invalid duration \"" STR_FMT "\"", STR_ARG(c->args[0].s));
     if (r < 0)
@@ -96,7 +96,7 @@ static int fn_must_date_modify(const struct call *c, struct any *ret)
 static int read_date(const struct call *c, bool must, struct any *ret)
 {
     struct any_time t;
-    if (!time_read(c->arena, c->args[0].s, c->args[1].s, call_zone(c), &t) && must)
+    if (!time_parse_layout(c->arena, c->args[0].s, c->args[1].s, call_zone(c), &t) && must)
         return call_fail(c, "parsing time \"" STR_FMT "\" as \"" STR_FMT "\"",
                          STR_ARG(c->args[1].s), STR_ARG(c->args[0].s));
     *ret = time_value(c->arena, t);
@@ -116,7 +116,7 @@ static int fn_must_to_date(const struct call *c, struct any *ret)
 static int fn_unix_epoch(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
-    int r = want_time(c, c->args[0]);
+    int r = check_time(c, c->args[0]);
     if (r < 0)
         return r;
     buf_printf(&b, "%" PRId64, c->args[0].time->s);

@@ -45,7 +45,7 @@ static double double_of(struct decimal v)
 }
 
 /* Multiplies by 10 to the power of `digits`. Returns false on overflow. */
-static bool shift(wide *c, int digits)
+static bool scale_up(wide *c, int digits)
 {
     if (digits > 40 && *c)
         return false;
@@ -55,27 +55,27 @@ static bool shift(wide *c, int digits)
     return true;
 }
 
-static bool add(struct decimal *a, struct decimal b, int sign)
+static bool decimal_add(struct decimal *a, struct decimal b, int sign)
 {
     struct decimal *high = a->e > b.e ? a : &b;
     int low = MIN(a->e, b.e);
-    if (!shift(&high->c, high->e - low))
+    if (!scale_up(&high->c, high->e - low))
         return false;
     a->e = low;
     return !__builtin_add_overflow(a->c, sign * b.c, &a->c);
 }
 
-static bool multiply(struct decimal *a, struct decimal b)
+static bool decimal_multiply(struct decimal *a, struct decimal b)
 {
     a->e += b.e;
     return !__builtin_mul_overflow(a->c, b.c, &a->c);
 }
 
 /* Rounds the quotient to 16 decimal places. */
-static bool divide(struct decimal *a, struct decimal b)
+static bool decimal_divide(struct decimal *a, struct decimal b)
 {
     int digits = a->e - b.e + DIVISION_DIGITS;
-    if (!shift(digits < 0 ? &b.c : &a->c, abs(digits)))
+    if (!scale_up(digits < 0 ? &b.c : &a->c, abs(digits)))
         return false;
     wide rest = a->c % b.c, size = b.c < 0 ? -b.c : b.c, left = rest < 0 ? -rest : rest;
     int up = left >= size - left ? ((a->c < 0) != (b.c < 0) ? -1 : 1) : 0;
@@ -83,12 +83,12 @@ static bool divide(struct decimal *a, struct decimal b)
     return true;
 }
 
-static double plain(char op, double a, double b)
+static double apply_to_doubles(char op, double a, double b)
 {
     return op == '+' ? a + b : op == '-' ? a - b : op == '*' ? a * b : a / b;
 }
 
-static int count(const struct call *c, char op, double start, size_t from, struct any *ret)
+static int fold_arguments(const struct call *c, char op, double start, size_t from, struct any *ret)
 {
     struct decimal sum = decimal_of(start);
     double d = start;
@@ -102,12 +102,12 @@ static int count(const struct call *c, char op, double start, size_t from, struc
             return call_fail(c, "decimal division by 0");
         if (fits) {
             d = double_of(sum);
-            fits = op == '*'   ? multiply(&sum, v)
-                   : op == '/' ? divide(&sum, v)
-                               : add(&sum, v, op == '-' ? -1 : 1);
+            fits = op == '*'   ? decimal_multiply(&sum, v)
+                   : op == '/' ? decimal_divide(&sum, v)
+                               : decimal_add(&sum, v, op == '-' ? -1 : 1);
         }
         if (!fits)
-            d = plain(op, d, next);
+            d = apply_to_doubles(op, d, next);
     }
     *ret = any_float(fits ? double_of(sum) : d);
     return 0;
@@ -115,27 +115,27 @@ static int count(const struct call *c, char op, double start, size_t from, struc
 
 static int fn_add1f(const struct call *c, struct any *ret)
 {
-    return count(c, '+', 1, 0, ret);
+    return fold_arguments(c, '+', 1, 0, ret);
 }
 
 static int fn_addf(const struct call *c, struct any *ret)
 {
-    return count(c, '+', 0, 0, ret);
+    return fold_arguments(c, '+', 0, 0, ret);
 }
 
 static int fn_subf(const struct call *c, struct any *ret)
 {
-    return count(c, '-', any_to_float(c->args[0]), 1, ret);
+    return fold_arguments(c, '-', any_to_float(c->args[0]), 1, ret);
 }
 
 static int fn_mulf(const struct call *c, struct any *ret)
 {
-    return count(c, '*', any_to_float(c->args[0]), 1, ret);
+    return fold_arguments(c, '*', any_to_float(c->args[0]), 1, ret);
 }
 
 static int fn_divf(const struct call *c, struct any *ret)
 {
-    return count(c, '/', any_to_float(c->args[0]), 1, ret);
+    return fold_arguments(c, '/', any_to_float(c->args[0]), 1, ret);
 }
 
 const struct function fn_sprig_decimal[] = {

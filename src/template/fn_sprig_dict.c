@@ -88,7 +88,7 @@ static bool is_named(const struct call *c, struct any key)
     return false;
 }
 
-static int some(const struct call *c, bool named, struct any *ret)
+static int filter_keys(const struct call *c, bool named, struct any *ret)
 {
     int r = (*ret = any_map_new(c->arena, &any_type_map)).type ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < any_len(c->args[0]); i++) {
@@ -101,15 +101,15 @@ static int some(const struct call *c, bool named, struct any *ret)
 
 static int fn_omit(const struct call *c, struct any *ret)
 {
-    return some(c, false, ret);
+    return filter_keys(c, false, ret);
 }
 
 static int fn_pick(const struct call *c, struct any *ret)
 {
-    return some(c, true, ret);
+    return filter_keys(c, true, ret);
 }
 
-static int merged(const struct call *c, bool replace, struct any *ret)
+static int merge_arguments(const struct call *c, bool replace, struct any *ret)
 {
     int r = 0;
     *ret = c->args[0];
@@ -120,12 +120,12 @@ static int merged(const struct call *c, bool replace, struct any *ret)
 
 static int fn_merge(const struct call *c, struct any *ret)
 {
-    return merged(c, false, ret);
+    return merge_arguments(c, false, ret);
 }
 
 static int fn_merge_overwrite(const struct call *c, struct any *ret)
 {
-    return merged(c, true, ret);
+    return merge_arguments(c, true, ret);
 }
 
 /* `dig "a" "b" default map` returns map.a.b, or the default. */
@@ -150,7 +150,7 @@ static int fn_dig(const struct call *c, struct any *ret)
     return 0;
 }
 
-static int copy(const struct call *c, struct any v, int depth, struct any *ret)
+static int deep_copy(const struct call *c, struct any v, int depth, struct any *ret)
 {
     enum { DEPTH_MAX = 100 };
     int r = 0;
@@ -164,14 +164,14 @@ static int copy(const struct call *c, struct any v, int depth, struct any *ret)
         r = ret->type ? 0 : -ENOMEM;
         for (size_t i = 0; r == 0 && i < v.map->n; i++) {
             struct any value;
-            if ((r = copy(c, v.map->entries[i].value, depth + 1, &value)) == 0)
+            if ((r = deep_copy(c, v.map->entries[i].value, depth + 1, &value)) == 0)
                 r = any_set(c->arena, *ret, v.map->entries[i].key, value);
         }
     } else if (any_kind(v) == ANY_LIST && v.list.items) {
         struct any *items = arena_array(c->arena, struct any, v.list.n + 1);
         r = items ? 0 : -ENOMEM;
         for (size_t i = 0; r == 0 && i < v.list.n; i++)
-            r = copy(c, v.list.items[i], depth + 1, &items[i]);
+            r = deep_copy(c, v.list.items[i], depth + 1, &items[i]);
         ret->list.items = items;
     }
     return r;
@@ -181,7 +181,7 @@ static int fn_deep_copy(const struct call *c, struct any *ret)
 {
     if (any_kind(c->args[0]) == ANY_NIL)
         return call_fail(c, "deepCopy: there is nothing to copy");
-    return copy(c, c->args[0], 0, ret);
+    return deep_copy(c, c->args[0], 0, ret);
 }
 
 const struct function fn_sprig_dict[] = {

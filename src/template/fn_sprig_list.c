@@ -6,7 +6,7 @@
 #include "template/fn_number.h"
 #include "template/fn_sprig.h"
 
-int sprig_no_list(const struct call *c, const char *verb, struct any v)
+int sprig_list_error(const struct call *c, const char *verb, struct any v)
 {
     return call_fail(c, "Cannot %s type %s", verb, any_kind_name(v));
 }
@@ -20,7 +20,7 @@ static bool is_list(struct any v)
 static struct any *new_list(const struct call *c, size_t n, struct any *ret)
 {
     struct any *items =
-        call_room(c, sizeof(*items), n) < 0 ? NULL : arena_array(c->arena, struct any, n + 1);
+        call_check_size(c, sizeof(*items), n) < 0 ? NULL : arena_array(c->arena, struct any, n + 1);
     *ret = any_list_of(&any_type_list, items, n);
     return items;
 }
@@ -29,7 +29,7 @@ static int fn_append(const struct call *c, struct any *ret)
 {
     struct any list = c->args[0], *items;
     if (!is_list(list))
-        return sprig_no_list(c, "push on", list);
+        return sprig_list_error(c, "push on", list);
     if (!(items = new_list(c, list.list.n + 1, ret)))
         return -ENOMEM;
     if (list.list.n)
@@ -42,7 +42,7 @@ static int fn_prepend(const struct call *c, struct any *ret)
 {
     struct any list = c->args[0], *items;
     if (!is_list(list))
-        return sprig_no_list(c, "prepend on", list);
+        return sprig_list_error(c, "prepend on", list);
     if (!(items = new_list(c, list.list.n + 1, ret)))
         return -ENOMEM;
     items[0] = c->args[1];
@@ -52,12 +52,12 @@ static int fn_prepend(const struct call *c, struct any *ret)
 }
 
 /* Returns a slice that shares the items. An empty list gives a nil slice. */
-static int part(const struct call *c, const char *verb, size_t from_start, size_t from_end,
-                struct any *ret)
+static int trim_list(const struct call *c, const char *verb, size_t from_start, size_t from_end,
+                     struct any *ret)
 {
     struct any list = c->args[0];
     if (!is_list(list))
-        return sprig_no_list(c, verb, list);
+        return sprig_list_error(c, verb, list);
     *ret = (struct any){.type = &any_type_list};
     if (list.list.n)
         *ret = any_list_of(&any_type_list, list.list.items + from_start,
@@ -67,19 +67,19 @@ static int part(const struct call *c, const char *verb, size_t from_start, size_
 
 static int fn_rest(const struct call *c, struct any *ret)
 {
-    return part(c, "find rest on", 1, 0, ret);
+    return trim_list(c, "find rest on", 1, 0, ret);
 }
 
 static int fn_initial(const struct call *c, struct any *ret)
 {
-    return part(c, "find initial on", 0, 1, ret);
+    return trim_list(c, "find initial on", 0, 1, ret);
 }
 
 static int fn_first(const struct call *c, struct any *ret)
 {
     struct any list = c->args[0];
     if (!is_list(list))
-        return sprig_no_list(c, "find first on", list);
+        return sprig_list_error(c, "find first on", list);
     *ret = list.list.n ? list.list.items[0] : any_nil();
     return 0;
 }
@@ -88,7 +88,7 @@ static int fn_last(const struct call *c, struct any *ret)
 {
     struct any list = c->args[0];
     if (!is_list(list))
-        return sprig_no_list(c, "find last on", list);
+        return sprig_list_error(c, "find last on", list);
     *ret = list.list.n ? list.list.items[list.list.n - 1] : any_nil();
     return 0;
 }
@@ -97,7 +97,7 @@ static int fn_reverse(const struct call *c, struct any *ret)
 {
     struct any list = c->args[0], *items;
     if (!is_list(list))
-        return sprig_no_list(c, "find reverse on", list);
+        return sprig_list_error(c, "find reverse on", list);
     if (!(items = new_list(c, list.list.n, ret)))
         return -ENOMEM;
     for (size_t i = 0; i < list.list.n; i++)
@@ -108,7 +108,7 @@ static int fn_reverse(const struct call *c, struct any *ret)
 static bool is_among(const struct any *items, size_t n, struct any v)
 {
     for (size_t i = 0; i < n; i++)
-        if (any_same(items[i], v))
+        if (any_deep_equal(items[i], v))
             return true;
     return false;
 }
@@ -117,13 +117,13 @@ static bool is_among(const struct any *items, size_t n, struct any v)
  * arguments. */
 enum keep { NOT_EMPTY, ONCE, NOT_NAMED };
 
-static int filtered(const struct call *c, const char *verb, enum keep keep, struct any *ret)
+static int filter_list(const struct call *c, const char *verb, enum keep keep, struct any *ret)
 {
     struct any list = c->args[0], *items;
     size_t n = 0;
     if (!is_list(list))
-        return sprig_no_list(c, verb, list);
-    if (keep != NOT_EMPTY && sprig_weigh(c, list) < 0)
+        return sprig_list_error(c, verb, list);
+    if (keep != NOT_EMPTY && sprig_charge_value(c, list) < 0)
         return -EINVAL;
     if (!(items = new_list(c, list.list.n, ret)))
         return -ENOMEM;
@@ -143,25 +143,25 @@ static int filtered(const struct call *c, const char *verb, enum keep keep, stru
 
 static int fn_compact(const struct call *c, struct any *ret)
 {
-    return filtered(c, "compact on", NOT_EMPTY, ret);
+    return filter_list(c, "compact on", NOT_EMPTY, ret);
 }
 
 static int fn_uniq(const struct call *c, struct any *ret)
 {
-    return filtered(c, "find uniq on", ONCE, ret);
+    return filter_list(c, "find uniq on", ONCE, ret);
 }
 
 static int fn_without(const struct call *c, struct any *ret)
 {
-    return filtered(c, "find without on", NOT_NAMED, ret);
+    return filter_list(c, "find without on", NOT_NAMED, ret);
 }
 
 static int fn_has(const struct call *c, struct any *ret)
 {
     struct any list = c->args[1];
     if (any_kind(list) != ANY_NIL && !is_list(list))
-        return sprig_no_list(c, "find has on", list);
-    if (sprig_weigh(c, list) < 0)
+        return sprig_list_error(c, "find has on", list);
+    if (sprig_charge_value(c, list) < 0)
         return -EINVAL;
     *ret = any_bool(is_list(list) && is_among(list.list.items, list.list.n, c->args[0]));
     return 0;
@@ -190,7 +190,7 @@ static int fn_chunk(const struct call *c, struct any *ret)
     struct any list = c->args[1], *items;
     size_t size = (size_t)c->args[0].i, n;
     if (!is_list(list))
-        return sprig_no_list(c, "chunk", list);
+        return sprig_list_error(c, "chunk", list);
     if (c->args[0].i <= 0)
         return call_fail(c, "the size of a chunk must be positive");
     n = list.list.n / size + (list.list.n % size != 0);

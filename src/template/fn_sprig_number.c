@@ -40,7 +40,7 @@ static int fn_mul(const struct call *c, struct any *ret)
     return 0;
 }
 
-static int divide(const struct call *c, bool rest, struct any *ret)
+static int divide_integers(const struct call *c, bool rest, struct any *ret)
 {
     int64_t a = any_to_int(c->args[0]), b = any_to_int(c->args[1]);
     if (b == 0)
@@ -54,12 +54,12 @@ static int divide(const struct call *c, bool rest, struct any *ret)
 
 static int fn_div(const struct call *c, struct any *ret)
 {
-    return divide(c, false, ret);
+    return divide_integers(c, false, ret);
 }
 
 static int fn_mod(const struct call *c, struct any *ret)
 {
-    return divide(c, true, ret);
+    return divide_integers(c, true, ret);
 }
 
 static int fn_max(const struct call *c, struct any *ret)
@@ -167,13 +167,14 @@ static int fn_to_decimal(const struct call *c, struct any *ret)
 
 /* Builds the list from `from` up to, but not including, `to`. It is empty if `step` has the wrong
  * sign. */
-static int steps(const struct call *c, int64_t from, int64_t to, int64_t step, struct any *ret)
+static int build_range(const struct call *c, int64_t from, int64_t to, int64_t step,
+                       struct any *ret)
 {
     uint64_t way = to > from ? (uint64_t)to - (uint64_t)from : (uint64_t)from - (uint64_t)to;
     uint64_t size = step < 0 ? 0 - (uint64_t)step : (uint64_t)step;
     bool leads = step && (to < from) == (step < 0) && to != from;
     size_t n = leads ? (size_t)((way - 1) / size + 1) : 0;
-    if (call_steps(c, n) < 0 || call_room(c, sizeof(struct any), n) < 0)
+    if (call_steps(c, n) < 0 || call_check_size(c, sizeof(struct any), n) < 0)
         return -EINVAL;
     struct any *items = arena_array(c->arena, struct any, n + 1);
     for (size_t i = 0; items && i < n; i++)
@@ -184,12 +185,12 @@ static int steps(const struct call *c, int64_t from, int64_t to, int64_t step, s
 
 static int fn_until(const struct call *c, struct any *ret)
 {
-    return steps(c, 0, c->args[0].i, c->args[0].i < 0 ? -1 : 1, ret);
+    return build_range(c, 0, c->args[0].i, c->args[0].i < 0 ? -1 : 1, ret);
 }
 
 static int fn_until_step(const struct call *c, struct any *ret)
 {
-    return steps(c, c->args[0].i, c->args[1].i, c->args[2].i, ret);
+    return build_range(c, c->args[0].i, c->args[1].i, c->args[2].i, ret);
 }
 
 /* As in seq(1), the end is included. */
@@ -203,7 +204,7 @@ static int fn_seq(const struct call *c, struct any *ret)
     }
     int64_t from = c->n > 1 ? c->args[0].i : 1, to = c->args[c->n - 1].i;
     int64_t way = to < from ? -1 : 1, step = c->n == 3 ? c->args[1].i : way;
-    int r = steps(c, from, to + way, way < 0 && step > 0 ? 0 : step, &list);
+    int r = build_range(c, from, to + way, way < 0 && step > 0 ? 0 : step, &list);
     for (size_t i = 0; r == 0 && i < list.list.n; i++)
         buf_printf(&b, "%s%" PRId64, i ? " " : "", list.list.items[i].i);
     return r < 0 ? r : call_text(c, &b, ret);

@@ -12,7 +12,7 @@
 
 /* ---- times ---- */
 
-static struct any_time now(const struct call *c)
+static struct any_time current_time(const struct call *c)
 {
     nsec_t t = call_now(c);
     return (struct any_time){.s = t / NSEC_SEC, .ns = (int32_t)(t % NSEC_SEC), .zone = "UTC"};
@@ -24,7 +24,7 @@ static struct any_time time_of(const struct call *c, struct any v)
     if (any_kind(v) == ANY_TIME)
         return *v.time;
     bool seconds = any_kind(v) == ANY_INT || any_kind(v) == ANY_INT64 || any_kind(v) == ANY_INT32;
-    return seconds ? (struct any_time){.s = v.i, .zone = "UTC"} : now(c);
+    return seconds ? (struct any_time){.s = v.i, .zone = "UTC"} : current_time(c);
 }
 
 /* Converts to the zone's local time, or to UTC if the zone is unknown. */
@@ -41,36 +41,36 @@ static int in_zone(const struct call *c, struct str zone, struct any_time *t)
                : 0;
 }
 
-static int formatted(const struct call *c, struct str layout, struct any date, struct str zone,
-                     struct any *ret)
+static int format_date(const struct call *c, struct str layout, struct any date, struct str zone,
+                       struct any *ret)
 {
     cleanup_buf struct buf b = {0};
     struct any_time t = time_of(c, date);
     int r = in_zone(c, zone, &t);
     if (r < 0)
         return r;
-    time_add(&b, t, layout);
+    time_format_layout(&b, t, layout);
     return call_text(c, &b, ret);
 }
 
 static int fn_date(const struct call *c, struct any *ret)
 {
-    return formatted(c, c->args[0].s, c->args[1], str_of("Local"), ret);
+    return format_date(c, c->args[0].s, c->args[1], str_of("Local"), ret);
 }
 
 static int fn_date_in_zone(const struct call *c, struct any *ret)
 {
-    return formatted(c, c->args[0].s, c->args[1], c->args[2].s, ret);
+    return format_date(c, c->args[0].s, c->args[1], c->args[2].s, ret);
 }
 
 static int fn_html_date(const struct call *c, struct any *ret)
 {
-    return formatted(c, str_of("2006-01-02"), c->args[0], str_of("Local"), ret);
+    return format_date(c, str_of("2006-01-02"), c->args[0], str_of("Local"), ret);
 }
 
 static int fn_html_date_in_zone(const struct call *c, struct any *ret)
 {
-    return formatted(c, str_of("2006-01-02"), c->args[0], c->args[1].s, ret);
+    return format_date(c, str_of("2006-01-02"), c->args[0], c->args[1].s, ret);
 }
 
 /* An invalid duration leaves the time unchanged. */
@@ -85,7 +85,7 @@ static int fn_date_modify(const struct call *c, struct any *ret)
 
 static int fn_now(const struct call *c, struct any *ret)
 {
-    struct any_time t = now(c);
+    struct any_time t = current_time(c);
     int r = in_zone(c, str_of("Local"), &t);
     *ret = time_value(c->arena, t);
     return r < 0 ? r : ret->type ? 0 : -ENOMEM;
@@ -97,7 +97,7 @@ static int random_text(const struct call *c, int (*fits)(int c), struct any *ret
 {
     cleanup_buf struct buf b = {0};
     int64_t n = c->args[0].i;
-    if (n < 0 || call_room(c, 1, (size_t)n) < 0 || call_steps(c, (size_t)n) < 0)
+    if (n < 0 || call_check_size(c, 1, (size_t)n) < 0 || call_steps(c, (size_t)n) < 0)
         return n < 0 ? call_text(c, &b, ret) : -EINVAL;
     while (!b.failed && b.n < (size_t)n) {
         unsigned char some[64];
@@ -137,7 +137,7 @@ static int fn_rand_bytes(const struct call *c, struct any *ret)
     int64_t n = c->args[0].i;
     if (n < 0)
         return call_fail(c, "runtime error: makeslice: len out of range");
-    if (call_room(c, 1, (size_t)n) < 0)
+    if (call_check_size(c, 1, (size_t)n) < 0)
         return -EINVAL;
     char *bytes = arena_alloc(c->arena, (size_t)n + 1);
     int r = bytes ? call_random(c, bytes, (size_t)n) : -ENOMEM;

@@ -3,7 +3,7 @@
 #include "template/fn_sprig.h"
 
 /* Removes "." and empty components and resolves "..", like Go's path.Clean(). */
-static void clean(struct buf *b, struct str s)
+static void clean_path(struct buf *b, struct str s)
 {
     bool rooted = s.n && s.p[0] == '/';
     size_t start = b->n, fixed; /* A ".." cannot remove the text before `fixed`. */
@@ -32,7 +32,7 @@ static void clean(struct buf *b, struct str s)
         buf_addc(b, '.');
 }
 
-static size_t behind_last(struct str s, char c)
+static size_t offset_after_last(struct str s, char c)
 {
     const char *p = s.n ? memrchr(s.p, c, s.n) : NULL;
     return p ? (size_t)(p - s.p) + 1 : 0;
@@ -44,7 +44,7 @@ static int fn_base(const struct call *c, struct any *ret)
     size_t whole = s.n;
     while (s.n && s.p[s.n - 1] == '/')
         s.n--;
-    size_t at = behind_last(s, '/');
+    size_t at = offset_after_last(s, '/');
     *ret = s.n ? any_str(str_n(s.p + at, s.n - at)) : any_strz(whole ? "/" : ".");
     return 0;
 }
@@ -52,23 +52,23 @@ static int fn_base(const struct call *c, struct any *ret)
 static int fn_clean(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
-    clean(&b, c->args[0].s);
+    clean_path(&b, c->args[0].s);
     return call_text(c, &b, ret);
 }
 
 static int fn_dir(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
-    clean(&b, str_n(c->args[0].s.p, behind_last(c->args[0].s, '/')));
+    clean_path(&b, str_n(c->args[0].s.p, offset_after_last(c->args[0].s, '/')));
     return call_text(c, &b, ret);
 }
 
 static int fn_ext(const struct call *c, struct any *ret)
 {
     struct str s = c->args[0].s;
-    size_t dot = behind_last(s, '.');
+    size_t dot = offset_after_last(s, '.');
     *ret = any_strz("");
-    if (dot > behind_last(s, '/'))
+    if (dot > offset_after_last(s, '/'))
         *ret = any_str(str_n(s.p + dot - 1, s.n - dot + 1));
     return 0;
 }

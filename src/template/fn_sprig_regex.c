@@ -45,7 +45,7 @@ static int fn_find_all(const struct call *c, struct any *ret)
     return r;
 }
 
-static int match(const struct call *c, bool must, struct any *ret)
+static int test_match(const struct call *c, bool must, struct any *ret)
 {
     cleanup_regex struct regex *re = regex_new(c, c->args[0].s);
     struct regex_walk w = {0};
@@ -57,13 +57,13 @@ static int match(const struct call *c, bool must, struct any *ret)
 
 static int fn_must_match(const struct call *c, struct any *ret)
 {
-    return match(c, true, ret);
+    return test_match(c, true, ret);
 }
 
 /* An invalid pattern matches nothing. */
 static int fn_match(const struct call *c, struct any *ret)
 {
-    return match(c, false, ret);
+    return test_match(c, false, ret);
 }
 
 static int fn_quote_meta(const struct call *c, struct any *ret)
@@ -92,7 +92,8 @@ static int fn_replace_all_literal(const struct call *c, struct any *ret)
 
 /* At most `limit` pieces, the last with the rest. An empty match at the start or the end splits
  * nothing off. */
-static int split(const struct call *c, struct regex *re, struct str s, int64_t limit, texts *to)
+static int split_at_matches(const struct call *c, struct regex *re, struct str s, int64_t limit,
+                            texts *to)
 {
     struct regex_walk w = {0};
     struct regex_match m;
@@ -119,7 +120,8 @@ static int fn_split(const struct call *c, struct any *ret)
     texts pieces = {0};
     int r = re ? 0 : -EINVAL;
     if (r == 0 && c->args[2].i != 0)
-        r = c->args[0].s.n && !s.n ? vec_push(&pieces, s) : split(c, re, s, c->args[2].i, &pieces);
+        r = c->args[0].s.n && !s.n ? vec_push(&pieces, s)
+                                   : split_at_matches(c, re, s, c->args[2].i, &pieces);
     if (r == 0)
         r = list_of(c, &pieces, ret);
     vec_free(&pieces);

@@ -31,7 +31,7 @@ static size_t words_at(struct str s)
     return n && !word ? n - 1 : n;
 }
 
-static struct str take(struct str *s, size_t n)
+static struct str take_bytes(struct str *s, size_t n)
 {
     struct str taken = str_n(s->p, n);
     *s = str_n(s->p + n, s->n - n);
@@ -43,13 +43,13 @@ static bool take_words(struct str *s, char sign, struct str *ret)
     *ret = (struct str){0};
     if (!s->n || *s->p != sign)
         return true;
-    take(s, 1);
-    *ret = take(s, words_at(*s));
+    take_bytes(s, 1);
+    *ret = take_bytes(s, words_at(*s));
     return ret->n > 0;
 }
 
 /* A numeric pre-release identifier must not have a leading zero. */
-static bool is_pre(struct str s)
+static bool is_valid_prerelease(struct str s)
 {
     while (s.n) {
         size_t n = 0, digits = 0;
@@ -57,7 +57,7 @@ static bool is_pre(struct str s)
             digits += isdigit((unsigned char)s.p[n]) != 0;
         if (digits == n && n > 1 && *s.p == '0')
             return false;
-        take(&s, MIN(n + 1, s.n));
+        take_bytes(&s, MIN(n + 1, s.n));
     }
     return true;
 }
@@ -67,7 +67,7 @@ static bool take_version(struct str *s, bool wild, struct version *ret)
 {
     *ret = (struct version){0};
     if (s->n && *s->p == 'v')
-        take(s, 1);
+        take_bytes(s, 1);
     for (int i = 0, open = 1; i < 3; i++) {
         size_t n = 0, dot = i > 0;
         if (dot && (!s->n || *s->p != '.'))
@@ -79,14 +79,15 @@ static bool take_version(struct str *s, bool wild, struct version *ret)
             return false;
         if (!n)
             break;
-        struct str part = take(s, dot + n);
+        struct str part = take_bytes(s, dot + n);
         part = str_n(part.p + dot, n);
         open = open && !(n == 1 && is_x(*part.p));
         if (open && !number_from_unsigned(part, 10, &ret->part[i]))
             return false;
         ret->known += open;
     }
-    return take_words(s, '-', &ret->pre) && take_words(s, '+', &ret->metadata) && is_pre(ret->pre);
+    return take_words(s, '-', &ret->pre) && take_words(s, '+', &ret->metadata) &&
+           is_valid_prerelease(ret->pre);
 }
 
 /* ---- order ---- */
@@ -113,13 +114,13 @@ static int compare_pre(struct str a, struct str b)
         size_t m = MIN(text_find(a, str_of("."), 0), a.n),
                n = MIN(text_find(b, str_of("."), 0), b.n);
         r = compare_word(str_n(a.p, m), str_n(b.p, n));
-        take(&a, MIN(m + 1, a.n));
-        take(&b, MIN(n + 1, b.n));
+        take_bytes(&a, MIN(m + 1, a.n));
+        take_bytes(&b, MIN(n + 1, b.n));
     }
     return r;
 }
 
-static int compare(const struct version *a, const struct version *b)
+static int compare_versions(const struct version *a, const struct version *b)
 {
     for (int i = 0; i < 3; i++)
         if (a->part[i] != b->part[i])
@@ -135,23 +136,23 @@ static bool same_to(const struct version *a, const struct version *b, int parts)
 }
 
 /* ~1.2.3: below 1.3; ~1: below 2. */
-static bool tilde(const struct version *v, const struct version *c)
+static bool matches_tilde(const struct version *v, const struct version *c)
 {
     bool zero = !c->part[0] && !c->part[1] && !c->part[2] && (c->known == 0 || c->known == 3);
-    return compare(v, c) >= 0 && (zero || same_to(v, c, c->known == 1 ? 1 : 2));
+    return compare_versions(v, c) >= 0 && (zero || same_to(v, c, c->known == 1 ? 1 : 2));
 }
 
 /* ^1.2.3: below 2; ^0.2.3: below 0.3; ^0.0.3: only that. */
-static bool caret(const struct version *v, const struct version *c)
+static bool matches_caret(const struct version *v, const struct version *c)
 {
     int parts = c->part[0] || c->known == 1 ? 1 : c->part[1] || c->known == 2 ? 2 : 3;
-    return compare(v, c) >= 0 && same_to(v, c, parts);
+    return compare_versions(v, c) >= 0 && same_to(v, c, parts);
 }
 
 static bool unequal(const struct version *v, const struct version *c)
 {
     if (c->known == 3 || c->known == 0)
-        return compare(v, c) != 0;
+        return compare_versions(v, c) != 0;
     if (c->known == 2 && same_to(v, c, 2))
         return (v->pre.n || c->pre.n) && compare_pre(v->pre, c->pre) != 0;
     return !same_to(v, c, c->known);
@@ -162,18 +163,18 @@ static bool greater(const struct version *v, const struct version *c)
     if (c->known == 1 || c->known == 2)
         return v->part[0] > c->part[0] ||
                (c->known == 2 && v->part[0] == c->part[0] && v->part[1] > c->part[1]);
-    return compare(v, c) > 0;
+    return compare_versions(v, c) > 0;
 }
 
 static bool at_most(const struct version *v, const struct version *c)
 {
     if (c->known == 3)
-        return compare(v, c) <= 0;
+        return compare_versions(v, c) <= 0;
     return v->part[0] < c->part[0] ||
            (v->part[0] == c->part[0] && (v->part[1] <= c->part[1] || c->known == 1));
 }
 
-static bool fits(struct str op, const struct version *v, const struct version *c)
+static bool satisfies(struct str op, const struct version *v, const struct version *c)
 {
     if (v->pre.n && !c->pre.n && !(str_eqz(op, "!=") && c->known == 3))
         return false;
@@ -182,22 +183,22 @@ static bool fits(struct str op, const struct version *v, const struct version *c
     if (str_eqz(op, ">"))
         return greater(v, c);
     if (str_eqz(op, "<"))
-        return compare(v, c) < 0;
+        return compare_versions(v, c) < 0;
     if (str_eqz(op, ">=") || str_eqz(op, "=>"))
-        return compare(v, c) >= 0;
+        return compare_versions(v, c) >= 0;
     if (str_eqz(op, "<=") || str_eqz(op, "=<"))
         return at_most(v, c);
     if (str_eqz(op, "^"))
-        return caret(v, c);
-    return *nonull(op.p) == '~' && op.n ? tilde(v, c)
-           : c->known < 3               ? tilde(v, c)
-                                        : compare(v, c) == 0;
+        return matches_caret(v, c);
+    return *nonull(op.p) == '~' && op.n ? matches_tilde(v, c)
+           : c->known < 3               ? matches_tilde(v, c)
+                                        : compare_versions(v, c) == 0;
 }
 
 static void skip_blanks(struct str *s)
 {
     while (s->n && isspace((unsigned char)*s->p))
-        take(s, 1);
+        take_bytes(s, 1);
 }
 
 static struct str take_operator(struct str *s)
@@ -205,7 +206,7 @@ static struct str take_operator(struct str *s)
     static const char *const all[] = {"!=", ">=", "=>", "<=", "=<", "~>", "=", ">", "<", "~", "^"};
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         if (s->n >= strlen(all[i]) && memcmp(s->p, all[i], strlen(all[i])) == 0)
-            return take(s, strlen(all[i]));
+            return take_bytes(s, strlen(all[i]));
     return (struct str){0};
 }
 
@@ -216,7 +217,7 @@ static bool take_range(struct str *s, struct version *ret)
     skip_blanks(&rest);
     if (rest.p == s->p || rest.n < 2 || *rest.p != '-' || !isspace((unsigned char)rest.p[1]))
         return false;
-    take(&rest, 1);
+    take_bytes(&rest, 1);
     skip_blanks(&rest);
     if (!take_version(&rest, true, ret))
         return false;
@@ -226,7 +227,7 @@ static bool take_range(struct str *s, struct version *ret)
 
 /* Evaluates the constraints between two "||". Returns 1 if all hold, 0 if not, or -EINVAL for a
  * syntax error. */
-static int fits_all(struct str s, const struct version *v)
+static int satisfies_all(struct str s, const struct version *v)
 {
     bool all = true;
     for (int i = 0; i == 0 || s.n; i++) {
@@ -237,13 +238,13 @@ static int fits_all(struct str s, const struct version *v)
         if (!take_version(&s, true, &c))
             return -EINVAL;
         if (!op.n && take_range(&s, &to))
-            all = all && fits(str_of(">="), v, &c) && fits(str_of("<="), v, &to);
+            all = all && satisfies(str_of(">="), v, &c) && satisfies(str_of("<="), v, &to);
         else
-            all = all && fits(op, v, &c);
+            all = all && satisfies(op, v, &c);
         const char *end = s.p;
         skip_blanks(&s);
         if (s.n && *s.p == ',')
-            take(&s, 1);
+            take_bytes(&s, 1);
         else if (s.n && s.p == end)
             return -EINVAL;
     }
@@ -258,12 +259,12 @@ static int fn_semver_compare(const struct call *c, struct any *ret)
     *ret = any_bool(false);
     for (size_t end = 0; end != SIZE_MAX;) {
         end = text_find(all, str_of("||"), 0);
-        int r = fits_all(str_n(all.p, MIN(end, all.n)), &v);
+        int r = satisfies_all(str_n(all.p, MIN(end, all.n)), &v);
         if (r < 0)
             return call_fail(c, "improper constraint: " STR_FMT, STR_ARG(c->args[0].s));
         ret->b = ret->b || r > 0;
         if (end != SIZE_MAX)
-            take(&all, end + 2);
+            take_bytes(&all, end + 2);
     }
     return valid ? 0 : call_fail(c, "Invalid Semantic Version");
 }
@@ -323,11 +324,11 @@ static int fn_compare(const struct call *c, struct any *ret)
         return call_fail(c, "wrong type for value; expected *semver.Version; got %s",
                          any_type_name(c->args[1]));
     struct version a = version_of(c->args[0]), b = version_of(c->args[1]);
-    *ret = any_int(compare(&a, &b));
+    *ret = any_int(compare_versions(&a, &b));
     return 0;
 }
 
-static void text(struct buf *b, struct any v)
+static void version_text(struct buf *b, struct any v)
 {
     buf_printf(b, "%" PRIu64 ".%" PRIu64 ".%" PRIu64, v.fields[MAJOR].u, v.fields[MINOR].u,
                v.fields[PATCH].u);
@@ -400,7 +401,7 @@ static const struct any_type type = {.name = "*semver.Version",
                                      .kind = ANY_STRUCT,
                                      .pointer = true,
                                      .methods = methods,
-                                     .text = text,
+                                     .text = version_text,
                                      .json_is_text = true};
 
 static int fn_semver(const struct call *c, struct any *ret)

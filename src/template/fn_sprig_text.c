@@ -81,7 +81,7 @@ static int fn_hello(const struct call *c, struct any *ret)
     return 0;
 }
 
-static int indented(const struct call *c, const char *before, struct any *ret)
+static int indent_lines(const struct call *c, const char *before, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
     struct str s = c->args[1].s;
@@ -91,7 +91,7 @@ static int indented(const struct call *c, const char *before, struct any *ret)
         lines += s.p[i] == '\n';
     if (n < 0)
         return call_fail(c, "strings: negative Repeat count");
-    if (call_room(c, (size_t)n, lines) < 0)
+    if (call_check_size(c, (size_t)n, lines) < 0)
         return -EINVAL;
     buf_printf(&b, "%s%*s", before, (int)n, "");
     for (size_t i = 0; i < s.n; i++) {
@@ -104,12 +104,12 @@ static int indented(const struct call *c, const char *before, struct any *ret)
 
 static int fn_indent(const struct call *c, struct any *ret)
 {
-    return indented(c, "", ret);
+    return indent_lines(c, "", ret);
 }
 
 static int fn_nindent(const struct call *c, struct any *ret)
 {
-    return indented(c, "\n", ret);
+    return indent_lines(c, "\n", ret);
 }
 
 static int fn_join(const struct call *c, struct any *ret)
@@ -160,7 +160,7 @@ static int fn_repeat(const struct call *c, struct any *ret)
     int64_t n = c->args[0].i;
     if (n < 0)
         return call_fail(c, "strings: negative Repeat count");
-    if (call_room(c, c->args[1].s.n, (size_t)n) < 0)
+    if (call_check_size(c, c->args[1].s.n, (size_t)n) < 0)
         return -EINVAL;
     for (int64_t i = 0; i < n && c->args[1].s.n; i++)
         buf_add_str(&b, c->args[1].s);
@@ -201,7 +201,7 @@ static int fn_split_list(const struct call *c, struct any *ret)
 }
 
 /* Splits into a map with the keys _0, _1 and so on. */
-static int numbered(const struct call *c, struct str s, int64_t limit, struct any *ret)
+static int split_to_map(const struct call *c, struct str s, int64_t limit, struct any *ret)
 {
     struct any pieces;
     int r = text_split(c, s, c->args[0].s, limit, &pieces);
@@ -215,12 +215,12 @@ static int numbered(const struct call *c, struct str s, int64_t limit, struct an
 
 static int fn_split(const struct call *c, struct any *ret)
 {
-    return numbered(c, c->args[1].s, -1, ret);
+    return split_to_map(c, c->args[1].s, -1, ret);
 }
 
 static int fn_splitn(const struct call *c, struct any *ret)
 {
-    return numbered(c, c->args[2].s, c->args[1].i, ret);
+    return split_to_map(c, c->args[2].s, c->args[1].i, ret);
 }
 
 static int fn_substr(const struct call *c, struct any *ret)

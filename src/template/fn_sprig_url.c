@@ -16,7 +16,7 @@ struct url {
 
 /* ---- percent-encoding ---- */
 
-static bool stays(char c, enum part part)
+static bool needs_no_escape(char c, enum part part)
 {
     static const char *const also[] = {[URL_PATH] = "$&+,/:;=@",
                                        [URL_HOST] = "!$&'()*+,;=:[]<>\"",
@@ -25,17 +25,17 @@ static bool stays(char c, enum part part)
     return isalnum((unsigned char)c) || (c && (strchr("-_.~", c) || strchr(also[part], c)));
 }
 
-static void escape(struct buf *b, struct str s, enum part part)
+static void escape_part(struct buf *b, struct str s, enum part part)
 {
     for (size_t i = 0; i < s.n; i++)
-        if (stays(s.p[i], part))
+        if (needs_no_escape(s.p[i], part))
             buf_addc(b, s.p[i]);
         else
             buf_printf(b, "%%%02X", (unsigned char)s.p[i]);
 }
 
 /* Replaces `*s` with its decoded form. */
-static void unescape(const struct call *c, struct url *u, struct str *s, enum part part)
+static void unescape_part(const struct call *c, struct url *u, struct str *s, enum part part)
 {
     char *out = arena_alloc(c->arena, s->n + 1);
     size_t n = 0;
@@ -51,7 +51,7 @@ static void unescape(const struct call *c, struct url *u, struct str *s, enum pa
             memcpy(hex, s->p + i + 1, 2);
             x = (char)strtoul(hex, NULL, 16);
             i += 2;
-        } else if (part == URL_HOST && (unsigned char)x < 0x80 && !stays(x, part)) {
+        } else if (part == URL_HOST && (unsigned char)x < 0x80 && !needs_no_escape(x, part)) {
             u->why = "invalid character in host name";
             return;
         }
@@ -63,7 +63,7 @@ static void unescape(const struct call *c, struct url *u, struct str *s, enum pa
 /* ---- urlParse ---- */
 
 /* Returns the text before the first `c` and advances `*s` past that character. */
-static struct str cut(struct str *s, char c)
+static struct str cut_at(struct str *s, char c)
 {
     const char *at = s->n ? memchr(s->p, c, s->n) : NULL;
     struct str before = str_n(s->p, at ? (size_t)(at - s->p) : s->n);
@@ -118,7 +118,7 @@ static void take_host(const struct call *c, struct url *u, struct str host)
     if (colons || !is_port(str_n(host.p + port, host.n - port)))
         u->why = "invalid port after host";
     else
-        unescape(c, u, &u->host, URL_HOST);
+        unescape_part(c, u, &u->host, URL_HOST);
     if (u->why || !u->host.n || !memchr(u->host.p, '[', u->host.n))
         return;
     port = port_at(u->host);
@@ -138,27 +138,27 @@ static void take_user(const struct call *c, struct url *u, struct str user)
         if (!isalnum((unsigned char)user.p[i]) &&
             !(user.p[i] && strchr("-._:~!$&'()*+,;=%@", user.p[i])))
             u->why = "net/url: invalid userinfo";
-    struct str name = cut(&user, ':');
-    unescape(c, u, &name, URL_USER);
-    unescape(c, u, &user, URL_USER);
-    escape(&b, name, URL_USER);
+    struct str name = cut_at(&user, ':');
+    unescape_part(c, u, &name, URL_USER);
+    unescape_part(c, u, &user, URL_USER);
+    escape_part(&b, name, URL_USER);
     buf_addz(&b, password ? ":" : "");
-    escape(&b, user, URL_USER);
+    escape_part(&b, user, URL_USER);
     if (call_text(c, &b, &text) == 0)
         u->userinfo = text.s;
 }
 
-static void parse(const struct call *c, struct str s, struct url *u)
+static void parse_url(const struct call *c, struct str s, struct url *u)
 {
     for (size_t i = 0; i < s.n; i++)
         if ((unsigned char)s.p[i] < 0x20 || s.p[i] == 0x7f)
             u->why = "invalid control character in URL";
-    struct str rest = cut(&s, '#');
+    struct str rest = cut_at(&s, '#');
     u->fragment = s;
-    unescape(c, u, &u->fragment, URL_FRAGMENT);
+    unescape_part(c, u, &u->fragment, URL_FRAGMENT);
     take_scheme(c, u, &rest);
     u->query = rest;
-    u->path = cut(&u->query, '?');
+    u->path = cut_at(&u->query, '?');
     size_t slash = MIN(text_find(u->path, str_of("/"), 0), u->path.n);
     if (slash && u->scheme.n) {
         u->opaque = u->path;
@@ -176,7 +176,7 @@ static void parse(const struct call *c, struct str s, struct url *u)
         if (at)
             take_user(c, u, str_n(host.p, user));
     }
-    unescape(c, u, &u->path, URL_PATH);
+    unescape_part(c, u, &u->path, URL_PATH);
 }
 
 /* Returns the host without its port and brackets. */
@@ -190,7 +190,7 @@ static struct str host_name(struct str host)
 static int fn_url_parse(const struct call *c, struct any *ret)
 {
     struct url u = {0};
-    parse(c, c->args[0].s, &u);
+    parse_url(c, c->args[0].s, &u);
     if (u.why)
         return call_fail(c, "unable to parse url: %s", u.why);
     const struct {
@@ -207,7 +207,7 @@ static int fn_url_parse(const struct call *c, struct any *ret)
 
 /* ---- urlJoin ---- */
 
-static int entry(const struct call *c, const char *key, struct str *ret)
+static int get_component(const struct call *c, const char *key, struct str *ret)
 {
     const struct any *v = any_getz(c->args[0], key);
     if (v && !any_is_text(*v))
@@ -217,7 +217,7 @@ static int entry(const struct call *c, const char *key, struct str *ret)
     return 0;
 }
 
-static void join(struct buf *b, const struct url *u)
+static void join_url(struct buf *b, const struct url *u)
 {
     if (u->scheme.n) {
         buf_add_str(b, u->scheme);
@@ -230,18 +230,18 @@ static void join(struct buf *b, const struct url *u)
             buf_addz(b, "//");
         buf_add_str(b, u->userinfo);
         buf_addz(b, u->userinfo.n ? "@" : "");
-        escape(b, u->host, URL_HOST);
+        escape_part(b, u->host, URL_HOST);
         if (u->path.n && *u->path.p != '/' && u->host.n)
             buf_addc(b, '/');
         size_t slash = MIN(text_find(u->path, str_of("/"), 0), u->path.n);
         if (!b->n && slash && memchr(u->path.p, ':', slash))
             buf_addz(b, "./");
-        escape(b, u->path, URL_PATH);
+        escape_part(b, u->path, URL_PATH);
     }
     buf_addz(b, u->query.n ? "?" : "");
     buf_add_str(b, u->query);
     buf_addz(b, u->fragment.n ? "#" : "");
-    escape(b, u->fragment, URL_FRAGMENT);
+    escape_part(b, u->fragment, URL_FRAGMENT);
 }
 
 static int fn_url_join(const struct call *c, struct any *ret)
@@ -249,16 +249,16 @@ static int fn_url_join(const struct call *c, struct any *ret)
     cleanup_buf struct buf b = {0};
     struct url u = {0};
     struct str user = {0};
-    if (entry(c, "scheme", &u.scheme) < 0 || entry(c, "host", &u.host) < 0 ||
-        entry(c, "path", &u.path) < 0 || entry(c, "query", &u.query) < 0 ||
-        entry(c, "opaque", &u.opaque) < 0 || entry(c, "fragment", &u.fragment) < 0 ||
-        entry(c, "userinfo", &user) < 0)
+    if (get_component(c, "scheme", &u.scheme) < 0 || get_component(c, "host", &u.host) < 0 ||
+        get_component(c, "path", &u.path) < 0 || get_component(c, "query", &u.query) < 0 ||
+        get_component(c, "opaque", &u.opaque) < 0 ||
+        get_component(c, "fragment", &u.fragment) < 0 || get_component(c, "userinfo", &user) < 0)
         return -EINVAL;
     if (user.n)
         take_user(c, &u, user);
     if (u.why)
         return call_fail(c, "unable to parse userinfo in dict: %s", u.why);
-    join(&b, &u);
+    join_url(&b, &u);
     return call_text(c, &b, ret);
 }
 

@@ -10,22 +10,22 @@ bool sprig_is_empty(struct any v)
     return !any_is_true(v);
 }
 
-static int weigh(const struct call *c, struct any v, int depth)
+static int charge_nested(const struct call *c, struct any v, int depth)
 {
-    enum { DEPTH_MAX = 100 }; /* any_same() looks no deeper */
+    enum { DEPTH_MAX = 100 }; /* any_deep_equal() looks no deeper */
     int r = call_steps(c, 1);
     if (r == 0 && depth > DEPTH_MAX)
         return call_fail(c, "the value is nested too deeply (the limit is %d levels)", DEPTH_MAX);
     for (size_t i = 0; r == 0 && any_kind(v) == ANY_LIST && i < v.list.n; i++)
-        r = weigh(c, v.list.items[i], depth + 1);
+        r = charge_nested(c, v.list.items[i], depth + 1);
     for (size_t i = 0; r == 0 && any_kind(v) == ANY_MAP && i < any_len(v); i++)
-        r = weigh(c, v.map->entries[i].value, depth + 1);
+        r = charge_nested(c, v.map->entries[i].value, depth + 1);
     return r;
 }
 
-int sprig_weigh(const struct call *c, struct any v)
+int sprig_charge_value(const struct call *c, struct any v)
 {
-    return weigh(c, v, 0);
+    return charge_nested(c, v, 0);
 }
 
 static int fn_all(const struct call *c, struct any *ret)
@@ -84,8 +84,8 @@ static int fn_ternary(const struct call *c, struct any *ret)
 
 static int fn_deep_equal(const struct call *c, struct any *ret)
 {
-    int r = sprig_weigh(c, c->args[0]);
-    *ret = any_bool(r == 0 && any_same(c->args[0], c->args[1]));
+    int r = sprig_charge_value(c, c->args[0]);
+    *ret = any_bool(r == 0 && any_deep_equal(c->args[0], c->args[1]));
     return r;
 }
 

@@ -76,7 +76,7 @@ static int fn_upper(const struct call *c, struct any *ret)
 }
 
 /* Returns whether `c` is punctuation inside a word or number, as in "can't" or "1.5". */
-static bool joins(uint32_t before, uint32_t c, struct str rest)
+static bool continues_word(uint32_t before, uint32_t c, struct str rest)
 {
     bool both = c == '\'' || c == '.' || c == 0x2018 || c == 0x2019;
     uint32_t next = rest.n ? utf8_next(&rest) : 0;
@@ -96,9 +96,9 @@ static int fn_title(const struct call *c, struct any *ret)
         enum rune_class k = rune_class(ch);
         bool letter = k == RUNE_UPPER || k == RUNE_LOWER || k == RUNE_LETTER;
         utf8_add(&b, letter && !in_word ? rune_title(ch) : ch);
-        in_word =
-            (letter && !rune_is_ideograph(ch)) ||
-            (in_word && (k == RUNE_DIGIT || k == RUNE_MARK || ch == '_' || joins(before, ch, s)));
+        in_word = (letter && !rune_is_ideograph(ch)) ||
+                  (in_word && (k == RUNE_DIGIT || k == RUNE_MARK || ch == '_' ||
+                               continues_word(before, ch, s)));
         before = ch;
     }
     return call_text(c, &b, ret);
@@ -114,7 +114,7 @@ static int fn_indent(const struct call *c, struct any *ret)
     size_t lines = 1;
     for (size_t i = 0; i < s.n; i++)
         lines += s.p[i] == '\n';
-    if (call_room(c, (size_t)n, lines) < 0)
+    if (call_check_size(c, (size_t)n, lines) < 0)
         return -EINVAL;
     for (size_t i = 0; i < s.n; i++) {
         if (s.p[i] != '\n' && (i == 0 || s.p[i - 1] == '\n'))

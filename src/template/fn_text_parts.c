@@ -81,7 +81,7 @@ int text_split(const struct call *c, struct str s, struct str sep, int64_t limit
     }
     for (size_t at = 0; at != SIZE_MAX; n++)
         next_piece(s, sep, (int64_t)n + 1 == limit, &at);
-    if (call_room(c, sizeof(struct any), n) < 0)
+    if (call_check_size(c, sizeof(struct any), n) < 0)
         return -EINVAL;
     struct any *items = arena_array(c->arena, struct any, n);
     if (!items)
@@ -97,7 +97,7 @@ int text_replace(const struct call *c, struct str s, struct str from, struct str
 {
     cleanup_buf struct buf b = {0};
     size_t done = 0;
-    if (call_room(c, to.n + 1, s.n / MAX(from.n, (size_t)1) + 1) < 0)
+    if (call_check_size(c, to.n + 1, s.n / MAX(from.n, (size_t)1) + 1) < 0)
         return -EINVAL;
     for (size_t at = 0; (at = text_find(s, from, at)) != SIZE_MAX;) {
         buf_add(&b, s.p + done, at - done);
@@ -114,7 +114,7 @@ int text_replace(const struct call *c, struct str s, struct str from, struct str
 int text_join(const struct call *c, struct any texts, struct str sep, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
-    if (call_room(c, sep.n + 1, texts.list.n) < 0)
+    if (call_check_size(c, sep.n + 1, texts.list.n) < 0)
         return -EINVAL;
     for (size_t i = 0; i < texts.list.n; i++) {
         buf_add_str(&b, i ? sep : (struct str){0});

@@ -69,7 +69,7 @@ static int fn_date_part(const struct call *c, struct any *ret)
 static int fn_format(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
-    time_add(&b, *c->args[0].time, c->args[1].s);
+    time_format_layout(&b, *c->args[0].time, c->args[1].s);
     return call_text(c, &b, ret);
 }
 
@@ -147,13 +147,13 @@ static const struct function methods[] = {
     {0},
 };
 
-static void text(struct buf *b, struct any v)
+static void print_time(struct buf *b, struct any v)
 {
     any_type_time.text(b, v);
 }
 
 static const struct any_type type = {
-    .name = "time.Time", .kind = ANY_TIME, .text = text, .methods = methods};
+    .name = "time.Time", .kind = ANY_TIME, .text = print_time, .methods = methods};
 
 struct any time_value(struct arena *a, struct any_time t)
 {
@@ -176,7 +176,7 @@ static int fn_timestamp(const struct call *c, struct any *ret)
     if (c->n && str_eqz(c->args[0].s, "unix"))
         buf_printf(&b, "%" PRId64, t.s);
     else
-        time_add(&b, t, c->n ? c->args[0].s : str_of(TIME_RFC3339));
+        time_format_layout(&b, t, c->n ? c->args[0].s : str_of(TIME_RFC3339));
     return call_text(c, &b, ret);
 }
 

@@ -9,11 +9,11 @@
 #define TIME_RFC3339_NANO "2006-01-02T15:04:05.999999999Z07:00"
 
 /* Appends `t`, formatted by `layout`. */
-void time_add(struct buf *b, struct any_time t, struct str layout);
+void time_format_layout(struct buf *b, struct any_time t, struct str layout);
 /* Parses `text`. `zone` ("UTC" or "Local") applies if the text names none. Returns false, with Go's
  * zero time in `*ret`, if the text does not match the layout. */
-bool time_read(struct arena *a, struct str layout, struct str text, const char *zone,
-               struct any_time *ret);
+bool time_parse_layout(struct arena *a, struct str layout, struct str text, const char *zone,
+                       struct any_time *ret);
 /* Returns a time value with the methods of Go's time.Time, or nil if memory runs out. */
 struct any time_value(struct arena *a, struct any_time t);
 
@@ -56,7 +56,7 @@ struct time_part {
     bool z, colon, minutes, seconds; /* The format of a TIME_OFFSET. */
 };
 /* Returns the next element and advances `*layout` past it. The element is TIME_NONE at the end. */
-struct time_part time_next(struct str *layout);
+struct time_part time_next_element(struct str *layout);
 extern const char *const time_months[12], *const time_days[7];
 bool time_is_leap(int64_t year);
 int time_days_of(int64_t year, int month); /* Returns the number of days in a month (1 to 12). */

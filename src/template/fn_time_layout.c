@@ -51,7 +51,7 @@ static const struct offset {
     {"07:00", true, true, false},  {"07", false, false, false},
 };
 
-static bool begins(struct str s, const char *z)
+static bool starts_with(struct str s, const char *z)
 {
     return s.n >= strlen(z) && memcmp(s.p, z, strlen(z)) == 0;
 }
@@ -62,7 +62,7 @@ static size_t offset_at(struct str s, struct time_part *p)
         return 0;
     for (size_t i = 0; i < ARRAY_LEN(offsets); i++) {
         const struct offset *o = &offsets[i];
-        if (!begins(str_n(s.p + 1, s.n - 1), o->text))
+        if (!starts_with(str_n(s.p + 1, s.n - 1), o->text))
             continue;
         p->element = TIME_OFFSET;
         p->z = *s.p == 'Z';
@@ -92,11 +92,11 @@ static size_t fraction_at(struct str s, struct time_part *p)
 static size_t element_at(struct str s, struct time_part *p)
 {
     size_t n = offset_at(s, p);
-    if (n || (n = fraction_at(s, p)) || begins(s, "_2006"))
+    if (n || (n = fraction_at(s, p)) || starts_with(s, "_2006"))
         return n;
     for (size_t i = 0; i < ARRAY_LEN(elements); i++) {
         n = strlen(elements[i].text);
-        if (!begins(s, elements[i].text) ||
+        if (!starts_with(s, elements[i].text) ||
             (elements[i].word && n < s.n && s.p[n] >= 'a' && s.p[n] <= 'z'))
             continue;
         p->element = elements[i].element;
@@ -105,7 +105,7 @@ static size_t element_at(struct str s, struct time_part *p)
     return 0;
 }
 
-struct time_part time_next(struct str *layout)
+struct time_part time_next_element(struct str *layout)
 {
     struct time_part p = {.before = *layout};
     for (size_t i = 0; i < layout->n; i++) {
@@ -212,14 +212,14 @@ static void add_date(struct buf *b, const struct time_part *p, const struct tm *
     buf_printf(b, forms[p->element], number);
 }
 
-void time_add(struct buf *b, struct any_time t, struct str layout)
+void time_format_layout(struct buf *b, struct any_time t, struct str layout)
 {
     time_t s = (time_t)(t.s + t.offset);
     struct tm tm;
     if (!gmtime_r(&s, &tm))
         return;
     while (layout.n) {
-        struct time_part p = time_next(&layout);
+        struct time_part p = time_next_element(&layout);
         buf_add_str(b, p.before);
         if (p.element == TIME_OFFSET || (p.element == TIME_ZONE_NAME && isempty(t.zone)))
             add_offset(b, p.element == TIME_OFFSET ? &p : &(struct time_part){.minutes = true},

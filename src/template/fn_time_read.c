@@ -5,7 +5,7 @@
 
 #include "template/fn_time.h"
 
-struct reading {
+struct time_parser {
     struct str text; /* The unread input. */
     struct str layout;
     int64_t year;
@@ -34,24 +34,24 @@ int64_t time_day_number(int64_t year, int month, int day)
     return timegm(&tm) / 86400;
 }
 
-static void skip(struct reading *r, size_t n)
+static void skip_bytes(struct time_parser *r, size_t n)
 {
     r->text = str_n(r->text.p + n, r->text.n - n);
 }
 
-static bool digit_at(const struct reading *r, size_t i)
+static bool digit_at(const struct time_parser *r, size_t i)
 {
     return i < r->text.n && isdigit((unsigned char)r->text.p[i]);
 }
 
 /* Consumes literal text. Any run of spaces matches any other. */
-static bool eat(struct reading *r, struct str what)
+static bool read_literal(struct time_parser *r, struct str what)
 {
     for (size_t i = 0; i < what.n;) {
         if (what.p[i] != ' ') {
             if (!r->text.n || *r->text.p != what.p[i++])
                 return false;
-            skip(r, 1);
+            skip_bytes(r, 1);
             continue;
         }
         if (r->text.n && *r->text.p != ' ')
@@ -59,29 +59,29 @@ static bool eat(struct reading *r, struct str what)
         while (i < what.n && what.p[i] == ' ')
             i++;
         while (r->text.n && *r->text.p == ' ')
-            skip(r, 1);
+            skip_bytes(r, 1);
     }
     return true;
 }
 
 /* Reads a number of `least` to `most` digits. */
-static bool number(struct reading *r, size_t least, size_t most, int *ret)
+static bool read_number(struct time_parser *r, size_t least, size_t most, int *ret)
 {
     size_t n = 0;
     for (*ret = 0; n < most && digit_at(r, n); n++)
         *ret = *ret * 10 + (r->text.p[n] - '0');
-    skip(r, n);
+    skip_bytes(r, n);
     return n >= least && n > 0;
 }
 
-static bool name(struct reading *r, const char *const *names, size_t n_names, size_t length,
-                 int *ret)
+static bool read_name(struct time_parser *r, const char *const *names, size_t n_names,
+                      size_t length, int *ret)
 {
     for (size_t i = 0; i < n_names; i++) {
         size_t n = length ? length : strlen(names[i]);
         if (r->text.n < n || strncasecmp(r->text.p, names[i], n) != 0)
             continue;
-        skip(r, n);
+        skip_bytes(r, n);
         *ret = (int)i;
         return true;
     }
@@ -89,7 +89,7 @@ static bool name(struct reading *r, const char *const *names, size_t n_names, si
 }
 
 /* Reads a fraction such as ".123" with `n` digits. Those after the ninth are ignored. */
-static bool fraction(struct reading *r, size_t n)
+static bool read_fraction(struct time_parser *r, size_t n)
 {
     if (r->text.n < n + 1 || !strchr(".,", *r->text.p))
         return false;
@@ -100,11 +100,11 @@ static bool fraction(struct reading *r, size_t n)
         if (i <= 9)
             r->ns = r->ns * 10 + (i <= n ? r->text.p[i] - '0' : 0);
     }
-    skip(r, n + 1);
+    skip_bytes(r, n + 1);
     return true;
 }
 
-static size_t fraction_digits(const struct reading *r)
+static size_t fraction_digits(const struct time_parser *r)
 {
     size_t n = 0;
     if (r->text.n && strchr(".,", *r->text.p))
@@ -114,30 +114,30 @@ static size_t fraction_digits(const struct reading *r)
 }
 
 /* A fraction may follow the seconds even if the layout has none. */
-static bool second(struct reading *r, size_t least)
+static bool read_seconds(struct time_parser *r, size_t least)
 {
-    if (!number(r, least, 2, &r->second) || r->second > 59)
+    if (!read_number(r, least, 2, &r->second) || r->second > 59)
         return false;
     struct str rest = r->layout;
-    enum time_element next = time_next(&rest).element;
+    enum time_element next = time_next_element(&rest).element;
     size_t n = fraction_digits(r);
-    return !n || next == TIME_FRACTION || next == TIME_FRACTION_TRIMMED || fraction(r, n);
+    return !n || next == TIME_FRACTION || next == TIME_FRACTION_TRIMMED || read_fraction(r, n);
 }
 
-static bool offset(struct reading *r, const struct time_part *p)
+static bool read_offset(struct time_parser *r, const struct time_part *p)
 {
     int part[3] = {0};
     if (p->z && r->text.n && *r->text.p == 'Z') {
-        skip(r, 1);
+        skip_bytes(r, 1);
         r->utc = true;
         return true;
     }
     if (!r->text.n || !strchr("+-", *r->text.p))
         return false;
     bool minus = *r->text.p == '-';
-    skip(r, 1);
+    skip_bytes(r, 1);
     for (int i = 0; i < 1 + p->minutes + p->seconds; i++)
-        if ((i && p->colon && !eat(r, str_of(":"))) || !number(r, 2, 2, &part[i]) ||
+        if ((i && p->colon && !read_literal(r, str_of(":"))) || !read_number(r, 2, 2, &part[i]) ||
             part[i] > (i ? 60 : 24))
             return false;
     r->offset = (part[0] * 60 + part[1]) * 60 + part[2];
@@ -172,96 +172,96 @@ static size_t zone_length(struct str s)
     return fits ? n : 0;
 }
 
-static bool zone(struct reading *r)
+static bool read_zone(struct time_parser *r)
 {
     if (r->text.n >= 3 && memcmp(r->text.p, "UTC", 3) == 0) {
         r->utc = true;
-        skip(r, 3);
+        skip_bytes(r, 3);
         return true;
     }
     r->zone = str_n(r->text.p, zone_length(r->text));
-    skip(r, r->zone.n);
+    skip_bytes(r, r->zone.n);
     return r->zone.n > 0;
 }
 
-static bool half(struct reading *r, const char *am, const char *pm)
+static bool read_am_pm(struct time_parser *r, const char *am, const char *pm)
 {
     r->am = r->text.n >= 2 && memcmp(r->text.p, am, 2) == 0;
     r->pm = r->text.n >= 2 && memcmp(r->text.p, pm, 2) == 0;
-    skip(r, r->am || r->pm ? 2 : 0);
+    skip_bytes(r, r->am || r->pm ? 2 : 0);
     return r->am || r->pm;
 }
 
-static bool date_part(struct reading *r, const struct time_part *p)
+static bool read_date_part(struct time_parser *r, const struct time_part *p)
 {
     int i = 0;
     bool fine = true;
     switch (p->element) {
     case TIME_LONG_MONTH:
     case TIME_MONTH:
-        fine = name(r, time_months, 12, p->element == TIME_MONTH ? 3 : 0, &r->month);
+        fine = read_name(r, time_months, 12, p->element == TIME_MONTH ? 3 : 0, &r->month);
         r->month++;
         return fine;
     case TIME_LONG_DAY:
     case TIME_DAY:
-        return name(r, time_days, 7, p->element == TIME_DAY ? 3 : 0, &i);
+        return read_name(r, time_days, 7, p->element == TIME_DAY ? 3 : 0, &i);
     case TIME_NUM_MONTH:
     case TIME_ZERO_MONTH:
-        return number(r, p->element == TIME_ZERO_MONTH ? 2 : 1, 2, &r->month) && r->month >= 1 &&
-               r->month <= 12;
+        return read_number(r, p->element == TIME_ZERO_MONTH ? 2 : 1, 2, &r->month) &&
+               r->month >= 1 && r->month <= 12;
     case TIME_YEAR:
-        fine = number(r, 2, 2, &i);
+        fine = read_number(r, 2, 2, &i);
         r->year = i + (i >= 69 ? 1900 : 2000);
         return fine;
     case TIME_LONG_YEAR:
-        fine = number(r, 4, 4, &i);
+        fine = read_number(r, 4, 4, &i);
         r->year = i;
         return fine;
     case TIME_WIDE_YEAR_DAY:
     case TIME_ZERO_YEAR_DAY:
         for (; i < 2 && p->element == TIME_WIDE_YEAR_DAY && r->text.n && *r->text.p == ' '; i++)
-            skip(r, 1);
-        return number(r, p->element == TIME_ZERO_YEAR_DAY ? 3 : 1, 3, &r->year_day);
+            skip_bytes(r, 1);
+        return read_number(r, p->element == TIME_ZERO_YEAR_DAY ? 3 : 1, 3, &r->year_day);
     default:
         if (p->element == TIME_WIDE_DATE && r->text.n && *r->text.p == ' ')
-            skip(r, 1);
-        return number(r, p->element == TIME_ZERO_DATE ? 2 : 1, 2, &r->day);
+            skip_bytes(r, 1);
+        return read_number(r, p->element == TIME_ZERO_DATE ? 2 : 1, 2, &r->day);
     }
 }
 
-static bool read_part(struct reading *r, const struct time_part *p)
+static bool read_part(struct time_parser *r, const struct time_part *p)
 {
     switch (p->element) {
     case TIME_HOUR:
-        return number(r, 1, 2, &r->hour) && r->hour < 24;
+        return read_number(r, 1, 2, &r->hour) && r->hour < 24;
     case TIME_HOUR12:
     case TIME_ZERO_HOUR12:
-        return number(r, p->element == TIME_HOUR12 ? 1 : 2, 2, &r->hour) && r->hour <= 12;
+        return read_number(r, p->element == TIME_HOUR12 ? 1 : 2, 2, &r->hour) && r->hour <= 12;
     case TIME_MINUTE:
     case TIME_ZERO_MINUTE:
-        return number(r, p->element == TIME_MINUTE ? 1 : 2, 2, &r->minute) && r->minute < 60;
+        return read_number(r, p->element == TIME_MINUTE ? 1 : 2, 2, &r->minute) && r->minute < 60;
     case TIME_SECOND:
     case TIME_ZERO_SECOND:
-        return second(r, p->element == TIME_SECOND ? 1 : 2);
+        return read_seconds(r, p->element == TIME_SECOND ? 1 : 2);
     case TIME_BIG_PM:
-        return half(r, "AM", "PM");
+        return read_am_pm(r, "AM", "PM");
     case TIME_SMALL_PM:
-        return half(r, "am", "pm");
+        return read_am_pm(r, "am", "pm");
     case TIME_ZONE_NAME:
-        return zone(r);
+        return read_zone(r);
     case TIME_OFFSET:
-        return offset(r, p);
+        return read_offset(r, p);
     case TIME_FRACTION:
-        return fraction(r, (size_t)p->digits);
+        return read_fraction(r, (size_t)p->digits);
     case TIME_FRACTION_TRIMMED:
-        return !fraction_digits(r) || fraction(r, fraction_digits(r));
+        return !fraction_digits(r) || read_fraction(r, fraction_digits(r));
     default:
-        return date_part(r, p);
+        return read_date_part(r, p);
     }
 }
 
 /* Completes and validates the date. A day of the year must agree with any given month and day. */
-static bool settle_date(struct reading *r)
+static bool resolve_date(struct time_parser *r)
 {
     if (r->year_day >= 0) {
         int month = 1, day = r->year_day;
@@ -280,8 +280,8 @@ static bool settle_date(struct reading *r)
 }
 
 /* Applies the parsed zone, or else the local one, to the time, its offset and its zone name. */
-static void settle_zone(struct arena *a, const struct reading *r, const char *local,
-                        struct any_time *t)
+static void resolve_zone(struct arena *a, const struct time_parser *r, const char *local,
+                         struct any_time *t)
 {
     bool utc = isempty(local) || streq(local, "UTC");
     time_t wall = (time_t)t->s;
@@ -302,22 +302,22 @@ static void settle_zone(struct arena *a, const struct reading *r, const char *lo
     }
 }
 
-bool time_read(struct arena *a, struct str layout, struct str text, const char *zone_,
-               struct any_time *ret)
+bool time_parse_layout(struct arena *a, struct str layout, struct str text, const char *zone_,
+                       struct any_time *ret)
 {
-    struct reading r = {.text = text, .layout = layout, .month = -1, .day = -1, .year_day = -1};
+    struct time_parser r = {.text = text, .layout = layout, .month = -1, .day = -1, .year_day = -1};
     *ret = (struct any_time){.s = ANY_TIME_ZERO, .zone = "UTC"};
     for (struct time_part p = {.element = TIME_HOUR}; p.element;) {
-        p = time_next(&r.layout);
-        if (!eat(&r, p.before) || (p.element && !read_part(&r, &p)))
+        p = time_next_element(&r.layout);
+        if (!read_literal(&r, p.before) || (p.element && !read_part(&r, &p)))
             return false;
     }
-    if (r.text.n || !settle_date(&r))
+    if (r.text.n || !resolve_date(&r))
         return false;
     r.hour = r.pm && r.hour < 12 ? r.hour + 12 : r.am && r.hour == 12 ? 0 : r.hour;
     ret->s =
         time_day_number(r.year, r.month, r.day) * 86400 + (r.hour * 60 + r.minute) * 60 + r.second;
     ret->ns = r.ns;
-    settle_zone(a, &r, zone_, ret);
+    resolve_zone(a, &r, zone_, ret);
     return true;
 }

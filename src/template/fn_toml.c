@@ -28,18 +28,18 @@ static bool is_table(struct any v)
     return any_kind(v) == ANY_MAP || (any_kind(v) == ANY_STRUCT && !any_yaml_is_text(v));
 }
 
-static bool is_nothing(struct any v)
+static bool is_nil(struct any v)
 {
     return any_kind(v) == ANY_NIL || (any_kind(v) == ANY_MAP && !v.map) ||
            (any_kind(v) == ANY_LIST && !v.list.items);
 }
 
 /* Returns whether `v` is a non-empty list of only tables. */
-static bool is_tables(struct writer *w, struct any v)
+static bool is_table_array(struct writer *w, struct any v)
 {
     bool all = any_kind(v) == ANY_LIST && v.list.n;
     for (size_t i = 0; any_kind(v) == ANY_LIST && i < v.list.n; i++) {
-        if (is_nothing(v.list.items[i]))
+        if (is_nil(v.list.items[i]))
             w->why = "toml: cannot encode array with nil element";
         all = all && is_table(v.list.items[i]);
     }
@@ -108,7 +108,7 @@ static size_t n_entries(struct any v)
     return n;
 }
 
-static struct any_entry entry(struct any v, size_t i)
+static struct any_entry entry_at(struct any v, size_t i)
 {
     if (any_kind(v) == ANY_STRUCT)
         return (struct any_entry){any_strz(v.type->fields[i]), v.fields[i]};
@@ -130,11 +130,11 @@ static void add_inline(struct writer *w, struct any v, int depth)
     buf_addc(w->b, '{');
     for (int tables = 0; tables < 2; tables++)
         for (size_t i = 0; i < n; i++) {
-            struct any_entry e = entry(v, i);
-            if ((is_table(e.value) || is_tables(w, e.value)) != tables)
+            struct any_entry e = entry_at(v, i);
+            if ((is_table(e.value) || is_table_array(w, e.value)) != tables)
                 continue;
             left--;
-            if (is_nothing(e.value))
+            if (is_nil(e.value))
                 continue;
             add_key(w->b, e.key.s);
             buf_addz(w->b, " = ");
@@ -149,7 +149,7 @@ static void add_list(struct writer *w, struct any v, int depth)
     buf_addc(w->b, '[');
     for (size_t i = 0; i < v.list.n && !w->why; i++) {
         buf_addz(w->b, i ? ", " : "");
-        if (is_nothing(v.list.items[i]))
+        if (is_nil(v.list.items[i]))
             w->why = "toml: cannot encode array with nil element";
         add_value(w, v.list.items[i], depth + 1);
     }
@@ -162,14 +162,14 @@ static void add_value(struct writer *w, struct any v, int depth)
         w->why = "toml: nested too deep or too large";
     if (w->why)
         return;
-    if (v.type == &answer_type_number)
+    if (v.type == &response_type_number)
         buf_add_str(w->b, v.s.n ? v.s : str_of("0"));
     else if (any_is_text(v))
         add_quoted(w->b, v.s);
     else if (any_is_float(v))
         add_float(w->b, v.d);
     else if (any_kind(v) == ANY_TIME)
-        time_add(w->b, *v.time, str_of(TIME_RFC3339_NANO));
+        time_format_layout(w->b, *v.time, str_of(TIME_RFC3339_NANO));
     else if (v.type == &any_type_duration || any_yaml_is_text(v)) {
         buf_addc(w->b, '"');
         any_print(w->b, v);
@@ -181,12 +181,12 @@ static void add_value(struct writer *w, struct any v, int depth)
     else if (any_kind(v) == ANY_BOOL)
         buf_addz(w->b, v.b ? "true" : "false");
     else
-        any_add_whole(w->b, v);
+        any_add_integer(w->b, v);
 }
 
 /* ---- tables ---- */
 
-static void indent(struct writer *w, const struct path *p)
+static void add_indent(struct writer *w, const struct path *p)
 {
     buf_printf(w->b, "%*s", (p->length - 1) * 2, "");
 }
@@ -197,7 +197,7 @@ static void add_header(struct writer *w, const struct path *p, bool list)
 {
     if (w->b->n && (list || p->length == 1))
         buf_addc(w->b, '\n');
-    indent(w, p);
+    add_indent(w, p);
     buf_addz(w->b, list ? "[[" : "[");
     add_path(w->b, p);
     buf_addz(w->b, list ? "]]\n" : "]\n");
@@ -209,13 +209,13 @@ static void add_entry(struct writer *w, const struct path *up, struct any_entry 
     if (is_table(e.value)) {
         add_header(w, &p, false);
         add_table(w, &p, e.value);
-    } else if (is_tables(w, e.value)) {
+    } else if (is_table_array(w, e.value)) {
         for (size_t i = 0; i < e.value.list.n && !w->why; i++) {
             add_header(w, &p, true);
             add_table(w, &p, e.value.list.items[i]);
         }
     } else {
-        indent(w, &p);
+        add_indent(w, &p);
         add_key(w->b, p.name);
         buf_addz(w->b, " = ");
         add_value(w, e.value, p.length);
@@ -230,8 +230,8 @@ static void add_table(struct writer *w, const struct path *p, struct any v)
         w->why = "toml: nested too deep or too large";
     for (int tables = 0; tables < 2; tables++)
         for (size_t i = 0; i < n && !w->why; i++) {
-            struct any_entry e = entry(v, i);
-            if (!is_nothing(e.value) && (is_table(e.value) || is_tables(w, e.value)) == tables)
+            struct any_entry e = entry_at(v, i);
+            if (!is_nil(e.value) && (is_table(e.value) || is_table_array(w, e.value)) == tables)
                 add_entry(w, p, e);
         }
 }
@@ -243,7 +243,7 @@ static int fn_to_toml(const struct call *c, struct any *ret)
     struct any v = c->args[0];
     if (is_table(v))
         add_table(&w, &(struct path){0}, v);
-    else if (is_nothing(v) || is_tables(&w, v))
+    else if (is_nil(v) || is_table_array(&w, v))
         w.why = "toml: there is no table to write";
     else
         add_value(&w, v, 0);

@@ -13,7 +13,7 @@ static const char *const auth_from[] = {"s ClientToken", "s Accessor",      "S P
                                         "m Metadata",    "i LeaseDuration", "b Renewable"};
 static const struct any_type auth_type = {
     .name = "*dependency.SecretAuth", .kind = ANY_STRUCT, .pointer = true, .fields = auth_fields};
-static const struct answer_shape auth_shape = {&auth_type, auth_from};
+static const struct response_shape auth_shape = {&auth_type, auth_from};
 
 static const char *const wrap_fields[] = {"Token", "TTL", "CreationTime", "WrappedAccessor", NULL};
 static const char *const wrap_from[] = {"s Token", "i TTL", "D CreationTime", "s WrappedAccessor"};
@@ -21,7 +21,7 @@ static const struct any_type wrap_type = {.name = "*dependency.SecretWrapInfo",
                                           .kind = ANY_STRUCT,
                                           .pointer = true,
                                           .fields = wrap_fields};
-static const struct answer_shape wrap_shape = {&wrap_type, wrap_from};
+static const struct response_shape wrap_shape = {&wrap_type, wrap_from};
 
 enum { SECRET_AUTH = 6, SECRET_WRAP };
 static const char *const secret_fields[] = {"RequestID", "LeaseID",  "LeaseDuration",
@@ -32,7 +32,7 @@ static const char *const secret_from[] = {"s RequestID", "s LeaseID", "i LeaseDu
                                           "- Auth",      "- WrapInfo"};
 static const struct any_type secret_type = {
     .name = "*dependency.Secret", .kind = ANY_STRUCT, .pointer = true, .fields = secret_fields};
-static const struct answer_shape secret_shape = {&secret_type, secret_from};
+static const struct response_shape secret_shape = {&secret_type, secret_from};
 
 static const char *const cert_fields[] = {"Cert", "Key", "CA", "CAChain", NULL};
 static const char *const cert_from[] = {"s Cert", "s Key", "s CA", "S CAChain"};
@@ -55,13 +55,13 @@ static const struct any_type cert_type = {.name = "dependency.PemEncoded",
                                           .kind = ANY_STRUCT,
                                           .fields = cert_fields,
                                           .methods = cert_methods};
-static const struct answer_shape cert_shape = {&cert_type, cert_from};
+static const struct response_shape cert_shape = {&cert_type, cert_from};
 
 /* ---- arguments ---- */
 
 static struct str secret_path(const struct call *c)
 {
-    return answer_trim(text_trim(c->args[0].s), '/');
+    return response_trim(text_trim(c->args[0].s), '/');
 }
 
 /* Reads the "key=value" arguments into a map, which sorts them and keeps the last value of a key.
@@ -84,7 +84,7 @@ static int read_pairs(const struct call *c, struct any *ret)
 }
 
 /* Returns 1 if `*ret` is the response for the call's path and pairs. */
-static int ask(const struct call *c, struct val *ret)
+static int lookup_secret(const struct call *c, struct val *ret)
 {
     struct any pairs;
     if (!secret_path(c).n)
@@ -111,7 +111,7 @@ static int ask(const struct call *c, struct val *ret)
     }
     if (n == 1 && c->n > 1 && streq(c->name, "secret")) /* This writes without values. */
         words[n++] = str_of("");
-    r = call_answer(c, c->name, words, n, ret);
+    r = call_lookup(c, c->name, words, n, ret);
     return r == 1 && ret->type == VAL_NULL ? call_wait(c, c->name, words, n) : r;
 }
 
@@ -120,18 +120,19 @@ static int ask(const struct call *c, struct val *ret)
 static int fn_secret(const struct call *c, struct any *ret)
 {
     struct val v;
-    int r = c->n ? ask(c, &v) : 0;
+    int r = c->n ? lookup_secret(c, &v) : 0;
     if (r <= 0)
         return r;
     *ret = any_zero(&secret_type);
     if (v.type != VAL_MAP || !v.map.n)
         return 0;
-    r = answer_struct(c->arena, &secret_shape, v, ret);
+    r = response_struct(c->arena, &secret_shape, v, ret);
     struct any *fields = (struct any *)ret->fields;
     if (r == 0)
-        r = answer_struct(c->arena, &auth_shape, answer_at(v, "Auth"), &fields[SECRET_AUTH]);
+        r = response_struct(c->arena, &auth_shape, response_at(v, "Auth"), &fields[SECRET_AUTH]);
     if (r == 0)
-        r = answer_struct(c->arena, &wrap_shape, answer_at(v, "WrapInfo"), &fields[SECRET_WRAP]);
+        r = response_struct(c->arena, &wrap_shape, response_at(v, "WrapInfo"),
+                            &fields[SECRET_WRAP]);
     return r;
 }
 
@@ -144,17 +145,17 @@ static int fn_secrets(const struct call *c, struct any *ret)
         return 0;
     if (!path.n)
         return call_fail(c, "vault.list: invalid format: \"\"");
-    int r = call_answer(c, "secrets", &path, 1, &v);
+    int r = call_lookup(c, "secrets", &path, 1, &v);
     if (r <= 0 || v.type != VAL_LIST || !v.list.n)
         return MIN(r, 0);
-    return answer_texts(c->arena, v, &any_type_strings, ret);
+    return response_texts(c->arena, v, &any_type_strings, ret);
 }
 
 static int fn_pki_cert(const struct call *c, struct any *ret)
 {
     struct val v;
-    int r = c->n ? ask(c, &v) : 0;
-    return r <= 0 ? r : answer_struct(c->arena, &cert_shape, v, ret);
+    int r = c->n ? lookup_secret(c, &v) : 0;
+    return r <= 0 ? r : response_struct(c->arena, &cert_shape, v, ret);
 }
 
 const struct function fn_vault[] = {

@@ -6,6 +6,6 @@
 
 /* Returns the value of an unquoted scalar: a number, a bool, nil or else the borrowed string. Dates
  * stay strings. */
-struct any yaml_word(struct str s);
+struct any yaml_resolve_scalar(struct str s);
 /* Returns whether the string must be quoted so that it is not read back as another type. */
 bool yaml_needs_quotes(struct str s);

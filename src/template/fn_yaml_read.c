@@ -25,34 +25,34 @@ struct yaml_reader {
     int depth;
 };
 
-static int fail(const struct yaml_reader *r, yaml_mark_t at, const char *why)
+static int yaml_fail(const struct yaml_reader *r, yaml_mark_t at, const char *why)
 {
     return call_fail(r->c, "yaml: line %zu: %s", at.line + 1, why);
 }
 
-static int next(struct yaml_reader *r, yaml_event_t *ret)
+static int next_event(struct yaml_reader *r, yaml_event_t *ret)
 {
     r->nodes++;
     if (call_steps(r->c, 1) < 0)
         return -EINVAL;
     if (yaml_parser_parse(&r->parser, ret))
         return 0;
-    return fail(r, r->parser.problem_mark,
-                r->parser.problem ? r->parser.problem : "the text is not valid YAML");
+    return yaml_fail(r, r->parser.problem_mark,
+                     r->parser.problem ? r->parser.problem : "the text is not valid YAML");
 }
 
 /* ---- scalars ---- */
 
-static int binary(const struct yaml_reader *r, yaml_mark_t at, struct str s, struct any *ret)
+static int read_binary(const struct yaml_reader *r, yaml_mark_t at, struct str s, struct any *ret)
 {
     size_t bad;
     int q = text_from_base64(r->c, s, false, ret, &bad);
-    return q > 0 ? fail(r, at, "!!binary value contains invalid base64 data") : q;
+    return q > 0 ? yaml_fail(r, at, "!!binary value contains invalid base64 data") : q;
 }
 
 /* A scalar with a tag must be valid for the tag's type. */
-static int tagged(const struct yaml_reader *r, yaml_mark_t at, const char *tag, struct str s,
-                  struct any *ret)
+static int read_tagged(const struct yaml_reader *r, yaml_mark_t at, const char *tag, struct str s,
+                       struct any *ret)
 {
     static const struct {
         const char *tag;
@@ -61,47 +61,47 @@ static int tagged(const struct yaml_reader *r, yaml_mark_t at, const char *tag, 
                  {YAML_NULL_TAG, ANY_NIL},
                  {YAML_INT_TAG, ANY_INT},
                  {YAML_FLOAT_TAG, ANY_FLOAT64}};
-    struct any v = yaml_word(s);
+    struct any v = yaml_resolve_scalar(s);
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         if (!streq(tag, kinds[i].tag))
             continue;
         if (kinds[i].kind == ANY_FLOAT64 && any_is_int(v))
             v = any_float((double)v.i);
         if (any_kind(v) != kinds[i].kind && !(any_is_uint(v) && kinds[i].kind == ANY_INT))
-            return fail(r, at, "cannot decode the value as its tag says");
+            return yaml_fail(r, at, "cannot decode the value as its tag says");
         *ret = v;
         return 0;
     }
     return call_str(r->c, s, ret);
 }
 
-static int scalar(const struct yaml_reader *r, const yaml_event_t *e, struct any *ret)
+static int read_scalar(const struct yaml_reader *r, const yaml_event_t *e, struct any *ret)
 {
     struct str s = str_n((const char *)e->data.scalar.value, e->data.scalar.length);
     const char *tag = (const char *)e->data.scalar.tag;
     if (streq(tag, "tag:yaml.org,2002:binary"))
-        return binary(r, e->start_mark, s, ret);
+        return read_binary(r, e->start_mark, s, ret);
     if (!isempty(tag))
-        return tagged(r, e->start_mark, tag, s, ret);
-    *ret = e->data.scalar.plain_implicit ? yaml_word(s) : any_str(s);
+        return read_tagged(r, e->start_mark, tag, s, ret);
+    *ret = e->data.scalar.plain_implicit ? yaml_resolve_scalar(s) : any_str(s);
     return any_is_text(*ret) ? call_str(r->c, s, ret) : 0;
 }
 
 /* ---- lists and maps ---- */
 
-static int node(struct yaml_reader *r, const yaml_event_t *e, struct any *ret);
+static int read_node(struct yaml_reader *r, const yaml_event_t *e, struct any *ret);
 
-static int sequence(struct yaml_reader *r, struct any *ret)
+static int read_sequence(struct yaml_reader *r, struct any *ret)
 {
     VEC(struct any) items = {0};
     int q = 0;
     for (bool more = true; q == 0 && more;) {
         yaml_event_t e;
         struct any v;
-        if ((q = next(r, &e)) < 0)
+        if ((q = next_event(r, &e)) < 0)
             break;
         more = e.type != YAML_SEQUENCE_END_EVENT;
-        if (more && (q = node(r, &e, &v)) == 0)
+        if (more && (q = read_node(r, &e, &v)) == 0)
             q = vec_push(&items, v);
         yaml_event_delete(&e);
     }
@@ -114,50 +114,50 @@ static int sequence(struct yaml_reader *r, struct any *ret)
 }
 
 /* Handles `<<: *other`. In a list of maps, the first wins. */
-static int merge(struct yaml_reader *r, yaml_mark_t at, struct any from, bool in_list,
-                 struct any to)
+static int merge_mapping(struct yaml_reader *r, yaml_mark_t at, struct any from, bool in_list,
+                         struct any to)
 {
     int q = 0;
     if (any_kind(from) == ANY_LIST && !in_list) {
         for (size_t i = from.list.n; q == 0 && i; i--)
-            q = merge(r, at, from.list.items[i - 1], true, to);
+            q = merge_mapping(r, at, from.list.items[i - 1], true, to);
         return q;
     }
     if (any_kind(from) != ANY_MAP)
-        return fail(r, at, "map merge requires map or sequence of maps as the value");
+        return yaml_fail(r, at, "map merge requires map or sequence of maps as the value");
     for (size_t i = 0; q == 0 && i < any_len(from); i++)
         q = any_set(r->c->arena, to, from.map->entries[i].key, from.map->entries[i].value);
     return q;
 }
 
-static int pair(struct yaml_reader *r, const yaml_event_t *k, struct any map)
+static int read_pair(struct yaml_reader *r, const yaml_event_t *k, struct any map)
 {
     yaml_event_t e;
     struct any key, value;
     bool merges = k->type == YAML_SCALAR_EVENT && k->data.scalar.plain_implicit &&
                   streq((const char *)k->data.scalar.value, "<<");
-    int q = node(r, k, &key);
-    if (q < 0 || (q = next(r, &e)) < 0)
+    int q = read_node(r, k, &key);
+    if (q < 0 || (q = next_event(r, &e)) < 0)
         return q;
-    q = node(r, &e, &value);
+    q = read_node(r, &e, &value);
     yaml_event_delete(&e);
     if (q == 0 && merges)
-        return merge(r, k->start_mark, value, false, map);
+        return merge_mapping(r, k->start_mark, value, false, map);
     if (q == 0 && (any_kind(key) == ANY_MAP || any_kind(key) == ANY_LIST))
-        return fail(r, k->start_mark, "invalid map key");
+        return yaml_fail(r, k->start_mark, "invalid map key");
     return q < 0 ? q : any_set(r->c->arena, map, key, value);
 }
 
-static int mapping(struct yaml_reader *r, struct any *ret)
+static int read_mapping(struct yaml_reader *r, struct any *ret)
 {
     int q = (*ret = any_map_new(r->c->arena, &any_type_any_map)).type ? 0 : -ENOMEM;
     for (bool more = true; q == 0 && more;) {
         yaml_event_t k;
-        if ((q = next(r, &k)) < 0)
+        if ((q = next_event(r, &k)) < 0)
             break;
         more = k.type != YAML_MAPPING_END_EVENT;
         if (more)
-            q = pair(r, &k, *ret);
+            q = read_pair(r, &k, *ret);
         yaml_event_delete(&k);
     }
     return q;
@@ -165,19 +165,19 @@ static int mapping(struct yaml_reader *r, struct any *ret)
 
 /* ---- anchors ---- */
 
-static int alias(struct yaml_reader *r, const yaml_event_t *e, struct any *ret)
+static int read_alias(struct yaml_reader *r, const yaml_event_t *e, struct any *ret)
 {
     for (size_t i = r->anchors.n; i; i--) {
         const struct anchor *a = &r->anchors.items[i - 1];
         if (!streq(a->name, (const char *)e->data.alias.anchor))
             continue;
         if (a->open)
-            return fail(r, e->start_mark, "anchor value contains itself");
+            return yaml_fail(r, e->start_mark, "anchor value contains itself");
         r->nodes += a->nodes;
         *ret = a->value;
         return call_steps(r->c, a->nodes);
     }
-    return fail(r, e->start_mark, "unknown anchor referenced");
+    return yaml_fail(r, e->start_mark, "unknown anchor referenced");
 }
 
 static const char *anchor_of(const yaml_event_t *e)
@@ -188,20 +188,20 @@ static const char *anchor_of(const yaml_event_t *e)
                                                                  : NULL);
 }
 
-static int node(struct yaml_reader *r, const yaml_event_t *e, struct any *ret)
+static int read_node(struct yaml_reader *r, const yaml_event_t *e, struct any *ret)
 {
     size_t at = r->anchors.n, before = r->nodes;
     const char *name = anchor_of(e);
     if (e->type == YAML_ALIAS_EVENT)
-        return alias(r, e, ret);
+        return read_alias(r, e, ret);
     if (++r->depth > DEPTH_MAX)
-        return fail(r, e->start_mark, "nested too deep");
+        return yaml_fail(r, e->start_mark, "nested too deep");
     if (name && vec_push(&r->anchors, ((struct anchor){.name = arena_strdup(r->c->arena, name),
                                                        .open = true})) < 0)
         return -ENOMEM;
-    int q = e->type == YAML_SCALAR_EVENT           ? scalar(r, e, ret)
-            : e->type == YAML_SEQUENCE_START_EVENT ? sequence(r, ret)
-                                                   : mapping(r, ret);
+    int q = e->type == YAML_SCALAR_EVENT           ? read_scalar(r, e, ret)
+            : e->type == YAML_SEQUENCE_START_EVENT ? read_sequence(r, ret)
+                                                   : read_mapping(r, ret);
     if (q == 0 && name) {
         r->anchors.items[at].value = *ret;
         r->anchors.items[at].nodes = r->nodes - before + 1;
@@ -217,13 +217,13 @@ static int read_document(struct yaml_reader *r, struct any *ret)
     *ret = any_nil();
     for (bool done = false; !done;) {
         yaml_event_t e;
-        int q = next(r, &e);
+        int q = next_event(r, &e);
         if (q < 0)
             return q;
         bool begins = e.type == YAML_STREAM_START_EVENT || e.type == YAML_DOCUMENT_START_EVENT;
         done = !begins;
         if (done && e.type != YAML_STREAM_END_EVENT)
-            q = node(r, &e, ret);
+            q = read_node(r, &e, ret);
         yaml_event_delete(&e);
         if (q < 0)
             return q;

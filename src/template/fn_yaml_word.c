@@ -88,12 +88,12 @@ static bool is_date(struct str s)
                                           "2006-1-2 15:4:5.999999999", "2006-1-2"};
     struct any_time t;
     for (size_t i = 0; s.n > 4 && s.p[4] == '-' && i < ARRAY_LEN(layouts); i++)
-        if (time_read(NULL, str_of(layouts[i]), s, "UTC", &t))
+        if (time_parse_layout(NULL, str_of(layouts[i]), s, "UTC", &t))
             return true;
     return false;
 }
 
-struct any yaml_word(struct str s)
+struct any yaml_resolve_scalar(struct str s)
 {
     struct any v;
     double d;
@@ -131,6 +131,6 @@ static bool is_sexagesimal(struct str s)
 
 bool yaml_needs_quotes(struct str s)
 {
-    return !any_is_text(yaml_word(s)) || is_sexagesimal(s) ||
+    return !any_is_text(yaml_resolve_scalar(s)) || is_sexagesimal(s) ||
            (s.n && isdigit((unsigned char)*s.p) && is_date(s));
 }

@@ -22,34 +22,34 @@ struct writer {
     bool failed;
 };
 
-static int out(void *data, unsigned char *p, size_t n)
+static int write_output_cb(void *data, unsigned char *p, size_t n)
 {
     struct buf *b = data;
     buf_add(b, p, n);
     return !b->failed;
 }
 
-static void emit(struct writer *w, yaml_event_t *e, int made)
+static void emit_event(struct writer *w, yaml_event_t *e, int made)
 {
     if (!made || w->failed || !yaml_emitter_emit(&w->emitter, e))
         w->failed = true;
 }
 
-static void scalar(struct writer *w, struct str s, const char *tag, yaml_scalar_style_t style)
+static void emit_scalar(struct writer *w, struct str s, const char *tag, yaml_scalar_style_t style)
 {
     yaml_event_t e;
     if (s.n > INT32_MAX)
         w->failed = true;
     else
-        emit(w, &e,
-             yaml_scalar_event_initialize(&e, NULL, (const yaml_char_t *)tag,
-                                          (const yaml_char_t *)nonull(s.p), (int)s.n, !tag, !tag,
-                                          style));
+        emit_event(w, &e,
+                   yaml_scalar_event_initialize(&e, NULL, (const yaml_char_t *)tag,
+                                                (const yaml_char_t *)nonull(s.p), (int)s.n, !tag,
+                                                !tag, style));
 }
 
-static void plain(struct writer *w, const char *z)
+static void emit_plain(struct writer *w, const char *z)
 {
-    scalar(w, str_of(z), NULL, YAML_PLAIN_SCALAR_STYLE);
+    emit_scalar(w, str_of(z), NULL, YAML_PLAIN_SCALAR_STYLE);
 }
 
 static void add_text(struct writer *w, struct str s)
@@ -57,20 +57,20 @@ static void add_text(struct writer *w, struct str s)
     if (utf8_bad(s) != s.n) {
         cleanup_buf struct buf b = {0};
         base64_encode(&b, s);
-        scalar(w, buf_str(&b), "tag:yaml.org,2002:binary", YAML_PLAIN_SCALAR_STYLE);
+        emit_scalar(w, buf_str(&b), "tag:yaml.org,2002:binary", YAML_PLAIN_SCALAR_STYLE);
         return;
     }
-    scalar(w, s, NULL,
-           memchr(nonull(s.p), '\n', s.n) ? YAML_LITERAL_SCALAR_STYLE
-           : yaml_needs_quotes(s)         ? YAML_DOUBLE_QUOTED_SCALAR_STYLE
-                                          : YAML_PLAIN_SCALAR_STYLE);
+    emit_scalar(w, s, NULL,
+                memchr(nonull(s.p), '\n', s.n) ? YAML_LITERAL_SCALAR_STYLE
+                : yaml_needs_quotes(s)         ? YAML_DOUBLE_QUOTED_SCALAR_STYLE
+                                               : YAML_PLAIN_SCALAR_STYLE);
 }
 
 static void add_float(struct writer *w, double d)
 {
     cleanup_buf struct buf b = {0};
     float_add(&b, d, 'g', -1, 64);
-    plain(w, isnan(d) ? ".nan" : isinf(d) ? (d < 0 ? "-.inf" : ".inf") : nonull(b.p));
+    emit_plain(w, isnan(d) ? ".nan" : isinf(d) ? (d < 0 ? "-.inf" : ".inf") : nonull(b.p));
 }
 
 /* Writes a json.Number, as an integer if it is one. */
@@ -85,7 +85,7 @@ static void add_number(struct writer *w, struct str s)
         float_add(&b, d, 'g', -1, 64);
     else
         buf_add_str(&b, s);
-    plain(w, nonull(b.p));
+    emit_plain(w, nonull(b.p));
 }
 
 /* ---- the order of keys ---- */
@@ -162,15 +162,16 @@ static int compare_keys(const void *p, const void *q)
 
 /* ---- values ---- */
 
-static void add(struct writer *w, struct any v);
+static void add_value(struct writer *w, struct any v);
 
 static void add_list(struct writer *w, struct any v)
 {
     yaml_event_t e;
-    emit(w, &e, yaml_sequence_start_event_initialize(&e, NULL, NULL, 1, YAML_BLOCK_SEQUENCE_STYLE));
+    emit_event(w, &e,
+               yaml_sequence_start_event_initialize(&e, NULL, NULL, 1, YAML_BLOCK_SEQUENCE_STYLE));
     for (size_t i = 0; i < v.list.n && !w->failed; i++)
-        add(w, v.list.items[i]);
-    emit(w, &e, yaml_sequence_end_event_initialize(&e));
+        add_value(w, v.list.items[i]);
+    emit_event(w, &e, yaml_sequence_end_event_initialize(&e));
 }
 
 static void add_map(struct writer *w, struct any v)
@@ -185,8 +186,8 @@ static void add_map(struct writer *w, struct any v)
         memcpy(entries, v.map->entries, n * sizeof(*entries));
     qsort(entries, n, sizeof(*entries), compare_keys);
     for (size_t i = 0; i < n && !w->failed; i++) {
-        add(w, entries[i].key);
-        add(w, entries[i].value);
+        add_value(w, entries[i].key);
+        add_value(w, entries[i].value);
     }
 }
 
@@ -197,19 +198,20 @@ static void add_struct(struct writer *w, struct any v)
         cleanup_buf struct buf name = {0};
         text_lower(&name, str_of(v.type->fields[i]));
         add_text(w, buf_str(&name));
-        add(w, v.fields[i]);
+        add_value(w, v.fields[i]);
     }
 }
 
 static void add_mapping(struct writer *w, struct any v)
 {
     yaml_event_t e;
-    emit(w, &e, yaml_mapping_start_event_initialize(&e, NULL, NULL, 1, YAML_BLOCK_MAPPING_STYLE));
+    emit_event(w, &e,
+               yaml_mapping_start_event_initialize(&e, NULL, NULL, 1, YAML_BLOCK_MAPPING_STYLE));
     if (any_kind(v) == ANY_MAP)
         add_map(w, v);
     else
         add_struct(w, v);
-    emit(w, &e, yaml_mapping_end_event_initialize(&e));
+    emit_event(w, &e, yaml_mapping_end_event_initialize(&e));
 }
 
 static void add_other(struct writer *w, struct any v)
@@ -221,23 +223,23 @@ static void add_other(struct writer *w, struct any v)
         return;
     }
     if (any_kind(v) == ANY_TIME)
-        time_add(&b, *v.time, str_of(TIME_RFC3339_NANO));
+        time_format_layout(&b, *v.time, str_of(TIME_RFC3339_NANO));
     else
-        any_add_whole(&b, v);
-    plain(w, nonull(b.p));
+        any_add_integer(&b, v);
+    emit_plain(w, nonull(b.p));
 }
 
-static void add(struct writer *w, struct any v)
+static void add_value(struct writer *w, struct any v)
 {
     if (++w->depth > DEPTH_MAX || w->b.n > FORMAT_MAX)
         w->failed = true;
     if (w->failed)
         return;
     if (any_kind(v) == ANY_NIL || (any_kind(v) == ANY_STRUCT && !v.fields && v.type->fields))
-        plain(w, "null");
+        emit_plain(w, "null");
     else if (any_kind(v) == ANY_BOOL)
-        plain(w, v.b ? "true" : "false");
-    else if (v.type == &answer_type_number)
+        emit_plain(w, v.b ? "true" : "false");
+    else if (v.type == &response_type_number)
         add_number(w, v.s);
     else if (any_is_text(v))
         add_text(w, v.s);
@@ -258,14 +260,14 @@ static int fn_to_yaml(const struct call *c, struct any *ret)
     yaml_event_t e;
     if (!yaml_emitter_initialize(&w.emitter))
         return -ENOMEM;
-    yaml_emitter_set_output(&w.emitter, out, &w.b);
+    yaml_emitter_set_output(&w.emitter, write_output_cb, &w.b);
     yaml_emitter_set_unicode(&w.emitter, 1);
-    emit(&w, &e, yaml_stream_start_event_initialize(&e, YAML_UTF8_ENCODING));
-    emit(&w, &e, yaml_document_start_event_initialize(&e, NULL, NULL, NULL, 1));
-    add(&w, c->args[0]);
-    emit(&w, &e, yaml_document_end_event_initialize(&e, 1));
+    emit_event(&w, &e, yaml_stream_start_event_initialize(&e, YAML_UTF8_ENCODING));
+    emit_event(&w, &e, yaml_document_start_event_initialize(&e, NULL, NULL, NULL, 1));
+    add_value(&w, c->args[0]);
+    emit_event(&w, &e, yaml_document_end_event_initialize(&e, 1));
     w.emitter.open_ended = 0; /* Omits the "..." after a string that ends with empty lines. */
-    emit(&w, &e, yaml_stream_end_event_initialize(&e));
+    emit_event(&w, &e, yaml_stream_end_event_initialize(&e));
     yaml_emitter_delete(&w.emitter);
     int r = w.failed ? call_fail(c, "toYAML: the value cannot be written")
                      : call_str(c, text_trim(buf_str(&w.b)), ret);

@@ -69,7 +69,7 @@ struct printer {
 };
 
 /* Reads a number, or returns -1 if there is none. A number that is too large ends the format. */
-static int number(struct printer *f)
+static int read_number(struct printer *f)
 {
     int n = -1;
     for (; f->p < f->end && *f->p >= '0' && *f->p <= '9'; f->p++) {
@@ -83,7 +83,7 @@ static int number(struct printer *f)
 }
 
 /* Reads an argument index such as "[3]". */
-static void index_of(struct printer *f)
+static void read_index(struct printer *f)
 {
     f->after_index = false;
     if (f->p == f->end || *f->p != '[')
@@ -96,7 +96,7 @@ static void index_of(struct printer *f)
         return;
     }
     struct printer inner = {.p = f->p + 1, .end = close};
-    int n = number(&inner);
+    int n = read_number(&inner);
     bool is_number = n >= 0 && inner.p == close;
     f->p = close + 1;
     f->after_index = is_number;
@@ -107,7 +107,7 @@ static void index_of(struct printer *f)
 }
 
 /* The argument of a "*". */
-static bool star(struct printer *f, int *ret)
+static bool read_star_argument(struct printer *f, int *ret)
 {
     *ret = 0;
     if (f->at >= f->n)
@@ -120,7 +120,7 @@ static bool star(struct printer *f, int *ret)
     return true;
 }
 
-static void flags(struct printer *f)
+static void read_flags(struct printer *f)
 {
     for (; f->p < f->end; f->p++) {
         f->d.sharp |= *f->p == '#';
@@ -133,12 +133,12 @@ static void flags(struct printer *f)
     }
 }
 
-static void width(struct printer *f)
+static void read_width(struct printer *f)
 {
     struct directive *d = &f->d;
     if (f->p < f->end && *f->p == '*') {
         f->p++;
-        d->has_width = star(f, &d->width);
+        d->has_width = read_star_argument(f, &d->width);
         if (!d->has_width)
             buf_addz(d->b, "%!(BADWIDTH)");
         if (d->width < 0) {
@@ -149,35 +149,35 @@ static void width(struct printer *f)
         f->after_index = false;
         return;
     }
-    int n = number(f);
+    int n = read_number(f);
     d->has_width = n >= 0;
     d->width = MAX(n, 0);
     f->bad_index |= f->after_index && d->has_width;
 }
 
-static void precision(struct printer *f)
+static void read_precision(struct printer *f)
 {
     struct directive *d = &f->d;
     if (f->end - f->p < 2 || *f->p != '.')
         return;
     f->p++;
     f->bad_index |= f->after_index;
-    index_of(f);
+    read_index(f);
     if (f->p < f->end && *f->p == '*') {
         f->p++;
-        d->has_precision = star(f, &d->precision) && d->precision >= 0;
+        d->has_precision = read_star_argument(f, &d->precision) && d->precision >= 0;
         if (!d->has_precision)
             buf_addz(d->b, "%!(BADPREC)");
         d->precision = MAX(d->precision, 0);
         f->after_index = false;
         return;
     }
-    int n = number(f);
+    int n = read_number(f);
     d->has_precision = true;
     d->precision = MAX(n, 0);
 }
 
-static void put_complaint(struct printer *f, uint32_t verb, const char *what)
+static void put_verb_error(struct printer *f, uint32_t verb, const char *what)
 {
     buf_addz(f->d.b, "%!");
     utf8_add(f->d.b, verb);
@@ -185,16 +185,16 @@ static void put_complaint(struct printer *f, uint32_t verb, const char *what)
 }
 
 /* Parses and executes the directive after a "%". */
-static void directive(struct printer *f)
+static void run_directive(struct printer *f)
 {
     f->d = (struct directive){.b = f->d.b};
     f->bad_index = false;
-    flags(f);
-    index_of(f);
-    width(f);
-    precision(f);
+    read_flags(f);
+    read_index(f);
+    read_width(f);
+    read_precision(f);
     if (!f->after_index)
-        index_of(f);
+        read_index(f);
     if (f->p >= f->end) {
         buf_addz(f->d.b, "%!(NOVERB)");
         return;
@@ -210,9 +210,9 @@ static void directive(struct printer *f)
     if (verb == '%')
         buf_addc(f->d.b, '%');
     else if (f->bad_index)
-        put_complaint(f, verb, "(BADINDEX)");
+        put_verb_error(f, verb, "(BADINDEX)");
     else if (f->at >= f->n)
-        put_complaint(f, verb, "(MISSING)");
+        put_verb_error(f, verb, "(MISSING)");
     else
         put_argument(&f->d, f->args[f->at++], verb);
 }
@@ -241,7 +241,7 @@ void any_printf(struct buf *b, struct str format, const struct any *args, size_t
         buf_add(b, f.p, (size_t)(to - f.p));
         f.p = to + (percent != NULL);
         if (percent)
-            directive(&f);
+            run_directive(&f);
     }
     if (!f.reordered && f.at < f.n)
         put_extra(&f);

@@ -140,7 +140,7 @@ bool put_integer(struct directive *d, uint64_t u, bool is_signed, uint32_t verb)
 /* ---- floats ---- */
 
 /* Writes the fewest digits that parse back to `x`, and returns the exponent of the first. */
-static int shortest(double x, int bits, char digits[32])
+static int shortest_digits(double x, int bits, char digits[32])
 {
     if (bits == 64)
         return number_digits(x, digits);
@@ -228,7 +228,7 @@ void float_add(struct buf *b, double x, char verb, int precision, int bits)
         add_precise(b, x, verb, precision);
     } else {
         char digits[32];
-        int exponent = shortest(x, bits, digits);
+        int exponent = shortest_digits(x, bits, digits);
         if (verb == 'e' || verb == 'E' || (verb != 'f' && (exponent < -4 || exponent >= 6)))
             add_shortest_e(b, digits, exponent, verb == 'E' || verb == 'G' ? 'E' : 'e');
         else

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "template/format_parts.h"
 
-static int runes(struct str s)
+static int count_runes(struct str s)
 {
     size_t n = 0;
     for (; s.n; n++)
@@ -26,7 +26,7 @@ void put_padding(struct directive *d, int n)
 
 void put_text(struct directive *d, struct str s)
 {
-    int pad = d->has_width && d->width ? d->width - runes(s) : 0;
+    int pad = d->has_width && d->width ? d->width - count_runes(s) : 0;
     if (!d->minus)
         put_padding(d, pad);
     buf_add_str(d->b, s);

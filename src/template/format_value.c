@@ -9,7 +9,7 @@ enum { DEPTH_MAX = 100 };
 
 /* ---- texts ---- */
 
-static struct str cut(const struct directive *d, struct str s)
+static struct str cut_to_precision(const struct directive *d, struct str s)
 {
     struct str rest = s;
     if (!d->has_precision)
@@ -33,7 +33,7 @@ static bool can_backquote(struct str s)
 static void put_quoted(struct directive *d, struct str s)
 {
     cleanup_buf struct buf b = {0};
-    s = cut(d, s);
+    s = cut_to_precision(d, s);
     if (d->sharp && can_backquote(s))
         buf_printf(&b, "`" STR_FMT "`", STR_ARG(s));
     else
@@ -66,7 +66,7 @@ bool put_string(struct directive *d, struct str s, uint32_t verb)
     if (verb == 'q' || (verb == 'v' && d->sharp_v))
         put_quoted(d, s);
     else if (verb == 'v' || verb == 's')
-        put_text(d, cut(d, s));
+        put_text(d, cut_to_precision(d, s));
     else if (verb == 'x' || verb == 'X')
         put_bytes_in_hex(d, s, verb == 'X');
     else
@@ -248,7 +248,8 @@ static void put_address(struct directive *d, struct any v)
 void put_argument(struct directive *d, struct any v, uint32_t verb)
 {
     if (verb == 'T')
-        put_text(d, any_kind(v) == ANY_NIL ? str_of("<nil>") : cut(d, str_of(any_type_name(v))));
+        put_text(d, any_kind(v) == ANY_NIL ? str_of("<nil>")
+                                           : cut_to_precision(d, str_of(any_type_name(v))));
     else if (verb == 'p')
         put_address(d, v);
     else

@@ -33,7 +33,7 @@ struct function {
      *   L []interface {}   S []string   M map[string]interface {}
      * For L, S and M, nil is passed as an empty value. A final "*" makes the last parameter
      * variadic: it may occur any number of times, or not at all. */
-    const char *takes;
+    const char *params;
     function_cb *run; /* Returns 0, -ENOMEM, or the result of call_fail(). */
 };
 
@@ -61,7 +61,7 @@ int call_str(const struct call *c, struct str s, struct any *ret);
 const char *call_strz(const struct call *c, struct str s);
 /* Checks that a result of `n` items of `size` bytes is within the limit. Call this before building
  * a result whose size an argument controls. Returns 0, or -EINVAL with the error set. */
-int call_room(const struct call *c, size_t size, size_t n);
+int call_check_size(const struct call *c, size_t size, size_t n);
 /* Charges `n` steps, and fails like call_check_size(). Call this in loops that do more work than
  * the length of their arguments. */
 int call_steps(const struct call *c, size_t n);
@@ -79,7 +79,7 @@ int call_random(const struct call *c, void *ret, size_t n);
  * response yet, and records the key as missing; the function should then return its type's zero
  * value, so that rendering continues and discovers further keys. May also return -ENOMEM or
  * -EINVAL. */
-int call_answer(const struct call *c, const char *function, const struct str *words, size_t n,
+int call_lookup(const struct call *c, const char *function, const struct str *words, size_t n,
                 struct val *ret);
 /* Records the key as missing although it has a response, so that the template keeps waiting. `key`
  * does this until the Consul key exists. */

@@ -33,7 +33,7 @@ static size_t n_entries;
 static once_flag filled = ONCE_FLAG_INIT;
 
 /* Compares `name` with the concatenation of the entry's prefix and name. */
-static int compare(struct str name, const struct entry *e)
+static int compare_name(struct str name, const struct entry *e)
 {
     struct str prefix = str_of(e->prefix);
     int c = str_cmp(str_n(name.p, MIN(name.n, prefix.n)), prefix);
@@ -45,10 +45,10 @@ static int compare_entries(const void *x, const void *y)
     const struct entry *a = x, *b = y;
     char z[128];
     snprintf(z, sizeof(z), "%s%s", a->prefix, a->function->name);
-    return compare(str_of(z), b);
+    return compare_name(str_of(z), b);
 }
 
-static void fill(void)
+static void build_index(void)
 {
     for (size_t i = 0; i < ARRAY_LEN(tables); i++)
         for (const struct function *f = tables[i].functions; f->name; f++) {
@@ -60,11 +60,11 @@ static void fill(void)
 
 const struct function *function_named(struct str name)
 {
-    call_once(&filled, fill);
+    call_once(&filled, build_index);
     size_t from = 0, to = n_entries;
     while (from < to) {
         size_t mid = from + (to - from) / 2;
-        int c = compare(name, &entries[mid]);
+        int c = compare_name(name, &entries[mid]);
         if (c == 0)
             return entries[mid].function;
         *(c < 0 ? &to : &from) = c < 0 ? mid : mid + 1;

@@ -8,7 +8,7 @@ static bool is_blank(char c)
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-static bool has(const struct lexer *l, const char *p, struct str s)
+static bool matches_at(const struct lexer *l, const char *p, struct str s)
 {
     return (size_t)(l->end - p) >= s.n && memcmp(p, s.p, s.n) == 0;
 }
@@ -22,13 +22,13 @@ static void skip_blanks(struct lexer *l)
 /* Returns whether " -}}" is at `p`. */
 static bool trims_here(const struct lexer *l, const char *p)
 {
-    return l->end - p >= 2 && is_blank(p[0]) && p[1] == '-' && has(l, p + 2, l->right);
+    return l->end - p >= 2 && is_blank(p[0]) && p[1] == '-' && matches_at(l, p + 2, l->right);
 }
 
 /* ---- literal text ---- */
 
 /* Skips the comment at the current position, including its closing delimiter. */
-static bool comment(struct lexer *l)
+static bool skip_comment(struct lexer *l)
 {
     const char *close = memmem(l->p + 2, (size_t)(l->end - l->p - 2), "*/", 2);
     if (!close) {
@@ -37,7 +37,7 @@ static bool comment(struct lexer *l)
     }
     l->p = close + 2;
     bool trims = trims_here(l, l->p);
-    if (!trims && !has(l, l->p, l->right)) {
+    if (!trims && !matches_at(l, l->p, l->right)) {
         l->why = "comment ends before closing delimiter";
         return false;
     }
@@ -62,9 +62,9 @@ enum lex_text token_text(struct lexer *l, struct str *ret)
             ret->n--;
         l->p += 2;
     }
-    if (!has(l, l->p, str_of("/*")))
+    if (!matches_at(l, l->p, str_of("/*")))
         return LEX_ACTION;
-    return comment(l) ? LEX_COMMENT : LEX_WRONG;
+    return skip_comment(l) ? LEX_COMMENT : LEX_ERROR;
 }
 
 /* ---- tokens ---- */
@@ -77,23 +77,24 @@ static bool is_letter(char c)
 /* Returns whether the next character may follow a name. */
 static bool ends_name(const struct lexer *l)
 {
-    return l->p == l->end || is_blank(*l->p) || strchr(".,|:)(", *l->p) || has(l, l->p, l->right);
+    return l->p == l->end || is_blank(*l->p) || strchr(".,|:)(", *l->p) ||
+           matches_at(l, l->p, l->right);
 }
 
-static enum token_kind wrong(struct lexer *l, const char *why)
+static enum token_kind error_token(struct lexer *l, const char *why)
 {
     l->why = why;
-    return TOKEN_WRONG;
+    return TOKEN_ERROR;
 }
 
-static enum token_kind name(struct lexer *l, enum token_kind kind)
+static enum token_kind scan_name(struct lexer *l, enum token_kind kind)
 {
     while (l->p < l->end && is_letter(*l->p))
         l->p++;
-    return ends_name(l) ? kind : wrong(l, "bad character behind a name");
+    return ends_name(l) ? kind : error_token(l, "bad character behind a name");
 }
 
-static enum token_kind quoted(struct lexer *l, char quote, enum token_kind kind)
+static enum token_kind scan_quoted(struct lexer *l, char quote, enum token_kind kind)
 {
     for (; l->p < l->end && *l->p != quote; l->p++) {
         if (quote == '`')
@@ -104,15 +105,15 @@ static enum token_kind quoted(struct lexer *l, char quote, enum token_kind kind)
             break;
     }
     if (l->p == l->end || *l->p != quote)
-        return wrong(l, quote == '\''  ? "unterminated character constant"
-                        : quote == '`' ? "unterminated raw quoted string"
-                                       : "unterminated quoted string");
+        return error_token(l, quote == '\''  ? "unterminated character constant"
+                              : quote == '`' ? "unterminated raw quoted string"
+                                             : "unterminated quoted string");
     l->p++;
     return kind;
 }
 
 /* Only finds the end of the number; literal_number() validates it. */
-static enum token_kind number(struct lexer *l)
+static enum token_kind scan_number(struct lexer *l)
 {
     bool hex = false;
     for (const char *from = l->p - 1; l->p < l->end; l->p++) {
@@ -125,7 +126,7 @@ static enum token_kind number(struct lexer *l)
     return TOKEN_NUMBER;
 }
 
-static enum token_kind single(struct lexer *l, char c)
+static enum token_kind scan_punctuation(struct lexer *l, char c)
 {
     switch (c) {
     case '(':
@@ -138,37 +139,37 @@ static enum token_kind single(struct lexer *l, char c)
         return TOKEN_ASSIGN;
     case ':':
         if (l->p == l->end || *l->p != '=')
-            return wrong(l, "expected :=");
+            return error_token(l, "expected :=");
         l->p++;
         return TOKEN_DECLARE;
     default:
         return isgraph((unsigned char)c) ? TOKEN_OTHER
-                                         : wrong(l, "unrecognized character in action");
+                                         : error_token(l, "unrecognized character in action");
     }
 }
 
-static enum token_kind word(struct lexer *l)
+static enum token_kind scan_token(struct lexer *l)
 {
     char c = *l->p++;
     char next = l->p < l->end ? *l->p : 0;
     if (c == '"' || c == '`')
-        return quoted(l, c, TOKEN_TEXT);
+        return scan_quoted(l, c, TOKEN_TEXT);
     if (c == '\'')
-        return quoted(l, c, TOKEN_RUNE);
+        return scan_quoted(l, c, TOKEN_RUNE);
     if (c == '$')
-        return name(l, TOKEN_VARIABLE);
+        return scan_name(l, TOKEN_VARIABLE);
     if (c == '.' && !isdigit((unsigned char)next))
-        return ends_name(l) ? TOKEN_DOT : name(l, TOKEN_FIELD);
+        return ends_name(l) ? TOKEN_DOT : scan_name(l, TOKEN_FIELD);
     if (isdigit((unsigned char)c) || c == '.' || c == '-' || c == '+')
-        return number(l);
+        return scan_number(l);
     if (is_letter(c))
-        return name(l, TOKEN_WORD);
-    return single(l, c);
+        return scan_name(l, TOKEN_WORD);
+    return scan_punctuation(l, c);
 }
 
 struct token token_next(struct lexer *l)
 {
-    struct token t = {.kind = TOKEN_WRONG};
+    struct token t = {.kind = TOKEN_ERROR};
     for (; l->p < l->end && is_blank(*l->p); l->p++) {
         if (trims_here(l, l->p)) {
             t = (struct token){TOKEN_END, str_n(l->p, l->right.n + 2), true, NULL};
@@ -177,18 +178,18 @@ struct token token_next(struct lexer *l)
             skip_blanks(l);
             return t;
         }
-        t.apart = true;
+        t.after_space = true;
     }
     t.s.p = l->p;
     if (l->p == l->end) {
         t.why = l->why = "unclosed action";
         return t;
     }
-    if (has(l, l->p, l->right)) {
+    if (matches_at(l, l->p, l->right)) {
         l->p += l->right.n;
         t.kind = TOKEN_END;
     } else {
-        t.kind = word(l);
+        t.kind = scan_token(l);
     }
     t.s.n = (size_t)(l->p - t.s.p);
     t.why = l->why;

@@ -6,7 +6,7 @@
 #include "base/str.h"
 
 enum token_kind {
-    TOKEN_WRONG, /* A lexical error; see `why`. */
+    TOKEN_ERROR, /* A lexical error; see `why`. */
     TOKEN_END,   /* }}, or -}} with the white space that it trims */
     TOKEN_WORD,  /* A function name or a keyword such as if, end, nil or true. */
     TOKEN_FIELD, /* .Name */
@@ -26,8 +26,8 @@ enum token_kind {
 struct token {
     enum token_kind kind;
     struct str s;
-    bool apart;      /* White space precedes the token. */
-    const char *why; /* The message of a TOKEN_ERROR. */
+    bool after_space; /* White space precedes the token. */
+    const char *why;  /* The message of a TOKEN_ERROR. */
 };
 
 struct lexer {
@@ -42,7 +42,7 @@ enum lex_text {
     LEX_END,     /* The template ends after the text. */
     LEX_ACTION,  /* An action follows; read it with token_next(). */
     LEX_COMMENT, /* A comment was skipped; call token_text() again. */
-    LEX_WRONG,   /* An error; see the lexer's `why`. */
+    LEX_ERROR,   /* An error; see the lexer's `why`. */
 };
 /* Gets the text up to the next action, without the white space that "{{- " trims, and returns what
  * follows it. */

@@ -113,7 +113,7 @@ const char *literal_rune(struct arena *a, struct str s, struct number *ret)
     } else if (s.n == 4 && s.p[1] == '\\' && s.p[2] == '"') {
         return why;
     } else {
-        int r = quoted_text(a, &at, s.p + s.n, &rest, &why);
+        int r = quoted_parse(a, &at, s.p + s.n, &rest, &why);
         if (r < 0)
             return r == -ENOMEM ? "out of memory" : why;
     }
@@ -132,6 +132,6 @@ const char *literal_text(struct arena *a, struct str s, struct str *ret)
         *ret = str_n(s.p + 1, s.n - 2);
         return NULL;
     }
-    int r = quoted_text(a, &at, s.p + s.n, ret, &why);
+    int r = quoted_parse(a, &at, s.p + s.n, ret, &why);
     return r == -ENOMEM ? "out of memory" : r < 0 ? why : NULL;
 }

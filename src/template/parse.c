@@ -18,7 +18,8 @@ struct template_use {
     struct node *node;
 };
 
-static int list(struct parser *p, struct node **ret, enum ending *ret_ending, struct place *ret_at);
+static int parse_nodes(struct parser *p, struct node **ret, enum ending *ret_ending,
+                       struct source_span *ret_at);
 
 /* ---- helpers ---- */
 
@@ -70,12 +71,12 @@ static int sort_definitions(struct parser *p)
 }
 
 /* Parses the body of {{define}} or {{block}}, in which the enclosing variables are not visible. */
-static int definition(struct parser *p, struct str name, const char *at)
+static int parse_definition(struct parser *p, struct str name, const char *at)
 {
     struct parser outer = *p;
     struct definition *d = p->definition = arena_new_of(p->arena, struct definition);
     enum ending ending;
-    struct place end;
+    struct source_span end;
     size_t slot;
     if (!d)
         return -ENOMEM;
@@ -86,7 +87,7 @@ static int definition(struct parser *p, struct str name, const char *at)
     p->base = p->n_vars;
     p->loops = 0;
     r = parse_push(p, str_of("$"), &slot);
-    r = r < 0 ? r : list(p, &d->body, &ending, &end);
+    r = r < 0 ? r : parse_nodes(p, &d->body, &ending, &end);
     if (r == 0 && ending != ENDING_END)
         r = parse_fail(p, end.p,
                        ending == ENDING_ELSE ? "unexpected {{else}} in define clause"
@@ -108,15 +109,15 @@ static int template_name(struct parser *p, const char *where, struct str *ret)
     return why ? parse_fail(p, t.s.p, "%s", why) : 0;
 }
 
-static int define(struct parser *p, const char *at)
+static int parse_define(struct parser *p, const char *at)
 {
     struct str name;
     int r = template_name(p, "define clause", &name);
     r = r < 0 ? r : expect_end(p, "define clause");
-    return r < 0 ? r : definition(p, name, at);
+    return r < 0 ? r : parse_definition(p, name, at);
 }
 
-static int invocation(struct parser *p, struct node *n, bool is_block)
+static int parse_invocation(struct parser *p, struct node *n, bool is_block)
 {
     const char *where = is_block ? "block clause" : "template clause";
     struct template_use *use = arena_new_of(p->arena, struct template_use);
@@ -129,7 +130,7 @@ static int invocation(struct parser *p, struct node *n, bool is_block)
     if (!is_block && token_peek(&p->l).kind == TOKEN_END)
         return expect_end(p, where);
     r = parse_pipe(p, where, TOKEN_END, &n->pipe);
-    return r < 0 || !is_block ? r : definition(p, n->text, n->at.p);
+    return r < 0 || !is_block ? r : parse_definition(p, n->text, n->at.p);
 }
 
 /* ---- actions ---- */
@@ -139,13 +140,13 @@ static const struct {
     enum node_kind kind;
 } controls[] = {{"if", NODE_IF}, {"with", NODE_WITH}, {"range", NODE_RANGE}};
 
-static int control(struct parser *p, struct node *n, const char *name);
+static int parse_control(struct parser *p, struct node *n, const char *name);
 
 /* Parses an else branch. {{else if …}} shares the {{end}} of the outer action. */
-static int otherwise(struct parser *p, struct node *n, const char *name)
+static int parse_else(struct parser *p, struct node *n, const char *name)
 {
     enum ending ending;
-    struct place at;
+    struct source_span at;
     struct token t = token_peek(&p->l);
     if (t.kind == TOKEN_WORD && str_eqz(t.s, name) && n->kind != NODE_RANGE) {
         token_next(&p->l);
@@ -154,10 +155,10 @@ static int otherwise(struct parser *p, struct node *n, const char *name)
             return -ENOMEM;
         n->otherwise->kind = n->kind;
         n->otherwise->at.p = t.s.p;
-        return control(p, n->otherwise, name);
+        return parse_control(p, n->otherwise, name);
     }
     int r = expect_end(p, "else");
-    r = r < 0 ? r : list(p, &n->otherwise, &ending, &at);
+    r = r < 0 ? r : parse_nodes(p, &n->otherwise, &ending, &at);
     if (r == 0 && ending != ENDING_END)
         return parse_fail(p, at.p,
                           ending == ENDING_ELSE ? "expected {{end}}; found {{else}}"
@@ -165,15 +166,15 @@ static int otherwise(struct parser *p, struct node *n, const char *name)
     return r;
 }
 
-static int control_within(struct parser *p, struct node *n, const char *name)
+static int parse_control_body(struct parser *p, struct node *n, const char *name)
 {
     enum ending ending;
-    struct place at;
+    struct source_span at;
     int r = parse_pipe(p, name, TOKEN_END, &n->pipe);
     n->at.n = (size_t)(p->l.close - n->at.p);
     size_t inner = p->n_vars;
     p->loops += n->kind == NODE_RANGE;
-    r = r < 0 ? r : list(p, &n->body, &ending, &at);
+    r = r < 0 ? r : parse_nodes(p, &n->body, &ending, &at);
     p->loops -= n->kind == NODE_RANGE;
     if (r < 0 || ending == ENDING_END)
         return r;
@@ -181,22 +182,22 @@ static int control_within(struct parser *p, struct node *n, const char *name)
     if (ending == ENDING_TEXT)
         return parse_fail(p, at.p, "unexpected end of the text: {{end}} is missing for {{%s}}",
                           name);
-    return otherwise(p, n, name);
+    return parse_else(p, n, name);
 }
 
-static int control(struct parser *p, struct node *n, const char *name)
+static int parse_control(struct parser *p, struct node *n, const char *name)
 {
     size_t outer = p->n_vars;
     int r = parse_enter(p, n->at.p);
     if (r < 0)
         return r;
-    r = control_within(p, n, name);
+    r = parse_control_body(p, n, name);
     budget_leave(&p->budget);
     parse_pop(p, outer);
     return r;
 }
 
-static int jump(struct parser *p, struct node *n, struct token t)
+static int parse_jump(struct parser *p, struct node *n, struct token t)
 {
     n->kind = str_eqz(t.s, "break") ? NODE_BREAK : NODE_CONTINUE;
     if (!p->loops)
@@ -206,28 +207,28 @@ static int jump(struct parser *p, struct node *n, struct token t)
 }
 
 /* Parses an action that starts with a keyword. Returns 1 if it does not. */
-static int statement(struct parser *p, struct node *n, struct token t)
+static int parse_statement(struct parser *p, struct node *n, struct token t)
 {
     struct lexer before = p->l;
     token_next(&p->l);
     for (size_t i = 0; i < ARRAY_LEN(controls); i++)
         if (str_eqz(t.s, controls[i].name)) {
             n->kind = controls[i].kind;
-            return control(p, n, controls[i].name);
+            return parse_control(p, n, controls[i].name);
         }
     if (str_eqz(t.s, "template") || str_eqz(t.s, "block"))
-        return invocation(p, n, *t.s.p == 'b');
+        return parse_invocation(p, n, *t.s.p == 'b');
     if (str_eqz(t.s, "break") || str_eqz(t.s, "continue"))
-        return jump(p, n, t);
+        return parse_jump(p, n, t);
     p->l = before;
     return 1;
 }
 
-static int action(struct parser *p, struct node *n)
+static int parse_action(struct parser *p, struct node *n)
 {
     struct token t = token_peek(&p->l);
     n->at.p = t.s.p;
-    int r = t.kind == TOKEN_WORD ? statement(p, n, t) : 1;
+    int r = t.kind == TOKEN_WORD ? parse_statement(p, n, t) : 1;
     if (r == 1) {
         r = parse_pipe(p, "command", TOKEN_END, &n->pipe);
         if (r == 0)
@@ -239,7 +240,7 @@ static int action(struct parser *p, struct node *n)
 }
 
 /* Parses {{end}}, {{else}} or a top-level {{define}}. Returns 1 for any other action. */
-static int special(struct parser *p, enum ending *ret)
+static int parse_structural(struct parser *p, enum ending *ret)
 {
     struct token t = token_peek(&p->l);
     *ret = ENDING_TEXT;
@@ -257,7 +258,7 @@ static int special(struct parser *p, enum ending *ret)
     }
     if (str_eqz(t.s, "define") && !p->budget.depth) {
         token_next(&p->l);
-        return define(p, t.s.p);
+        return parse_define(p, t.s.p);
     }
     return 1;
 }
@@ -270,7 +271,8 @@ static int add_node(struct parser *p, struct node ***tail, struct node **ret)
     return n ? parse_check_memory(p) : -ENOMEM;
 }
 
-static int list(struct parser *p, struct node **ret, enum ending *ret_ending, struct place *ret_at)
+static int parse_nodes(struct parser *p, struct node **ret, enum ending *ret_ending,
+                       struct source_span *ret_at)
 {
     struct node **tail = ret, *n;
     *ret_ending = ENDING_TEXT;
@@ -280,16 +282,16 @@ static int list(struct parser *p, struct node **ret, enum ending *ret_ending, st
         int r = text.n ? add_node(p, &tail, &n) : 0;
         if (r == 0 && text.n)
             n->text = text;
-        *ret_at = (struct place){p->l.p, 0};
+        *ret_at = (struct source_span){p->l.p, 0};
         if (r < 0 || kind == LEX_END)
             return r;
-        if (kind == LEX_WRONG)
+        if (kind == LEX_ERROR)
             return parse_fail(p, p->l.p, "%s", p->l.why);
         if (kind == LEX_COMMENT)
             continue;
-        r = special(p, ret_ending);
+        r = parse_structural(p, ret_ending);
         if (r == 1 && (r = add_node(p, &tail, &n)) == 0)
-            r = action(p, n);
+            r = parse_action(p, n);
         if (r < 0 || *ret_ending != ENDING_TEXT)
             return r;
     }
@@ -297,16 +299,16 @@ static int list(struct parser *p, struct node **ret, enum ending *ret_ending, st
 
 /* ---- entry points ---- */
 
-static int whole(struct parser *p)
+static int parse_top_level(struct parser *p)
 {
     enum ending ending;
-    struct place at;
+    struct source_span at;
     size_t slot;
     p->definition = p->t->first = arena_new_of(p->arena, struct definition);
     if (!p->definition)
         return -ENOMEM;
     int r = parse_push(p, str_of("$"), &slot);
-    r = r < 0 ? r : list(p, &p->definition->body, &ending, &at);
+    r = r < 0 ? r : parse_nodes(p, &p->definition->body, &ending, &at);
     if (r == 0 && ending != ENDING_TEXT)
         return parse_fail(p, at.p, "unexpected {{%s}}", ending == ENDING_END ? "end" : "else");
     r = r < 0 ? r : sort_definitions(p);
@@ -340,7 +342,7 @@ int template_parse_as(struct arena *a, struct str text, const struct template_op
     p.l = (struct lexer){.begin = copy, .p = copy, .end = copy + text.n};
     p.l.left = delimiter(o->left, "{{");
     p.l.right = delimiter(o->right, "}}");
-    int r = whole(&p);
+    int r = parse_top_level(&p);
     map_free(&p.innermost);
     map_free(&p.definitions);
     return r == -ENOMEM ? err_set(err, r, "template: out of memory") : r;

@@ -14,13 +14,13 @@ int parse_fail(struct parser *p, const char *at, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
-    place_find(p->t, at, &line, &column);
+    find_line_column(p->t, at, &line, &column);
     return err_set(p->err, -EINVAL, "template: %zu:%zu: %s", line, column, text);
 }
 
 int parse_unexpected(struct parser *p, struct token t, const char *where)
 {
-    if (t.kind == TOKEN_WRONG)
+    if (t.kind == TOKEN_ERROR)
         return parse_fail(p, t.s.p, "%s", nonull(t.why));
     return parse_fail(p, t.s.p, "unexpected \"" STR_FMT "\" in %s", (int)MIN(t.s.n, (size_t)40),
                       t.s.p, where);

@@ -16,14 +16,14 @@ static bool is_keyword(struct str s)
     return false;
 }
 
-static struct token take(struct parser *p)
+static struct token take_token(struct parser *p)
 {
     return token_next(&p->l);
 }
 
-static struct place place_from(const struct parser *p, const char *from)
+static struct source_span place_from(const struct parser *p, const char *from)
 {
-    return (struct place){from, (size_t)(p->l.p - from)};
+    return (struct source_span){from, (size_t)(p->l.p - from)};
 }
 
 /* ---- variables ---- */
@@ -45,16 +45,16 @@ struct targets {
 };
 
 /* Parses "$x :=" or "$i, $x =" at the start of a pipeline, and otherwise consumes nothing. */
-static int targets(struct parser *p, const char *context, struct targets *ret)
+static int parse_targets(struct parser *p, const char *context, struct targets *ret)
 {
     struct lexer before = p->l;
     *ret = (struct targets){0};
     for (;;) {
-        struct token t = take(p);
+        struct token t = take_token(p);
         if (t.kind != TOKEN_VARIABLE)
             break;
         ret->names[ret->n++] = t.s;
-        t = take(p);
+        t = take_token(p);
         if (t.kind == TOKEN_DECLARE || t.kind == TOKEN_ASSIGN) {
             ret->declares = t.kind == TOKEN_DECLARE;
             return 0;
@@ -84,9 +84,9 @@ static int set_targets(struct parser *p, const struct targets *t, struct pipe *p
 
 /* ---- operands ---- */
 
-static int fields(struct parser *p, struct expr *e)
+static int parse_fields(struct parser *p, struct expr *e)
 {
-    for (struct token t = token_peek(&p->l); t.kind == TOKEN_FIELD && !t.apart;
+    for (struct token t = token_peek(&p->l); t.kind == TOKEN_FIELD && !t.after_space;
          t = token_peek(&p->l)) {
         size_t size = sizeof(*e->path);
         struct any *path =
@@ -97,7 +97,7 @@ static int fields(struct parser *p, struct expr *e)
             return parse_fail(p, t.s.p, "unexpected . after term");
         if (parse_check_memory(p) < 0)
             return -EINVAL;
-        take(p);
+        take_token(p);
         e->path = path;
         e->path[e->n_path++] = any_str(str_n(t.s.p + 1, t.s.n - 1));
     }
@@ -117,7 +117,7 @@ static bool is_denied(const struct parser *p, struct str name)
     return false;
 }
 
-static int word(struct parser *p, struct token t, struct expr *e)
+static int parse_word(struct parser *p, struct token t, struct expr *e)
 {
     if (is_keyword(t.s))
         return parse_unexpected(p, t, "command");
@@ -138,7 +138,7 @@ static int word(struct parser *p, struct token t, struct expr *e)
     return 0;
 }
 
-static int number(struct parser *p, struct token t, struct expr *e)
+static int parse_number(struct parser *p, struct token t, struct expr *e)
 {
     struct number *n = arena_new_of(p->arena, struct number);
     e->kind = EXPR_NUMBER;
@@ -155,7 +155,7 @@ static int number(struct parser *p, struct token t, struct expr *e)
     return why ? parse_fail(p, t.s.p, "%s: " STR_FMT, why, STR_ARG(t.s)) : 0;
 }
 
-static int text(struct parser *p, struct token t, struct expr *e)
+static int parse_string(struct parser *p, struct token t, struct expr *e)
 {
     struct str s;
     const char *why = literal_text(p->arena, t.s, &s);
@@ -164,7 +164,7 @@ static int text(struct parser *p, struct token t, struct expr *e)
     return why ? parse_fail(p, t.s.p, "%s", why) : 0;
 }
 
-static int group(struct parser *p, struct token t, struct expr *e)
+static int parse_group(struct parser *p, struct token t, struct expr *e)
 {
     e->kind = EXPR_PIPE;
     int r = parse_enter(p, t.s.p);
@@ -175,11 +175,11 @@ static int group(struct parser *p, struct token t, struct expr *e)
     return r;
 }
 
-static int term(struct parser *p, struct token t, struct expr *e)
+static int parse_term(struct parser *p, struct token t, struct expr *e)
 {
     switch (t.kind) {
     case TOKEN_WORD:
-        return word(p, t, e);
+        return parse_word(p, t, e);
     case TOKEN_DOT:
         e->kind = EXPR_DOT;
         return 0;
@@ -194,28 +194,28 @@ static int term(struct parser *p, struct token t, struct expr *e)
         e->kind = EXPR_VARIABLE;
         return find_variable(p, t.s, &e->slot);
     case TOKEN_TEXT:
-        return text(p, t, e);
+        return parse_string(p, t, e);
     case TOKEN_RUNE:
     case TOKEN_NUMBER:
-        return number(p, t, e);
+        return parse_number(p, t, e);
     case TOKEN_OPEN:
-        return group(p, t, e);
+        return parse_group(p, t, e);
     default:
         return parse_unexpected(p, t, "operand");
     }
 }
 
-static int operand(struct parser *p, struct token t, struct expr **ret)
+static int parse_operand(struct parser *p, struct token t, struct expr **ret)
 {
     struct expr *e = *ret = arena_new_of(p->arena, struct expr);
     if (!e)
         return -ENOMEM;
     int r = parse_check_memory(p);
-    r = r < 0 ? r : term(p, t, e);
+    r = r < 0 ? r : parse_term(p, t, e);
     if (r == 0 && t.kind == TOKEN_DOT && token_peek(&p->l).kind == TOKEN_FIELD &&
-        !token_peek(&p->l).apart)
+        !token_peek(&p->l).after_space)
         return parse_fail(p, t.s.p, "unexpected . after term \".\"");
-    r = r < 0 ? r : fields(p, e);
+    r = r < 0 ? r : parse_fields(p, e);
     e->at = place_from(p, t.s.p);
     return r;
 }
@@ -228,7 +228,7 @@ static bool ends_command(enum token_kind kind)
 }
 
 /* Parses a command, without consuming the token that ends it. */
-static int command(struct parser *p, struct command **ret)
+static int parse_command(struct parser *p, struct command **ret)
 {
     struct token t = token_peek(&p->l);
     struct command *c = *ret = arena_new_of(p->arena, struct command);
@@ -236,10 +236,10 @@ static int command(struct parser *p, struct command **ret)
     int r = c ? 0 : -ENOMEM;
     const char *from = t.s.p;
     for (size_t n = 0; r == 0 && !ends_command(t.kind); n++) {
-        if (n && !t.apart)
+        if (n && !t.after_space)
             return parse_unexpected(p, t, "operand");
-        take(p);
-        r = operand(p, t, tail);
+        take_token(p);
+        r = parse_operand(p, t, tail);
         if (r == 0)
             tail = &(*tail)->next;
         c->n_args = n;
@@ -256,14 +256,15 @@ static bool is_executable(const struct expr *e)
            e->kind == EXPR_VARIABLE;
 }
 
-static int commands(struct parser *p, const char *context, enum token_kind end, struct pipe *pipe)
+static int parse_commands(struct parser *p, const char *context, enum token_kind end,
+                          struct pipe *pipe)
 {
     struct command **tail = &pipe->first;
     for (int stage = 1;; stage++) {
-        int r = command(p, tail);
+        int r = parse_command(p, tail);
         if (r < 0)
             return r;
-        struct token t = take(p);
+        struct token t = take_token(p);
         const struct expr *first = (*tail)->first;
         if (!first)
             return t.kind == TOKEN_PIPE || stage > 1
@@ -291,10 +292,10 @@ int parse_pipe(struct parser *p, const char *context, enum token_kind end, struc
     struct targets t;
     struct pipe *pipe = *ret = arena_new_of(p->arena, struct pipe);
     const char *from = token_peek(&p->l).s.p;
-    int r = pipe ? targets(p, context, &t) : -ENOMEM;
-    r = r < 0 ? r : commands(p, context, end, pipe);
+    int r = pipe ? parse_targets(p, context, &t) : -ENOMEM;
+    r = r < 0 ? r : parse_commands(p, context, end, pipe);
     r = r < 0 ? r : set_targets(p, &t, pipe);
     if (r == 0)
-        pipe->at = (struct place){from, (size_t)(p->l.close - from)};
+        pipe->at = (struct source_span){from, (size_t)(p->l.close - from)};
     return r;
 }

@@ -36,7 +36,7 @@ bool rune_is_print(uint32_t c)
     return is;
 }
 
-static void escape(struct buf *b, uint32_t c)
+static void add_escape(struct buf *b, uint32_t c)
 {
     static const char from[] = "\a\b\f\n\r\t\v", to[] = "abfnrtv";
     const char *simple = c && c < 0x20 ? strchr(from, (int)c) : NULL;
@@ -62,7 +62,7 @@ void quote_add(struct buf *b, struct str s, char quote, bool ascii)
         else if (rune_is_print(c) && (c < 0x80 || !ascii))
             utf8_add(b, c);
         else
-            escape(b, c);
+            add_escape(b, c);
     }
     buf_addc(b, quote);
 }

@@ -5,7 +5,7 @@
 #include "template/format.h"
 #include "template/run.h"
 
-static void redact(struct err *err, struct str secret)
+static void redact_text(struct err *err, struct str secret)
 {
     cleanup_buf struct buf b = {0};
     struct str rest = str_of(err->text);
@@ -25,17 +25,17 @@ static void redact(struct err *err, struct str secret)
 static void redact_value(struct err *err, struct val v)
 {
     if (v.type == VAL_STR)
-        redact(err, v.s);
+        redact_text(err, v.s);
     for (size_t i = 0; v.type == VAL_LIST && i < v.list.n; i++)
         redact_value(err, v.list.items[i]);
     for (size_t i = 0; v.type == VAL_MAP && i < v.map.n; i++)
         redact_value(err, v.map.entries[i].value);
 }
 
-static void redact_answers(const struct template_world *w, struct err *err)
+static void redact_responses(const struct template_inputs *w, struct err *err)
 {
-    for (size_t i = 0; w->answers.type == VAL_MAP && i < w->answers.map.n; i++) {
-        const struct val_entry *e = &w->answers.map.entries[i];
+    for (size_t i = 0; w->responses.type == VAL_MAP && i < w->responses.map.n; i++) {
+        const struct val_entry *e = &w->responses.map.entries[i];
         if (str_has_prefix(e->key, "nomadVar "))
             redact_value(err, val_at(e->value, "Items"));
         if (str_has_prefix(e->key, "pkiCert "))
@@ -48,14 +48,14 @@ static void redact_answers(const struct template_world *w, struct err *err)
     }
 }
 
-void note_answer_read(struct run *r, const char *function)
+void record_response_read(struct run *r, const char *function)
 {
     r->read_secret |= streq(function, "nomadVar") || streq(function, "secret") ||
                       streq(function, "pkiCert") || streq(function, "file");
 }
 
 /* Any variable that a job sets may hold a ${secret.…} or a line of another template. */
-void note_variable_read(struct run *r, const char *name)
+void record_variable_read(struct run *r, const char *name)
 {
     static const char *const public_prefixes[] = {"NOMAD_", "attr.", "meta.", "node."};
     bool is_public = false;
@@ -80,8 +80,8 @@ static void redact_argument(const struct run *r, struct any v, struct err *err)
     if (!text.failed && !may_hold_secret(r, buf_str(&text)))
         return;
     quote_add(&quoted, buf_str(&text), '"', false);
-    redact(err, buf_str(&quoted));
-    redact(err, buf_str(&text));
+    redact_text(err, buf_str(&quoted));
+    redact_text(err, buf_str(&text));
     char *part = NULL;
     if (text.n > PART_BYTES && !(part = memmem(err->text, strlen(err->text), text.p, PART_BYTES)))
         part = quoted.failed ? NULL : memmem(err->text, strlen(err->text), quoted.p, PART_BYTES);
@@ -91,9 +91,9 @@ static void redact_argument(const struct run *r, struct any v, struct err *err)
 
 void redact_error(const struct run *r, const struct any *args, size_t n, struct err *err)
 {
-    if (!r->world || r->key_refused || r->budget.state != BUDGET_OK)
+    if (!r->inputs || r->key_refused || r->budget.state != BUDGET_OK)
         return;
-    redact_answers(r->world, err);
+    redact_responses(r->inputs, err);
     for (size_t i = 0; r->read_secret && i < n; i++)
         redact_argument(r, args[i], err);
 }

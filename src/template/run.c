@@ -29,32 +29,32 @@ static int run_item(struct run *r, const struct node *n, struct any key, struct 
     return q == CONTINUED ? DONE : q;
 }
 
-static struct any element(const struct any_type *type, struct any v)
+static struct any wrap_nil(const struct any_type *type, struct any v)
 {
     return v.type || type ? v : (struct any){.type = &any_type_interface};
 }
 
-static int over_list(struct run *r, const struct node *n, struct any v)
+static int range_list(struct run *r, const struct node *n, struct any v)
 {
     int q = DONE;
     for (size_t i = 0; i < v.list.n && q == DONE; i++)
-        q = run_item(r, n, any_int((int64_t)i), element(v.type->elem, v.list.items[i]));
+        q = run_item(r, n, any_int((int64_t)i), wrap_nil(v.type->elem, v.list.items[i]));
     return q;
 }
 
 /* Iterates over a copy, because the body may change the map. */
-static int over_map(struct run *r, const struct node *n, struct any v)
+static int range_map(struct run *r, const struct node *n, struct any v)
 {
     size_t count = any_len(v), size = count * sizeof(struct any_entry);
     struct any_entry *entries = count ? arena_memdup(r->arena, v.map->entries, size) : NULL;
     int q = count && !entries ? -ENOMEM : DONE;
     for (size_t i = 0; i < count && q == DONE; i++)
-        q = run_item(r, n, element(v.type->key, entries[i].key),
-                     element(v.type->elem, entries[i].value));
+        q = run_item(r, n, wrap_nil(v.type->key, entries[i].key),
+                     wrap_nil(v.type->elem, entries[i].value));
     return q;
 }
 
-static int over_number(struct run *r, const struct node *n, struct any v)
+static int range_number(struct run *r, const struct node *n, struct any v)
 {
     int q = DONE;
     for (struct any i = {.type = v.type}; q == DONE && i.u < v.u; i.u++)
@@ -75,9 +75,9 @@ static int run_range(struct run *r, const struct node *n, struct any over, struc
     if (none)
         return run_nodes(r, n->otherwise, dot);
     if (number)
-        q = over_number(r, n, over);
+        q = range_number(r, n, over);
     else
-        q = kind == ANY_LIST ? over_list(r, n, over) : over_map(r, n, over);
+        q = kind == ANY_LIST ? range_list(r, n, over) : range_map(r, n, over);
     return MIN(q, DONE);
 }
 
@@ -90,7 +90,7 @@ static int run_template(struct run *r, const struct node *n, struct any dot)
     return q < 0 ? q : run_definition(r, n->definition, data);
 }
 
-static int run_choice(struct run *r, const struct node *n, struct any v, struct any dot)
+static int run_conditional(struct run *r, const struct node *n, struct any v, struct any dot)
 {
     if (any_is_true(v))
         return run_nodes(r, n->body, n->kind == NODE_WITH ? v : dot);
@@ -109,7 +109,7 @@ static int run_action(struct run *r, const struct node *n, struct any dot)
         return DONE;
     case NODE_IF:
     case NODE_WITH:
-        return run_choice(r, n, v, dot);
+        return run_conditional(r, n, v, dot);
     case NODE_RANGE:
         return run_range(r, n, v, dot);
     default:
@@ -168,7 +168,7 @@ static int run_all(struct run *r, struct any data)
 {
     struct err own = {{0}};
     r->err = r->err ? r->err : &own;
-    size_t steps = r->world && r->world->steps ? r->world->steps : STEPS_MAX;
+    size_t steps = r->inputs && r->inputs->steps ? r->inputs->steps : STEPS_MAX;
     r->budget = budget_make(
         (struct budget_limits){"the template", RUN_DEPTH_MAX, steps, MEMORY_MAX}, r->arena);
     *r->err->text = '\0';
@@ -189,30 +189,30 @@ int template_render(struct arena *a, const struct template *t, struct val data, 
     return run_all(&r, dot);
 }
 
-static size_t count_answers(const struct template_world *w)
+static size_t count_responses(const struct template_inputs *w)
 {
-    return w->answers.type == VAL_MAP ? w->answers.map.n : 0;
+    return w->responses.type == VAL_MAP ? w->responses.map.n : 0;
 }
 
 static int report_used_keys(const struct run *r)
 {
-    const struct template_world *w = r->world;
-    for (size_t i = 0; w->report && i < count_answers(w); i++)
-        if (r->answer_used[i] &&
-            strs_add(r->keys, &w->report->used, w->answers.map.entries[i].key.p) < 0)
+    const struct template_inputs *w = r->inputs;
+    for (size_t i = 0; w->report && i < count_responses(w); i++)
+        if (r->response_used[i] &&
+            strs_add(r->keys, &w->report->used, w->responses.map.entries[i].key.p) < 0)
             return -ENOMEM;
     return 0;
 }
 
-int template_fill(struct arena *a, const struct template *t, const struct template_world *w,
+int template_fill(struct arena *a, const struct template *t, const struct template_inputs *w,
                   struct buf *out, struct strs *missing, struct err *err)
 {
     cleanup_arena struct arena *own = arena_new(0);
-    struct run r = {.arena = own, .out = out, .err = err, .t = t, .world = w, .keys = a};
+    struct run r = {.arena = own, .out = out, .err = err, .t = t, .inputs = w, .keys = a};
     r.missing = missing;
     r.missing_key = w->error_on_missing_key ? MISSING_IS_ERROR : MISSING_IS_ZERO;
     *missing = (struct strs){0};
-    if (!own || (w->report && !(r.answer_used = arena_array(own, bool, count_answers(w)))))
+    if (!own || (w->report && !(r.response_used = arena_array(own, bool, count_responses(w)))))
         return err_set(err, -ENOMEM, "template: out of memory");
     int q = run_all(&r, any_nil());
     map_free(&r.missing_set);

@@ -22,8 +22,8 @@ enum missing_key {
 };
 
 /* A segment of the stack for variables and arguments. Values never move while they are in use. */
-struct stack_part {
-    struct stack_part *prev, *next;
+struct stack_segment {
+    struct stack_segment *prev, *next;
     size_t used, cap;
     struct any items[];
 };
@@ -35,25 +35,25 @@ struct run {
     const struct template *t;
     const struct definition *definition;
     struct any *frame; /* The variables of the current definition. */
-    struct stack_part *stack;
+    struct stack_segment *stack;
     struct budget budget;
     enum missing_key missing_key;
-    const struct template_world *world; /* NULL in template_render(). */
-    struct arena *keys;                 /* The arena for `missing`. */
+    const struct template_inputs *inputs; /* NULL in template_render(). */
+    struct arena *keys;                   /* The arena for `missing`. */
     struct strs *missing;
     struct map missing_set;
-    bool key_refused;  /* A key exceeds a limit, so further responses cannot help. */
-    bool *answer_used; /* One flag for each of the responses; NULL without a report. */
-    bool read_secret;  /* From now on any computed value may hold a secret. */
+    bool key_refused;    /* A key exceeds a limit, so further responses cannot help. */
+    bool *response_used; /* One flag for each of the responses; NULL without a report. */
+    bool read_secret;    /* From now on any computed value may hold a secret. */
     struct any scratch;
 };
 
 /* Sets an error such as "template: 3:14: at <index .A 7>: …" and returns -EINVAL. */
-int run_fail(struct run *r, struct place at, const char *fmt, ...) printf_like(3, 4);
+int run_fail(struct run *r, struct source_span at, const char *fmt, ...) printf_like(3, 4);
 /* Charges one step. Returns -EINVAL if any limit is exceeded. */
-int run_step(struct run *r, struct place at);
+int run_step(struct run *r, struct source_span at);
 /* Enters one level of nesting. After a success, call run_leave(). */
-int run_enter(struct run *r, struct place at);
+int run_enter(struct run *r, struct source_span at);
 static inline void run_leave(struct run *r)
 {
     budget_leave(&r->budget);
@@ -74,7 +74,7 @@ struct invocation {
     const struct function *function;
     const struct any *receiver, *piped;
     const struct command *command;
-    struct place at;
+    struct source_span at;
 };
 int call_invoke(struct run *r, struct any dot, const struct invocation *i, struct any *ret);
 
@@ -83,7 +83,7 @@ int eval_operand(struct run *r, struct any dot, const struct expr *e, struct any
 /* Evaluates an argument for a parameter whose type has the given letter (function.h). */
 int eval_argument(struct run *r, struct any dot, const struct expr *e, char type, struct any *ret);
 /* Converts `*v` to the type with the given letter, or fails with an error. */
-int check_type(struct run *r, struct place at, char type, struct any *v);
+int check_type(struct run *r, struct source_span at, char type, struct any *v);
 
 /* The type of a nil that is stored in an interface {}. Reading a field of it is an error. */
 extern const struct any_type any_type_interface;
@@ -96,5 +96,5 @@ void redact_error(const struct run *r, const struct any *args, size_t n, struct 
 bool may_hold_secret(const struct run *r, struct str text);
 /* These two record that the rendering has read a function's response or an environment variable,
  * and set `read_secret` if that may be a secret. */
-void note_answer_read(struct run *r, const char *function);
-void note_variable_read(struct run *r, const char *name);
+void record_response_read(struct run *r, const char *function);
+void record_variable_read(struct run *r, const char *name);

@@ -8,7 +8,7 @@
 
 enum { STACK_PART = 256, SHOWN_MAX = 50 };
 
-int run_fail(struct run *r, struct place at, const char *fmt, ...)
+int run_fail(struct run *r, struct source_span at, const char *fmt, ...)
 {
     char text[ERR_TEXT_MAX];
     size_t line, column;
@@ -18,21 +18,21 @@ int run_fail(struct run *r, struct place at, const char *fmt, ...)
     va_end(ap);
     if (!at.p)
         return err_set(r->err, -EINVAL, "%s", text);
-    place_find(r->t, at.p, &line, &column);
+    find_line_column(r->t, at.p, &line, &column);
     const char *newline = memchr(at.p, '\n', at.n);
     int shown = (int)MIN(newline ? (size_t)(newline - at.p) : at.n, (size_t)SHOWN_MAX);
     return err_set(r->err, -EINVAL, "template: %zu:%zu: at <%.*s%s>: %s", line, column, shown, at.p,
                    (size_t)shown < at.n ? "…" : "", text);
 }
 
-static int over_budget(struct run *r, struct place at)
+static int over_budget(struct run *r, struct source_span at)
 {
     struct err why;
     budget_error(&r->budget, &why, -EINVAL);
     return run_fail(r, at, "%s", why.text);
 }
 
-int run_step(struct run *r, struct place at)
+int run_step(struct run *r, struct source_span at)
 {
     if (!budget_step(&r->budget, 1) || !budget_fits(&r->budget, 0))
         return over_budget(r, at);
@@ -41,16 +41,16 @@ int run_step(struct run *r, struct place at)
     return 0;
 }
 
-int run_enter(struct run *r, struct place at)
+int run_enter(struct run *r, struct source_span at)
 {
     return budget_enter(&r->budget) ? 0 : over_budget(r, at);
 }
 
 struct any *run_push(struct run *r, size_t n)
 {
-    struct stack_part *s = r->stack;
+    struct stack_segment *s = r->stack;
     if (!s || s->cap - s->used < n) {
-        struct stack_part *next = s ? s->next : NULL;
+        struct stack_segment *next = s ? s->next : NULL;
         if (!next || next->cap < n) {
             size_t cap = MAX(n, (size_t)STACK_PART);
             next = arena_alloc(r->arena, sizeof(*next) + cap * sizeof(*next->items));
@@ -71,7 +71,7 @@ struct any *run_push(struct run *r, size_t n)
 
 void run_pop(struct run *r, size_t n)
 {
-    struct stack_part *s = r->stack;
+    struct stack_segment *s = r->stack;
     s->used -= n;
     if (!s->used && s->prev)
         r->stack = s->prev;

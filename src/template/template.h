@@ -53,9 +53,9 @@ struct template_report {
 };
 
 /* The external inputs of template_fill(). */
-struct template_world {
-    struct val env;     /* The environment variables, as a map of strings. */
-    struct val answers; /* A map from keys to their responses. */
+struct template_inputs {
+    struct val env;       /* The environment variables, as a map of strings. */
+    struct val responses; /* A map from keys to their responses. */
     nsec_t now;
     const char *zone; /* "Local" for the process's time zone, or NULL for UTC. */
     bool error_on_missing_key;
@@ -79,5 +79,5 @@ int template_render(struct arena *a, const struct template *t, struct val data, 
  * `missing` then has their keys in the order of first use, and `out` must be ignored. Otherwise
  * returns -ENOMEM, or -EINVAL with a message from which the values of variables and secrets are
  * redacted. */
-int template_fill(struct arena *a, const struct template *t, const struct template_world *w,
+int template_fill(struct arena *a, const struct template *t, const struct template_inputs *w,
                   struct buf *out, struct strs *missing, struct err *err);

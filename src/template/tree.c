@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "template/tree.h"
 
-void place_find(const struct template *t, const char *p, size_t *ret_line, size_t *ret_column)
+void find_line_column(const struct template *t, const char *p, size_t *ret_line, size_t *ret_column)
 {
     *ret_line = t->line;
     *ret_column = t->column;

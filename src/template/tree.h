@@ -8,7 +8,7 @@
 #include "template/template.h"
 
 /* A range of the template's text, for error messages. */
-struct place {
+struct source_span {
     const char *p;
     size_t n;
 };
@@ -36,7 +36,7 @@ enum expr_kind {
 struct pipe;
 struct expr {
     enum expr_kind kind;
-    struct place at;
+    struct source_span at;
     struct expr *next; /* The command's next operand. */
     union {
         struct any value; /* A string, a bool, or a number in its default type. */
@@ -53,12 +53,12 @@ struct command {
     struct command *next;
     struct expr *first; /* The first operand; the arguments follow it. */
     size_t n_args;
-    struct place at;
+    struct source_span at;
 };
 
 struct pipe {
     struct command *first;
-    struct place at;
+    struct source_span at;
     size_t variables[2]; /* The slots that receive the result, or a range's key and item. */
     size_t n_variables;
 };
@@ -83,7 +83,7 @@ struct node {
     struct pipe *pipe; /* May be NULL. */
     struct node *body, *otherwise;
     const struct definition *definition; /* The target of a NODE_TEMPLATE; NULL if undefined. */
-    struct place at;
+    struct source_span at;
 };
 
 /* The body of a `define` or `block`, or the unnamed top-level template. */
@@ -108,7 +108,8 @@ struct template
 /* Returns the named definition, the top-level one for "", or NULL. */
 const struct definition *definition_named(const struct template *t, struct str name);
 /* Gets the line and column of the position `p` in the text. */
-void place_find(const struct template *t, const char *p, size_t *ret_line, size_t *ret_column);
+void find_line_column(const struct template *t, const char *p, size_t *ret_line,
+                      size_t *ret_column);
 
 /* Returns the template function of that name, or NULL. */
 const struct function *function_named(struct str name);

@@ -18,7 +18,7 @@ static const struct any_type *type_of(char letter)
     return types[letter & 127];
 }
 
-static int nil_as(struct run *r, struct place at, const struct any_type *type, struct any *v)
+static int nil_as(struct run *r, struct source_span at, const struct any_type *type, struct any *v)
 {
     bool interface = v->type != NULL;
     if (type->kind == ANY_LIST) {
@@ -48,7 +48,7 @@ static bool convert_number(const struct any_type *type, struct any *v)
 
 /* A named list type is assignable to its underlying type, and all time types are
  * interchangeable. */
-static bool same_below(const struct any_type *type, struct any *v)
+static bool convert_underlying(const struct any_type *type, struct any *v)
 {
     if (type->kind == ANY_TIME && any_kind(*v) == ANY_TIME)
         return true;
@@ -58,7 +58,7 @@ static bool same_below(const struct any_type *type, struct any *v)
     return true;
 }
 
-int check_type(struct run *r, struct place at, char letter, struct any *v)
+int check_type(struct run *r, struct source_span at, char letter, struct any *v)
 {
     const struct any_type *type = type_of(letter);
     if (!type) {
@@ -66,7 +66,7 @@ int check_type(struct run *r, struct place at, char letter, struct any *v)
             *v = any_nil();
         return 0;
     }
-    if (v->type == type || same_below(type, v) || (!r->world && convert_number(type, v)))
+    if (v->type == type || convert_underlying(type, v) || (!r->inputs && convert_number(type, v)))
         return 0;
     if (any_kind(*v) == ANY_NIL)
         return nil_as(r, at, type, v);
@@ -75,7 +75,7 @@ int check_type(struct run *r, struct place at, char letter, struct any *v)
 
 /* ---- literals ---- */
 
-static int expected(struct run *r, const struct expr *e, const char *what)
+static int literal_type_error(struct run *r, const struct expr *e, const char *what)
 {
     return run_fail(r, e->at, "expected %s; found " STR_FMT, what, (int)MIN(e->at.n, (size_t)40),
                     e->at.p);
@@ -90,15 +90,15 @@ static int number_as(struct run *r, const struct expr *e, const struct any_type 
     case ANY_INT:
     case ANY_INT64:
         ret->i = n->i;
-        return n->is_int ? 0 : expected(r, e, "integer");
+        return n->is_int ? 0 : literal_type_error(r, e, "integer");
     case ANY_UINT64:
         ret->u = n->u;
-        return n->is_uint ? 0 : expected(r, e, "unsigned integer");
+        return n->is_uint ? 0 : literal_type_error(r, e, "unsigned integer");
     case ANY_FLOAT64:
         ret->d = n->d;
-        return n->is_float ? 0 : expected(r, e, "float");
+        return n->is_float ? 0 : literal_type_error(r, e, "float");
     default:
-        return expected(r, e, type->name);
+        return literal_type_error(r, e, type->name);
     }
 }
 
@@ -109,7 +109,7 @@ int eval_argument(struct run *r, struct any dot, const struct expr *e, char lett
         return number_as(r, e, type, ret);
     if ((e->kind == EXPR_TEXT || e->kind == EXPR_BOOL) && type) {
         *ret = e->value;
-        return e->value.type == type ? 0 : expected(r, e, type->name);
+        return e->value.type == type ? 0 : literal_type_error(r, e, type->name);
     }
     int q = eval_operand(r, dot, e, ret);
     return q < 0 ? q : check_type(r, e->at, letter, ret);

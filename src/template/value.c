@@ -105,14 +105,14 @@ static bool same_time(const struct any_time *a, const struct any_time *b)
     return a->s == b->s && a->ns == b->ns && a->offset == b->offset && streq(a->zone, b->zone);
 }
 
-static bool same(struct any a, struct any b, int depth);
+static bool deep_equal(struct any a, struct any b, int depth);
 
 static bool same_list(struct any a, struct any b, int depth)
 {
     if (a.list.n != b.list.n || !a.list.items != !b.list.items)
         return false;
     for (size_t i = 0; i < a.list.n; i++)
-        if (!same(a.list.items[i], b.list.items[i], depth))
+        if (!deep_equal(a.list.items[i], b.list.items[i], depth))
             return false;
     return true;
 }
@@ -124,8 +124,8 @@ static bool same_map(const struct any_map *a, const struct any_map *b, int depth
     if (!a || !b || a->n != b->n)
         return false;
     for (size_t i = 0; i < a->n; i++)
-        if (!same(a->entries[i].key, b->entries[i].key, depth) ||
-            !same(a->entries[i].value, b->entries[i].value, depth))
+        if (!deep_equal(a->entries[i].key, b->entries[i].key, depth) ||
+            !deep_equal(a->entries[i].value, b->entries[i].value, depth))
             return false;
     return true;
 }
@@ -138,7 +138,7 @@ static size_t n_fields(struct any v)
     return n;
 }
 
-static bool same(struct any a, struct any b, int depth)
+static bool deep_equal(struct any a, struct any b, int depth)
 {
     if (any_kind(a) == ANY_NIL || any_kind(b) == ANY_NIL)
         return any_kind(a) == any_kind(b);
@@ -153,7 +153,7 @@ static bool same(struct any a, struct any b, int depth)
         return same_time(a.time, b.time);
     case ANY_STRUCT:
         for (size_t i = 0, n = n_fields(a); i < n; i++)
-            if (!same(a.fields[i], b.fields[i], depth + 1))
+            if (!deep_equal(a.fields[i], b.fields[i], depth + 1))
                 return false;
         return true;
     case ANY_FLOAT32:
@@ -164,15 +164,15 @@ static bool same(struct any a, struct any b, int depth)
     }
 }
 
-bool any_same(struct any a, struct any b)
+bool any_deep_equal(struct any a, struct any b)
 {
-    return same(a, b, 0);
+    return deep_equal(a, b, 0);
 }
 
 /* ---- maps ---- */
 
 /* Returns the index at which the key is, or would be inserted. */
-static size_t place(const struct any_map *m, struct any key, bool *ret_found)
+static size_t find_slot(const struct any_map *m, struct any key, bool *ret_found)
 {
     size_t from = 0, to = m->n;
     *ret_found = false;
@@ -195,7 +195,7 @@ const struct any *any_get(struct any map, struct any key)
     bool found = false;
     if (any_kind(map) != ANY_MAP || !map.map)
         return NULL;
-    size_t at = place(map.map, key, &found);
+    size_t at = find_slot(map.map, key, &found);
     return found ? &map.map->entries[at].value : NULL;
 }
 
@@ -210,7 +210,7 @@ int any_set(struct arena *a, struct any map, struct any key, struct any value)
     bool found;
     if (!m)
         return -EINVAL;
-    size_t at = place(m, key, &found);
+    size_t at = find_slot(m, key, &found);
     if (found) {
         m->entries[at].value = value;
         return 0;
@@ -236,7 +236,7 @@ int any_setz(struct arena *a, struct any map, const char *key, struct any value)
 void any_unset(struct any map, struct any key)
 {
     bool found = false;
-    size_t at = any_kind(map) == ANY_MAP && map.map ? place(map.map, key, &found) : 0;
+    size_t at = any_kind(map) == ANY_MAP && map.map ? find_slot(map.map, key, &found) : 0;
     if (found) {
         struct any_entry *e = map.map->entries + at;
         memmove(e, e + 1, (--map.map->n - at) * sizeof(*e));

@@ -194,7 +194,7 @@ size_t any_len(struct any v);
 /* Returns the value's truth in an `if` action. */
 bool any_is_true(struct any v);
 /* Returns whether type and content are equal, like reflect.DeepEqual(). */
-bool any_same(struct any a, struct any b);
+bool any_deep_equal(struct any a, struct any b);
 /* Compares two values in the order of map keys. */
 int any_compare(struct any a, struct any b);
 

@@ -14,28 +14,28 @@
 
 nsec_t call_now(const struct call *c)
 {
-    return c->run->world ? c->run->world->now : now_wall();
+    return c->run->inputs ? c->run->inputs->now : now_wall();
 }
 
 const char *call_zone(const struct call *c)
 {
-    const char *zone = c->run->world ? c->run->world->zone : zone_local();
+    const char *zone = c->run->inputs ? c->run->inputs->zone : zone_local();
     return isempty(zone) ? "UTC" : zone;
 }
 
 int call_env(const struct call *c, struct str name, const char **ret)
 {
-    const struct template_world *w = c->run->world;
+    const struct template_inputs *w = c->run->inputs;
     const char *text = call_strz(c, name);
     struct val version;
     if (!text)
         return -ENOMEM;
     const struct val *v = w ? val_get(w->env, str_of(text)) : NULL;
-    const int r = v && val_get(w->watched, name) ? call_answer(c, "env", &name, 1, &version) : 0;
+    const int r = v && val_get(w->watched, name) ? call_lookup(c, "env", &name, 1, &version) : 0;
     if (r < 0)
         return r;
     if (v)
-        note_variable_read(c->run, text);
+        record_variable_read(c->run, text);
     *ret = !w ? getenv(text) : v && v->type == VAL_STR ? v->s.p : NULL;
     return 0;
 }
@@ -99,7 +99,7 @@ static bool is_secret_key(const struct run *r, const struct str *words, size_t n
     return false;
 }
 
-static int note_missing(const struct call *c, struct str key, const struct str *words, size_t n)
+static int record_missing(const struct call *c, struct str key, const struct str *words, size_t n)
 {
     struct run *r = c->run;
     if (map_get(&r->missing_set, key))
@@ -115,29 +115,29 @@ static int note_missing(const struct call *c, struct str key, const struct str *
     if (!copy || strs_add(r->keys, r->missing, copy) < 0 ||
         map_put(&r->missing_set, str_n(copy, key.n), copy, NULL) < 0)
         return -ENOMEM;
-    struct template_report *report = r->world->report;
+    struct template_report *report = r->inputs->report;
     return report && is_secret_key(r, words, n) ? strs_add(r->keys, &report->secret_keys, copy) : 0;
 }
 
-int call_answer(const struct call *c, const char *function, const struct str *words, size_t n,
+int call_lookup(const struct call *c, const char *function, const struct str *words, size_t n,
                 struct val *ret)
 {
     cleanup_buf struct buf key = {0};
     struct run *r = c->run;
     *ret = val_null();
-    if (!r->world)
+    if (!r->inputs)
         return call_fail(c, "there is nobody to ask here");
     add_key(&key, function, words, n);
     if (key.failed)
         return -ENOMEM;
-    const struct val *v = val_get(r->world->answers, buf_str(&key));
+    const struct val *v = val_get(r->inputs->responses, buf_str(&key));
     if (!v)
-        return note_missing(c, buf_str(&key), words, n);
-    if (r->answer_used)
-        r->answer_used[container_of(v, struct val_entry, value) - r->world->answers.map.entries] =
-            true;
+        return record_missing(c, buf_str(&key), words, n);
+    if (r->response_used)
+        r->response_used[container_of(v, struct val_entry, value) -
+                         r->inputs->responses.map.entries] = true;
     if (v->type != VAL_NULL)
-        note_answer_read(r, function);
+        record_response_read(r, function);
     *ret = *v;
     return 1;
 }
@@ -146,5 +146,5 @@ int call_wait(const struct call *c, const char *function, const struct str *word
 {
     cleanup_buf struct buf key = {0};
     add_key(&key, function, words, n);
-    return key.failed ? -ENOMEM : note_missing(c, buf_str(&key), words, n);
+    return key.failed ? -ENOMEM : record_missing(c, buf_str(&key), words, n);
 }

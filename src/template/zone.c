@@ -6,7 +6,7 @@
 
 #include "calendar/tz.h"
 
-static int look(struct arena *a, struct any_time *t)
+static int apply_local_zone(struct arena *a, struct any_time *t)
 {
     const time_t s = (time_t)t->s;
     struct tm tm;
@@ -30,7 +30,7 @@ int zone_at(struct arena *a, const char *zone, struct any_time *t)
 {
     const struct tz *z;
     if (streq(zone, "Local"))
-        return look(a, t);
+        return apply_local_zone(a, t);
     int r = tz_load(a, zone, &z);
     if (r < 0)
         return r;

@@ -18,9 +18,9 @@ static nsec_t seconds_at(struct val v, const char *key)
 }
 
 /* {"errors": ["1 error occurred:\n\t* permission denied\n\n"]} */
-static void add_errors(struct buf *b, struct val answer)
+static void add_errors(struct buf *b, struct val response)
 {
-    struct val errors = val_at(answer, "errors");
+    struct val errors = val_at(response, "errors");
     for (size_t i = 0; errors.type == VAL_LIST && i < errors.list.n; i++) {
         if (errors.list.items[i].type != VAL_STR)
             continue;
@@ -44,7 +44,7 @@ static bool lacks_keys(const char *text)
            strstr(text, "JWKS cache");
 }
 
-static int refuse(int status, struct val answer, struct err *err)
+static int classify_error(int status, struct val response, struct err *err)
 {
     cleanup_buf struct buf b = {0};
     int r = status == 404                                                     ? -ENOENT
@@ -52,17 +52,17 @@ static int refuse(int status, struct val answer, struct err *err)
             : status < 400 || status == 412 || status == 429 || status >= 472 ? -EAGAIN
                                                                               : -EINVAL;
     /* A proxy in front of Vault may respond with any status while Vault is away. */
-    if (r != -EAGAIN && val_at(answer, "errors").type != VAL_LIST &&
-        !*val_text_at(answer, "request_id"))
+    if (r != -EAGAIN && val_at(response, "errors").type != VAL_LIST &&
+        !*val_text_at(response, "request_id"))
         return err_set(err, -EAGAIN, "HTTP status %d: the answer is not Vault's", status);
-    add_errors(&b, answer);
+    add_errors(&b, response);
     if (lacks_keys(nonull(b.p)))
         r = -EAGAIN;
     return err_set(err, r, "HTTP status %d%s%s", status, b.n ? ": " : "", nonull(b.p));
 }
 
-int vault_read(struct arena *a, int status, struct str body, struct vault_answer *ret,
-               struct err *err)
+int vault_response_parse(struct arena *a, int status, struct str body, struct vault_response *ret,
+                         struct err *err)
 {
     struct val all = val_null();
     if (status == 0)
@@ -71,12 +71,12 @@ int vault_read(struct arena *a, int status, struct str body, struct vault_answer
     if (r == -ENOMEM)
         return r;
     if (status < 200 || status > 299)
-        return refuse(status, all, err);
+        return classify_error(status, all, err);
     if (r < 0 || (body.n && all.type != VAL_MAP))
         return err_set(err, -EAGAIN, "the answer is not Vault's");
     struct val auth = val_at(all, "auth"), from = auth.type == VAL_MAP ? auth : all,
                renewable = val_at(from, "renewable");
-    *ret = (struct vault_answer){
+    *ret = (struct vault_response){
         .all = all,
         .data = val_at(all, "data"),
         .lease_id = val_text_at(all, "lease_id"),
@@ -87,7 +87,7 @@ int vault_read(struct arena *a, int status, struct str body, struct vault_answer
     return 0;
 }
 
-bool vault_says_revoked(int r, const struct err *err)
+bool vault_error_is_revoked(int r, const struct err *err)
 {
     static const char *const texts[] = {"invalid token", "bad token", "invalid lease",
                                         "lease not found", "lease expired"};
@@ -97,7 +97,7 @@ bool vault_says_revoked(int r, const struct err *err)
     return false;
 }
 
-bool vault_secret_is_rotated(const struct vault_answer *s)
+bool vault_secret_is_rotated(const struct vault_response *s)
 {
     return isempty(s->lease_id) && !s->lease &&
            (val_at(s->data, "rotation_period").type != VAL_NULL ||
@@ -105,14 +105,14 @@ bool vault_secret_is_rotated(const struct vault_answer *s)
 }
 
 /* Vault rounds the last moments of a token down to 0. */
-nsec_t vault_token_life(const struct vault_answer *lookup)
+nsec_t vault_token_ttl(const struct vault_response *lookup)
 {
     return *val_text_at(lookup->data, "expire_time")
                ? MAX(seconds_at(lookup->data, "ttl"), NSEC_SEC)
                : 0;
 }
 
-nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now)
+nsec_t vault_secret_ttl(const struct vault_response *s, nsec_t now)
 {
     nsec_t end = seconds_at(s->data, "expiration"), id_ttl = seconds_at(s->data, "secret_id_ttl");
     if (!isempty(s->lease_id) || !isempty(s->token))
@@ -127,18 +127,18 @@ nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now)
                                       : seconds_at(val_at(s->all, "wrap_info"), "ttl");
 }
 
-nsec_t vault_secret_next(const struct vault_answer *s, nsec_t now, nsec_t otherwise)
+nsec_t vault_refresh_delay(const struct vault_response *s, nsec_t now, nsec_t poll_interval)
 {
-    nsec_t life = vault_secret_life(s, now);
+    nsec_t life = vault_secret_ttl(s, now);
     if (vault_secret_is_rotated(s)) /* It does not change earlier, unless an operator rotates it. */
-        return MIN(life + NSEC_SEC, otherwise);
+        return MIN(life + NSEC_SEC, poll_interval);
     if (life > 0)
         return life - life / 3;
     /* A KV store's lease duration is a hint for how long readers may cache the secret. */
-    return isempty(s->lease_id) && s->lease > 0 ? MIN(s->lease, otherwise) : otherwise;
+    return isempty(s->lease_id) && s->lease > 0 ? MIN(s->lease, poll_interval) : poll_interval;
 }
 
-bool vault_is_deleted(const struct vault_answer *s, nsec_t now)
+bool vault_is_deleted(const struct vault_response *s, nsec_t now)
 {
     nsec_t when;
     const char *text = val_text_at(val_at(s->data, "metadata"), "deletion_time");

@@ -9,11 +9,11 @@
 #include "base/percent.h"
 #include "model/json.h"
 
-const struct vault_ask vault_ask_lookup_token = {.method = "GET",
-                                                 .path = "/v1/auth/token/lookup-self"};
-const struct vault_ask vault_ask_renew_token = {
+const struct vault_request vault_request_lookup_token = {.method = "GET",
+                                                         .path = "/v1/auth/token/lookup-self"};
+const struct vault_request vault_request_renew_token = {
     .method = "POST", .path = "/v1/auth/token/renew-self", .body = {"{}", 2}};
-const struct vault_ask vault_ask_revoke_token = {
+const struct vault_request vault_request_revoke_token = {
     .method = "POST", .path = "/v1/auth/token/revoke-self", .body = {"{}", 2}};
 
 /* ---- paths ---- */
@@ -119,18 +119,18 @@ static const char *enclose_path(struct arena *a, const char *prefix, const char 
 
 /* ---- tokens ---- */
 
-static int finish(struct arena *a, const char *method, const char *path, const struct buf *body,
-                  struct vault_ask *ret)
+static int finish_request(struct arena *a, const char *method, const char *path,
+                          const struct buf *body, struct vault_request *ret)
 {
     const char *text = arena_strndup(a, nonull(body->p), body->n);
     if (!path || !text || body->failed)
         return -ENOMEM;
-    *ret = (struct vault_ask){.method = method, .path = path, .body = {text, body->n}};
+    *ret = (struct vault_request){.method = method, .path = path, .body = {text, body->n}};
     return 0;
 }
 
-int vault_ask_login(struct arena *a, const char *method_path, const char *role, const char *jwt,
-                    struct vault_ask *ret)
+int vault_request_login(struct arena *a, const char *method_path, const char *role, const char *jwt,
+                        struct vault_request *ret)
 {
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
@@ -140,11 +140,12 @@ int vault_ask_login(struct arena *a, const char *method_path, const char *role, 
     jw_key(&w, "role");
     jw_str(&w, nonull(role));
     jw_obj_end(&w);
-    return finish(a, "POST", enclose_path(a, "/v1/auth/", method_path, false, "/login"), &b, ret);
+    return finish_request(a, "POST", enclose_path(a, "/v1/auth/", method_path, false, "/login"), &b,
+                          ret);
 }
 
-int vault_ask_token(struct arena *a, const char *role, const struct strs *policies,
-                    struct vault_ask *ret)
+int vault_request_token(struct arena *a, const char *role, const struct strs *policies,
+                        struct vault_request *ret)
 {
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
@@ -161,13 +162,14 @@ int vault_ask_token(struct arena *a, const char *role, const struct strs *polici
     jw_key(&w, "display_name");
     jw_str(&w, "nomad");
     jw_obj_end(&w);
-    return finish(
+    return finish_request(
         a, "POST",
         arena_printf(a, "/v1/auth/token/create%s%s", isempty(role) ? "" : "/", nonull(role)), &b,
         ret);
 }
 
-int vault_ask_lease(struct arena *a, const char *lease_id, bool renews, struct vault_ask *ret)
+int vault_request_lease(struct arena *a, const char *lease_id, bool renews,
+                        struct vault_request *ret)
 {
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
@@ -175,25 +177,26 @@ int vault_ask_lease(struct arena *a, const char *lease_id, bool renews, struct v
     jw_key(&w, "lease_id");
     jw_str(&w, lease_id);
     jw_obj_end(&w);
-    return finish(a, "POST", renews ? "/v1/sys/leases/renew" : "/v1/sys/leases/lookup", &b, ret);
+    return finish_request(a, "POST", renews ? "/v1/sys/leases/renew" : "/v1/sys/leases/lookup", &b,
+                          ret);
 }
 
 /* ---- secrets ---- */
 
-int vault_ask_mount(struct arena *a, const char *path, struct vault_ask *ret)
+int vault_request_mount(struct arena *a, const char *path, struct vault_request *ret)
 {
-    return finish(a, "GET", enclose_path(a, "/v1/sys/internal/ui/mounts/", path, true, ""),
-                  &(struct buf){0}, ret);
+    return finish_request(a, "GET", enclose_path(a, "/v1/sys/internal/ui/mounts/", path, true, ""),
+                          &(struct buf){0}, ret);
 }
 
-struct vault_mount vault_mount_of(struct val answer)
+struct vault_mount vault_mount_of(struct val response)
 {
-    struct val data = val_at(answer, "data"), path = val_at(data, "path"),
+    struct val data = val_at(response, "data"), path = val_at(data, "path"),
                type = val_at(data, "type"), version = val_at(val_at(data, "options"), "version");
     return (struct vault_mount){
         .path = path.type == VAL_STR ? path.s.p : NULL,
-        .versions = type.type == VAL_STR && str_eqz(type.s, "kv") && version.type == VAL_STR &&
-                    str_eqz(version.s, "2"),
+        .is_kv2 = type.type == VAL_STR && str_eqz(type.s, "kv") && version.type == VAL_STR &&
+                  str_eqz(version.s, "2"),
     };
 }
 
@@ -222,7 +225,7 @@ static bool names_endpoint(struct str rest, enum vault_verb verb)
 static void add_secret_path(struct buf *b, struct str path, enum vault_verb verb,
                             const struct vault_mount *m)
 {
-    const size_t n = m->versions ? mount_length(path, m->path) : 0;
+    const size_t n = m->is_kv2 ? mount_length(path, m->path) : 0;
     const struct str rest = str_n(path.p + n, path.n - n);
     add_path(b, str_n(path.p, n));
     if (n && !names_endpoint(rest, verb))
@@ -257,9 +260,9 @@ static int write_pairs(struct arena *a, struct buf *b, const struct strs *pairs,
     return 0;
 }
 
-int vault_ask_secret(struct arena *a, enum vault_verb verb, const char *path,
-                     const struct vault_mount *m, const struct strs *pairs, struct vault_ask *ret,
-                     struct err *err)
+int vault_request_secret(struct arena *a, enum vault_verb verb, const char *path,
+                         const struct vault_mount *m, const struct strs *pairs,
+                         struct vault_request *ret, struct err *err)
 {
     static const char *const methods[] = {
         [VAULT_READ] = "GET", [VAULT_LIST] = "LIST", [VAULT_WRITE] = "POST"};
@@ -277,9 +280,9 @@ int vault_ask_secret(struct arena *a, enum vault_verb verb, const char *path,
     add_secret_path(&b, name, verb, m);
     if (verb == VAULT_READ)
         add_escaped(&b, str_of(strchr(path, '?')), "?%/&=+,:");
-    int r = verb == VAULT_WRITE ? write_pairs(a, &body, pairs, m->versions, err) : 0;
+    int r = verb == VAULT_WRITE ? write_pairs(a, &body, pairs, m->is_kv2, err) : 0;
     if (r == 0)
-        r = b.failed ? -ENOMEM : finish(a, methods[verb], arena_strdup(a, b.p), &body, ret);
+        r = b.failed ? -ENOMEM : finish_request(a, methods[verb], arena_strdup(a, b.p), &body, ret);
     if (r == 0 && verb == VAULT_WRITE && str_eqz(name, "sys/wrapping/wrap"))
         ret->wrap_ttl =
             "5m"; /* The endpoint requires one. This is the default of Vault's client. */

@@ -7,7 +7,7 @@ struct part {
     const char *key, *name;
 };
 
-static void show_parts(struct json_writer *w, struct val from, const struct part *parts, size_t n)
+static void write_fields(struct json_writer *w, struct val from, const struct part *parts, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         jw_key(w, parts[i].name);
@@ -15,7 +15,7 @@ static void show_parts(struct json_writer *w, struct val from, const struct part
     }
 }
 
-void vault_show_secret(const struct vault_answer *s, struct buf *out)
+void vault_format_secret(const struct vault_response *s, struct buf *out)
 {
     static const struct part own[] = {{"lease_id", "LeaseID"},
                                       {"lease_duration", "LeaseDuration"},
@@ -44,7 +44,7 @@ void vault_show_secret(const struct vault_answer *s, struct buf *out)
         return;
     }
     jw_obj_begin(&w);
-    show_parts(&w, s->all, own, ARRAY_LEN(own));
+    write_fields(&w, s->all, own, ARRAY_LEN(own));
     for (size_t i = 0; i < ARRAY_LEN(objects); i++) {
         struct val v = val_at(s->all, objects[i].key);
         jw_key(&w, objects[i].name);
@@ -53,16 +53,16 @@ void vault_show_secret(const struct vault_answer *s, struct buf *out)
             continue;
         }
         jw_obj_begin(&w);
-        show_parts(&w, v, objects[i].parts, objects[i].n);
+        write_fields(&w, v, objects[i].parts, objects[i].n);
         jw_obj_end(&w);
     }
     jw_obj_end(&w);
 }
 
-void vault_show_request_id(const struct vault_answer *s, struct buf *shown)
+void vault_format_request_id(const struct vault_response *s, struct buf *json)
 {
     const struct val id = val_at(s->all, "request_id");
-    struct json_writer w = json_writer(shown, 0);
+    struct json_writer w = json_writer(json, 0);
     if (id.type != VAL_STR)
         return;
     jw_obj_reopen(&w);
@@ -71,13 +71,13 @@ void vault_show_request_id(const struct vault_answer *s, struct buf *shown)
     jw_obj_end(&w);
 }
 
-struct str vault_shown_without_request_id(struct str shown)
+struct str vault_strip_request_id(struct str json)
 {
     static const char key[] = ",\"RequestID\":\"";
     /* Only the ID ends the object with a string. A secret's own item of that name is further in. */
-    const char *comma = str_has_suffix(shown, "\"}") ? memrchr(shown.p, ',', shown.n) : NULL;
-    const size_t n = comma ? (size_t)(comma - shown.p) : 0;
-    return comma && str_has_prefix(str_n(comma, shown.n - n), key) ? str_n(shown.p, n) : shown;
+    const char *comma = str_has_suffix(json, "\"}") ? memrchr(json.p, ',', json.n) : NULL;
+    const size_t n = comma ? (size_t)(comma - json.p) : 0;
+    return comma && str_has_prefix(str_n(comma, json.n - n), key) ? str_n(json.p, n) : json;
 }
 
 static int by_text(const void *x, const void *y)
@@ -85,7 +85,7 @@ static int by_text(const void *x, const void *y)
     return str_cmp(((const struct val *)x)->s, ((const struct val *)y)->s);
 }
 
-void vault_show_names(const struct vault_answer *s, struct buf *out)
+void vault_format_names(const struct vault_response *s, struct buf *out)
 {
     struct val keys = val_at(s->data, "keys");
     struct json_writer w = json_writer(out, 0);
@@ -125,7 +125,7 @@ static void add_pem(struct json_writer *w, struct val v)
     jw_strn(w, b.n ? buf_str(&b) : str_of(""));
 }
 
-void vault_show_certificate(const struct vault_answer *s, struct buf *out)
+void vault_format_certificate(const struct vault_response *s, struct buf *out)
 {
     struct val chain = val_at(s->data, "ca_chain"), ca = val_at(s->data, "issuing_ca");
     bool has_chain = chain.type == VAL_LIST && chain.list.n;

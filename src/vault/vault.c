@@ -25,8 +25,8 @@ static int copy_config(struct arena *a, const struct vault_config *from, struct 
     for (size_t i = 0; i < ARRAY_LEN(texts); i++)
         if (!(*texts[i] = arena_strdup(a, nonull(*texts[i]))))
             return -ENOMEM;
-    to->has_client_certificate = !isempty(from->there.cert_file);
-    to->there = (struct remote_config){0}; /* remote_new() keeps its own copy. */
+    to->has_client_certificate = !isempty(from->remote.cert_file);
+    to->remote = (struct remote_config){0}; /* remote_new() keeps its own copy. */
     return 0;
 }
 
@@ -39,7 +39,7 @@ struct vaults *vaults_new(uv_loop_t *loop, const struct objs *configs)
     OBJS_FOR (const struct vault_config, cf, *configs) {
         struct vault *v = &all->items[all->n++];
         if (copy_config(all->arena, cf, &v->cf) < 0 ||
-            !(v->remote = remote_new(loop, &cf->there)) ||
+            !(v->remote = remote_new(loop, &cf->remote)) ||
             !(v->revocations = outbox_new(loop, v->remote)))
             return vaults_free(all);
     }
@@ -78,7 +78,7 @@ const struct vault_config *vault_config_of(const struct vault *v)
     return &v->cf;
 }
 
-static struct remote_request request_of(const struct vault *v, const struct vault_ask *q,
+static struct remote_request request_of(const struct vault *v, const struct vault_request *q,
                                         const char *token, const char *ns)
 {
     return (struct remote_request){
@@ -92,16 +92,16 @@ static struct remote_request request_of(const struct vault *v, const struct vaul
     };
 }
 
-int vault_send(struct vault *v, const struct vault_ask *q, const char *token, const char *ns,
-               remote_answer_cb answer, void *user, struct remote_call **ret)
+int vault_send(struct vault *v, const struct vault_request *q, const char *token, const char *ns,
+               remote_response_cb cb, void *user, struct remote_call **ret)
 {
     const struct remote_request r = request_of(v, q, token, ns);
-    return remote_ask(v->remote, &r, answer, user, ret);
+    return remote_send(v->remote, &r, cb, user, ret);
 }
 
 int vault_revoke(struct vault *v, const char *token, const char *ns, nsec_t until)
 {
-    const struct remote_request r = request_of(v, &vault_ask_revoke_token, token, ns);
+    const struct remote_request r = request_of(v, &vault_request_revoke_token, token, ns);
     struct err what;
     err_set(&what, 0, "revoke a task's token in Vault \"%s\"", v->cf.name);
     return outbox_put(v->revocations, token, &r, what.text,

@@ -14,7 +14,7 @@ struct vault_config {
      * identities. */
     const char *token;
     bool has_client_certificate; /* vaults_new() sets this from `remote`. */
-    struct remote_config there;  /* The connection settings; `address` is required. */
+    struct remote_config remote; /* The connection settings; `address` is required. */
 };
 
 struct vaults;
@@ -35,8 +35,8 @@ const struct vault_config *vault_config_of(const struct vault *v);
 
 /* Sends a request as remote_send() does. If `token` is NULL or "", no token is sent. If `ns` is
  * NULL or "", the configured namespace is used. */
-int vault_send(struct vault *v, const struct vault_ask *q, const char *token, const char *ns,
-               remote_answer_cb answer, void *user, struct remote_call **ret);
+int vault_send(struct vault *v, const struct vault_request *q, const char *token, const char *ns,
+               remote_response_cb cb, void *user, struct remote_call **ret);
 /* Revokes a token and its leases in the background. The request is retried until Vault responds or
  * until the wall-clock time `until`; 0 means for one day. Returns 0 or -ENOMEM. */
 int vault_revoke(struct vault *v, const char *token, const char *ns, nsec_t until);

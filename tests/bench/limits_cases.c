@@ -105,7 +105,7 @@ static int run_template(struct arena *a, struct str text)
     struct strs missing;
     struct err err;
     int r = template_parse(a, text, &t, &err);
-    return r < 0 ? r : template_fill(a, t, &(struct template_world){0}, &out, &missing, &err);
+    return r < 0 ? r : template_fill(a, t, &(struct template_inputs){0}, &out, &missing, &err);
 }
 
 static int run_env_file(struct arena *a, struct str text)

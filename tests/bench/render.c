@@ -5,7 +5,7 @@
 #include "template/template.h"
 #include "tests/unit/template/json_file.h"
 
-static int render(const struct template_world *w, struct str text, struct err *err)
+static int render(const struct template_inputs *w, struct str text, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf out = {0};
@@ -29,8 +29,8 @@ int main(int argc, char **argv)
     if (r == 0)
         r = json_file_read(a, WORLD, false, &world, &err);
     if (r == 0) {
-        const struct template_world w = {.env = *val_get(world, str_of("env")),
-                                         .answers = *val_get(world, str_of("answers"))};
+        const struct template_inputs w = {.env = *val_get(world, str_of("env")),
+                                          .responses = *val_get(world, str_of("answers"))};
         nsec_t started = now_mono();
         for (long i = 0; i < times && r == 0; i++)
             r = render(&w, rows.list.items[(size_t)i % rows.list.n].list.items[0].s, &err);

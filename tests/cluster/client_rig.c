@@ -244,7 +244,7 @@ void rig_wait_recorded(struct client_rig *r, struct rig_alloc *a)
 {
     bool done = false;
     struct alloc_runner *ar = client_find(r->client, &a->alloc->id);
-    CHECK(ar && ar->home.ops->save(&ar->home, on_recorded, &done) >= 0, "no record");
+    CHECK(ar && ar->ctx.ops->save(&ar->ctx, on_recorded, &done) >= 0, "no record");
     WAIT_FOR(r, done, "the record");
 }
 

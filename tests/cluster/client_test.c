@@ -190,7 +190,7 @@ static void a_report_under_way_outlives_an_update(struct client_rig *r)
     smap_set(a->arena, &a->alloc->job->meta, "version", "2");
     rig_put(r, a);
     const struct alloc_runner *ar = client_find(r->client, &a->alloc->id);
-    for (int i = 0; i < 1000 && ar->home.alloc->alloc_modify_index < r->index; i++)
+    for (int i = 0; i < 1000 && ar->ctx.alloc->alloc_modify_index < r->index; i++)
         rig_linger(r, 10);
     rig_take_report(r);
     CHECK(a->seen->task_states.n == 2, "%zu tasks", a->seen->task_states.n);

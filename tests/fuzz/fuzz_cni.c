@@ -11,12 +11,12 @@ static void use(json_t *list, struct str bytes)
     struct helper_network w = {.alloc = {{1}}};
     struct helper_plugins p = {.name = cni_list_name(list), .config_dir = "/", .path = "/"};
     struct helper_request q = {.verb = HELPER_ADD, .plugins = &p};
-    struct helper_answer x = {0};
+    struct helper_response x = {0};
     cleanup_arena struct arena *a = arena_new(0);
     if (!a || objs_add(a, &q.networks, &w) < 0)
         return;
     cleanup_json json_t *record = cni_record_new(list, &q);
-    if (cni_take_result(record, bytes, NULL) == 0)
+    if (cni_store_result(record, bytes, NULL) == 0)
         (void)cni_addresses(record, a, &x, NULL);
     (void)cni_dns(record, a, &x.dns);
     for (size_t i = 0; i < cni_record_plugins(record); i++) {

@@ -15,11 +15,11 @@ static void ask(struct arena *a, const char *function, const char *text, struct 
     struct consul_query q;
     struct err err;
     cleanup_buf struct buf path = {0}, answer = {0};
-    if (consul_query_read(a, &(struct strs){words, 2}, &q, &err) < 0)
+    if (consul_query_parse(a, &(struct strs){words, 2}, &q, &err) < 0)
         return;
     if (consul_query_path(&q, "self", 1, NSEC_SEC, &path) < 0 || strpbrk(path.p, " \r\n"))
         abort();
-    (void)consul_query_answer(&q, 200, body, &answer, &err);
+    (void)consul_query_result(&q, 200, body, &answer, &err);
 }
 
 static void ask_all(struct arena *a, struct str data)
@@ -54,7 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             abort();
     if (val_from_json(a, str_of(ours), &body, &err) < 0)
         abort();
-    (void)consul_service_is_there(body, v, v);
-    (void)consul_service_is_there(v, v, v);
+    (void)consul_service_matches(body, v, v);
+    (void)consul_service_matches(v, v, v);
     return 0;
 }

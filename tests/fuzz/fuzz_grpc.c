@@ -6,7 +6,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    int serving = grpc_health_answer(str_n((const char *)data, size));
+    int serving = grpc_health_parse(str_n((const char *)data, size));
     if (serving > GRPC_SERVICE_UNKNOWN)
         abort();
     return 0;

@@ -20,7 +20,7 @@ static void as_token(struct str bytes)
         .now = NSEC_HOUR, .issuer = "x", .audiences = audience, .n_audiences = 1};
     if (jwt_verify(&ours, bytes, &rules, &claims, &err) == 0)
         abort();
-    if (a && jwt_names_key(a, bytes) && !jwt_is(bytes))
+    if (a && jwt_peek_key_id(a, bytes) && !jwt_is_token(bytes))
         abort();
 }
 

@@ -28,7 +28,7 @@ static void as_answers(struct arena *a, struct str text)
         need(*err.text);
     if (oidc_read_tokens(a, text, &t, &err) == 0)
         need(*t.id && !strpbrk(t.access, " \r\n"));
-    (void)oidc_add_user(claims, text, &err);
+    (void)oidc_merge_userinfo(claims, text, &err);
     need(streq(json_string_value(json_object_get(claims, "sub")), "x"));
     json_decref(claims);
 }

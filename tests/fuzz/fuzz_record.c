@@ -17,7 +17,7 @@ static void one(const void *p, size_t n)
     if (records_decode(a, str_n(p, n), &r, &err) == 0)
         records_encode(r, &b);
     if (volume_record_decode(a, str_n(p, n), &v, &err) == 0)
-        record_seal(&volume_record_kind, v, &b);
+        record_serialize(&volume_record_kind, v, &b);
 }
 
 static void with_head(const char *magic, uint32_t version, const uint8_t *data, size_t size)

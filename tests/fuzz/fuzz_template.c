@@ -32,7 +32,7 @@ static bool fill(struct arena *a, const struct template *t, struct err *err)
     struct val_entry answers[] = {{str_of("nomadVar a"), object(variable, 2)},
                                   {str_of("secret a"), object(items, 1)},
                                   {str_of("key a"), val_str(str_of("1"))}};
-    struct template_world w = {.env = object(items, 1), .answers = object(answers, 3)};
+    struct template_inputs w = {.env = object(items, 1), .responses = object(answers, 3)};
     w.steps = 10000;
     struct strs missing;
     *err->text = '\0';

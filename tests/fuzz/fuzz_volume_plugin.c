@@ -24,14 +24,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     cleanup_arena struct arena *a = arena_new(0);
     const struct str out = str_n((const char *)data, size);
-    struct maker_result made = {0};
+    struct backend_result made = {0};
     const char *version;
     struct err err;
-    if (plugin_created(a, out, &made, &err) == 0)
+    if (plugin_parse_created(a, out, &made, &err) == 0)
         assert(made.path[0] == '/' && made.capacity >= 0);
-    if (plugin_version(a, out, &version, &err) == 0)
+    if (plugin_parse_version(a, out, &version, &err) == 0)
         assert(*version);
-    (void)plugin_error(a, out);
+    (void)plugin_parse_error(a, out);
     read_lvm(a, out);
     return 0;
 }

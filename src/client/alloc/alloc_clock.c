@@ -6,7 +6,7 @@
 #include "client/alloc/alloc_runner.h"
 #include "model/launch.h"
 
-#define LOOK_AGAIN (30 * NSEC_SEC) /* Timers do not notice changes of the wall clock. */
+#define RECHECK_INTERVAL (30 * NSEC_SEC) /* Timers do not notice changes of the wall clock. */
 #define POSTSTOP_WAIT_MAX (2 * NSEC_MIN)
 
 static void set_pause(struct task_runner *tr, enum task_pause to)
@@ -19,7 +19,7 @@ static void set_pause(struct task_runner *tr, enum task_pause to)
         return;
     tr->status.head.paused = (int32_t)to;
     bool pauses = task_is_paused(&tr->status.head);
-    task_runner_note(
+    task_emit_event(
         tr, &(struct task_note){.type = pauses ? NOTE_PAUSING : NOTE_RUNNING, .text = texts[to]});
     task_changed(tr);
 }
@@ -47,7 +47,7 @@ void alloc_runner_pause(struct task_runner *tr, enum task_pause to)
         set_pause(tr, to);
 }
 
-static nsec_t check_task(struct alloc_runner *ar, struct task_runner *tr)
+static nsec_t check_task_pause(struct alloc_runner *ar, struct task_runner *tr)
 {
     const struct task_state *s = &tr->status.head;
     if (tr->fsm.state == TFS_DEAD || tr->fsm.killed || alloc_task_role(tr->task) == ROLE_POSTSTOP)
@@ -57,31 +57,31 @@ static nsec_t check_task(struct alloc_runner *ar, struct task_runner *tr)
         !tr->fsm.rerun)
         task_runner_event(
             tr, &(struct task_fsm_event){.type = TFE_RERUN,
-                                         .delay = MAX(ar->home.group->shutdown_delay, (nsec_t)0)});
+                                         .delay = MAX(ar->ctx.group->shutdown_delay, (nsec_t)0)});
     return until;
 }
 
 /* Sidecars end with the others, and so do poststop tasks that have not begun. */
-static bool is_at_work(const struct task_runner *tr)
+static bool counts_as_running(const struct task_runner *tr)
 {
     enum alloc_task_role role = alloc_task_role(tr->task);
     return tr->fsm.state != TFS_DEAD && !alloc_task_is_sidecar(role) &&
            (role != ROLE_POSTSTOP || tr->fsm.state != TFS_WAIT);
 }
 
-static nsec_t check_limit(struct alloc_runner *ar)
+static nsec_t check_max_run(struct alloc_runner *ar)
 {
-    nsec_t limit = group_max_run(ar->job->job, ar->home.group), end;
+    nsec_t limit = group_max_run(ar->job->job, ar->ctx.group), end;
     if (!limit || alloc_runner_is_held_back(ar) ||
         __builtin_add_overflow(ar->received_at, limit, &end))
         return INT64_MAX;
     if (now_wall() < end)
         return end;
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (is_at_work(&ar->home.tasks[i])) {
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (counts_as_running(&ar->ctx.tasks[i])) {
             ar->timed_out = true;
-            task_runner_note(&ar->home.tasks[i],
-                             &(struct task_note){.type = NOTE_TIMED_OUT, .text = ALLOC_TIMED_OUT});
+            task_emit_event(&ar->ctx.tasks[i],
+                            &(struct task_note){.type = NOTE_TIMED_OUT, .text = ALLOC_TIMED_OUT});
         }
     return INT64_MAX;
 }
@@ -89,11 +89,11 @@ static nsec_t check_limit(struct alloc_runner *ar)
 void alloc_runner_end_without_delay(struct alloc_runner *ar, const char *why)
 {
     const struct task_note cause = {.type = NOTE_DRIVER_MESSAGE, .text = why};
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        struct task_runner *tr = &ar->ctx.tasks[i];
         if (tr->fsm.state == TFS_DEAD || (tr->fsm.killed && tr->fsm.state != TFS_KILL_DELAY))
             continue;
-        task_runner_note(tr, &cause);
+        task_emit_event(tr, &cause);
         task_runner_kill(tr, NULL, -1);
     }
 }
@@ -101,7 +101,7 @@ void alloc_runner_end_without_delay(struct alloc_runner *ar, const char *why)
 /* A job chooses how long its shutdown_delay and its poststop tasks last. */
 static nsec_t check_stop_time(struct alloc_runner *ar)
 {
-    const nsec_t limit = ar->home.env->config.max_stop_time;
+    const nsec_t limit = ar->ctx.env->config.max_stop_time;
     if (limit <= 0)
         return INT64_MAX;
     if (!ar->stopping_since)
@@ -117,8 +117,8 @@ static nsec_t check_stop_time(struct alloc_runner *ar)
 /* Downloads have their own time-outs, and the restart policy governs a task that has run. */
 static bool makes_progress(const struct task_runner *tr)
 {
-    return task_fsm_has_unit(&tr->fsm) || steps_wait_to_begin(&tr->steps, &step_artifacts) ||
-           steps_wait_to_begin(&tr->steps, &step_image) ||
+    return task_fsm_has_unit(&tr->fsm) || hooks_waiting_for(&tr->hooks, &hook_artifacts) ||
+           hooks_waiting_for(&tr->hooks, &hook_image) ||
            (tr->fsm.state == TFS_BACKOFF && tr->status.head.started_at);
 }
 
@@ -128,8 +128,8 @@ static bool makes_progress(const struct task_runner *tr)
 static nsec_t check_poststop_wait(struct alloc_runner *ar)
 {
     bool waits = false, progresses = false;
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         waits |= alloc_task_role(tr->task) == ROLE_POSTSTOP && tr->fsm.state != TFS_DEAD;
         progresses |= makes_progress(tr);
     }
@@ -137,16 +137,16 @@ static nsec_t check_poststop_wait(struct alloc_runner *ar)
         return INT64_MAX;
     if (progresses) {
         ar->stalled_since = 0;
-        return now_wall() + LOOK_AGAIN; /* The end of a download triggers no evaluation. */
+        return now_wall() + RECHECK_INTERVAL; /* The end of a download triggers no evaluation. */
     }
     if (!ar->stalled_since)
         ar->stalled_since = now_mono();
     const nsec_t left = POSTSTOP_WAIT_MAX - (now_mono() - ar->stalled_since);
     if (left > 0)
         return now_wall() + left;
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (alloc_task_role(ar->home.tasks[i].task) == ROLE_POSTSTOP)
-            task_runner_fail(&ar->home.tasks[i], TFE_FAIL, NOTE_SETUP_FAILURE, true,
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (alloc_task_role(ar->ctx.tasks[i].task) == ROLE_POSTSTOP)
+            task_runner_fail(&ar->ctx.tasks[i], TFE_FAIL, NOTE_SETUP_FAILURE, true,
                              "the allocation is ending, and its poststop task has waited for two "
                              "minutes without being able to start");
     return INT64_MAX;
@@ -156,9 +156,9 @@ static nsec_t check_poststop_wait(struct alloc_runner *ar)
  */
 static void end_poststop_retries(struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
-        const struct restart_policy *policy = tr->task->restart ?: ar->home.group->restart;
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        struct task_runner *tr = &ar->ctx.tasks[i];
+        const struct restart_policy *policy = tr->task->restart ?: ar->ctx.group->restart;
         if (alloc_task_role(tr->task) == ROLE_POSTSTOP && tr->fsm.state == TFS_BACKOFF && policy &&
             !tr->fsm.was_triggered && tr->status.head.restarts > policy->attempts)
             task_runner_fail(tr, TFE_FAIL, NOTE_NOT_RESTARTING, true,
@@ -168,7 +168,7 @@ static void end_poststop_retries(struct alloc_runner *ar)
 
 nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
 {
-    if (!ar->home.group || alloc_runner_is_done(ar))
+    if (!ar->ctx.group || alloc_runner_is_done(ar))
         return 0;
     if (alloc_runner_is_stopping(ar) || alloc_runner_has_failed(ar))
         end_poststop_retries(ar);
@@ -177,14 +177,14 @@ nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
         return MIN(limit, wait) == INT64_MAX ? 0 : MIN(limit, wait);
     }
     ar->stopping_since = 0; /* A snapshot restore can revert the stop. */
-    nsec_t at = check_limit(ar);
+    nsec_t at = check_max_run(ar);
     if (alloc_runner_has_failed(ar)) {
         const nsec_t wait = check_poststop_wait(ar);
         at = MIN(at, wait);
     } else {
         ar->stalled_since = 0;
     }
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        at = MIN(at, check_task(ar, &ar->home.tasks[i]));
-    return at == INT64_MAX ? 0 : MIN(at, now_wall() + LOOK_AGAIN);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        at = MIN(at, check_task_pause(ar, &ar->ctx.tasks[i]));
+    return at == INT64_MAX ? 0 : MIN(at, now_wall() + RECHECK_INTERVAL);
 }

@@ -11,7 +11,7 @@ struct root {
 };
 
 /* Index 0 is alloc/data, and 1 to n_tasks are the local/ directories of the tasks. */
-static struct root root_of(const struct task_home *h, size_t i)
+static struct root root_of(const struct alloc_context *h, size_t i)
 {
     return i == 0 ? (struct root){"alloc", "data"}
                   : (struct root){h->tasks[i - 1].task->name, "local"};
@@ -28,7 +28,7 @@ int alloc_data_roots(struct arena *a, const struct task_group *g, struct strs *r
     return r;
 }
 
-bool alloc_data_is_there(const struct alloc_dir *from, const struct task_home *to)
+bool alloc_data_exists(const struct alloc_dir *from, const struct alloc_context *to)
 {
     bool empty = true;
     for (size_t i = 0; empty && i <= to->n_tasks; i++) {
@@ -39,7 +39,7 @@ bool alloc_data_is_there(const struct alloc_dir *from, const struct task_home *t
     return !empty;
 }
 
-int alloc_data_take(const struct alloc_dir *from, const struct task_home *to, struct err *err)
+int alloc_data_move(const struct alloc_dir *from, const struct alloc_context *to, struct err *err)
 {
     int r = 0;
     for (size_t i = 0; r == 0 && i <= to->n_tasks; i++) {

@@ -8,6 +8,6 @@
  * -ENOMEM. */
 int alloc_data_roots(struct arena *a, const struct task_group *g, struct strs *ret);
 /* Returns whether `from` has any files that the allocation `to` would take over. */
-bool alloc_data_is_there(const struct alloc_dir *from, const struct task_home *to);
+bool alloc_data_exists(const struct alloc_dir *from, const struct alloc_context *to);
 /* Moves those directories from `from` into the allocation `to`. */
-int alloc_data_take(const struct alloc_dir *from, const struct task_home *to, struct err *err);
+int alloc_data_move(const struct alloc_dir *from, const struct alloc_context *to, struct err *err);

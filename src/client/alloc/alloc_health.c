@@ -60,7 +60,7 @@ enum alloc_health alloc_health_decide(const struct alloc_fsm_task *tasks, size_t
 
 /* ---- applying the verdict ---- */
 
-static void tell(struct alloc_runner *ar, bool healthy)
+static void report_health(struct alloc_runner *ar, bool healthy)
 {
     ar->health = ar->was_healthy = healthy;
     ar->health_at = now_wall();
@@ -69,7 +69,7 @@ static void tell(struct alloc_runner *ar, bool healthy)
 
 /* The verdict is final, because a deployment goes by it. The scheduler must still know that the
  * allocation works by now. */
-static void tell_recovery(struct alloc_runner *ar)
+static void report_recovery(struct alloc_runner *ar)
 {
     ar->was_healthy = true;
     alloc_runner_changed(ar);
@@ -79,8 +79,8 @@ static void tell_recovery(struct alloc_runner *ar)
  * are gone already. */
 static bool is_ending_a_task(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         if (tr->status.head.state == TASK_RUNNING && tr->fsm.state != TFS_RUNNING)
             return true;
     }
@@ -90,8 +90,8 @@ static bool is_ending_a_task(const struct alloc_runner *ar)
 /* A restore can make the servers forget that they have stopped the allocation. */
 static bool is_killing_a_main_task(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         if (tr->fsm.killed && tr->fsm.state != TFS_DEAD && alloc_task_role(tr->task) == ROLE_MAIN)
             return true;
     }
@@ -99,50 +99,50 @@ static bool is_killing_a_main_task(const struct alloc_runner *ar)
 }
 
 /* The servers must know whether a healthy allocation still serves. */
-static void follow_checks(struct alloc_runner *ar, bool deployment)
+static void update_checks_failing(struct alloc_runner *ar, bool deployment)
 {
     const bool is_failing = ar->was_healthy && !alloc_runner_is_stopping(ar) &&
                             (alloc_runner_has_failed(ar) || is_killing_a_main_task(ar) ||
                              (ar->allocs->ops->passing_since(ar) == 0 &&
-                              alloc_health_times(ar->home.group, deployment).by_checks));
+                              alloc_health_times(ar->ctx.group, deployment).by_checks));
     if (is_failing == ar->checks_failing)
         return;
     ar->checks_failing = is_failing;
     ar->version++;
-    ar->allocs->ops->news(ar);
+    ar->allocs->ops->changed(ar);
 }
 
 void alloc_runner_check_health(struct alloc_runner *ar)
 {
     nsec_t at = 0;
-    bool deployment = !uuid_is_zero(&ar->home.alloc->deployment_id);
-    follow_checks(ar, deployment);
+    bool deployment = !uuid_is_zero(&ar->ctx.alloc->deployment_id);
+    update_checks_failing(ar, deployment);
     const bool is_judged = ar->health != TRI_UNSET;
     if ((!deployment && ar->job->job->type != JOB_SERVICE) || (is_judged && ar->was_healthy) ||
-        ar->home.alloc->desired_status != ALLOC_RUN || ar->removed)
+        ar->ctx.alloc->desired_status != ALLOC_RUN || ar->removed)
         return;
-    struct health_times times = alloc_health_times(ar->home.group, deployment);
+    struct health_times times = alloc_health_times(ar->ctx.group, deployment);
     if (times.by_people)
         return;
     /* While no agent ran, nothing started the tasks or checked them. */
     const nsec_t from = MAX(ar->received_at, ar->resumed_at);
     if (is_judged)
         times.healthy_deadline = INT64_MAX - from;
-    cleanup_free struct alloc_fsm_task *t = calloc(ar->home.n_tasks + 1, sizeof(*t));
-    for (size_t i = 0; t && i < ar->home.n_tasks; i++)
-        t[i] = (struct alloc_fsm_task){.role = alloc_task_role(ar->home.tasks[i].task),
-                                       .state = &ar->home.tasks[i].status.head};
+    cleanup_free struct alloc_fsm_task *t = calloc(ar->ctx.n_tasks + 1, sizeof(*t));
+    for (size_t i = 0; t && i < ar->ctx.n_tasks; i++)
+        t[i] = (struct alloc_fsm_task){.role = alloc_task_role(ar->ctx.tasks[i].task),
+                                       .state = &ar->ctx.tasks[i].status.head};
     if (!t)
         return;
     const bool is_ending = is_ending_a_task(ar);
     times.by_checks |= is_ending;
     const nsec_t passing_since = is_ending ? 0 : ar->allocs->ops->passing_since(ar);
     enum alloc_health h =
-        alloc_health_decide(t, ar->home.n_tasks, times, from, passing_since, now_wall(), &at);
+        alloc_health_decide(t, ar->ctx.n_tasks, times, from, passing_since, now_wall(), &at);
     if (h == HEALTH_WAIT && at < INT64_MAX)
-        alloc_runner_look_at(ar, &ar->health_timer, at);
+        alloc_runner_wake_at(ar, &ar->health_timer, at);
     else if (h != HEALTH_WAIT && !is_judged)
-        tell(ar, h == HEALTH_GOOD);
+        report_health(ar, h == HEALTH_GOOD);
     else if (h == HEALTH_GOOD)
-        tell_recovery(ar);
+        report_recovery(ar);
 }

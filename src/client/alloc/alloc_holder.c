@@ -28,7 +28,7 @@ struct holder {
     struct unit_name unit;
     struct unit_watch *watch;
     struct client_timer *timer;
-    alloc_held_cb cb;
+    alloc_holder_cb cb;
     bool is_moving; /* The tasks have been stopped because the network changes its namespace. */
     /* `errors` counts only the failures while the daemon was reachable. */
     unsigned failures, errors;
@@ -38,20 +38,20 @@ static const char state_key;
 
 static struct holder *holder_of(const struct alloc_runner *ar)
 {
-    return steps_state(&ar->steps, &state_key);
+    return hooks_state(&ar->hooks, &state_key);
 }
 
 static bool needs_holder(const struct task_runner *tr)
 {
     const struct driver *d = driver_find(tr->task->driver);
-    return d && d->network && !streq(network_mode_of(tr->home->group), "host");
+    return d && d->network && !streq(network_mode_of(tr->ctx->group), "host");
 }
 
 static struct task_runner *find_task(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (needs_holder(&ar->home.tasks[i]))
-            return &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (needs_holder(&ar->ctx.tasks[i]))
+            return &ar->ctx.tasks[i];
     return NULL;
 }
 
@@ -59,10 +59,11 @@ static struct task_runner *find_task(const struct alloc_runner *ar)
  * task. */
 static bool is_needed_now(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         if (needs_holder(tr) && tr->fsm.state != TFS_DEAD &&
-            !(ar->found && tr->fsm.state == TFS_WAIT && alloc_task_role(tr->task) == ROLE_POSTSTOP))
+            !(ar->restored && tr->fsm.state == TFS_WAIT &&
+              alloc_task_role(tr->task) == ROLE_POSTSTOP))
             return true;
     }
     return false;
@@ -71,8 +72,8 @@ static bool is_needed_now(const struct alloc_runner *ar)
 /* Until the allocation is set up, all its tasks wait. */
 static void set_outage(struct alloc_runner *ar, const char *text)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        struct task_runner *tr = &ar->ctx.tasks[i];
         if (tr->fsm.state != TFS_DEAD && (!text || needs_holder(tr) || !alloc_runner_is_set_up(ar)))
             task_outage_set(tr, OUTAGE_NETWORK, text);
     }
@@ -94,7 +95,7 @@ static bool is_in_namespace(int pid, const char *path)
 static int find_process(const struct alloc_runner *ar, const struct holder *h)
 {
     cleanup_buf struct buf path = {0}, text = {0};
-    task_home_cgroup(&ar->home, h->unit.z, &path);
+    alloc_context_cgroup(&ar->ctx, h->unit.z, &path);
     buf_printf(&path, "/cgroup.procs");
     if (!path.failed && *h->unit.z)
         proc_read(path.p, &text);
@@ -104,7 +105,7 @@ static int find_process(const struct alloc_runner *ar, const struct holder *h)
 
 static bool holds_network(const struct alloc_runner *ar, int pid)
 {
-    return ar->home.network && is_in_namespace(pid, ar->home.network->namespace_path);
+    return ar->ctx.network && is_in_namespace(pid, ar->ctx.network->namespace_path);
 }
 
 static void read_hostname(struct alloc_runner *ar, struct holder *h, int pid)
@@ -115,7 +116,7 @@ static void read_hostname(struct alloc_runner *ar, struct holder *h, int pid)
     proc_read(path, &text);
     snprintf(h->hostname, sizeof(h->hostname), "%.*s", (int)strcspn(nonull(text.p), "\n"),
              nonull(text.p));
-    ar->home.holder_name = h->hostname;
+    ar->ctx.holder_name = h->hostname;
 }
 
 /* ---- exit ---- */
@@ -128,21 +129,21 @@ static void remove_unit(struct alloc_runner *ar, struct holder *h)
 {
     h->watch = unit_watch_free(h->watch);
     if (*h->unit.z)
-        (void)units_reap(ar->home.env->units, h->unit.z, ignore_result, ar);
+        (void)units_reap(ar->ctx.env->units, h->unit.z, ignore_result, ar);
     *h->unit.z = '\0';
 }
 
-static void note_end(struct alloc_runner *ar, struct holder *h)
+static void mark_missing(struct alloc_runner *ar, struct holder *h)
 {
     h->watch = unit_watch_free(h->watch);
     h->phase = HOLDER_MISSING;
-    task_poll_soon(ar->home.tasks);
+    task_poll_soon(ar->ctx.tasks);
 }
 
 static void on_ended(void *runner, const struct unit_exit *ex unused_arg,
                      const struct unit_state *state unused_arg)
 {
-    note_end(runner, holder_of(runner));
+    mark_missing(runner, holder_of(runner));
 }
 
 static void set_running(struct alloc_runner *ar, struct holder *h)
@@ -151,19 +152,19 @@ static void set_running(struct alloc_runner *ar, struct holder *h)
     h->is_moving = false;
     h->failures = h->errors = 0;
     /* Without a watch, its end is noticed before the next start of a container. */
-    (void)unit_watch_attach(ar->home.env->units, h->unit.z, true, NULL, on_ended, ar, &h->watch);
+    (void)unit_watch_attach(ar->ctx.env->units, h->unit.z, true, NULL, on_ended, ar, &h->watch);
     set_outage(ar, NULL);
 }
 
-void alloc_holder_forget(struct alloc_runner *ar)
+void alloc_holder_release(struct alloc_runner *ar)
 {
     struct holder *h = holder_of(ar);
     if (!h)
         return;
     unit_watch_free(h->watch);
     env_timer_free(h->timer);
-    ar->home.holder_name = NULL;
-    steps_drop_state(&ar->steps, &state_key);
+    ar->ctx.holder_name = NULL;
+    hooks_drop_state(&ar->hooks, &state_key);
 }
 
 void alloc_holder_remove(struct alloc_runner *ar)
@@ -171,7 +172,7 @@ void alloc_holder_remove(struct alloc_runner *ar)
     struct holder *h = holder_of(ar);
     if (h)
         remove_unit(ar, h);
-    alloc_holder_forget(ar);
+    alloc_holder_release(ar);
 }
 
 /* ---- start ---- */
@@ -184,7 +185,7 @@ static bool retry_later(struct alloc_runner *ar, struct holder *h, int r, const 
     const bool is_away = r == -EHOSTDOWN || r == -ECONNRESET || r == -ENOTCONN;
     struct err text;
     h->errors += !is_away;
-    if (ar->steps.ends ||
+    if (ar->hooks.undo_pending ||
         (!alloc_runner_is_set_up(ar) && (task_error_is_final(r) || h->errors > ERRORS_TOLERATED)))
         return false;
     err_set(&text, r, "Waiting for the container that holds the allocation's network: %s",
@@ -193,7 +194,7 @@ static bool retry_later(struct alloc_runner *ar, struct holder *h, int r, const 
     h->phase = HOLDER_BACKOFF;
     ar->setup_is_delayed = true;
     env_timer_start(h->timer, start_unit, retry_delay_ms(&retry, &h->failures));
-    task_poll_soon(ar->home.tasks);
+    task_poll_soon(ar->ctx.tasks);
     return true;
 }
 
@@ -203,9 +204,9 @@ static void restart_tasks(struct alloc_runner *ar, struct holder *h)
     const struct task_note note = {.type = NOTE_RESTART_SIGNAL,
                                    .text = "The allocation's network is created again"};
     h->is_moving = true;
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
         task_runner_event(
-            &ar->home.tasks[i],
+            &ar->ctx.tasks[i],
             &(struct task_fsm_event){.type = TFE_RESTART, .note = &note, .no_delay = true});
 }
 
@@ -232,19 +233,19 @@ static void on_started(void *runner, int r, const struct unit_state *state unuse
     h->cb(ar, has_network ? 0 : pid, &why);
 }
 
-static struct unit_name new_name(const struct alloc_runner *ar)
+static struct unit_name new_unit_name(const struct alloc_runner *ar)
 {
     struct uuid random;
     uint32_t nonce;
     uuid_random(&random);
     memcpy(&nonce, random.b, sizeof(nonce));
-    return unit_name_service(&ar->home.id, str_of(HOLDER_UNIT), nonce | !nonce);
+    return unit_name_service(&ar->ctx.id, str_of(HOLDER_UNIT), nonce | !nonce);
 }
 
 /* The daemon may refuse the privileges that are needed to enter a namespace. */
 static const char *namespace_to_enter(const struct alloc_runner *ar, const struct holder *h)
 {
-    const char *path = ar->home.network ? ar->home.network->namespace_path : NULL;
+    const char *path = ar->ctx.network ? ar->ctx.network->namespace_path : NULL;
     return path && h->errors < ERRORS_TOLERATED && access(path, F_OK) == 0 ? path : NULL;
 }
 
@@ -256,13 +257,13 @@ static void start_unit(void *runner)
     struct err err = {0};
     remove_unit(ar, h);
     h->phase = HOLDER_STARTING;
-    h->unit = new_name(ar);
+    h->unit = new_unit_name(ar);
     struct attempt at = {.a = arena_new(0),
                          .stdin_fd = -1,
                          .name = h->unit,
-                         .slice = unit_name_slice(&ar->home.id),
+                         .slice = unit_name_slice(&ar->ctx.id),
                          .namespace_path = namespace_to_enter(ar, h)};
-    int r = ar->steps.ends ? -ECANCELED : at.a ? 0 : -ENOMEM;
+    int r = ar->hooks.undo_pending ? -ECANCELED : at.a ? 0 : -ENOMEM;
     if (r == 0)
         r = attempt_translate(tr, &at, driver_find(tr->task->driver)->network, NULL, &err);
     if (r == 0)
@@ -270,25 +271,25 @@ static void start_unit(void *runner)
     if (r == 0)
         r = attempt_complete(tr, &at, &err);
     if (r == 0)
-        r = units_start(ar->home.env->units, &at.unit.spec, on_started, ar, &err);
+        r = units_start(ar->ctx.env->units, &at.unit.spec, on_started, ar, &err);
     attempt_free(&at);
     if (r < 0)
         on_started(ar, r, NULL, &err);
 }
 
-int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb)
+int alloc_holder_start(struct alloc_runner *ar, alloc_holder_cb cb)
 {
     if (!find_task(ar))
         return 0;
-    struct holder *h = steps_make_state(&ar->steps, &state_key, sizeof(*h));
-    if (!h || (!h->timer && !(h->timer = env_timer_new(ar->home.env, ar))))
+    struct holder *h = hooks_make_state(&ar->hooks, &state_key, sizeof(*h));
+    if (!h || (!h->timer && !(h->timer = env_timer_new(ar->ctx.env, ar))))
         return -ENOMEM;
     if (!is_needed_now(ar))
         return 0;
     h->cb = cb;
     h->phase = HOLDER_BACKOFF;
     env_timer_start(h->timer, start_unit, 0);
-    return STEP_WAITS;
+    return HOOK_WAITS;
 }
 
 bool alloc_holder_finish(struct alloc_runner *ar, int r, const struct err *err)
@@ -299,13 +300,13 @@ bool alloc_holder_finish(struct alloc_runner *ar, int r, const struct err *err)
     return h && r < 0 && alloc_runner_is_set_up(ar) && retry_later(ar, h, r, err);
 }
 
-void alloc_holder_hurry(struct alloc_runner *ar)
+void alloc_holder_interrupt(struct alloc_runner *ar)
 {
     struct holder *h = holder_of(ar);
     if (h && h->phase == HOLDER_BACKOFF)
         env_timer_start(h->timer, start_unit, 0);
     if (h && h->phase == HOLDER_STARTING)
-        (void)units_stop(ar->home.env->units, h->unit.z, ignore_result, ar);
+        (void)units_stop(ar->ctx.env->units, h->unit.z, ignore_result, ar);
 }
 
 /* ---- while the allocation runs ---- */
@@ -313,11 +314,11 @@ void alloc_holder_hurry(struct alloc_runner *ar)
 void alloc_holder_adopt(struct alloc_runner *ar, const struct unit_item *items, size_t n)
 {
     struct holder *h = alloc_runner_is_set_up(ar) && find_task(ar)
-                           ? steps_make_state(&ar->steps, &state_key, sizeof(*h))
+                           ? hooks_make_state(&ar->hooks, &state_key, sizeof(*h))
                            : NULL;
     for (size_t i = 0; h && i < n; i++) {
         if (items[i].parts.kind != UNIT_NAME_SERVICE || !items[i].state.main_pid ||
-            !uuid_eq(&items[i].parts.alloc, &ar->home.id) ||
+            !uuid_eq(&items[i].parts.alloc, &ar->ctx.id) ||
             !has_prefix(items[i].parts.task, HOLDER_UNIT))
             continue;
         snprintf(h->unit.z, sizeof(h->unit.z), "%s", items[i].name);
@@ -334,8 +335,8 @@ void alloc_holder_adopt(struct alloc_runner *ar, const struct unit_item *items, 
 bool alloc_holder_needs_replacement(struct alloc_runner *ar)
 {
     const struct holder *h = holder_of(ar);
-    if (!h || h->phase != HOLDER_MISSING || !alloc_runner_is_set_up(ar) || ar->home.env->stopping ||
-        !units_is_up(ar->home.env->units) || !is_needed_now(ar))
+    if (!h || h->phase != HOLDER_MISSING || !alloc_runner_is_set_up(ar) || ar->ctx.env->stopping ||
+        !units_is_up(ar->ctx.env->units) || !is_needed_now(ar))
         return false;
     if (*h->unit.z)
         set_outage(ar,
@@ -343,29 +344,29 @@ bool alloc_holder_needs_replacement(struct alloc_runner *ar)
     return true;
 }
 
-static int await_holder(void *of, struct step_failure *f)
+static int await_holder(void *owner, struct hook_failure *f)
 {
-    const struct task_runner *tr = of;
-    struct alloc_runner *ar = container_of(tr->home, struct alloc_runner, home);
+    const struct task_runner *tr = owner;
+    struct alloc_runner *ar = container_of(tr->ctx, struct alloc_runner, ctx);
     struct holder *h = holder_of(ar);
     if (!h || (!needs_holder(tr) && !h->is_moving))
         return 0;
     if (h->phase == HOLDER_RUNNING && !holds_network(ar, find_process(ar, h)))
-        note_end(ar, h);
+        mark_missing(ar, h);
     if (h->phase == HOLDER_RUNNING)
         return 0;
     return h->errors > 2 * ERRORS_TOLERATED
                ? err_set(&f->err, -EIO,
                          "the container that holds the allocation's network cannot be started")
-               : STEP_WAITS;
+               : HOOK_WAITS;
 }
 
-static void stop_awaiting(void *of unused_arg)
+static void stop_awaiting(void *owner unused_arg)
 {
 }
 
-const struct step step_holder = {.name = "network",
-                                 .each = true,
+const struct hook hook_holder = {.name = "network",
+                                 .per_attempt = true,
                                  .begin = await_holder,
                                  .retry = await_holder,
                                  .cancel = stop_awaiting};

@@ -14,18 +14,18 @@
 /* A positive `process` is the PID of the holder, in whose namespace the caller must now set up the
  * network. 0 means that the holder has entered the existing namespace. A negative value is an
  * errno. */
-typedef void (*alloc_held_cb)(struct alloc_runner *ar, int process, const struct err *err);
+typedef void (*alloc_holder_cb)(struct alloc_runner *ar, int process, const struct err *err);
 
 /* Starts the holder, and retries temporary failures. Returns 0 if no task needs a holder, a
  * negative errno, or HOOK_WAITS, after which `cb` is called. */
-int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb);
+int alloc_holder_start(struct alloc_runner *ar, alloc_holder_cb cb);
 /* Passes in the result of setting up the network. Returns true if the start is retried, in which
  * case `cb` will be called again. */
 bool alloc_holder_finish(struct alloc_runner *ar, int r, const struct err *err);
 /* Cuts a start in progress short, because the allocation is stopping. */
-void alloc_holder_hurry(struct alloc_runner *ar);
+void alloc_holder_interrupt(struct alloc_runner *ar);
 /* Frees the holder's state and leaves its unit running. */
-void alloc_holder_forget(struct alloc_runner *ar);
+void alloc_holder_release(struct alloc_runner *ar);
 /* Frees the state and removes the unit. Stopping the slice alone would leave a failed unit
  * behind. */
 void alloc_holder_remove(struct alloc_runner *ar);
@@ -37,4 +37,4 @@ void alloc_holder_adopt(struct alloc_runner *ar, const struct unit_item *items, 
 bool alloc_holder_needs_replacement(struct alloc_runner *ar);
 
 /* A task hook that waits until the task can join the network. */
-extern const struct step step_holder;
+extern const struct hook hook_holder;

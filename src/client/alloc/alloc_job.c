@@ -11,7 +11,7 @@ static const char *first_group(const struct job *j)
 }
 
 /* Compares the content too, because servers that have lost their state reuse indexes. */
-static bool is_same(const struct job *a, const struct job *b)
+static bool is_same_job(const struct job *a, const struct job *b)
 {
     return a->job_modify_index == b->job_modify_index && streq(nonull(a->id), nonull(b->id)) &&
            streq(first_group(a), first_group(b)) && model_equal(&job_schema, a, b, true);
@@ -38,11 +38,11 @@ static bool expand_service_names(struct arena *a, struct job *j)
     return ok;
 }
 
-static struct alloc_job *share(struct allocs *all, const struct job *job)
+static struct alloc_job *ref_equal_job(struct allocs *all, const struct job *job)
 {
     list_for_each (it, &all->jobs) {
         struct alloc_job *j = list_item(it, struct alloc_job, node);
-        if (is_same(j->job, job)) {
+        if (is_same_job(j->job, job)) {
             j->refs++;
             return j;
         }
@@ -52,7 +52,7 @@ static struct alloc_job *share(struct allocs *all, const struct job *job)
 
 struct alloc_job *alloc_job_get(struct allocs *all, const struct job *job)
 {
-    struct alloc_job *same = share(all, job), *j = same ? NULL : calloc(1, sizeof(*j));
+    struct alloc_job *same = ref_equal_job(all, job), *j = same ? NULL : calloc(1, sizeof(*j));
     if (!j)
         return same;
     list_init(&j->node);
@@ -61,7 +61,7 @@ struct alloc_job *alloc_job_get(struct allocs *all, const struct job *job)
     j->job = j->arena ? model_copy(&job_schema, j->arena, job) : NULL;
     if (!j->job || !expand_service_names(j->arena, j->job))
         return alloc_job_put(j);
-    if ((same = share(all, j->job))) { /* The expansion has made them equal. */
+    if ((same = ref_equal_job(all, j->job))) { /* The expansion has made them equal. */
         alloc_job_put(j);
         return same;
     }

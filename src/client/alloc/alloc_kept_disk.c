@@ -10,16 +10,15 @@
 
 void alloc_runner_keep_disk(struct alloc_runner *ar)
 {
-    const int32_t type = ar->home.alloc->job->type;
+    const int32_t type = ar->ctx.alloc->job->type;
     if ((type != JOB_SERVICE && type != JOB_SYSTEM) || !alloc_runner_takes_data(ar) ||
-        ar->data_taken ||
-        (alloc_runner_is_done(ar) && !alloc_data_is_there(&ar->home.dir, &ar->home)))
+        ar->data_taken || (alloc_runner_is_done(ar) && !alloc_data_exists(&ar->ctx.dir, &ar->ctx)))
         return;
     ar->disk_kept_until = now_wall() + KEPT_DISK_TIME;
     log_warn("client",
              "the ephemeral disk of allocation %s (%s) is kept for 24 hours in %s, or until the "
              "next allocation of that name on this node takes it over",
-             UUID_Z(&ar->home.id), nonull(ar->home.alloc->name), ar->home.dir.path);
+             UUID_Z(&ar->ctx.id), nonull(ar->ctx.alloc->name), ar->ctx.dir.path);
 }
 
 bool alloc_runner_keeps_disk(const struct alloc_runner *ar)
@@ -43,7 +42,7 @@ static bool is_newer(const struct alloc_runner *kept, const struct alloc_runner 
 
 static bool has_data(const struct alloc_runner *ar)
 {
-    return ar->home.dir.path && alloc_data_is_there(&ar->home.dir, &ar->home);
+    return ar->ctx.dir.path && alloc_data_exists(&ar->ctx.dir, &ar->ctx);
 }
 
 struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *ar,
@@ -53,11 +52,11 @@ struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *ar,
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *kept = list_item(it, struct alloc_runner, node);
         if (kept == ar || !alloc_runner_keeps_disk(kept) ||
-            !is_same_instance(kept->home.alloc, ar->home.alloc))
+            !is_same_instance(kept->ctx.alloc, ar->ctx.alloc))
             continue;
         /* A rival that was stopped while it waited for the kept disk has no data of its own. */
         const bool wins = !rival || is_newer(kept, rival) || (!has_data(rival) && !has_data(ar));
-        if (wins && alloc_data_is_there(&kept->home.dir, &ar->home))
+        if (wins && alloc_data_exists(&kept->ctx.dir, &ar->ctx))
             rival = newest = kept;
     }
     return newest;

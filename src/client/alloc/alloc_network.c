@@ -9,201 +9,202 @@
 #include "client/alloc/stale_networks.h"
 #include "client/task/network_block.h"
 
-static bool has_own(const struct alloc_runner *ar)
+static bool has_own_network(const struct alloc_runner *ar)
 {
-    return !streq(network_mode_of(ar->home.group), "host");
+    return !streq(network_mode_of(ar->ctx.group), "host");
 }
 
 /* network_request() finds the plugins' arguments in the allocation's job, so it gets a shallow copy
  * in which their references are replaced. */
-static int fill_request(struct alloc_runner *ar, enum helper_verb verb, struct network_ask *ask,
+static int fill_request(struct alloc_runner *ar, enum helper_verb verb, struct helper_op *op,
                         struct err *err)
 {
     struct network_block block;
-    struct allocation alloc = *ar->home.alloc;
+    struct allocation alloc = *ar->ctx.alloc;
     struct job job = *alloc.job;
-    struct task_group group = *ar->home.group;
+    struct task_group group = *ar->ctx.group;
     void *networks[] = {&block.network}, *groups[] = {&group};
     if (verb == HELPER_ADD) {
-        int r = task_home_network(&ar->home, NULL, ask->a, &block, err);
+        int r = network_block_resolve(&ar->ctx, NULL, op->a, &block, err);
         if (r < 0)
             return r;
         group.networks = (struct objs){networks, 1};
         job.task_groups = (struct objs){groups, 1};
         alloc.job = &job;
     }
-    return network_request(ar->home.env, ask->a, &alloc, verb, &ask->q);
+    return network_request(ar->ctx.env, op->a, &alloc, verb, &op->q);
 }
 
 static int make_files(struct alloc_runner *ar, const struct task_network *n, struct err *err)
 {
     struct network_block block;
     cleanup_arena struct arena *a = arena_new(0);
-    int r = a ? task_home_network(&ar->home, NULL, a, &block, err) : -ENOMEM;
+    int r = a ? network_block_resolve(&ar->ctx, NULL, a, &block, err) : -ENOMEM;
     const struct network_files files = {
-        .alloc = &ar->home.id, .block = &block.network, .network = n};
+        .alloc = &ar->ctx.id, .block = &block.network, .network = n};
     if (r == 0)
-        r = network_files_make(ar->home.env, &files, err);
+        r = network_files_write(ar->ctx.env, &files, err);
     return MIN(r, 0);
 }
 
 /* The hook's state is the pending request to create the network. */
-static int remember_request(struct alloc_runner *ar, struct network_ask *ask)
+static int remember_request(struct alloc_runner *ar, struct helper_op *op)
 {
-    struct network_ask **state = steps_make_state(&ar->steps, &step_alloc_network, sizeof(*state));
+    struct helper_op **state = hooks_make_state(&ar->hooks, &hook_alloc_network, sizeof(*state));
     if (!state)
         return -ENOMEM;
-    *state = ask;
+    *state = op;
     return 0;
 }
 
-static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
-               void (*done)(struct client_env *env, struct network_ask *ask), struct err *err)
+static int send_request(struct alloc_runner *ar, enum helper_verb verb, int process,
+                        void (*done)(struct client_env *env, struct helper_op *op), struct err *err)
 {
-    struct client_env *env = ar->home.env;
-    struct network_ask *ask = network_ask_new(env, ar, done);
-    int r = ask ? fill_request(ar, verb, ask, err) : -ENOMEM;
-    if (r == 0 && ar->found)
-        r = network_add_outdated_addresses(&env->config, ask->a, ar->home.alloc,
-                                           ask->q.networks.items[0]);
+    struct client_env *env = ar->ctx.env;
+    struct helper_op *op = helper_op_new(env, ar, done);
+    int r = op ? fill_request(ar, verb, op, err) : -ENOMEM;
+    if (r == 0 && ar->restored)
+        r = network_add_outdated_addresses(&env->config, op->a, ar->ctx.alloc,
+                                           op->q.networks.items[0]);
     if (r == 0 && verb == HELPER_ADD)
-        r = remember_request(ar, ask);
+        r = remember_request(ar, op);
     if (r < 0) {
-        network_ask_free(ask);
+        helper_op_free(op);
         return r;
     }
-    ((struct helper_network *)ask->q.networks.items[0])->process = process;
-    if (verb == HELPER_REMOVE && !ar->found) /* The helper has its own record of the plugins. */
-        ask->q.plugins = NULL;
-    if (ask->q.plugins)
-        ask->q.plugins->again = ar->found;
-    if (has_prefix(network_mode_of(ar->home.group), "cni/"))
-        ask->work.lane = LANE_PLUGINS;
-    network_ask_send_for(env, ask, ar->home.alloc);
+    ((struct helper_network *)op->q.networks.items[0])->process = process;
+    if (verb == HELPER_REMOVE && !ar->restored) /* The helper has its own record of the plugins. */
+        op->q.plugins = NULL;
+    if (op->q.plugins)
+        op->q.plugins->ran_before = ar->restored;
+    if (has_prefix(network_mode_of(ar->ctx.group), "cni/"))
+        op->work.lane = LANE_PLUGINS;
+    helper_op_send_for(env, op, ar->ctx.alloc);
     if (verb == HELPER_REMOVE) /* Another namespace may be waiting for a port. */
-        env_work_advance(&ask->work);
-    return STEP_WAITS;
+        env_work_prioritize(&op->work);
+    return HOOK_WAITS;
 }
 
-static void tell_obstacles(struct alloc_runner *ar, const struct strs *obstacles)
+static void report_firewall_rules(struct alloc_runner *ar, const struct strs *rules)
 {
-    for (size_t i = 0; i < ar->home.n_tasks * obstacles->n; i++)
-        task_runner_note(&ar->home.tasks[i / obstacles->n],
-                         &(struct task_note){.type = NOTE_DRIVER_MESSAGE,
-                                             .text = obstacles->items[i % obstacles->n]});
+    for (size_t i = 0; i < ar->ctx.n_tasks * rules->n; i++)
+        task_emit_event(
+            &ar->ctx.tasks[i / rules->n],
+            &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = rules->items[i % rules->n]});
 }
 
-static int take(struct alloc_runner *ar, const struct helper_answer *x, struct err *err)
+static int adopt_network(struct alloc_runner *ar, const struct helper_response *x, struct err *err)
 {
     const struct alloc_network_status status = {
         .address = x->address, .address_ipv6 = x->address6, .dns = x->dns};
-    struct task_network *n = task_network_new(ar->home.env, &ar->home.id, &status);
+    struct task_network *n = task_network_new(ar->ctx.env, &ar->ctx.id, &status);
     if (!n)
         return -ENOMEM;
-    ar->allocs->networks += !ar->home.network;
-    task_network_free(ar->home.network);
-    ar->home.network = n;
+    ar->allocs->networks += !ar->ctx.network;
+    task_network_free(ar->ctx.network);
+    ar->ctx.network = n;
     int r = make_files(ar, n, err);
     if (r < 0)
         return r;
-    tell_obstacles(ar, &x->obstacles);
+    report_firewall_rules(ar, &x->warnings);
     ar->version++;
-    ar->allocs->ops->news(ar);
+    ar->allocs->ops->changed(ar);
     return 0;
 }
 
-static void finish(struct alloc_runner *ar, int r, const struct step_failure *f)
+static void finish_setup(struct alloc_runner *ar, int r, const struct hook_failure *f)
 {
     if (!alloc_holder_finish(ar, r, &f->err))
-        steps_went(&ar->steps, r, f);
+        hooks_complete(&ar->hooks, r, f);
 }
 
-static void on_made(struct client_env *env unused_arg, struct network_ask *ask)
+static void on_created(struct client_env *env unused_arg, struct helper_op *op)
 {
-    struct alloc_runner *ar = ask->user;
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = ask->err};
-    steps_drop_state(&ar->steps, &step_alloc_network);
-    int r = ask->error < 0 ? ask->error : take(ar, ask->answer, &f.err);
-    if (ask->error < 0)
+    struct alloc_runner *ar = op->user;
+    struct hook_failure f = {.note = NOTE_SETUP_FAILURE, .err = op->err};
+    hooks_drop_state(&ar->hooks, &hook_alloc_network);
+    int r = op->error < 0 ? op->error : adopt_network(ar, op->response, &f.err);
+    if (op->error < 0)
         err_wrap(&f.err, r, "network of the allocation");
     /* These errors would be mistaken for a lost system bus and retried at once. */
-    finish(ar, r == -ENOTCONN || r == -ECONNRESET ? -EIO : r, &f);
+    finish_setup(ar, r == -ENOTCONN || r == -ECONNRESET ? -EIO : r, &f);
 }
 
-static void on_held(struct alloc_runner *ar, int process, const struct err *err)
+static void on_holder_started(struct alloc_runner *ar, int process, const struct err *err)
 {
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
-    const int r = process <= 0     ? process
-                  : ar->steps.ends ? -ECANCELED
-                                   : ask(ar, HELPER_ADD, process, on_made, &f.err);
-    if (r != STEP_WAITS)
-        finish(ar, r, &f);
+    struct hook_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
+    const int r = process <= 0 ? process
+                  : ar->hooks.undo_pending
+                      ? -ECANCELED
+                      : send_request(ar, HELPER_ADD, process, on_created, &f.err);
+    if (r != HOOK_WAITS)
+        finish_setup(ar, r, &f);
 }
 
-static int make_network(void *of, struct step_failure *f)
+static int make_network(void *owner, struct hook_failure *f)
 {
-    struct alloc_runner *ar = of;
-    if (!has_own(ar) && network_has_files(ar->home.group))
+    struct alloc_runner *ar = owner;
+    if (!has_own_network(ar) && network_has_files(ar->ctx.group))
         return make_files(ar, NULL, &f->err);
-    int r = has_own(ar) ? alloc_holder_start(ar, on_held) : 0;
-    return r == 0 && has_own(ar) ? ask(ar, HELPER_ADD, 0, on_made, &f->err) : r;
+    int r = has_own_network(ar) ? alloc_holder_start(ar, on_holder_started) : 0;
+    return r == 0 && has_own_network(ar) ? send_request(ar, HELPER_ADD, 0, on_created, &f->err) : r;
 }
 
-static void withdraw_request(void *of)
+static void cancel_request(void *owner)
 {
-    struct alloc_runner *ar = of;
-    struct network_ask **request = steps_state(&ar->steps, &step_alloc_network);
+    struct alloc_runner *ar = owner;
+    struct helper_op **request = hooks_state(&ar->hooks, &hook_alloc_network);
     if (request)
-        network_ask_withdraw(*request);
-    alloc_holder_hurry(ar);
+        helper_op_cancel(*request);
+    alloc_holder_interrupt(ar);
 }
 
 void alloc_network_mark_stale(struct alloc_runner *ar)
 {
-    if (!has_own(ar))
+    if (!has_own_network(ar))
         return;
-    if (stale_networks_add(&ar->allocs->stale_networks, &ar->home.env->config, ar->home.alloc) < 0)
+    if (stale_networks_add(&ar->allocs->stale_networks, &ar->ctx.env->config, ar->ctx.alloc) < 0)
         log_error("client", "cannot keep the ports of allocation %s: out of memory",
-                  UUID_Z(&ar->home.id));
+                  UUID_Z(&ar->ctx.id));
 }
 
-static void on_removed(struct client_env *env unused_arg, struct network_ask *ask)
+static void on_removed(struct client_env *env unused_arg, struct helper_op *op)
 {
-    struct alloc_runner *ar = ask->user;
-    const struct step_failure f = {.err = ask->err};
-    ar->allocs->left |= ask->error < 0;
-    if (ask->error < 0)
+    struct alloc_runner *ar = op->user;
+    const struct hook_failure f = {.err = op->err};
+    ar->allocs->network_leaked |= op->error < 0;
+    if (op->error < 0)
         alloc_network_mark_stale(ar);
     else
-        stale_networks_remove(&ar->allocs->stale_networks, &ar->home.id);
-    steps_went(&ar->steps, ask->error == -ENOTCONN ? -EIO : ask->error, &f);
+        stale_networks_remove(&ar->allocs->stale_networks, &ar->ctx.id);
+    hooks_complete(&ar->hooks, op->error == -ENOTCONN ? -EIO : op->error, &f);
 }
 
-static int remove_network(void *of, struct err *err)
+static int remove_network(void *owner, struct err *err)
 {
-    struct alloc_runner *ar = of;
+    struct alloc_runner *ar = owner;
     alloc_holder_remove(ar);
-    if (network_has_files(ar->home.group))
-        network_files_remove(ar->home.env, &ar->home.id);
-    return has_own(ar) ? ask(ar, HELPER_REMOVE, 0, on_removed, err) : 0;
+    if (network_has_files(ar->ctx.group))
+        network_files_remove(ar->ctx.env, &ar->ctx.id);
+    return has_own_network(ar) ? send_request(ar, HELPER_REMOVE, 0, on_removed, err) : 0;
 }
 
-static void replace_holder(void *of)
+static void replace_holder(void *owner)
 {
-    struct alloc_runner *ar = of;
+    struct alloc_runner *ar = owner;
     if (alloc_holder_needs_replacement(ar))
-        steps_begin_row(&ar->steps, &step_alloc_network);
+        hooks_begin_one(&ar->hooks, &hook_alloc_network);
 }
 
-static void leave_network(void *of)
+static void release_network(void *owner)
 {
-    alloc_holder_forget(of);
+    alloc_holder_release(owner);
 }
 
-const struct step step_alloc_network = {.name = "network",
-                                        .each = true,
+const struct hook hook_alloc_network = {.name = "network",
+                                        .per_attempt = true,
                                         .begin = make_network,
-                                        .hurry = withdraw_request,
+                                        .expedite = cancel_request,
                                         .poll = replace_holder,
                                         .undo = remove_network,
-                                        .leave = leave_network};
+                                        .release = release_network};

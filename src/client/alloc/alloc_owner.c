@@ -74,16 +74,16 @@ static void run_owner_work(struct env_work *w)
 static void on_owner_work_done(struct env_work *w, struct client_env *env)
 {
     struct owner_work *o = container_of(w, struct owner_work, work);
-    const struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = o->err};
+    const struct hook_failure f = {.note = NOTE_SETUP_FAILURE, .err = o->err};
     struct alloc_runner *ar = o->ar;
     const int r = o->error;
     arena_free(o->a);
     if (env)
-        steps_went(&ar->steps, r, &f);
+        hooks_complete(&ar->hooks, r, &f);
 }
 
 /* The shared directory stays with a user that any task of the group still runs as. */
-static bool is_still_used(const struct task_home *h, const char *user)
+static bool is_still_used(const struct alloc_context *h, const char *user)
 {
     for (size_t i = 0; i < h->n_tasks; i++)
         if (streq(h->tasks[i].task->user, user))
@@ -100,11 +100,11 @@ static int add_change(struct owner_work *o, const char *path, const char *user)
     if (!c)
         return -ENOMEM;
     c->path = path;
-    return user_get(o->ar->home.env, user, &c->from, NULL) < 0 ? 0 : objs_add(o->a, &o->changes, c);
+    return user_get(o->ar->ctx.env, user, &c->from, NULL) < 0 ? 0 : objs_add(o->a, &o->changes, c);
 }
 
 /* `earlier` is the user of the allocation that left the data, if that is known. */
-static int list_changes(struct owner_work *o, const struct task_home *h, const char *earlier)
+static int list_changes(struct owner_work *o, const struct alloc_context *h, const char *earlier)
 {
     int r = 0;
     for (size_t i = 0; r == 0 && i < h->n_tasks; i++) {
@@ -119,14 +119,14 @@ static int list_changes(struct owner_work *o, const struct task_home *h, const c
     return r;
 }
 
-static int begin_owner(void *of, struct step_failure *f)
+static int begin_owner(void *owner, struct hook_failure *f)
 {
-    struct alloc_runner *ar = of;
+    struct alloc_runner *ar = owner;
     struct uuid id;
-    if (!*ar->home.namespace_user || !alloc_runner_takes_data(ar) || alloc_runner_has_begun(ar))
+    if (!*ar->ctx.namespace_user || !alloc_runner_takes_data(ar) || alloc_runner_has_begun(ar))
         return 0;
     const struct alloc_runner *before = alloc_runner_source(ar, &id);
-    if (before ? *before->home.namespace_user : uuid_is_zero(&id))
+    if (before ? *before->ctx.namespace_user : uuid_is_zero(&id))
         return 0;
     cleanup_arena struct arena *a = arena_new(0);
     struct owner_work *o = a ? arena_new_of(a, struct owner_work) : NULL;
@@ -136,16 +136,15 @@ static int begin_owner(void *of, struct step_failure *f)
         .work = {.run = run_owner_work, .done = on_owner_work_done, .lane = LANE_TREES},
         .ar = ar,
         .a = a,
-        .dir.path = arena_strdup(a, ar->home.dir.path)};
-    int r =
-        o->dir.path ? user_get(ar->home.env, ar->home.namespace_user, &o->to, &f->err) : -ENOMEM;
+        .dir.path = arena_strdup(a, ar->ctx.dir.path)};
+    int r = o->dir.path ? user_get(ar->ctx.env, ar->ctx.namespace_user, &o->to, &f->err) : -ENOMEM;
     if (r == 0)
-        r = list_changes(o, &ar->home, ar->home.user);
+        r = list_changes(o, &ar->ctx, ar->ctx.user);
     if (r < 0)
         return r;
     a = NULL;
-    env_work_queue_fairly(ar->home.env, &o->work, ar->home.alloc->ns);
-    return STEP_WAITS;
+    env_work_queue_fairly(ar->ctx.env, &o->work, ar->ctx.alloc->ns);
+    return HOOK_WAITS;
 }
 
-const struct step step_alloc_owner = {.name = "owner", .begin = begin_owner};
+const struct hook hook_alloc_owner = {.name = "owner", .begin = begin_owner};

@@ -31,9 +31,9 @@ static bool group_ignores_collisions(const struct task_group *g)
 /* The ports of a container are published by its engine, also in a group of the mode "host". */
 static bool may_map_ports(const struct alloc_runner *ar)
 {
-    bool maps = !streq(network_mode_of(ar->home.group), "host");
-    for (size_t i = 0; !maps && i < ar->home.n_tasks; i++)
-        maps = !network_is_hosts(ar->home.group, ar->home.tasks[i].task);
+    bool maps = !streq(network_mode_of(ar->ctx.group), "host");
+    for (size_t i = 0; !maps && i < ar->ctx.n_tasks; i++)
+        maps = !network_is_host(ar->ctx.group, ar->ctx.tasks[i].task);
     return maps;
 }
 
@@ -42,21 +42,21 @@ static bool may_map_ports(const struct alloc_runner *ar)
 static int check_collisions(const struct alloc_runner *ar, struct arena *a, struct objs *ours,
                             struct err *err)
 {
-    if (!ar->home.group || !group_ignores_collisions(ar->home.group))
+    if (!ar->ctx.group || !group_ignores_collisions(ar->ctx.group))
         return 0;
     const bool maps = may_map_ports(ar);
     network_ports_sort(ours);
     list_for_each (it, &ar->allocs->all) {
         const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         struct objs theirs = {0};
-        if (!maps && streq(network_mode_of(other->home.group), "host"))
+        if (!maps && streq(network_mode_of(other->ctx.group), "host"))
             continue;
         /* An allocation that still waits checks for itself later if it ignores collisions. */
-        if (other == ar || alloc_runner_is_done(other) || !other->home.group ||
-            (group_ignores_collisions(other->home.group) && alloc_runner_awaits_setup(other) &&
-             other->steps.doing != STEPS_BEGIN))
+        if (other == ar || alloc_runner_is_done(other) || !other->ctx.group ||
+            (group_ignores_collisions(other->ctx.group) && alloc_runner_awaits_setup(other) &&
+             other->hooks.phase != HOOKS_BEGIN))
             continue;
-        if (network_claimed_ports(&ar->home.env->config, a, other->home.alloc, &theirs) < 0)
+        if (network_claimed_ports(&ar->ctx.env->config, a, other->ctx.alloc, &theirs) < 0)
             return -ENOMEM;
         int64_t port = network_ports_find_shared(ours, &theirs);
         if (port)
@@ -74,17 +74,17 @@ static int check_ports(const struct alloc_runner *ar, struct err *err)
 {
     struct objs ports = {0};
     cleanup_arena struct arena *a = arena_new(0);
-    if (!a || network_claimed_ports(&ar->home.env->config, a, ar->home.alloc, &ports) < 0)
+    if (!a || network_claimed_ports(&ar->ctx.env->config, a, ar->ctx.alloc, &ports) < 0)
         return -ENOMEM;
     const bool maps = may_map_ports(ar);
     OBJS_FOR (const struct port_mapping, m, ports) {
-        const char *setting = network_agent_port_setting(&ar->home.env->config, m->value);
+        const char *setting = network_agent_port_setting(&ar->ctx.env->config, m->value);
         if (maps && setting)
             return err_set(err, -EADDRINUSE,
                            "port %lld is the agent's own (%s in its configuration) and is never "
                            "mapped",
                            (long long)m->value, setting);
-        if (maps && network_port_is_reserved(ar->home.env, m))
+        if (maps && network_port_is_reserved(ar->ctx.env, m))
             return err_set(err, -EADDRINUSE,
                            "port %lld is reserved on this node; client.override_host_ports in the "
                            "agent's configuration allows the mapping",
@@ -105,7 +105,7 @@ struct port_wait {
 static bool holds_ports(const struct alloc_runner *ar)
 {
     return !alloc_runner_is_gone(ar) &&
-           (ar->has_ports || ar->home.network || alloc_runner_has_begun(ar));
+           (ar->has_ports || ar->ctx.network || alloc_runner_has_begun(ar));
 }
 
 static bool is_ending(const struct alloc_runner *ar)
@@ -122,16 +122,16 @@ static int find_holder(struct alloc_runner *ar, struct err *err, struct alloc_ru
     struct objs ours = {0};
     cleanup_arena struct arena *a = arena_new(0);
     *ret = NULL;
-    if (!a || network_claimed_ports(&ar->home.env->config, a, ar->home.alloc, &ours) < 0)
+    if (!a || network_claimed_ports(&ar->ctx.env->config, a, ar->ctx.alloc, &ours) < 0)
         return -ENOMEM;
-    if (!ours.n || !ar->home.group)
+    if (!ours.n || !ar->ctx.group)
         return 0;
     /* check_collisions() has dealt with the running allocations. None is stopped for a job that
      * ignores collisions. */
-    const bool only_done = group_ignores_collisions(ar->home.group);
+    const bool only_done = group_ignores_collisions(ar->ctx.group);
     network_ports_sort(&ours);
     const int64_t stale =
-        stale_networks_find_port(&ar->allocs->stale_networks, ar->home.alloc->ns, &ours);
+        stale_networks_find_port(&ar->allocs->stale_networks, ar->ctx.alloc->ns, &ours);
     if (stale)
         return err_set(err, -EADDRINUSE,
                        "port %lld may still be mapped to a network that could not be removed; the "
@@ -143,7 +143,7 @@ static int find_holder(struct alloc_runner *ar, struct err *err, struct alloc_ru
         if (!holds_ports(other) || (only_done && !alloc_runner_is_done(other)) ||
             (!may_map_ports(other) && (only_done || !is_ending(other))))
             continue;
-        if (network_claimed_ports(&ar->home.env->config, a, other->home.alloc, &theirs) < 0)
+        if (network_claimed_ports(&ar->ctx.env->config, a, other->ctx.alloc, &theirs) < 0)
             return -ENOMEM;
         *ret_port = network_ports_find_shared(&ours, &theirs);
         if (*ret_port) {
@@ -157,12 +157,12 @@ static int find_holder(struct alloc_runner *ar, struct err *err, struct alloc_ru
 static void begin_waiting(struct alloc_runner *ar, struct port_wait *w)
 {
     char text[96];
-    w->deadline = now_wall() + ar->home.env->config.max_kill_timeout;
+    w->deadline = now_wall() + ar->ctx.env->config.max_kill_timeout;
     snprintf(text, sizeof(text), "Waiting for another allocation to release port %lld",
              (long long)w->port);
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        task_runner_note(&ar->home.tasks[i],
-                         &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        task_emit_event(&ar->ctx.tasks[i],
+                        &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
     alloc_runner_changed(ar);
 }
 
@@ -172,21 +172,21 @@ static void enforce_deadline(struct alloc_runner *ar, struct port_wait *w,
                              struct alloc_runner *holder)
 {
     const nsec_t now = now_wall();
-    if (streq(ar->home.alloc->ns, holder->home.alloc->ns) || holder->ports_revoked ||
-        !may_map_ports(holder) || !ar->home.env->config.max_kill_timeout)
+    if (streq(ar->ctx.alloc->ns, holder->ctx.alloc->ns) || holder->ports_revoked ||
+        !may_map_ports(holder) || !ar->ctx.env->config.max_kill_timeout)
         return;
     if (now < w->deadline || !alloc_runner_is_stopping(holder)) {
-        alloc_runner_look_at(ar, &w->timer, MAX(w->deadline, now + NSEC_SEC));
+        alloc_runner_wake_at(ar, &w->timer, MAX(w->deadline, now + NSEC_SEC));
         return;
     }
     holder->ports_revoked = true;
-    allocs_soon(ar->allocs, holder);
+    allocs_schedule(ar->allocs, holder);
 }
 
-static int try_to_take(void *of, struct step_failure *f)
+static int try_claim_ports(void *owner, struct hook_failure *f)
 {
-    struct alloc_runner *ar = of;
-    struct port_wait *w = steps_state(&ar->steps, &step_alloc_ports);
+    struct alloc_runner *ar = owner;
+    struct port_wait *w = hooks_state(&ar->hooks, &hook_alloc_ports);
     struct alloc_runner *holder = w ? allocs_find(ar->allocs, &ar->port_holder) : NULL;
     int64_t port = w ? w->port : 0;
     const int r = holder && holds_ports(holder) ? 0 : find_holder(ar, &f->err, &holder, &port);
@@ -198,35 +198,35 @@ static int try_to_take(void *of, struct step_failure *f)
     if (is_ending(ar) && !is_ending(holder))
         return err_set(&f->err, -EADDRINUSE, "port %lld has passed to another allocation",
                        (long long)port);
-    w = steps_make_state(&ar->steps, &step_alloc_ports, sizeof(*w));
+    w = hooks_make_state(&ar->hooks, &hook_alloc_ports, sizeof(*w));
     if (!w)
         return -ENOMEM;
-    ar->port_holder = holder->home.id;
+    ar->port_holder = holder->ctx.id;
     w->port = port;
     if (!w->deadline)
         begin_waiting(ar, w);
     enforce_deadline(ar, w, holder);
-    return STEP_WAITS;
+    return HOOK_WAITS;
 }
 
-static int take_ports(void *of, struct step_failure *f)
+static int claim_ports(void *owner, struct hook_failure *f)
 {
-    struct alloc_runner *ar = of;
+    struct alloc_runner *ar = owner;
     int r = check_ports(ar, &f->err);
-    return r < 0 || holds_ports(ar) ? r : try_to_take(ar, f);
+    return r < 0 || holds_ports(ar) ? r : try_claim_ports(ar, f);
 }
 
-static void stop_waiting(void *of)
+static void stop_waiting(void *owner)
 {
-    struct alloc_runner *ar = of;
-    struct port_wait *w = steps_state(&ar->steps, &step_alloc_ports);
+    struct alloc_runner *ar = owner;
+    struct port_wait *w = hooks_state(&ar->hooks, &hook_alloc_ports);
     if (w)
         env_timer_free(take_ptr(w->timer));
 }
 
-const struct step step_alloc_ports = {.name = "ports",
-                                      .each = true,
-                                      .begin = take_ports,
-                                      .retry = try_to_take,
+const struct hook hook_alloc_ports = {.name = "ports",
+                                      .per_attempt = true,
+                                      .begin = claim_ports,
+                                      .retry = try_claim_ports,
                                       .cancel = stop_waiting,
-                                      .leave = stop_waiting};
+                                      .release = stop_waiting};

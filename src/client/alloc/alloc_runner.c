@@ -11,22 +11,22 @@
 
 /* A broken log relay must not keep the directory from being removed. */
 #define OUTPUT_MAX_TIME (5 * NSEC_SEC)
-#define AGAIN_MS 50
+#define REMOVAL_POLL_MS 50
 
 /* ---- predecessors ---- */
 
 /* Returns the predecessor if it is on this node. One that never started has no data of its own, so
  * callers continue with the one before it. */
-static struct alloc_runner *one_before(const struct alloc_runner *ar)
+static struct alloc_runner *local_predecessor(const struct alloc_runner *ar)
 {
-    return allocs_find(ar->allocs, &ar->home.alloc->previous_allocation);
+    return allocs_find(ar->allocs, &ar->ctx.alloc->previous_allocation);
 }
 
 static bool comes_after(const struct alloc_runner *ar, const struct alloc_runner *before)
 {
-    const struct alloc_runner *at = one_before(ar);
+    const struct alloc_runner *at = local_predecessor(ar);
     while (at && at != before)
-        at = alloc_runner_has_begun(at) ? NULL : one_before(at);
+        at = alloc_runner_has_begun(at) ? NULL : local_predecessor(at);
     return at;
 }
 
@@ -35,14 +35,14 @@ static struct alloc_runner *find_predecessor(const struct alloc_runner *ar, stru
 {
     const struct alloc_runner *at = ar;
     for (bool is_own = true;;) {
-        struct alloc_runner *before = one_before(at);
-        *ret = before || is_own ? at->home.alloc->previous_allocation : (struct uuid){0};
+        struct alloc_runner *before = local_predecessor(at);
+        *ret = before || is_own ? at->ctx.alloc->previous_allocation : (struct uuid){0};
         if (!before)
             return NULL;
-        is_own = streq(before->home.alloc->task_group, ar->home.alloc->task_group);
+        is_own = streq(before->ctx.alloc->task_group, ar->ctx.alloc->task_group);
         if (is_own && (alloc_runner_has_begun(before) ||
-                       uuid_is_zero(&before->home.alloc->previous_allocation) ||
-                       alloc_data_is_there(&before->home.dir, &ar->home)))
+                       uuid_is_zero(&before->ctx.alloc->previous_allocation) ||
+                       alloc_data_exists(&before->ctx.dir, &ar->ctx)))
             return before;
         at = before;
     }
@@ -53,28 +53,28 @@ static struct alloc_runner *find_predecessor(const struct alloc_runner *ar, stru
 struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct uuid *ret)
 {
     struct alloc_runner *before = find_predecessor(ar, ret);
-    if (!before && ar->home.alloc->client_status == ALLOC_RUNNING)
+    if (!before && ar->ctx.alloc->client_status == ALLOC_RUNNING)
         *ret = (struct uuid){0};
     /* The other node's data may be newer than a kept disk. */
     if (!before && !uuid_is_zero(ret) && !ar->previous_is_gone)
         return NULL;
     struct alloc_runner *kept = alloc_runner_find_kept_disk(ar, before);
     if (kept)
-        *ret = kept->home.id;
+        *ret = kept->ctx.id;
     return kept ? kept : before;
 }
 
 /* `data_taken` does not outlive the agent, and the allocations in between may be on other nodes. */
 const struct alloc_runner *alloc_runner_disk_taker(const struct alloc_runner *ar)
 {
-    const struct allocation *own = ar->home.alloc;
+    const struct allocation *own = ar->ctx.alloc;
     list_for_each (it, &ar->allocs->all) {
         const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        const struct allocation *x = other->home.alloc;
+        const struct allocation *x = other->ctx.alloc;
         if (!other->removed && x->create_index > own->create_index && streq(x->name, own->name) &&
             streq(x->ns, own->ns) && streq(x->job_id, own->job_id) &&
             !uuid_is_zero(&x->previous_allocation) && !alloc_is_canary(x) &&
-            alloc_runner_takes_data(other) && alloc_data_is_there(&other->home.dir, &other->home))
+            alloc_runner_takes_data(other) && alloc_data_exists(&other->ctx.dir, &other->ctx))
             return other;
     }
     return NULL;
@@ -84,9 +84,9 @@ const struct alloc_runner *alloc_runner_disk_taker(const struct alloc_runner *ar
 
 static struct alloc_fsm_task *fsm_tasks(const struct alloc_runner *ar)
 {
-    struct alloc_fsm_task *t = calloc(ar->home.n_tasks + 1, sizeof(*t));
-    for (size_t i = 0; t && i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    struct alloc_fsm_task *t = calloc(ar->ctx.n_tasks + 1, sizeof(*t));
+    for (size_t i = 0; t && i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         t[i] = (struct alloc_fsm_task){
             .name = tr->task->name,
             .role = alloc_task_role(tr->task),
@@ -107,8 +107,8 @@ int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text)
         *ret_text = ar->client_description;
         return ar->client_status;
     }
-    int32_t status = alloc_fsm_status(t, ar->home.n_tasks, ret_text);
-    if (status == ALLOC_PENDING && alloc_runner_moves_data(ar))
+    int32_t status = alloc_fsm_status(t, ar->ctx.n_tasks, ret_text);
+    if (status == ALLOC_PENDING && alloc_runner_migrates(ar))
         *ret_text = ALLOC_TAKES_DATA;
     if (status == ALLOC_COMPLETE && ar->timed_out)
         *ret_text = ALLOC_TIMED_OUT;
@@ -118,11 +118,11 @@ int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text)
 /* Returns whether the record must be synced to disk. A start needs no sync, because a power cut
  * takes the unit along with the unwritten record. A task that has ended or is stopping must not run
  * again after a power cut. */
-static bool must_outlive_power(const struct alloc_runner *ar)
+static bool needs_sync(const struct alloc_runner *ar)
 {
     bool must = ar->removed;
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         must |= tr->fsm.killed || tr->stop_requested || tr->fsm.state > TFS_RUNNING ||
                 tr->fsm.restart.count > 0 || tr->status.head.paused != PAUSE_NONE;
     }
@@ -133,25 +133,25 @@ static void encode_record(void *runner, struct buf *out)
 {
     struct alloc_runner *ar = runner;
     cleanup_arena struct arena *a = arena_new(0);
-    struct alloc_record rec = {.alloc = ar->home.alloc,
-                               .job = ar->home.alloc->job,
+    struct alloc_record rec = {.alloc = ar->ctx.alloc,
+                               .job = ar->ctx.alloc->job,
                                .received_at = ar->received_at,
                                .removed = ar->removed,
                                .disk_kept_until = ar->disk_kept_until,
                                .timed_out = ar->timed_out,
                                .setup_unfinished =
                                    ar->setup == SETUP_BEGUN || ar->setup == SETUP_FAILED,
-                               .namespace_user = *ar->home.namespace_user,
+                               .namespace_user = *ar->ctx.namespace_user,
                                .checks = ar->checks_record};
     struct alloc_deployment_status health = alloc_runner_verdict(ar);
     rec.health = &health;
-    rec.network = ar->home.network ? &ar->home.network->status : NULL;
+    rec.network = ar->ctx.network ? &ar->ctx.network->status : NULL;
     out->failed = !a || (ar->allocs->ops->record && ar->allocs->ops->record(ar, a, &rec) < 0);
-    for (size_t i = 0; !out->failed && i < ar->home.n_tasks; i++) {
-        rec.is_recovering |= alloc_task_is_recovering(ar, &ar->home.tasks[i]);
+    for (size_t i = 0; !out->failed && i < ar->ctx.n_tasks; i++) {
+        rec.is_recovering |= alloc_task_is_recovering(ar, &ar->ctx.tasks[i]);
         struct task_record *t = model_new(&task_record_schema, a);
-        out->failed = !t || task_runner_record(&ar->home.tasks[i], a, t) < 0 ||
-                      objs_add(a, &rec.tasks, t) < 0;
+        out->failed =
+            !t || task_runner_record(&ar->ctx.tasks[i], a, t) < 0 || objs_add(a, &rec.tasks, t) < 0;
     }
     if (!out->failed)
         records_encode(&rec, out);
@@ -161,8 +161,8 @@ int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user)
 {
     if (ar->freeing)
         return -ECANCELED;
-    return record_store_save_latest(ar->home.env->store, &ar->home.id, encode_record, ar,
-                                    must_outlive_power(ar), cb, user);
+    return record_store_save_latest(ar->ctx.env->store, &ar->ctx.id, encode_record, ar,
+                                    needs_sync(ar), cb, user);
 }
 
 void alloc_runner_changed(struct alloc_runner *ar)
@@ -170,48 +170,50 @@ void alloc_runner_changed(struct alloc_runner *ar)
     ar->version++;
     int r = alloc_runner_save(ar, NULL, NULL);
     if (r < 0)
-        log_error("client", "cannot record allocation %s: %s", UUID_Z(&ar->home.id), strerror(-r));
-    allocs_soon(ar->allocs, ar);
-    ar->allocs->ops->news(ar);
+        log_error("client", "cannot record allocation %s: %s", UUID_Z(&ar->ctx.id), strerror(-r));
+    allocs_schedule(ar->allocs, ar);
+    ar->allocs->ops->changed(ar);
 }
 
 /* ---- alloc_context_ops ---- */
 
-static struct alloc_runner *runner_of(struct task_home *h)
+static struct alloc_runner *runner_of(struct alloc_context *h)
 {
-    return container_of(h, struct alloc_runner, home);
+    return container_of(h, struct alloc_runner, ctx);
 }
 
-static void home_changed(struct task_home *h)
+static void context_changed(struct alloc_context *h)
 {
     alloc_runner_changed(runner_of(h));
 }
 
-static int home_save(struct task_home *h, record_saved_cb cb, void *user)
+static int context_save(struct alloc_context *h, record_saved_cb cb, void *user)
 {
     return alloc_runner_save(runner_of(h), cb, user);
 }
 
-static void home_placed(struct task_home *h)
+static void context_schedule(struct alloc_context *h)
 {
-    allocs_soon(runner_of(h)->allocs, runner_of(h));
+    allocs_schedule(runner_of(h)->allocs, runner_of(h));
 }
 
-static void home_undone(struct task_home *h, bool broken)
+static void context_undone(struct alloc_context *h, bool broken)
 {
     alloc_runner_task_undone(runner_of(h), broken);
 }
 
-static const struct task_home_ops home_ops = {
-    .changed = home_changed, .save = home_save, .placed = home_placed, .undone = home_undone};
+static const struct alloc_context_ops context_ops = {.changed = context_changed,
+                                                     .save = context_save,
+                                                     .schedule = context_schedule,
+                                                     .undone = context_undone};
 
 /* ---- hooks ---- */
 
 static void fail_all(struct alloc_runner *ar, const char *text)
 {
-    log_error("client", "allocation %s cannot be set up: %s", UUID_Z(&ar->home.id), text);
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        task_runner_fail(&ar->home.tasks[i], TFE_FAIL, NOTE_SETUP_FAILURE, true, text);
+    log_error("client", "allocation %s cannot be set up: %s", UUID_Z(&ar->ctx.id), text);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        task_runner_fail(&ar->ctx.tasks[i], TFE_FAIL, NOTE_SETUP_FAILURE, true, text);
 }
 
 static void wake_followers(const struct alloc_runner *ar)
@@ -220,69 +222,69 @@ static void wake_followers(const struct alloc_runner *ar)
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         if (alloc_runner_awaits_setup(other) &&
             (ar->disk_kept_until || comes_after(other, ar) ||
-             alloc_wait_is_for(other, &ar->home.id) || uuid_eq(&other->port_holder, &ar->home.id)))
-            allocs_soon(ar->allocs, other);
+             alloc_wait_is_for(other, &ar->ctx.id) || uuid_eq(&other->port_holder, &ar->ctx.id)))
+            allocs_schedule(ar->allocs, other);
     }
 }
 
-static void is_gone(struct alloc_runner *ar)
+static void mark_gone(struct alloc_runner *ar)
 {
     if (alloc_runner_is_gone(ar))
         return;
     ar->phase = PHASE_GONE;
-    ar->allocs->ops->share(ar);
-    ar->allocs->ops->news(ar);
+    ar->allocs->ops->rebalance(ar);
+    ar->allocs->ops->changed(ar);
     wake_followers(ar);
 }
 
-static void on_ready(void *of)
+static void on_ready(void *owner)
 {
-    struct alloc_runner *ar = of;
+    struct alloc_runner *ar = owner;
     ar->setup = SETUP_DONE;
-    allocs_soon(ar->allocs, ar);
+    allocs_schedule(ar->allocs, ar);
 }
 
-static void on_failed(void *of, const struct step *step unused_arg, const struct step_failure *f)
+static void on_failed(void *owner, const struct hook *hook unused_arg, const struct hook_failure *f)
 {
-    struct alloc_runner *ar = of;
+    struct alloc_runner *ar = owner;
     if (f->error != -ECONNRESET && f->error != -ENOTCONN) { /* Those are retried with the bus. */
         ar->setup = SETUP_FAILED;
         ar->setup_error = strdup(f->err.text);
         fail_all(ar, f->err.text);
     }
-    allocs_soon(ar->allocs, ar);
+    allocs_schedule(ar->allocs, ar);
 }
 
-static void on_undone(void *of, bool all, bool broken)
+static void on_undone(void *owner, bool all, bool broken)
 {
-    struct alloc_runner *ar = of;
-    struct client_env *env = ar->home.env;
-    is_gone(ar);
+    struct alloc_runner *ar = owner;
+    struct client_env *env = ar->ctx.env;
+    mark_gone(ar);
     if (!all)
         return;
     if (broken)
         log_error("client", "allocation %s is not removed: the next start of the agent tries again",
-                  UUID_Z(&ar->home.id));
+                  UUID_Z(&ar->ctx.id));
     /* An allocation that arrived during the removal may be waiting for a predecessor of this
      * one. */
     wake_followers(ar);
     alloc_runner_free(ar);
-    env->ops->freed(env);
+    env->ops->disk_freed(env);
 }
 
-static const struct steps_ops steps_ops = {
+static const struct hooks_ops hooks_ops = {
     .ready = on_ready, .failed = on_failed, .undone = on_undone};
 
 /* ---- creating and freeing ---- */
 
 /* The runner's own copy of an allocation from the servers or from a record. */
-struct own {
+struct alloc_copy {
     struct arena *arena;
     struct allocation *alloc;
     struct alloc_job *job;
 };
 
-static void own_drop(struct own *o)
+static void free_copy(struct alloc_copy *o)
 {
     arena_free(o->arena);
     alloc_job_put(o->job);
@@ -299,16 +301,17 @@ static struct allocation *copy_packed(const struct allocation *alloc, struct are
 }
 
 /* Leaves out the fields that only the servers use. */
-static int own_copy(struct allocs *all, const struct allocation *alloc, struct own *ret)
+static int copy_allocation(struct allocs *all, const struct allocation *alloc,
+                           struct alloc_copy *ret)
 {
-    struct own o = {.job = alloc_job_get(all, alloc->job)};
+    struct alloc_copy o = {.job = alloc_job_get(all, alloc->job)};
     struct allocation lean = *alloc;
     lean.metrics = NULL;
     lean.task_states = (struct omap){0};
     lean.reschedule_tracker = NULL;
     o.alloc = copy_packed(&lean, &o.arena);
     if (!o.alloc || !o.job) {
-        own_drop(&o);
+        free_copy(&o);
         return -ENOMEM;
     }
     o.alloc->job = o.job->job;
@@ -316,54 +319,54 @@ static int own_copy(struct allocs *all, const struct allocation *alloc, struct o
     return 0;
 }
 
-static struct alloc_runner *runner_alloc(struct allocs *all, const struct own *own)
+static struct alloc_runner *runner_alloc(struct allocs *all, const struct alloc_copy *own)
 {
     struct alloc_runner *ar = calloc(1, sizeof(*ar));
     if (!ar)
         return NULL;
     ar->allocs = all;
-    ar->home.env = all->env;
-    ar->home.ops = &home_ops;
+    ar->ctx.env = all->env;
+    ar->ctx.ops = &context_ops;
     ar->arena = own->arena;
-    ar->home.alloc = own->alloc;
+    ar->ctx.alloc = own->alloc;
     ar->job = own->job;
-    ar->home.id = own->alloc->id;
+    ar->ctx.id = own->alloc->id;
     ar->health = TRI_UNSET;
     ar->received_at = now_wall();
     ar->client_description = "No tasks have started";
     ar->version = 1;
-    ar->home.group = job_find_group(own->alloc->job, own->alloc->task_group);
-    driver_slice_share(own->alloc->resources, ar->home.group, &ar->share);
+    ar->ctx.group = job_find_group(own->alloc->job, own->alloc->task_group);
+    driver_slice_share(own->alloc->resources, ar->ctx.group, &ar->share);
     list_init(&ar->node);
     list_init(&ar->dirty_node);
     list_init(&ar->cores_node);
-    steps_init(&ar->steps, all->env->alloc_steps, &steps_ops, ar, false);
+    hooks_init(&ar->hooks, all->env->alloc_hooks, &hooks_ops, ar, false);
     /* The record exists already, and after a restore everything else may too. */
-    steps_found(&ar->steps);
-    ar->home.n_tasks = ar->home.group ? ar->home.group->tasks.n : 0;
-    ar->home.tasks = calloc(MAX(ar->home.n_tasks, (size_t)1), sizeof(*ar->home.tasks));
-    if (!ar->home.tasks || alloc_dir_of(all->env->config.alloc_dir, all->env->config.run_dir,
-                                        &ar->home.id, &ar->home.dir) < 0) {
-        free(ar->home.tasks);
+    hooks_assume_begun(&ar->hooks);
+    ar->ctx.n_tasks = ar->ctx.group ? ar->ctx.group->tasks.n : 0;
+    ar->ctx.tasks = calloc(MAX(ar->ctx.n_tasks, (size_t)1), sizeof(*ar->ctx.tasks));
+    if (!ar->ctx.tasks || alloc_dir_of(all->env->config.alloc_dir, all->env->config.run_dir,
+                                       &ar->ctx.id, &ar->ctx.dir) < 0) {
+        free(ar->ctx.tasks);
         free(ar);
         return NULL;
     }
     return ar;
 }
 
-static int enlist(struct alloc_runner *ar, const struct objs *records)
+static int register_runner(struct alloc_runner *ar, const struct objs *records)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task *task = ar->home.group->tasks.items[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task *task = ar->ctx.group->tasks.items[i];
         const struct task_record *rec = NULL;
         for (size_t k = 0; records && k < records->n; k++)
             if (streq(((struct task_record *)records->items[k])->name, task->name))
                 rec = records->items[k];
-        int r = task_runner_init(&ar->home.tasks[i], &ar->home, task, rec);
+        int r = task_runner_init(&ar->ctx.tasks[i], &ar->ctx, task, rec);
         if (r < 0)
             return r;
     }
-    int r = map_put(&ar->allocs->by_id, uuid_key(&ar->home.id), ar, NULL);
+    int r = map_put(&ar->allocs->by_id, uuid_key(&ar->ctx.id), ar, NULL);
     if (r == 0)
         list_add_tail(&ar->allocs->all, &ar->node);
     return r;
@@ -371,8 +374,8 @@ static int enlist(struct alloc_runner *ar, const struct objs *records)
 
 static bool all_dead(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].fsm.state != TFS_DEAD)
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].fsm.state != TFS_DEAD)
             return false;
     return true;
 }
@@ -381,17 +384,17 @@ static bool all_dead(const struct alloc_runner *ar)
 static int runner_new(struct allocs *all, const struct allocation *alloc,
                       const struct alloc_record *rec, struct alloc_runner **ret)
 {
-    struct own own;
-    int r = own_copy(all, alloc, &own);
+    struct alloc_copy own;
+    int r = copy_allocation(all, alloc, &own);
     if (r < 0)
         return r;
     struct alloc_runner *ar = runner_alloc(all, &own);
     if (!ar) {
-        own_drop(&own);
+        free_copy(&own);
         return -ENOMEM;
     }
     if (rec) {
-        ar->found = true;
+        ar->restored = true;
         ar->received_at = rec->received_at;
         ar->resumed_at = now_wall();
         ar->was_lost = rec->is_recovering;
@@ -401,20 +404,20 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
         ar->setup = rec->setup_unfinished ? SETUP_BEGUN : SETUP_NONE;
         ar->checks_record = rec->checks ? strdup(rec->checks) : NULL;
     }
-    if (rec ? rec->namespace_user : task_home_wants_namespace_user(&ar->home))
-        user_of_namespace(nonull(alloc->ns), ar->home.namespace_user);
+    if (rec ? rec->namespace_user : alloc_wants_namespace_user(&ar->ctx))
+        user_of_namespace(nonull(alloc->ns), ar->ctx.namespace_user);
     if (rec && rec->namespace_user)
-        user_cache_prefetch(all->env, ar->home.namespace_user);
+        user_cache_prefetch(all->env, ar->ctx.namespace_user);
     if (rec && rec->network)
-        ar->home.network = task_network_new(all->env, &ar->home.id, rec->network);
-    all->networks += ar->home.network != NULL;
+        ar->ctx.network = task_network_new(all->env, &ar->ctx.id, rec->network);
+    all->networks += ar->ctx.network != NULL;
     if (rec && rec->health) {
         ar->health = rec->health->healthy;
         ar->health_at = rec->health->timestamp;
         ar->was_healthy = ar->health == TRI_UNSET ? alloc->healthy_before_update
                                                   : ar->health || rec->health->recovered;
     }
-    r = enlist(ar, rec ? &rec->tasks : NULL);
+    r = register_runner(ar, rec ? &rec->tasks : NULL);
     ar->phase = rec && all_dead(ar) ? PHASE_FOUND_ENDED : PHASE_ACTIVE;
     if (r == 0 && !rec)
         r = alloc_runner_save(ar, NULL, NULL);
@@ -441,26 +444,26 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
 {
     if (!ar)
         return NULL;
-    record_store_cancel(ar->home.env->store, ar); /* It may still read the tasks. */
+    record_store_cancel(ar->ctx.env->store, ar); /* It may still read the tasks. */
     ar->freeing = true;
-    ar->allocs->ops->forget(ar);
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].home)
-            task_runner_free(&ar->home.tasks[i]);
-    steps_leave(&ar->steps);
+    ar->allocs->ops->release(ar);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].ctx)
+            task_runner_free(&ar->ctx.tasks[i]);
+    hooks_release(&ar->hooks);
     env_timer_free(ar->health_timer);
     env_timer_free(ar->clock_timer);
-    units_cancel(ar->home.env->units, ar);
-    if (map_get(&ar->allocs->by_id, uuid_key(&ar->home.id)) == ar)
-        map_del(&ar->allocs->by_id, uuid_key(&ar->home.id));
+    units_cancel(ar->ctx.env->units, ar);
+    if (map_get(&ar->allocs->by_id, uuid_key(&ar->ctx.id)) == ar)
+        map_del(&ar->allocs->by_id, uuid_key(&ar->ctx.id));
     list_del(&ar->node);
     list_del(&ar->dirty_node);
-    free(ar->home.tasks);
+    free(ar->ctx.tasks);
     free(ar->checks_record);
     free(ar->setup_error);
-    alloc_dir_free(&ar->home.dir);
-    ar->allocs->networks -= ar->home.network != NULL;
-    task_network_free(ar->home.network);
+    alloc_dir_free(&ar->ctx.dir);
+    ar->allocs->networks -= ar->ctx.network != NULL;
+    task_network_free(ar->ctx.network);
     arena_free(ar->arena);
     alloc_job_put(ar->job);
     free(ar);
@@ -469,26 +472,26 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
 
 /* ---- how long its directory stays ---- */
 
-bool alloc_runner_moves_data(const struct alloc_runner *ar)
+bool alloc_runner_migrates(const struct alloc_runner *ar)
 {
     struct uuid id;
     return alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar) &&
-           alloc_runner_takes_data(ar) && ar->home.group->ephemeral_disk->migrate &&
+           alloc_runner_takes_data(ar) && ar->ctx.group->ephemeral_disk->migrate &&
            !alloc_runner_source(ar, &id) && !uuid_is_zero(&id);
 }
 
-static bool output_is_on_its_way(const struct alloc_runner *ar)
+static bool logs_are_pending(const struct alloc_runner *ar)
 {
     char fifo[4200], dir[4200];
-    snprintf(fifo, sizeof(fifo), "%s/fifo", ar->home.env->config.run_dir);
-    snprintf(dir, sizeof(dir), "%s/alloc/logs", ar->home.dir.path);
+    snprintf(fifo, sizeof(fifo), "%s/fifo", ar->ctx.env->config.run_dir);
+    snprintf(dir, sizeof(dir), "%s/alloc/logs", ar->ctx.dir.path);
     return relay_is_writing(fifo, dir, NULL);
 }
 
 /* Its replacement also waits for the allocation before it, and learns that one's ID only here. */
 static bool links_to_previous(const struct alloc_runner *ar)
 {
-    return !alloc_runner_has_begun(ar) && !uuid_is_zero(&ar->home.alloc->previous_allocation);
+    return !alloc_runner_has_begun(ar) && !uuid_is_zero(&ar->ctx.alloc->previous_allocation);
 }
 
 bool alloc_runner_is_needed(const struct alloc_runner *ar)
@@ -499,35 +502,35 @@ bool alloc_runner_is_needed(const struct alloc_runner *ar)
             comes_after(other, ar) && (alloc_runner_takes_data(other) || links_to_previous(ar)))
             return true;
     }
-    return now_wall() < alloc_runner_ended_at(ar) + OUTPUT_MAX_TIME && output_is_on_its_way(ar);
+    return now_wall() < alloc_runner_ended_at(ar) + OUTPUT_MAX_TIME && logs_are_pending(ar);
 }
 
-static void on_again(void *user)
+static void on_removal_timer(void *user)
 {
     struct allocs *all = user;
     list_for_each (it, &all->all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (ar->removed)
-            allocs_soon(all, ar);
+            allocs_schedule(all, ar);
     }
 }
 
 /* ---- set-up: directory and slice ---- */
 
 /* If a setup that lost the system bus is still being undone, the new one begins after that. */
-static void set_up(struct alloc_runner *ar)
+static void continue_setup(struct alloc_runner *ar)
 {
-    if (ar->steps.doing == STEPS_BEGIN)
-        steps_retry(&ar->steps);
-    else if (units_is_up(ar->home.env->units))
-        steps_begin(&ar->steps);
+    if (ar->hooks.phase == HOOKS_BEGIN)
+        hooks_retry(&ar->hooks);
+    else if (units_is_up(ar->ctx.env->units))
+        hooks_begin(&ar->hooks);
 }
 
 /* Returns the group's shutdown_delay, the time between deregistering services and stopping
  * tasks. */
-static nsec_t own_delay(const struct alloc_runner *ar)
+static nsec_t group_shutdown_delay(const struct alloc_runner *ar)
 {
-    nsec_t delay = ar->home.group ? ar->home.group->shutdown_delay : 0;
+    nsec_t delay = ar->ctx.group ? ar->ctx.group->shutdown_delay : 0;
     return delay == INT_UNSET ? 0 : delay;
 }
 
@@ -539,20 +542,20 @@ void alloc_runner_restart_task(struct alloc_runner *ar, struct task_runner *tr, 
         tr->restart_due = from_hook ? RESTART_FROM_HOOK : RESTART_IN_PLACE;
         alloc_runner_changed(ar);
     } else {
-        task_runner_restart(tr, from_hook, own_delay(ar));
+        task_runner_restart(tr, from_hook, group_shutdown_delay(ar));
     }
 }
 
 static void restart_sidecars(struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         if (!alloc_task_is_sidecar(alloc_task_role(tr->task)) &&
             (tr->fsm.triggered || tr->fsm.state == TFS_STOPPING))
             return;
     }
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        struct task_runner *tr = &ar->ctx.tasks[i];
         int due = tr->restart_due;
         tr->restart_due = RESTART_NONE;
         if (due && !alloc_runner_is_stopping(ar))
@@ -564,44 +567,44 @@ static void restart_sidecars(struct alloc_runner *ar)
 
 /* The group's delay applies only before the first task is killed. Tasks that stop after their
  * leader have already had that time. */
-static nsec_t group_delay(const struct alloc_runner *ar)
+static nsec_t kill_delay(const struct alloc_runner *ar)
 {
-    if (ar->home.alloc->desired_transition &&
-        ar->home.alloc->desired_transition->no_shutdown_delay == 1)
+    if (ar->ctx.alloc->desired_transition &&
+        ar->ctx.alloc->desired_transition->no_shutdown_delay == 1)
         return -1;
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].fsm.killed)
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].fsm.killed)
             return 0;
-    return own_delay(ar);
+    return group_shutdown_delay(ar);
 }
 
 static void kill_tasks(struct alloc_runner *ar, const struct alloc_fsm_task *t,
                        const struct alloc_fsm_answer *answer)
 {
-    nsec_t delay = group_delay(ar);
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
+    nsec_t delay = kill_delay(ar);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
         if (t[i].kill)
-            task_runner_kill(&ar->home.tasks[i], answer->has_kill_note ? &answer->kill_note : NULL,
+            task_runner_kill(&ar->ctx.tasks[i], answer->has_kill_note ? &answer->kill_note : NULL,
                              delay);
 }
 
 /* A task is dead once its main process is. Its remaining processes are stopped with the slice. */
-static void clear_away(struct alloc_runner *ar)
+static void tear_down(struct alloc_runner *ar)
 {
     if (ar->phase == PHASE_ENDED)
-        steps_undo(&ar->steps, false);
+        hooks_undo(&ar->hooks, false);
 }
 
 /* If the record could not be written, the units are kept, because only they know how the tasks
  * ended. An agent that found neither would run the tasks again. */
-static void became_ended(struct alloc_runner *ar, int r)
+static void mark_ended(struct alloc_runner *ar, int r)
 {
     ar->phase = PHASE_ENDED;
     if (r < 0) {
         alloc_network_mark_stale(ar);
-        is_gone(ar);
+        mark_gone(ar);
     } else {
-        clear_away(ar);
+        tear_down(ar);
     }
 }
 
@@ -609,44 +612,44 @@ static void on_end_recorded(void *user, int r)
 {
     struct alloc_runner *ar = user;
     if (ar->removed)
-        allocs_soon(ar->allocs, ar);
-    became_ended(ar, r);
+        allocs_schedule(ar->allocs, ar);
+    mark_ended(ar, r);
 }
 
 /* Logs a failure as a warning that names the failed tasks. */
 static void log_end(const struct alloc_runner *ar)
 {
     cleanup_buf struct buf why = {0};
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].status.head.failed) {
-            buf_printf(&why, "; task \"%s\": ", ar->home.tasks[i].task->name);
-            task_status_explain(&ar->home.tasks[i].status, &why);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].status.head.failed) {
+            buf_printf(&why, "; task \"%s\": ", ar->ctx.tasks[i].task->name);
+            task_status_explain(&ar->ctx.tasks[i].status, &why);
         }
     log_at(why.n ? LOGL_WARN : LOGL_INFO, "client",
-           "allocation %s of job \"%s\", group \"%s\" ended: %s%s", UUID_Z(&ar->home.id),
-           ar->home.alloc->job_id, ar->home.alloc->task_group,
+           "allocation %s of job \"%s\", group \"%s\" ended: %s%s", UUID_Z(&ar->ctx.id),
+           ar->ctx.alloc->job_id, ar->ctx.alloc->task_group,
            ar->timed_out ? ALLOC_TIMED_OUT : ar->client_description, nonull(why.p));
 }
 
-static void became_done(struct alloc_runner *ar)
+static void record_end(struct alloc_runner *ar)
 {
     if (ar->phase == PHASE_FOUND_ENDED) {
-        became_ended(ar, 0);
+        mark_ended(ar, 0);
         return;
     }
     ar->phase = PHASE_RECORDING_END;
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        task_runner_release(&ar->home.tasks[i]);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        task_runner_release(&ar->ctx.tasks[i]);
     log_end(ar);
     int r = alloc_runner_save(ar, on_end_recorded, ar);
     if (r != 0)
-        became_ended(ar, r);
+        mark_ended(ar, r);
 }
 
 static bool nothing_began(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].fsm.state != TFS_WAIT)
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].fsm.state != TFS_WAIT)
             return false;
     return true;
 }
@@ -654,16 +657,16 @@ static bool nothing_began(const struct alloc_runner *ar)
 /* Resumes the tasks after a reboot, normally once the allocation is set up again. A stopping
  * allocation needs no setup. A delayed setup is not awaited either, or the servers would consider
  * the tasks running meanwhile. */
-static void go_on_tasks(struct alloc_runner *ar)
+static void resume_tasks(struct alloc_runner *ar)
 {
     if (ar->phase != PHASE_RETURNING ||
         (alloc_runner_awaits_setup(ar) && !alloc_runner_is_stopping(ar) && !ar->setup_is_delayed))
         return;
     ar->phase = PHASE_ACTIVE;
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        task_runner_resume_completed(&ar->home.tasks[i]);
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        task_runner_resume(&ar->home.tasks[i], NULL);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        task_runner_resume_completed(&ar->ctx.tasks[i]);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        task_runner_resume(&ar->ctx.tasks[i], NULL);
 }
 
 static enum alloc_fsm_goal goal_of(const struct alloc_runner *ar)
@@ -676,117 +679,116 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
     struct alloc_fsm_answer answer;
     if (ar->destroying || ar->phase == PHASE_HELD)
         return;
-    if (!ar->allocs->units_known && !ar->home.env->stopping)
+    if (!ar->allocs->units_known && !ar->ctx.env->stopping)
         return;
-    go_on_tasks(ar);
+    resume_tasks(ar);
     if (ar->ports_revoked)
         alloc_runner_end_without_delay(ar, "Another allocation is waiting for a port of this one");
     restart_sidecars(ar);
     nsec_t again = alloc_runner_check_clock(ar);
     if (again)
-        alloc_runner_look_at(ar, &ar->clock_timer, again);
+        alloc_runner_wake_at(ar, &ar->clock_timer, again);
     cleanup_free struct alloc_fsm_task *t = fsm_tasks(ar);
     if (!t)
         return;
-    alloc_fsm_decide(t, ar->home.n_tasks, goal_of(ar), &answer);
+    alloc_fsm_decide(t, ar->ctx.n_tasks, goal_of(ar), &answer);
     if (ar->phase == PHASE_FOUND_ENDED && !answer.done)
         ar->phase = PHASE_ACTIVE;
     /* Kill first, so that tasks lost in a reboot do not start meanwhile. */
     kill_tasks(ar, t, &answer);
     if (alloc_runner_awaits_setup(ar) && !answer.done &&
         !(alloc_runner_is_stopping(ar) && nothing_began(ar))) {
-        set_up(ar);
+        continue_setup(ar);
         if (alloc_runner_awaits_setup(ar) && !ar->setup_is_delayed)
             return;
     }
     if (!answer.done)
-        steps_poll(&ar->steps);
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        steps_retry(&ar->home.tasks[i].steps);
-        task_announce_tokens(&ar->home.tasks[i]);
+        hooks_poll(&ar->hooks);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        hooks_retry(&ar->ctx.tasks[i].hooks);
+        task_announce_tokens(&ar->ctx.tasks[i]);
     }
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (t[i].begin && (!alloc_runner_awaits_setup(ar) || ar->home.tasks[i].fsm.killed))
-            task_runner_event(&ar->home.tasks[i], &(struct task_fsm_event){.type = TFE_BEGIN});
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (t[i].begin && (!alloc_runner_awaits_setup(ar) || ar->ctx.tasks[i].fsm.killed))
+            task_runner_event(&ar->ctx.tasks[i], &(struct task_fsm_event){.type = TFE_BEGIN});
     if (ar->client_status != answer.client_status) {
         ar->client_status = answer.client_status;
         ar->client_description = answer.description;
         ar->version++;
-        ar->allocs->ops->news(ar);
+        ar->allocs->ops->changed(ar);
     }
-    ar->allocs->ops->looked(ar);
+    ar->allocs->ops->evaluated(ar);
     alloc_runner_check_health(ar);
     if (answer.done && !alloc_runner_is_done(ar))
-        became_done(ar);
-    clear_away(ar);
+        record_end(ar);
+    tear_down(ar);
     /* Until the end is on disk, the next agent would resume the tasks, and they need all this. */
     if (!alloc_runner_is_done(ar) || ar->phase == PHASE_RECORDING_END || !ar->removed ||
-        ar->home.placements > 0)
+        ar->ctx.placements > 0)
         return;
     if (alloc_runner_keeps_disk(ar)) {
-        alloc_runner_look_at(ar, &ar->clock_timer, ar->disk_kept_until);
+        alloc_runner_wake_at(ar, &ar->clock_timer, ar->disk_kept_until);
         return;
     }
     if (alloc_runner_is_needed(ar)) {
-        env_timer_start(ar->allocs->again, on_again, AGAIN_MS);
+        env_timer_start(ar->allocs->removal_timer, on_removal_timer, REMOVAL_POLL_MS);
         return;
     }
     ar->destroying = true;
-    steps_found(&ar->steps);      /* The slice may have been created again meanwhile. */
-    steps_undo(&ar->steps, true); /* This frees `ar`, now or later. */
+    hooks_assume_begun(&ar->hooks); /* The slice may have been created again meanwhile. */
+    hooks_undo(&ar->hooks, true);   /* This frees `ar`, now or later. */
 }
 
 void alloc_runner_kill_all(struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].fsm.state != TFS_DEAD)
-            task_runner_kill(&ar->home.tasks[i], NULL, -1);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].fsm.state != TFS_DEAD)
+            task_runner_kill(&ar->ctx.tasks[i], NULL, -1);
 }
 
 /* ---- updates and removal ---- */
 
 void alloc_runner_update(struct alloc_runner *ar, const struct allocation *alloc)
 {
-    struct own own;
+    struct alloc_copy own;
     const struct task_group *group;
-    if (alloc->alloc_modify_index <= ar->home.alloc->alloc_modify_index)
+    if (alloc->alloc_modify_index <= ar->ctx.alloc->alloc_modify_index)
         return;
-    if (own_copy(ar->allocs, alloc, &own) < 0)
+    if (copy_allocation(ar->allocs, alloc, &own) < 0)
         return;
     group = job_find_group(own.alloc->job, own.alloc->task_group);
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        if (group && group_find_task(group, ar->home.tasks[i].task->name))
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        if (group && group_find_task(group, ar->ctx.tasks[i].task->name))
             continue;
         log_error("client", "update of allocation %s lacks task \"%s\": ignored",
-                  UUID_Z(&ar->home.id), ar->home.tasks[i].task->name);
-        own_drop(&own);
+                  UUID_Z(&ar->ctx.id), ar->ctx.tasks[i].task->name);
+        free_copy(&own);
         return;
     }
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        ar->home.tasks[i].task = group_find_task(group, ar->home.tasks[i].task->name);
-    if (!uuid_eq(&own.alloc->deployment_id, &ar->home.alloc->deployment_id)) {
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        ar->ctx.tasks[i].task = group_find_task(group, ar->ctx.tasks[i].task->name);
+    if (!uuid_eq(&own.alloc->deployment_id, &ar->ctx.alloc->deployment_id)) {
         ar->health = TRI_UNSET; /* A new deployment needs a new verdict. */
         ar->received_at = now_wall();
     }
     arena_free(ar->arena);
     alloc_job_put(ar->job);
     ar->arena = own.arena;
-    ar->home.alloc = own.alloc;
+    ar->ctx.alloc = own.alloc;
     ar->job = own.job;
-    ar->home.group = group;
+    ar->ctx.group = group;
     driver_slice_share(own.alloc->resources, group, &ar->share);
     alloc_runner_changed(ar);
 }
 
 bool alloc_runner_was_cut_short(const struct alloc_runner *ar, const struct allocation *alloc)
 {
-    bool batch =
-        ar->home.alloc->job->type == JOB_BATCH || ar->home.alloc->job->type == JOB_SYSBATCH;
+    bool batch = ar->ctx.alloc->job->type == JOB_BATCH || ar->ctx.alloc->job->type == JOB_SYSBATCH;
     bool killed = false;
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
         killed |=
-            ar->home.tasks[i].fsm.killed && alloc_task_role(ar->home.tasks[i].task) == ROLE_MAIN;
-    return batch && killed && ar->home.alloc->desired_status != ALLOC_RUN && !alloc_terminal(alloc);
+            ar->ctx.tasks[i].fsm.killed && alloc_task_role(ar->ctx.tasks[i].task) == ROLE_MAIN;
+    return batch && killed && ar->ctx.alloc->desired_status != ALLOC_RUN && !alloc_terminal(alloc);
 }
 
 void alloc_runner_drop_disk(struct alloc_runner *ar)

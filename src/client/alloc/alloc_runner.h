@@ -14,25 +14,26 @@
 
 struct alloc_runner;
 struct allocs;
-struct service_book;
+struct alloc_services;
 
 /* Calls from the runners to the client (client/node). */
 struct allocs_ops {
-    void (*passed)(struct allocs *all); /* The deferred pass is over, or has yielded. */
+    void (*pass_done)(struct allocs *all); /* The deferred pass is over, or has yielded. */
     /* The allocation has changes to report to the servers. */
-    void (*news)(struct alloc_runner *ar);
+    void (*changed)(struct alloc_runner *ar);
     /* Returns the resource limits for the allocation's new slice. */
-    void (*take_limits)(struct alloc_runner *ar, struct unit_limits *ret);
+    void (*slice_limits)(struct alloc_runner *ar, struct unit_limits *ret);
     /* The allocation has got its slice or has stopped completely, so the limits of the others must
      * be recomputed. */
-    void (*share)(struct alloc_runner *ar);
-    void (*looked)(struct alloc_runner *ar); /* The deferred pass has evaluated the allocation. */
+    void (*rebalance)(struct alloc_runner *ar);
+    void (*evaluated)(
+        struct alloc_runner *ar); /* The deferred pass has evaluated the allocation. */
     /* Returns since when its services let a deployment continue, as checks_passing_since() does. */
     nsec_t (*passing_since)(const struct alloc_runner *ar);
     /* Optional. Adds the state of higher modules to the allocation's record. Returns 0 or
      * -ENOMEM. */
     int (*record)(const struct alloc_runner *ar, struct arena *a, struct alloc_record *rec);
-    void (*forget)(struct alloc_runner *ar); /* The runner and its tasks are about to be freed. */
+    void (*release)(struct alloc_runner *ar); /* The runner and its tasks are about to be freed. */
 };
 
 struct allocs {
@@ -40,13 +41,13 @@ struct allocs {
     const struct allocs_ops *ops;
     struct map by_id; /* Maps a binary UUID to its alloc_runner. */
     struct list all, dirty, jobs;
-    struct client_timer *soon, *again;
+    struct client_timer *pass_timer, *removal_timer;
     struct arena *tokens_arena;
     /* The tokens that authorize disk migrations from other nodes, by allocation ID. */
-    struct smap move_tokens;
+    struct smap migrate_tokens;
     size_t networks; /* The number of allocations that have or had their own network. */
     struct list stale_networks;
-    bool left; /* A network could not be removed. */
+    bool network_leaked; /* A network could not be removed. */
     /* The existing units have been listed. Nothing starts before, as it may be running already. */
     bool units_known;
 };
@@ -58,9 +59,9 @@ static inline struct alloc_runner *allocs_find(const struct allocs *all, const s
     return map_get(&all->by_id, uuid_key(id));
 }
 /* Replaces `migrate_tokens` with a copy of the servers' latest. Returns 0 or -ENOMEM. */
-int allocs_take_tokens(struct allocs *all, const struct smap *tokens);
+int allocs_set_migrate_tokens(struct allocs *all, const struct smap *tokens);
 /* Marks `ar` as dirty and schedules the deferred pass. With NULL, it only schedules the pass. */
-void allocs_soon(struct allocs *all, struct alloc_runner *ar);
+void allocs_schedule(struct allocs *all, struct alloc_runner *ar);
 
 /* A reference-counted copy of a job version, shared by its allocations (alloc_job.c). */
 struct alloc_job {
@@ -76,11 +77,11 @@ struct alloc_job *alloc_job_put(struct alloc_job *j);
 
 /* The restart slot that the allocation's tasks wait for or have used. See
  * client/template/turn.h. */
-struct own_turn {
-    uint64_t asked; /* The number of the request, as in the allocation's alloc_turn. */
-    nsec_t used_at; /* Wall-clock time, or 0 if an earlier agent used the slot. */
+struct restart_slot_state {
+    uint64_t request; /* The number of the request, as in the allocation's alloc_turn. */
+    nsec_t used_at;   /* Wall-clock time, or 0 if an earlier agent used the slot. */
     bool used;
-    bool said; /* The request is included in the reports to the servers. */
+    bool reported; /* The request is included in the reports to the servers. */
     struct client_timer *timer;
 };
 
@@ -113,27 +114,27 @@ enum alloc_phase {
 };
 
 struct alloc_runner {
-    struct task_home home;
+    struct alloc_context ctx;
     struct allocs *allocs;
     struct list node;       /* allocs.all */
     struct list dirty_node; /* allocs.dirty */
     struct arena *arena;    /* Owns ctx.alloc. */
     struct alloc_job *job;  /* Owns ctx.alloc->job. */
-    struct steps steps;
+    struct hooks hooks;
     enum alloc_setup setup;
     enum alloc_phase phase;
     char *setup_error;     /* The reason for SETUP_FAILED. It is allocated, and may be NULL. */
     nsec_t stopping_since; /* The monotonic time when this agent saw the stop, or 0. */
     nsec_t stalled_since; /* The monotonic time since which its poststop tasks have waited, or 0. */
     bool setup_is_delayed; /* The setup waits for a daemon, which may take any time. */
-    bool found;            /* The runner was restored from an earlier agent's record. */
+    bool restored;         /* The runner was restored from an earlier agent's record. */
     bool removed; /* The servers have forgotten it, so it is destroyed once all tasks are dead. */
     /* The wait for the predecessor ended at an allocation whose disk is deleted. */
     bool previous_is_gone;
     bool data_taken;        /* A replacement on this node has its ephemeral disk. */
     nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */
     uint64_t listed_in;     /* The servers' epoch when they last listed the allocation, or 0. */
-    bool has_taken_over;    /* step_alloc_data has completed in this agent. */
+    bool has_taken_over;    /* hook_alloc_data has completed in this agent. */
     bool destroying;        /* All hooks are being undone. Reset if the system bus is lost. */
     bool freeing;           /* Its record can no longer be encoded. */
     int health;             /* The reported deployment health: true, false or TRI_UNSET. */
@@ -150,12 +151,12 @@ struct alloc_runner {
     int32_t sent_status;         /* The status in the last report. */
     const char *client_description;
     uint64_t version, sent_version; /* Count the changes to report, and the last one sent. */
-    struct own_turn turn;
+    struct restart_slot_state restart_slot;
     struct uuid port_holder; /* The allocation whose port this one last waited for. */
-    bool has_ports;          /* step_alloc_ports has found its host ports free. */
+    bool has_ports;          /* hook_alloc_ports has found its host ports free. */
     bool ports_revoked; /* Another namespace has waited long enough, so all tasks are killed. */
-    struct service_book *services; /* Owned by client/service. NULL if there are none. */
-    struct stats_seen seen;
+    struct alloc_services *services; /* Owned by client/service. NULL if there are none. */
+    struct stats_seen api_stats;
     struct slice_share share;
     struct list cores_node; /* client.unconfined */
     char *cores; /* The CPUs that its slice is limited to, or NULL if it was never limited. */
@@ -165,7 +166,7 @@ struct alloc_runner {
 
 static inline bool alloc_runner_is_stopping(const struct alloc_runner *ar)
 {
-    return ar->removed || ar->timed_out || ar->home.alloc->desired_status != ALLOC_RUN;
+    return ar->removed || ar->timed_out || ar->ctx.alloc->desired_status != ALLOC_RUN;
 }
 
 /* Returns whether the deferred pass has seen that all tasks are dead. That is final. */
@@ -188,7 +189,7 @@ static inline bool alloc_runner_awaits_setup(const struct alloc_runner *ar)
 /* Returns whether its directory, slice and network exist. */
 static inline bool alloc_runner_is_set_up(const struct alloc_runner *ar)
 {
-    return ar->setup == SETUP_DONE && ar->home.group;
+    return ar->setup == SETUP_DONE && ar->ctx.group;
 }
 
 /* These two create a runner from a copy of their input, and add it to `all`. */
@@ -220,21 +221,21 @@ void alloc_runner_end_without_delay(struct alloc_runner *ar, const char *why);
 /* Overrides a task's schedule, or returns to it with PAUSE_BY_SCHEDULE. */
 void alloc_runner_pause(struct task_runner *tr, enum task_pause to);
 /* Schedules an evaluation for wall-clock time `at`, creating `*timer` if needed (allocs.c). */
-void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at);
+void alloc_runner_wake_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at);
 /* Writes the allocation's record; see record_store_save(). */
 int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user);
 /* Returns whether any of its tasks has ever started. */
 static inline bool alloc_runner_has_begun(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].status.head.started_at)
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].status.head.started_at)
             return true;
     return false;
 }
 static inline bool alloc_runner_has_failed(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].status.head.failed)
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].status.head.failed)
             return true;
     return false;
 }
@@ -242,11 +243,11 @@ static inline bool alloc_runner_has_failed(const struct alloc_runner *ar)
  * That time counts neither for healthy_deadline nor for max_run_duration. */
 static inline bool alloc_runner_is_held_back(const struct alloc_runner *ar)
 {
-    return !uuid_is_zero(&ar->home.alloc->previous_allocation) && !ar->has_taken_over &&
+    return !uuid_is_zero(&ar->ctx.alloc->previous_allocation) && !ar->has_taken_over &&
            alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar);
 }
 /* Ends the state that alloc_runner_is_held_back() tests, and starts those clocks. */
-static inline void alloc_runner_release(struct alloc_runner *ar)
+static inline void alloc_runner_unblock(struct alloc_runner *ar)
 {
     if (alloc_runner_is_held_back(ar))
         ar->received_at = now_wall();
@@ -255,7 +256,7 @@ static inline void alloc_runner_release(struct alloc_runner *ar)
 /* Returns whether it takes over the ephemeral disk of the allocation that it replaces. */
 static inline bool alloc_runner_takes_data(const struct alloc_runner *ar)
 {
-    return ar->home.group && disk_is_taken_over(ar->home.group->ephemeral_disk);
+    return ar->ctx.group && disk_is_taken_over(ar->ctx.group->ephemeral_disk);
 }
 /* Finds the allocation whose data `ar` takes over: its predecessor or, if that never started and
  * has no data, the one before. Sets `*ret` to its ID, or to zero if there is none. Returns its
@@ -265,15 +266,15 @@ struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct u
 const struct alloc_runner *alloc_runner_disk_taker(const struct alloc_runner *ar);
 /* Returns whether it is not set up yet and must migrate its data from another node. This is
  * reported from the first update on, so that a drain waits for it. */
-bool alloc_runner_moves_data(const struct alloc_runner *ar);
+bool alloc_runner_migrates(const struct alloc_runner *ar);
 /* Returns when its last task ended, or 0 if a task is not dead yet. */
 static inline nsec_t alloc_runner_ended_at(const struct alloc_runner *ar)
 {
     nsec_t last = 0;
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        if (ar->home.tasks[i].fsm.state != TFS_DEAD)
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        if (ar->ctx.tasks[i].fsm.state != TFS_DEAD)
             return 0;
-        last = MAX(last, ar->home.tasks[i].status.head.finished_at);
+        last = MAX(last, ar->ctx.tasks[i].status.head.finished_at);
     }
     return last;
 }
@@ -290,9 +291,9 @@ void alloc_runner_restart_task(struct alloc_runner *ar, struct task_runner *tr, 
 /* Reports to hook_alloc_tasks that all hooks of one task have been undone. */
 void alloc_runner_task_undone(struct alloc_runner *ar, bool broken);
 /* Hooks for client_env.alloc_hooks, mostly in alloc_hooks.c. */
-extern const struct step step_alloc_record, step_alloc_directory, step_alloc_secrets,
-    step_alloc_memory, step_alloc_data, step_alloc_tasks, step_alloc_slice, step_alloc_network,
-    step_alloc_shares;
+extern const struct hook hook_alloc_record, hook_alloc_directory, hook_alloc_secrets,
+    hook_alloc_memory, hook_alloc_data, hook_alloc_tasks, hook_alloc_slice, hook_alloc_network,
+    hook_alloc_shares;
 
 #define KEPT_DISK_TIME (24 * NSEC_HOUR)
 /* Keeps the disk of an allocation that is about to be removed because the servers' state has been
@@ -305,17 +306,17 @@ struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *ar,
                                                  const struct alloc_runner *rival);
 
 /* A task hook that waits until the allocation is set up, or fails with it (alloc_hooks.c). */
-extern const struct step step_allocation;
+extern const struct hook hook_allocation;
 
 /* Denies other namespaces the ports of a network that was not removed (alloc_network.c). */
 void alloc_network_mark_stale(struct alloc_runner *ar);
 
 /* Creates the user of the allocation's namespace (alloc_user.c). */
-extern const struct step step_alloc_user;
+extern const struct hook hook_alloc_user;
 /* Hands the data of an earlier allocation to that user (alloc_owner.c). */
-extern const struct step step_alloc_owner;
+extern const struct hook hook_alloc_owner;
 /* Checks the host ports, and waits until no other allocation maps them (alloc_ports.c). */
-extern const struct step step_alloc_ports;
+extern const struct hook hook_alloc_ports;
 
 typedef void (*alloc_wait_cb)(struct allocs *allocs, struct alloc_runner *ar);
 /* Waits for the predecessor to end (alloc_wait.c). Returns 0 once the wait is over, or -ENOMEM.
@@ -329,9 +330,9 @@ struct alloc_runner *alloc_wait_earlier_disk(const struct alloc_runner *ar);
 
 /* Migrates the data of allocation `of` from another node (alloc_migrate.c). After HOOK_WAITS it
  * calls hooks_complete(). Cancelling does nothing if no migration is active. */
-int alloc_move_begin(struct alloc_runner *ar, const struct uuid *of);
-void alloc_move_cancel(struct alloc_runner *ar);
-bool alloc_move_is_active(const struct alloc_runner *ar);
+int alloc_migrate_begin(struct alloc_runner *ar, const struct uuid *of);
+void alloc_migrate_cancel(struct alloc_runner *ar);
+bool alloc_migrate_is_active(const struct alloc_runner *ar);
 
 /* Updates the deployment health, by the rules in alloc_health.h. */
 void alloc_runner_check_health(struct alloc_runner *ar);

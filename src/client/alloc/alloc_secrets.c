@@ -8,22 +8,22 @@
 
 static int unmount_next(struct alloc_runner *ar);
 
-static void on_shown(struct client_env *env unused_arg, struct network_ask *ask)
+static void on_unmounted(struct client_env *env unused_arg, struct helper_op *op)
 {
-    struct alloc_runner *ar = ask->user;
-    const struct step_failure f = {.err = ask->err};
-    int r = ask->error == -ENOTCONN ? 0 : ask->error; /* A node may have no helper at all. */
-    for (size_t i = 0; ask->error == -ENOTCONN && i < ar->home.n_tasks; i++)
-        if (secrets_are_mounted(&ar->home.dir, ar->home.tasks[i].task->name))
+    struct alloc_runner *ar = op->user;
+    const struct hook_failure f = {.err = op->err};
+    int r = op->error == -ENOTCONN ? 0 : op->error; /* A node may have no helper at all. */
+    for (size_t i = 0; op->error == -ENOTCONN && i < ar->ctx.n_tasks; i++)
+        if (secrets_are_mounted(&ar->ctx.dir, ar->ctx.tasks[i].task->name))
             r = -EIO;
-    if (ask->error == -ENOTCONN)
-        steps_drop_state(&ar->steps, &step_alloc_secrets);
+    if (op->error == -ENOTCONN)
+        hooks_drop_state(&ar->hooks, &hook_alloc_secrets);
     /* A batch that fails must not keep the later tasks' mounts. */
-    const int next = ask->error == -ENOTCONN ? 0 : unmount_next(ar);
-    if (next != STEP_WAITS)
-        steps_went(&ar->steps, r < 0 ? r : next, &f);
+    const int next = op->error == -ENOTCONN ? 0 : unmount_next(ar);
+    if (next != HOOK_WAITS)
+        hooks_complete(&ar->hooks, r < 0 ? r : next, &f);
     else if (r < 0)
-        steps_undo_failed(&ar->steps, &f.err);
+        hooks_undo_failed(&ar->hooks, &f.err);
 }
 
 /* Earlier releases gave these tasks a mount that a container can rename (helper/strays.h). */
@@ -35,41 +35,42 @@ static bool may_have_stray(const struct task *t)
 static int unmount_batch(struct alloc_runner *ar, size_t *next)
 {
     enum { BATCH_MAX = 32 }; /* That many directories always fit into one request. */
-    struct network_ask *ask = NULL;
-    while (*next < ar->home.n_tasks && (!ask || ask->q.directories.n < BATCH_MAX)) {
-        const struct task *task = ar->home.tasks[(*next)++].task;
-        const struct alloc_dir *dir = &ar->home.dir;
+    struct helper_op *op = NULL;
+    while (*next < ar->ctx.n_tasks && (!op || op->q.directories.n < BATCH_MAX)) {
+        const struct task *task = ar->ctx.tasks[(*next)++].task;
+        const struct alloc_dir *dir = &ar->ctx.dir;
         const bool is_mounted = secrets_are_mounted(dir, task->name);
         const bool in_tree = is_mounted && secrets_exist(dir, task->name);
         const bool on_disk = (is_mounted && !in_tree) || (dir->path && may_have_stray(task));
-        if (!ask && (in_tree || on_disk))
-            ask = network_ask_new(ar->home.env, ar, on_shown);
-        if ((in_tree && !secrets_add(ask, dir->secrets, task->name)) ||
-            (on_disk && !secrets_add(ask, dir->path, task->name))) {
-            network_ask_free(ask);
+        if (!op && (in_tree || on_disk))
+            op = helper_op_new(ar->ctx.env, ar, on_unmounted);
+        if ((in_tree && !secrets_add(op, dir->secrets, task->name)) ||
+            (on_disk && !secrets_add(op, dir->path, task->name))) {
+            helper_op_free(op);
             return -ENOMEM;
         }
     }
-    if (!ask)
+    if (!op)
         return 0;
-    ask->q.verb = HELPER_SHOW;
-    network_ask_send_for(ar->home.env, ask, ar->home.alloc);
-    return STEP_WAITS;
+    op->q.verb = HELPER_UNMOUNT_TMPFS;
+    helper_op_send_for(ar->ctx.env, op, ar->ctx.alloc);
+    return HOOK_WAITS;
 }
 
 /* The hook's state is the index of the task that the next batch begins with. */
 static int unmount_next(struct alloc_runner *ar)
 {
-    size_t *next = steps_make_state(&ar->steps, &step_alloc_secrets, sizeof(*next));
+    size_t *next = hooks_make_state(&ar->hooks, &hook_alloc_secrets, sizeof(*next));
     const int r = next ? unmount_batch(ar, next) : -ENOMEM;
-    if (r != STEP_WAITS)
-        steps_drop_state(&ar->steps, &step_alloc_secrets);
+    if (r != HOOK_WAITS)
+        hooks_drop_state(&ar->hooks, &hook_alloc_secrets);
     return r;
 }
 
-static int undo_secrets(void *of, struct err *err unused_arg)
+static int undo_secrets(void *owner, struct err *err unused_arg)
 {
-    return unmount_next(of);
+    return unmount_next(owner);
 }
 
-const struct step step_alloc_secrets = {.name = "secrets", .each = true, .undo = undo_secrets};
+const struct hook hook_alloc_secrets = {
+    .name = "secrets", .per_attempt = true, .undo = undo_secrets};

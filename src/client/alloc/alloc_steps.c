@@ -13,39 +13,39 @@
 static void on_recorded(void *user, int r)
 {
     struct alloc_runner *ar = user;
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    struct hook_failure f = {.note = NOTE_SETUP_FAILURE};
     if (r < 0)
         err_errno(&f.err, r, "cannot record the allocation");
-    steps_went(&ar->steps, r, &f);
+    hooks_complete(&ar->hooks, r, &f);
 }
 
-static int write_record(void *of, struct step_failure *f unused_arg)
+static int write_record(void *owner, struct hook_failure *f unused_arg)
 {
-    struct alloc_runner *ar = of;
+    struct alloc_runner *ar = owner;
     ar->setup = SETUP_BEGUN;
     int r = alloc_runner_save(ar, on_recorded, ar);
-    return r < 0 ? r : STEP_WAITS;
+    return r < 0 ? r : HOOK_WAITS;
 }
 
-static int remove_record(void *of, struct err *err)
+static int remove_record(void *owner, struct err *err)
 {
-    struct alloc_runner *ar = of;
-    int r = ar->steps.broken ? 0 : record_store_remove(ar->home.env->store, &ar->home.id);
-    return r < 0 ? err_errno(err, r, "record of allocation %s", UUID_Z(&ar->home.id)) : 0;
+    struct alloc_runner *ar = owner;
+    int r = ar->hooks.broken ? 0 : record_store_remove(ar->ctx.env->store, &ar->ctx.id);
+    return r < 0 ? err_errno(err, r, "record of allocation %s", UUID_Z(&ar->ctx.id)) : 0;
 }
 
-const struct step step_alloc_record = {
+const struct hook hook_alloc_record = {
     .name = "record", .begin = write_record, .undo = remove_record};
 
 /* ---- directory ---- */
 
-static int make_directory(void *of, struct step_failure *f)
+static int make_directory(void *owner, struct hook_failure *f)
 {
-    const struct alloc_runner *ar = of;
+    const struct alloc_runner *ar = owner;
     int r = 0;
-    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++)
-        r = alloc_dir_check_task_name(ar->home.tasks[i].task->name, &f->err);
-    return r < 0 ? r : alloc_dir_make(&ar->home.dir, &f->err);
+    for (size_t i = 0; r == 0 && i < ar->ctx.n_tasks; i++)
+        r = alloc_dir_check_task_name(ar->ctx.tasks[i].task->name, &f->err);
+    return r < 0 ? r : alloc_dir_make(&ar->ctx.dir, &f->err);
 }
 
 struct removal {
@@ -65,13 +65,13 @@ static void run_removal(struct env_work *w)
 static void on_removed(struct env_work *w, struct client_env *env)
 {
     struct removal *d = container_of(w, struct removal, work);
-    const struct step_failure f = {.err = d->err};
+    const struct hook_failure f = {.err = d->err};
     struct alloc_runner *ar = d->ar;
     int r = d->error;
     alloc_dir_free(&d->dir);
     free(d);
     if (env)
-        steps_went(&ar->steps, r, &f);
+        hooks_complete(&ar->hooks, r, &f);
 }
 
 /* Takes ownership of `dir`. A directory in memory is removed at once. One on disk can have any
@@ -82,154 +82,155 @@ static int remove_later(struct alloc_runner *ar, struct alloc_dir dir, bool is_i
     struct removal *d = dir.path ? calloc(1, sizeof(*d)) : NULL;
     if (!d) {
         alloc_dir_free(&dir);
-        return err_errno(err, -ENOMEM, "%s", ar->home.dir.path);
+        return err_errno(err, -ENOMEM, "%s", ar->ctx.dir.path);
     }
     d->dir = dir;
     d->work = (struct env_work){.run = run_removal, .done = on_removed, .lane = LANE_TREES};
     d->ar = ar;
     if (is_in_memory)
-        env_work_queue(ar->home.env, &d->work);
+        env_work_queue(ar->ctx.env, &d->work);
     else
-        env_work_queue_fairly(ar->home.env, &d->work, ar->home.alloc->ns);
-    return STEP_WAITS;
+        env_work_queue_fairly(ar->ctx.env, &d->work, ar->ctx.alloc->ns);
+    return HOOK_WAITS;
 }
 
-static int remove_directory(void *of, struct err *err)
+static int remove_directory(void *owner, struct err *err)
 {
-    struct alloc_runner *ar = of;
-    const struct client_config *cf = &ar->home.env->config;
+    struct alloc_runner *ar = owner;
+    const struct client_config *cf = &ar->ctx.env->config;
     struct alloc_dir dir = {0};
-    (void)alloc_dir_of(cf->alloc_dir, cf->run_dir, &ar->home.id, &dir);
+    (void)alloc_dir_of(cf->alloc_dir, cf->run_dir, &ar->ctx.id, &dir);
     return remove_later(ar, dir, false, err);
 }
 
-const struct step step_alloc_directory = {
+const struct hook hook_alloc_directory = {
     .name = "directory", .begin = make_directory, .undo = remove_directory};
 
 /* ---- memory: frees the secrets of ended tasks ---- */
 
-static int remove_secrets(void *of, struct err *err)
+static int remove_secrets(void *owner, struct err *err)
 {
-    struct alloc_runner *ar = of;
-    const char *path = ar->home.dir.secrets;
+    struct alloc_runner *ar = owner;
+    const char *path = ar->ctx.dir.secrets;
     return path && access(path, F_OK) == 0
                ? remove_later(ar, (struct alloc_dir){.path = strdup(path)}, true, err)
                : 0;
 }
 
-const struct step step_alloc_memory = {.name = "memory", .each = true, .undo = remove_secrets};
+const struct hook hook_alloc_memory = {
+    .name = "memory", .per_attempt = true, .undo = remove_secrets};
 
 /* ---- data: waits for the predecessor to end, then takes over its ephemeral disk ---- */
 
-static int take_data(struct alloc_runner *ar, struct step_failure *f)
+static int inherit_data(struct alloc_runner *ar, struct hook_failure *f)
 {
     struct uuid id;
     if (!alloc_runner_takes_data(ar))
         return 0;
     struct alloc_runner *before = alloc_runner_source(ar, &id);
-    if (!before && !alloc_runner_moves_data(ar))
+    if (!before && !alloc_runner_migrates(ar))
         before = alloc_wait_earlier_disk(ar);
     if (!before)
-        return alloc_runner_moves_data(ar) ? alloc_move_begin(ar, &id) : 0;
+        return alloc_runner_migrates(ar) ? alloc_migrate_begin(ar, &id) : 0;
     /* If both are to run, the scheduler stops one of them. Poststop tasks do without the disk. */
     if (!alloc_runner_is_gone(before))
-        return alloc_runner_is_stopping(ar) ? 0 : STEP_WAITS;
-    ar->home.user = task_home_shared_user(&before->home); /* The data's owner. */
-    int r = alloc_data_take(&before->home.dir, &ar->home, &f->err);
+        return alloc_runner_is_stopping(ar) ? 0 : HOOK_WAITS;
+    ar->ctx.user = alloc_context_shared_user(&before->ctx); /* The data's owner. */
+    int r = alloc_data_move(&before->ctx.dir, &ar->ctx, &f->err);
     before->data_taken = r == 0;
     if (r == 0)
         alloc_runner_drop_disk(before);
     return r;
 }
 
-static void cancel_take_over(void *of)
+static void cancel_data(void *owner)
 {
-    alloc_wait_cancel(of);
-    alloc_move_cancel(of);
+    alloc_wait_cancel(owner);
+    alloc_migrate_cancel(owner);
 }
 
-static int take_over(void *of, struct step_failure *f)
+static int begin_data(void *owner, struct hook_failure *f)
 {
-    struct alloc_runner *ar = of;
-    int r = alloc_move_is_active(ar) ? STEP_WAITS : alloc_wait_for_previous(ar, allocs_soon);
+    struct alloc_runner *ar = owner;
+    int r = alloc_migrate_is_active(ar) ? HOOK_WAITS : alloc_wait_for_previous(ar, allocs_schedule);
     if (r == 0)
-        r = take_data(ar, f);
-    if (r != STEP_WAITS) {
-        alloc_runner_release(ar);
-        cancel_take_over(ar);
+        r = inherit_data(ar, f);
+    if (r != HOOK_WAITS) {
+        alloc_runner_unblock(ar);
+        cancel_data(ar);
     }
     return r;
 }
 
-const struct step step_alloc_data = {
-    .name = "data", .begin = take_over, .retry = take_over, .cancel = cancel_take_over};
+const struct hook hook_alloc_data = {
+    .name = "data", .begin = begin_data, .retry = begin_data, .cancel = cancel_data};
 
 /* ---- tasks: undoes their run-once hooks while their directories still exist ---- */
 
 /* The hook's state counts the tasks that it waits for. Returns whether none is left. */
 static bool count_down(struct alloc_runner *ar)
 {
-    size_t *left = steps_state(&ar->steps, &step_alloc_tasks);
+    size_t *left = hooks_state(&ar->hooks, &hook_alloc_tasks);
     if (--*left > 0)
         return false;
-    steps_drop_state(&ar->steps, &step_alloc_tasks);
+    hooks_drop_state(&ar->hooks, &hook_alloc_tasks);
     return true;
 }
 
-static int undo_tasks(void *of, struct err *err)
+static int undo_tasks(void *owner, struct err *err)
 {
-    struct alloc_runner *ar = of;
-    size_t *left = steps_make_state(&ar->steps, &step_alloc_tasks, sizeof(*left));
+    struct alloc_runner *ar = owner;
+    size_t *left = hooks_make_state(&ar->hooks, &hook_alloc_tasks, sizeof(*left));
     if (!left)
-        return err_errno(err, -ENOMEM, "tasks of allocation %s", UUID_Z(&ar->home.id));
-    *left = ar->home.n_tasks + 1;
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        steps_undo(&ar->home.tasks[i].steps, true);
-    return count_down(ar) ? 0 : STEP_WAITS;
+        return err_errno(err, -ENOMEM, "tasks of allocation %s", UUID_Z(&ar->ctx.id));
+    *left = ar->ctx.n_tasks + 1;
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        hooks_undo(&ar->ctx.tasks[i].hooks, true);
+    return count_down(ar) ? 0 : HOOK_WAITS;
 }
 
 void alloc_runner_task_undone(struct alloc_runner *ar, bool broken)
 {
-    ar->steps.broken |= broken;
+    ar->hooks.broken |= broken;
     if (count_down(ar))
-        steps_went(&ar->steps, 0, NULL);
+        hooks_complete(&ar->hooks, 0, NULL);
 }
 
-const struct step step_alloc_tasks = {.name = "tasks", .undo = undo_tasks};
+const struct hook hook_alloc_tasks = {.name = "tasks", .undo = undo_tasks};
 
 /* ---- slice ---- */
 
 /* `err` is NULL on success. */
-static void went(struct alloc_runner *ar, int r, const struct err *err)
+static void complete_hook(struct alloc_runner *ar, int r, const struct err *err)
 {
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    struct hook_failure f = {.note = NOTE_SETUP_FAILURE};
     if (err)
         f.err = *err;
-    steps_went(&ar->steps, r, &f);
+    hooks_complete(&ar->hooks, r, &f);
 }
 
 static void on_slice(void *user, int r, const struct err *err)
 {
-    went(user, r, err);
+    complete_hook(user, r, err);
 }
 
-static int make_slice(void *of, struct step_failure *f)
+static int make_slice(void *owner, struct hook_failure *f)
 {
-    struct alloc_runner *ar = of;
-    struct unit_name name = unit_name_slice(&ar->home.id);
+    struct alloc_runner *ar = owner;
+    struct unit_name name = unit_name_slice(&ar->ctx.id);
     cleanup_free char *description = NULL;
     struct unit_spec spec = UNIT_SPEC_INIT;
-    struct uuid_text node = uuid_text(&ar->home.env->node_id);
-    if (asprintf(&description, "nomad allocation %s of node %s", nonull(ar->home.alloc->name),
+    struct uuid_text node = uuid_text(&ar->ctx.env->node_id);
+    if (asprintf(&description, "nomad allocation %s of node %s", nonull(ar->ctx.alloc->name),
                  node.z) < 0)
         return -ENOMEM;
     spec.name = name.z;
     spec.description = description;
     spec.node_id = node.z;
     spec.limits_best_effort = true;
-    ar->allocs->ops->take_limits(ar, &spec.limits);
-    int r = units_ensure_slice(ar->home.env->units, &spec, on_slice, ar, &f->err);
-    return r < 0 ? r : STEP_WAITS;
+    ar->allocs->ops->slice_limits(ar, &spec.limits);
+    int r = units_ensure_slice(ar->ctx.env->units, &spec, on_slice, ar, &f->err);
+    return r < 0 ? r : HOOK_WAITS;
 }
 
 static void on_slice_stopped(void *user, int r, const struct err *err)
@@ -238,34 +239,35 @@ static void on_slice_stopped(void *user, int r, const struct err *err)
     struct allocs *all = ar->allocs;
     if (r == -ECONNRESET) { /* The stop is retried when the system bus is back. */
         ar->destroying = false;
-        allocs_soon(all, ar);
+        allocs_schedule(all, ar);
     }
-    went(ar, r == -ENOENT ? 0 : r, err);
+    complete_hook(ar, r == -ENOENT ? 0 : r, err);
 }
 
-static int stop_slice(void *of, struct err *err)
+static int stop_slice(void *owner, struct err *err)
 {
-    struct alloc_runner *ar = of;
-    struct unit_name name = unit_name_slice(&ar->home.id);
-    if (units_reap(ar->home.env->units, name.z, on_slice_stopped, ar) == 0)
-        return STEP_WAITS;
+    struct alloc_runner *ar = owner;
+    struct unit_name name = unit_name_slice(&ar->ctx.id);
+    if (units_reap(ar->ctx.env->units, name.z, on_slice_stopped, ar) == 0)
+        return HOOK_WAITS;
     ar->destroying = false;
     return err_errno(err, -ECONNRESET, "%s", name.z);
 }
 
-const struct step step_alloc_slice = {
-    .name = "slice", .each = true, .begin = make_slice, .undo = stop_slice};
+const struct hook hook_alloc_slice = {
+    .name = "slice", .per_attempt = true, .begin = make_slice, .undo = stop_slice};
 
 /* ---- shares: recomputes the limits of the other allocations ---- */
 
-static int begin_shares(void *of, struct step_failure *f unused_arg)
+static int begin_shares(void *owner, struct hook_failure *f unused_arg)
 {
-    struct alloc_runner *ar = of;
-    ar->allocs->ops->share(ar);
+    struct alloc_runner *ar = owner;
+    ar->allocs->ops->rebalance(ar);
     return 0;
 }
 
-const struct step step_alloc_shares = {.name = "shares", .each = true, .begin = begin_shares};
+const struct hook hook_alloc_shares = {
+    .name = "shares", .per_attempt = true, .begin = begin_shares};
 
 /* ---- the first hook of each task ---- */
 
@@ -281,7 +283,7 @@ static int start_rank(const struct task *t)
 static bool restores_shared_files(const struct task_runner *tr)
 {
     return tr->lost && tr->leased_templates &&
-           (steps_wait_to_begin(&tr->steps, &step_secrets) || steps_are_refreshing(&tr->steps));
+           (hooks_waiting_for(&tr->hooks, &hook_secrets) || hooks_are_refreshing(&tr->hooks));
 }
 
 /* After a reboot, tasks start in the order of their lifecycle again. A poststop task has limited
@@ -289,8 +291,8 @@ static bool restores_shared_files(const struct task_runner *tr)
 static bool awaits_earlier_task(const struct alloc_runner *ar, const struct task_runner *later)
 {
     const bool is_poststop = alloc_task_role(later->task) == ROLE_POSTSTOP;
-    for (size_t i = 0; ar->was_lost && i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; ar->was_lost && i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         if (start_rank(tr->task) < start_rank(later->task) &&
             (tr->fsm.state == TFS_DEAD
                  ? restores_shared_files(tr) && !(is_poststop && tr->status.outages)
@@ -301,22 +303,22 @@ static bool awaits_earlier_task(const struct alloc_runner *ar, const struct task
 }
 
 /* After a reboot, tasks resume their attempts whatever the state of the allocation's hooks is. */
-static int await_allocation(void *of, struct step_failure *f)
+static int await_allocation(void *owner, struct hook_failure *f)
 {
-    const struct task_runner *tr = of;
-    const struct alloc_runner *ar = container_of(tr->home, struct alloc_runner, home);
+    const struct task_runner *tr = owner;
+    const struct alloc_runner *ar = container_of(tr->ctx, struct alloc_runner, ctx);
     f->final = true;
     if (ar->setup == SETUP_FAILED)
         return err_set(&f->err, -EIO, "%s", nonull(ar->setup_error));
-    return ar->setup == SETUP_DONE && !awaits_earlier_task(ar, tr) ? 0 : STEP_WAITS;
+    return ar->setup == SETUP_DONE && !awaits_earlier_task(ar, tr) ? 0 : HOOK_WAITS;
 }
 
-static void stop_awaiting(void *of unused_arg)
+static void stop_awaiting(void *owner unused_arg)
 {
 }
 
-const struct step step_allocation = {.name = "allocation",
-                                     .each = true,
+const struct hook hook_allocation = {.name = "allocation",
+                                     .per_attempt = true,
                                      .begin = await_allocation,
                                      .retry = await_allocation,
                                      .cancel = stop_awaiting};

@@ -41,7 +41,7 @@ static void report_unreadable(struct alloc_wait *w)
              "Starting although previous allocation %.8s may still run: the servers refuse to "
              "show its status",
              UUID_Z(&w->awaited));
-    log_warn("client", "allocation %s: %s", UUID_Z(&w->watch.ar->home.id), text);
+    log_warn("client", "allocation %s: %s", UUID_Z(&w->watch.ar->ctx.id), text);
     alloc_watch_event(&w->watch, text);
 }
 
@@ -50,15 +50,15 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
 {
     struct alloc_wait *w = container_of(watch, struct alloc_wait, watch);
     w->is_watching = false;
-    if (state != WATCHED_RUNS_ON && allocs_find(watch->ar->allocs, &w->awaited)) {
+    if (state != WATCHED_RUNNING && allocs_find(watch->ar->allocs, &w->awaited)) {
         w->stops_here = true; /* This node knows better whether its tasks still run. */
     } else {
         if (state == WATCHED_UNREADABLE)
             report_unreadable(w);
-        watch->ar->previous_is_gone =
-            watched ? uuid_eq(&watched->node_id, &watch->ar->home.env->node_id)
-                    : state == WATCHED_FORGOTTEN;
-        const bool never_started = watched && state != WATCHED_RUNS_ON && !alloc_has_begun(watched);
+        watch->ar->previous_is_gone = watched
+                                          ? uuid_eq(&watched->node_id, &watch->ar->ctx.env->node_id)
+                                          : state == WATCHED_FORGOTTEN;
+        const bool never_started = watched && state != WATCHED_RUNNING && !alloc_has_begun(watched);
         await_next(w, never_started ? &watched->previous_allocation : NULL);
     }
     w->changed_cb(watch->ar->allocs, watch->ar);
@@ -67,7 +67,7 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
 static void report_local_cb(void *user)
 {
     struct alloc_wait *w = user;
-    alloc_watch_report_wait(&w->watch, &w->awaited, w->watch.ar->home.alloc->node_name);
+    alloc_watch_report_wait(&w->watch, &w->awaited, w->watch.ar->ctx.alloc->node_name);
 }
 
 static void await_local(struct alloc_wait *w)
@@ -77,17 +77,17 @@ static void await_local(struct alloc_wait *w)
 }
 
 /* A sticky disk stays on this node while the replacements in between wait on other nodes. */
-static void note_disk(struct alloc_wait *w, const struct alloc_runner *before)
+static void remember_disk(struct alloc_wait *w, const struct alloc_runner *before)
 {
     const struct alloc_runner *ar = w->watch.ar;
     if (uuid_is_zero(&w->earlier_disk) && alloc_runner_takes_data(ar) &&
-        streq(before->home.alloc->task_group, ar->home.alloc->task_group) &&
-        alloc_data_is_there(&before->home.dir, &ar->home))
-        w->earlier_disk = before->home.id;
+        streq(before->ctx.alloc->task_group, ar->ctx.alloc->task_group) &&
+        alloc_data_exists(&before->ctx.dir, &ar->ctx))
+        w->earlier_disk = before->ctx.id;
 }
 
 /* Returns whether the wait is over. */
-static bool advance(struct alloc_wait *w)
+static bool advance_wait(struct alloc_wait *w)
 {
     const struct alloc_runner *ar = w->watch.ar;
     while (!uuid_is_zero(&w->awaited)) {
@@ -97,8 +97,8 @@ static bool advance(struct alloc_wait *w)
             return true;
         if (local && alloc_runner_is_gone(local)) {
             const bool has_begun = alloc_runner_has_begun(local);
-            note_disk(w, local);
-            await_next(w, has_begun ? NULL : &local->home.alloc->previous_allocation);
+            remember_disk(w, local);
+            await_next(w, has_begun ? NULL : &local->ctx.alloc->previous_allocation);
         } else if (local && (w->stops_here || alloc_runner_is_done(local) ||
                              alloc_runner_is_stopping(local))) {
             await_local(w);
@@ -115,33 +115,33 @@ static bool advance(struct alloc_wait *w)
 
 bool alloc_wait_is_for(const struct alloc_runner *ar, const struct uuid *id)
 {
-    const struct alloc_wait *w = steps_state(&ar->steps, &state_key);
+    const struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
     return w && uuid_eq(&w->awaited, id);
 }
 
 struct alloc_runner *alloc_wait_earlier_disk(const struct alloc_runner *ar)
 {
-    const struct alloc_wait *w = steps_state(&ar->steps, &state_key);
+    const struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
     return w ? allocs_find(ar->allocs, &w->earlier_disk) : NULL;
 }
 
 void alloc_wait_cancel(struct alloc_runner *ar)
 {
-    struct alloc_wait *w = steps_state(&ar->steps, &state_key);
+    struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
     if (!w)
         return;
     alloc_watch_clear(&w->watch);
     env_timer_free(w->event_timer);
-    steps_drop_state(&ar->steps, &state_key);
+    hooks_drop_state(&ar->hooks, &state_key);
 }
 
 static struct alloc_wait *wait_create(struct alloc_runner *ar)
 {
-    struct alloc_wait *w = steps_make_state(&ar->steps, &state_key, sizeof(*w));
+    struct alloc_wait *w = hooks_make_state(&ar->hooks, &state_key, sizeof(*w));
     if (!w)
         return NULL;
-    w->awaited = ar->home.alloc->previous_allocation;
-    w->event_timer = env_timer_new(ar->home.env, w);
+    w->awaited = ar->ctx.alloc->previous_allocation;
+    w->event_timer = env_timer_new(ar->ctx.env, w);
     if (alloc_watch_init(&w->watch, ar, watch_cb) == 0 && w->event_timer)
         return w;
     alloc_wait_cancel(ar);
@@ -152,9 +152,9 @@ int alloc_wait_for_previous(struct alloc_runner *ar, alloc_wait_cb changed_cb)
 {
     if (!alloc_runner_is_held_back(ar))
         return 0;
-    struct alloc_wait *w = steps_state(&ar->steps, &state_key);
+    struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
     if (!w && !(w = wait_create(ar)))
         return -ENOMEM;
     w->changed_cb = changed_cb;
-    return advance(w) ? 0 : STEP_WAITS;
+    return advance_wait(w) ? 0 : HOOK_WAITS;
 }

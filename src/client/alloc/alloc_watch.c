@@ -19,9 +19,9 @@ bool alloc_watch_event(struct alloc_watch *w, const char *text)
     if (strncmp(text, w->last_event, sizeof(w->last_event) - 1) == 0)
         return false;
     snprintf(w->last_event, sizeof(w->last_event), "%s", text);
-    for (size_t i = 0; i < w->ar->home.n_tasks; i++) {
-        struct task_runner *tr = &w->ar->home.tasks[i];
-        task_runner_note(tr, &(struct task_note){.type = NOTE_HOOK_MESSAGE, .text = text});
+    for (size_t i = 0; i < w->ar->ctx.n_tasks; i++) {
+        struct task_runner *tr = &w->ar->ctx.tasks[i];
+        task_emit_event(tr, &(struct task_note){.type = NOTE_HOOK_MESSAGE, .text = text});
         task_changed(tr);
     }
     return true;
@@ -40,7 +40,7 @@ static void query_cb(void *user)
     query_alloc(user);
 }
 
-static void retry(struct alloc_watch *w, const char *why)
+static void retry_query(struct alloc_watch *w, const char *why)
 {
     static const struct retry_policy policy = {NSEC_SEC, 4 * NSEC_SEC};
     char text[ERR_TEXT_MAX + 96];
@@ -53,12 +53,12 @@ static void retry(struct alloc_watch *w, const char *why)
 /* Takes over `call`, which is NULL if memory was short. */
 static void send_query(struct alloc_watch *w, struct rpc_call *call, client_call_cb cb)
 {
-    const struct client_env *env = w->ar->home.env;
+    const struct client_env *env = w->ar->ctx.env;
     w->call = call;
     if (call && env->calls->send(env->client, call, cb, w))
         return;
     w->call = NULL;
-    retry(w, "out of memory");
+    retry_query(w, "out of memory");
 }
 
 /* The scheduler normally marks the allocations of such a node as lost, but it may be paused or
@@ -76,8 +76,8 @@ static void node_cb(struct client *c unused_arg, struct rpc_call *call, void *us
 
 static void query_node(struct alloc_watch *w)
 {
-    const struct client_env *env = w->ar->home.env;
-    struct rpc_call *call = env->calls->begin(env->client, "Node.GetNode");
+    const struct client_env *env = w->ar->ctx.env;
+    struct rpc_call *call = env->calls->create(env->client, "Node.GetNode");
     if (call)
         ((struct node_args *)call->args)->node_id = w->node;
     send_query(w, call, node_cb);
@@ -93,7 +93,7 @@ static void handle_error(struct alloc_watch *w, const struct rpc_call *call)
     if (w->refused_since && now_mono() - w->refused_since >= REFUSAL_MAX_TIME)
         w->cb(w, WATCHED_UNREADABLE, NULL);
     else
-        retry(w, call->err.text);
+        retry_query(w, call->err.text);
 }
 
 static void keep_waiting(struct alloc_watch *w, const struct allocation *watched, uint64_t index)
@@ -115,9 +115,9 @@ static void alloc_cb(struct client *c unused_arg, struct rpc_call *call, void *u
     const struct allocation *a = call->code ? NULL : reply->alloc;
     w->call = NULL;
     if (!a && (!call->code || call->code == 403 || call->code == 404) &&
-        w->ar->home.env->servers_in_doubt) {
+        w->ar->ctx.env->servers_in_doubt) {
         w->refused_since = 0;
-        retry(w, "the servers may have lost their state");
+        retry_query(w, "the servers may have lost their state");
         return;
     }
     if (call->code && call->code != 404) {
@@ -133,15 +133,15 @@ static void alloc_cb(struct client *c unused_arg, struct rpc_call *call, void *u
     else if (a->client_status == ALLOC_LOST || a->client_status == ALLOC_UNKNOWN || w->node_is_lost)
         w->cb(w, WATCHED_LOST, a);
     else if (a->desired_status == ALLOC_RUN)
-        w->cb(w, WATCHED_RUNS_ON, a);
+        w->cb(w, WATCHED_RUNNING, a);
     else
         keep_waiting(w, a, MAX(reply->m.index, a->modify_index));
 }
 
 static void query_alloc(struct alloc_watch *w)
 {
-    const struct client_env *env = w->ar->home.env;
-    struct rpc_call *call = env->calls->begin(env->client, "Alloc.GetAlloc");
+    const struct client_env *env = w->ar->ctx.env;
+    struct rpc_call *call = env->calls->create(env->client, "Alloc.GetAlloc");
     if (call) {
         struct alloc_args *args = call->args;
         args->alloc_id = w->id;
@@ -165,14 +165,14 @@ void alloc_watch_start(struct alloc_watch *w, const struct uuid *id, uint64_t de
 
 int alloc_watch_init(struct alloc_watch *w, struct alloc_runner *ar, alloc_watch_cb cb)
 {
-    *w = (struct alloc_watch){.ar = ar, .cb = cb, .timer = env_timer_new(ar->home.env, w)};
+    *w = (struct alloc_watch){.ar = ar, .cb = cb, .timer = env_timer_new(ar->ctx.env, w)};
     return w->timer ? 0 : -ENOMEM;
 }
 
 void alloc_watch_stop(struct alloc_watch *w)
 {
     if (w->call)
-        w->ar->home.env->calls->drop(take_ptr(w->call));
+        w->ar->ctx.env->calls->abandon(take_ptr(w->call));
     if (w->timer)
         env_timer_stop(w->timer);
 }

@@ -10,7 +10,7 @@
 enum watched_state {
     WATCHED_ENDED,      /* Its client has reported that it is complete or has failed. */
     WATCHED_LOST,       /* It is lost or unknown, or its node is down or purged. */
-    WATCHED_RUNS_ON,    /* It has not ended, and the servers want it to run. */
+    WATCHED_RUNNING,    /* It has not ended, and the servers want it to run. */
     WATCHED_FORGOTTEN,  /* The servers do not know it. */
     WATCHED_UNREADABLE, /* The servers have refused to show it for a minute. */
 };

@@ -11,7 +11,7 @@ struct stale_network {
     struct objs ports;
 };
 
-static struct stale_network *find(const struct list *stale, const struct uuid *alloc)
+static struct stale_network *find_entry(const struct list *stale, const struct uuid *alloc)
 {
     list_for_each (it, stale) {
         struct stale_network *n = list_item(it, struct stale_network, node);
@@ -21,7 +21,7 @@ static struct stale_network *find(const struct list *stale, const struct uuid *a
     return NULL;
 }
 
-static void drop(struct stale_network *n)
+static void free_entry(struct stale_network *n)
 {
     list_del(&n->node);
     arena_free(n->arena);
@@ -30,7 +30,7 @@ static void drop(struct stale_network *n)
 int stale_networks_add(struct list *stale, const struct client_config *cf,
                        const struct allocation *alloc)
 {
-    if (find(stale, &alloc->id))
+    if (find_entry(stale, &alloc->id))
         return 0;
     cleanup_arena struct arena *a = arena_new(0);
     struct stale_network *n = a ? arena_new_of(a, struct stale_network) : NULL;
@@ -45,9 +45,9 @@ int stale_networks_add(struct list *stale, const struct client_config *cf,
 
 void stale_networks_remove(struct list *stale, const struct uuid *alloc)
 {
-    struct stale_network *n = find(stale, alloc);
+    struct stale_network *n = find_entry(stale, alloc);
     if (n)
-        drop(n);
+        free_entry(n);
 }
 
 void stale_networks_retain(struct list *stale, const struct uuids *allocs)
@@ -58,13 +58,13 @@ void stale_networks_retain(struct list *stale, const struct uuids *allocs)
         for (size_t i = 0; !is_listed && i < allocs->n; i++)
             is_listed = uuid_eq(&allocs->items[i], &n->alloc);
         if (!is_listed)
-            drop(n);
+            free_entry(n);
     }
 }
 
 const char *stale_networks_namespace(const struct list *stale, const struct uuid *alloc)
 {
-    const struct stale_network *n = find(stale, alloc);
+    const struct stale_network *n = find_entry(stale, alloc);
     return n ? n->ns : NULL;
 }
 

@@ -12,10 +12,10 @@ static void result_refused_cb(void *user, const char *key)
 {
     const char *space = strchr(key, ' ');
     if (space)
-        consul_doubt_service(user, space + 1);
+        consul_reregister(user, space + 1);
 }
 
-void checks_use_consul(struct checks *cs, struct consul_keeper *k, bool is_present)
+void checks_use_consul(struct checks *cs, struct consul_sync *k, bool is_present)
 {
     cs->consul = k;
     cs->has_consul = is_present;
@@ -25,7 +25,7 @@ void checks_use_consul(struct checks *cs, struct consul_keeper *k, bool is_prese
 /* Consul connects from the host's network as its own user and follows every redirect. */
 bool check_consul_may_run(const struct check *c)
 {
-    const struct task_home *h = &c->of->ar->home;
+    const struct alloc_context *h = &c->parent->ar->ctx;
     const struct check_target *to = &c->target;
     const char *protocol = isempty(c->check->protocol) ? "http" : c->check->protocol;
     if (streq(c->check->type, "script"))
@@ -52,10 +52,10 @@ void check_distrust_consul(struct check *c)
 
 static const char *namespace_of(const struct alloc_runner *ar, const struct service_instance *is)
 {
-    const struct task_runner *tr = is->task ? task_home_find(&ar->home, is->task) : NULL;
+    const struct task_runner *tr = is->task ? alloc_context_task(&ar->ctx, is->task) : NULL;
     const struct consul_access *access =
-        tr ? task_consul(ar->home.group, tr->task) : ar->home.group->consul;
-    struct consul *consul = ar->home.env->consul;
+        tr ? task_consul(ar->ctx.group, tr->task) : ar->ctx.group->consul;
+    struct consul *consul = ar->ctx.env->consul;
     return access && !isempty(access->ns) && consul_edition(consul) == CONSUL_ENTERPRISE
                ? access->ns
                : NULL;
@@ -66,17 +66,17 @@ void check_report_to_consul(const struct check *c)
 {
     cleanup_buf struct buf path = {0}, body = {0}, key = {0};
     if (!c->in_consul || c->run_by_consul || !c->has_result || c->state.status == CHECK_PENDING ||
-        !consul_has_service(c->of->all->consul, c->instance->id))
+        !consul_has_service(c->parent->all->consul, c->instance->id))
         return;
     consul_check_result_write(check_status_name(c->state.status), nonull(c->text), &body);
     buf_printf(&path, "/v1/agent/check/update/" CONSUL_CHECK_PREFIX "%s", c->id);
     const struct consul_request r = {.method = "PUT",
                                      .path = path.p,
                                      .body = buf_str(&body),
-                                     .ns = namespace_of(c->of->ar, c->instance)};
+                                     .ns = namespace_of(c->parent->ar, c->instance)};
     buf_printf(&key, "%s %s", c->id, c->instance->id);
     if (!path.failed && !body.failed && !key.failed)
-        (void)consul_post(c->of->all->env->consul, key.p, &r, NULL,
+        (void)consul_post(c->parent->all->env->consul, key.p, &r, NULL,
                           now_wall() + c->check->interval);
 }
 

@@ -17,18 +17,18 @@ int checks_index_record(const char *record, struct map *ret)
     return r;
 }
 
-enum check_status checks_recall(const struct map *index, const char *id)
+enum check_status checks_saved_status(const struct map *index, const char *id)
 {
     const char *status = map_get(index, str_of(id));
     return status ? check_status_of(str_n(status, strcspn(status, "\n"))) : CHECK_PENDING;
 }
 
-bool checks_recall_restarting(const struct map *index, const char *id)
+bool checks_saved_restarting(const struct map *index, const char *id)
 {
     return has_prefix(nonull(map_get(index, str_of(id))), REGISTRATION_RESTARTING);
 }
 
-void checks_remember(struct alloc_checks *ac)
+void checks_save(struct alloc_checks *ac)
 {
     struct alloc_runner *ar = ac->ar;
     struct buf b = {0};
@@ -50,5 +50,5 @@ void checks_remember(struct alloc_checks *ac)
     ar->checks_record = text;
     int r = alloc_runner_save(ar, NULL, NULL);
     if (r < 0)
-        log_error("client", "cannot record allocation %s: %s", UUID_Z(&ar->home.id), strerror(-r));
+        log_error("client", "cannot record allocation %s: %s", UUID_Z(&ar->ctx.id), strerror(-r));
 }

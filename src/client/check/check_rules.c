@@ -91,15 +91,15 @@ bool check_restarts_due(struct check_restarts *r, const struct service_check *c,
     if (!p || p->limit <= 0 || status == CHECK_PENDING)
         return false;
     if (status == CHECK_PASSING || (status == CHECK_WARNING && p->ignore_warnings))
-        r->bad = 0;
+        r->failures = 0;
     else if (now >= r->grace_until)
-        r->bad++;
-    return r->bad >= p->limit;
+        r->failures++;
+    return r->failures >= p->limit;
 }
 
 /* ---- deployments ---- */
 
-bool check_lets_pass(const struct service_check *c, enum check_status s)
+bool check_is_acceptable(const struct service_check *c, enum check_status s)
 {
     bool ignores = streq(c->on_update, "ignore");
     if (s == CHECK_WARNING)

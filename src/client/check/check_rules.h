@@ -38,7 +38,7 @@ nsec_t check_next_due(nsec_t due, nsec_t interval, nsec_t now);
 /* The state for check_restart: the number of consecutive failures after the grace period. */
 struct check_restarts {
     nsec_t grace_until;
-    int64_t bad;
+    int64_t failures;
 };
 struct check_restarts check_restarts_begin(const struct service_check *c, nsec_t start);
 /* Counts a result and returns whether the task must restart. Call it after each run, and reset the
@@ -47,4 +47,4 @@ bool check_restarts_due(struct check_restarts *r, const struct service_check *c,
                         enum check_status status, nsec_t now);
 
 /* Returns whether this status lets a deployment continue, according to the check's `on_update`. */
-bool check_lets_pass(const struct service_check *c, enum check_status s);
+bool check_is_acceptable(const struct service_check *c, enum check_status s);

@@ -11,24 +11,24 @@
 static void on_due(void *user);
 
 /* Run times are rounded to this tick, so that checks share wake-ups. That halves their cost. */
-#define TURN (100 * NSEC_MSEC)
+#define TICK (100 * NSEC_MSEC)
 #define BEHIND_MAX_MS 100
 
 /* Returns whether a deployment or a drain waits for the allocation's health. */
 static bool is_awaited(const struct alloc_runner *ar)
 {
-    const bool has_deployment = !uuid_is_zero(&ar->home.alloc->deployment_id);
+    const bool has_deployment = !uuid_is_zero(&ar->ctx.alloc->deployment_id);
     return ar->health == TRI_UNSET && (has_deployment || ar->job->job->type == JOB_SERVICE) &&
            now_wall() - MAX(ar->received_at, ar->resumed_at) <
-               alloc_health_times(ar->home.group, has_deployment).healthy_deadline;
+               alloc_health_times(ar->ctx.group, has_deployment).healthy_deadline;
 }
 
 /* Consul runs its checks on its own schedule, so an awaited result is polled for. */
-void check_wait(struct check *c, nsec_t now)
+void check_schedule(struct check *c, nsec_t now)
 {
-    const bool polls = c->run_by_consul && !c->problem && check_counts(c) && c->subject.may_run &&
-                       is_awaited(c->of->ar);
-    nsec_t at = ((polls || c->runs_early ? now : MAX(c->due, now)) / TURN + 1) * TURN;
+    const bool polls = c->run_by_consul && !c->problem && check_is_enabled(c) &&
+                       c->subject.may_run && is_awaited(c->parent->ar);
+    nsec_t at = ((polls || c->runs_early ? now : MAX(c->due, now)) / TICK + 1) * TICK;
     env_timer_start(c->timer, on_due, (uint64_t)((at - now) / NSEC_MSEC));
 }
 
@@ -38,7 +38,7 @@ void check_wait(struct check *c, nsec_t now)
  * tasks, even if it names the one in which its script runs. */
 static void restart_tasks(struct check *c)
 {
-    struct task_home *h = &c->of->ar->home;
+    struct alloc_context *h = &c->parent->ar->ctx;
     char text[300];
     snprintf(text, sizeof(text), "healthcheck: check \"%s\" unhealthy", nonull(c->check->name));
     const struct task_note n = {.type = NOTE_RESTART_SIGNAL, .text = text};
@@ -61,32 +61,32 @@ static void set_text(struct check *c, const char *text)
 }
 
 /* A status that only initial_status and the thresholds have kept is no evidence of health. */
-static void note_state(struct check *c, enum check_status found, bool changed)
+static void update_health(struct check *c, enum check_status found, bool changed)
 {
-    struct alloc_runner *ar = c->of->ar;
-    bool lets = check_lets_pass(c->check, c->state.status) &&
-                (c->lets_since || check_lets_pass(c->check, found));
-    changed |= lets != (c->lets_since != 0);
-    c->lets_since = !lets ? 0 : c->lets_since ?: c->at;
+    struct alloc_runner *ar = c->parent->ar;
+    bool is_acceptable = check_is_acceptable(c->check, c->state.status) &&
+                         (c->passing_since || check_is_acceptable(c->check, found));
+    changed |= is_acceptable != (c->passing_since != 0);
+    c->passing_since = !is_acceptable ? 0 : c->passing_since ?: c->at;
     if (!changed)
         return;
-    log_debug("client", "alloc_id=%s service=%s: check \"%s\" is %s: %s", UUID_Z(&ar->home.id),
+    log_debug("client", "alloc_id=%s service=%s: check \"%s\" is %s: %s", UUID_Z(&ar->ctx.id),
               c->instance->name, nonull(c->check->name), check_status_name(c->state.status),
               nonull(c->text));
-    c->of->unrecorded = true; /* checks_look() records all changes of one loop iteration. */
-    allocs_soon(ar->allocs, ar);
+    c->parent->unrecorded = true; /* checks_update() records all changes of one loop iteration. */
+    allocs_schedule(ar->allocs, ar);
 }
 
 /* Consul takes "429 Too Many Requests" as a warning, and its users rely on that. */
-static enum check_status status_of_finding(const struct check *c, const struct check_finding *f)
+static enum check_status status_of_outcome(const struct check *c, const struct check_outcome *f)
 {
     return c->in_consul && f->http_status == 429 ? CHECK_WARNING : f->status;
 }
 
-static bool update_status(struct check *c, const struct check_finding *f)
+static bool update_status(struct check *c, const struct check_outcome *f)
 {
     if (!c->run_by_consul)
-        return check_state_add(&c->state, c->check, status_of_finding(c, f));
+        return check_state_add(&c->state, c->check, status_of_outcome(c, f));
     const bool changed = c->state.status != f->status; /* Consul has applied the thresholds. */
     c->state.status = f->status;
     return changed;
@@ -108,7 +108,7 @@ static bool update_phase(struct check *c)
 }
 
 /* Before its task first starts, a check that fails is still pending. */
-void check_take_result(struct check *c, const struct check_finding *f)
+void check_apply_outcome(struct check *c, const struct check_outcome *f)
 {
     c->at = now_wall();
     c->http_status = f->http_status;
@@ -120,24 +120,24 @@ void check_take_result(struct check *c, const struct check_finding *f)
     changed |= update_phase(c);
     c->has_result = true;
     if (c->state.status == CHECK_CRITICAL && (c->in_consul || !c->restarting_until))
-        c->of->ar->home.unlisted_at = now_mono();
-    note_state(c, status_of_finding(c, f), changed);
+        c->parent->ar->ctx.unlisted_at = now_mono();
+    update_health(c, status_of_outcome(c, f), changed);
     check_report_to_consul(c);
 }
 
 /* A task that has just started may not be ready, so its failing check stays pending. Consul has no
  * such status, and would keep the result of an earlier process. */
-static void take_early_result(struct check *c, const struct check_finding *f)
+static void apply_early_result(struct check *c, const struct check_outcome *f)
 {
     c->runs_early = false;
     if (c->awaits_pass && !c->in_consul && f->status == CHECK_CRITICAL &&
-        !check_lets_pass(c->check, f->status))
+        !check_is_acceptable(c->check, f->status))
         set_text(c, f->text);
     else
-        check_take_result(c, f);
+        check_apply_outcome(c, f);
 }
 
-void check_found(void *user, const struct check_finding *f)
+void check_run_done(void *user, const struct check_outcome *f)
 {
     struct check *c = user;
     nsec_t now = now_mono();
@@ -145,13 +145,13 @@ void check_found(void *user, const struct check_finding *f)
     c->probe = NULL;
     c->script = NULL;
     if (c->runs_early) {
-        take_early_result(c, f);
-        check_wait(c, now);
+        apply_early_result(c, f);
+        check_schedule(c, now);
         return;
     }
-    check_take_result(c, f);
+    check_apply_outcome(c, f);
     c->due = check_next_due(c->due, c->check->interval, now);
-    check_wait(c, now);
+    check_schedule(c, now);
     if (c->subject.grace_from &&
         check_restarts_due(&c->restarts, c->check, c->state.status, c->at)) {
         c->restarts = check_restarts_begin(c->check, c->at);
@@ -164,7 +164,7 @@ void check_found(void *user, const struct check_finding *f)
 /* Returns the task in which a script check runs, or NULL. */
 static struct task_runner *script_task(const struct check *c)
 {
-    struct task_home *h = &c->of->ar->home;
+    struct alloc_context *h = &c->parent->ar->ctx;
     return c->about ?: h->n_tasks == 1 ? h->tasks : NULL;
 }
 
@@ -173,13 +173,14 @@ static int run_script(struct check *c)
     struct task_runner *tr = script_task(c);
     if (!tr || tr->fsm.state != TFS_RUNNING || !tr->attempt)
         return -ESRCH;
-    return check_script_start(tr, c->check, c->check->timeout, check_found, c, &c->script);
+    return check_script_start(tr, c->check, c->check->timeout, check_run_done, c, &c->script);
 }
 
 static void on_slot(void *user, const struct err *timeout)
 {
     if (timeout)
-        check_found(user, &(struct check_finding){.status = CHECK_CRITICAL, .text = timeout->text});
+        check_run_done(user,
+                       &(struct check_outcome){.status = CHECK_CRITICAL, .text = timeout->text});
     else
         on_due(user);
 }
@@ -187,36 +188,38 @@ static void on_slot(void *user, const struct err *timeout)
 static int run_probe(struct check *c)
 {
     static const struct slot_limits limits = {"checks", .per_alloc = 64, .per_job = 1024};
-    const struct slot_request request = {&limits, c->of->ar->home.alloc, c->check->timeout};
-    struct checks *cs = c->of->all;
+    const struct slot_request request = {&limits, c->parent->ar->ctx.alloc, c->check->timeout};
+    struct checks *cs = c->parent->all;
     int r = c->slot ? 0 : slot_acquire(cs->env, &request, on_slot, c, &c->slot);
     if (r != 0)
         return r == SLOT_WAITS ? 0 : r;
-    if (!c->of->ns->thread && !(c->of->ns->thread = probe_thread_new(cs->env->loop)))
+    if (!c->parent->ns->thread && !(c->parent->ns->thread = probe_thread_new(cs->env->loop)))
         return -ENOMEM;
-    return probe_thread_submit(c->of->ns->thread, c->check, &c->target, check_found, c, &c->probe);
+    return probe_thread_submit(c->parent->ns->thread, c->check, &c->target, check_run_done, c,
+                               &c->probe);
 }
 
 static void on_due(void *user)
 {
     struct check *c = user;
-    struct check_finding f = {.status = CHECK_CRITICAL, .text = c->problem};
-    if (env_loop_is_behind(c->of->all->env)) { /* A job may have thousands that are due at once. */
+    struct check_outcome f = {.status = CHECK_CRITICAL, .text = c->problem};
+    if (env_loop_is_behind(
+            c->parent->all->env)) { /* A job may have thousands that are due at once. */
         env_timer_start(c->timer, on_due, 1 + (uint64_t)now_mono() % BEHIND_MAX_MS);
         return;
     }
-    if (!check_counts(c) || !c->subject.may_run) {
+    if (!check_is_enabled(c) || !c->subject.may_run) {
         c->slot = slot_release(c->slot);
         c->runs_early = false;
         if (c->due <= now_mono())
             c->due = check_next_due(c->due, c->check->interval, now_mono());
-        check_wait(c, now_mono());
+        check_schedule(c, now_mono());
         return;
     }
     if (c->run_by_consul && !c->problem) {
-        list_add_tail(&c->of->all->asking, &c->asking_node); /* For checks_consul_polled(). */
-        c->asked_at = now_mono();
-        consul_poll_checks(c->of->all->consul);
+        list_add_tail(&c->parent->all->polling, &c->poll_node); /* For checks_consul_polled(). */
+        c->polled_at = now_mono();
+        consul_poll_checks(c->parent->all->consul);
         return;
     }
     int r = c->problem ? -EINVAL : streq(c->check->type, "script") ? run_script(c) : run_probe(c);
@@ -224,7 +227,7 @@ static void on_due(void *user)
         return;
     if (!f.text)
         f.text = r == -ESRCH ? "nomad: the task does not run" : strerror(-r);
-    check_found(c, &f);
+    check_run_done(c, &f);
 }
 
 void check_begin(struct check *c)
@@ -234,16 +237,16 @@ void check_begin(struct check *c)
     uint64_t seed = hash_bytes(c->id, sizeof(c->id), 0);
     if (!c->due) {
         c->due = check_first_due(now - MIN(ago, interval), interval, seed);
-        c->runs_early = streq(c->check->type, "script") && c->subject.started && !c->lets_since;
+        c->runs_early = streq(c->check->type, "script") && c->subject.started && !c->passing_since;
     }
     if (c->due < now) /* The check predates this agent, or an update interrupted its run. */
         c->due = now + (nsec_t)(seed % (uint64_t)(interval / 2));
-    check_wait(c, now);
+    check_schedule(c, now);
 }
 
 static void cancel_run(struct check *c)
 {
-    list_del(&c->asking_node);
+    list_del(&c->poll_node);
     probe_request_cancel(take_ptr(c->probe));
     c->slot = slot_release(c->slot);
     check_script_cancel(take_ptr(c->script));

@@ -35,8 +35,8 @@ static bool is_expected_back(const struct task_runner *tr)
 static nsec_t grace_of_group(const struct alloc_runner *ar)
 {
     nsec_t from = 0;
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         const bool is_main = alloc_task_role(tr->task) == ROLE_MAIN;
         const bool is_sidecar = tr->task->lifecycle && tr->task->lifecycle->sidecar;
         if ((!is_main && !is_sidecar) || tr->fsm.state == TFS_DEAD ||
@@ -56,8 +56,8 @@ struct check_subject check_subject_of_group(const struct alloc_runner *ar)
 {
     struct check_subject s = {0};
     bool awaits_a_task = false, stops_a_task = false;
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         const struct check_subject own = check_subject_of_task(tr);
         s.is_restarting |= own.is_restarting;
         if (alloc_task_role(tr->task) == ROLE_POSTSTART_SIDECAR && !own.is_paused)
@@ -79,7 +79,7 @@ void check_extend_restart(struct check *c)
     c->restarting_until = now_wall() + RESTART_GRACE + 2 * c->time_to_pass + c->check->interval;
 }
 
-void check_follow(struct check *c, const struct check_subject *now)
+void check_update_subject(struct check *c, const struct check_subject *now)
 {
     const struct check_subject before = c->subject;
     const bool works = c->state.status > CHECK_CRITICAL;
@@ -91,10 +91,10 @@ void check_follow(struct check *c, const struct check_subject *now)
         c->restarts = check_restarts_begin(c->check, now->grace_from);
     if (now->started == before.started)
         return;
-    c->of->unrecorded = c->awaits_pass = true;
+    c->parent->unrecorded = c->awaits_pass = true;
     if (now->started && before.started) /* Another main task has served meanwhile. */
         return;
-    c->lets_since = 0;
+    c->passing_since = 0;
     if (!now->started) {
         c->state = (struct check_state){.status = CHECK_PENDING};
         c->is_starting = c->has_result = false;
@@ -104,8 +104,8 @@ void check_follow(struct check *c, const struct check_subject *now)
     check_restart_runs(c);
 }
 
-struct service_health checks_of_service(const struct alloc_runner *ar,
-                                        const struct service_instance *is)
+struct service_health checks_service_health(const struct alloc_runner *ar,
+                                            const struct service_instance *is)
 {
     bool is_critical = false, is_starting = true, is_restarting = true;
     const struct check *c = check_first_of_service(ar, is->id);

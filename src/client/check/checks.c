@@ -18,7 +18,7 @@ struct checks *checks_new(struct client_env *env)
     if (!cs)
         return NULL;
     cs->env = env;
-    list_init(&cs->asking);
+    list_init(&cs->polling);
     return cs;
 }
 
@@ -38,19 +38,19 @@ struct checks *checks_free(struct checks *cs)
 
 static bool is_checked(const struct alloc_runner *ar, const struct task_runner *tr)
 {
-    return services_have_checks(tr ? &tr->task->services : &ar->home.group->services) &&
+    return services_have_checks(tr ? &tr->task->services : &ar->ctx.group->services) &&
            services_are_up(ar, tr) && (!tr || task_values_are_known(tr));
 }
 
 /* Hashes everything that the list of checks depends on. */
-static uint64_t fingerprint(const struct alloc_runner *ar)
+static uint64_t hash_inputs(const struct alloc_runner *ar)
 {
-    uint64_t h = is_checked(ar, NULL) ? services_inputs(ar, NULL) : 1;
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    uint64_t h = is_checked(ar, NULL) ? services_input_hash(ar, NULL) : 1;
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         if (is_checked(ar, tr))
             h = hash_bytes(&tr->status.head.started_at, sizeof(nsec_t),
-                           h + i + services_inputs(ar, tr));
+                           h + i + services_input_hash(ar, tr));
     }
     return h;
 }
@@ -58,9 +58,9 @@ static uint64_t fingerprint(const struct alloc_runner *ar)
 /* ---- building the list ---- */
 
 /* `owner`, `tr` and `reach` belong to the task or group whose services are being added. */
-struct making {
-    struct alloc_checks *of;
-    struct service_home home;
+struct list_builder {
+    struct alloc_checks *parent;
+    struct service_context owner;
     struct task_runner *tr;
     struct check_subject group;
     const struct check_reach *reach;
@@ -92,24 +92,24 @@ static int index_by_service(const struct list *list, struct map *ret)
 }
 
 /* Jobs submitted before checks were supported may have invalid values. */
-static void tame(struct service_check *c)
+static void clamp_timing(struct service_check *c)
 {
     c->interval = MAX(c->interval, NSEC_SEC);
     c->timeout = c->timeout > 0 ? c->timeout : c->interval;
 }
 
-static int find_address(struct check *c, const struct making *m)
+static int find_address(struct check *c, const struct list_builder *m)
 {
     const struct service *s = c->instance->service;
     const struct service_check *k = c->check;
-    struct arena *a = m->of->arena;
+    struct arena *a = m->parent->arena;
     struct err err;
     if (streq(k->type, "script"))
         return 0;
     const char *mode = !isempty(k->address_mode) ? k->address_mode
                        : isempty(s->address)     ? "host"
                                                  : "auto";
-    int r = service_address(a, &m->home, s->address, mode,
+    int r = service_address(a, &m->owner, s->address, mode,
                             isempty(k->port_label) ? s->port_label : k->port_label,
                             &c->target.address, &c->target.port, &err);
     if (r == -EINVAL)
@@ -120,7 +120,7 @@ static int find_address(struct check *c, const struct making *m)
 }
 
 /* Nomad's check ID covers only a part of a check's settings. */
-static bool asks_the_same(const struct check *a, const struct check *b)
+static bool is_same_check(const struct check *a, const struct check *b)
 {
     return a->in_consul == b->in_consul && a->run_by_consul == b->run_by_consul &&
            streq(a->target.address, b->target.address) && a->target.port == b->target.port &&
@@ -128,13 +128,13 @@ static bool asks_the_same(const struct check *a, const struct check *b)
 }
 
 /* The service's phase is inherited even if the check's settings have changed. */
-static void take_over(struct check *c, struct check *old)
+static void inherit_state(struct check *c, struct check *old)
 {
     c->is_starting = old->is_starting;
     c->awaits_pass = old->awaits_pass;
     c->restarting_until = old->restarting_until;
     c->time_to_pass = old->time_to_pass;
-    if (old->tr != c->tr || old->about != c->about || !asks_the_same(c, old) ||
+    if (old->tr != c->tr || old->about != c->about || !is_same_check(c, old) ||
         (c->tr && old->subject.started != c->subject.started)) {
         check_distrust_consul(c);
         return;
@@ -142,7 +142,7 @@ static void take_over(struct check *c, struct check *old)
     c->subject = old->subject;
     c->state = old->state;
     c->has_result = old->has_result;
-    c->lets_since = old->lets_since;
+    c->passing_since = old->passing_since;
     c->distrust_until = old->distrust_until;
     c->at = old->at;
     c->http_status = old->http_status;
@@ -150,39 +150,39 @@ static void take_over(struct check *c, struct check *old)
     c->runs_early = old->runs_early;
     c->text = take_ptr(old->text);
     c->restarts = old->restarts;
-    if (streq(c->check->type, "script") && c->has_result && c->at < c->of->ar->received_at) {
-        c->lets_since = 0; /* The result is older than the deployment. */
+    if (streq(c->check->type, "script") && c->has_result && c->at < c->parent->ar->received_at) {
+        c->passing_since = 0; /* The result is older than the deployment. */
         c->runs_early = true;
     }
 }
 
 /* Consul may have another result by now than the one that an earlier agent has recorded. */
-static void begin_state(struct check *c, const struct making *m)
+static void init_state(struct check *c, const struct list_builder *m)
 {
-    const enum check_status recorded = checks_recall(&m->recorded, c->id);
+    const enum check_status recorded = checks_saved_status(&m->recorded, c->id);
     struct check *old = map_get(&m->old_by_id, str_of(c->id));
     c->state = check_state_begin(c->check);
     c->has_result = recorded != CHECK_PENDING;
     c->is_starting = c->awaits_pass = !c->has_result;
     if (c->has_result)
         c->state.status = recorded;
-    if (checks_recall_restarting(&m->recorded, c->id))
+    if (checks_saved_restarting(&m->recorded, c->id))
         check_extend_restart(c);
     c->restarts = check_restarts_begin(c->check, c->subject.grace_from);
     c->at = now_wall();
-    if (c->has_result && !c->run_by_consul && check_lets_pass(c->check, recorded))
-        c->lets_since = c->at;
+    if (c->has_result && !c->run_by_consul && check_is_acceptable(c->check, recorded))
+        c->passing_since = c->at;
     if (old)
-        take_over(c, old);
+        inherit_state(c, old);
 }
 
 /* Checks of two services can have the same ID in Nomad, so one of them adds its service to it. Each
  * keeps its ID when the other one comes or goes, because its status belongs to that. */
-static int choose_id(struct check *c, const struct making *m)
+static int choose_id(struct check *c, const struct list_builder *m)
 {
     char own[CHECK_ID_SIZE];
-    if (check_make_id(m->home.alloc, c->check, NULL, c->id) < 0 ||
-        check_make_id(m->home.alloc, c->check, c->instance->id, own) < 0)
+    if (check_make_id(m->owner.alloc, c->check, NULL, c->id) < 0 ||
+        check_make_id(m->owner.alloc, c->check, c->instance->id, own) < 0)
         return -ENOMEM;
     const struct check *holder = map_get(&m->old_by_id, str_of(c->id));
     const bool needs_own = map_get(&m->old_by_id, str_of(own)) ||
@@ -193,22 +193,23 @@ static int choose_id(struct check *c, const struct making *m)
     return 0;
 }
 
-static int add_check(struct making *m, const struct service_instance *i, struct service_check *k)
+static int add_check(struct list_builder *m, const struct service_instance *i,
+                     struct service_check *k)
 {
-    struct checks *cs = m->of->all;
+    struct checks *cs = m->parent->all;
     struct check *c = calloc(1, sizeof(*c));
     if (!c)
         return -ENOMEM;
-    *c = (struct check){.of = m->of,
+    *c = (struct check){.parent = m->parent,
                         .tr = m->tr,
                         .instance = i,
                         .check = k,
-                        .about = m->tr ?: task_home_find(&m->of->ar->home, k->task_name),
+                        .about = m->tr ?: alloc_context_task(&m->parent->ar->ctx, k->task_name),
                         .target = {.reach = m->reach},
                         .in_consul = streq(i->provider, "consul")};
     list_init(&c->node);
-    list_init(&c->asking_node);
-    tame(k);
+    list_init(&c->poll_node);
+    clamp_timing(k);
     c->timer = env_timer_new(cs->env, c);
     int r = c->timer ? choose_id(c, m) : -ENOMEM;
     if (r == 0)
@@ -221,37 +222,38 @@ static int add_check(struct making *m, const struct service_instance *i, struct 
     }
     c->run_by_consul = c->in_consul && check_consul_may_run(c);
     c->subject = c->about ? check_subject_of_task(c->about) : m->group;
-    begin_state(c, m);
+    init_state(c, m);
     list_add_tail(&m->list, &c->node);
     return 0;
 }
 
-static bool are_checked(const struct checks *cs, const struct service_instance *i)
+static bool provider_has_checks(const struct checks *cs, const struct service_instance *i)
 {
     return streq(i->provider, "nomad") || (streq(i->provider, "consul") && cs->consul);
 }
 
-static int add_services(struct making *m)
+static int add_services(struct list_builder *m)
 {
     struct objs instances = {0};
-    int r = service_instances(m->of->arena, &m->home, &instances);
+    int r = service_instances(m->parent->arena, &m->owner, &instances);
     OBJS_FOR (const struct service_instance, i, instances) {
-        for (size_t k = 0; r == 0 && k < i->service->checks.n && are_checked(m->of->all, i); k++)
+        for (size_t k = 0;
+             r == 0 && k < i->service->checks.n && provider_has_checks(m->parent->all, i); k++)
             r = add_check(m, i, i->service->checks.items[k]);
     }
     return r;
 }
 
-static int add_owner(struct making *m, struct task_runner *tr)
+static int add_owner(struct list_builder *m, struct task_runner *tr)
 {
     struct task_env env = {0};
-    struct alloc_runner *ar = m->of->ar;
+    struct alloc_runner *ar = m->parent->ar;
     if (!is_checked(ar, tr))
         return 0;
     m->tr = tr;
-    m->home = service_home_of(ar, tr ? tr->task : NULL, &env);
-    m->reach = check_reach_of(m->of->arena, &ar->home, tr ? tr->task : NULL);
-    int r = m->reach ? task_home_env(&ar->home, tr, m->of->arena, &env) : -ENOMEM;
+    m->owner = service_context_of(ar, tr ? tr->task : NULL, &env);
+    m->reach = check_reach_of(m->parent->arena, &ar->ctx, tr ? tr->task : NULL);
+    int r = m->reach ? alloc_context_env(&ar->ctx, tr, m->parent->arena, &env) : -ENOMEM;
     return r < 0 ? r : add_services(m);
 }
 
@@ -261,27 +263,27 @@ static void free_all(struct list *list)
         check_free(list_item(list->next, struct check, node));
 }
 
-static int add_owners(struct making *m)
+static int add_owners(struct list_builder *m)
 {
-    struct alloc_runner *ar = m->of->ar;
-    int r = index_by_id(&m->of->list, &m->old_by_id);
-    if (r == 0 && (!m->of->seen || services_are_unknown(ar)))
+    struct alloc_runner *ar = m->parent->ar;
+    int r = index_by_id(&m->parent->list, &m->old_by_id);
+    if (r == 0 && (!m->parent->input_hash || services_are_unknown(ar)))
         r = checks_index_record(ar->checks_record, &m->recorded);
     if (r == 0)
         r = add_owner(m, NULL);
-    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++)
-        r = add_owner(m, &ar->home.tasks[i]);
+    for (size_t i = 0; r == 0 && i < ar->ctx.n_tasks; i++)
+        r = add_owner(m, &ar->ctx.tasks[i]);
     map_free(&m->by_id);
     map_free(&m->old_by_id);
     map_free(&m->recorded);
     return r;
 }
 
-static int make_anew(struct alloc_checks *ac)
+static int rebuild_checks(struct alloc_checks *ac)
 {
     struct arena *before = ac->arena;
     struct map by_service = {0};
-    struct making m = {.of = ac, .group = check_subject_of_group(ac->ar)};
+    struct list_builder m = {.parent = ac, .group = check_subject_of_group(ac->ar)};
     list_init(&m.list);
     ac->arena = arena_new(0);
     int r = ac->arena ? add_owners(&m) : -ENOMEM;
@@ -312,7 +314,7 @@ static struct alloc_checks *checks_of(struct checks *cs, struct alloc_runner *ar
     if (ar->checks)
         return ar->checks;
     struct check_namespace *ns =
-        map_get_or_create(&cs->namespaces, nonull(ar->home.alloc->ns), sizeof(*ns));
+        map_get_or_create(&cs->namespaces, nonull(ar->ctx.alloc->ns), sizeof(*ns));
     if (ns && (ar->checks = calloc(1, sizeof(*ar->checks)))) {
         *ar->checks = (struct alloc_checks){.all = cs, .ns = ns, .ar = ar};
         list_init(&ar->checks->list);
@@ -320,27 +322,27 @@ static struct alloc_checks *checks_of(struct checks *cs, struct alloc_runner *ar
     return ar->checks;
 }
 
-void checks_look(struct checks *cs, struct alloc_runner *ar)
+void checks_update(struct checks *cs, struct alloc_runner *ar)
 {
-    if (!ar->checks && (!ar->home.group || !group_has_checks(ar->home.group)))
+    if (!ar->checks && (!ar->ctx.group || !group_has_checks(ar->ctx.group)))
         return;
     struct alloc_checks *ac = checks_of(cs, ar);
-    uint64_t seen = fingerprint(ar);
-    int r = !ac ? -ENOMEM : seen == ac->seen ? 0 : make_anew(ac);
+    uint64_t seen = hash_inputs(ar);
+    int r = !ac ? -ENOMEM : seen == ac->input_hash ? 0 : rebuild_checks(ac);
     if (r < 0) {
-        log_error("client", "checks of allocation %s: %s", UUID_Z(&ar->home.id), strerror(-r));
+        log_error("client", "checks of allocation %s: %s", UUID_Z(&ar->ctx.id), strerror(-r));
         return;
     }
     const struct check_subject group = check_subject_of_group(ar);
     list_for_each (it, &ac->list) {
         struct check *c = list_item(it, struct check, node);
         const struct check_subject own = c->about ? check_subject_of_task(c->about) : group;
-        check_follow(c, &own);
+        check_update_subject(c, &own);
     }
     /* The record keeps what it has for checks whose task's values are not known yet. */
-    if ((ac->seen != seen || ac->unrecorded) && !services_are_unknown(ar))
-        checks_remember(ac);
-    ac->seen = seen;
+    if ((ac->input_hash != seen || ac->unrecorded) && !services_are_unknown(ar))
+        checks_save(ac);
+    ac->input_hash = seen;
 }
 
 void checks_drop(struct alloc_runner *ar)
@@ -363,15 +365,15 @@ nsec_t checks_passing_since(const struct alloc_runner *ar)
     for (const struct list *it = ar->checks ? ar->checks->list.next : NULL;
          it && it != &ar->checks->list; it = it->next) {
         const struct check *c = list_item(it, struct check, node);
-        if (!check_counts(c) || c->subject.is_paused)
+        if (!check_is_enabled(c) || c->subject.is_paused)
             continue;
-        is_unknown |= c->in_consul && !consul_has_service(c->of->all->consul, c->instance->id);
-        if (c->in_consul && check_lets_pass(c->check, CHECK_CRITICAL))
+        is_unknown |= c->in_consul && !consul_has_service(c->parent->all->consul, c->instance->id);
+        if (c->in_consul && check_is_acceptable(c->check, CHECK_CRITICAL))
             continue; /* Consul has no pending state, so Nomad does not wait for a first result. */
-        if (!check_lets_pass(c->check, c->state.status))
+        if (!check_is_acceptable(c->check, c->state.status))
             return 0;
-        is_unknown |= !c->lets_since || check_poll_is_late(c);
-        since = MAX(since, c->lets_since);
+        is_unknown |= !c->passing_since || check_poll_is_late(c);
+        since = MAX(since, c->passing_since);
     }
     return is_unknown ? CHECKS_UNKNOWN : since;
 }
@@ -383,13 +385,13 @@ static struct check_result *result_of(struct arena *a, const struct check *c)
         return NULL;
     r->id = arena_strdup(a, c->id);
     r->mode = check_mode_name(c->check);
-    const char *outage = c->run_by_consul ? consul_poll_error(c->of->all->consul) : NULL;
+    const char *outage = c->run_by_consul ? consul_poll_error(c->parent->all->consul) : NULL;
     r->status = check_result_name(outage ? CHECK_PENDING : c->state.status);
     r->status_code = c->http_status;
     r->output = outage ? arena_printf(a, "nomad: Consul is unavailable: %s", outage)
                        : arena_strdup(a, c->text ? c->text : "nomad: waiting to run");
     r->timestamp = c->at / NSEC_SEC;
-    r->group = arena_strdup(a, nonull(c->of->ar->home.alloc->name));
+    r->group = arena_strdup(a, nonull(c->parent->ar->ctx.alloc->name));
     r->task = c->tr ? arena_strdup(a, c->tr->task->name) : NULL;
     r->service = arena_strdup(a, nonull(c->instance->name));
     r->check = arena_strdup(a, nonull(c->check->name));
@@ -402,8 +404,8 @@ int checks_results(const struct alloc_runner *ar, struct arena *a, struct omap *
         return 0;
     list_for_each (it, &ar->checks->list) {
         const struct check *c = list_item(it, struct check, node);
-        struct check_result *r = check_counts(c) ? result_of(a, c) : NULL;
-        if (!check_counts(c))
+        struct check_result *r = check_is_enabled(c) ? result_of(a, c) : NULL;
+        if (!check_is_enabled(c))
             continue;
         if (!r || omap_push(a, ret, r->id, r) < 0)
             return -ENOMEM;

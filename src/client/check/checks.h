@@ -11,13 +11,13 @@
 #include "client/service/alloc_services.h"
 
 struct checks;
-struct consul_keeper;
+struct consul_sync;
 
 /* Returns NULL if memory is short. Nothing runs until there is a check. */
 struct checks *checks_new(struct client_env *env);
 /* Sets the manager of the Consul services, which is borrowed. Their checks are skipped unless
  * `is_present` says that the node has Consul. */
-void checks_use_consul(struct checks *cs, struct consul_keeper *k, bool is_present);
+void checks_use_consul(struct checks *cs, struct consul_sync *k, bool is_present);
 /* Applies the results once Consul's checks have been polled. */
 void checks_consul_polled(struct checks *cs);
 /* Sends Consul the results of the checks that this agent runs for service `id`. Call it when Consul
@@ -27,7 +27,7 @@ void checks_consul_registered(const struct alloc_runner *ar, const char *id);
 struct checks *checks_free(struct checks *cs);
 
 /* Starts, updates and stops the allocation's checks to match its current state. */
-void checks_look(struct checks *cs, struct alloc_runner *ar);
+void checks_update(struct checks *cs, struct alloc_runner *ar);
 /* Stops and frees the allocation's checks. Call it before its tasks are freed. */
 void checks_drop(struct alloc_runner *ar);
 
@@ -37,8 +37,8 @@ void checks_drop(struct alloc_runner *ar);
  * known to fail, but a result or a registration is missing. */
 nsec_t checks_passing_since(const struct alloc_runner *ar);
 /* Returns the combined status of a service's checks. */
-struct service_health checks_of_service(const struct alloc_runner *ar,
-                                        const struct service_instance *is);
+struct service_health checks_service_health(const struct alloc_runner *ar,
+                                            const struct service_instance *is);
 /* Writes the body of the request that registers a service and its checks in Consul
  * (consul/service.h). Returns 0 or -ENOMEM. */
 int checks_consul_body(const struct alloc_runner *ar, const struct service_instance *is,

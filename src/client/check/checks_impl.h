@@ -19,9 +19,9 @@ struct check_namespace {
 struct checks {
     struct client_env *env;
     struct map namespaces; /* name -> check_namespace */
-    struct consul_keeper *consul;
-    bool has_consul;    /* False on a node that has never had Consul. */
-    struct list asking; /* The checks that wait for their status from Consul. */
+    struct consul_sync *consul;
+    bool has_consul;     /* False on a node that has never had Consul. */
+    struct list polling; /* The checks that wait for their status from Consul. */
 };
 
 /* The checks of one allocation, stored in alloc_runner.checks. */
@@ -32,8 +32,8 @@ struct alloc_checks {
     struct arena *arena;   /* Owns the service instances that the checks borrow. */
     struct list list;      /* The checks, linked by check.node. */
     struct map by_service; /* service_instance.id -> its first check */
-    uint64_t seen;         /* A hash of the inputs from which the list was built. */
-    bool unrecorded;       /* A status has changed since checks_remember(). */
+    uint64_t input_hash;   /* A hash of the inputs from which the list was built. */
+    bool unrecorded;       /* A status has changed since checks_save(). */
 };
 
 /* The state of the tasks that a check is about. */
@@ -48,9 +48,9 @@ struct check_subject {
 };
 
 struct check {
-    struct list node, asking_node;
+    struct list node, poll_node;
     struct check *next_of_service; /* NULL for the last check of its service. */
-    struct alloc_checks *of;
+    struct alloc_checks *parent;
     struct task_runner *tr;    /* The task that owns the service, or NULL for the group. */
     struct task_runner *about; /* The task that owns it or that it names, or NULL. */
     const struct service_instance *instance;
@@ -64,7 +64,7 @@ struct check {
     struct slot *slot; /* Held or awaited for the probe. */
     struct probe_request *probe;
     struct check_script *script; /* `probe` or `script` is set while a run is in progress. */
-    nsec_t asked_at;    /* The monotonic time since which it has waited for a poll of Consul. */
+    nsec_t polled_at;   /* The monotonic time since which it has waited for a poll of Consul. */
     nsec_t due;         /* The monotonic time of the next run. */
     bool in_consul;     /* The check belongs to a Consul service. */
     bool run_by_consul; /* Otherwise this agent runs it. */
@@ -81,7 +81,8 @@ struct check {
     /* Until this monotonic time, Consul's result may be that of an earlier process. */
     nsec_t distrust_until;
     struct check_restarts restarts;
-    nsec_t lets_since; /* The wall-clock time since which it has let a deployment continue, or 0. */
+    nsec_t
+        passing_since; /* The wall-clock time since which it has let a deployment continue, or 0. */
     nsec_t at; /* The wall-clock time of the last result, or else of the check's creation. */
     int http_status;
     char *text; /* The last output, or NULL. */
@@ -101,23 +102,23 @@ void check_restart_runs(struct check *c);
 struct check *check_free(struct check *c); /* Accepts NULL and returns NULL. */
 
 /* Sets the timer for the next run, which is due at `c->due`. */
-void check_wait(struct check *c, nsec_t now);
+void check_schedule(struct check *c, nsec_t now);
 /* Handles the outcome of a run and schedules the next. This is a check_done_cb. */
-void check_found(void *check, const struct check_finding *f);
+void check_run_done(void *check, const struct check_outcome *f);
 /* Applies an outcome to the status, without counting it for check_restart. */
-void check_take_result(struct check *c, const struct check_finding *f);
+void check_apply_outcome(struct check *c, const struct check_outcome *f);
 
 /* Returns whether Consul may have stalled, in which case the check's last result says nothing. */
 static inline bool check_poll_is_late(const struct check *c)
 {
-    return !list_empty(&c->asking_node) && now_mono() - c->asked_at > NSEC_SEC;
+    return !list_empty(&c->poll_node) && now_mono() - c->polled_at > NSEC_SEC;
 }
 
 /* These two return the current state of a task, or of the group's tasks (check_subject.c). */
 struct check_subject check_subject_of_task(const struct task_runner *tr);
 struct check_subject check_subject_of_group(const struct alloc_runner *ar);
 /* Updates the check for the current state of its tasks. */
-void check_follow(struct check *c, const struct check_subject *now);
+void check_update_subject(struct check *c, const struct check_subject *now);
 /* Begins or prolongs the phase REGISTRATION_RESTARTING. */
 void check_extend_restart(struct check *c);
 
@@ -130,9 +131,9 @@ void check_distrust_consul(struct check *c);
 void check_report_to_consul(const struct check *c);
 
 /* Returns false for a Consul check on a node without Consul, which is ignored. */
-static inline bool check_counts(const struct check *c)
+static inline bool check_is_enabled(const struct check *c)
 {
-    return !c->in_consul || c->of->all->has_consul;
+    return !c->in_consul || c->parent->all->has_consul;
 }
 
 /* Writes the check's ID in Consul to `ret`, and returns that string. */
@@ -140,12 +141,12 @@ const char *check_consul_id(const struct check *c, struct buf *ret);
 
 /* Saves the statuses in the allocation's record, as one "<id> <status>" line each
  * (check_record.c). */
-void checks_remember(struct alloc_checks *ac);
+void checks_save(struct alloc_checks *ac);
 /* Indexes the lines of a record by check ID. The map borrows the record. Returns 0 or -ENOMEM. */
 int checks_index_record(const char *record, struct map *ret);
 /* Returns the recorded status, or CHECK_PENDING if the earlier agent had not run the check. */
-enum check_status checks_recall(const struct map *index, const char *id);
-bool checks_recall_restarting(const struct map *index, const char *id);
+enum check_status checks_saved_status(const struct map *index, const char *id);
+bool checks_saved_restarting(const struct map *index, const char *id);
 
 /* Computes Nomad's ID for a check (check_id.c). `salt` distinguishes checks that would have the
  * same ID, and may be NULL. */

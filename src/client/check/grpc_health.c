@@ -21,7 +21,7 @@ void grpc_health_request(struct buf *b, const char *service)
     buf_add(b, message.p, message.n);
 }
 
-static int skip(struct reader *r, unsigned wire)
+static int skip_field(struct reader *r, unsigned wire)
 {
     uint64_t n = wire == WIRE_64 ? 8 : wire == WIRE_32 ? 4 : 0;
     struct str bytes;
@@ -32,7 +32,7 @@ static int skip(struct reader *r, unsigned wire)
     return n > reader_left(r) ? -EBADMSG : reader_bytes(r, n, &bytes);
 }
 
-int grpc_health_answer(struct str body)
+int grpc_health_parse(struct str body)
 {
     struct reader r = reader_of(body.p, body.n);
     uint64_t status = GRPC_UNKNOWN, key;
@@ -45,7 +45,8 @@ int grpc_health_answer(struct str body)
     while (reader_left(&r) > 0) {
         if (reader_varint(&r, &key) < 0)
             return -EBADMSG;
-        if (key == KEY(1, WIRE_VARINT) ? reader_varint(&r, &status) < 0 : skip(&r, key & 7) < 0)
+        if (key == KEY(1, WIRE_VARINT) ? reader_varint(&r, &status) < 0
+                                       : skip_field(&r, key & 7) < 0)
             return -EBADMSG;
     }
     return status <= GRPC_SERVICE_UNKNOWN ? (int)status : GRPC_UNKNOWN;

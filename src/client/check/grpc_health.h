@@ -10,4 +10,4 @@ enum grpc_serving { GRPC_UNKNOWN, GRPC_SERVING, GRPC_NOT_SERVING, GRPC_SERVICE_U
 /* Appends a request to `b`. An empty `service` asks about the server as a whole. */
 void grpc_health_request(struct buf *b, const char *service);
 /* Parses a response body. Returns an enum grpc_serving, or -EBADMSG. */
-int grpc_health_answer(struct str body);
+int grpc_health_parse(struct str body);

@@ -3,21 +3,21 @@
 
 #include "base/macros.h"
 
-#define TIME_PER_PLACE (250 * NSEC_MSEC)
+#define RELEASE_INTERVAL (250 * NSEC_MSEC)
 
-bool lookup_quota_take(struct lookup_quota *q, nsec_t now)
+bool lookup_quota_acquire(struct lookup_quota *q, nsec_t now)
 {
     const nsec_t abandoned =
-        (MAX(q->abandoned_until - now, (nsec_t)0) + TIME_PER_PLACE - 1) / TIME_PER_PLACE;
+        (MAX(q->abandoned_until - now, (nsec_t)0) + RELEASE_INTERVAL - 1) / RELEASE_INTERVAL;
     if (q->running + abandoned >= LOOKUP_QUOTA_MAX)
         return false;
     q->running++;
     return true;
 }
 
-void lookup_quota_give_back(struct lookup_quota *q, bool is_abandoned, nsec_t now)
+void lookup_quota_release(struct lookup_quota *q, bool is_abandoned, nsec_t now)
 {
     q->running--;
     if (is_abandoned)
-        q->abandoned_until = MAX(q->abandoned_until, now) + TIME_PER_PLACE;
+        q->abandoned_until = MAX(q->abandoned_until, now) + RELEASE_INTERVAL;
 }

@@ -16,6 +16,6 @@ struct lookup_quota {
 };
 
 /* Counts a new lookup. Returns false if the limit has been reached. */
-bool lookup_quota_take(struct lookup_quota *q, nsec_t now);
+bool lookup_quota_acquire(struct lookup_quota *q, nsec_t now);
 /* Ends a lookup. Pass `is_abandoned` if its thread may still be running. */
-void lookup_quota_give_back(struct lookup_quota *q, bool is_abandoned, nsec_t now);
+void lookup_quota_release(struct lookup_quota *q, bool is_abandoned, nsec_t now);

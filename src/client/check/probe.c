@@ -27,13 +27,13 @@ struct check_probe {
     struct lookup_quota *lookups;
     bool is_numeric; /* The next connection goes to an IP address, which needs no lookup. */
     bool looks_up;   /* The probe counts against `lookups`. */
-    check_found_cb found;
+    check_done_cb done;
     void *user;
     CURL *h;
     struct curl_transfer *transfer;
     struct curl_slist *headers, *last_header, *connect_to;
-    struct buf url, request, answer;
-    bool answered; /* A complete response head has arrived. */
+    struct buf url, request, body;
+    bool has_response; /* A complete response head has arrived. */
     size_t header_bytes;
     struct probe_socket sockets[2]; /* The newest ones of IPv4 and of IPv6. */
     struct socket_guard *guard;     /* NULL unless the check is gRPC without TLS. */
@@ -48,7 +48,7 @@ struct check_probe {
 static void end_lookup(struct check_probe *p, bool is_abandoned)
 {
     if (p->looks_up)
-        lookup_quota_give_back(p->lookups, is_abandoned, now_mono());
+        lookup_quota_release(p->lookups, is_abandoned, now_mono());
     p->looks_up = false;
 }
 
@@ -69,7 +69,7 @@ static struct check_probe *probe_free(struct check_probe *p)
     curl_slist_free_all(p->connect_to);
     buf_free(&p->url);
     buf_free(&p->request);
-    buf_free(&p->answer);
+    buf_free(&p->body);
     free(p);
     return NULL;
 }
@@ -88,8 +88,9 @@ struct check_probe *check_probe_cancel(struct check_probe *p)
 static int begin_lookup_cb(void *resolver unused_arg, void *reserved unused_arg, void *user)
 {
     struct check_probe *p = user;
-    p->answered = false;
-    if (p->is_numeric || p->looks_up || (p->looks_up = lookup_quota_take(p->lookups, now_mono())))
+    p->has_response = false;
+    if (p->is_numeric || p->looks_up ||
+        (p->looks_up = lookup_quota_acquire(p->lookups, now_mono())))
         return 0;
     snprintf(p->refusal, sizeof(p->refusal),
              "nomad: the checks of this namespace wait for too many lookups of host names (the "
@@ -120,7 +121,7 @@ static curl_socket_t open_socket_cb(void *user, curlsocktype purpose unused_arg,
                                     struct curl_sockaddr *to)
 {
     struct check_probe *p = user;
-    p->answered = false; /* The response that redirected here is not the result. */
+    p->has_response = false; /* The response that redirected here is not the result. */
     p->is_numeric = false;
     end_lookup(p, false);
     if (!check_reach_allows(p->reach, &to->addr))
@@ -162,9 +163,9 @@ static int limit_bytes_cb(void *user, curl_off_t down_total unused_arg, curl_off
 static size_t on_data(char *data, size_t size, size_t n, void *user)
 {
     struct check_probe *p = user;
-    size_t room = TEXT_MAX - MIN(p->answer.n, (size_t)TEXT_MAX);
-    buf_add(&p->answer, data, MIN(size * n, room));
-    return size * n > room ? 0 : size * n;
+    size_t space = TEXT_MAX - MIN(p->body.n, (size_t)TEXT_MAX);
+    buf_add(&p->body, data, MIN(size * n, space));
+    return size * n > space ? 0 : size * n;
 }
 
 /* Matches a line "name: value", ignoring the case of the name. */
@@ -188,14 +189,14 @@ static size_t on_header(char *data, size_t size, size_t n, void *user)
     int64_t status;
     p->header_bytes += line.n + HEADER_OVERHEAD;
     if (p->header_bytes > HEADERS_MAX_KIB << 10) {
-        p->answered = false;
+        p->has_response = false;
         snprintf(p->refusal, sizeof(p->refusal),
                  "nomad: the response headers are too large (the limit is %d KiB)",
                  HEADERS_MAX_KIB);
         return 0;
     }
-    p->answered &= !str_has_prefix(line, "HTTP/"); /* Another response begins. */
-    p->answered |= str_eqz(line, "\r\n") || str_eqz(line, "\n");
+    p->has_response &= !str_has_prefix(line, "HTTP/"); /* Another response begins. */
+    p->has_response |= str_eqz(line, "\r\n") || str_eqz(line, "\n");
     p->attempted = false;
     if (header_is(line, "grpc-status", &value) && parse_i64(value, &status) == 0)
         p->grpc_status = (int)status;
@@ -214,17 +215,17 @@ static bool is_final_response(long status, CURLcode r)
     return status >= 200 || status == 101;
 }
 
-static enum check_status judge_http(const struct check_probe *p, struct check_finding *f)
+static enum check_status evaluate_http(const struct check_probe *p, struct check_outcome *f)
 {
-    f->text = nonull(p->answer.p);
+    f->text = nonull(p->body.p);
     if (f->http_status == 200)
         f->text = "nomad: http ok"; /* As in Nomad, so that nobody relies on the page's content. */
     return f->http_status < 400 ? CHECK_PASSING : CHECK_CRITICAL;
 }
 
-static enum check_status judge_grpc(struct check_probe *p, struct check_finding *f)
+static enum check_status evaluate_grpc(struct check_probe *p, struct check_outcome *f)
 {
-    int serving = grpc_health_answer(buf_str(&p->answer));
+    int serving = grpc_health_parse(buf_str(&p->body));
     if (f->http_status == 200 && p->grpc_status == GRPC_OK && serving == GRPC_SERVING) {
         f->text = "nomad: grpc ok";
         return CHECK_PASSING;
@@ -242,21 +243,21 @@ static void on_done(void *user, CURL *h, CURLcode r)
 {
     struct check_probe *p = user;
     const struct service_check *c = p->check;
-    struct check_finding f = {.status = CHECK_CRITICAL, .text = "nomad: tcp ok"};
+    struct check_outcome f = {.status = CHECK_CRITICAL, .text = "nomad: tcp ok"};
     long http_status = 0;
     end_lookup(p, r == CURLE_OPERATION_TIMEDOUT);
     if (end_guard(p)) {
-        p->answered = false;
+        p->has_response = false;
         explain_flood(p, SOCKET_GUARD_MAX_KIB);
     }
     curl_easy_getinfo(h, CURLINFO_RESPONSE_CODE, &http_status);
     f.http_status = (int)http_status;
     if (streq(c->type, "tcp") && r == CURLE_OK)
         f.status = CHECK_PASSING;
-    else if (streq(c->type, "http") && p->answered && is_final_response(http_status, r))
-        f.status = judge_http(p, &f);
-    else if (streq(c->type, "grpc") && p->answered && r == CURLE_OK)
-        f.status = judge_grpc(p, &f);
+    else if (streq(c->type, "http") && p->has_response && is_final_response(http_status, r))
+        f.status = evaluate_http(p, &f);
+    else if (streq(c->type, "grpc") && p->has_response && r == CURLE_OK)
+        f.status = evaluate_grpc(p, &f);
     else if (p->refusal[0])
         f.text = p->refusal;
     else if (r == CURLE_OK)
@@ -265,13 +266,13 @@ static void on_done(void *user, CURL *h, CURLcode r)
         f.text = p->error[0] ? p->error : curl_easy_strerror(r);
     if (f.status != CHECK_PASSING && isempty(f.text))
         f.text = "nomad: an empty answer";
-    p->found(p->user, &f);
+    p->done(p->user, &f);
     probe_free(p);
 }
 
 /* ---- the request ---- */
 
-static int add_to(struct curl_slist **list, struct buf *line)
+static int append_line(struct curl_slist **list, struct buf *line)
 {
     struct curl_slist *more = line->failed ? NULL : curl_slist_append(*list, line->p);
     buf_free(line);
@@ -284,7 +285,7 @@ static int add_to(struct curl_slist **list, struct buf *line)
 /* libcurl would search for the end of the list for every header. */
 static int add_header_line(struct check_probe *p, struct buf *line)
 {
-    if (add_to(p->last_header ? &p->last_header : &p->headers, line) < 0)
+    if (append_line(p->last_header ? &p->last_header : &p->headers, line) < 0)
         return -ENOMEM;
     p->last_header = p->last_header ? p->last_header->next : p->headers;
     return 0;
@@ -349,7 +350,7 @@ static int set_url(struct check_probe *p, const char *scheme, const char *path, 
     put_host(&to, address, port);
     int r = has_header(p, "host") ? 0 : add_header_line(p, &host);
     buf_free(&host);
-    r = r < 0 ? r : add_to(&p->connect_to, &to);
+    r = r < 0 ? r : append_line(&p->connect_to, &to);
     buf_free(&to);
     curl_easy_setopt(p->h, CURLOPT_CONNECT_TO, p->connect_to);
     return r;
@@ -361,7 +362,7 @@ static void set_body(struct check_probe *p, const void *body, size_t n)
     curl_easy_setopt(p->h, CURLOPT_POSTFIELDS, body);
 }
 
-static int ask_http(struct check_probe *p, const char *address, int64_t port)
+static int prepare_http(struct check_probe *p, const char *address, int64_t port)
 {
     const struct service_check *c = p->check;
     const char *method = isempty(c->method) ? "GET" : c->method;
@@ -392,7 +393,7 @@ static int ask_http(struct check_probe *p, const char *address, int64_t port)
     return r;
 }
 
-static int ask_grpc(struct check_probe *p, const char *address, int64_t port)
+static int prepare_grpc(struct check_probe *p, const char *address, int64_t port)
 {
     const struct service_check *c = p->check;
     grpc_health_request(&p->request, c->grpc_service);
@@ -408,13 +409,13 @@ static int ask_grpc(struct check_probe *p, const char *address, int64_t port)
                            address, port);
 }
 
-static int ask_tcp(struct check_probe *p, const char *address, int64_t port)
+static int prepare_tcp(struct check_probe *p, const char *address, int64_t port)
 {
     curl_easy_setopt(p->h, CURLOPT_CONNECT_ONLY, 1L);
     return set_url(p, "http", "", address, port);
 }
 
-static void set_common(struct check_probe *p)
+static void set_common_options(struct check_probe *p)
 {
     const struct service_check *c = p->check;
     curl_easy_setopt(p->h, CURLOPT_URL, p->url.p);
@@ -441,13 +442,13 @@ static void set_common(struct check_probe *p)
 }
 
 int check_probe_start(struct curl_loop *l, const struct service_check *c,
-                      const struct check_target *to, check_found_cb found, void *user,
+                      const struct check_target *to, check_done_cb done, void *user,
                       struct check_probe **ret)
 {
     static const struct {
         const char *type;
         int (*ask)(struct check_probe *p, const char *address, int64_t port);
-    } kinds[] = {{"tcp", ask_tcp}, {"http", ask_http}, {"grpc", ask_grpc}};
+    } kinds[] = {{"tcp", prepare_tcp}, {"http", prepare_http}, {"grpc", prepare_grpc}};
     struct check_probe *p = calloc(1, sizeof(*p));
     int r = -EINVAL;
     if (!p || !(p->h = curl_easy_init())) {
@@ -461,13 +462,13 @@ int check_probe_start(struct curl_loop *l, const struct service_check *c,
     struct in6_addr ip;
     p->is_numeric =
         inet_pton(AF_INET, to->address, &ip) == 1 || inet_pton(AF_INET6, to->address, &ip) == 1;
-    p->found = found;
+    p->done = done;
     p->user = user;
     p->grpc_status = GRPC_NO_STATUS;
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         if (streq(c->type, kinds[i].type))
             r = kinds[i].ask(p, to->address, to->port);
-    set_common(p);
+    set_common_options(p);
     probe_tls_configure(p->h, c->tls_skip_verify ? NULL : curl_loop_system_ca(l));
     if (r == 0)
         r = curl_loop_start(l, p->h, on_done, p, &p->transfer);

@@ -10,7 +10,7 @@
 #include "net/curl_loop.h"
 
 /* The outcome of one run of a check. */
-struct check_finding {
+struct check_outcome {
     enum check_status status;
     int http_status;  /* 0 if there was no HTTP response. */
     int64_t code;     /* A script's exit code, or -1 if it did not exit by itself. */
@@ -18,7 +18,7 @@ struct check_finding {
 };
 
 struct check_probe;
-typedef void (*check_found_cb)(void *user, const struct check_finding *f);
+typedef void (*check_done_cb)(void *user, const struct check_outcome *f);
 
 struct check_target {
     const char *address;
@@ -32,7 +32,7 @@ struct check_target {
  * never before this returns, and the probe is freed after it. Returns 0 or a negative errno, which
  * is -EINVAL if this is not a valid network check. */
 int check_probe_start(struct curl_loop *l, const struct service_check *c,
-                      const struct check_target *to, check_found_cb found, void *user,
+                      const struct check_target *to, check_done_cb done, void *user,
                       struct check_probe **ret);
 /* Stops and frees the probe. No callback follows. Accepts NULL and returns NULL. */
 struct check_probe *check_probe_cancel(struct check_probe *p);

@@ -27,8 +27,8 @@ struct probe_request {
     const struct service_check *check;
     struct check_target target;
     struct check_probe *probe;
-    struct check_finding finding;
-    check_found_cb found; /* NULL once it is cancelled. */
+    struct check_outcome outcome;
+    check_done_cb done; /* NULL once it is cancelled. */
     void *user;
     bool is_done;
 };
@@ -40,7 +40,7 @@ static struct probe_request *dequeue(struct probe_thread *t, struct list *queue,
         list_empty(queue) ? NULL : list_item(queue->next, struct probe_request, node);
     if (q)
         list_del(&q->node);
-    *ret_wanted = q && q->found;
+    *ret_wanted = q && q->done;
     pthread_mutex_unlock(&t->lock);
     return q;
 }
@@ -58,22 +58,22 @@ static void return_to_agent(struct probe_request *q)
     uv_async_send(&t->wake_agent);
 }
 
-static void probe_found_cb(void *user, const struct check_finding *f)
+static void probe_done_cb(void *user, const struct check_outcome *f)
 {
     struct probe_request *q = user;
-    q->finding = *f;
-    q->finding.text = nonull(arena_strdup(q->arena, f->text));
+    q->outcome = *f;
+    q->outcome.text = nonull(arena_strdup(q->arena, f->text));
     return_to_agent(q);
 }
 
 static void start_probe(struct probe_request *q)
 {
-    int r = check_probe_start(q->thread->curl, q->check, &q->target, probe_found_cb, q, &q->probe);
+    int r = check_probe_start(q->thread->curl, q->check, &q->target, probe_done_cb, q, &q->probe);
     if (r < 0)
-        probe_found_cb(q, &(struct check_finding){.status = CHECK_CRITICAL, .text = strerror(-r)});
+        probe_done_cb(q, &(struct check_outcome){.status = CHECK_CRITICAL, .text = strerror(-r)});
 }
 
-static void take_requests_cb(uv_async_t *wake)
+static void process_requests_cb(uv_async_t *wake)
 {
     struct probe_thread *t = container_of(wake, struct probe_thread, wake_thread);
     bool wanted;
@@ -99,22 +99,22 @@ static void *probe_thread_main(void *arg)
 
 /* ---- on the agent's event loop ---- */
 
-static void deliver_findings_cb(uv_async_t *wake)
+static void deliver_outcomes_cb(uv_async_t *wake)
 {
     struct probe_thread *t = container_of(wake, struct probe_thread, wake_agent);
     bool wanted;
     for (struct probe_request *q; (q = dequeue(t, &t->to_agent, &wanted));) {
         if (wanted)
-            q->found(q->user, &q->finding);
+            q->done(q->user, &q->outcome);
         arena_free(q->arena);
     }
 }
 
-static void send_to_thread(struct probe_request *q, check_found_cb found)
+static void send_to_thread(struct probe_request *q, check_done_cb done)
 {
     struct probe_thread *t = q->thread;
     pthread_mutex_lock(&t->lock);
-    q->found = found;
+    q->done = done;
     if (!q->is_done && list_empty(&q->node))
         list_add_tail(&t->to_thread, &q->node);
     pthread_mutex_unlock(&t->lock);
@@ -122,7 +122,7 @@ static void send_to_thread(struct probe_request *q, check_found_cb found)
 }
 
 int probe_thread_submit(struct probe_thread *t, const struct service_check *c,
-                        const struct check_target *to, check_found_cb found, void *user,
+                        const struct check_target *to, check_done_cb done, void *user,
                         struct probe_request **ret)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -137,7 +137,7 @@ int probe_thread_submit(struct probe_thread *t, const struct service_check *c,
         return -ENOMEM;
     q->arena = take_ptr(a);
     list_init(&q->node);
-    send_to_thread(q, found);
+    send_to_thread(q, done);
     *ret = q;
     return 0;
 }
@@ -183,8 +183,9 @@ struct probe_thread *probe_thread_new(uv_loop_t *loop)
     list_init(&t->to_agent);
     t->curl = curl_loop_new(&t->loop);
     t->guard = socket_guard_new();
-    if (!t->curl || !t->guard || uv_async_init(&t->loop, &t->wake_thread, take_requests_cb) < 0 ||
-        uv_async_init(loop, &t->wake_agent, deliver_findings_cb) < 0 ||
+    if (!t->curl || !t->guard ||
+        uv_async_init(&t->loop, &t->wake_thread, process_requests_cb) < 0 ||
+        uv_async_init(loop, &t->wake_agent, deliver_outcomes_cb) < 0 ||
         pthread_create(&t->thread, NULL, probe_thread_main, t) != 0)
         return close_handles(t);
     return t;
@@ -197,6 +198,6 @@ struct probe_thread *probe_thread_free(struct probe_thread *t)
     __atomic_store_n(&t->is_ending, true, __ATOMIC_RELEASE);
     uv_async_send(&t->wake_thread);
     pthread_join(t->thread, NULL);
-    deliver_findings_cb(&t->wake_agent);
+    deliver_outcomes_cb(&t->wake_agent);
     return close_handles(t);
 }

@@ -19,7 +19,7 @@ struct probe_thread *probe_thread_free(struct probe_thread *t);
 /* Works like check_probe_start(), but copies the check and the target's address, port and reach.
  * Returns 0 or -ENOMEM. */
 int probe_thread_submit(struct probe_thread *t, const struct service_check *c,
-                        const struct check_target *to, check_found_cb found, void *user,
+                        const struct check_target *to, check_done_cb done, void *user,
                         struct probe_request **ret);
 /* No callback follows. Accepts NULL and returns NULL. */
 struct probe_request *probe_request_cancel(struct probe_request *q);

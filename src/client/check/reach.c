@@ -13,9 +13,9 @@
 static bool shares_host_network(const struct task_group *g, const struct task *task)
 {
     if (task)
-        return network_is_hosts(g, task);
+        return network_is_host(g, task);
     OBJS_FOR (const struct task, t, g->tasks)
-        if (streq(network_mode_of(g), "host") && network_is_hosts(g, t))
+        if (streq(network_mode_of(g), "host") && network_is_host(g, t))
             return true;
     return false;
 }
@@ -45,7 +45,7 @@ static bool cni_maps_ports(const struct client_config *cf, const char *name)
 }
 
 /* A port that is allocated but not mapped leads to whatever listens on the host. */
-static int find_mapped_ports(struct arena *a, const struct task_home *h, struct objs *ret)
+static int find_mapped_ports(struct arena *a, const struct alloc_context *h, struct objs *ret)
 {
     const struct allocated_resources *res = h->alloc->resources;
     const char *mode = network_mode_of(h->group);
@@ -58,7 +58,7 @@ static int find_mapped_ports(struct arena *a, const struct task_home *h, struct 
     return 0;
 }
 
-static int copy_ports(struct arena *a, const struct task_home *h, struct check_reach *r)
+static int copy_ports(struct arena *a, const struct alloc_context *h, struct check_reach *r)
 {
     const struct client_config *cf = &h->env->config;
     bool by_engine = streq(network_mode_of(h->group), "host");
@@ -79,7 +79,7 @@ static int copy_ports(struct arena *a, const struct task_home *h, struct check_r
     return 0;
 }
 
-const struct check_reach *check_reach_of(struct arena *a, const struct task_home *h,
+const struct check_reach *check_reach_of(struct arena *a, const struct alloc_context *h,
                                          const struct task *task)
 {
     static const struct check_reach any = {.scope = CHECK_SCOPE_ANY};
@@ -157,7 +157,7 @@ static bool is_routed(const struct in6_addr *ip)
     return !IN6_IS_ADDR_UNSPECIFIED(ip) && !IN6_IS_ADDR_LOOPBACK(ip) && !IN6_IS_ADDR_LINKLOCAL(ip);
 }
 
-static bool allows(const struct check_reach *r, const struct in6_addr *ip, int64_t port)
+static bool allows_address(const struct check_reach *r, const struct in6_addr *ip, int64_t port)
 {
     if (r->scope == CHECK_SCOPE_ROUTED && is_routed(ip))
         return true;
@@ -175,13 +175,14 @@ bool check_reach_allows(const struct check_reach *r, const struct sockaddr *to)
     if (r->scope == CHECK_SCOPE_ANY)
         return true;
     if (to->sa_family == AF_INET6)
-        return allows(r, &ipv6->sin6_addr, ntohs(ipv6->sin6_port));
+        return allows_address(r, &ipv6->sin6_addr, ntohs(ipv6->sin6_port));
     const struct in6_addr ip = map_ipv4(ipv4->sin_addr);
-    return to->sa_family == AF_INET && allows(r, &ip, ntohs(ipv4->sin_port));
+    return to->sa_family == AF_INET && allows_address(r, &ip, ntohs(ipv4->sin_port));
 }
 
 bool check_reach_allows_text(const struct check_reach *r, const char *address, int64_t port)
 {
     struct in6_addr ip;
-    return r->scope == CHECK_SCOPE_ANY || (parse_address(address, &ip) && allows(r, &ip, port));
+    return r->scope == CHECK_SCOPE_ANY ||
+           (parse_address(address, &ip) && allows_address(r, &ip, port));
 }

@@ -17,7 +17,7 @@ struct check_script {
     struct slot *slot; /* NULL once the session has taken it over. */
     struct client_timer *timer;
     const struct service_check *check;
-    check_found_cb found;
+    check_done_cb done;
     void *user;
     struct buf text;
     int64_t code; /* -1 until the exit code is known. */
@@ -46,9 +46,9 @@ struct check_script *check_script_cancel(struct check_script *s)
     return script_free(s);
 }
 
-static void tell(struct check_script *s, enum check_status status, const char *text)
+static void finish_script(struct check_script *s, enum check_status status, const char *text)
 {
-    s->found(s->user, &(struct check_finding){.status = status, .text = text, .code = s->code});
+    s->done(s->user, &(struct check_outcome){.status = status, .text = text, .code = s->code});
     script_free(s);
 }
 
@@ -82,7 +82,7 @@ static void on_end(struct rpc_stream *to, const struct err *err)
     enum check_status status = s->code == 0   ? CHECK_PASSING
                                : s->code == 1 ? CHECK_WARNING
                                               : CHECK_CRITICAL;
-    tell(s, status, err ? err->text : nonull(s->text.p));
+    finish_script(s, status, err ? err->text : nonull(s->text.p));
 }
 
 /* ---- the run ---- */
@@ -94,7 +94,7 @@ static void on_timeout(void *user)
     buf_addz(&b, "nomad: the script did not end within ");
     duration_format(&b, s->check->timeout);
     s->stream.cancel(&s->stream);
-    tell(s, CHECK_CRITICAL, nonull(b.p));
+    finish_script(s, CHECK_CRITICAL, nonull(b.p));
 }
 
 static int make_command(struct arena *a, const struct service_check *c, struct strs *ret)
@@ -123,29 +123,29 @@ static void on_slot(void *user, const struct err *timeout)
 {
     struct check_script *s = user;
     if (timeout)
-        tell(s, CHECK_CRITICAL, timeout->text);
+        finish_script(s, CHECK_CRITICAL, timeout->text);
     else if (s->tr->fsm.state != TFS_RUNNING || !s->tr->attempt)
-        tell(s, CHECK_CRITICAL, "nomad: the task does not run");
+        finish_script(s, CHECK_CRITICAL, "nomad: the task does not run");
     else if (start_session(s) < 0)
-        tell(s, CHECK_CRITICAL, strerror(ENOMEM));
+        finish_script(s, CHECK_CRITICAL, strerror(ENOMEM));
 }
 
 int check_script_start(struct task_runner *tr, const struct service_check *c, nsec_t max_wait,
-                       check_found_cb found, void *user, struct check_script **ret)
+                       check_done_cb done, void *user, struct check_script **ret)
 {
     static const struct slot_limits limits = {"scripts", .per_alloc = 16, .per_job = 256};
-    const struct slot_request request = {&limits, tr->home->alloc, max_wait};
+    const struct slot_request request = {&limits, tr->ctx->alloc, max_wait};
     struct check_script *s = calloc(1, sizeof(*s));
     if (!s)
         return -ENOMEM;
     *s = (struct check_script){.stream = {.write = on_write, .end = on_end, .ctx = s},
                                .tr = tr,
-                               .timer = env_timer_new(tr->home->env, s),
+                               .timer = env_timer_new(tr->ctx->env, s),
                                .check = c,
-                               .found = found,
+                               .done = done,
                                .user = user,
                                .code = -1};
-    int r = s->timer ? slot_acquire(tr->home->env, &request, on_slot, s, &s->slot) : -ENOMEM;
+    int r = s->timer ? slot_acquire(tr->ctx->env, &request, on_slot, s, &s->slot) : -ENOMEM;
     if (r == 0)
         r = start_session(s);
     if (r < 0) {

@@ -13,7 +13,7 @@ struct check_script;
  * begins when the script has a slot (client/env/slot.h), for which it waits up to `max_wait`, or
  * indefinitely if that is 0. Returns 0 or -ENOMEM. */
 int check_script_start(struct task_runner *tr, const struct service_check *c, nsec_t max_wait,
-                       check_found_cb found, void *user, struct check_script **ret);
+                       check_done_cb done, void *user, struct check_script **ret);
 /* Returns whether the script still waits for its slot. */
 bool check_script_is_waiting(const struct check_script *s);
 /* Stops the command and frees the script. No callback follows. Accepts NULL and returns NULL. */

@@ -27,7 +27,7 @@ const struct identity *task_consul_identity(const struct allocation *al, const s
 
 static const struct identity *identity_of(const struct task_runner *tr)
 {
-    return task_consul_identity(tr->home->alloc, tr->task);
+    return task_consul_identity(tr->ctx->alloc, tr->task);
 }
 
 const char *task_consul_token(const struct task_runner *tr)
@@ -42,7 +42,7 @@ static bool stored_term(const struct task_runner *tr, struct lease_term *ret)
     const struct token_record *t = token_held(&tr->tokens.all, TOKEN_CONSUL);
     if (t)
         *ret = (struct lease_term){.until = t->until,
-                                   .due = t->until ? token_half(t) : 0,
+                                   .due = t->until ? token_due_at(t) : 0,
                                    .life = MAX(t->until - t->since, 0),
                                    .is_verifiable = true};
     return t;
@@ -83,13 +83,13 @@ static void verify_cb(void *user, int status, struct str body)
     lease_failed(&c->lease, r == -EACCES && strstr(err.text, "not found") ? -ENOENT : r, err.text);
 }
 
-static int request(struct credential *c, enum lease_action action, struct err *err)
+static int send_token_request(struct credential *c, enum lease_action action, struct err *err)
 {
     const struct task_runner *tr = c->tr;
-    const struct client_env *env = tr->home->env;
+    const struct client_env *env = tr->ctx->env;
     const struct identity *i = identity_of(tr);
     const struct token_record *identity = i ? token_held(&tr->tokens.all, i->name) : NULL;
-    const struct consul_access *access = task_consul_access(tr->home->alloc, tr->task);
+    const struct consul_access *access = task_consul_access(tr->ctx->alloc, tr->task);
     struct consul_request q = {.method = "GET",
                                .path = "/v1/acl/token/self",
                                .token = task_consul_token(tr),
@@ -112,13 +112,13 @@ static int request(struct credential *c, enum lease_action action, struct err *e
         q.token = "";
     }
     int r = body.failed ? -ENOMEM
-                        : consul_begin(env->consul, &q,
-                                       action == LEASE_ACQUIRE ? login_cb : verify_cb, c, &call);
+                        : consul_send(env->consul, &q,
+                                      action == LEASE_ACQUIRE ? login_cb : verify_cb, c, &call);
     c->call = call;
     return r;
 }
 
-static void cancel(struct credential *c)
+static void cancel_request(struct credential *c)
 {
     consul_cancel(c->call);
 }
@@ -127,40 +127,40 @@ static const struct credential_kind kind = {.outage = OUTAGE_CONSUL,
                                             .token = TOKEN_CONSUL,
                                             .issuer = "Consul",
                                             .stored_term = stored_term,
-                                            .request = request,
-                                            .cancel = cancel,
+                                            .request = send_token_request,
+                                            .cancel = cancel_request,
                                             .write_files = write_files};
 
-void task_consul_doubt(struct task_runner *tr)
+void task_consul_verify_soon(struct task_runner *tr)
 {
-    credential_doubt(tr, &kind);
+    credential_verify_soon(tr, &kind);
 }
 
-static int begin(void *of, struct step_failure *f)
+static int begin_hook(void *owner, struct hook_failure *f)
 {
-    return identity_of(of) ? credential_begin(of, &kind, f) : 0;
+    return identity_of(owner) ? credential_begin(owner, &kind, f) : 0;
 }
 
-static void started(void *of)
+static void on_task_started(void *owner)
 {
-    if (identity_of(of))
-        credential_started(of, &kind);
+    if (identity_of(owner))
+        credential_started(owner, &kind);
 }
 
-CREDENTIAL_STEP(step_consul, "consul");
+CREDENTIAL_HOOK(hook_consul, "consul");
 
-static int log_out(void *of, struct err *err unused_arg)
+static int log_out(void *owner, struct err *err unused_arg)
 {
-    struct alloc_runner *ar = of;
+    struct alloc_runner *ar = owner;
     int r = 0;
-    for (size_t i = 0; ar->home.env->consul && i < ar->home.n_tasks; i++) {
-        struct token_record *t = token_held(&ar->home.tasks[i].tokens.all, TOKEN_CONSUL);
-        credential_leave(&ar->home.tasks[i], &kind);
+    for (size_t i = 0; ar->ctx.env->consul && i < ar->ctx.n_tasks; i++) {
+        struct token_record *t = token_held(&ar->ctx.tasks[i].tokens.all, TOKEN_CONSUL);
+        credential_release(&ar->ctx.tasks[i], &kind);
         if (!t)
             continue;
         const struct consul_request q = {
             .method = "POST", .path = "/v1/acl/logout", .token = t->jwt};
-        if (consul_post(ar->home.env->consul, t->jwt, &q, "delete a task's token in Consul",
+        if (consul_post(ar->ctx.env->consul, t->jwt, &q, "delete a task's token in Consul",
                         t->until ?: now_wall() + 24 * NSEC_HOUR) < 0)
             r = -ENOMEM;
         t->jwt = "";
@@ -168,4 +168,4 @@ static int log_out(void *of, struct err *err unused_arg)
     return r;
 }
 
-const struct step step_alloc_consul = {.name = "consul", .each = true, .undo = log_out};
+const struct hook hook_alloc_consul = {.name = "consul", .per_attempt = true, .undo = log_out};

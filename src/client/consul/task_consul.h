@@ -10,7 +10,7 @@
 struct allocation;
 struct task_runner;
 
-extern const struct step step_consul, step_alloc_consul;
+extern const struct hook hook_consul, hook_alloc_consul;
 
 /* Returns the `consul` block that applies to the task, or NULL. */
 const struct consul_access *task_consul_access(const struct allocation *al, const struct task *t);
@@ -20,4 +20,4 @@ const struct identity *task_consul_identity(const struct allocation *al, const s
 const char *task_consul_token(const struct task_runner *tr);
 /* Schedules a check whether the task's token has been deleted. Call it when Consul has refused a
  * request with that token. */
-void task_consul_doubt(struct task_runner *tr);
+void task_consul_verify_soon(struct task_runner *tr);

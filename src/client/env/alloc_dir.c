@@ -200,7 +200,7 @@ int alloc_dir_open_confined(const struct alloc_dir *d, const char *rel, int flag
     rel += strspn(rel, "/");
     if (agent_dirs_check(rel, err) < 0)
         return -EPERM;
-    const size_t secrets = secrets_part_of(rel), n = secrets ? secrets : strcspn(rel, "/");
+    const size_t secrets = secrets_prefix_length(rel), n = secrets ? secrets : strcspn(rel, "/");
     const char *rest = rel + n + strspn(rel + n, "/");
     cleanup_free char *part = strndup(rel, n);
     return part ? alloc_dir_open_in(d, part, *rest ? rest : ".", flags, err) : -ENOMEM;

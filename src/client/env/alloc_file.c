@@ -12,23 +12,23 @@
 static int replace_file(int dir, const char *name, struct str bytes,
                         const struct alloc_file_owner *own)
 {
-    char aside[300];
-    snprintf(aside, sizeof(aside), ".%.280s.new", name);
-    (void)unlinkat(dir, aside, 0);
+    char temporary[300];
+    snprintf(temporary, sizeof(temporary), ".%.280s.new", name);
+    (void)unlinkat(dir, temporary, 0);
     cleanup_fd int fd =
-        openat(dir, aside, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+        openat(dir, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
         return -errno;
     int r = write_all(fd, bytes);
     if (r == 0 && (fchown(fd, own->uid, own->gid) < 0 || fchmod(fd, own->mode) < 0 ||
-                   renameat(dir, aside, dir, name) < 0))
+                   renameat(dir, temporary, dir, name) < 0))
         r = -errno;
     if (r < 0)
-        (void)unlinkat(dir, aside, 0);
+        (void)unlinkat(dir, temporary, 0);
     return r;
 }
 
-static int check_own(const char *task, const char *rel, struct err *err)
+static int check_task_path(const char *task, const char *rel, struct err *err)
 {
     const struct str top = str_n(rel, strcspn(rel, "/"));
     return task && !str_eqz(top, task) && !str_eqz(top, "alloc")
@@ -45,7 +45,7 @@ int alloc_file_write(const struct alloc_dir *d, const char *task, const char *re
     cleanup_free char *path = strndup(rel, (size_t)(slash - rel));
     if (!path)
         return -ENOMEM;
-    int r = check_own(task, path, err);
+    int r = check_task_path(task, path, err);
     cleanup_fd int dir = r < 0 ? r : alloc_dir_open_or_make(d, path, err);
     if (dir < 0)
         return dir;
@@ -80,7 +80,7 @@ static int read_path_fd(int at, const char *name, size_t max, struct buf *out, s
 int alloc_file_read(const struct alloc_dir *d, const char *task, const char *rel, size_t max,
                     struct buf *out, struct err *err)
 {
-    const int refused = check_own(task, rel, err);
+    const int refused = check_task_path(task, rel, err);
     cleanup_fd int at = refused ? refused : alloc_dir_open_confined(d, rel, O_PATH, err);
     return at < 0 ? at : read_path_fd(at, rel, max, out, err);
 }

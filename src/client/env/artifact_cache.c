@@ -145,7 +145,7 @@ static void tell_progress(void *user, int64_t done, int64_t total)
 }
 
 /* They all asked for the same. A callback may ask again, or end another use. */
-static void tell_failure(struct cache_entry *e, const struct errand_result *result)
+static void tell_failure(struct cache_entry *e, const struct oneshot_result *result)
 {
     struct list told;
     list_init(&told);
@@ -181,7 +181,7 @@ static int take_in(struct cache_entry *e)
 }
 
 /* A callback may end any use: the entry must outlive them all. */
-static void tell_ready(struct cache_entry *e, const struct errand_result *result)
+static void tell_ready(struct cache_entry *e, const struct oneshot_result *result)
 {
     struct list hold, waiting;
     list_init(&waiting);
@@ -201,10 +201,10 @@ static void tell_ready(struct cache_entry *e, const struct errand_result *result
     settle(e);
 }
 
-static void on_filled(void *user, const struct errand_result *result)
+static void on_filled(void *user, const struct oneshot_result *result)
 {
     struct cache_entry *e = user;
-    struct errand_result mine = *result;
+    struct oneshot_result mine = *result;
     e->fill = NULL;
     if (mine.error == 0 && (mine.error = take_in(e)) < 0)
         snprintf(mine.text, sizeof(mine.text), "cannot keep it: %s", strerror(-mine.error));

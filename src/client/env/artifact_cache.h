@@ -23,7 +23,7 @@ struct cache_use_ops {
     void (*progress)(void *user, int64_t done, int64_t total);
     /* path: the content, there until artifact_cache_put(). NULL: result says why not; -EFBIG: it is
      * larger than the whole cache may be. */
-    void (*ready)(void *user, const char *path, const struct errand_result *result);
+    void (*ready)(void *user, const char *path, const struct oneshot_result *result);
 };
 
 /* Takes over what an earlier agent left in `dir`. max_bytes 0: nothing is ever kept. */

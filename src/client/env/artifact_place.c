@@ -24,8 +24,8 @@ static int open_dir(int parent, const char *name)
 }
 
 /* Calls fn for each entry of the directory; takes over the descriptor. */
-static int for_each(int fd, int (*fn)(int dir, const char *name, void *arg, struct err *err),
-                    void *arg, struct err *err)
+static int for_each_entry(int fd, int (*fn)(int dir, const char *name, void *arg, struct err *err),
+                          void *arg, struct err *err)
 {
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
     struct dirent *e;
@@ -48,7 +48,7 @@ struct owner {
     int depth;
 };
 
-static int give(int dir, const char *name, void *arg, struct err *err)
+static int chown_tree(int dir, const char *name, void *arg, struct err *err)
 {
     struct owner o = *(struct owner *)arg;
     struct stat st;
@@ -57,7 +57,7 @@ static int give(int dir, const char *name, void *arg, struct err *err)
     if ((st.st_uid != o.uid || st.st_gid != o.gid) &&
         fchownat(dir, name, o.uid, o.gid, AT_SYMLINK_NOFOLLOW) < 0)
         return err_errno(err, -errno, "\"%s\" cannot be given to the task's user", name);
-    return S_ISDIR(st.st_mode) ? for_each(open_dir(dir, name), give, &o, err) : 0;
+    return S_ISDIR(st.st_mode) ? for_each_entry(open_dir(dir, name), chown_tree, &o, err) : 0;
 }
 
 static int set_mode_and_owner(int fd, const struct stat *st)
@@ -115,7 +115,7 @@ struct destination {
     int dir, depth;
 };
 
-static int merge(int from, const char *name, void *arg, struct err *err)
+static int merge_entry(int from, const char *name, void *arg, struct err *err)
 {
     struct err why = {0};
     const struct destination *d = arg;
@@ -133,8 +133,8 @@ static int merge(int from, const char *name, void *arg, struct err *err)
                        *why.text ? why.text : strerror(-r));
     cleanup_fd int there = d->depth > DEPTH_MAX ? -ELOOP : open_dir(to, name);
     return there < 0 ? err_errno(err, there, "cannot place \"%s\"", name)
-                     : for_each(open_dir(from, name), merge,
-                                &(struct destination){there, d->depth + 1}, err);
+                     : for_each_entry(open_dir(from, name), merge_entry,
+                                      &(struct destination){there, d->depth + 1}, err);
 }
 
 static int merge_unless_link(int from, const char *name, void *arg, struct err *err)
@@ -145,7 +145,7 @@ static int merge_unless_link(int from, const char *name, void *arg, struct err *
     if (S_ISLNK(st.st_mode))
         return err_set(err, -EPERM,
                        "the link \"%s\" cannot be placed beside the tasks' directories", name);
-    return agent_dirs_check(name, err) < 0 ? -EPERM : merge(from, name, arg, err);
+    return agent_dirs_check(name, err) < 0 ? -EPERM : merge_entry(from, name, arg, err);
 }
 
 struct top_match {
@@ -168,7 +168,7 @@ static int open_matching_subdir(const struct alloc_dir *root, const char *subdir
 {
     cleanup_free char *pattern = strndup(subdir, strcspn(subdir, "/"));
     struct top_match m = {.pattern = pattern};
-    int r = pattern ? for_each(open_dir(AT_FDCWD, root->path), match_top, &m, NULL) : -ENOMEM;
+    int r = pattern ? for_each_entry(open_dir(AT_FDCWD, root->path), match_top, &m, NULL) : -ENOMEM;
     buf_addz(&m.name, subdir + strcspn(subdir, "/"));
     if (r == 0 && m.count != 1)
         r = m.count ? -ENOTUNIQ : -ENOENT;
@@ -184,7 +184,7 @@ int artifact_place(const char *from, const char *subdir, const struct artifact_t
 {
     struct owner o = {to->uid, to->gid, 0};
     const struct alloc_dir root = {.path = (char *)(uintptr_t)from};
-    int r = for_each(open_dir(AT_FDCWD, from), give, &o, err);
+    int r = for_each_entry(open_dir(AT_FDCWD, from), chown_tree, &o, err);
     if (r < 0)
         return r;
     int fd = alloc_dir_open(&root, nonull(subdir), O_RDONLY | O_DIRECTORY, 0, NULL);
@@ -195,5 +195,5 @@ int artifact_place(const char *from, const char *subdir, const struct artifact_t
     if (fd < 0)
         return err_set(err, fd, "the artifact has no directory \"%s\"", nonull(subdir));
     struct destination target = {.dir = to->dir};
-    return for_each(fd, to->refuses_links ? merge_unless_link : merge, &target, err);
+    return for_each_entry(fd, to->refuses_links ? merge_unless_link : merge_entry, &target, err);
 }

@@ -24,7 +24,7 @@ static void close_level(struct dir_level *l)
 }
 
 /* A level whose depth is an odd multiple of 2^k stays open for the next 4 * 2^k levels. */
-static void thin_out(struct dir_stack *s, size_t depth)
+static void close_distant_level(struct dir_stack *s, size_t depth)
 {
     const size_t distance = 4 * (depth & -depth);
     if (distance < depth)
@@ -48,7 +48,7 @@ int dir_stack_push(struct dir_stack *s, const char *name)
         return -ENOMEM;
     }
     take_fd(&fd);
-    thin_out(s, s->levels.n - 1);
+    close_distant_level(s, s->levels.n - 1);
     return 0;
 }
 
@@ -72,7 +72,7 @@ int dir_stack_pop(struct dir_stack *s)
         l->fd = open_directory(all[depth - 1].fd, l->name, &st);
         if (l->fd < 0 || st.st_dev != l->device || st.st_ino != l->inode)
             return -ESTALE;
-        thin_out(s, depth);
+        close_distant_level(s, depth);
     }
     return 0;
 }

@@ -13,19 +13,19 @@
 #include "systemd/units.h"
 
 struct client_env;
-struct step;
+struct hook;
 struct template_keys;
 struct consul;
 struct vaults;
-struct volume_keeper;
+struct volume_manager;
 
 /* Notifications to the client. */
 struct env_ops {
     /* Background work has finished, so the client rechecks whatever waits for it. */
-    void (*ended)(struct client_env *env);
-    void (*freed)(struct client_env *env); /* Files have been removed. */
+    void (*work_done)(struct client_env *env);
+    void (*disk_freed)(struct client_env *env); /* Files have been removed. */
     /* Requests the log relay. Its socket is missing, so no task can start. */
-    void (*ask_relay)(struct client_env *env);
+    void (*request_relay)(struct client_env *env);
 };
 
 typedef void (*client_call_cb)(struct client *c, struct rpc_call *call, void *user);
@@ -36,18 +36,18 @@ typedef void (*client_call_cb)(struct client *c, struct rpc_call *call, void *us
 /* RPC calls to the servers. client/node implements them (see client/node/client_internal.h). */
 struct client_calls {
     /* Creates a call, whose arguments the caller fills in before sending it. */
-    struct rpc_call *(*begin)(struct client *c, const char *method);
+    struct rpc_call *(*create)(struct client *c, const char *method);
     /* Sends a call. `cb` runs later, never before this returns, and the call is freed after it.
      * Returns false if memory is short, in which case `cb` is not called. */
     bool (*send)(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
-    void (*drop)(struct rpc_call *call); /* Abandons a call that has been sent. */
+    void (*abandon)(struct rpc_call *call); /* Abandons a call that has been sent. */
 };
 
 /* The state of the request to mount the node's tmpfs for secrets (client/task/task_secrets.c). */
 struct secrets_wait {
     struct list tasks; /* The tasks that wait for the response. */
-    bool asking;
-    nsec_t ask_again; /* When a failed request may be retried, or 0 if none has failed. */
+    bool requesting;
+    nsec_t retry_at; /* When a failed request may be retried, or 0 if none has failed. */
 };
 
 struct client_env {
@@ -61,7 +61,7 @@ struct client_env {
     struct artifact_cache *cache;
     /* Background work (env_work), exec sessions, and volume transfers
      * (client/volume/volume_fill.h). */
-    struct list works, sessions, fills;
+    struct list works, sessions, transfers;
     struct map semaphores;    /* Concurrency limits (client/env/slot.h). */
     struct map users;         /* The user cache (client/env/user_cache.h). */
     struct list ending_slots; /* Slots passed to slot_release_after_unit(). */
@@ -72,7 +72,7 @@ struct client_env {
     bool servers_in_doubt;
     uint32_t api_sockets;  /* The number of Task API sockets created so far. */
     struct vaults *vaults; /* The Vault clusters (vault/vault.h), or NULL if there are none. */
-    struct volume_keeper *volumes;       /* See client/volume/volume_keeper.h. */
+    struct volume_manager *volumes;      /* See client/volume/volume_keeper.h. */
     struct template_keys *template_keys; /* See client/template/keys.h. */
     struct consul *consul;               /* The local Consul agent, or NULL. */
     /* The DNS server for tasks on the bridge. If it is empty, they use the host's servers. */
@@ -80,7 +80,7 @@ struct client_env {
     const struct env_ops *ops;
     const struct client_calls *calls;
     struct client *client; /* The first argument of the functions in `calls`. */
-    const struct step *const *task_steps, *const *alloc_steps; /* See client/task/steps.h. */
+    const struct hook *const *task_hooks, *const *alloc_hooks; /* See client/task/steps.h. */
 };
 
 /* Returns the value in client.options for `name`, or else for `old_name`. An option that is not set
@@ -135,9 +135,9 @@ struct env_work {
     void (*run)(struct env_work *w);
     void (*done)(struct env_work *w, struct client_env *env);
     /* Optional. Called on the event loop when the client is stopping, to cut `run` short. */
-    void (*hurry)(struct env_work *w);
+    void (*cancel)(struct env_work *w);
     /* Optional. Called on the event loop just before work in a lane is handed to a thread. */
-    void (*turn)(struct env_work *w);
+    void (*prepare)(struct env_work *w);
 };
 /* Call this from `run` and return, to have `run` called again when `fd` is readable or the
  * monotonic `deadline` has passed. `fd` may be -1, and `run` may be called early. Meanwhile the
@@ -149,14 +149,14 @@ static inline void env_work_await(struct env_work *w, int fd, nsec_t deadline)
     w->await.timeout_ms = (uint64_t)(MAX(deadline - now_mono(), 0) / NSEC_MSEC) + 1;
 }
 /* Calls `cancel` of all pending work. */
-void env_works_hurry(struct client_env *env);
+void env_works_cancel(struct client_env *env);
 /* Hands work to the thread pool at once, bypassing the lanes. */
 void env_work_queue(struct client_env *env, struct env_work *w);
 /* Queues work in `w->lane`. The work waits while namespace `ns`, or the lane as a whole, is at its
  * concurrency limit. */
 void env_work_queue_fairly(struct client_env *env, struct env_work *w, const char *ns);
 /* Moves work that still waits in a lane to the front of its namespace's queue. */
-void env_work_advance(struct env_work *w);
+void env_work_prioritize(struct env_work *w);
 /* The pool calls this on the event loop after `run`. It starts waiting work, then calls `done`. */
 static inline void env_work_finish(struct env_work *w)
 {
@@ -166,10 +166,10 @@ static inline void env_work_finish(struct env_work *w)
         w->start_next(env, w);
     w->done(w, env);
     if (env)
-        env->ops->ended(env);
+        env->ops->work_done(env);
 }
 /* Detaches all pending work when the client is destroyed. Each `done` receives a NULL `env`. */
-void env_works_drop(struct client_env *env);
+void env_works_detach(struct client_env *env);
 /* Removes a directory tree in the background, if it exists. Takes ownership of `path`, which may be
  * NULL. */
 void env_remove_later(struct client_env *env, char *path);

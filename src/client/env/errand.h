@@ -12,18 +12,18 @@
 #include "client/env/slot.h"
 
 struct client_env;
-struct errand;
+struct oneshot;
 struct unit_spec;
 
 /* Prefixes for oneshot_spec.name. The unit is named like a task's unit, with the prefix before the
  * task name, so that a restarted agent recognizes and stops it. */
-#define ERRAND_ARTIFACT "artifact:"
-#define ERRAND_IMAGE "image:"
-#define ERRAND_VOLUME "volume:"
-#define ERRAND_SECRET "secret:"
-#define ERRAND_USER "user:"
+#define ONESHOT_ARTIFACT "artifact:"
+#define ONESHOT_IMAGE "image:"
+#define ONESHOT_VOLUME "volume:"
+#define ONESHOT_SECRET "secret:"
+#define ONESHOT_USER "user:"
 
-struct errand_result {
+struct oneshot_result {
     /* 0 or a negative errno. -ECONNABORTED means that the program ended without reporting a result,
      * or that a third-party program failed. */
     int error;
@@ -34,7 +34,7 @@ struct errand_result {
     char text[ERR_TEXT_MAX];
 };
 
-struct errand_ops {
+struct oneshot_ops {
     /* Fills in the unit's settings, except for its name, slice, stdin and stdout. Called before
      * each start attempt. Memory that `s` points to must stay valid until the next call. */
     void (*describe)(void *user, struct unit_spec *s);
@@ -45,26 +45,26 @@ struct errand_ops {
     void (*output)(void *user, struct str bytes);
     /* Called once, never from inside oneshot_start(). The unit has ended and the oneshot has
      * already been freed. */
-    void (*done)(void *user, const struct errand_result *result);
+    void (*done)(void *user, const struct oneshot_result *result);
     /* Set this if one of our own programs is started through the launcher, which may fail before
      * the program runs. */
-    bool launched;
+    bool uses_launcher;
 };
 
-struct errand_spec {
+struct oneshot_spec {
     /* The allocation whose slice contains the unit, or NULL for the node's slice. */
     const struct uuid *alloc;
     const char *name; /* For example "artifact:web". */
-    struct str order;
+    struct str request;
     /* If this names an allocation or a namespace, the unit starts only once the slot is granted. */
     struct slot_request slot;
 };
 
 /* Starts the unit. `spec` is copied; `ops` is borrowed. */
-int errand_start(struct client_env *env, const struct errand_spec *spec,
-                 const struct errand_ops *ops, void *user, struct errand **ret, struct err *err);
+int oneshot_start(struct client_env *env, const struct oneshot_spec *spec,
+                  const struct oneshot_ops *ops, void *user, struct oneshot **ret, struct err *err);
 /* Stops the unit and frees `e`. No callback follows. Accepts NULL and returns NULL. */
-struct errand *errand_cancel(struct errand *e);
+struct oneshot *oneshot_cancel(struct oneshot *e);
 /* Cancels `e`, which must not be NULL, and removes the tree at `path` once the unit can no longer
  * write to it. Takes ownership of `path` and returns NULL. */
-struct errand *errand_discard(struct errand *e, char *path);
+struct oneshot *oneshot_discard(struct oneshot *e, char *path);

@@ -26,8 +26,8 @@ static size_t share_path(const struct client_config *cf, const char *path, struc
     return n;
 }
 
-int fetch_sandbox_of(const struct client_config *cf, const struct fetch_unit_spec *spec,
-                     struct arena *a, struct launch_sandbox *ret)
+int fetch_sandbox_build(const struct client_config *cf, const struct fetch_unit_spec *spec,
+                        struct arena *a, struct launch_sandbox *ret)
 {
     const struct strs *extra = &cf->artifact.extra_paths, *allowed = &spec->order->allowed_paths;
     struct launch_bind *b = arena_array(a, struct launch_bind,

@@ -16,5 +16,5 @@
 struct client_config;
 
 /* Builds the sandbox in `a`. The result borrows from `cf` and `spec`. Returns 0 or -ENOMEM. */
-int fetch_sandbox_of(const struct client_config *cf, const struct fetch_unit_spec *spec,
-                     struct arena *a, struct launch_sandbox *ret);
+int fetch_sandbox_build(const struct client_config *cf, const struct fetch_unit_spec *spec,
+                        struct arena *a, struct launch_sandbox *ret);

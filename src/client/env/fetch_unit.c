@@ -15,7 +15,7 @@ struct fetch_unit {
     struct client_env *env;
     const struct fetch_unit_ops *ops;
     void *user;
-    struct errand *errand;
+    struct oneshot *oneshot;
     char *target, *network_path;
     /* NULL for root, which then has only file capabilities and can write only to the target. */
     const char *user_name;
@@ -25,7 +25,7 @@ struct fetch_unit {
     uint64_t memory_max; /* 0 means no limit. */
     /* The unit migrates an ephemeral disk. The allocation's slice limits its memory, and a failure
      * loses the data. */
-    bool moves_disk;
+    bool migrates_disk;
 };
 
 static struct fetch_unit *unit_free(struct fetch_unit *u)
@@ -40,7 +40,7 @@ struct fetch_unit *fetch_unit_cancel(struct fetch_unit *u)
 {
     if (!u)
         return NULL;
-    errand_cancel(u->errand);
+    oneshot_cancel(u->oneshot);
     return unit_free(u);
 }
 
@@ -48,7 +48,7 @@ struct fetch_unit *fetch_unit_discard(struct fetch_unit *u)
 {
     if (!u)
         return NULL;
-    errand_discard(u->errand, take_ptr(u->target));
+    oneshot_discard(u->oneshot, take_ptr(u->target));
     return unit_free(u);
 }
 
@@ -59,7 +59,7 @@ static void on_progress(void *user, int64_t done, int64_t total)
         u->ops->progress(u->user, done, total);
 }
 
-static void on_done(void *user, const struct errand_result *result)
+static void on_done(void *user, const struct oneshot_result *result)
 {
     struct fetch_unit *u = user;
     const struct fetch_unit_ops *ops = u->ops;
@@ -68,7 +68,7 @@ static void on_done(void *user, const struct errand_result *result)
     ops->done(owner, result);
 }
 
-static void describe(void *user, struct unit_spec *s)
+static void describe_unit(void *user, struct unit_spec *s)
 {
     const struct fetch_unit *u = user;
     s->description = u->user_name ? "nomad artifact download" : "nomad data of an allocation";
@@ -78,7 +78,7 @@ static void describe(void *user, struct unit_spec *s)
     s->limits.tasks_max = 64;
     s->limits.memory_max = u->memory_max;
     /* No memory is reserved for a download, so the OOM killer should pick it before any task. */
-    s->set_oom_score_adjust = !u->moves_disk;
+    s->set_oom_score_adjust = !u->migrates_disk;
     s->oom_score_adjust = OOM_SCORE_FIRST_VICTIM;
     s->sandbox.close_devices = true;
     s->sandbox.network_namespace_path = u->network_path;
@@ -96,7 +96,7 @@ static int encode_input(struct fetch_unit *u, const struct fetch_unit_spec *spec
     cleanup_arena struct arena *a = arena_new(0);
     struct fetch_spec request = *spec->order;
     struct launch_sandbox sandbox;
-    int r = a ? fetch_sandbox_of(&u->env->config, spec, a, &sandbox) : -ENOMEM;
+    int r = a ? fetch_sandbox_build(&u->env->config, spec, a, &sandbox) : -ENOMEM;
     if (r < 0)
         return r;
     const struct launch l = {.sandbox = &sandbox,
@@ -118,19 +118,19 @@ static int encode_input(struct fetch_unit *u, const struct fetch_unit_spec *spec
     return r == 0 && b->failed ? -ENOMEM : r;
 }
 
-static int start(struct fetch_unit *u, const struct fetch_unit_spec *spec, struct err *err)
+static int start_fetcher(struct fetch_unit *u, const struct fetch_unit_spec *spec, struct err *err)
 {
-    static const struct errand_ops ops = {
-        .describe = describe, .progress = on_progress, .done = on_done, .launched = true};
+    static const struct oneshot_ops ops = {
+        .describe = describe_unit, .progress = on_progress, .done = on_done, .uses_launcher = true};
     cleanup_buf struct buf b = {0};
     char name[300];
     if (!u->target || (spec->network.namespace_path && !u->network_path))
         return -ENOMEM;
     int r = encode_input(u, spec, &b, err);
-    snprintf(name, sizeof(name), ERRAND_ARTIFACT "%s", spec->task);
-    const struct errand_spec e = {
-        .alloc = spec->alloc, .name = name, .order = buf_str(&b), .slot = spec->slot};
-    return r < 0 ? r : errand_start(u->env, &e, &ops, u, &u->errand, err);
+    snprintf(name, sizeof(name), ONESHOT_ARTIFACT "%s", spec->task);
+    const struct oneshot_spec e = {
+        .alloc = spec->alloc, .name = name, .request = buf_str(&b), .slot = spec->slot};
+    return r < 0 ? r : oneshot_start(u->env, &e, &ops, u, &u->oneshot, err);
 }
 
 int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
@@ -145,15 +145,15 @@ int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
     u->env = env;
     u->ops = ops;
     u->user = user;
-    u->moves_disk = spec->order->moved.n && spec->alloc;
-    if (!u->moves_disk && spec->extra_memory_mb >= 0)
+    u->migrates_disk = spec->order->moved.n && spec->alloc;
+    if (!u->migrates_disk && spec->extra_memory_mb >= 0)
         u->memory_max = (uint64_t)(FETCHER_MB + spec->extra_memory_mb) << 20;
     u->target = strdup(spec->target);
     u->network_path = spec->network.namespace_path ? strdup(spec->network.namespace_path) : NULL;
-    int r = user_get(env, user_without_rights(env), &u->as, err);
+    int r = user_get(env, user_unprivileged(env), &u->as, err);
     u->user_name = spec->order->moved.n ? NULL : user_for_unit(&u->as, u->number);
     if (r == 0)
-        r = start(u, spec, err);
+        r = start_fetcher(u, spec, err);
     if (r < 0) {
         unit_free(u);
         return r;
@@ -165,7 +165,7 @@ int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
 int fetch_unit_make_target(const struct client_env *env, const char *path, struct err *err)
 {
     struct user_ids as;
-    int r = user_get(env, user_without_rights(env), &as, err);
+    int r = user_get(env, user_unprivileged(env), &as, err);
     if (r < 0)
         return r;
     if (mkdir(path, 0700) < 0 || chown(path, as.uid, as.gid) < 0)

@@ -24,8 +24,8 @@ struct fetch_unit_spec {
 };
 
 struct fetch_unit_ops {
-    void (*progress)(void *user, int64_t done, int64_t total);    /* as errand_ops have it */
-    void (*done)(void *user, const struct errand_result *result); /* fetch_may_go_away(error) */
+    void (*progress)(void *user, int64_t done, int64_t total);     /* as oneshot_ops have it */
+    void (*done)(void *user, const struct oneshot_result *result); /* fetch_may_go_away(error) */
 };
 
 /* Everything is copied but `ops`. */

@@ -6,7 +6,7 @@
 #include "base/retry.h"
 
 #define LONGEST_SLEEP (10 * NSEC_MIN) /* A timer does not notice that the clock is set forward. */
-#define DOUBT_PAUSE (5 * NSEC_SEC)
+#define VERIFY_MIN_INTERVAL (5 * NSEC_SEC)
 
 struct lease_term lease_term_ending(nsec_t until, nsec_t life)
 {
@@ -78,7 +78,7 @@ static void set_term(struct lease *l, const struct lease_term *term)
 }
 
 /* The pause keeps an issuer that grants almost no time from being asked in a tight loop. */
-static void succeed(struct lease *l)
+static void finish_request(struct lease *l)
 {
     l->failures = 0;
     l->verify_at = now_mono() + LEASE_VERIFY_INTERVAL - jitter(LEASE_VERIFY_INTERVAL / 8);
@@ -92,7 +92,7 @@ static void succeed(struct lease *l)
 void lease_acquired(struct lease *l, const struct lease_term *term)
 {
     set_term(l, term);
-    succeed(l);
+    finish_request(l);
 }
 
 /* Near the issuer's maximum a renewal grants less than a full term. The replacement is still due a
@@ -111,7 +111,7 @@ void lease_renewed(struct lease *l, nsec_t life, bool is_renewable)
 void lease_verified(struct lease *l)
 {
     l->term.granted |= 1U << l->action;
-    succeed(l);
+    finish_request(l);
 }
 
 void lease_failed(struct lease *l, int r, const char *error)
@@ -131,15 +131,15 @@ void lease_failed(struct lease *l, int r, const char *error)
         l->has_credential = false;
     else if (l->action == LEASE_RENEW)
         l->term.is_renewable = false;
-    succeed(l);
+    finish_request(l);
 }
 
-void lease_doubt(struct lease *l)
+void lease_verify_soon(struct lease *l)
 {
     if (l->state != LEASE_HELD || !l->term.is_verifiable)
         return;
     const nsec_t since = MAX(now_wall() - l->requested_at, 0);
-    l->verify_at = MIN(l->verify_at, now_mono() + MAX(DOUBT_PAUSE - since, 0));
+    l->verify_at = MIN(l->verify_at, now_mono() + MAX(VERIFY_MIN_INTERVAL - since, 0));
     sleep_for(l, LEASE_HELD, time_until_request(l));
 }
 

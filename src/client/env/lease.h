@@ -62,7 +62,7 @@ bool lease_is_valid(const struct lease *l);
 /* Returns whether a new credential must be acquired now. */
 bool lease_needs_replacement(const struct lease *l);
 /* Schedules an early verification. Call it when a request that used the credential was refused. */
-void lease_doubt(struct lease *l);
+void lease_verify_soon(struct lease *l);
 
 /* The owner reports the success of a request with one of these three functions. */
 void lease_acquired(struct lease *l, const struct lease_term *term);

@@ -32,8 +32,9 @@ static int add_certificates(const struct client_config *cf, struct arena *a, con
     return r < 0 || s->connect_to ? r : -ENOMEM;
 }
 
-int move_order_of(const struct client_env *env, struct arena *a, const struct move_source *from,
-                  const struct strs *roots, struct fetch_spec *ret, struct err *err)
+int migration_request_build(const struct client_env *env, struct arena *a,
+                            const struct migration_source *from, const struct strs *roots,
+                            struct fetch_spec *ret, struct err *err)
 {
     const struct client_config *cf = &env->config;
     const char *host = from->tls ? arena_printf(a, "client.%s.nomad", cf->region) : from->address,

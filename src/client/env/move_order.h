@@ -5,7 +5,7 @@
 #include "client/env/env.h"
 #include "client/fetch/fetch.h"
 
-struct move_source {
+struct migration_source {
     const char *address; /* The "host:port" of the other node's HTTP API. */
     bool tls;
     /* The URL path of the data, and the token that authorizes the download. */
@@ -15,5 +15,6 @@ struct move_source {
 
 /* Fills in `ret` with memory from `a`. `roots` lists the directories to transfer and must be
  * allocated in `a` too. Returns 0 or a negative errno. */
-int move_order_of(const struct client_env *env, struct arena *a, const struct move_source *from,
-                  const struct strs *roots, struct fetch_spec *ret, struct err *err);
+int migration_request_build(const struct client_env *env, struct arena *a,
+                            const struct migration_source *from, const struct strs *roots,
+                            struct fetch_spec *ret, struct err *err);

@@ -44,7 +44,7 @@ const char *network_mode_of(const struct task_group *g)
     return w && !isempty(w->mode) ? w->mode : "host";
 }
 
-bool network_is_hosts(const struct task_group *g, const struct task *t)
+bool network_is_host(const struct task_group *g, const struct task *t)
 {
     const struct driver *d = driver_find(t->driver);
     const struct val *mode = val_get(t->config, str_of("network_mode"));
@@ -181,8 +181,8 @@ bool network_port_is_reserved(const struct client_env *env, const struct port_ma
     return false;
 }
 
-struct helper_network *network_of(const struct client_config *cf, struct arena *a,
-                                  const struct allocation *alloc)
+struct helper_network *network_for_helper(const struct client_config *cf, struct arena *a,
+                                          const struct allocation *alloc)
 {
     const struct allocated_resources *r = alloc->resources;
     struct helper_network *w = arena_new_of(a, struct helper_network);
@@ -238,9 +238,9 @@ static const char *cni_args(struct arena *a, const struct allocation *alloc,
     return b.failed ? NULL : arena_strdup(a, b.p);
 }
 
-static struct helper_plugins *plugins_of(const struct client_config *cf, struct arena *a,
-                                         const struct allocation *alloc,
-                                         const struct network_resource *w)
+static struct helper_plugins *build_cni_settings(const struct client_config *cf, struct arena *a,
+                                                 const struct allocation *alloc,
+                                                 const struct network_resource *w)
 {
     const struct helper_plugins p = {.name = arena_strdup(a, w->mode + strlen("cni/")),
                                      .config_dir = arena_strdup(a, cf->cni_config_dir),
@@ -253,12 +253,12 @@ int network_request(const struct client_env *env, struct arena *a, const struct 
                     enum helper_verb verb, struct helper_request *ret)
 {
     const struct task_group *g = alloc->job ? job_find_group(alloc->job, alloc->task_group) : NULL;
-    struct helper_network *w = network_of(&env->config, a, alloc);
+    struct helper_network *w = network_for_helper(&env->config, a, alloc);
     *ret = (struct helper_request){.verb = verb};
     if (streq(network_mode_of(g), "bridge"))
         ret->bridge = arena_memdup(a, &env->config.bridge, sizeof(env->config.bridge));
     if (has_prefix(network_mode_of(g), "cni/")) {
-        ret->plugins = plugins_of(&env->config, a, alloc, g->networks.items[0]);
+        ret->plugins = build_cni_settings(&env->config, a, alloc, g->networks.items[0]);
         w = ret->plugins ? w : NULL;
     }
     return w ? objs_add(a, &ret->networks, w) : -ENOMEM;
@@ -266,66 +266,66 @@ int network_request(const struct client_env *env, struct arena *a, const struct 
 
 /* ---- sending requests ---- */
 
-void network_ask_free(struct network_ask *ask)
+void helper_op_free(struct helper_op *op)
 {
-    if (!ask)
+    if (!op)
         return;
-    helper_call_close(&ask->call);
-    arena_free(ask->a);
-    free(ask);
+    helper_call_close(&op->call);
+    arena_free(op->a);
+    free(op);
 }
 
-static void run_ask(struct env_work *w)
+static void run_helper_op(struct env_work *w)
 {
-    struct network_ask *ask = container_of(w, struct network_ask, work);
-    const int r =
-        ask->error < 0 ? ask->error : helper_call_step(&ask->call, &ask->answer, &ask->err);
+    struct helper_op *op = container_of(w, struct helper_op, work);
+    const int r = op->error < 0 ? op->error : helper_call_step(&op->call, &op->response, &op->err);
     if (r == HELPER_CALL_WAITS)
-        env_work_await(w, ask->call.fd, ask->call.deadline);
+        env_work_await(w, op->call.fd, op->call.deadline);
     else
-        ask->error = r;
+        op->error = r;
 }
 
-static void on_answer(struct env_work *w, struct client_env *env)
+static void on_helper_op_done(struct env_work *w, struct client_env *env)
 {
-    struct network_ask *ask = container_of(w, struct network_ask, work);
+    struct helper_op *op = container_of(w, struct helper_op, work);
     if (env)
-        ask->done(env, ask);
-    network_ask_free(ask);
+        op->done(env, op);
+    helper_op_free(op);
 }
 
-struct network_ask *network_ask_new(const struct client_env *env, void *user,
-                                    void (*done)(struct client_env *env, struct network_ask *ask))
+struct helper_op *helper_op_new(const struct client_env *env, void *user,
+                                void (*done)(struct client_env *env, struct helper_op *op))
 {
-    struct network_ask *ask = calloc(1, sizeof(*ask));
-    if (!ask)
+    struct helper_op *op = calloc(1, sizeof(*op));
+    if (!op)
         return NULL;
-    *ask = (struct network_ask){.work = {.run = run_ask, .done = on_answer, .lane = LANE_NETWORKS},
-                                .a = arena_new(0),
-                                .user = user,
-                                .done = done};
-    ask->call = (struct helper_call){.request = &ask->q, .a = ask->a};
-    ask->call.run_dir = ask->a ? arena_strdup(ask->a, env->config.run_dir) : NULL;
-    if (ask->call.run_dir)
-        return ask;
-    network_ask_free(ask);
+    *op = (struct helper_op){
+        .work = {.run = run_helper_op, .done = on_helper_op_done, .lane = LANE_NETWORKS},
+        .a = arena_new(0),
+        .user = user,
+        .done = done};
+    op->call = (struct helper_call){.request = &op->q, .a = op->a};
+    op->call.run_dir = op->a ? arena_strdup(op->a, env->config.run_dir) : NULL;
+    if (op->call.run_dir)
+        return op;
+    helper_op_free(op);
     return NULL;
 }
 
-void network_ask_send_for(struct client_env *env, struct network_ask *ask,
-                          const struct allocation *alloc)
+void helper_op_send_for(struct client_env *env, struct helper_op *op,
+                        const struct allocation *alloc)
 {
-    env_work_queue_fairly(env, &ask->work, alloc->ns);
+    env_work_queue_fairly(env, &op->work, alloc->ns);
 }
 
-void network_ask_withdraw(struct network_ask *ask)
+void helper_op_cancel(struct helper_op *op)
 {
-    if (ask->work.waits)
-        ask->error = -ECANCELED;
-    env_work_advance(&ask->work);
+    if (op->work.waits)
+        op->error = -ECANCELED;
+    env_work_prioritize(&op->work);
 }
 
-void network_ask_send(struct client_env *env, struct network_ask *ask)
+void helper_op_send(struct client_env *env, struct helper_op *op)
 {
-    env_work_queue_fairly(env, &ask->work, "");
+    env_work_queue_fairly(env, &op->work, "");
 }

@@ -22,7 +22,7 @@ struct task_network *task_network_free(struct task_network *n); /* Accepts NULL 
 const char *network_mode_of(const struct task_group *g);
 /* Returns whether the task runs in the host's network namespace. A container does so only if its
  * `network_mode` is "host", whatever the mode of its group is. */
-bool network_is_hosts(const struct task_group *g, const struct task *t);
+bool network_is_host(const struct task_group *g, const struct task *t);
 /* Returns whether the group's tasks get their own "hosts" and "resolv.conf" files, which are kept
  * in <run_dir>/etc/<allocation>. */
 bool network_has_files(const struct task_group *g);
@@ -38,8 +38,8 @@ struct network_files {
     const char *cgroup;
 };
 /* Writes the files. Returns 1 if the task needs a name server and has none, 0, or an error. */
-int network_files_make(const struct client_env *env, const struct network_files *f,
-                       struct err *err);
+int network_files_write(const struct client_env *env, const struct network_files *f,
+                        struct err *err);
 /* Returns the directory with the task's files, or the allocation's if `task` is NULL. A task
  * started by an earlier release may use the allocation's files, so those are returned unless
  * `is_start` is set or the task has its own. Returns NULL if memory is short. */
@@ -71,38 +71,38 @@ int network_claimed_ports(const struct client_config *cf, struct arena *a,
                           const struct allocation *alloc, struct objs *ret);
 /* Returns the allocation's network as the helper needs it, or NULL if memory is short. The agent's
  * own ports are in `withdrawn` instead of `ports`. */
-struct helper_network *network_of(const struct client_config *cf, struct arena *a,
-                                  const struct allocation *alloc);
+struct helper_network *network_for_helper(const struct client_config *cf, struct arena *a,
+                                          const struct allocation *alloc);
 /* For a network that an earlier agent made: adds the addresses on which its ports are mapped if
  * client.host_network has been added or removed since. Returns 0 or -ENOMEM. */
 int network_add_outdated_addresses(const struct client_config *cf, struct arena *a,
                                    const struct allocation *alloc, struct helper_network *w);
 
 /* An asynchronous request to nomad-helper. Create it, fill in `q` and send it. */
-struct network_ask {
+struct helper_op {
     struct env_work work;
     struct arena *a; /* Owns the request and the response. */
     struct helper_call call;
     struct helper_request q;
-    struct helper_answer *answer; /* NULL on failure, which `error` and `err` describe. */
+    struct helper_response *response; /* NULL on failure, which `error` and `err` describe. */
     int error;
     struct err err;
     void *user;
     /* Called on the event loop, unless the client has been destroyed. The operation is freed
      * afterwards in either case. */
-    void (*done)(struct client_env *env, struct network_ask *ask);
+    void (*done)(struct client_env *env, struct helper_op *op);
 };
 /* Returns NULL if memory is short. */
-struct network_ask *network_ask_new(const struct client_env *env, void *user,
-                                    void (*done)(struct client_env *env, struct network_ask *ask));
+struct helper_op *helper_op_new(const struct client_env *env, void *user,
+                                void (*done)(struct client_env *env, struct helper_op *op));
 /* Sends a request on behalf of the node. The helper serves one request at a time, so the node and
  * the namespaces take turns. Set `work.lane` to LANE_PLUGINS if the request may run CNI plugins,
  * which the helper does concurrently. */
-void network_ask_send(struct client_env *env, struct network_ask *ask);
+void helper_op_send(struct client_env *env, struct helper_op *op);
 /* Sends a request through the queue of the allocation's namespace. */
-void network_ask_send_for(struct client_env *env, struct network_ask *ask,
-                          const struct allocation *alloc);
+void helper_op_send_for(struct client_env *env, struct helper_op *op,
+                        const struct allocation *alloc);
 /* Makes a request that is still queued fail soon with -ECANCELED. A request that has started
  * continues. */
-void network_ask_withdraw(struct network_ask *ask);
-void network_ask_free(struct network_ask *ask); /* Only for a request that has not been sent. */
+void helper_op_cancel(struct helper_op *op);
+void helper_op_free(struct helper_op *op); /* Only for a request that has not been sent. */

@@ -16,14 +16,14 @@ enum { MACHINE_HOSTS_MAX = 256 << 10 }; /* Each task gets a copy in memory. */
 
 /* systemd-resolved listens on the host's loopback, which a task in its own namespace cannot reach.
  * Its upstream servers are listed in a second file. */
-static void read_machine(bool needs_servers, struct buf *ret)
+static void read_host_resolv_conf(bool needs_servers, struct buf *ret)
 {
     cleanup_buf struct buf upstream = {0};
     proc_read("/etc/resolv.conf", ret);
-    if (!needs_servers || resolv_conf_serves(buf_str(ret)))
+    if (!needs_servers || resolv_conf_has_remote(buf_str(ret)))
         return;
     proc_read("/run/systemd/resolve/resolv.conf", &upstream);
-    if (resolv_conf_serves(buf_str(&upstream)))
+    if (resolv_conf_has_remote(buf_str(&upstream)))
         buf_swap(ret, &upstream);
 }
 
@@ -36,7 +36,7 @@ static void print_hosts(const struct network_files *f, struct buf *out)
     const char *cut =
         machine.n > MACHINE_HOSTS_MAX ? memrchr(machine.p, '\n', MACHINE_HOSTS_MAX) : NULL;
     const struct hosts h = {
-        .at = &f->network->status,
+        .network = &f->network->status,
         .names = {f->hostname ?: host, f->block->hostname, f->names ? f->names->hostname : NULL},
         .extra = f->names ? &f->names->hosts : NULL,
         .machine = str_n(machine.p, cut ? (size_t)(cut - machine.p) : machine.n),
@@ -49,7 +49,7 @@ static void print_resolv_conf(const struct client_env *env, const struct network
 {
     cleanup_buf struct buf machine = {0};
     const char *server = f->network && streq(f->block->mode, "bridge") ? env->name_server : NULL;
-    read_machine(f->network && isempty(server), &machine);
+    read_host_resolv_conf(f->network && isempty(server), &machine);
     const struct resolv_conf c = {.dns = {f->names ? &f->names->dns : NULL, f->block->dns,
                                           f->network ? f->network->status.dns : NULL},
                                   .server = server,
@@ -68,14 +68,14 @@ static int write_file(const char *dir, const char *name, const struct buf *text)
     return fd < 0 || write(fd, nonull(text->p), text->n) != (ssize_t)text->n ? -errno : 0;
 }
 
-static void parent_of(const struct client_env *env, char ret[PATH_MAX])
+static void files_root_path(const struct client_env *env, char ret[PATH_MAX])
 {
     snprintf(ret, PATH_MAX, "%s/" HELPER_NAME_FILES, env->config.run_dir);
 }
 
 /* A task's name may have characters that the path of a container's mount cannot have. */
-static void dir_of(const struct client_env *env, const struct uuid *alloc, const char *task,
-                   char ret[PATH_MAX])
+static void files_dir_path(const struct client_env *env, const struct uuid *alloc, const char *task,
+                           char ret[PATH_MAX])
 {
     char own[24] = "";
     if (task)
@@ -89,9 +89,9 @@ const char *network_files_dir(const struct client_env *env, struct arena *a,
                               const struct uuid *alloc, const char *task, bool is_start)
 {
     char dir[PATH_MAX];
-    dir_of(env, alloc, task, dir);
+    files_dir_path(env, alloc, task, dir);
     if (task && !is_start && access(dir, F_OK) < 0)
-        dir_of(env, alloc, NULL, dir);
+        files_dir_path(env, alloc, NULL, dir);
     return arena_strdup(a, dir);
 }
 
@@ -103,14 +103,15 @@ static int link_cgroup(const char *dir, const char *cgroup)
     return symlink(cgroup, path) < 0 ? -errno : 0;
 }
 
-int network_files_make(const struct client_env *env, const struct network_files *f, struct err *err)
+int network_files_write(const struct client_env *env, const struct network_files *f,
+                        struct err *err)
 {
     char dirs[3][PATH_MAX];
     const char *dir = dirs[2];
     cleanup_buf struct buf hosts = {0}, resolv_conf = {0};
-    parent_of(env, dirs[0]);
-    dir_of(env, f->alloc, NULL, dirs[1]);
-    dir_of(env, f->alloc, f->task, dirs[2]);
+    files_root_path(env, dirs[0]);
+    files_dir_path(env, f->alloc, NULL, dirs[1]);
+    files_dir_path(env, f->alloc, f->task, dirs[2]);
     for (size_t i = 0; i < ARRAY_LEN(dirs); i++)
         if (mkdir(dirs[i], 0755) < 0 && errno != EEXIST)
             return err_errno(err, -errno, "%s", dirs[i]);
@@ -145,8 +146,8 @@ static void remove_files(int parent, const char *name)
 void network_files_remove(const struct client_env *env, const struct uuid *alloc)
 {
     char path[PATH_MAX];
-    dir_of(env, alloc, NULL, path);
+    files_dir_path(env, alloc, NULL, path);
     remove_files(AT_FDCWD, path);
-    parent_of(env, path);
+    files_root_path(env, path);
     (void)rmdir(path); /* Succeeds only after the last allocation's files are gone. */
 }

@@ -79,8 +79,8 @@ static void print_machine_entries(const struct hosts *h, const struct map *taken
 void hosts_print(const struct hosts *h, struct buf *out)
 {
     static const char *const standard[] = {"localhost", "ip6-localhost", "ip6-loopback"};
-    const char *address = h->at ? h->at->address : NULL,
-               *address6 = h->at ? h->at->address_ipv6 : NULL;
+    const char *address = h->network ? h->network->address : NULL,
+               *address6 = h->network ? h->network->address_ipv6 : NULL;
     cleanup_map struct map taken = {0};
     cleanup_buf struct buf names = {0};
     struct str name;
@@ -104,7 +104,7 @@ void hosts_print(const struct hosts *h, struct buf *out)
 
 /* ---- resolv.conf ---- */
 
-bool resolv_conf_serves(struct str machine)
+bool resolv_conf_has_remote(struct str machine)
 {
     struct str server;
     while (resolv_conf_next_server(&machine, &server))

@@ -9,7 +9,7 @@ enum { HOSTS_OWN_NAMES = 3 };
 
 struct hosts {
     /* The task's addresses. Without one, its names resolve to the loopback address. */
-    const struct alloc_network_status *at;
+    const struct alloc_network_status *network;
     const char *names[HOSTS_OWN_NAMES]; /* The task's own hostnames, any of which may be NULL. */
     const struct smap *extra;           /* Extra entries from driver_names.hosts, or NULL. */
     struct str machine;                 /* The content of the host's /etc/hosts. */
@@ -35,4 +35,4 @@ struct resolv_conf {
 };
 void resolv_conf_print(const struct resolv_conf *c, struct buf *out);
 /* Returns whether the text names a server that is not on the loopback. */
-bool resolv_conf_serves(struct str machine);
+bool resolv_conf_has_remote(struct str machine);

@@ -14,7 +14,7 @@
 
 /* ---- encoding ---- */
 
-void record_seal(const struct record_kind *k, const void *object, struct buf *out)
+void record_serialize(const struct record_kind *k, const void *object, struct buf *out)
 {
     cleanup_buf struct buf body = {0};
     model_encode(k->schema, object, &body);
@@ -45,8 +45,8 @@ static int check_header(const struct record_kind *k, struct reader *r, struct er
     return 0;
 }
 
-int record_open(const struct record_kind *k, struct arena *a, struct str bytes, void **ret,
-                struct err *err)
+int record_deserialize(const struct record_kind *k, struct arena *a, struct str bytes, void **ret,
+                       struct err *err)
 {
     struct reader r = reader_of(bytes.p, bytes.n);
     int e = check_header(k, &r, err);
@@ -106,7 +106,7 @@ static int read_file(int dir, const char *name, struct buf *b)
     }
 }
 
-static void set_aside(int dir, const char *name, const char *what, const struct err *err)
+static void quarantine_record(int dir, const char *name, const char *what, const struct err *err)
 {
     char bad[512];
     snprintf(bad, sizeof(bad), "%s.bad", name);
@@ -115,7 +115,7 @@ static void set_aside(int dir, const char *name, const char *what, const struct 
         log_error("client", "cannot rename %s: %m", name);
 }
 
-static void take_one(int dir, const char *name, const char *what, record_take_cb cb, void *user)
+static void load_record(int dir, const char *name, const char *what, record_visit_cb cb, void *user)
 {
     struct uuid id;
     struct err err = {0};
@@ -130,17 +130,18 @@ static void take_one(int dir, const char *name, const char *what, record_take_cb
     }
     r = r < 0 ? err_errno(&err, r, "cannot read") : cb(user, &id, buf_str(&b), &err);
     if (r < 0)
-        set_aside(dir, name, what, &err);
+        quarantine_record(dir, name, what, &err);
 }
 
-int records_each(const char *path, const char *what, record_take_cb cb, void *user, struct err *err)
+int records_each(const char *path, const char *what, record_visit_cb cb, void *user,
+                 struct err *err)
 {
     DIR *dir = opendir(path);
     if (!dir)
         return errno == ENOENT ? 0 : err_errno(err, -errno, "cannot read %s", path);
     struct dirent *e;
     while ((e = readdir(dir)))
-        take_one(dirfd(dir), e->d_name, what, cb, user);
+        load_record(dirfd(dir), e->d_name, what, cb, user);
     closedir(dir);
     return 0;
 }

@@ -16,16 +16,18 @@ struct record_kind {
 };
 
 /* Appends the header and the encoded object to `out`. */
-void record_seal(const struct record_kind *k, const void *object, struct buf *out);
+void record_serialize(const struct record_kind *k, const void *object, struct buf *out);
 /* Verifies a record and decodes it into `a`. Returns -EBADMSG if it is truncated or its checksum is
  * wrong, and -EPROTONOSUPPORT if its version is too new. */
-int record_open(const struct record_kind *k, struct arena *a, struct str bytes, void **ret,
-                struct err *err);
+int record_deserialize(const struct record_kind *k, struct arena *a, struct str bytes, void **ret,
+                       struct err *err);
 
 /* Receives the content of one file. A negative result renames the file to <id>.bad. */
-typedef int (*record_take_cb)(void *user, const struct uuid *id, struct str bytes, struct err *err);
+typedef int (*record_visit_cb)(void *user, const struct uuid *id, struct str bytes,
+                               struct err *err);
 /* Calls `cb` for every non-empty record in `dir`. A missing directory is not an error. */
-int records_each(const char *dir, const char *what, record_take_cb cb, void *user, struct err *err);
+int records_each(const char *dir, const char *what, record_visit_cb cb, void *user,
+                 struct err *err);
 /* Replaces a record. With `sync`, the data is on disk when this returns. */
 int records_write(const char *dir, const struct uuid *id, struct str bytes, bool sync,
                   struct err *err);

@@ -9,7 +9,7 @@ struct loading {
     void *user;
 };
 
-static int take(void *user, const struct uuid *id, struct str bytes, struct err *err)
+static int load_alloc_record(void *user, const struct uuid *id, struct str bytes, struct err *err)
 {
     const struct loading *l = user;
     cleanup_arena struct arena *a = arena_new(0);
@@ -25,5 +25,5 @@ static int take(void *user, const struct uuid *id, struct str bytes, struct err 
 int records_load(const char *dir, records_load_cb cb, void *user, struct err *err)
 {
     struct loading l = {cb, user};
-    return records_each(dir, "allocation record", take, &l, err);
+    return records_each(dir, "allocation record", load_alloc_record, &l, err);
 }

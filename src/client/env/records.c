@@ -87,13 +87,13 @@ static const struct record_kind kind = {.magic = "NMDALLOC",
 
 void records_encode(const struct alloc_record *r, struct buf *out)
 {
-    record_seal(&kind, r, out);
+    record_serialize(&kind, r, out);
 }
 
 int records_decode(struct arena *a, struct str bytes, struct alloc_record **ret, struct err *err)
 {
     void *obj = NULL;
-    int e = record_open(&kind, a, bytes, &obj, err);
+    int e = record_deserialize(&kind, a, bytes, &obj, err);
     struct alloc_record *rec = obj;
     if (e < 0)
         return e;

@@ -68,7 +68,7 @@ struct alloc_record {
     bool timed_out;
     bool setup_unfinished;
     bool is_recovering;  /* One of its tasks has yet to start after a reboot. */
-    bool namespace_user; /* task_home.namespace_user */
+    bool namespace_user; /* alloc_context.namespace_user */
     const char *checks;  /* how they stand, in the words of client/check; NULL: there are none */
     struct strs dropped_services; /* The IDs that the servers may still have, but should not. */
 };

@@ -21,27 +21,27 @@ static bool is_mount(int fd)
 
 /* ---- the node's tmpfs ---- */
 
-static int open_place(const struct client_env *env)
+static int open_mountpoint(const struct client_env *env)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/" SECRETS_TREES, env->config.run_dir);
     return open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 }
 
-bool secrets_are_shared(const struct client_env *env)
+bool secrets_tmpfs_mounted(const struct client_env *env)
 {
-    cleanup_fd int fd = open_place(env);
+    cleanup_fd int fd = open_mountpoint(env);
     return is_mount(fd);
 }
 
-bool secrets_are_in_use(const struct client_env *env)
+bool secrets_tmpfs_in_use(const struct client_env *env)
 {
     struct stat st;
-    cleanup_fd int fd = open_place(env);
+    cleanup_fd int fd = open_mountpoint(env);
     return fd >= 0 && fstat(fd, &st) == 0 && st.st_nlink > 2; /* Each subdirectory adds a link. */
 }
 
-void secrets_remove_place(const struct client_env *env)
+void secrets_remove_mountpoint(const struct client_env *env)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/" SECRETS_TREES, env->config.run_dir);
@@ -50,28 +50,28 @@ void secrets_remove_place(const struct client_env *env)
 
 /* The tmpfs is as large as the host's memory. A task's files are charged to its cgroup, so the task
  * reaches its own limit before it can fill the tmpfs for the others. */
-static int64_t all_memory(void)
+static int64_t host_memory_mb(void)
 {
     return MAX((int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE) / MB, 1);
 }
 
-int secrets_ask(struct client_env *env, enum helper_verb verb, void *user,
-                void (*done)(struct client_env *env, struct network_ask *ask))
+int secrets_tmpfs_request(struct client_env *env, enum helper_verb verb, void *user,
+                          void (*done)(struct client_env *env, struct helper_op *op))
 {
-    struct network_ask *ask = network_ask_new(env, user, done);
-    struct helper_directory *d = ask ? arena_new_of(ask->a, struct helper_directory) : NULL;
-    if (!d || objs_add(ask->a, &ask->q.directories, d) < 0) {
-        network_ask_free(ask);
+    struct helper_op *op = helper_op_new(env, user, done);
+    struct helper_directory *d = op ? arena_new_of(op->a, struct helper_directory) : NULL;
+    if (!d || objs_add(op->a, &op->q.directories, d) < 0) {
+        helper_op_free(op);
         return -ENOMEM;
     }
     *d = (struct helper_directory){
-        .base = ask->call.run_dir, .path = SECRETS_TREES, .mb = all_memory(), .mode = 0711};
-    ask->q.verb = verb;
-    if (verb == HELPER_HIDE) {
-        const char *path = arena_printf(ask->a, "%s/" SECRETS_TREES, ask->call.run_dir);
+        .base = op->call.run_dir, .path = SECRETS_TREES, .mb = host_memory_mb(), .mode = 0711};
+    op->q.verb = verb;
+    if (verb == HELPER_MOUNT_TMPFS) {
+        const char *path = arena_printf(op->a, "%s/" SECRETS_TREES, op->call.run_dir);
         (void)mkdir(nonull(path), 0711); /* If this fails, the helper reports the error. */
     }
-    network_ask_send(env, ask);
+    helper_op_send(env, op);
     return 0;
 }
 
@@ -142,7 +142,7 @@ bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb, int
     return used.bytes + used.entries * FILE_BYTES + more_bytes > mb * MB;
 }
 
-const char *secrets_top_of(const struct alloc_dir *d, const char *rel)
+const char *secrets_base_dir(const struct alloc_dir *d, const char *rel)
 {
     cleanup_fd int fd = secrets_tree_open(d->secrets, rel);
     return fd < 0 ? d->path : d->secrets;
@@ -150,14 +150,14 @@ const char *secrets_top_of(const struct alloc_dir *d, const char *rel)
 
 /* ---- a task's own mount ---- */
 
-struct helper_directory *secrets_add(struct network_ask *ask, const char *top, const char *task)
+struct helper_directory *secrets_add(struct helper_op *op, const char *top, const char *task)
 {
-    struct helper_directory *d = ask ? arena_new_of(ask->a, struct helper_directory) : NULL;
+    struct helper_directory *d = op ? arena_new_of(op->a, struct helper_directory) : NULL;
     if (!d)
         return NULL;
-    d->path = arena_printf(ask->a, "%s/secrets", task);
-    d->base = arena_strdup(ask->a, top);
-    return d->base && d->path && objs_add(ask->a, &ask->q.directories, d) == 0 ? d : NULL;
+    d->path = arena_printf(op->a, "%s/secrets", task);
+    d->base = arena_strdup(op->a, top);
+    return d->base && d->path && objs_add(op->a, &op->q.directories, d) == 0 ? d : NULL;
 }
 
 bool secrets_can_be_mounted(const struct alloc_dir *dir, const char *task)

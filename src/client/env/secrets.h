@@ -14,14 +14,14 @@
 /* ---- the node's tmpfs ---- */
 
 /* Returns whether the node's tmpfs is mounted. */
-bool secrets_are_shared(const struct client_env *env);
+bool secrets_tmpfs_mounted(const struct client_env *env);
 /* Asks nomad-helper to mount or unmount the tmpfs, depending on `verb`. `done` runs on the event
  * loop. Returns a negative errno if the request could not be sent. */
-int secrets_ask(struct client_env *env, enum helper_verb verb, void *user,
-                void (*done)(struct client_env *env, struct network_ask *ask));
+int secrets_tmpfs_request(struct client_env *env, enum helper_verb verb, void *user,
+                          void (*done)(struct client_env *env, struct helper_op *op));
 /* Returns whether an allocation of any agent on this host has a directory on the tmpfs. */
-bool secrets_are_in_use(const struct client_env *env);
-void secrets_remove_place(const struct client_env *env);
+bool secrets_tmpfs_in_use(const struct client_env *env);
+void secrets_remove_mountpoint(const struct client_env *env);
 /* Creates the task's directory on the tmpfs, and replaces the empty secrets/ on disk with a link to
  * it. A secrets/ that an earlier agent has mounted or filled stays as it is. `for_all` has the same
  * meaning as for alloc_dir_close_task(). */
@@ -36,7 +36,7 @@ static inline int64_t secrets_limit_mb(const struct task *t)
 }
 
 /* Sets the error for secrets that exceed their limit, and returns -EDQUOT. */
-static inline int secrets_refuse(int64_t mb, struct err *err)
+static inline int secrets_limit_error(int64_t mb, struct err *err)
 {
     return err_set(err, -EDQUOT, "secrets/ is in memory and holds more than the task's %lld MB",
                    (long long)mb);
@@ -49,14 +49,14 @@ bool secrets_exist(const struct alloc_dir *d, const char *task);
  * task. Call it on the thread pool. */
 bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb, int64_t more_bytes);
 /* Returns the base directory of `rel`: `d->secrets` if it is on the tmpfs, otherwise `d->path`. */
-const char *secrets_top_of(const struct alloc_dir *d, const char *rel);
+const char *secrets_base_dir(const struct alloc_dir *d, const char *rel);
 
 /* ---- a task's own mount ---- */
 
 /* Adds <top>/<task>/secrets to a request for nomad-helper, and returns the new entry. `top` is one
  * of the base directories of secrets_base_dir(). Returns NULL if `op` is NULL or memory is
  * short. */
-struct helper_directory *secrets_add(struct network_ask *ask, const char *top, const char *task);
+struct helper_directory *secrets_add(struct helper_op *op, const char *top, const char *task);
 /* Returns whether the task's directory on the tmpfs exists, is empty and has no mount yet. */
 bool secrets_can_be_mounted(const struct alloc_dir *dir, const char *task);
 bool secrets_are_mounted(const struct alloc_dir *dir, const char *task);

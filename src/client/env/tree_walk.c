@@ -19,7 +19,7 @@ struct walk {
     int error;
 };
 
-static void note_result(struct walk *w, int r)
+static void record_result(struct walk *w, int r)
 {
     if (r == -ECANCELED || (r < 0 && r != -ENOENT && w->error == 0))
         w->error = r;
@@ -54,8 +54,8 @@ static int read_directory(struct walk *w)
     errno = 0;
     for (const struct dirent *e; w->error != -ECANCELED && (e = readdir(list)); errno = 0)
         if (!streq(e->d_name, ".") && !streq(e->d_name, ".."))
-            note_result(w, is_directory(dir, e) ? add_pending(w, e->d_name)
-                                                : w->visit(w->ctx, dir, e->d_name, false));
+            record_result(w, is_directory(dir, e) ? add_pending(w, e->d_name)
+                                                  : w->visit(w->ctx, dir, e->d_name, false));
     const int r = -errno;
     closedir(list);
     return r;
@@ -70,8 +70,8 @@ static int descend(struct walk *w, const char *name)
     if (r < 0)
         return r;
     if (w->enter && w->first_pending.n > 1)
-        note_result(w, w->enter(w->ctx, name));
-    note_result(w, read_directory(w));
+        record_result(w, w->enter(w->ctx, name));
+    record_result(w, read_directory(w));
     return 0;
 }
 
@@ -82,14 +82,14 @@ static int ascend(struct walk *w)
 }
 
 /* A name stays in `pending` while the walk is inside its directory. */
-static int step(struct walk *w)
+static int advance_walk(struct walk *w)
 {
     const bool is_done = w->pending.n == w->first_pending.items[w->first_pending.n - 1];
     char *name = w->pending.items[w->pending.n - 1];
     int r = is_done ? ascend(w) : descend(w, name);
     if (is_done ? r < 0 : r == 0)
         return r;
-    note_result(w, is_done ? w->visit(w->ctx, dir_stack_top(&w->path), name, true) : r);
+    record_result(w, is_done ? w->visit(w->ctx, dir_stack_top(&w->path), name, true) : r);
     free(name);
     w->pending.n--;
     return 0;
@@ -105,7 +105,7 @@ int tree_walk_entering(int root, tree_enter_cb *enter, tree_visit_cb *visit, voi
     struct walk w = {.enter = enter, .visit = visit, .ctx = ctx, .path.root = root};
     int r = descend(&w, ".");
     while (r == 0 && w.error != -ECANCELED && w.pending.n > 0)
-        r = step(&w);
+        r = advance_walk(&w);
     while (w.pending.n > 0)
         free(w.pending.items[--w.pending.n]);
     vec_free(&w.pending);

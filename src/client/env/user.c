@@ -117,7 +117,7 @@ const char *user_for_unit(const struct user_ids *u, char buf[16])
     return buf;
 }
 
-bool user_is_among(const struct user_ids *u, const struct strs *names)
+bool user_is_listed(const struct user_ids *u, const struct strs *names)
 {
     char number[16];
     snprintf(number, sizeof(number), "%u", u->uid);

@@ -28,7 +28,7 @@ int user_find_groups(struct user_ids *u);
 /* Describes the lookup error `r` in `err`, and returns `r`. */
 int user_error(const char *user, int r, struct err *err);
 /* Returns whether `names` contains the user's name or numeric ID. */
-bool user_is_among(const struct user_ids *u, const struct strs *names);
+bool user_is_listed(const struct user_ids *u, const struct strs *names);
 /* The package creates this user for unprivileged work. */
 #define USER_OF_TASKS "nomad-task"
 #define USER_NAME_SIZE 32

@@ -227,7 +227,7 @@ int user_get(const struct client_env *env, const char *name, struct user_ids *re
     return 0;
 }
 
-const char *user_without_rights(const struct client_env *env)
+const char *user_unprivileged(const struct client_env *env)
 {
     struct user_ids ids;
     const int r = user_get(env, USER_OF_TASKS, &ids, NULL);

@@ -35,7 +35,7 @@ int user_get(const struct client_env *env, const char *name, struct user_ids *re
  * client is destroyed. */
 const struct user_ids *user_cache_find(const struct client_env *env, const char *name);
 /* Returns the user for unprivileged work: USER_OF_TASKS, or "nobody" if that is missing. */
-const char *user_without_rights(const struct client_env *env);
+const char *user_unprivileged(const struct client_env *env);
 
 /* Frees the cache. All lookups must have ended or been cancelled. Threads that still hang are
  * abandoned. */

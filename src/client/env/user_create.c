@@ -12,7 +12,7 @@
 
 struct user_creation {
     struct client_env *env;
-    struct errand *errand;
+    struct oneshot *oneshot;
     struct user_lookup *lookup;
     char output[512]; /* The error message in case the user has not been created. */
     user_created_cb cb;
@@ -25,7 +25,7 @@ struct user_creation *user_creation_cancel(struct user_creation *c)
 {
     if (!c)
         return NULL;
-    errand_cancel(c->errand);
+    oneshot_cancel(c->oneshot);
     user_lookup_cancel(c->lookup);
     if (c->stderr_fd >= 0)
         close(c->stderr_fd);
@@ -63,7 +63,7 @@ static void looked_up_cb(void *user, int r, const struct err *why)
 }
 
 /* The exit status is not enough: systemd-sysusers also succeeds when it has skipped a line. */
-static void on_exited(void *user, const struct errand_result *result)
+static void on_exited(void *user, const struct oneshot_result *result)
 {
     struct user_creation *c = user;
     ssize_t n = pread(c->stderr_fd, c->output, sizeof(c->output) - 1, 0);
@@ -71,7 +71,7 @@ static void on_exited(void *user, const struct errand_result *result)
         c->output[--n] = '\0';
     if (n <= 0)
         snprintf(c->output, sizeof(c->output), "%.500s", result->text);
-    c->errand = NULL;
+    c->oneshot = NULL;
     const int r = user_lookup_start(c->env, c->name, false, looked_up_cb, c, &c->lookup);
     if (r < 0)
         looked_up_cb(c, r, &(struct err){"out of memory"});
@@ -79,7 +79,7 @@ static void on_exited(void *user, const struct errand_result *result)
 
 static int start_sysusers(struct client_env *env, struct user_creation *c, struct err *err)
 {
-    static const struct errand_ops ops = {
+    static const struct oneshot_ops ops = {
         .describe = describe_unit, .output = ignore_output, .done = on_exited};
     const uid_t min = (uid_t)env->config.users.min_id, max = (uid_t)env->config.users.max_id;
     char range[48], line[128], label[64];
@@ -87,12 +87,12 @@ static int start_sysusers(struct client_env *env, struct user_creation *c, struc
     snprintf(range, sizeof(range), "r - %u-%u", min, max);
     snprintf(line, sizeof(line), "u %s %u \"Nomad tasks of a namespace\"", c->name,
              user_preferred_id(c->name, min, max));
-    snprintf(label, sizeof(label), ERRAND_USER "%s", c->name);
+    snprintf(label, sizeof(label), ONESHOT_USER "%s", c->name);
     const struct launch l = {
         .argv = (const char *const[]){"systemd-sysusers", "--inline", range, line, NULL}};
     int r = launch_encode(&l, &request, err);
-    const struct errand_spec s = {.name = label, .order = buf_str(&request)};
-    return r < 0 ? r : errand_start(env, &s, &ops, c, &c->errand, err);
+    const struct oneshot_spec s = {.name = label, .request = buf_str(&request)};
+    return r < 0 ? r : oneshot_start(env, &s, &ops, c, &c->oneshot, err);
 }
 
 int user_creation_start(struct client_env *env, const char *name, user_created_cb cb, void *ctx,

@@ -7,16 +7,16 @@
 #include "client/env/alloc_dir.h"
 #include "client/env/env.h"
 
-void env_works_hurry(struct client_env *env)
+void env_works_cancel(struct client_env *env)
 {
     list_for_each (it, &env->works) {
         struct env_work *w = list_item(it, struct env_work, node);
-        if (w->hurry)
-            w->hurry(w);
+        if (w->cancel)
+            w->cancel(w);
     }
 }
 
-void env_works_drop(struct client_env *env)
+void env_works_detach(struct client_env *env)
 {
     list_for_each_safe (it, &env->works) {
         struct env_work *w = list_item(it, struct env_work, node);
@@ -80,7 +80,7 @@ static bool waits_in_queue_of(const struct env_work *w, const struct env_work *o
 }
 
 /* Puts the namespace's waiting work of the same queue behind that of the other namespaces. */
-static void end_turn(struct client_env *env, const struct env_work *begun)
+static void requeue_namespace(struct client_env *env, const struct env_work *begun)
 {
     list_for_each_safe (it, &env->works) {
         struct env_work *w = list_item(it, struct env_work, node);
@@ -99,10 +99,10 @@ static void start_fair_works(struct client_env *env, const struct env_work *last
     for (struct env_work *w; (w = next_fair_work(env, last->ns, last->lane));) {
         list_del(&w->node);
         w->waits = false;
-        if (w->turn)
-            w->turn(w);
+        if (w->prepare)
+            w->prepare(w);
         env_work_queue(env, w);
-        end_turn(env, w);
+        requeue_namespace(env, w);
     }
 }
 
@@ -116,7 +116,7 @@ void env_work_queue_fairly(struct client_env *env, struct env_work *w, const cha
     start_fair_works(env, w);
 }
 
-void env_work_advance(struct env_work *w)
+void env_work_prioritize(struct env_work *w)
 {
     list_for_each (it, &w->env->works) {
         const struct env_work *first = list_item(it, struct env_work, node);
@@ -145,10 +145,10 @@ static void remove_tree(struct env_work *w)
         log_error("client", "%s", err.text);
 }
 
-static void removed(struct env_work *w, struct client_env *env)
+static void on_tree_removed(struct env_work *w, struct client_env *env)
 {
     if (env)
-        env->ops->freed(env);
+        env->ops->disk_freed(env);
     struct removal *r = container_of(w, struct removal, work);
     alloc_dir_free(&r->dir);
     free(r);
@@ -158,8 +158,9 @@ static struct removal *removal_new(char *path)
 {
     struct removal *r = path ? calloc(1, sizeof(*r)) : NULL;
     if (r)
-        *r = (struct removal){.work = {.run = remove_tree, .done = removed, .lane = LANE_TREES},
-                              .dir.path = path};
+        *r = (struct removal){
+            .work = {.run = remove_tree, .done = on_tree_removed, .lane = LANE_TREES},
+            .dir.path = path};
     else
         free(path);
     return r;

@@ -13,7 +13,7 @@ bool fetch_is_cacheable(const struct fetch_spec *s)
 }
 
 /* Each string is hashed with its NUL, so that different requests cannot produce the same input. */
-static void add(EVP_MD_CTX *ctx, const char *text)
+static void hash_string(EVP_MD_CTX *ctx, const char *text)
 {
     EVP_DigestUpdate(ctx, nonull(text), strlen(nonull(text)) + 1);
 }
@@ -32,16 +32,16 @@ int fetch_kept_name(const struct fetch_spec *s, char ret[FETCH_KEPT_NAME_MAX])
         const char *const parts[] = {"s3",     s->s3.region, s->s3.version,
                                      c.key_id, c.secret,     c.token};
         for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-            add(ctx, parts[i]);
+            hash_string(ctx, parts[i]);
     }
-    add(ctx, s->url);
-    add(ctx, s->insecure ? "insecure" : "");
+    hash_string(ctx, s->url);
+    hash_string(ctx, s->insecure ? "insecure" : "");
     for (size_t i = 0; i < s->headers.n; i++) {
-        add(ctx, s->headers.items[i].key);
-        add(ctx, s->headers.items[i].value);
+        hash_string(ctx, s->headers.items[i].key);
+        hash_string(ctx, s->headers.items[i].value);
     }
     if (!isempty(s->scope)) /* Headers come in pairs, so one more text cannot be taken for them. */
-        add(ctx, s->scope);
+        hash_string(ctx, s->scope);
     EVP_DigestFinal_ex(ctx, sum, &len);
     EVP_MD_CTX_free(ctx);
     int n = snprintf(ret, FETCH_KEPT_NAME_MAX, "%s-%s-", s->digest_type, s->digest);

@@ -213,7 +213,7 @@ int fetch_main(int in_fd, int out_fd)
     cleanup_arena struct arena *a = arena_new(0);
     struct fetch_run r = {.a = a, .out_fd = out_fd, .dir_fd = -1, .source_fd = -1};
     umask(022);
-    leave_no_core();
+    disable_core_dumps();
     int e = a ? read_spec(in_fd, &r, &err) : -ENOMEM;
     if (e == 0) {
         r.dir_fd = open(r.s->target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

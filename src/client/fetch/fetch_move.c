@@ -29,16 +29,16 @@ struct directory {
     struct timespec changed;
 };
 
-struct move {
+struct receiver {
     const struct fetch_spec *s;
     const struct pack_owner *tasks;
     fetch_progress_cb progress;
     void *user;
     int pipe[2];
-    int came; /* The result of the download thread. */
-    struct err came_err;
+    int download_result; /* The result of the download thread. */
+    struct err download_err;
     /* For a volume, which may have an older copy in place. Otherwise NULL. */
-    struct renewal *renewal;
+    struct tree_sync *sync;
     VEC(struct directory) directories;
     struct map literal; /* It becomes pack_owner.literal for the comparison. */
     bool has_end_marker;
@@ -46,15 +46,15 @@ struct move {
     char last[PACK_DIGEST_LEN + 1]; /* The last bytes read, which end up as the digest. */
 };
 
-static void *receive(void *user)
+static void *download_thread(void *user)
 {
-    struct move *m = user;
-    m->came = fetch_stream(m->s, m->pipe[1], m->progress, m->user, &m->came_err);
+    struct receiver *m = user;
+    m->download_result = fetch_stream(m->s, m->pipe[1], m->progress, m->user, &m->download_err);
     close(m->pipe[1]);
     return NULL;
 }
 
-static void remember(struct move *m, size_t n)
+static void remember_tail(struct receiver *m, size_t n)
 {
     const size_t fresh = MIN(n, PACK_DIGEST_LEN), old = PACK_DIGEST_LEN - fresh;
     memmove(m->last, m->last + fresh, old);
@@ -63,18 +63,18 @@ static void remember(struct move *m, size_t n)
 
 static la_ssize_t on_read(struct archive *a, void *user, const void **ret)
 {
-    struct move *m = user;
+    struct receiver *m = user;
     ssize_t n = read(m->pipe[0], m->chunk, CHUNK);
     if (n < 0)
         archive_set_error(a, errno, "%s", strerror(errno));
     else
-        remember(m, (size_t)n);
+        remember_tail(m, (size_t)n);
     *ret = m->chunk;
     return n;
 }
 
 /* Maps the task user to its IDs on this node. */
-static int take_owner(struct move *m, struct archive_entry *e)
+static int map_owner(struct receiver *m, struct archive_entry *e)
 {
     struct pack_literal literal = {0};
     if (streq(nonull(archive_entry_uname(e)), PACK_TASK_USER))
@@ -95,7 +95,7 @@ static int take_owner(struct move *m, struct archive_entry *e)
     return kept ? 0 : -ENOMEM;
 }
 
-static int remember_directory(struct move *m, struct archive_entry *e)
+static int remember_directory(struct receiver *m, struct archive_entry *e)
 {
     struct directory d = {.path = strdup(nonull(archive_entry_pathname(e))),
                           .mode = archive_entry_perm(e),
@@ -117,7 +117,7 @@ static int finish_directory(const struct directory *d)
 }
 
 /* Finishes the innermost directories first. If `r` is an error, the list is only freed. */
-static int finish_directories(struct move *m, int r, struct err *err)
+static int finish_directories(struct receiver *m, int r, struct err *err)
 {
     while (m->directories.n) {
         struct directory *d = &m->directories.items[--m->directories.n];
@@ -129,14 +129,14 @@ static int finish_directories(struct move *m, int r, struct err *err)
     return r;
 }
 
-static int refuse(struct err *err, int r, const char *path, struct archive *a)
+static int unpack_error(struct err *err, int r, const char *path, struct archive *a)
 {
     return err_set(err, r, "cannot unpack \"%s\": %s", path, nonull(archive_error_string(a)));
 }
 
 /* archive_read_extract2() would report a refused entry or a full disk as a mere warning. */
-static int extract(struct archive *in, struct archive *disk, struct archive_entry *e,
-                   struct err *err)
+static int extract_entry(struct archive *in, struct archive *disk, struct archive_entry *e,
+                         struct err *err)
 {
     const char *path = nonull(archive_entry_pathname(e));
     bool is_written = archive_write_header(disk, e) >= ARCHIVE_WARN;
@@ -148,48 +148,49 @@ static int extract(struct archive *in, struct archive *disk, struct archive_entr
         if (r == ARCHIVE_EOF)
             break;
         if (r != ARCHIVE_OK)
-            return refuse(err, -EIO, path, in);
+            return unpack_error(err, -EIO, path, in);
         is_written = archive_write_data_block(disk, block, size, offset) >= ARCHIVE_OK;
     }
     if (is_written && archive_write_finish_entry(disk) >= ARCHIVE_WARN)
         return 0;
-    return refuse(err, archive_errno(disk) == ENOSPC ? -ENOSPC : -EIO, path, disk);
+    return unpack_error(err, archive_errno(disk) == ENOSPC ? -ENOSPC : -EIO, path, disk);
 }
 
-static int unpack(struct archive *in, struct archive *disk, struct move *m, struct err *err)
+static int unpack_entries(struct archive *in, struct archive *disk, struct receiver *m,
+                          struct err *err)
 {
     struct archive_entry *e;
     int r;
     while ((r = archive_read_next_header(in, &e)) != ARCHIVE_EOF) {
         if (r < ARCHIVE_WARN)
-            return refuse(err, -EHOSTUNREACH, "", in);
+            return unpack_error(err, -EHOSTUNREACH, "", in);
         const char *path = nonull(archive_entry_pathname(e));
         mode_t type = archive_entry_filetype(e);
         if (!archive_entry_hardlink(e) && type != AE_IFREG && type != AE_IFDIR &&
             type != AE_IFLNK && type != AE_IFIFO)
             return err_set(err, -EPERM, "\"%s\" is neither a file nor a directory", path);
-        if (take_owner(m, e) < 0)
+        if (map_owner(m, e) < 0)
             return -ENOMEM;
         if (type != AE_IFDIR) /* The other node is not trusted to have removed these bits. */
             archive_entry_set_perm(e, archive_entry_perm(e) & ~(mode_t)(S_ISUID | S_ISGID));
         if (type == AE_IFDIR && remember_directory(m, e) < 0)
             return -ENOMEM;
-        int done = m->renewal ? renewal_entry(m->renewal, in, e, err) : 0;
+        int done = m->sync ? tree_sync_entry(m->sync, in, e, err) : 0;
         if (done < 0)
             return done;
-        if (!done && (r = extract(in, disk, e, err)) < 0)
+        if (!done && (r = extract_entry(in, disk, e, err)) < 0)
             return r;
-        if (m->renewal && (r = renewal_set_attributes(e, m->tasks, err)) < 0)
+        if (m->sync && (r = tree_sync_set_attributes(e, m->tasks, err)) < 0)
             return r;
     }
     /* libarchive also accepts a stream that just stops between two entries. */
     m->has_end_marker = archive_filter_bytes(in, 0) > archive_read_header_position(in);
     if (archive_write_close(disk) < ARCHIVE_WARN)
-        return refuse(err, -EIO, "", disk);
-    return m->renewal ? renewal_finish(m->renewal, err) : 0;
+        return unpack_error(err, -EIO, "", disk);
+    return m->sync ? tree_sync_finish(m->sync, err) : 0;
 }
 
-static int run(struct move *m, struct err *err)
+static int unpack_archive(struct receiver *m, struct err *err)
 {
     struct archive *in = archive_read_new(), *disk = archive_write_disk_new();
     int r = -ENOMEM;
@@ -200,11 +201,11 @@ static int run(struct move *m, struct err *err)
                       ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS) ==
             ARCHIVE_OK)
         r = archive_read_open(in, m, NULL, on_read, NULL) == ARCHIVE_OK
-                ? unpack(in, disk, m, err)
-                : refuse(err, -EHOSTUNREACH, "", in);
+                ? unpack_entries(in, disk, m, err)
+                : unpack_error(err, -EHOSTUNREACH, "", in);
     for (ssize_t n = 1; n > 0;) /* Read the digest after the archive. */
         if ((n = read(m->pipe[0], m->chunk, r == 0 ? CHUNK : 0)) > 0)
-            remember(m, (size_t)n);
+            remember_tail(m, (size_t)n);
     archive_read_free(in);
     archive_write_free(disk);
     return finish_directories(m, r, err);
@@ -218,25 +219,25 @@ static int flush_to_disk(struct err *err)
 }
 
 /* Unpacks into the working directory. */
-static int take(struct move *m, struct err *err)
+static int receive_tree(struct receiver *m, struct err *err)
 {
     bool whole = pack_is_volume(&m->s->moved);
-    m->renewal = whole ? renewal_new() : NULL;
-    int r = whole && !m->renewal ? -ENOMEM : run(m, err);
-    m->renewal = renewal_free(m->renewal);
+    m->sync = whole ? tree_sync_new() : NULL;
+    int r = whole && !m->sync ? -ENOMEM : unpack_archive(m, err);
+    m->sync = tree_sync_free(m->sync);
     return r == 0 && whole ? flush_to_disk(err) : r;
 }
 
 int fetch_move_from(const struct fetch_spec *s, int fd, int dir, struct err *err)
 {
     const struct pack_owner tasks = {(uid_t)s->uid, (gid_t)s->gid};
-    struct move m = {.s = s, .tasks = &tasks, .pipe = {fd, -1}};
-    int r = fchdir(dir) < 0 ? err_errno(err, -errno, "target directory") : take(&m, err);
+    struct receiver m = {.s = s, .tasks = &tasks, .pipe = {fd, -1}};
+    int r = fchdir(dir) < 0 ? err_errno(err, -errno, "target directory") : receive_tree(&m, err);
     map_free_with_values(&m.literal);
     return r;
 }
 
-static int compare(const struct move *m, int dir, struct err *err)
+static int verify_digest(const struct receiver *m, int dir, struct err *err)
 {
     char own[PACK_DIGEST_LEN + 1];
     const struct pack_owner tasks = {m->tasks->uid, m->tasks->gid, &m->literal};
@@ -266,27 +267,27 @@ int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress, 
                struct err *err)
 {
     const struct pack_owner tasks = {(uid_t)s->uid, (gid_t)s->gid};
-    struct move m = {.s = s, .tasks = &tasks, .progress = progress, .user = user};
+    struct receiver m = {.s = s, .tasks = &tasks, .progress = progress, .user = user};
     pthread_t thread;
     signal(SIGPIPE, SIG_IGN);
     if (fchdir(dir) < 0 || pipe2(m.pipe, O_CLOEXEC) < 0)
         return err_errno(err, -errno, "target directory");
-    int r = -pthread_create(&thread, NULL, receive, &m);
+    int r = -pthread_create(&thread, NULL, download_thread, &m);
     if (r < 0) {
         close(m.pipe[0]);
         close(m.pipe[1]);
         return r;
     }
-    r = take(&m, err);
+    r = receive_tree(&m, err);
     close(m.pipe[0]); /* The thread gets EPIPE if it is still writing. */
     pthread_join(thread, NULL);
-    if (m.came < 0 && m.came != -EPIPE) {
+    if (m.download_result < 0 && m.download_result != -EPIPE) {
         const struct str from = address_of(s);
-        *err = m.came_err;
-        r = err_wrap(err, m.came, "%.*s", (int)from.n, from.p);
+        *err = m.download_err;
+        r = err_wrap(err, m.download_result, "%.*s", (int)from.n, from.p);
     }
     if (r >= 0)
-        r = compare(&m, dir, err);
+        r = verify_digest(&m, dir, err);
     map_free_with_values(&m.literal);
     return r;
 }

@@ -17,13 +17,13 @@
 
 #define PART 65536
 
-struct renewal {
+struct tree_sync {
     VEC(uint64_t) named; /* Hashes of the paths in the archive. */
     char old[PART];
 };
 
 /* Normalizes "./a/" to "a", so that the archive and the walk agree. */
-static uint64_t hash_of(const char *path)
+static uint64_t hash_path(const char *path)
 {
     while (has_prefix(path, "./"))
         path += 2;
@@ -33,12 +33,12 @@ static uint64_t hash_of(const char *path)
     return hash_bytes(path, n, 0);
 }
 
-struct renewal *renewal_new(void)
+struct tree_sync *tree_sync_new(void)
 {
-    return calloc(1, sizeof(struct renewal));
+    return calloc(1, sizeof(struct tree_sync));
 }
 
-struct renewal *renewal_free(struct renewal *r)
+struct tree_sync *tree_sync_free(struct tree_sync *r)
 {
     if (r)
         vec_free(&r->named);
@@ -88,7 +88,7 @@ static int compare_hashes(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-int renewal_finish(struct renewal *r, struct err *err)
+int tree_sync_finish(struct tree_sync *r, struct err *err)
 {
     int e = 0;
     if (!r->named.n) /* Nothing has arrived, not even the root directory. */
@@ -96,7 +96,7 @@ int renewal_finish(struct renewal *r, struct err *err)
     qsort(r->named.items, r->named.n, sizeof(uint64_t), compare_hashes);
     FTS *walk = fts_open((char *[]){".", NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
     for (FTSENT *f; walk && e == 0 && (f = fts_read(walk));) {
-        const uint64_t hash = hash_of(f->fts_path);
+        const uint64_t hash = hash_path(f->fts_path);
         if (f->fts_info == FTS_DP || f->fts_level == FTS_ROOTLEVEL ||
             bsearch(&hash, r->named.items, r->named.n, sizeof(hash), compare_hashes))
             continue;
@@ -111,7 +111,7 @@ int renewal_finish(struct renewal *r, struct err *err)
 /* ---- updating an existing file ---- */
 
 /* Writes only the blocks that differ. A NULL `p` stands for zeros. */
-static int put(struct renewal *r, int fd, const char *p, size_t n, off_t at)
+static int write_changed(struct tree_sync *r, int fd, const char *p, size_t n, off_t at)
 {
     static const char zeros[PART];
     while (n > 0) {
@@ -132,7 +132,7 @@ static int put(struct renewal *r, int fd, const char *p, size_t n, off_t at)
     return 0;
 }
 
-static int rewrite(struct renewal *r, struct archive *in, int64_t size, int fd)
+static int rewrite_file(struct tree_sync *r, struct archive *in, int64_t size, int fd)
 {
     const void *p;
     size_t n;
@@ -141,19 +141,19 @@ static int rewrite(struct renewal *r, struct archive *in, int64_t size, int fd)
     int more, e = 0;
     while (e == 0 && (more = archive_read_data_block(in, &p, &n, &at)) == ARCHIVE_OK) {
         if (at > end)
-            e = put(r, fd, NULL, (size_t)(at - end), end);
+            e = write_changed(r, fd, NULL, (size_t)(at - end), end);
         if (e == 0)
-            e = put(r, fd, p, n, at);
+            e = write_changed(r, fd, p, n, at);
         end = at + (off_t)n;
     }
     if (e == 0 && more != ARCHIVE_EOF)
         return -EHOSTUNREACH;
     if (e == 0 && size > end)
-        e = put(r, fd, NULL, (size_t)(size - end), end);
+        e = write_changed(r, fd, NULL, (size_t)(size - end), end);
     return e == 0 && ftruncate(fd, size) < 0 ? -errno : e;
 }
 
-static int describe(struct archive_entry *e, int fd)
+static int set_metadata(struct archive_entry *e, int fd)
 {
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
                                       {archive_entry_mtime(e), archive_entry_mtime_nsec(e)}};
@@ -163,12 +163,13 @@ static int describe(struct archive_entry *e, int fd)
                : 0;
 }
 
-int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e, struct err *err)
+int tree_sync_entry(struct tree_sync *r, struct archive *in, struct archive_entry *e,
+                    struct err *err)
 {
     const char *path = nonull(archive_entry_pathname(e));
     bool plain = archive_entry_filetype(e) == AE_IFREG && !archive_entry_hardlink(e);
     struct stat st;
-    if (vec_push(&r->named, hash_of(path)) < 0)
+    if (vec_push(&r->named, hash_path(path)) < 0)
         return -ENOMEM;
     cleanup_fd int there = open_here(path, O_PATH);
     if (there == -EXDEV)
@@ -180,15 +181,16 @@ int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e
     if (!plain || !S_ISREG(st.st_mode) || st.st_nlink != 1) /* A hard link would change too. */
         return 0;
     cleanup_fd int fd = open_here(path, O_RDWR);
-    int x = fd < 0 ? fd : rewrite(r, in, archive_entry_size(e), fd);
+    int x = fd < 0 ? fd : rewrite_file(r, in, archive_entry_size(e), fd);
     if (x == -EHOSTUNREACH)
         return err_set(err, x, "cannot unpack \"%s\": %s", path, nonull(archive_error_string(in)));
     if (x == 0)
-        x = describe(e, fd);
+        x = set_metadata(e, fd);
     return x < 0 ? err_errno(err, x, "%s", path) : 1;
 }
 
-int renewal_set_attributes(struct archive_entry *e, const struct pack_owner *tasks, struct err *err)
+int tree_sync_set_attributes(struct archive_entry *e, const struct pack_owner *tasks,
+                             struct err *err)
 {
     const char *path = nonull(archive_entry_pathname(e));
     struct stat st;

@@ -9,15 +9,16 @@
 struct archive;
 struct archive_entry;
 struct pack_owner;
-struct renewal;
+struct tree_sync;
 
-struct renewal *renewal_new(void);               /* Returns NULL if memory is short. */
-struct renewal *renewal_free(struct renewal *r); /* Accepts NULL and returns NULL. */
+struct tree_sync *tree_sync_new(void);                 /* Returns NULL if memory is short. */
+struct tree_sync *tree_sync_free(struct tree_sync *r); /* Accepts NULL and returns NULL. */
 /* Call this before unpacking an entry. Returns 1 if an existing file has been updated in place, 0
  * if the caller must unpack the entry, or a negative errno. */
-int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e, struct err *err);
+int tree_sync_entry(struct tree_sync *r, struct archive *in, struct archive_entry *e,
+                    struct err *err);
 /* Removes the files that were not in the archive. */
-int renewal_finish(struct renewal *r, struct err *err);
+int tree_sync_finish(struct tree_sync *r, struct err *err);
 /* Gives the file that was just unpacked the entry's extended attributes (xattrs.h). */
-int renewal_set_attributes(struct archive_entry *e, const struct pack_owner *tasks,
-                           struct err *err);
+int tree_sync_set_attributes(struct archive_entry *e, const struct pack_owner *tasks,
+                             struct err *err);

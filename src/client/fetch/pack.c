@@ -55,7 +55,7 @@ struct pack {
 
 /* ---- bytes ---- */
 
-static void give(struct pack *p, const void *bytes, size_t n)
+static void emit_bytes(struct pack *p, const void *bytes, size_t n)
 {
     int64_t hidden = MIN(MAX(p->skip - p->position, 0), (int64_t)n);
     p->position += (int64_t)n;
@@ -68,11 +68,11 @@ static la_ssize_t on_bytes(struct archive *a unused_arg, void *user, const void 
     /* When an archive is abandoned, libarchive would pad the rest of the current file. */
     if (!p->into || !EVP_DigestUpdate(p->digest, bytes, n))
         return -1;
-    give(p, bytes, n);
+    emit_bytes(p, bytes, n);
     return p->into->failed ? -1 : (la_ssize_t)n;
 }
 
-static int say(const struct pack *p, struct err *err)
+static int pack_error(const struct pack *p, struct err *err)
 {
     int e = archive_errno(p->out);
     return err_set(err, e > 0 ? -e : -EIO, "cannot pack \"%s\": %s", nonull(p->path.p),
@@ -89,7 +89,7 @@ static int open_below(const struct pack *p, const char *path, uint64_t flags)
     return fd < 0 ? -errno : fd;
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
@@ -119,12 +119,12 @@ static int read_names(DIR *d, struct budget *memory, struct level *ret)
     ret->names = names.items;
     ret->n = names.n;
     if (names.n)
-        qsort(names.items, names.n, sizeof(*names.items), by_name);
+        qsort(names.items, names.n, sizeof(*names.items), compare_names);
     return r < 0 ? r : -errno;
 }
 
 /* Enters the directory at p->path. */
-static int enter(struct pack *p, struct err *err)
+static int enter_directory(struct pack *p, struct err *err)
 {
     struct level l = {.path_len = p->path.n};
     int fd = open_below(p, p->path.p, O_RDONLY | O_DIRECTORY);
@@ -174,7 +174,7 @@ static int set_link(const struct pack *p, int fd, struct archive_entry *e)
 }
 
 /* Clears the fields that would differ in another copy. */
-static void make_plain(struct archive_entry *e, const struct stat *st)
+static void normalize_entry(struct archive_entry *e, const struct stat *st)
 {
     archive_entry_unset_atime(e);
     archive_entry_unset_ctime(e);
@@ -222,13 +222,13 @@ static int write_entry(struct pack *p, int fd, const struct stat *st, struct err
     int r = S_ISLNK(st->st_mode) ? set_link(p, fd, e) : 0;
     if (r == 0 && st->st_nlink > 1 && !S_ISDIR(st->st_mode))
         r = resolve_hard_link(p, e, st);
-    make_plain(e, st);
+    normalize_entry(e, st);
     if (r == 0 && p->is_volume && !S_ISLNK(st->st_mode) && !archive_entry_hardlink(e))
         r = xattrs_pack(fd, &p->tasks, literal_ids(p), e);
     if (r < 0)
         err_errno(err, r, "%s", p->path.p);
     else if (archive_write_header(p->out, e) < ARCHIVE_WARN)
-        r = say(p, err);
+        r = pack_error(p, err);
     p->file_left = S_ISREG(st->st_mode) && !archive_entry_hardlink(e) ? st->st_size : 0;
     archive_entry_free(e);
     return r;
@@ -252,7 +252,7 @@ static int begin_entry(struct pack *p, struct err *err)
         return 0;
     int r = write_entry(p, fd, &st, err);
     if (r == 0 && S_ISDIR(st.st_mode))
-        return enter(p, err);
+        return enter_directory(p, err);
     if (r == 0 && p->file_left) {
         p->file = plain_file_open(fd, &st);
         r = p->file < 0 ? err_errno(err, p->file, "%s", p->path.p) : 0;
@@ -260,14 +260,14 @@ static int begin_entry(struct pack *p, struct err *err)
     return r;
 }
 
-static int go_on_with_file(struct pack *p, struct err *err)
+static int pack_file_chunk(struct pack *p, struct err *err)
 {
     ssize_t n = read(p->file, p->chunk, (size_t)MIN(p->file_left, CHUNK));
     if (n <= 0)
         return n < 0 ? err_errno(err, -errno, "%s", p->path.p)
                      : err_set(err, -ESTALE, "%s became shorter while it was read", p->path.p);
     if (archive_write_data(p->out, p->chunk, (size_t)n) < n)
-        return say(p, err);
+        return pack_error(p, err);
     p->file_left -= n;
     if (p->file_left == 0) {
         close(p->file);
@@ -276,32 +276,32 @@ static int go_on_with_file(struct pack *p, struct err *err)
     return 0;
 }
 
-static int finish(struct pack *p, struct err *err)
+static int finish_archive(struct pack *p, struct err *err)
 {
     unsigned char sum[EVP_MAX_MD_SIZE];
     char hex[PACK_DIGEST_LEN + 1];
     if (archive_write_close(p->out) < ARCHIVE_WARN)
-        return say(p, err);
+        return pack_error(p, err);
     if (!EVP_DigestFinal_ex(p->digest, sum, NULL))
         return err_set(err, -EIO, "no digest");
     for (size_t i = 0; i < PACK_DIGEST_LEN / 2; i++)
         snprintf(hex + 2 * i, 3, "%02x", sum[i]);
     if (p->skip == PACK_NO_BYTES)
         p->skip = 0;
-    give(p, hex, PACK_DIGEST_LEN);
+    emit_bytes(p, hex, PACK_DIGEST_LEN);
     return 0;
 }
 
 /* Returns 1 if there is more to pack. */
-static int step(struct pack *p, struct err *err)
+static int pack_next(struct pack *p, struct err *err)
 {
     int r;
     if (p->file >= 0) {
-        r = go_on_with_file(p, err);
+        r = pack_file_chunk(p, err);
         return r < 0 ? r : 1;
     }
     if (p->levels.n == 0)
-        return finish(p, err);
+        return finish_archive(p, err);
     struct level *l = &p->levels.items[p->levels.n - 1];
     p->path.n = l->path_len;
     if (l->at == l->n) {
@@ -323,7 +323,7 @@ int pack_read(struct pack *p, struct buf *out, struct err *err)
     int r = 1;
     p->into = out;
     while (r == 1 && p->position < until)
-        r = step(p, err);
+        r = pack_next(p, err);
     p->into = NULL;
     if (p->memory.state)
         return budget_error(&p->memory, err, -E2BIG);
@@ -337,7 +337,7 @@ int64_t pack_position(const struct pack *p)
 
 /* ---- creating and freeing ---- */
 
-static bool set_up(struct pack *p, const struct strs *roots)
+static bool open_archive(struct pack *p, const struct strs *roots)
 {
     struct level top = {.names = calloc(roots->n + 1, sizeof(*top.names))};
     for (size_t i = 0; top.names && i < roots->n; i++)
@@ -347,7 +347,7 @@ static bool set_up(struct pack *p, const struct strs *roots)
         level_free(&top);
         return false;
     }
-    qsort(top.names, top.n, sizeof(*top.names), by_name);
+    qsort(top.names, top.n, sizeof(*top.names), compare_names);
     return EVP_DigestInit_ex(p->digest, EVP_sha256(), NULL) &&
            archive_write_set_format_pax(p->out) == ARCHIVE_OK &&
            archive_write_set_options(p->out, "xattrheader=LIBARCHIVE") == ARCHIVE_OK &&
@@ -371,7 +371,7 @@ struct pack *pack_new(int dir, const struct strs *roots, const struct pack_owner
         (struct budget_limits){"listing the directories and hard links", .bytes = MEMORY_MIB << 20},
         NULL);
     p->digest = EVP_MD_CTX_new();
-    return p->dir >= 0 && p->out && p->digest && set_up(p, roots) ? p : pack_free(p);
+    return p->dir >= 0 && p->out && p->digest && open_archive(p, roots) ? p : pack_free(p);
 }
 
 struct pack *pack_free(struct pack *p)

@@ -87,7 +87,7 @@ int s3_parse_page(struct arena *a, struct str xml, struct s3_page *ret, struct e
     return 0;
 }
 
-static bool reveals(const char *text, const struct s3_credentials *c)
+static bool contains_credential(const char *text, const struct s3_credentials *c)
 {
     const char *const values[] = {c->key_id, c->secret, c->token};
     for (size_t i = 0; i < ARRAY_LEN(values); i++)
@@ -103,9 +103,9 @@ const char *s3_error_text(struct arena *a, struct str xml, const struct s3_crede
         return NULL;
     const char *code = child_text(a, xmlDocGetRootElement(doc), "Code"),
                *message = child_text(a, xmlDocGetRootElement(doc), "Message");
-    if (isempty(code) || reveals(code, hidden))
+    if (isempty(code) || contains_credential(code, hidden))
         return NULL;
-    const bool shows_message = !isempty(message) && !reveals(message, hidden);
+    const bool shows_message = !isempty(message) && !contains_credential(message, hidden);
     return text_shorten(a, shows_message ? arena_printf(a, "%s: %s", code, message) : code,
                         ERROR_TEXT_MAX);
 }

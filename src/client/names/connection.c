@@ -13,22 +13,22 @@ enum { REQUEST_MAX = 1 << 16, FAILURES_TOLERATED = 6 };
 
 static const struct retry_policy retry = {50 * NSEC_MSEC, 10 * NSEC_SEC};
 static const struct socket_unit unit = {
-    .socket = NAMES_SOCKET_UNIT,
+    .socket = DNS_SOCKET_UNIT,
     .service = "nomad-dns.service",
     .description = "Nomad DNS responder",
     .program = "nomad-dns",
     .type = "notify",
-    .stored_max = 16,
-    .always = true,
+    .fd_store_max = 16,
+    .restart_always = true,
     .is_stream = true,
     .file = DNS_CONTROL_SOCKET,
-    .usual_dir = "/run/nomad",
+    .default_dir = "/run/nomad",
     .dir_mode = 0755,
 };
 
 static void start_responder(void *names);
 
-static void retry_later(struct names *n, const char *reason)
+static void retry_later(struct dns_manager *n, const char *reason)
 {
     env_timer_start(n->retry, start_responder, retry_delay_ms(&retry, &n->failures));
     if (n->failures != FAILURES_TOLERATED)
@@ -37,13 +37,13 @@ static void retry_later(struct names *n, const char *reason)
     n->options.listening(n->options.env, NULL);
 }
 
-static void send_configuration(struct names *n)
+static void send_configuration(struct dns_manager *n)
 {
     if (n->channel.stream && !n->configuration.failed)
         net_write(n->channel.stream, n->configuration.p, n->configuration.n);
 }
 
-static void open_channel(struct names *n, int fd)
+static void open_channel(struct dns_manager *n, int fd)
 {
     if (dns_channel_open(&n->channel, n->net, fd) < 0)
         retry_later(n, strerror(ENOMEM));
@@ -51,10 +51,10 @@ static void open_channel(struct names *n, int fd)
         send_configuration(n);
 }
 
-static void close_channel(struct names *n)
+static void close_channel(struct dns_manager *n)
 {
     dns_channel_close(&n->channel);
-    names_unsubscribe_all(n);
+    dns_feed_unsubscribe_all(n);
     n->is_accepted = n->has_discarded = false;
     if (n->child.pid)
         (void)child_finish(&n->child, NULL, NULL);
@@ -62,7 +62,7 @@ static void close_channel(struct names *n)
 
 static void on_socket_started(void *names, int r, const struct err *why)
 {
-    struct names *n = names;
+    struct dns_manager *n = names;
     struct sockaddr_un to = {.sun_family = AF_UNIX};
     struct err err;
     if (r < 0) {
@@ -80,7 +80,7 @@ static void on_socket_started(void *names, int r, const struct err *why)
     retry_later(n, err.text);
 }
 
-static int start_child(struct names *n, struct err *err)
+static int start_child(struct dns_manager *n, struct err *err)
 {
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) < 0)
@@ -100,9 +100,9 @@ static int start_child(struct names *n, struct err *err)
 
 static void start_responder(void *names)
 {
-    struct names *n = names;
+    struct dns_manager *n = names;
     const struct client_env *env = n->options.env;
-    const struct socket_unit_at at = {env->config.run_dir, env->config.dns_responder};
+    const struct socket_unit_paths at = {env->config.run_dir, env->config.dns_responder};
     struct err err = {0};
     if ((n->options.as_child
              ? start_child(n, &err)
@@ -112,11 +112,11 @@ static void start_responder(void *names)
 
 static void on_message(struct dns_channel *c, const struct dns_control *m)
 {
-    struct names *n = container_of(c, struct names, channel);
+    struct dns_manager *n = container_of(c, struct dns_manager, channel);
     if (m->verb == DNS_SUBSCRIBE)
-        names_subscribe(n, nonull(m->ns), nonull(m->service));
+        dns_feed_subscribe(n, nonull(m->ns), nonull(m->service));
     if (m->verb == DNS_UNSUBSCRIBE)
-        names_unsubscribe(n, nonull(m->ns), nonull(m->service));
+        dns_feed_unsubscribe(n, nonull(m->ns), nonull(m->service));
     if (m->verb != DNS_LISTENING)
         return;
     n->failures = 0;
@@ -126,34 +126,34 @@ static void on_message(struct dns_channel *c, const struct dns_control *m)
 
 static void on_drained(struct dns_channel *c)
 {
-    names_send_updates(container_of(c, struct names, channel));
+    dns_feed_send_updates(container_of(c, struct dns_manager, channel));
 }
 
 static void on_closed(struct dns_channel *c)
 {
-    struct names *n = container_of(c, struct names, channel);
+    struct dns_manager *n = container_of(c, struct dns_manager, channel);
     close_channel(n);
     retry_later(n, "nomad-dns has ended, or serves another agent (journalctl -u nomad-dns)");
 }
 
-struct names *names_new(const struct names_options *o)
+struct dns_manager *dns_manager_new(const struct dns_manager_options *o)
 {
-    struct names *n = calloc(1, sizeof(*n));
+    struct dns_manager *n = calloc(1, sizeof(*n));
     if (!n)
         return NULL;
-    *n = (struct names){.options = *o,
-                        .net = net_new(o->env->loop, 0),
-                        .channel = {REQUEST_MAX, on_message, on_drained, on_closed},
-                        .retry = env_timer_new(o->env, n),
-                        .handover.deadline = env_timer_new(o->env, n)};
+    *n = (struct dns_manager){.options = *o,
+                              .net = net_new(o->env->loop, 0),
+                              .channel = {REQUEST_MAX, on_message, on_drained, on_closed},
+                              .retry = env_timer_new(o->env, n),
+                              .handover.deadline = env_timer_new(o->env, n)};
     list_init(&n->unsent);
     if (!n->net || !n->retry || !n->handover.deadline)
-        return names_free(n);
+        return dns_manager_free(n);
     env_timer_start(n->retry, start_responder, 0);
     return n;
 }
 
-struct names *names_free(struct names *n)
+struct dns_manager *dns_manager_free(struct dns_manager *n)
 {
     if (!n)
         return NULL;
@@ -168,7 +168,7 @@ struct names *names_free(struct names *n)
     return NULL;
 }
 
-void names_configure(struct names *n, const struct objs *endpoints)
+void dns_manager_configure(struct dns_manager *n, const struct objs *endpoints)
 {
     const struct dns_control m = {.verb = DNS_CONFIGURE,
                                   .domain = n->options.env->config.names_domain,
@@ -178,14 +178,14 @@ void names_configure(struct names *n, const struct objs *endpoints)
     send_configuration(n);
 }
 
-void names_note_servers(struct names *n)
+void dns_manager_servers_up(struct dns_manager *n)
 {
     if (n->channel.stream && !n->has_discarded)
         dns_channel_send(&n->channel, &(struct dns_control){.verb = DNS_DISCARD});
     n->has_discarded = n->channel.stream;
 }
 
-bool names_is_connected(const struct names *n)
+bool dns_manager_is_connected(const struct dns_manager *n)
 {
     return n->is_accepted;
 }

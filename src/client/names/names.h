@@ -6,11 +6,11 @@
 #include "client/watch/watch.h"
 #include "dns/control.h"
 
-#define NAMES_SOCKET_UNIT "nomad-dns.socket"
+#define DNS_SOCKET_UNIT "nomad-dns.socket"
 
-struct names;
+struct dns_manager;
 
-struct names_options {
+struct dns_manager_options {
     struct client_env *env;
     struct watches *watches;
     bool as_child; /* The responder is the agent's child process instead of a systemd service. */
@@ -19,18 +19,18 @@ struct names_options {
 };
 
 /* Creates the manager, which starts the responder. Returns NULL if memory is short. */
-struct names *names_new(const struct names_options *o);
+struct dns_manager *dns_manager_new(const struct dns_manager_options *o);
 /* Frees the manager. A responder that is a systemd service keeps running. Accepts and returns
  * NULL. */
-struct names *names_free(struct names *n);
+struct dns_manager *dns_manager_free(struct dns_manager *n);
 
 /* Tells the responder where to listen, now and after each reconnection. */
-void names_configure(struct names *n, const struct objs *endpoints);
+void dns_manager_configure(struct dns_manager *n, const struct objs *endpoints);
 /* Reports that the servers are reachable, so that the responder drops an earlier agent's data. */
-void names_note_servers(struct names *n);
+void dns_manager_servers_up(struct dns_manager *n);
 /* Returns whether the responder has accepted this agent. */
-bool names_is_connected(const struct names *n);
+bool dns_manager_is_connected(const struct dns_manager *n);
 /* Call this before the agent stops. It sends the responder all remaining services, so that they
  * resolve while the agent is down. Returns true while that is in progress, and calls
  * env->ops->work_done at the end. */
-bool names_hand_over(struct names *n);
+bool dns_manager_hand_over(struct dns_manager *n);

@@ -5,8 +5,8 @@
 #include "base/child.h"
 #include "client/names/names.h"
 
-struct names {
-    struct names_options options;
+struct dns_manager {
+    struct dns_manager_options options;
     struct net *net;
     struct dns_channel channel;
     struct buf configuration; /* The encoded DNS_CONFIGURE message. */
@@ -18,8 +18,8 @@ struct names {
     bool has_discarded; /* DNS_DISCARD has been sent on this connection. */
 
     struct map subscriptions; /* The subscriptions of feed.c, by namespace and service. */
-    struct list unsent;  /* Subscriptions whose update waits until the responder has caught up. */
-    size_t n_unanswered; /* The number of subscriptions without a response from the servers. */
+    struct list unsent; /* Subscriptions whose update waits until the responder has caught up. */
+    size_t n_pending;   /* The number of subscriptions without a response from the servers. */
     struct {
         /* Watches the list of all services during dns_manager_hand_over(). */
         struct watcher catalog;
@@ -29,8 +29,8 @@ struct names {
 };
 
 /* These three start and stop watching services for the responder. */
-void names_subscribe(struct names *n, const char *ns, const char *service);
-void names_unsubscribe(struct names *n, const char *ns, const char *service);
-void names_unsubscribe_all(struct names *n);
+void dns_feed_subscribe(struct dns_manager *n, const char *ns, const char *service);
+void dns_feed_unsubscribe(struct dns_manager *n, const char *ns, const char *service);
+void dns_feed_unsubscribe_all(struct dns_manager *n);
 /* Sends the pending updates, as far as the connection's buffer allows. */
-void names_send_updates(struct names *n);
+void dns_feed_send_updates(struct dns_manager *n);

@@ -37,7 +37,7 @@ static void on_relay_stopped(void *user, int r unused_arg, const struct err *err
     (void)rmdir(fifo);
     (void)rmdir(c->env.config.run_dir);
     c->relay_stopping = false;
-    client_soon(c, NULL);
+    client_schedule(c, NULL);
 }
 
 /* -dev: the relay it started goes too, unless somebody else's streams are in its hands. True while
@@ -46,9 +46,9 @@ static bool stop_relay(struct client *c)
 {
     char fifo[4100];
     snprintf(fifo, sizeof(fifo), "%s/fifo", c->env.config.run_dir);
-    if (!c->env.config.dev || !c->relay_asked)
+    if (!c->env.config.dev || !c->relay_requested)
         return false;
-    c->relay_asked = false;
+    c->relay_requested = false;
     if (access("/run/systemd/transient/" RELAY_SOCKET_UNIT, F_OK) < 0 ||
         relay_is_writing(fifo, NULL, NULL))
         return false;
@@ -59,10 +59,11 @@ static bool stop_relay(struct client *c)
 static void check_stopped(struct client *c)
 {
     if (!c->env.stopping || !c->stopped_cb ||
-        (c->env.config.dev && (!list_empty(&c->allocs.all) || volume_keeper_clear(c->env.volumes) ||
-                               !list_empty(&c->env.works))) ||
-        client_names_stop(c, c->registered && c->heartbeat_failures == 0) ||
-        client_end_networks(c) || c->relay_stopping || stop_relay(c))
+        (c->env.config.dev &&
+         (!list_empty(&c->allocs.all) || volume_manager_clear(c->env.volumes) ||
+          !list_empty(&c->env.works))) ||
+        client_dns_stop(c, c->registered && c->heartbeat_failures == 0) || client_end_networks(c) ||
+        c->relay_stopping || stop_relay(c))
         return;
     void (*cb)(void *user) = c->stopped_cb;
     c->stopped_cb = NULL;
@@ -73,10 +74,10 @@ static void on_passed(struct allocs *all)
 {
     struct client *c = container_of(all, struct client, allocs);
     client_confine_some(c);
-    client_keep_networks(c);
+    client_maintain_networks(c);
     if (!list_empty(&all->dirty)) /* The pass has only yielded. */
         return;
-    client_consul_passed(c);
+    client_consul_pass_done(c);
     check_stopped(c);
 }
 
@@ -93,8 +94,8 @@ nsec_t client_heartbeat(const struct client *c, nsec_t *ret_last)
 
 const char *client_trouble(const struct client *c, nsec_t *ret_heard)
 {
-    *ret_heard = c->heard;
-    return c->trouble[0] ? c->trouble : NULL;
+    *ret_heard = c->last_contact;
+    return c->last_error[0] ? c->last_error : NULL;
 }
 
 const struct node *client_node(const struct client *c)
@@ -107,41 +108,41 @@ const struct node *client_node(const struct client *c)
 static void on_relay(void *user, int r, const struct err *err)
 {
     struct client *c = user;
-    c->relay_asking = false;
+    c->relay_starting = false;
     if (r < 0 && r != -ECONNRESET)
         log_error("client", "no log relay, so no task can start: %s", err->text);
 }
 
-void client_ask_relay(struct client *c)
+void client_start_relay(struct client *c)
 {
     struct err err = {0};
     char fifo[4100];
     snprintf(fifo, sizeof(fifo), "%s/fifo", c->env.config.run_dir);
     struct relay_config relay = {.dir = fifo, .binary = c->env.config.relay};
-    if (!c->relay_asking && !c->env.stopping)
-        c->relay_asking = relay_ensure(c->env.units, &relay, on_relay, c, &err) == 0;
-    c->relay_asked |= c->relay_asking;
+    if (!c->relay_starting && !c->env.stopping)
+        c->relay_starting = relay_ensure(c->env.units, &relay, on_relay, c, &err) == 0;
+    c->relay_requested |= c->relay_starting;
 }
 
 static void on_relist(void *user)
 {
     struct client *c = user;
     struct err err = {0};
-    client_ask_relay(c);
-    client_ask_helper(c);
+    client_start_relay(c);
+    client_start_helper(c);
     if (!c->started)
         return;
     if (!c->restored && client_restore(c, &err) < 0)
         log_error("client", "%s", err.text);
     if (!c->restored) /* restoring looks at them all */
         return;
-    client_look_at_cores(c);
+    client_recheck_limits(c);
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        for (size_t i = 0; i < ar->home.n_tasks; i++)
-            if (ar->home.tasks[i].fsm.state == TFS_STOPPING)
-                task_runner_stop_unit(&ar->home.tasks[i]);
-        client_soon(c, ar);
+        for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+            if (ar->ctx.tasks[i].fsm.state == TFS_STOPPING)
+                task_runner_stop_unit(&ar->ctx.tasks[i]);
+        client_schedule(c, ar);
     }
 }
 
@@ -275,7 +276,7 @@ static struct client *above(struct client_env *env)
 
 static void on_work_ended(struct client_env *env)
 {
-    client_soon(above(env), NULL);
+    client_schedule(above(env), NULL);
 }
 
 static void on_files_freed(struct client_env *env)
@@ -285,17 +286,17 @@ static void on_files_freed(struct client_env *env)
 
 static void on_no_relay(struct client_env *env)
 {
-    client_ask_relay(above(env));
+    client_start_relay(above(env));
 }
 
 static const struct env_ops env_ops = {
-    .ended = on_work_ended, .freed = on_files_freed, .ask_relay = on_no_relay};
+    .work_done = on_work_ended, .disk_freed = on_files_freed, .request_relay = on_no_relay};
 static void on_looked(struct alloc_runner *ar)
 {
-    checks_look(client_of(ar)->checks, ar);
+    checks_update(client_of(ar)->checks, ar);
     services_update(&client_of(ar)->providers, ar);
-    turn_look(ar);
-    client_volumes_note_end(ar);
+    restart_slot_update(ar);
+    client_volumes_alloc_ended(ar);
 }
 
 static void on_forget(struct alloc_runner *ar)
@@ -304,7 +305,7 @@ static void on_forget(struct alloc_runner *ar)
     services_forget(ar);
     registry_forget(client_of(ar)->registry, ar);
     client_forget_cores(ar);
-    turn_forget(ar);
+    restart_slot_clear(ar);
 }
 
 static int add_to_record(const struct alloc_runner *ar, struct arena *a, struct alloc_record *rec)
@@ -312,21 +313,21 @@ static int add_to_record(const struct alloc_runner *ar, struct arena *a, struct 
     return registry_list_dropped(client_of(ar)->registry, ar, a, &rec->dropped_services);
 }
 
-static const struct allocs_ops allocs_ops = {.passed = on_passed,
-                                             .news = client_update_news,
-                                             .take_limits = client_take_limits,
-                                             .share = client_share_cores,
-                                             .looked = on_looked,
+static const struct allocs_ops allocs_ops = {.pass_done = on_passed,
+                                             .changed = client_update_alloc,
+                                             .slice_limits = client_slice_limits,
+                                             .rebalance = client_share_cores,
+                                             .evaluated = on_looked,
                                              .passing_since = checks_passing_since,
                                              .record = add_to_record,
-                                             .forget = on_forget};
+                                             .release = on_forget};
 
 static int make_timers(struct client *c)
 {
     c->heartbeat = env_timer_new(&c->env, c);
     c->poll = env_timer_new(&c->env, c);
     c->update = env_timer_new(&c->env, c);
-    c->look = env_timer_new(&c->env, c);
+    c->fingerprint_timer = env_timer_new(&c->env, c);
     c->gc = env_timer_new(&c->env, c);
     c->silence = env_timer_new(&c->env, c);
     c->leave = env_timer_new(&c->env, c);
@@ -336,9 +337,9 @@ static int make_timers(struct client *c)
     c->networks.sweep = env_timer_new(&c->env, c);
     c->stall.timer = env_timer_new(&c->env, c);
     c->volumes_timer = env_timer_new(&c->env, c);
-    return c->stall.timer && c->volumes_timer && c->heartbeat && c->poll && c->update && c->look &&
-                   c->gc && c->silence && c->leave && c->drivers_timer && c->update_resync_timer &&
-                   c->networks.timer && c->networks.sweep
+    return c->stall.timer && c->volumes_timer && c->heartbeat && c->poll && c->update &&
+                   c->fingerprint_timer && c->gc && c->silence && c->leave && c->drivers_timer &&
+                   c->update_resync_timer && c->networks.timer && c->networks.sweep
                ? 0
                : -ENOMEM;
 }
@@ -370,7 +371,7 @@ static int build(struct client *c, const struct client_config *config, struct er
     c->env.calls = &calls;
     c->env.client = c;
     c->watches = watches_new(&c->env, &calls, c);
-    const struct template_place place = {.env = &c->env, .watches = c->watches};
+    const struct source_context place = {.env = &c->env, .watches = c->watches};
     c->env.template_keys = template_keys_new(&place, template_sources);
     r = c->record_dir && artifacts && c->watches && c->env.template_keys ? make_timers(c) : -ENOMEM;
     if (r == 0)
@@ -393,15 +394,15 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
         return -ENOMEM;
     c->env.loop = loop;
     c->env.ops = &env_ops;
-    c->env.task_steps = client_task_steps;
-    c->env.alloc_steps = client_alloc_steps;
+    c->env.task_hooks = client_task_hooks;
+    c->env.alloc_hooks = client_alloc_hooks;
     c->rpc = rpc;
     list_init(&c->unconfined);
     list_init(&c->calls);
     list_init(&c->env.works);
     list_init(&c->env.ending_slots);
     list_init(&c->env.sessions);
-    list_init(&c->env.fills);
+    list_init(&c->env.transfers);
     list_init(&c->env.secrets.tasks);
     c->arena = arena_new(0);
     int r = allocs_init(&c->allocs, &c->env, &allocs_ops);
@@ -411,7 +412,7 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
         r = (c->registry = registry_new(&c->allocs)) ? 0 : -ENOMEM;
     if (r == 0)
         c->providers =
-            (struct service_providers){{registry_provider(c->registry)}, checks_of_service};
+            (struct service_providers){{registry_provider(c->registry)}, checks_service_health};
     if (r == 0)
         r = c->arena ? build(c, config, err) : -ENOMEM;
     if (r < 0) {
@@ -428,9 +429,9 @@ int client_start(struct client *c, struct err *err)
     user_cache_prefetch(&c->env, USER_OF_TASKS);
     user_cache_prefetch(&c->env, "nobody");
     client_on_gc_timer(c);
-    client_look_at_drivers(c);
+    client_fingerprint_drivers(c);
     client_adopt_subnet(c);
-    client_names_start(c);
+    client_dns_start(c);
     client_peers_start(c);
     client_plugins_start(c, client_look);
     return client_restore(c, err);
@@ -443,23 +444,23 @@ void client_stop(struct client *c, void (*done_cb)(void *user), void *user)
     c->stopped_user = user;
     env_timer_stop(c->heartbeat);
     env_timer_stop(c->poll);
-    env_timer_stop(c->look);
+    env_timer_stop(c->fingerprint_timer);
     env_timer_stop(c->drivers_timer);
     env_timer_stop(c->gc);
     env_timer_stop(c->networks.timer);
     env_timer_stop(c->networks.sweep);
-    env_works_hurry(&c->env);
+    env_works_cancel(&c->env);
     if (c->env.config.dev) {
-        client_let_go(c);
+        client_resume_held(c);
         list_for_each_safe (it, &c->allocs.all) {
             struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
             ar->removed = true;
             ar->disk_kept_until = 0;
             alloc_runner_kill_all(ar);
-            client_soon(c, ar);
+            client_schedule(c, ar);
         }
     }
-    client_soon(c, NULL);
+    client_schedule(c, NULL);
 }
 
 struct client *client_free(struct client *c)
@@ -467,7 +468,7 @@ struct client *client_free(struct client *c)
     if (!c)
         return NULL;
     c->env.stopping = true; /* units stay for the next agent */
-    client_names_end(c);
+    client_dns_end(c);
     list_for_each_safe (it, &c->allocs.all)
         alloc_runner_free(list_item(it, struct alloc_runner, node));
     c->env.template_keys = template_keys_free(c->env.template_keys);
@@ -476,15 +477,15 @@ struct client *client_free(struct client *c)
     c->checks = checks_free(c->checks);
     c->registry = registry_free(c->registry);
     client_peers_free(c);
-    volume_fills_drop(&c->env);
-    c->env.volumes = volume_keeper_free(c->env.volumes);
+    volume_receive_cancel_all(&c->env);
+    c->env.volumes = volume_manager_free(c->env.volumes);
     client_plugins_end(c);
     c->env.cache = artifact_cache_free(c->env.cache);
     c->meter = host_meter_free(c->meter);
     c->drivers_timer = env_timer_free(c->drivers_timer);
     c->networks.timer = env_timer_free(c->networks.timer);
     c->networks.sweep = env_timer_free(c->networks.sweep);
-    env_works_drop(&c->env);
+    env_works_detach(&c->env);
     slots_free(&c->env);
     user_cache_free(&c->env);
     c->env.store = record_store_free(c->env.store);
@@ -492,8 +493,8 @@ struct client *client_free(struct client *c)
         units_cancel(c->env.units, c);
     c->env.units = units_free(c->env.units);
     struct client_timer *timers[] = {
-        c->heartbeat, c->poll,  c->update,      c->look,          c->gc,
-        c->silence,   c->leave, c->stall.timer, c->volumes_timer, c->update_resync_timer};
+        c->heartbeat, c->poll,  c->update,      c->fingerprint_timer, c->gc,
+        c->silence,   c->leave, c->stall.timer, c->volumes_timer,     c->update_resync_timer};
     for (size_t i = 0; i < ARRAY_LEN(timers); i++)
         env_timer_free(timers[i]);
     client_gone_keep(c, NULL);
@@ -509,7 +510,7 @@ struct client *client_free(struct client *c)
     arena_free(c->volumes_arena);
     arena_free(c->meta_arena);
     arena_free(c->drivers_arena);
-    arena_free(c->lasting_arena);
+    arena_free(c->base_node_arena);
     arena_free(c->arena);
     free(c);
     return NULL;

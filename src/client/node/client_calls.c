@@ -16,7 +16,7 @@ static void deliver(void *arg)
     struct client *c = p->c;
     list_del(&p->node);
     if (c) {
-        client_route_answered(c, p->call);
+        client_route_responded(c, p->call);
         p->cb(c, p->call, p->user);
     }
     rpc_call_free(p->call);

@@ -20,7 +20,7 @@ static bool cores_change(struct alloc_runner *ar)
     struct cpuset set;
     if (!all)
         return false;
-    cores_of_slice(all, &client_of(ar)->reserved_cores, ar->home.alloc->resources, &set);
+    cores_of_slice(all, &client_of(ar)->reserved_cores, ar->ctx.alloc->resources, &set);
     if (!ar->cores && cpuset_count(&set) == (size_t)all->total_cores)
         return false; /* never limited, and need not be */
     cleanup_buf struct buf text = {0};
@@ -34,7 +34,7 @@ static bool cores_change(struct alloc_runner *ar)
 
 static void look_at_slice(struct alloc_runner *ar)
 {
-    struct unit_name slice = unit_name_slice(&ar->home.id);
+    struct unit_name slice = unit_name_slice(&ar->ctx.id);
     cleanup_buf struct buf path = {0}, text = {0};
     buf_printf(&path, "%s/", units_cgroup_root());
     unit_cgroup_path(&path, slice.z, NULL);
@@ -54,7 +54,7 @@ static void queue(struct alloc_runner *ar)
 {
     if (list_empty(&ar->cores_node))
         list_add_tail(&client_of(ar)->unconfined, &ar->cores_node);
-    client_soon(client_of(ar), NULL);
+    client_schedule(client_of(ar), NULL);
 }
 
 static void on_limits(void *user, int r, const struct err *err)
@@ -66,12 +66,12 @@ static void on_limits(void *user, int r, const struct err *err)
     /* After -ECONNRESET the bus comes back, and all slices are looked at again. */
     if (r < 0 && r != -ECONNRESET && r != -ENOENT)
         log_warn("client", "limits of an allocation: %s", err->text);
-    client_soon(client_of(ar), NULL);
+    client_schedule(client_of(ar), NULL);
 }
 
 static void confine(struct alloc_runner *ar)
 {
-    struct unit_name slice = unit_name_slice(&ar->home.id);
+    struct unit_name slice = unit_name_slice(&ar->ctx.id);
     struct unit_limits l = {0};
     if (alloc_runner_awaits_setup(ar) || alloc_runner_is_gone(ar))
         return; /* a slice is made with its limits */
@@ -79,7 +79,7 @@ static void confine(struct alloc_runner *ar)
         look_at_slice(ar);
     client_share_of(ar, &l);
     bool changed = cores_change(ar);
-    if (!changed && client_slice_has(slice.z, &l))
+    if (!changed && client_slice_has_limits(slice.z, &l))
         return;
     l.allowed_cpus = changed ? ar->cores : NULL;
     int r = units_set_limits(client_of(ar)->env.units, slice.z, NULL, &l, true, on_limits, ar);
@@ -98,7 +98,7 @@ void client_confine_some(struct client *c)
         confine(ar);
     }
     if (c->confining < CONFINE_MAX && !list_empty(&c->unconfined))
-        client_soon(c, NULL);
+        client_schedule(c, NULL);
 }
 
 void client_confine_all(struct client *c)
@@ -122,17 +122,17 @@ static void count_reserved(struct client *c)
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (!alloc_runner_is_gone(ar))
-            cores_reserved(ar->home.alloc->resources, &c->reserved_cores);
+            cores_reserved(ar->ctx.alloc->resources, &c->reserved_cores);
     }
 }
 
-void client_take_limits(struct alloc_runner *ar, struct unit_limits *ret)
+void client_slice_limits(struct alloc_runner *ar, struct unit_limits *ret)
 {
     struct cpuset own = {0};
-    if (cores_reserved(ar->home.alloc->resources, &own))
+    if (cores_reserved(ar->ctx.alloc->resources, &own))
         count_reserved(client_of(ar));
     cores_change(ar);
-    client_share_anew(client_of(ar));
+    client_update_shares(client_of(ar));
     client_share_of(ar, ret);
     ret->allowed_cpus = ar->cores;
 }
@@ -141,18 +141,18 @@ void client_share_cores(struct alloc_runner *ar)
 {
     struct cpuset own = {0};
     queue(ar);
-    client_share_anew(client_of(ar));
-    if (!cores_reserved(ar->home.alloc->resources, &own))
+    client_update_shares(client_of(ar));
+    if (!cores_reserved(ar->ctx.alloc->resources, &own))
         return;
     count_reserved(client_of(ar));
     client_confine_all(client_of(ar));
 }
 
-void client_look_at_cores(struct client *c)
+void client_recheck_limits(struct client *c)
 {
     count_reserved(c);
     c->memory_low = UINT64_MAX; /* not known */
-    client_share_anew(c);
+    client_update_shares(c);
     list_for_each (it, &c->allocs.all)
         list_item(it, struct alloc_runner, node)->cores_unknown = true;
     client_confine_all(c);

@@ -133,7 +133,7 @@ static bool is_news(const struct client *c, const char *driver, struct driver_in
 
 static void on_timer(void *user)
 {
-    client_look_at_drivers(user);
+    client_fingerprint_drivers(user);
 }
 
 static void take_answers(struct client *c, struct driver_look *l)
@@ -192,21 +192,21 @@ static int fill(struct driver_look *l, struct client *c)
     return l->host.state_dir && l->host.node_id && l->host.stop_fd > 0 ? r : -ENOMEM;
 }
 
-void client_look_at_drivers(struct client *c)
+void client_fingerprint_drivers(struct client *c)
 {
     struct driver_look *l = calloc(1, sizeof(*l));
     if (l)
         *l = (struct driver_look){
-            .work = {.run = run_look, .done = on_looked, .hurry = hurry, .own_thread = true},
+            .work = {.run = run_look, .done = on_looked, .cancel = hurry, .own_thread = true},
             .host = c->env.config.host};
     if (!l || fill(l, c) < 0) {
         look_free(l);
         env_timer_start(c->drivers_timer, on_timer, LOOK_EVERY_MS);
         return;
     }
-    l->fully = !c->drivers_asked || now_mono() - c->drivers_asked > FULLY_EVERY;
+    l->fully = !c->drivers_probed_at || now_mono() - c->drivers_probed_at > FULLY_EVERY;
     if (l->fully)
-        c->drivers_asked = now_mono();
+        c->drivers_probed_at = now_mono();
     /* The first heartbeat must not wait for the clean-up, so the second look does it. */
     l->tidy = c->drivers_known && (l->fully || !c->drivers_tidied);
     c->drivers_tidied |= l->tidy;

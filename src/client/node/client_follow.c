@@ -7,13 +7,13 @@
 #include "client/task/tokens.h"
 
 #define POLL_MAX_TIME (5 * NSEC_MIN)
-#define LOOK_AGAIN_MS 500
+#define REPOLL_MS 500
 
 static void send_poll(struct client *c);
 
-static void poll_in(struct client *c, uint64_t ms)
+static void schedule_poll(struct client *c, uint64_t ms)
 {
-    c->asks_at_once = true;
+    c->poll_at_once = true;
     if (!c->env.stopping)
         env_timer_start(c->poll, client_on_poll_timer, ms);
 }
@@ -22,7 +22,7 @@ static void call_failed(struct client *c, const struct rpc_call *call, const cha
 {
     log_warn("client", "%s: %s", what, call->err.text);
     c->refused |= call->code == 403;
-    poll_in(c, client_retry_ms(c));
+    schedule_poll(c, client_retry_ms(c));
 }
 
 /* ---- local versions ---- */
@@ -32,7 +32,7 @@ static uint64_t known_index(void *ctx, const struct uuid *id)
     const struct alloc_runner *ar = client_find(ctx, id);
     if (!ar)
         return client_gone_index(ctx, id);
-    uint64_t index = ar->home.alloc->alloc_modify_index;
+    uint64_t index = ar->ctx.alloc->alloc_modify_index;
     const bool is_in_doubt = ar->phase == PHASE_HELD || alloc_runner_keeps_disk(ar);
     return is_in_doubt && index ? index - 1 : index; /* A lower index fetches it again. */
 }
@@ -43,7 +43,7 @@ static uint64_t newest_index(const struct client *c)
     uint64_t newest = c->allocs_index;
     list_for_each (it, &c->allocs.all)
         newest =
-            MAX(newest, list_item(it, struct alloc_runner, node)->home.alloc->alloc_modify_index);
+            MAX(newest, list_item(it, struct alloc_runner, node)->ctx.alloc->alloc_modify_index);
     return newest;
 }
 
@@ -53,7 +53,7 @@ static void forget_versions(struct client *c)
     log_warn("client", "the servers have another state than before, and an older one: this node "
                        "follows it");
     list_for_each (it, &c->allocs.all)
-        list_item(it, struct alloc_runner, node)->home.alloc->alloc_modify_index = 0;
+        list_item(it, struct alloc_runner, node)->ctx.alloc->alloc_modify_index = 0;
     client_gone_keep(c, NULL);
 }
 
@@ -64,10 +64,10 @@ static bool is_unfinished(const struct alloc_runner *ar)
     return !alloc_runner_is_done(ar) && !ar->removed;
 }
 
-static bool mentioned(const struct client_allocs_reply *reply, const struct alloc_runner *ar)
+static bool is_in_list(const struct client_allocs_reply *reply, const struct alloc_runner *ar)
 {
     int64_t index;
-    return imap_get(&reply->allocs, UUID_Z(&ar->home.id), &index);
+    return imap_get(&reply->allocs, UUID_Z(&ar->ctx.id), &index);
 }
 
 /* A restore continues the indexes from its time in milliseconds, and the epoch is that index. */
@@ -83,7 +83,7 @@ static bool is_undone_by_restore(const struct client *c, const struct alloc_runn
     const nsec_t restored = restore_time(c);
     if (ar->listed_in)
         return ar->listed_in != c->epoch;
-    return ar->home.alloc->create_time < restored && now_wall() - restored < KEPT_DISK_TIME;
+    return ar->ctx.alloc->create_time < restored && now_wall() - restored < KEPT_DISK_TIME;
 }
 
 static void remove_forgotten(struct client *c, const struct client_allocs_reply *reply,
@@ -91,16 +91,16 @@ static void remove_forgotten(struct client *c, const struct client_allocs_reply 
 {
     list_for_each_safe (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        const bool is_listed = mentioned(reply, ar);
+        const bool is_listed = is_in_list(reply, ar);
         if (is_listed)
             ar->listed_in = c->epoch;
         if (ar->removed || is_listed)
             continue;
         if (is_unfinished(ar))
             log_warn("client", "allocation %s (%s) stops: the servers do not know it",
-                     UUID_Z(&ar->home.id), nonull(ar->home.alloc->name));
+                     UUID_Z(&ar->ctx.id), nonull(ar->ctx.alloc->name));
         else
-            log_debug("client", "allocation %s was removed by the servers", UUID_Z(&ar->home.id));
+            log_debug("client", "allocation %s was removed by the servers", UUID_Z(&ar->ctx.id));
         if (is_other_state || is_unfinished(ar) || is_undone_by_restore(c, ar))
             alloc_runner_keep_disk(ar);
         alloc_runner_remove(ar);
@@ -116,7 +116,7 @@ static bool holds_volumes(const struct allocation *alloc)
     return alloc->client_status == ALLOC_LOST && g && g->volumes.n;
 }
 
-static bool run_new(struct client *c, const struct allocation *alloc)
+static bool start_allocation(struct client *c, const struct allocation *alloc)
 {
     struct alloc_runner *ar = NULL;
     if (holds_volumes(alloc)) {
@@ -132,7 +132,7 @@ static bool run_new(struct client *c, const struct allocation *alloc)
         log_error("client", "cannot take allocation %s: %s", UUID_Z(&alloc->id), strerror(-r));
         return false;
     }
-    client_soon(c, ar);
+    client_schedule(c, ar);
     return true;
 }
 
@@ -154,14 +154,14 @@ static void follow_later_snapshot(struct alloc_runner *ar, const struct allocati
 
 /* Returns false if the allocation must be fetched again soon. It may be in the middle of its
  * removal here although the servers want it, and starts again once it is gone. */
-static bool take(struct client *c, const struct allocation *alloc)
+static bool apply_allocation(struct client *c, const struct allocation *alloc)
 {
     struct alloc_runner *ar = client_find(c, &alloc->id);
     if (!ar)
-        return run_new(c, alloc);
+        return start_allocation(c, alloc);
     follow_later_snapshot(ar, alloc);
     if (!ar->removed && alloc_runner_was_cut_short(ar, alloc)) {
-        log_info("client", "allocation %s was stopped and is wanted again", UUID_Z(&ar->home.id));
+        log_info("client", "allocation %s was stopped and is wanted again", UUID_Z(&ar->ctx.id));
         alloc_runner_remove(ar);
     }
     /* The host has rebooted, and the disk had no space to record the end that was reported. */
@@ -174,11 +174,11 @@ static bool take(struct client *c, const struct allocation *alloc)
     return true;
 }
 
-static void go_on(struct client *c, uint64_t index)
+static void finish_list(struct client *c, uint64_t index)
 {
     c->allocs_index = index;
     client_end_orphans(c);
-    client_let_go(c);
+    client_resume_held(c);
 }
 
 static void pull_batch(struct client *c);
@@ -186,11 +186,11 @@ static void pull_batch(struct client *c);
 static void on_allocs(struct client *c, struct rpc_call *call, void *user unused_arg)
 {
     const struct full_allocs_reply *reply = call->reply;
-    const size_t asked = ((const struct alloc_ids_args *)call->args)->alloc_ids.n;
+    const size_t requested = ((const struct alloc_ids_args *)call->args)->alloc_ids.n;
     c->polling = NULL;
     /* Each allocation comes with its job. */
-    if (asked > 1 && rpc_failed_with(call, RPC_ANSWER_TOO_LARGE)) {
-        c->pull.batch = asked / 2;
+    if (requested > 1 && rpc_failed_with(call, RPC_ANSWER_TOO_LARGE)) {
+        c->pull.batch = requested / 2;
         pull_batch(c);
         return;
     }
@@ -198,27 +198,28 @@ static void on_allocs(struct client *c, struct rpc_call *call, void *user unused
         call_failed(c, call, "cannot read allocations");
         return;
     }
-    if (!listing_has_come(reply, c->pull.min_index)) {
-        poll_in(c, client_retry_ms(c));
+    if (!listing_reply_is_current(reply, c->pull.min_index)) {
+        schedule_poll(c, client_retry_ms(c));
         return;
     }
     OBJS_FOR (struct allocation, alloc, reply->allocs)
         if (alloc->job && !c->env.stopping)
-            c->pull.all_taken &= take(c, alloc);
-    c->pull.ids.n -= asked;
+            c->pull.all_taken &= apply_allocation(c, alloc);
+    c->pull.ids.n -= requested;
     if (c->pull.ids.n > 0) {
-        memmove(c->pull.ids.items, c->pull.ids.items + asked, c->pull.ids.n * sizeof(struct uuid));
+        memmove(c->pull.ids.items, c->pull.ids.items + requested,
+                c->pull.ids.n * sizeof(struct uuid));
         pull_batch(c);
         return;
     }
-    c->asks_at_once = false;
-    go_on(c, c->pull.list_index);
+    c->poll_at_once = false;
+    finish_list(c, c->pull.list_index);
     client_watch_silence(c);
     client_gc(c);
     if (c->pull.all_taken)
         send_poll(c);
     else
-        poll_in(c, LOOK_AGAIN_MS);
+        schedule_poll(c, REPOLL_MS);
 }
 
 static void pull_batch(struct client *c)
@@ -230,7 +231,7 @@ static void pull_batch(struct client *c)
             args = NULL;
     if (!args) {
         rpc_call_free(call);
-        poll_in(c, client_retry_ms(c));
+        schedule_poll(c, client_retry_ms(c));
         return;
     }
     args->own_group_only = true;
@@ -240,12 +241,12 @@ static void pull_batch(struct client *c)
     client_call_send(c, call, on_allocs, NULL);
 }
 
-static void pull(struct client *c, const struct listing *l, uint64_t index)
+static void fetch_allocations(struct client *c, const struct listing *l, uint64_t index)
 {
     c->pull.ids.n = 0;
     for (size_t i = 0; i < l->fetch.n; i++)
         if (vec_push(&c->pull.ids, l->fetch.items[i]) < 0) {
-            poll_in(c, client_retry_ms(c));
+            schedule_poll(c, client_retry_ms(c));
             return;
         }
     c->pull.batch = l->fetch.n;
@@ -258,26 +259,26 @@ static void pull(struct client *c, const struct listing *l, uint64_t index)
 
 /* ---- the list ---- */
 
-static void follow(struct client *c, const struct client_allocs_reply *reply,
-                   const struct listing *l)
+static void apply_list(struct client *c, const struct client_allocs_reply *reply,
+                       const struct listing *l)
 {
     if (l->other_state && reply->allocs.n)
         forget_versions(c);
-    if (allocs_take_tokens(&c->allocs, &reply->migrate_tokens) < 0)
+    if (allocs_set_migrate_tokens(&c->allocs, &reply->migrate_tokens) < 0)
         log_warn("client", "out of memory: data on other nodes cannot be asked for yet");
     remove_forgotten(c, reply, l->other_state);
     client_gone_keep(c, &reply->allocs);
     if (l->fetch.n) {
-        pull(c, l, reply->m.index);
+        fetch_allocations(c, l, reply->m.index);
         return;
     }
-    go_on(c, reply->m.index);
+    finish_list(c, reply->m.index);
     send_poll(c);
 }
 
 /* A restored state may lack this node's volumes, and the keys that signed identities here. An agent
  * that has just started has registered already, but may have been away during the restore. */
-static void note_epoch(struct client *c, uint64_t epoch)
+static void update_epoch(struct client *c, uint64_t epoch)
 {
     const uint64_t before = c->epoch;
     c->epoch = epoch;
@@ -286,7 +287,7 @@ static void note_epoch(struct client *c, uint64_t epoch)
     if (before)
         client_register_again(c);
     list_for_each (it, &c->allocs.all) {
-        struct task_home *home = &list_item(it, struct alloc_runner, node)->home;
+        struct alloc_context *home = &list_item(it, struct alloc_runner, node)->ctx;
         for (size_t i = 0; i < home->n_tasks; i++)
             task_renew_identities(&home->tasks[i], restore_time(c));
     }
@@ -302,25 +303,25 @@ static void on_list(struct client *c, struct rpc_call *call, void *user)
         call_failed(c, call, "cannot ask for allocations");
         return;
     }
-    if (listing_read(call->arena, reply, user, &past, &l) < 0) {
-        poll_in(c, client_retry_ms(c));
+    if (listing_evaluate(call->arena, reply, user, &past, &l) < 0) {
+        schedule_poll(c, client_retry_ms(c));
         return;
     }
     if (c->env.stopping)
         return;
-    c->doubts = l.doubtful;
-    c->asks_at_once = l.doubtful;
-    note_epoch(c, reply->epoch);
-    if (!l.doubtful && !client_keep_orphans(c, reply, listing_is_of_a_blank_state(reply, &l))) {
-        follow(c, reply, &l);
+    c->needs_consistent_list = l.is_stale;
+    c->poll_at_once = l.is_stale;
+    update_epoch(c, reply->epoch);
+    if (!l.is_stale && !client_keep_orphans(c, reply, listing_is_blank_state(reply, &l))) {
+        apply_list(c, reply, &l);
         return;
     }
-    if (!l.doubtful)
+    if (!l.is_stale)
         c->allocs_index = reply->m.index; /* The next query waits for a change. */
     send_poll(c);
 }
 
-static nsec_t patience(const struct client *c)
+static nsec_t poll_timeout(const struct client *c)
 {
     return MIN(MAX(client_orphans_time_left(c), NSEC_SEC), POLL_MAX_TIME);
 }
@@ -329,18 +330,18 @@ static void send_poll(struct client *c)
 {
     struct rpc_call *call = c->env.stopping ? NULL : client_call_new(c, "Node.GetClientAllocs");
     if (!call) {
-        poll_in(c, client_retry_ms(c));
+        schedule_poll(c, client_retry_ms(c));
         return;
     }
     struct node_args *args = call->args;
     args->node_id = c->env.node_id;
     args->secret_id = c->secret_id;
-    args->c.min_query_index = c->asks_at_once ? 0 : c->allocs_index;
-    args->c.max_query_time = patience(c);
-    args->c.allow_stale = c->allocs_index > 0 && !c->doubts && !c->refused;
-    args->c.consistent = c->doubts;
+    args->c.min_query_index = c->poll_at_once ? 0 : c->allocs_index;
+    args->c.max_query_time = poll_timeout(c);
+    args->c.allow_stale = c->allocs_index > 0 && !c->needs_consistent_list && !c->refused;
+    args->c.consistent = c->needs_consistent_list;
     c->polling = call;
-    client_call_send(c, call, on_list, c->doubts ? c : NULL);
+    client_call_send(c, call, on_list, c->needs_consistent_list ? c : NULL);
 }
 
 void client_on_poll_timer(void *user)
@@ -348,11 +349,11 @@ void client_on_poll_timer(void *user)
     send_poll(user);
 }
 
-void client_follow_anew(struct client *c)
+void client_restart_poll(struct client *c)
 {
     if (c->polling)
         client_call_drop(take_ptr(c->polling));
     env_timer_stop(c->poll);
-    c->asks_at_once = true;
+    c->poll_at_once = true;
     send_poll(c);
 }

@@ -47,7 +47,7 @@ static bool has_ended(const struct alloc_runner *ar)
  * A forced collection takes it only if the job was stopped or scaled down, or has finished. */
 static bool may_still_migrate(const struct alloc_runner *ar, bool is_forced)
 {
-    const struct allocation *a = ar->home.alloc;
+    const struct allocation *a = ar->ctx.alloc;
     const bool may_be_replaced =
         a->desired_status == ALLOC_RUN
             ? ar->client_status == ALLOC_FAILED
@@ -107,8 +107,8 @@ static struct gc_usage usage_of(const struct client *c, size_t removed)
 static void collect(struct alloc_runner *ar, const char *reason)
 {
     log_info("client", "garbage collecting allocation: alloc_id=%s reason=\"%s\"",
-             UUID_Z(&ar->home.id), reason);
-    client_gone_add(client_of(ar), &ar->home.id, ar->home.alloc->alloc_modify_index);
+             UUID_Z(&ar->ctx.id), reason);
+    client_gone_add(client_of(ar), &ar->ctx.id, ar->ctx.alloc->alloc_modify_index);
     alloc_runner_remove(ar);
 }
 

@@ -40,7 +40,7 @@ int client_write_text(const char *dir, const char *path, const char *text, struc
     return 0;
 }
 
-static int load(const char *dir, const char *name, struct uuid *ret, struct err *err)
+static int load_or_create_id(const char *dir, const char *name, struct uuid *ret, struct err *err)
 {
     char path[4100];
     snprintf(path, sizeof(path), "%s/%s", dir, name);
@@ -68,7 +68,7 @@ static char *read_token(const char *dir, const char *name, char buf[static TOKEN
     return buf[0] ? buf : NULL;
 }
 
-void client_keep_identity(struct client *c)
+void client_save_identity(struct client *c)
 {
     const char *dir = c->env.config.state_dir;
     char path[4200];
@@ -100,8 +100,8 @@ int client_load_identity(struct client *c, struct err *err)
         return err_errno(err, -errno, "cannot make %s", c->env.config.data_dir);
     if (mkdir(dir, 0700) < 0 && errno != EEXIST)
         return err_errno(err, -errno, "cannot make %s", dir);
-    int r = load(dir, "client-id", &c->env.node_id, err);
+    int r = load_or_create_id(dir, "client-id", &c->env.node_id, err);
     if (r == 0)
-        r = load(dir, "secret-id", &c->secret_id, err);
+        r = load_or_create_id(dir, "secret-id", &c->secret_id, err);
     return r < 0 ? r : load_credentials(c, dir);
 }

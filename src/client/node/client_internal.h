@@ -27,10 +27,10 @@ struct client {
     struct rpc_table *rpc;
     struct arena *arena; /* Owns the configuration. */
     char *record_dir;
-    struct arena *lasting_arena, *node_arena;
+    struct arena *base_node_arena, *node_arena;
     struct arena *volumes_arena; /* Owns env.config.volumes. */
     /* The part of the node that is fixed while the agent runs. Each env.node is built from it. */
-    struct node *lasting;
+    struct node *base_node;
     struct arena *drivers_arena;
     struct omap drivers; /* The latest driver_info by driver name, which is copied into env.node. */
     struct arena *meta_arena;
@@ -47,7 +47,7 @@ struct client {
     struct list calls;
     struct watches *watches;
     struct {
-        struct names *responder; /* NULL if the node serves no DNS names. */
+        struct dns_manager *responder; /* NULL if the node serves no DNS names. */
         int link; /* The interface that was last configured in systemd-resolved, or 0. */
         /* The agent has checked whether systemd-resolved runs, and so needs the bridge. */
         bool has_asked_resolved;
@@ -56,7 +56,7 @@ struct client {
         struct client_timer *removal, *routing;
         bool was_there; /* Another agent has started the responder, and may still be using it. */
         bool has_helper, is_stopping, is_removing_route;
-    } names;
+    } dns;
     struct {
         size_t pending;
         bool were_reaped;
@@ -66,10 +66,10 @@ struct client {
     /* The number of limit changes in progress. */
     unsigned confining;
     unsigned cpu_shift, io_shift; /* The scale of the slices' weights; see drivers/limits.h. */
-    bool io_asked;                /* A task has, or had, its own io_weight. */
+    bool uses_io_weight;          /* A task has, or had, its own io_weight. */
     uint64_t memory_low;          /* MemoryLow of nomad.slice, or UINT64_MAX if unknown. */
-    struct client_timer *heartbeat, *poll, *update, *look, *gc, *silence, *leave, *drivers_timer,
-        *update_resync_timer, *volumes_timer;
+    struct client_timer *heartbeat, *poll, *update, *fingerprint_timer, *gc, *silence, *leave,
+        *drivers_timer, *update_resync_timer, *volumes_timer;
     struct {
         struct client_timer *timer;
         const struct rpc_call *call; /* The heartbeat or registration that awaits its response. */
@@ -93,11 +93,11 @@ struct client {
         bool asking, looking, asked, ending;
     } networks;
     bool drivers_known; /* The drivers have been fingerprinted. No task resumes or starts before. */
-    nsec_t drivers_asked; /* The time of the last full driver fingerprint. */
-    bool drivers_tidied;  /* The drivers have run their cleanup at least once. */
-    bool started, records_loaded, listing, restored, registered, ready, relay_asking, relay_asked,
-        relay_stopping, update_in_flight, heartbeat_in_flight;
-    bool node_news;      /* env.node has yet to be sent to the servers. */
+    nsec_t drivers_probed_at; /* The time of the last full driver fingerprint. */
+    bool drivers_tidied;      /* The drivers have run their cleanup at least once. */
+    bool started, records_loaded, listing, restored, registered, ready, relay_starting,
+        relay_requested, relay_stopping, update_in_flight, heartbeat_in_flight;
+    bool node_changed;   /* env.node has yet to be sent to the servers. */
     bool update_awaited; /* The next report contains a changed allocation status. */
     struct pace update_pace;
     unsigned update_failures;
@@ -114,10 +114,10 @@ struct client {
         uint64_t min_index, list_index;
         bool allow_stale, all_taken;
     } pull;
-    bool asks_at_once; /* The next query for the list does not block. */
-    bool doubts;       /* The leader has to confirm the next list of allocations. */
-    bool refused;      /* A server has refused the current identity, so queries go to the leader. */
-    uint64_t epoch;    /* The epoch of the last allocation list. */
+    bool poll_at_once;          /* The next query for the list does not block. */
+    bool needs_consistent_list; /* The leader has to confirm the next list of allocations. */
+    bool refused;   /* A server has refused the current identity, so queries go to the leader. */
+    uint64_t epoch; /* The epoch of the last allocation list. */
     struct {
         nsec_t since;   /* Monotonic time, or 0 if there are no orphans (client_orphans.c). */
         uint64_t epoch; /* The epoch of the servers that have lost their state. */
@@ -126,8 +126,8 @@ struct client {
     } orphans;
     nsec_t last_heartbeat; /* 0 before the first one. */
     nsec_t heartbeat_ttl;  /* As last set by the servers. 0 until they have accepted this agent. */
-    nsec_t heard;          /* The last contact with the servers, or when this agent began to try. */
-    char trouble[256];     /* The error of the last heartbeat, or "". */
+    nsec_t last_contact;   /* The last contact with the servers, or when this agent began to try. */
+    char last_error[256];  /* The error of the last heartbeat, or "". */
     bool leaving;
     nsec_t leave_until;
     uint64_t leave_index;
@@ -146,27 +146,27 @@ static inline struct alloc_runner *client_find(const struct client *c, const str
     return allocs_find(&c->allocs, id);
 }
 /* Schedules the deferred pass, like allocs_schedule(). */
-static inline void client_soon(struct client *c, struct alloc_runner *ar)
+static inline void client_schedule(struct client *c, struct alloc_runner *ar)
 {
-    allocs_soon(&c->allocs, ar);
+    allocs_schedule(&c->allocs, ar);
 }
 
 /* Asks systemd to start the log relay's socket, without which no task starts. It may be called
  * repeatedly (client.c). */
-void client_ask_relay(struct client *c);
+void client_start_relay(struct client *c);
 
 /* Starts nomad-helper's socket, and probes whether the host supports bridge networks
  * (client_networks.c). */
-void client_ask_helper(struct client *c);
+void client_start_helper(struct client *c);
 /* Undoes the changes to the host's network when a -dev agent exits. Returns true while that is in
  * progress. */
 bool client_end_networks(struct client *c);
 /* Starts the periodic repair of bridge networks, which restores what other programs have removed.
  * Call it when an allocation may have got a network. */
-void client_keep_networks(struct client *c);
+void client_maintain_networks(struct client *c);
 
 /* The hook tables (hooks.c). */
-extern const struct step *const client_alloc_steps[], *const client_task_steps[];
+extern const struct hook *const client_alloc_hooks[], *const client_task_hooks[];
 
 /* The next functions fingerprint the "peers", Consul and Vault (client_peers.c). `changed` is
  * called when their attributes change. Those that return an int return 0 or -ENOMEM. */
@@ -178,15 +178,15 @@ int client_peers_add(const struct client *c, struct arena *a, struct smap *attri
 void client_peers_metrics(const struct client *c, metric_cb cb, void *ctx);
 /* Creates the Consul service provider (client_consul.c). It calls `reprobe` when Consul has stopped
  * or begun to respond. */
-int client_consul_create(struct client *c, void (*doubt)(struct client *c));
+int client_consul_create(struct client *c, void (*reprobe)(struct client *c));
 void client_consul_free(struct client *c);
 /* Sets whether the node has Consul. If not, the checks of Consul services are skipped. */
 void client_consul_set_present(struct client *c, bool is_present);
 /* Call this after each deferred pass. */
-void client_consul_passed(struct client *c);
+void client_consul_pass_done(struct client *c);
 /* These three fingerprint the secret provider plugins (client_plugins.c). `changed` is called when
  * their attributes change. client_plugins_add() returns 0 or -ENOMEM. */
-void client_plugins_start(struct client *c, void (*news)(struct client *c));
+void client_plugins_start(struct client *c, void (*changed)(struct client *c));
 void client_plugins_end(struct client *c);
 int client_plugins_add(const struct client *c, struct arena *a, struct smap *attributes);
 
@@ -196,7 +196,7 @@ int client_volumes_create(struct client *c, struct err *err);
  * state, the servers may not know that allocation. */
 int client_volume_check_unused(struct client *c, const struct uuid *id, struct err *err);
 /* Wakes the tasks that wait for the volumes of an allocation that may just have ended. */
-void client_volumes_note_end(struct alloc_runner *ar);
+void client_volumes_alloc_ended(struct alloc_runner *ar);
 
 /* Garbage-collects ended allocations if necessary (client_gc.c). Call it whenever an allocation has
  * been added or removed. */
@@ -222,7 +222,7 @@ void client_calls_drop(struct client *c);
 void client_call_drop(struct rpc_call *call); /* Abandons a call that has been sent. */
 
 /* Fingerprints the drivers now, and from then on every few seconds (client_drivers.c). */
-void client_look_at_drivers(struct client *c);
+void client_fingerprint_drivers(struct client *c);
 
 /* Registers the node and starts the heartbeats (client_servers.c). */
 void client_servers_start(struct client *c);
@@ -235,7 +235,7 @@ void client_on_heartbeat_timer(void *user);
 
 /* Restarts the polling for allocations (client_poll.c). Call it after each registration, because
  * the servers may have lost their earlier state. */
-void client_follow_anew(struct client *c);
+void client_restart_poll(struct client *c);
 void client_on_poll_timer(void *user);
 
 /* Returns whether the local allocations are kept although `list` lacks them (client_orphans.c).
@@ -258,11 +258,11 @@ int client_route(struct client *c, struct err *err);
 /* Call these two before and after every call to the servers. If a heartbeat gets no response, the
  * client closes its connections to that server, and all calls move to the next one. */
 void client_route_sent(struct client *c, const struct rpc_call *call);
-void client_route_answered(struct client *c, const struct rpc_call *call);
+void client_route_responded(struct client *c, const struct rpc_call *call);
 void client_learn_servers(struct client *c, const struct node_update_reply *reply);
 
 /* Schedules a report of the allocation's changes to the servers (client_update.c). */
-void client_update_news(struct alloc_runner *ar);
+void client_update_alloc(struct alloc_runner *ar);
 void client_on_update_timer(void *user);
 /* Reports all allocations again, after the servers have considered this node down. */
 void client_update_all(struct client *c);
@@ -274,25 +274,25 @@ void client_update_absent(struct client *c, const struct allocation *lost);
 int client_restore(struct client *c, struct err *err);
 /* Resumes the allocations in PHASE_HELD, once the servers have responded or everything is to
  * stop. */
-void client_let_go(struct client *c);
+void client_resume_held(struct client *c);
 
 /* These three serve `slice_limits`, `rebalance` and `release` of allocs_ops (client_cores.c). */
-void client_take_limits(struct alloc_runner *ar, struct unit_limits *ret);
+void client_slice_limits(struct alloc_runner *ar, struct unit_limits *ret);
 void client_share_cores(struct alloc_runner *ar);
 void client_forget_cores(struct alloc_runner *ar);
 /* Reads and corrects the limits of all slices, which may have changed unnoticed. */
-void client_look_at_cores(struct client *c);
+void client_recheck_limits(struct client *c);
 /* Updates the limits of the next batch of queued slices. */
 void client_confine_some(struct client *c);
 void client_confine_all(struct client *c); /* Queues all slices for that update. */
 
 /* Recomputes the weight scales and the protected memory after an allocation has started or ended
  * (client_shares.c). */
-void client_share_anew(struct client *c);
+void client_update_shares(struct client *c);
 /* Sets the weights and memory settings for the allocation's slice in `ret`. */
 void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret);
 /* Returns whether the limits are in force for the slice, as far as this host supports them. */
-bool client_slice_has(const char *slice, const struct unit_limits *l);
+bool client_slice_has_limits(const char *slice, const struct unit_limits *l);
 
 /* Keeps the bridge's subnet from an earlier configuration while allocations use it
  * (client_subnet.c). It must run before anything reads that setting, and sets
@@ -300,10 +300,10 @@ bool client_slice_has(const char *slice, const struct unit_limits *l);
 void client_adopt_subnet(struct client *c);
 
 /* Starts serving DNS names for services (client_dns.c). */
-void client_names_start(struct client *c);
+void client_dns_start(struct client *c);
 /* Returns true while the stopping agent has to wait. A development agent stops the responder. */
-bool client_names_stop(struct client *c, bool has_servers);
-void client_names_end(struct client *c);
+bool client_dns_stop(struct client *c, bool has_servers);
+void client_dns_end(struct client *c);
 /* Creates the bridge even without an allocation, then calls networks.bridge_cb
  * (client_networks.c). */
 void client_make_bridge(struct client *c);
@@ -319,4 +319,4 @@ int client_load_identity(struct client *c, struct err *err);
 /* Atomically replaces the file `path` in `dir`, and syncs it to disk. */
 int client_write_text(const char *dir, const char *path, const char *text, struct err *err);
 /* Stores the signed identity for the next agent. Call it when that has changed. */
-void client_keep_identity(struct client *c);
+void client_save_identity(struct client *c);

@@ -12,28 +12,28 @@
 #include "client/node/client_node.h"
 #include "model/json.h"
 
-static void path_of(const struct client *c, char ret[4200])
+static void meta_path(const struct client *c, char ret[4200])
 {
     snprintf(ret, 4200, "%s/node-meta", c->env.config.state_dir);
 }
 
-static int save(const struct client *c, struct val dynamic, struct err *err)
+static int save_dynamic(const struct client *c, struct val dynamic, struct err *err)
 {
     char path[4200];
     cleanup_buf struct buf b = {0};
-    path_of(c, path);
+    meta_path(c, path);
     val_to_json(dynamic, &b, 0);
     buf_addc(&b, '\0');
     return b.failed ? err_errno(err, -ENOMEM, "cannot write %s", path)
                     : client_write_text(c->env.config.state_dir, path, b.p, err);
 }
 
-static int load(const struct client *c, struct arena *a, struct val *ret, struct err *err)
+static int load_dynamic(const struct client *c, struct arena *a, struct val *ret, struct err *err)
 {
     char path[4200];
     cleanup_buf struct buf b = {0};
     struct stat st;
-    path_of(c, path);
+    meta_path(c, path);
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", path);
@@ -62,7 +62,7 @@ int client_meta_merge(struct arena *a, const struct smap *fixed, struct val dyna
 }
 
 /* Takes ownership of the arena. */
-static int take_over(struct client *c, struct arena *a, struct val dynamic)
+static int set_dynamic(struct client *c, struct arena *a, struct val dynamic)
 {
     int r = client_meta_merge(a, &c->env.config.meta, dynamic, &c->meta);
     arena_free(c->meta_arena);
@@ -75,9 +75,9 @@ int client_meta_load(struct client *c, struct err *err)
 {
     struct val dynamic = val_map_of(NULL, 0);
     struct arena *a = arena_new(0);
-    int r = a ? load(c, a, &dynamic, err) : -ENOMEM;
+    int r = a ? load_dynamic(c, a, &dynamic, err) : -ENOMEM;
     if (r == 0)
-        return take_over(c, a, dynamic);
+        return set_dynamic(c, a, dynamic);
     arena_free(a);
     return r;
 }
@@ -85,7 +85,7 @@ int client_meta_load(struct client *c, struct err *err)
 /* ---- NodeMeta.Read, NodeMeta.Apply ---- */
 
 /* The response gets copies, because the next change frees the originals. */
-static void answer(const struct client *c, struct rpc_call *call)
+static void send_response(const struct client *c, struct rpc_call *call)
 {
     struct node_meta_reply *reply = rpc_reply(call);
     if (!reply || val_copy(call->arena, c->meta_dynamic, &reply->dynamic) < 0 ||
@@ -99,11 +99,11 @@ static void answer(const struct client *c, struct rpc_call *call)
 
 void client_meta_read(void *impl, struct rpc_call *call)
 {
-    answer(impl, call);
+    send_response(impl, call);
 }
 
 /* A key consists of identifiers separated by dots, as in a constraint. */
-static bool is_key(struct str key)
+static bool is_valid_key(struct str key)
 {
     bool begins = true;
     for (size_t i = 0; i < key.n; i++) {
@@ -116,13 +116,13 @@ static bool is_key(struct str key)
     return !begins;
 }
 
-static const char *complaint(struct arena *a, struct val meta)
+static const char *find_meta_error(struct arena *a, struct val meta)
 {
     if (meta.type != VAL_MAP || !meta.map.n)
         return "missing required Meta object";
     for (size_t i = 0; i < meta.map.n; i++) {
         const struct val_entry *e = &meta.map.entries[i];
-        if (!is_key(e->key))
+        if (!is_valid_key(e->key))
             return arena_printf(
                 a, "\"%.*s\" is invalid; metadata keys must be valid dotted hcl identifiers",
                 STR_ARG(e->key));
@@ -133,7 +133,7 @@ static const char *complaint(struct arena *a, struct val meta)
 }
 
 /* A null value is kept only if it hides a configured key. */
-static int change(const struct client *c, struct arena *a, struct val by, struct val *ret)
+static int apply_changes(const struct client *c, struct arena *a, struct val by, struct val *ret)
 {
     struct val old = c->meta_dynamic;
     struct val_entry *all = arena_array(a, struct val_entry, old.map.n + by.map.n + 1);
@@ -157,7 +157,7 @@ void client_meta_apply(void *impl, struct rpc_call *call)
 {
     struct client *c = impl;
     const struct node_meta_args *args = call->args;
-    const char *why = complaint(call->arena, args->meta);
+    const char *why = find_meta_error(call->arena, args->meta);
     struct err err = {0};
     struct val dynamic;
     if (why) {
@@ -165,17 +165,17 @@ void client_meta_apply(void *impl, struct rpc_call *call)
         return;
     }
     struct arena *a = arena_new(0);
-    int r = a ? change(c, a, args->meta, &dynamic) : -ENOMEM;
+    int r = a ? apply_changes(c, a, args->meta, &dynamic) : -ENOMEM;
     if (r == 0)
-        r = save(c, dynamic, &err);
+        r = save_dynamic(c, dynamic, &err);
     if (r < 0) {
         arena_free(a);
         rpc_fail(call, 500, "%s", err.text[0] ? err.text : "out of memory");
         return;
     }
     /* Short of memory, some keys are missing until the next start. */
-    (void)take_over(c, a, dynamic);
-    c->lasting->meta = c->meta;
+    (void)set_dynamic(c, a, dynamic);
+    c->base_node->meta = c->meta;
     client_look(c);
-    answer(c, call);
+    send_response(c, call);
 }

@@ -15,38 +15,39 @@
 
 /* ---- Allocations.Restart, Allocations.Signal, pauses ---- */
 
-struct verb {
-    void (*run)(struct alloc_runner *ar, struct task_runner *tr, const struct verb *v);
+struct task_action {
+    void (*run)(struct alloc_runner *ar, struct task_runner *tr, const struct task_action *v);
     bool to_all; /* The action also applies to tasks that are not running. */
     int sig;
     enum task_pause pause;
 };
 
 static void restart_one(struct alloc_runner *ar unused_arg, struct task_runner *tr,
-                        const struct verb *v unused_arg)
+                        const struct task_action *v unused_arg)
 {
     task_runner_restart(tr, false, 0);
 }
 
-static void restart_each(struct alloc_runner *ar, struct task_runner *tr, const struct verb *v)
+static void restart_each(struct alloc_runner *ar, struct task_runner *tr,
+                         const struct task_action *v)
 {
     alloc_runner_restart_task(ar, tr, v->to_all);
 }
 
 static void signal_task(struct alloc_runner *ar unused_arg, struct task_runner *tr,
-                        const struct verb *v)
+                        const struct task_action *v)
 {
     task_runner_signal(tr, v->sig, "User requested that a signal be sent");
 }
 
-static bool runs(const struct task_runner *tr)
+static bool is_running(const struct task_runner *tr)
 {
     return tr->fsm.state == TFS_RUNNING || tr->fsm.state == TFS_KILL_DELAY;
 }
 
 /* Applies to one task or, without a name, to all that run. */
-static void apply_verb(struct client *c, struct rpc_call *call, const struct uuid *id,
-                       const char *task, const struct verb *v)
+static void apply_action(struct client *c, struct rpc_call *call, const struct uuid *id,
+                         const char *task, const struct task_action *v)
 {
     struct alloc_runner *ar = client_find(c, id);
     size_t n = 0;
@@ -54,13 +55,13 @@ static void apply_verb(struct client *c, struct rpc_call *call, const struct uui
         rpc_fail(call, 404, "unknown allocation \"%s\"", UUID_Z(id));
         return;
     }
-    if (!isempty(task) && !task_home_find(&ar->home, task)) {
+    if (!isempty(task) && !alloc_context_task(&ar->ctx, task)) {
         rpc_fail(call, 404, "Could not find task runner for task: %s", task);
         return;
     }
-    for (size_t i = 0; i < ar->home.n_tasks && !alloc_runner_is_done(ar); i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
-        if ((!isempty(task) && !streq(task, tr->task->name)) || (!runs(tr) && !v->to_all))
+    for (size_t i = 0; i < ar->ctx.n_tasks && !alloc_runner_is_done(ar); i++) {
+        struct task_runner *tr = &ar->ctx.tasks[i];
+        if ((!isempty(task) && !streq(task, tr->task->name)) || (!is_running(tr) && !v->to_all))
             continue;
         v->run(ar, tr, v);
         n++;
@@ -79,17 +80,17 @@ static void apply_verb(struct client *c, struct rpc_call *call, const struct uui
 void client_alloc_restart(void *impl, struct rpc_call *call)
 {
     const struct alloc_restart_args *args = call->args;
-    const struct verb v = {.run = isempty(args->task_name) ? restart_each : restart_one,
-                           .to_all = args->all_tasks};
+    const struct task_action v = {.run = isempty(args->task_name) ? restart_each : restart_one,
+                                  .to_all = args->all_tasks};
     if (args->all_tasks && !isempty(args->task_name)) {
         rpc_fail(call, 400, "all tasks and the task \"%s\" exclude each other", args->task_name);
         return;
     }
-    apply_verb(impl, call, &args->alloc_id, args->task_name, &v);
+    apply_action(impl, call, &args->alloc_id, args->task_name, &v);
 }
 
 static void pause_task(struct alloc_runner *ar unused_arg, struct task_runner *tr,
-                       const struct verb *v)
+                       const struct task_action *v)
 {
     if (tr->fsm.state != TFS_DEAD)
         alloc_runner_pause(tr, v->pause);
@@ -98,10 +99,10 @@ static void pause_task(struct alloc_runner *ar unused_arg, struct task_runner *t
 static void set_pause(void *impl, struct rpc_call *call)
 {
     const struct pause_args *args = call->args;
-    struct verb v = {.run = pause_task, .to_all = true};
+    struct task_action v = {.run = pause_task, .to_all = true};
     for (v.pause = PAUSE_FORCED; v.pause <= PAUSE_BY_SCHEDULE; v.pause++)
         if (streq(args->state, task_pause_texts.texts[v.pause])) {
-            apply_verb(impl, call, &args->alloc_id, args->task, &v);
+            apply_action(impl, call, &args->alloc_id, args->task, &v);
             return;
         }
     rpc_fail(call, 400, "Not a valid task schedule state");
@@ -111,7 +112,7 @@ static void get_pause(void *impl, struct rpc_call *call)
 {
     const struct pause_args *args = call->args;
     const struct alloc_runner *ar = client_find(impl, &args->alloc_id);
-    const struct task_runner *tr = ar ? task_home_find(&ar->home, nonull(args->task)) : NULL;
+    const struct task_runner *tr = ar ? alloc_context_task(&ar->ctx, nonull(args->task)) : NULL;
     struct pause_reply *reply = rpc_reply(call);
     if (!tr) {
         rpc_fail(call, 404, "Could not find task runner for task: %s", nonull(args->task));
@@ -133,8 +134,8 @@ void client_alloc_signal(void *impl, struct rpc_call *call)
     }
     if (sig == 0)
         sig = SIGKILL;
-    const struct verb v = {.run = signal_task, .sig = sig};
-    apply_verb(impl, call, &args->alloc_id, args->task, &v);
+    const struct task_action v = {.run = signal_task, .sig = sig};
+    apply_action(impl, call, &args->alloc_id, args->task, &v);
 }
 
 void client_alloc_checks(void *impl, struct rpc_call *call)
@@ -173,7 +174,7 @@ static void client_alloc_exec(void *impl, struct rpc_call *call, struct rpc_stre
 const struct allocation *client_alloc(const struct client *c, const struct uuid *alloc_id)
 {
     const struct alloc_runner *ar = client_find(c, alloc_id);
-    return ar ? ar->home.alloc : NULL;
+    return ar ? ar->ctx.alloc : NULL;
 }
 
 /* ---- the table ---- */

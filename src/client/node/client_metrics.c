@@ -6,13 +6,13 @@
 
 enum { NODE_LABELS = 6 };
 
-struct out {
+struct metric_output {
     const struct client_metrics_options *o;
     struct metric_label labels[NODE_LABELS + 1]; /* The node's, and one for a CPU or disk. */
     size_t n;
 };
 
-static void label_node(const struct client *c, struct out *out)
+static void label_node(const struct client *c, struct metric_output *out)
 {
     const struct node *n = c->env.node;
     const struct metric_label own[NODE_LABELS] = {
@@ -27,7 +27,8 @@ static void label_node(const struct client *c, struct out *out)
     out->n = NODE_LABELS;
 }
 
-static void tell(const struct out *out, const char *name, double value, size_t n_labels)
+static void emit_gauge(const struct metric_output *out, const char *name, double value,
+                       size_t n_labels)
 {
     out->o->cb(out->o->ctx,
                &(struct metric){
@@ -36,7 +37,7 @@ static void tell(const struct out *out, const char *name, double value, size_t n
 
 /* ---- allocations ---- */
 
-static int64_t most_memory(const struct allocated_resources *r)
+static int64_t max_memory_mb(const struct allocated_resources *r)
 {
     int64_t sum = 0;
     for (size_t i = 0; r && i < r->tasks.n; i++) {
@@ -46,30 +47,31 @@ static int64_t most_memory(const struct allocated_resources *r)
     return sum;
 }
 
-static void room_figures(const struct client *c, const struct out *out, size_t labels)
+static void emit_capacity(const struct client *c, const struct metric_output *out, size_t labels)
 {
     struct capacity all = node_capacity(c->env.node), used = {0};
     int64_t most = 0;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        struct capacity u = alloc_usage(ar->home.alloc->resources);
+        struct capacity u = alloc_usage(ar->ctx.alloc->resources);
         if (alloc_runner_is_done(ar))
             continue;
         used.cpu += u.cpu;
         used.memory_mb += u.memory_mb;
         used.disk_mb += u.disk_mb;
-        most += most_memory(ar->home.alloc->resources);
+        most += max_memory_mb(ar->ctx.alloc->resources);
     }
-    tell(out, "nomad.client.allocated.cpu", (double)used.cpu, labels);
-    tell(out, "nomad.client.allocated.memory", (double)used.memory_mb, labels);
-    tell(out, "nomad.client.allocated.max_memory", (double)most, labels);
-    tell(out, "nomad.client.allocated.disk", (double)used.disk_mb, labels);
-    tell(out, "nomad.client.unallocated.cpu", (double)(all.cpu - used.cpu), labels);
-    tell(out, "nomad.client.unallocated.memory", (double)(all.memory_mb - used.memory_mb), labels);
-    tell(out, "nomad.client.unallocated.disk", (double)(all.disk_mb - used.disk_mb), labels);
+    emit_gauge(out, "nomad.client.allocated.cpu", (double)used.cpu, labels);
+    emit_gauge(out, "nomad.client.allocated.memory", (double)used.memory_mb, labels);
+    emit_gauge(out, "nomad.client.allocated.max_memory", (double)most, labels);
+    emit_gauge(out, "nomad.client.allocated.disk", (double)used.disk_mb, labels);
+    emit_gauge(out, "nomad.client.unallocated.cpu", (double)(all.cpu - used.cpu), labels);
+    emit_gauge(out, "nomad.client.unallocated.memory", (double)(all.memory_mb - used.memory_mb),
+               labels);
+    emit_gauge(out, "nomad.client.unallocated.disk", (double)(all.disk_mb - used.disk_mb), labels);
 }
 
-static void count_figures(const struct client *c, const struct out *out, size_t labels)
+static void emit_counts(const struct client *c, const struct metric_output *out, size_t labels)
 {
     static const char *const tasks[] = {[TASK_PENDING] = "nomad.client.tasks.pending",
                                         [TASK_RUNNING] = "nomad.client.tasks.running",
@@ -81,35 +83,35 @@ static void count_figures(const struct client *c, const struct out *out, size_t 
         bool waits = ar->client_status == ALLOC_PENDING && ar->phase == PHASE_HELD;
         allocs[ar->client_status] += !waits;
         blocked += waits;
-        for (size_t i = 0; i < ar->home.n_tasks; i++) {
-            of_tasks[ar->home.tasks[i].status.head.state]++;
-            affected += ar->home.tasks[i].status.outages != 0;
+        for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+            of_tasks[ar->ctx.tasks[i].status.head.state]++;
+            affected += ar->ctx.tasks[i].status.outages != 0;
         }
     }
-    tell(out, "nomad.client.tasks.with_outage", affected, labels);
-    tell(out, "nomad.client.allocations.blocked", blocked, labels);
-    tell(out, "nomad.client.allocations.migrating", 0, labels);
-    tell(out, "nomad.client.allocations.pending", allocs[ALLOC_PENDING], labels);
-    tell(out, "nomad.client.allocations.running", allocs[ALLOC_RUNNING], labels);
-    tell(out, "nomad.client.allocations.terminal",
-         allocs[ALLOC_COMPLETE] + allocs[ALLOC_FAILED] + allocs[ALLOC_LOST], labels);
+    emit_gauge(out, "nomad.client.tasks.with_outage", affected, labels);
+    emit_gauge(out, "nomad.client.allocations.blocked", blocked, labels);
+    emit_gauge(out, "nomad.client.allocations.migrating", 0, labels);
+    emit_gauge(out, "nomad.client.allocations.pending", allocs[ALLOC_PENDING], labels);
+    emit_gauge(out, "nomad.client.allocations.running", allocs[ALLOC_RUNNING], labels);
+    emit_gauge(out, "nomad.client.allocations.terminal",
+               allocs[ALLOC_COMPLETE] + allocs[ALLOC_FAILED] + allocs[ALLOC_LOST], labels);
     for (size_t i = 0; i < ARRAY_LEN(tasks); i++)
-        tell(out, tasks[i], of_tasks[i], labels);
+        emit_gauge(out, tasks[i], of_tasks[i], labels);
 }
 
 /* ---- the host ---- */
 
-static void cpu_figures(const struct host_stats *s, double mhz, struct out *out)
+static void emit_cpu_stats(const struct host_stats *s, double mhz, struct metric_output *out)
 {
     size_t n = out->n + 1;
     OBJS_FOR (const struct host_cpu_stats, cpu, s->cpu) {
         out->labels[out->n] = (struct metric_label){"cpu", cpu->cpu};
-        tell(out, "nomad.client.host.cpu.total", cpu->total, n);
-        tell(out, "nomad.client.host.cpu.total_percent", cpu->total, n);
-        tell(out, "nomad.client.host.cpu.total_ticks", cpu->total / 100 * mhz, n);
-        tell(out, "nomad.client.host.cpu.user", cpu->user, n);
-        tell(out, "nomad.client.host.cpu.system", cpu->system, n);
-        tell(out, "nomad.client.host.cpu.idle", cpu->idle, n);
+        emit_gauge(out, "nomad.client.host.cpu.total", cpu->total, n);
+        emit_gauge(out, "nomad.client.host.cpu.total_percent", cpu->total, n);
+        emit_gauge(out, "nomad.client.host.cpu.total_ticks", cpu->total / 100 * mhz, n);
+        emit_gauge(out, "nomad.client.host.cpu.user", cpu->user, n);
+        emit_gauge(out, "nomad.client.host.cpu.system", cpu->system, n);
+        emit_gauge(out, "nomad.client.host.cpu.idle", cpu->idle, n);
         metric_record(&(struct metric){.name = "nomad.client.host.cpu.total_ticks_count",
                                        .kind = METRIC_COUNTER,
                                        .value = cpu->total / 100 * mhz,
@@ -118,20 +120,20 @@ static void cpu_figures(const struct host_stats *s, double mhz, struct out *out)
     }
 }
 
-static void disk_figures(const struct host_stats *s, struct out *out)
+static void emit_disk_stats(const struct host_stats *s, struct metric_output *out)
 {
     size_t n = out->n + 1;
     OBJS_FOR (const struct host_disk_stats, d, s->disks) {
         out->labels[out->n] = (struct metric_label){"disk", d->device};
-        tell(out, "nomad.client.host.disk.size", (double)d->size, n);
-        tell(out, "nomad.client.host.disk.used", (double)d->used, n);
-        tell(out, "nomad.client.host.disk.available", (double)d->available, n);
-        tell(out, "nomad.client.host.disk.used_percent", d->used_percent, n);
-        tell(out, "nomad.client.host.disk.inodes_percent", d->inodes_used_percent, n);
+        emit_gauge(out, "nomad.client.host.disk.size", (double)d->size, n);
+        emit_gauge(out, "nomad.client.host.disk.used", (double)d->used, n);
+        emit_gauge(out, "nomad.client.host.disk.available", (double)d->available, n);
+        emit_gauge(out, "nomad.client.host.disk.used_percent", d->used_percent, n);
+        emit_gauge(out, "nomad.client.host.disk.inodes_percent", d->inodes_used_percent, n);
     }
 }
 
-static void host_figures(struct client *c, struct out *out)
+static void emit_host_stats(struct client *c, struct metric_output *out)
 {
     cleanup_arena struct arena *a = arena_new(0);
     const struct node_cpu *cpu = c->env.node->resources->cpu;
@@ -140,30 +142,30 @@ static void host_figures(struct client *c, struct out *out)
         a ? host_meter_read(c->meter, a, c->env.config.data_dir, mhz) : NULL;
     if (!s)
         return;
-    tell(out, "nomad.client.host.memory.total", (double)s->memory->total, out->n);
-    tell(out, "nomad.client.host.memory.available", (double)s->memory->available, out->n);
-    tell(out, "nomad.client.host.memory.used", (double)s->memory->used, out->n);
-    tell(out, "nomad.client.host.memory.free", (double)s->memory->free, out->n);
-    tell(out, "nomad.client.uptime", (double)s->uptime, out->n);
-    cpu_figures(s, s->cpu.n ? mhz / (double)s->cpu.n : 0, out);
-    disk_figures(s, out);
+    emit_gauge(out, "nomad.client.host.memory.total", (double)s->memory->total, out->n);
+    emit_gauge(out, "nomad.client.host.memory.available", (double)s->memory->available, out->n);
+    emit_gauge(out, "nomad.client.host.memory.used", (double)s->memory->used, out->n);
+    emit_gauge(out, "nomad.client.host.memory.free", (double)s->memory->free, out->n);
+    emit_gauge(out, "nomad.client.uptime", (double)s->uptime, out->n);
+    emit_cpu_stats(s, s->cpu.n ? mhz / (double)s->cpu.n : 0, out);
+    emit_disk_stats(s, out);
 }
 
 void client_metrics(struct client *c, const struct client_metrics_options *o)
 {
-    struct out out = {.o = o};
+    struct metric_output out = {.o = o};
     label_node(c, &out);
     size_t labels = o->label_all ? out.n : 0;
-    room_figures(c, &out, labels);
-    count_figures(c, &out, labels);
+    emit_capacity(c, &out, labels);
+    emit_counts(c, &out, labels);
     client_peers_metrics(c, o->cb, o->ctx);
     if (o->host)
-        host_figures(c, &out);
+        emit_host_stats(c, &out);
     if (!o->tasks)
         return;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        for (size_t i = 0; i < ar->home.n_tasks && !alloc_runner_is_done(ar); i++)
-            task_metrics(&ar->home.tasks[i], o->cb, o->ctx);
+        for (size_t i = 0; i < ar->ctx.n_tasks && !alloc_runner_is_done(ar); i++)
+            task_metrics_collect(&ar->ctx.tasks[i], o->cb, o->ctx);
     }
 }

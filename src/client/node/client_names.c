@@ -13,7 +13,7 @@
 
 enum { ROUTING_POLL_MS = 3000 };
 
-static bool has_names(const struct client_config *cf)
+static bool dns_is_enabled(const struct client_config *cf)
 {
     return !isempty(cf->names_address) && !isempty(cf->names_domain) &&
            !streq(cf->names_domain, ".") && !isempty(cf->dns_responder);
@@ -33,11 +33,12 @@ static void run_routing(struct env_work *w)
 {
     struct routing *x = container_of(w, struct routing, work);
     if (!x->server)
-        (void)resolved_forget(x->link, &x->err);
+        (void)resolved_revert_link(x->link, &x->err);
     else if (x->link)
         x->r = resolved_route(x->link, x->server, x->domain, x->is_repeated, &x->err);
     else
-        x->r = resolved_is_there() ? 0 : err_set(&x->err, -ENOENT, "there is no systemd-resolved");
+        x->r =
+            resolved_is_running() ? 0 : err_set(&x->err, -ENOENT, "there is no systemd-resolved");
 }
 
 static void repeat_routing(void *client);
@@ -48,22 +49,22 @@ static void on_routed(struct env_work *w, struct client_env *env)
     struct client *c = env ? container_of(env, struct client, env) : NULL;
     if (c && !x->link && x->r == 0)
         client_make_bridge(c);
-    if (c && x->r < 0 && x->r != c->names.routing_result)
+    if (c && x->r < 0 && x->r != c->dns.routing_result)
         log_at(x->r == -ENOENT ? LOGL_INFO : LOGL_WARN, "client",
                "names below \"%s\" are known at %s only: %s", x->domain, x->server, x->err.text);
     if (c) {
-        c->names.routing_result = x->r;
-        c->names.is_removing_route &= x->server != NULL;
+        c->dns.routing_result = x->r;
+        c->dns.is_removing_route &= x->server != NULL;
     }
     if (c && env->stopping)
-        client_soon(c, NULL);
-    else if (c && c->names.routing && x->link && x->server && (x->r != -ENOENT || x->is_repeated))
-        env_timer_start(c->names.routing, repeat_routing, ROUTING_POLL_MS);
+        client_schedule(c, NULL);
+    else if (c && c->dns.routing && x->link && x->server && (x->r != -ENOENT || x->is_repeated))
+        env_timer_start(c->dns.routing, repeat_routing, ROUTING_POLL_MS);
     free(x);
 }
 
 /* With `link` 0 there is no bridge yet, and this only checks whether systemd-resolved runs. */
-static void route(struct client *c, int link, const char *server, bool is_repeated)
+static void queue_routing(struct client *c, int link, const char *server, bool is_repeated)
 {
     struct routing *x = calloc(1, sizeof(*x));
     if (!x)
@@ -73,9 +74,9 @@ static void route(struct client *c, int link, const char *server, bool is_repeat
                           .is_repeated = is_repeated,
                           .server = server,
                           .domain = c->env.config.names_domain};
-    c->names.link = link;
-    c->names.has_asked_resolved = true;
-    c->names.is_removing_route |= !server;
+    c->dns.link = link;
+    c->dns.has_asked_resolved = true;
+    c->dns.is_removing_route |= !server;
     env_work_queue(&c->env, &x->work);
 }
 
@@ -83,21 +84,21 @@ static void repeat_routing(void *client)
 {
     struct client *c = client;
     if (!c->env.stopping)
-        route(c, c->names.link, c->env.config.names_address, true);
+        queue_routing(c, c->dns.link, c->env.config.names_address, true);
 }
 
 static void on_bridge(struct client *c)
 {
     int link = (int)if_nametoindex(nonull(c->env.config.bridge.name));
-    if (c->env.config.host.systemd && (link ? link != c->names.link : !c->names.has_asked_resolved))
-        route(c, link, c->env.config.names_address, false);
+    if (c->env.config.host.systemd && (link ? link != c->dns.link : !c->dns.has_asked_resolved))
+        queue_routing(c, link, c->env.config.names_address, false);
 }
 
 static void remove_route(struct client *c)
 {
     const int link = (int)if_nametoindex(c->env.config.bridge.name);
     if (link)
-        route(c, link, NULL, false);
+        queue_routing(c, link, NULL, false);
 }
 
 /* ---- the responder's addresses ---- */
@@ -127,24 +128,25 @@ static bool is_redirected(const struct client_config *cf, const char *address)
 
 static int64_t port_of(const struct client *c, const char *address)
 {
-    return is_redirected(&c->env.config, address) && !c->names.binds_port_53 ? DNS_REDIRECT_PORT
-                                                                             : DNS_PORT;
+    return is_redirected(&c->env.config, address) && !c->dns.binds_port_53 ? DNS_REDIRECT_PORT
+                                                                           : DNS_PORT;
 }
 
 /* Running tasks have the bridge's address in their resolv.conf, even if DNS is disabled by now. */
 static bool serves_bridge(const struct client *c)
 {
-    return has_names(&c->env.config) || (c->names.was_there && c->networks.were_in_use);
+    return dns_is_enabled(&c->env.config) || (c->dns.was_there && c->networks.were_in_use);
 }
 
 static const char *host_address(const struct client_config *cf)
 {
-    return has_names(cf) && !streq(cf->names_address, bridge_address(cf).ip) ? cf->names_address
-                                                                             : "";
+    return dns_is_enabled(cf) && !streq(cf->names_address, bridge_address(cf).ip)
+               ? cf->names_address
+               : "";
 }
 
 /* An earlier redirection may still exist when port 53 is bound, so both ports are served then. */
-static void configure(struct client *c)
+static void configure_responder(struct client *c)
 {
     const struct client_config *cf = &c->env.config;
     const struct address bridge = bridge_address(cf);
@@ -160,25 +162,25 @@ static void configure(struct client *c)
     }
     for (size_t i = 0; i < n; i++)
         items[i] = &all[i];
-    names_configure(c->names.responder, &(struct objs){items, n});
+    dns_manager_configure(c->dns.responder, &(struct objs){items, n});
 }
 
 /* ---- the redirection of port 53 ---- */
 
 static void set_redirected(struct client *c, bool is_in_place)
 {
-    const bool has_changed = c->names.binds_port_53 == is_in_place;
-    c->names.binds_port_53 = !is_in_place;
-    if (has_changed && c->names.responder)
-        configure(c);
+    const bool has_changed = c->dns.binds_port_53 == is_in_place;
+    c->dns.binds_port_53 = !is_in_place;
+    if (has_changed && c->dns.responder)
+        configure_responder(c);
 }
 
-static void on_redirected(struct client_env *env, struct network_ask *ask)
+static void on_redirected(struct client_env *env, struct helper_op *op)
 {
-    if (ask->error < 0 && ask->q.dns_addresses.n)
+    if (op->error < 0 && op->q.dns_addresses.n)
         log_warn("client", "the DNS responder takes port 53, which cannot be redirected: %s",
-                 ask->err.text);
-    set_redirected(container_of(env, struct client, env), ask->error == 0);
+                 op->err.text);
+    set_redirected(container_of(env, struct client, env), op->error == 0);
 }
 
 static void request_redirection(struct client *c, bool is_wanted)
@@ -186,15 +188,15 @@ static void request_redirection(struct client *c, bool is_wanted)
     const struct client_config *cf = &c->env.config;
     const struct address bridge = bridge_address(cf);
     const char *const addresses[] = {bridge.ip, host_address(cf)};
-    struct network_ask *ask = network_ask_new(&c->env, c, on_redirected);
-    if (!ask)
+    struct helper_op *op = helper_op_new(&c->env, c, on_redirected);
+    if (!op)
         return;
-    ask->q.verb = HELPER_DNS;
-    ask->q.dns_port = DNS_REDIRECT_PORT;
+    op->q.verb = HELPER_DNS;
+    op->q.dns_port = DNS_REDIRECT_PORT;
     for (size_t i = 0; is_wanted && i < ARRAY_LEN(addresses); i++)
         if (*addresses[i] && is_redirected(cf, addresses[i]))
-            (void)strs_add(ask->a, &ask->q.dns_addresses, arena_strdup(ask->a, addresses[i]));
-    network_ask_send(&c->env, ask);
+            (void)strs_add(op->a, &op->q.dns_addresses, arena_strdup(op->a, addresses[i]));
+    helper_op_send(&c->env, op);
 }
 
 /* ---- start and stop ---- */
@@ -202,34 +204,33 @@ static void request_redirection(struct client *c, bool is_wanted)
 static void on_responder_stopped(void *client, int r unused_arg, const struct err *err unused_arg)
 {
     struct client *c = client;
-    c->names.is_stopping = false;
-    client_soon(c, NULL);
+    c->dns.is_stopping = false;
+    client_schedule(c, NULL);
 }
 
 static void remove_responder(void *client)
 {
     struct client *c = client;
-    client_names_end(c);
+    client_dns_end(c);
     request_redirection(c, false);
     remove_route(c);
-    c->names.is_stopping =
-        units_stop(c->env.units, NAMES_SOCKET_UNIT, on_responder_stopped, c) == 0;
+    c->dns.is_stopping = units_stop(c->env.units, DNS_SOCKET_UNIT, on_responder_stopped, c) == 0;
 }
 
 /* An agent that the responder has refused must not change the machine's redirection or routes. */
-static void claim_machine(struct client *c)
+static void configure_host(struct client *c)
 {
-    const struct names *responder = c->names.responder;
-    if (!responder || !c->names.has_helper || c->env.stopping ||
-        (c->names.was_there && !names_is_connected(responder)))
+    const struct dns_manager *responder = c->dns.responder;
+    if (!responder || !c->dns.has_helper || c->env.stopping ||
+        (c->dns.was_there && !dns_manager_is_connected(responder)))
         return;
     if (!serves_bridge(c)) {
-        c->names.has_helper = false;
-        env_timer_start(c->names.removal, remove_responder, 0);
+        c->dns.has_helper = false;
+        env_timer_start(c->dns.removal, remove_responder, 0);
         return;
     }
     request_redirection(c, true);
-    if (!has_names(&c->env.config)) {
+    if (!dns_is_enabled(&c->env.config)) {
         remove_route(c);
         return;
     }
@@ -240,9 +241,9 @@ static void claim_machine(struct client *c)
 
 static void on_helper(struct client *c, bool is_there)
 {
-    c->names.has_helper = is_there;
+    c->dns.has_helper = is_there;
     if (is_there)
-        claim_machine(c);
+        configure_host(c);
     else
         set_redirected(c, false);
 }
@@ -252,7 +253,7 @@ static void on_listening(struct client_env *env, const struct objs *endpoints)
     struct client *c = container_of(env, struct client, env);
     *env->name_server = '\0';
     if (endpoints)
-        claim_machine(c);
+        configure_host(c);
     for (size_t i = 0; endpoints && i < endpoints->n; i++) {
         const struct dns_endpoint *e = endpoints->items[i];
         if (e->port != port_of(c, e->address))
@@ -260,19 +261,19 @@ static void on_listening(struct client_env *env, const struct objs *endpoints)
         if (!isempty(e->error))
             log_warn("client", "services have no DNS names %s: %s",
                      e->forwards ? "on the bridge" : "on this machine", e->error);
-        else if (e->forwards && has_names(&env->config))
+        else if (e->forwards && dns_is_enabled(&env->config))
             memcpy(env->name_server, bridge_address(&env->config).ip, sizeof(env->name_server));
     }
 }
 
 /* If DNS is disabled, this connects only to remove the responder of an earlier configuration. */
-void client_names_start(struct client *c)
+void client_dns_start(struct client *c)
 {
     const struct client_config *cf = &c->env.config;
-    const struct names_options o = {.env = &c->env,
-                                    .watches = c->watches,
-                                    .as_child = !runs_as_service(cf),
-                                    .listening = on_listening};
+    const struct dns_manager_options o = {.env = &c->env,
+                                          .watches = c->watches,
+                                          .as_child = !runs_as_service(cf),
+                                          .listening = on_listening};
     char socket[PATH_MAX];
     if (isempty(cf->dns_responder)) {
         if (!isempty(cf->names_address) && !isempty(cf->names_domain))
@@ -283,15 +284,15 @@ void client_names_start(struct client *c)
         log_warn("client",
                  "services have no DNS names here: client.names_domain is the root domain");
     snprintf(socket, sizeof(socket), "%s/" DNS_CONTROL_SOCKET, cf->run_dir);
-    c->names.was_there = !o.as_child && access(socket, F_OK) == 0;
-    if ((!has_names(cf) && !c->names.was_there) ||
-        !(c->names.removal = env_timer_new(&c->env, c)) ||
-        !(c->names.routing = env_timer_new(&c->env, c)) || !(c->names.responder = names_new(&o)))
+    c->dns.was_there = !o.as_child && access(socket, F_OK) == 0;
+    if ((!dns_is_enabled(cf) && !c->dns.was_there) ||
+        !(c->dns.removal = env_timer_new(&c->env, c)) ||
+        !(c->dns.routing = env_timer_new(&c->env, c)) || !(c->dns.responder = dns_manager_new(&o)))
         return;
     c->networks.helper_cb = on_helper;
-    configure(c);
+    configure_responder(c);
     /* The first tasks may start before the responder has confirmed its addresses. */
-    if (has_names(cf))
+    if (dns_is_enabled(cf))
         memcpy(c->env.name_server, bridge_address(cf).ip, sizeof(c->env.name_server));
 }
 
@@ -299,28 +300,28 @@ void client_names_start(struct client *c)
  * because the tasks of a stopped agent may query it. */
 static bool is_abandoned(const struct client *c)
 {
-    return names_is_connected(c->names.responder) &&
-           access("/run/systemd/transient/" NAMES_SOCKET_UNIT, F_OK) == 0;
+    return dns_manager_is_connected(c->dns.responder) &&
+           access("/run/systemd/transient/" DNS_SOCKET_UNIT, F_OK) == 0;
 }
 
-bool client_names_stop(struct client *c, bool has_servers)
+bool client_dns_stop(struct client *c, bool has_servers)
 {
     /* Without the agent, nobody would notice that the fallback servers are needed. */
-    if (c->names.routing_result == RESOLVED_HAS_FALLBACK && !c->names.is_removing_route)
+    if (c->dns.routing_result == RESOLVED_HAS_FALLBACK && !c->dns.is_removing_route)
         remove_route(c);
     if (!c->env.config.dev)
-        return (c->names.responder && has_servers && names_hand_over(c->names.responder)) ||
-               c->names.is_removing_route;
-    if (c->names.responder && runs_as_service(&c->env.config) &&
-        (!c->names.was_there || is_abandoned(c)))
+        return (c->dns.responder && has_servers && dns_manager_hand_over(c->dns.responder)) ||
+               c->dns.is_removing_route;
+    if (c->dns.responder && runs_as_service(&c->env.config) &&
+        (!c->dns.was_there || is_abandoned(c)))
         remove_responder(c);
-    return c->names.is_stopping || !list_empty(&c->env.works);
+    return c->dns.is_stopping || !list_empty(&c->env.works);
 }
 
-void client_names_end(struct client *c)
+void client_dns_end(struct client *c)
 {
     c->networks.bridge_cb = NULL;
-    c->names.removal = env_timer_free(c->names.removal);
-    c->names.routing = env_timer_free(c->names.routing);
-    c->names.responder = names_free(c->names.responder);
+    c->dns.removal = env_timer_free(c->dns.removal);
+    c->dns.routing = env_timer_free(c->dns.routing);
+    c->dns.responder = dns_manager_free(c->dns.responder);
 }

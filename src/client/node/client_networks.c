@@ -9,7 +9,7 @@
 #include "client/node/client_internal.h"
 #include "systemd/socket_unit.h"
 
-#define KEEP_EVERY_MS 2000
+#define REPAIR_INTERVAL_MS 2000
 /* A request beyond HELPER_MESSAGE_MAX would restore none of its networks. */
 #define KEEP_PORTS_MAX 1000
 #define SWEEP_EVERY 30 /* In runs of the repair timer. */
@@ -24,38 +24,38 @@ static const struct socket_unit unit = {
     .type = "exec",
     .kill_mode = "mixed",
     .file = HELPER_SOCKET,
-    .usual_dir = "/run/nomad",
+    .default_dir = "/run/nomad",
     .dir_mode = 0755,
 };
 
-static struct client *above(struct client_env *env)
+static struct client *client_of_env(struct client_env *env)
 {
     return container_of(env, struct client, env);
 }
 
 /* Creates a request that names the node's bridge. Returns NULL if memory is short. */
-static struct network_ask *ask_new(struct client *c, enum helper_verb verb,
-                                   void (*done)(struct client_env *env, struct network_ask *ask))
+static struct helper_op *new_bridge_op(struct client *c, enum helper_verb verb,
+                                       void (*done)(struct client_env *env, struct helper_op *op))
 {
-    struct network_ask *ask = network_ask_new(&c->env, c, done);
-    if (!ask)
+    struct helper_op *op = helper_op_new(&c->env, c, done);
+    if (!op)
         return NULL;
-    ask->q.verb = verb;
-    ask->q.bridge = arena_memdup(ask->a, &c->env.config.bridge, sizeof(c->env.config.bridge));
-    if (ask->q.bridge)
-        return ask;
-    network_ask_free(ask);
+    op->q.verb = verb;
+    op->q.bridge = arena_memdup(op->a, &c->env.config.bridge, sizeof(c->env.config.bridge));
+    if (op->q.bridge)
+        return op;
+    helper_op_free(op);
     return NULL;
 }
 
-static bool send_ask(struct client *c, struct network_ask *ask)
+static bool send_op(struct client *c, struct helper_op *op)
 {
-    if (ask)
-        network_ask_send(&c->env, ask);
-    return ask;
+    if (op)
+        helper_op_send(&c->env, op);
+    return op;
 }
 
-static void tell_bridge(struct client *c)
+static void notify_bridge(struct client *c)
 {
     if (c->networks.bridge_cb)
         c->networks.bridge_cb(c);
@@ -66,32 +66,32 @@ static void tell_bridge(struct client *c)
 static void on_sweep_timer(void *user);
 
 /* The removal names no ports. The next sweep unmaps those of a bridge, and then releases them. */
-static void on_cleared(struct client_env *env, struct network_ask *ask)
+static void on_cleared(struct client_env *env, struct helper_op *op)
 {
-    struct client *c = above(env);
-    if (ask->error < 0)
-        log_warn("client", "network of an allocation that is gone: %s", ask->err.text);
+    struct client *c = client_of_env(env);
+    if (op->error < 0)
+        log_warn("client", "network of an allocation that is gone: %s", op->err.text);
     else
         c->networks.sweep_ms = SWEEP_MIN_MS;
     if (--c->networks.clearing == 0 && !env->stopping)
         env_timer_start(c->networks.sweep, on_sweep_timer, c->networks.sweep_ms);
 }
 
-static void clear(struct client *c, const struct uuid *alloc)
+static void remove_network(struct client *c, const struct uuid *alloc)
 {
-    struct network_ask *ask = ask_new(c, HELPER_REMOVE, on_cleared);
+    struct helper_op *op = new_bridge_op(c, HELPER_REMOVE, on_cleared);
     network_files_remove(&c->env, alloc);
-    struct helper_network *w = ask ? arena_new_of(ask->a, struct helper_network) : NULL;
-    if (!w || objs_add(ask->a, &ask->q.networks, w) < 0) {
-        network_ask_free(ask);
+    struct helper_network *w = op ? arena_new_of(op->a, struct helper_network) : NULL;
+    if (!w || objs_add(op->a, &op->q.networks, w) < 0) {
+        helper_op_free(op);
         return;
     }
     const struct allocation owner = {
         .ns = stale_networks_namespace(&c->allocs.stale_networks, alloc)};
     w->alloc = *alloc;
-    ask->work.lane = LANE_PLUGINS;
+    op->work.lane = LANE_PLUGINS;
     c->networks.clearing++;
-    network_ask_send_for(&c->env, ask, &owner);
+    helper_op_send_for(&c->env, op, &owner);
 }
 
 static bool has_slice(const struct uuid *alloc, const struct unit_item *items, size_t n)
@@ -120,159 +120,159 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
         if (!ar && has_slice(alloc, items, n))
             again = true;
         else
-            clear(c, alloc);
+            remove_network(c, alloc);
     }
     c->networks.sweep_ms = MIN(2 * c->networks.sweep_ms, SWEEP_MAX_MS);
     if (again && !c->env.stopping)
         env_timer_start(c->networks.sweep, on_sweep_timer, c->networks.sweep_ms);
 }
 
-static void on_listed(struct client_env *env, struct network_ask *ask)
+static void on_listed(struct client_env *env, struct helper_op *op)
 {
-    struct client *c = above(env);
-    if (ask->error < 0) {
-        c->allocs.left |= !list_empty(&c->allocs.stale_networks);
-        client_keep_networks(c);
+    struct client *c = client_of_env(env);
+    if (op->error < 0) {
+        c->allocs.network_leaked |= !list_empty(&c->allocs.stale_networks);
+        client_maintain_networks(c);
         return;
     }
-    stale_networks_retain(&c->allocs.stale_networks, &ask->answer->allocs);
-    if (ask->answer->allocs.n == 0)
+    stale_networks_retain(&c->allocs.stale_networks, &op->response->allocs);
+    if (op->response->allocs.n == 0)
         return;
     arena_free(c->networks.arena);
-    c->networks.arena = take_ptr(ask->a);
-    c->networks.found = ask->answer->allocs;
+    c->networks.arena = take_ptr(op->a);
+    c->networks.found = op->response->allocs;
     (void)units_list(env->units, on_units, c);
 }
 
 static void on_sweep_timer(void *user)
 {
     struct client *c = user;
-    send_ask(c, ask_new(c, HELPER_LIST, on_listed));
+    send_op(c, new_bridge_op(c, HELPER_LIST, on_listed));
 }
 
 /* ---- repairing networks ---- */
 
-static void on_keep_timer(void *user);
+static void on_repair_timer(void *user);
 
-static bool is_kept(const struct alloc_runner *ar)
+static bool is_on_bridge(const struct alloc_runner *ar)
 {
-    return ar->home.network && !alloc_runner_is_gone(ar) &&
-           streq(network_mode_of(ar->home.group), "bridge");
+    return ar->ctx.network && !alloc_runner_is_gone(ar) &&
+           streq(network_mode_of(ar->ctx.group), "bridge");
 }
 
-static int add_network(struct network_ask *ask, const struct alloc_runner *ar)
+static int add_network(struct helper_op *op, const struct alloc_runner *ar)
 {
-    struct helper_network *w = network_of(&ar->home.env->config, ask->a, ar->home.alloc);
-    if (!w || (ar->found && network_add_outdated_addresses(&ar->home.env->config, ask->a,
-                                                           ar->home.alloc, w) < 0))
+    struct helper_network *w = network_for_helper(&ar->ctx.env->config, op->a, ar->ctx.alloc);
+    if (!w || (ar->restored &&
+               network_add_outdated_addresses(&ar->ctx.env->config, op->a, ar->ctx.alloc, w) < 0))
         return -ENOMEM;
-    w->address = arena_strdup(ask->a, ar->home.network->address);
-    w->address6 = arena_strdup(ask->a, ar->home.network->address6);
-    return w->address && w->address6 ? objs_add(ask->a, &ask->q.networks, w) : -ENOMEM;
+    w->address = arena_strdup(op->a, ar->ctx.network->address);
+    w->address6 = arena_strdup(op->a, ar->ctx.network->address6);
+    return w->address && w->address6 ? objs_add(op->a, &op->q.networks, w) : -ENOMEM;
 }
 
-static void on_restored(struct client_env *env, struct network_ask *ask)
+static void on_restored(struct client_env *env, struct helper_op *op)
 {
-    if (ask->error < 0)
-        above(env)->networks.state = 0; /* The next check restores all of them again. */
+    if (op->error < 0)
+        client_of_env(env)->networks.state = 0; /* The next check restores all of them again. */
 }
 
 static size_t count_ports(const struct alloc_runner *ar)
 {
-    const struct allocated_resources *r = ar->home.alloc->resources;
+    const struct allocated_resources *r = ar->ctx.alloc->resources;
     return r && r->shared ? r->shared->ports.n : 0;
 }
 
 static void restore_all(struct client *c)
 {
-    struct network_ask *ask = NULL;
+    struct helper_op *op = NULL;
     size_t ports = 0;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (!is_kept(ar))
+        if (!is_on_bridge(ar))
             continue;
-        if (ask && ports + count_ports(ar) > KEEP_PORTS_MAX)
-            send_ask(c, take_ptr(ask));
-        ports = (ask ? ports : 0) + count_ports(ar);
-        if (!ask && !(ask = ask_new(c, HELPER_KEEP, on_restored)))
+        if (op && ports + count_ports(ar) > KEEP_PORTS_MAX)
+            send_op(c, take_ptr(op));
+        ports = (op ? ports : 0) + count_ports(ar);
+        if (!op && !(op = new_bridge_op(c, HELPER_KEEP, on_restored)))
             return;
-        if (add_network(ask, ar) < 0 || ask->q.networks.n == HELPER_NETWORKS_MAX) {
-            send_ask(c, ask);
-            ask = NULL;
+        if (add_network(op, ar) < 0 || op->q.networks.n == HELPER_NETWORKS_MAX) {
+            send_op(c, op);
+            op = NULL;
         }
     }
-    send_ask(c, ask);
+    send_op(c, op);
 }
 
-static void on_looked(struct client_env *env, struct network_ask *ask)
+static void on_state_checked(struct client_env *env, struct helper_op *op)
 {
-    struct client *c = above(env);
+    struct client *c = client_of_env(env);
     c->networks.looking = false;
-    if (ask->error == -ENOTCONN)
-        client_ask_helper(c);
-    if (ask->error < 0) {
-        log_warn("client", "bridge networks: %s", ask->err.text);
-    } else if (ask->answer->state != c->networks.state) {
-        c->networks.state = ask->answer->state;
+    if (op->error == -ENOTCONN)
+        client_start_helper(c);
+    if (op->error < 0) {
+        log_warn("client", "bridge networks: %s", op->err.text);
+    } else if (op->response->state != c->networks.state) {
+        c->networks.state = op->response->state;
         restore_all(c);
-        tell_bridge(c);
+        notify_bridge(c);
     }
-    client_keep_networks(c);
+    client_maintain_networks(c);
 }
 
-static void on_keep_timer(void *user)
+static void on_repair_timer(void *user)
 {
     struct client *c = user;
     if (++c->networks.looks % SWEEP_EVERY == 0) /* Retry failed removals. */
         on_sweep_timer(c);
-    c->networks.looking = send_ask(c, ask_new(c, HELPER_KEEP, on_looked));
+    c->networks.looking = send_op(c, new_bridge_op(c, HELPER_KEEP, on_state_checked));
 }
 
-void client_keep_networks(struct client *c)
+void client_maintain_networks(struct client *c)
 {
     bool any = false;
-    if (c->allocs.left && c->networks.possible && !c->env.stopping &&
+    if (c->allocs.network_leaked && c->networks.possible && !c->env.stopping &&
         !env_timer_is_set(c->networks.sweep)) {
-        c->allocs.left = false;
+        c->allocs.network_leaked = false;
         env_timer_start(c->networks.sweep, on_sweep_timer, c->networks.sweep_ms);
     }
     if (!c->allocs.networks || !c->networks.possible || c->networks.looking || c->env.stopping ||
         env_timer_is_set(c->networks.timer))
         return;
     list_for_each (it, &c->allocs.all)
-        any |= is_kept(list_item(it, struct alloc_runner, node));
+        any |= is_on_bridge(list_item(it, struct alloc_runner, node));
     if (any)
-        env_timer_start(c->networks.timer, on_keep_timer, KEEP_EVERY_MS);
+        env_timer_start(c->networks.timer, on_repair_timer, REPAIR_INTERVAL_MS);
 }
 
-static void on_bridge(struct client_env *env, struct network_ask *ask)
+static void on_bridge(struct client_env *env, struct helper_op *op)
 {
-    if (ask->error < 0)
-        log_info("client", "bridge for names of services: %s", ask->err.text);
+    if (op->error < 0)
+        log_info("client", "bridge for names of services: %s", op->err.text);
     else
-        tell_bridge(above(env));
+        notify_bridge(client_of_env(env));
 }
 
 void client_make_bridge(struct client *c)
 {
-    send_ask(c, ask_new(c, HELPER_KEEP, on_bridge));
+    send_op(c, new_bridge_op(c, HELPER_KEEP, on_bridge));
 }
 
 /* ---- probing ---- */
 
-static void on_probed(struct client_env *env, struct network_ask *ask)
+static void on_probed(struct client_env *env, struct helper_op *op)
 {
-    struct client *c = above(env);
-    if (ask->error < 0) {
-        log_info("client", "no bridge networks on this node: %s", ask->err.text);
+    struct client *c = client_of_env(env);
+    if (op->error < 0) {
+        log_info("client", "no bridge networks on this node: %s", op->err.text);
         return;
     }
     c->networks.possible = true;
-    tell_bridge(c);
+    notify_bridge(c);
     client_look(c);
     c->networks.sweep_ms = SWEEP_MIN_MS;
     on_sweep_timer(c);
-    client_keep_networks(c);
+    client_maintain_networks(c);
 }
 
 static void on_socket(void *user, int r, const struct err *err)
@@ -284,14 +284,14 @@ static void on_socket(void *user, int r, const struct err *err)
     if (r < 0 && r != -ECONNRESET)
         log_warn("client", "no bridge networks on this node: %s", err->text);
     else if (r == 0 && !c->networks.possible)
-        send_ask(c, ask_new(c, HELPER_PROBE, on_probed));
+        send_op(c, new_bridge_op(c, HELPER_PROBE, on_probed));
 }
 
-void client_ask_helper(struct client *c)
+void client_start_helper(struct client *c)
 {
     struct err err;
     const struct client_config *cf = &c->env.config;
-    const struct socket_unit_at at = {cf->run_dir, cf->helper};
+    const struct socket_unit_paths at = {cf->run_dir, cf->helper};
     if (!c->networks.asking && !c->env.stopping && !isempty(cf->bridge.name) && cf->host.is_root)
         c->networks.asking = socket_unit_ensure(c->env.units, &unit, &at, on_socket, c, &err) == 0;
     c->networks.asked |= c->networks.asking;
@@ -303,7 +303,7 @@ static void on_helper_stopped(void *user, int r unused_arg, const struct err *er
 {
     struct client *c = user;
     c->networks.ending = false;
-    client_soon(c, NULL);
+    client_schedule(c, NULL);
 }
 
 static void stop_helper(struct client *c)
@@ -312,20 +312,21 @@ static void stop_helper(struct client *c)
         on_helper_stopped(c, 0, NULL);
 }
 
-static void on_secrets_gone(struct client_env *env, struct network_ask *ask)
+static void on_secrets_gone(struct client_env *env, struct helper_op *op)
 {
-    if (ask->error == 0)
-        secrets_remove_place(env);
-    stop_helper(above(env));
+    if (op->error == 0)
+        secrets_remove_mountpoint(env);
+    stop_helper(client_of_env(env));
 }
 
 /* The helper stays if other agents still have networks or secrets on this host. */
-static void on_machine_cleared(struct client_env *env, struct network_ask *ask)
+static void on_machine_cleared(struct client_env *env, struct helper_op *op)
 {
-    struct client *c = above(env);
-    if (ask->error < 0 || ask->answer->allocs.n > 0 || secrets_are_in_use(env))
+    struct client *c = client_of_env(env);
+    if (op->error < 0 || op->response->allocs.n > 0 || secrets_tmpfs_in_use(env))
         on_helper_stopped(c, 0, NULL);
-    else if (!secrets_are_shared(env) || secrets_ask(env, HELPER_SHOW, c, on_secrets_gone) < 0)
+    else if (!secrets_tmpfs_mounted(env) ||
+             secrets_tmpfs_request(env, HELPER_UNMOUNT_TMPFS, c, on_secrets_gone) < 0)
         stop_helper(c);
 }
 
@@ -335,6 +336,6 @@ bool client_end_networks(struct client *c)
         return c->networks.ending;
     c->networks.asked = false;
     c->networks.ending = access("/run/systemd/transient/nomad-helper.socket", F_OK) == 0 &&
-                         send_ask(c, ask_new(c, HELPER_CLEAR, on_machine_cleared));
+                         send_op(c, new_bridge_op(c, HELPER_CLEAR, on_machine_cleared));
     return c->networks.ending;
 }

@@ -154,8 +154,8 @@ static int build_lasting(struct client *c, const struct fingerprint_input *in, s
     char host[HOST_NAME_MAX + 1] = "";
     gethostname(host, sizeof(host) - 1);
     n->name = isempty(c->env.config.node_name) ? arena_strdup(a, host) : c->env.config.node_name;
-    c->lasting_arena = take_ptr(a);
-    c->lasting = n;
+    c->base_node_arena = take_ptr(a);
+    c->base_node = n;
     return 0;
 }
 
@@ -163,7 +163,7 @@ static int build_lasting(struct client *c, const struct fingerprint_input *in, s
 static int look(struct client *c, const struct fingerprint_input *in, struct arena *a,
                 struct node **ret, struct err *err)
 {
-    struct node *n = model_copy(&node_schema, a, c->lasting);
+    struct node *n = model_copy(&node_schema, a, c->base_node);
     int r = n ? fingerprint_run(in, true, a, n, err) : -ENOMEM;
     if (r == 0)
         r = add_drivers(c, a, n);
@@ -176,7 +176,7 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
     if (r == 0)
         r = client_peers_add(c, a, &n->attributes);
     if (r == 0)
-        r = volume_keeper_add(c->env.volumes, a, n);
+        r = volume_manager_fill_node(c->env.volumes, a, n);
     if (r == 0)
         r = client_plugins_add(c, a, &n->attributes);
     if (r < 0)
@@ -219,7 +219,7 @@ void client_look(struct client *c)
     struct node *n = NULL;
     cleanup_arena struct arena *a = arena_new(0);
     const struct fingerprint_input in = input_of(c);
-    volumes_look(&c->env, client_look);
+    volumes_probe(&c->env, client_look);
     int r = a ? look(c, &in, a, &n, &err) : -ENOMEM;
     if (r < 0) {
         log_warn("client", "cannot look at the host again: %s", strerror(-r));
@@ -239,9 +239,9 @@ void client_look(struct client *c)
 static void on_look_timer(void *user)
 {
     struct client *c = user;
-    env_timer_start(c->look, on_look_timer, LOOK_EVERY_MS);
+    env_timer_start(c->fingerprint_timer, on_look_timer, LOOK_EVERY_MS);
     host_meter_tick(c->meter, now_mono());
-    volume_keeper_retry(c->env.volumes);
+    volume_manager_retry(c->env.volumes);
     client_look(c);
 }
 
@@ -258,7 +258,7 @@ int client_node_build(struct client *c, struct err *err)
     if (r < 0)
         return r;
     replace_node(c, take_ptr(a), n);
-    env_timer_start(c->look, on_look_timer, LOOK_EVERY_MS);
-    volumes_look(&c->env, client_look);
+    env_timer_start(c->fingerprint_timer, on_look_timer, LOOK_EVERY_MS);
+    volumes_probe(&c->env, client_look);
     return 0;
 }

@@ -55,7 +55,7 @@ static void apply_consul(const struct peer *p)
 }
 
 /* Takes over the arena if the attributes are new. */
-static void remember(struct peer *p, struct arena **a, const struct peer_attributes *found)
+static void store_attributes(struct peer *p, struct arena **a, const struct peer_attributes *found)
 {
     cleanup_buf struct buf json = {0};
     struct err err;
@@ -71,12 +71,13 @@ static void remember(struct peer *p, struct arena **a, const struct peer_attribu
     p->c->peers->changed(p->c);
 }
 
-static void probe(void *user);
+static void probe_peer(void *user);
 
 /* Most nodes without a Consul have its default address in their configuration. */
 static void end_probe(struct peer *p, const char *error)
 {
-    const bool is_expected = p->vault || p->known.attributes.n || p->c->env.config.consul.is_named;
+    const bool is_expected =
+        p->vault || p->known.attributes.n || p->c->env.config.consul.is_configured;
     if (error && !streq(error, p->error))
         log_at(is_expected ? LOGL_WARN : LOGL_DEBUG, p->vault ? "vault" : "consul",
                "%s is unavailable: %s", p->name, error);
@@ -86,11 +87,11 @@ static void end_probe(struct peer *p, const char *error)
     p->error = error ? strdup(error) : NULL;
     p->is_probing = false;
     p->was_probed = true;
-    env_timer_start(p->timer, probe, PROBE_MS);
+    env_timer_start(p->timer, probe_peer, PROBE_MS);
 }
 
 /* A server that refuses the request, fails the TLS handshake or hangs is assumed to be Consul. */
-static void consul_response_cb(void *user, int status, struct str body)
+static void catalog_response_cb(void *user, int status, struct str body)
 {
     struct peer *p = user;
     cleanup_arena struct arena *a = arena_new(0);
@@ -103,9 +104,9 @@ static void consul_response_cb(void *user, int status, struct str body)
     const bool has_answered = found.attributes.n;
     const bool is_other = status == 200 || status == 404 || status / 100 == 3;
     (void)consul_failure(status, is_other ? str_of("the answer is not Consul's") : body, &err);
-    if (a && !is_other && !consul_is_absent(p->consul_call) && !p->known.attributes.n)
+    if (a && !is_other && !consul_is_unreachable(p->consul_call) && !p->known.attributes.n)
         (void)smap_set(a, &found.attributes, CONSUL_DETECTED, "true");
-    remember(p, &a, &found);
+    store_attributes(p, &a, &found);
     end_probe(p, has_answered ? NULL : err.text);
     apply_consul(p);
 }
@@ -115,29 +116,30 @@ static void vault_response_cb(void *user, int status, struct str body)
     struct peer *p = user;
     cleanup_arena struct arena *a = arena_new(0);
     struct peer_attributes found = {0};
-    struct vault_answer answer;
+    struct vault_response response;
     struct err err = {"out of memory"};
-    int r = a ? vault_read(a, status, body, &answer, &err) : -ENOMEM;
+    int r = a ? vault_response_parse(a, status, body, &response, &err) : -ENOMEM;
     if (r == 0)
-        r = vault_attributes(a, vault_config_of(p->vault)->name, answer.all, &found.attributes);
-    if (r == 0 && val_eq(val_at(answer.all, "sealed"), val_bool(true)))
+        r = vault_attributes(a, vault_config_of(p->vault)->name, response.all, &found.attributes);
+    if (r == 0 && val_eq(val_at(response.all, "sealed"), val_bool(true)))
         r = err_set(&err, -EAGAIN, "it is sealed");
     if (r == 0 && !found.attributes.n)
         r = err_set(&err, -EAGAIN, "the answer is not Vault's");
     if (r == 0 || !p->known.attributes.n) /* A sealed Vault does not name its cluster. */
-        remember(p, &a, &found);
+        store_attributes(p, &a, &found);
     end_probe(p, r < 0 ? err.text : NULL);
 }
 
-static void probe(void *user)
+static void probe_peer(void *user)
 {
-    static const struct vault_ask seal_status = {.method = "GET", .path = "/v1/sys/seal-status"};
+    static const struct vault_request seal_status = {.method = "GET",
+                                                     .path = "/v1/sys/seal-status"};
     static const struct consul_request self = {.method = "GET", .path = "/v1/agent/self"};
     struct peer *p = user;
     p->is_probing = true;
     if ((p->vault
              ? vault_send(p->vault, &seal_status, NULL, NULL, vault_response_cb, p, NULL)
-             : consul_begin(p->c->env.consul, &self, consul_response_cb, p, &p->consul_call)) < 0)
+             : consul_send(p->c->env.consul, &self, catalog_response_cb, p, &p->consul_call)) < 0)
         end_probe(p, strerror(ENOMEM));
 }
 
@@ -167,7 +169,7 @@ static int add_peer(struct client *c, struct vault *vault)
 static void probe_consul(struct client *c)
 {
     if (!c->peers->items[0].is_probing && c->started)
-        env_timer_start(c->peers->items[0].timer, probe, 0);
+        env_timer_start(c->peers->items[0].timer, probe_peer, 0);
 }
 
 int client_peers_create(struct client *c, const struct objs *vaults,
@@ -189,7 +191,7 @@ int client_peers_create(struct client *c, const struct objs *vaults,
 void client_peers_start(struct client *c)
 {
     for (size_t i = 0; i < c->peers->n; i++)
-        env_timer_start(c->peers->items[i].timer, probe, 0);
+        env_timer_start(c->peers->items[i].timer, probe_peer, 0);
 }
 
 void client_peers_free(struct client *c)
@@ -226,7 +228,8 @@ void client_peers_metrics(const struct client *c, metric_cb cb, void *ctx)
         const struct peer *p = &c->peers->items[i];
         const struct metric_label cluster = {"cluster", p->vault ? vault_config_of(p->vault)->name
                                                                  : "default"};
-        if (p->was_probed && (p->vault || p->known.attributes.n || c->env.config.consul.is_named))
+        if (p->was_probed &&
+            (p->vault || p->known.attributes.n || c->env.config.consul.is_configured))
             cb(ctx, &(struct metric){.name = p->vault ? "nomad.client.vault.up"
                                                       : "nomad.client.consul.up",
                                      .value = !p->error,

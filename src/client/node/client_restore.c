@@ -39,13 +39,13 @@ static const struct unit_item *find_unit(const struct task_runner *tr,
                                          const struct unit_item *items, size_t n)
 {
     const struct unit_item *it = find_item(items, n, task_runner_unit(tr).z);
-    bool ours = it && uuid_eq(&it->state.node_id, &tr->home->env->node_id) &&
+    bool ours = it && uuid_eq(&it->state.node_id, &tr->ctx->env->node_id) &&
                 (!tr->has_invocation || memcmp(it->state.invocation_id, tr->invocation_id,
                                                sizeof(tr->invocation_id)) == 0);
     return ours ? it : NULL;
 }
 
-static void ignore_answer(void *user unused_arg, int r, const struct err *err)
+static void log_cleanup_cb(void *user unused_arg, int r, const struct err *err)
 {
     if (r < 0)
         log_warn("client", "clean-up of a unit: %s", err->text);
@@ -53,15 +53,15 @@ static void ignore_answer(void *user unused_arg, int r, const struct err *err)
 
 static bool is_attempt_of(const struct alloc_runner *ar, const char *unit)
 {
-    for (size_t i = 0; ar && i < ar->home.n_tasks; i++)
-        if (streq(task_runner_unit(&ar->home.tasks[i]).z, unit))
+    for (size_t i = 0; ar && i < ar->ctx.n_tasks; i++)
+        if (streq(task_runner_unit(&ar->ctx.tasks[i]).z, unit))
             return true;
     return false;
 }
 
 /* Handles a unit of this node that no record explains. Ended attempts are reaped. A running task is
  * logged and left alone, except with -dev, where nothing of an earlier run may remain. */
-static void judge(struct client *c, const struct unit_item *it)
+static void handle_stray_unit(struct client *c, const struct unit_item *it)
 {
     const struct alloc_runner *ar = client_find(c, &it->parts.alloc);
     if (it->parts.kind == UNIT_NAME_SERVICE) {
@@ -71,26 +71,28 @@ static void judge(struct client *c, const struct unit_item *it)
         if (ar && it->state.main_pid != 0 && has_prefix(it->parts.task, HOLDER_UNIT))
             return; /* It is stopped with the slice. */
         if ((ar && it->state.main_pid == 0) || has_prefix(it->parts.task, HOLDER_UNIT) ||
-            has_prefix(it->parts.task, ERRAND_ARTIFACT) ||
-            has_prefix(it->parts.task, ERRAND_IMAGE) || has_prefix(it->parts.task, ERRAND_VOLUME) ||
-            has_prefix(it->parts.task, ERRAND_SECRET) || has_prefix(it->parts.task, ERRAND_USER) ||
+            has_prefix(it->parts.task, ONESHOT_ARTIFACT) ||
+            has_prefix(it->parts.task, ONESHOT_IMAGE) ||
+            has_prefix(it->parts.task, ONESHOT_VOLUME) ||
+            has_prefix(it->parts.task, ONESHOT_SECRET) ||
+            has_prefix(it->parts.task, ONESHOT_USER) ||
             has_prefix(it->parts.task, EXEC_UNIT_PREFIX))
-            (void)units_reap(c->env.units, it->name, ignore_answer, c);
+            (void)units_reap(c->env.units, it->name, log_cleanup_cb, c);
         else if (c->env.config.dev)
-            (void)units_stop(c->env.units, it->name, ignore_answer, c);
+            (void)units_stop(c->env.units, it->name, log_cleanup_cb, c);
         else
             log_error("client",
                       "unit %s belongs to this node, but no record explains it; left "
                       "running, stop it with systemctl",
                       it->name);
     } else if (c->env.config.dev && !ar && has_suffix(it->description, UUID_Z(&c->env.node_id))) {
-        (void)units_stop(c->env.units, it->name, ignore_answer, c);
+        (void)units_stop(c->env.units, it->name, log_cleanup_cb, c);
     }
 }
 
 /* Warns of running tasks with another node's ID. They may be another agent's, but if this agent has
  * lost its data directory, nobody else would report them. */
-static void report_strangers(const struct client *c, const struct unit_item *items, size_t n)
+static void report_foreign_tasks(const struct client *c, const struct unit_item *items, size_t n)
 {
     const struct unit_item *first = NULL;
     size_t count = 0;
@@ -112,7 +114,7 @@ static void report_strangers(const struct client *c, const struct unit_item *ite
 /* A slice stays until it is stopped, whatever its tasks do, so a missing slice means a reboot. */
 static bool has_slice(const struct alloc_runner *ar, const struct unit_item *items, size_t n)
 {
-    struct unit_name slice = unit_name_slice(&ar->home.id);
+    struct unit_name slice = unit_name_slice(&ar->ctx.id);
     const struct unit_item *it = find_item(items, n, slice.z);
     return it && !streq(it->state.active, "inactive"); /* A failed task keeps it in the list. */
 }
@@ -126,43 +128,43 @@ static bool has_attempt(const struct task_runner *tr)
  * have started since, because a start is recorded first. */
 static bool was_returning(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; ar->setup == SETUP_BEGUN && i < ar->home.n_tasks; i++)
-        if (has_attempt(&ar->home.tasks[i]))
+    for (size_t i = 0; ar->setup == SETUP_BEGUN && i < ar->ctx.n_tasks; i++)
+        if (has_attempt(&ar->ctx.tasks[i]))
             return true;
     return false;
 }
 
-static void resume(struct alloc_runner *ar, const struct unit_item *items, size_t n)
+static void resume_allocation(struct alloc_runner *ar, const struct unit_item *items, size_t n)
 {
     bool begun = false, lost = !has_slice(ar, items, n) || was_returning(ar);
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        ar->home.tasks[i].lost = lost || (ar->was_lost && ar->home.tasks[i].fsm.state == TFS_DEAD);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        ar->ctx.tasks[i].lost = lost || (ar->was_lost && ar->ctx.tasks[i].fsm.state == TFS_DEAD);
         if (lost)
-            task_runner_secrets_lost(&ar->home.tasks[i]);
-        if (lost && ar->home.tasks[i].fsm.state != TFS_DEAD)
+            task_runner_secrets_lost(&ar->ctx.tasks[i]);
+        if (lost && ar->ctx.tasks[i].fsm.state != TFS_DEAD)
             ar->phase = PHASE_HELD;
-        begun |= has_attempt(&ar->home.tasks[i]);
+        begun |= has_attempt(&ar->ctx.tasks[i]);
     }
     ar->was_lost |= lost;
     if (begun && !lost)
         ar->setup = SETUP_DONE;
     alloc_holder_adopt(ar, items, n);
-    for (size_t i = 0; i < ar->home.n_tasks && ar->phase != PHASE_HELD; i++)
-        task_runner_resume_completed(&ar->home.tasks[i]);
-    for (size_t i = 0; i < ar->home.n_tasks && ar->phase != PHASE_HELD; i++)
-        task_runner_resume(&ar->home.tasks[i], find_unit(&ar->home.tasks[i], items, n));
-    client_soon(client_of(ar), ar);
-    client_update_news(ar);
+    for (size_t i = 0; i < ar->ctx.n_tasks && ar->phase != PHASE_HELD; i++)
+        task_runner_resume_completed(&ar->ctx.tasks[i]);
+    for (size_t i = 0; i < ar->ctx.n_tasks && ar->phase != PHASE_HELD; i++)
+        task_runner_resume(&ar->ctx.tasks[i], find_unit(&ar->ctx.tasks[i], items, n));
+    client_schedule(client_of(ar), ar);
+    client_update_alloc(ar);
 }
 
-void client_let_go(struct client *c)
+void client_resume_held(struct client *c)
 {
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (ar->phase != PHASE_HELD)
             continue;
         ar->phase = PHASE_RETURNING;
-        client_soon(c, ar);
+        client_schedule(c, ar);
     }
 }
 
@@ -172,7 +174,7 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
 static void on_remains_reaped(void *user, int r, const struct err *err)
 {
     struct client *c = user;
-    ignore_answer(c, r, err);
+    log_cleanup_cb(c, r, err);
     if (--c->remains.pending == 0)
         c->listing = units_list(c->env.units, on_units, c) == 0;
 }
@@ -204,11 +206,11 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
     if (reap_remains(c, items, n))
         return;
     for (size_t i = 0; i < n; i++)
-        judge(c, &items[i]);
-    report_strangers(c, items, n);
+        handle_stray_unit(c, &items[i]);
+    report_foreign_tasks(c, items, n);
     list_for_each_safe (it, &c->allocs.all)
-        resume(list_item(it, struct alloc_runner, node), items, n);
-    client_look_at_cores(c);
+        resume_allocation(list_item(it, struct alloc_runner, node), items, n);
+    client_recheck_limits(c);
     c->restored = c->allocs.units_known = true;
     c->env.servers_in_doubt = !list_empty(&c->allocs.all);
     client_servers_start(c);
@@ -224,7 +226,7 @@ int client_restore(struct client *c, struct err *err)
     }
     /* The first heartbeat waits for both the volumes and the drivers, so the two waits overlap. */
     if (c->restored || c->listing || !units_is_up(c->env.units) ||
-        !volume_keeper_start(c->env.volumes) || !c->drivers_known)
+        !volume_manager_start(c->env.volumes) || !c->drivers_known)
         return 0;
     c->listing = units_list(c->env.units, on_units, c) == 0;
     return 0;

@@ -12,7 +12,7 @@
  * grace of ten seconds is enough to reach another one. */
 #define STALL_MS ((uint64_t)((RPC_HOLD + NSEC_SEC) / NSEC_MSEC))
 
-static uint64_t dice(void)
+static uint64_t random_seed(void)
 {
     struct uuid u;
     uint64_t v;
@@ -40,23 +40,23 @@ static bool names_a_server(const struct rpc_call *call)
 }
 
 /* A call from a server is never sent back to it. */
-static bool here(void *ctx, const struct rpc_call *call)
+static bool is_local_call(void *ctx, const struct rpc_call *call)
 {
     return call->from || call->method->flags & RPC_AGENT ||
            (call->method->flags & RPC_CLIENT && !names_a_server(call) && is_about_us(ctx, call));
 }
 
-static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *ret)
+static enum rpc_where find_target(void *ctx, struct rpc_call *call, struct rpc_target *ret)
 {
     struct client *c = ctx;
-    if (here(c, call))
+    if (is_local_call(c, call))
         return RPC_HERE;
     ret->address = server_list_current(&c->servers);
     ret->region = c->env.config.region;
     return ret->address ? RPC_SERVER : RPC_WAIT;
 }
 
-static void failed(void *ctx, const char *address)
+static void on_server_failed(void *ctx, const char *address)
 {
     server_list_failed(&((struct client *)ctx)->servers, address);
 }
@@ -90,7 +90,7 @@ void client_route_sent(struct client *c, const struct rpc_call *call)
     env_timer_start(c->stall.timer, on_stall, STALL_MS << rounds);
 }
 
-void client_route_answered(struct client *c, const struct rpc_call *call)
+void client_route_responded(struct client *c, const struct rpc_call *call)
 {
     if (call != c->stall.call)
         return;
@@ -141,12 +141,15 @@ int client_route(struct client *c, struct err *err)
 {
     if (!c->env.config.wire)
         return 0;
-    if (server_list_set(&c->servers, &c->env.config.servers, dice()) < 0)
+    if (server_list_set(&c->servers, &c->env.config.servers, random_seed()) < 0)
         return err_errno(err, -ENOMEM, "servers");
     if (!c->env.config.servers.n)
         restore_servers(c);
-    c->router = (struct rpc_router){
-        .wire = c->env.config.wire, .ctx = c, .here = here, .find = find, .failed = failed};
+    c->router = (struct rpc_router){.wire = c->env.config.wire,
+                                    .ctx = c,
+                                    .here = is_local_call,
+                                    .find = find_target,
+                                    .failed = on_server_failed};
     rpc_table_route(c->rpc, &c->router);
     return 0;
 }
@@ -158,14 +161,14 @@ void client_learn_servers(struct client *c, const struct node_update_reply *repl
     OBJS_FOR (const struct server_info, s, reply->servers)
         if (a && !isempty(s->rpc_addr) && strs_add(a, &addresses, s->rpc_addr) < 0)
             return;
-    (void)server_list_set(&c->servers, &addresses, dice());
+    (void)server_list_set(&c->servers, &addresses, random_seed());
     if (a && !c->env.config.servers.n)
         store_servers(c);
 }
 
 int client_set_servers(struct client *c, const struct strs *addresses)
 {
-    return server_list_set(&c->servers, addresses, dice());
+    return server_list_set(&c->servers, addresses, random_seed());
 }
 
 int client_servers(const struct client *c, struct arena *a, struct strs *ret)

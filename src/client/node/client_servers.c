@@ -13,7 +13,7 @@ static const struct retry_policy retry_policy = {NSEC_SEC, 15 * NSEC_SEC};
 
 static void send_heartbeat(struct client *c);
 
-static void retry(struct client *c, struct client_timer *t, client_timer_cb cb, uint64_t ms)
+static void start_timer(struct client *c, struct client_timer *t, client_timer_cb cb, uint64_t ms)
 {
     if (!c->env.stopping)
         env_timer_start(t, cb, ms);
@@ -24,23 +24,23 @@ uint64_t client_retry_ms(struct client *c)
     return retry_delay_ms(&retry_policy, &c->failures);
 }
 
-static void try_later(struct client *c)
+static void retry_heartbeat(struct client *c)
 {
-    retry(c, c->heartbeat, client_on_heartbeat_timer,
-          retry_delay_ms(&retry_policy, &c->heartbeat_failures));
+    start_timer(c, c->heartbeat, client_on_heartbeat_timer,
+                retry_delay_ms(&retry_policy, &c->heartbeat_failures));
 }
 
 static void call_servers(struct client *c, struct rpc_call *call, client_call_cb cb)
 {
     c->heartbeat_in_flight = client_call_send(c, call, cb, NULL);
     if (!c->heartbeat_in_flight)
-        try_later(c);
+        retry_heartbeat(c);
 }
 
 /* A leaving node must not register again, because that would count as a new start. */
-static bool has_news(const struct client *c)
+static bool needs_registration(const struct client *c)
 {
-    return c->node_news && !c->leaving;
+    return c->node_changed && !c->leaving;
 }
 
 static bool says_unknown_node(const struct rpc_call *call)
@@ -53,7 +53,7 @@ static void learn_identity(struct client *c, const struct node_update_reply *rep
     if (!credentials_renew(&c->credentials, reply->signed_identity))
         return;
     c->refused = false;
-    client_keep_identity(c);
+    client_save_identity(c);
 }
 
 static void on_unknown(struct client *c)
@@ -71,18 +71,18 @@ static void on_denied(struct client *c)
     on_unknown(c);
 }
 
-static void follow_ttl(struct client *c, const struct node_update_reply *reply)
+static void apply_heartbeat_reply(struct client *c, const struct node_update_reply *reply)
 {
     nsec_t ttl = reply->heartbeat_ttl > 0 ? reply->heartbeat_ttl : 10 * NSEC_SEC;
     c->failures = c->heartbeat_failures = 0;
-    if (c->names.responder)
-        names_note_servers(c->names.responder);
+    if (c->dns.responder)
+        dns_manager_servers_up(c->dns.responder);
     client_learn_servers(c, reply);
     learn_identity(c, reply);
     c->last_heartbeat = now_mono();
     c->heartbeat_ttl = ttl;
-    c->heard = c->last_heartbeat;
-    c->trouble[0] = '\0';
+    c->last_contact = c->last_heartbeat;
+    c->last_error[0] = '\0';
     client_watch_silence(c);
     /* Send the next one shortly before the TTL ends, without relying on the grace period. */
     uint64_t ms = (uint64_t)(ttl / NSEC_MSEC * 9 / 10);
@@ -92,18 +92,18 @@ static void follow_ttl(struct client *c, const struct node_update_reply *reply)
         c->heartbeats_without_identity++;
         ms = MIN(ms, (uint64_t)c->heartbeats_without_identity * EARLY_STEP_MS);
     }
-    retry(c, c->heartbeat, client_on_heartbeat_timer, has_news(c) ? 0 : ms);
+    start_timer(c, c->heartbeat, client_on_heartbeat_timer, needs_registration(c) ? 0 : ms);
 }
 
 static void resend_services(struct client *c)
 {
     list_for_each (it, &c->allocs.all) /* The node may have another address now. */
-        client_soon(c, list_item(it, struct alloc_runner, node));
+        client_schedule(c, list_item(it, struct alloc_runner, node));
     registry_resume(c->registry);
 }
 
 /* The servers have considered this node down. */
-static void tell_again(struct client *c)
+static void resend_state(struct client *c)
 {
     client_update_all(c);
     resend_services(c);
@@ -114,29 +114,29 @@ static void on_status(struct client *c, struct rpc_call *call, void *user unused
     c->heartbeat_in_flight = false;
     if (call->code) {
         log_warn("client", "heartbeat failed: %s", call->err.text);
-        snprintf(c->trouble, sizeof(c->trouble), "%s", call->err.text);
+        snprintf(c->last_error, sizeof(c->last_error), "%s", call->err.text);
         if (says_unknown_node(call))
             on_unknown(c);
         else if (call->code == 403)
             on_denied(c);
-        try_later(c);
+        retry_heartbeat(c);
         return;
     }
     c->ready = true;
     if (((const struct node_status_args *)call->args)->renew_identity)
         c->renew_identity = false;
     /* The response that reported the node as down may have been lost. */
-    bool was_silent = c->trouble[0] && now_mono() - c->last_heartbeat > c->heartbeat_ttl;
+    bool was_silent = c->last_error[0] && now_mono() - c->last_heartbeat > c->heartbeat_ttl;
     if (((const struct node_update_reply *)call->reply)->node_modify_index || was_silent)
-        tell_again(c);
-    follow_ttl(c, call->reply);
+        resend_state(c);
+    apply_heartbeat_reply(c, call->reply);
 }
 
 static void send_status(struct client *c)
 {
     struct rpc_call *call = client_call_new(c, "Node.UpdateStatus");
     if (!call) {
-        try_later(c);
+        retry_heartbeat(c);
         return;
     }
     struct node_status_args *args = call->args;
@@ -153,23 +153,23 @@ static void on_registered(struct client *c, struct rpc_call *call, void *user un
     c->heartbeat_in_flight = false;
     if (call->code) {
         log_error("client", "error registering node: %s", call->err.text);
-        snprintf(c->trouble, sizeof(c->trouble), "%s", call->err.text);
-        c->node_news = true;
+        snprintf(c->last_error, sizeof(c->last_error), "%s", call->err.text);
+        c->node_changed = true;
         if (call->code == 403)
             on_denied(c);
-        try_later(c);
+        retry_heartbeat(c);
         return;
     }
     c->registered = true;
-    credentials_taken(&c->credentials);
+    credentials_accepted(&c->credentials);
     learn_identity(c, call->reply);
     if (!c->credentials.identity) /* This removes one that was refused. */
-        client_keep_identity(c);
+        client_save_identity(c);
     log_info("client", "node registration complete: node_id=%s", UUID_Z(&c->env.node_id));
     c->last_heartbeat = now_mono();
     resend_services(c);
     send_status(c);
-    client_follow_anew(c);
+    client_restart_poll(c);
 }
 
 static void send_register(struct client *c)
@@ -180,18 +180,18 @@ static void send_register(struct client *c)
         args->node = model_copy(&node_schema, call->arena, c->env.node);
     if (!args || !args->node || client_node_legacy(call->arena, args->node) < 0) {
         rpc_call_free(call);
-        try_later(c);
+        retry_heartbeat(c);
         return;
     }
     args->c.auth_token = arena_strdup(call->arena, credentials_to_register(&c->credentials));
     args->node->status = c->ready ? NODE_READY : NODE_INIT;
     call_servers(c, call, on_registered);
-    c->node_news = !c->heartbeat_in_flight;
+    c->node_changed = !c->heartbeat_in_flight;
 }
 
 static void send_heartbeat(struct client *c)
 {
-    if (c->registered && !has_news(c))
+    if (c->registered && !needs_registration(c))
         send_status(c);
     else
         send_register(c);
@@ -204,14 +204,14 @@ void client_on_heartbeat_timer(void *user)
 
 void client_servers_start(struct client *c)
 {
-    c->heard = now_mono();
+    c->last_contact = now_mono();
     client_watch_silence(c);
     send_heartbeat(c);
 }
 
 void client_register_again(struct client *c)
 {
-    c->node_news = true;
-    if (has_news(c) && c->last_heartbeat > 0 && !c->heartbeat_in_flight)
-        retry(c, c->heartbeat, client_on_heartbeat_timer, 0);
+    c->node_changed = true;
+    if (needs_registration(c) && c->last_heartbeat > 0 && !c->heartbeat_in_flight)
+        start_timer(c, c->heartbeat, client_on_heartbeat_timer, 0);
 }

@@ -7,20 +7,20 @@
 #include "base/log.h"
 #include "client/node/client_internal.h"
 
-#define NOTHING 4096 /* One page, because 0 means "not set". */
+#define MEMORY_LOW_MIN 4096 /* One page, because 0 means "not set". */
 #define UNKNOWN UINT64_MAX
 
 void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret)
 {
     const struct client *c = client_of(ar);
     ret->cpu_weight = weight_of(ar->share.cpu, c->cpu_shift);
-    ret->io_weight = c->io_asked ? weight_of(ar->share.io, c->io_shift) : 0;
+    ret->io_weight = c->uses_io_weight ? weight_of(ar->share.io, c->io_shift) : 0;
     ret->memory_low = ar->share.memory_low;
     ret->memory_max = ar->share.memory_max;
     ret->no_swap = ret->memory_max > 0;
 }
 
-bool client_slice_has(const char *slice, const struct unit_limits *l)
+bool client_slice_has_limits(const char *slice, const struct unit_limits *l)
 {
     cleanup_buf struct buf path = {0};
     buf_printf(&path, "%s/", units_cgroup_root());
@@ -38,14 +38,14 @@ static void on_protected(void *user, int r, const struct err *err)
         log_warn("client", "protected memory of " UNIT_ROOT_SLICE ": %s", err->text);
 }
 
-static void protect(struct client *c, uint64_t low)
+static void set_root_memory_low(struct client *c, uint64_t low)
 {
-    const struct unit_limits l = {.memory_low = MAX(low, NOTHING)};
+    const struct unit_limits l = {.memory_low = MAX(low, MEMORY_LOW_MIN)};
     if (low == c->memory_low)
         return;
     bool first = c->memory_low == UNKNOWN;
     c->memory_low = low;
-    if (first && (low == 0 || client_slice_has(UNIT_ROOT_SLICE, &l)))
+    if (first && (low == 0 || client_slice_has_limits(UNIT_ROOT_SLICE, &l)))
         return;
     if (units_set_limits(c->env.units, UNIT_ROOT_SLICE, NULL, &l, true, on_protected, c) < 0)
         c->memory_low = UNKNOWN;
@@ -53,7 +53,7 @@ static void protect(struct client *c, uint64_t low)
 
 /* The scale has hysteresis, or each start and stop of a large allocation would change all others.
  * Returns whether it has changed. */
-static bool scale(unsigned *shift, uint64_t most)
+static bool update_scale(unsigned *shift, uint64_t most)
 {
     unsigned needed = weight_shift(most), before = *shift;
     if (needed > before || needed + 2 < before)
@@ -61,10 +61,10 @@ static bool scale(unsigned *shift, uint64_t most)
     return *shift != before;
 }
 
-void client_share_anew(struct client *c)
+void client_update_shares(struct client *c)
 {
     uint64_t cpu = 0, io = 0, low = 0;
-    bool asked = c->io_asked;
+    bool asked = c->uses_io_weight;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (alloc_runner_is_gone(ar))
@@ -72,11 +72,11 @@ void client_share_anew(struct client *c)
         cpu = MAX(cpu, ar->share.cpu);
         io = MAX(io, ar->share.io);
         low += ar->share.memory_low;
-        c->io_asked |= ar->share.io_asked;
+        c->uses_io_weight |= ar->share.io_asked;
     }
-    protect(c, low);
-    bool changed = scale(&c->cpu_shift, cpu);
-    changed |= scale(&c->io_shift, io);
-    if (changed || asked != c->io_asked)
+    set_root_memory_low(c, low);
+    bool changed = update_scale(&c->cpu_shift, cpu);
+    changed |= update_scale(&c->io_shift, io);
+    if (changed || asked != c->uses_io_weight)
         client_confine_all(c);
 }

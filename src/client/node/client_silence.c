@@ -7,7 +7,7 @@
 /* When, after the servers were heard last; 0: it goes on. */
 static nsec_t patience(const struct alloc_runner *ar)
 {
-    return ar->home.group && !alloc_runner_is_done(ar) ? group_stop_after(ar->home.group) : 0;
+    return ar->ctx.group && !alloc_runner_is_done(ar) ? group_stop_after(ar->ctx.group) : 0;
 }
 
 static void give_up(struct alloc_runner *ar)
@@ -19,16 +19,16 @@ static void give_up(struct alloc_runner *ar)
             "stopped: the client did not reach its servers for longer than stop_on_client_after",
     };
     log_warn("client", "allocation %s ends: no server was reached for too long",
-             UUID_Z(&ar->home.id));
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].fsm.state != TFS_DEAD && !ar->home.tasks[i].fsm.killed)
-            task_runner_kill(&ar->home.tasks[i], &why, 0);
+             UUID_Z(&ar->ctx.id));
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].fsm.state != TFS_DEAD && !ar->ctx.tasks[i].fsm.killed)
+            task_runner_kill(&ar->ctx.tasks[i], &why, 0);
 }
 
 static void on_silence(void *user)
 {
     struct client *c = user;
-    nsec_t silent = now_mono() - c->heard;
+    nsec_t silent = now_mono() - c->last_contact;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         nsec_t max = patience(ar);
@@ -40,7 +40,7 @@ static void on_silence(void *user)
 
 void client_watch_silence(struct client *c)
 {
-    nsec_t silent = now_mono() - c->heard, next = 0;
+    nsec_t silent = now_mono() - c->last_contact, next = 0;
     list_for_each (it, &c->allocs.all) {
         nsec_t max = patience(list_item(it, struct alloc_runner, node));
         if (max > silent && (!next || max < next))

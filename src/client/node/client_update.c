@@ -70,12 +70,12 @@ void client_update_all(struct client *c)
 static int add_states(struct arena *a, struct alloc_runner *ar, struct allocation *to)
 {
     bool terminal = alloc_client_terminal(to);
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        struct task_runner *tr = &ar->ctx.tasks[i];
         struct task_state *s = task_status_copy(&tr->status, a);
         /* An update frees the job's texts while the report is on its way. */
         const char *name = arena_strdup(a, tr->task->name);
-        const size_t share = EVENTS_BYTES / ar->home.n_tasks;
+        const size_t share = EVENTS_BYTES / ar->ctx.n_tasks;
         if (s && tr->status.events.n > share && task_state_shrink(a, s, share) < 0)
             return -ENOMEM;
         if (!s || !name || omap_push(a, &to->task_states, name, s) < 0)
@@ -94,8 +94,8 @@ static int add_health(struct arena *a, struct alloc_runner *ar, struct allocatio
     if (!d)
         return -ENOMEM;
     *d = alloc_runner_verdict(ar);
-    if (ar->home.alloc->deployment_status)
-        d->canary = ar->home.alloc->deployment_status->canary;
+    if (ar->ctx.alloc->deployment_status)
+        d->canary = ar->ctx.alloc->deployment_status->canary;
     to->deployment_status = d;
     return 0;
 }
@@ -105,8 +105,8 @@ static int add_health(struct arena *a, struct alloc_runner *ar, struct allocatio
 static int32_t status_to_report(struct alloc_runner *ar, const char **ret_text)
 {
     const int32_t status = alloc_runner_status(ar, ret_text);
-    for (size_t i = 0; status == ALLOC_FAILED && i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].status.head.state != TASK_DEAD) {
+    for (size_t i = 0; status == ALLOC_FAILED && i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].status.head.state != TASK_DEAD) {
             *ret_text = "A task has failed, and the others have yet to end";
             return alloc_runner_has_begun(ar) ? ALLOC_RUNNING : ALLOC_PENDING;
         }
@@ -114,7 +114,7 @@ static int32_t status_to_report(struct alloc_runner *ar, const char **ret_text)
 }
 
 /* An allocation's end is reported only once it is gone, when its resources and ports are free. */
-static bool has_news(struct alloc_runner *ar)
+static bool needs_report(struct alloc_runner *ar)
 {
     struct allocation now = {0};
     if (ar->removed || ar->sent_version >= ar->version)
@@ -123,10 +123,10 @@ static bool has_news(struct alloc_runner *ar)
     return alloc_runner_is_gone(ar) || !alloc_client_terminal(&now);
 }
 
-void client_update_news(struct alloc_runner *ar)
+void client_update_alloc(struct alloc_runner *ar)
 {
     struct client *c = client_of(ar);
-    if (!c->update_awaited && ar->client_status != ar->sent_status && has_news(ar)) {
+    if (!c->update_awaited && ar->client_status != ar->sent_status && needs_report(ar)) {
         c->update_awaited = true;
         env_timer_stop(c->update);
     }
@@ -138,16 +138,16 @@ static struct allocation *client_view(struct arena *a, struct alloc_runner *ar)
     struct allocation *to = model_new(&allocation_schema, a);
     if (!to)
         return NULL;
-    to->id = ar->home.id;
+    to->id = ar->ctx.id;
     to->node_id = client_of(ar)->env.node_id;
-    to->ns = arena_strdup(a, ar->home.alloc->ns);
+    to->ns = arena_strdup(a, ar->ctx.alloc->ns);
     to->client_status = status_to_report(ar, &to->client_description);
     to->checks_failing = ar->checks_failing;
     to->modify_time = now_wall();
-    if (ar->home.network)
-        to->network_status = model_copy(&alloc_network_status_schema, a, &ar->home.network->status);
+    if (ar->ctx.network)
+        to->network_status = model_copy(&alloc_network_status_schema, a, &ar->ctx.network->status);
     return add_states(a, ar, to) < 0 || add_health(a, ar, to) < 0 ||
-                   turn_report(a, ar, &to->turn) < 0
+                   restart_slot_report(a, ar, &to->turn) < 0
                ? NULL
                : to;
 }
@@ -230,9 +230,9 @@ struct batch {
 static bool awaits_record(struct batch *b, struct alloc_runner *ar)
 {
     const char *description;
-    const bool waits = ar->home.has_unreported_events &&
+    const bool waits = ar->ctx.has_unreported_events &&
                        status_to_report(ar, &description) == ar->sent_status &&
-                       record_store_is_behind(ar->home.env->store, &ar->home.id);
+                       record_store_is_behind(ar->ctx.env->store, &ar->ctx.id);
     b->has_left_out |= waits;
     return waits;
 }
@@ -252,9 +252,9 @@ static bool add_to_batch(struct batch *b, struct alloc_runner *ar)
     if ((all->n > 0 && b->bytes + size > BATCH_BYTES) || objs_add(b->call->arena, all, view) < 0)
         return false;
     b->bytes += size;
-    b->sent[all->n - 1] = (struct sent){ar->home.id, ar->version};
+    b->sent[all->n - 1] = (struct sent){ar->ctx.id, ar->version};
     ar->sent_status = view->client_status;
-    ar->home.has_unreported_events = false;
+    ar->ctx.has_unreported_events = false;
     return true;
 }
 
@@ -267,8 +267,8 @@ static void fill_batch(struct client *c, struct batch *b)
     c->update_resumes_at = (struct uuid){0};
     do {
         struct alloc_runner *ar = it == head ? NULL : list_item(it, struct alloc_runner, node);
-        if (ar && has_news(ar) && !awaits_record(b, ar) && !add_to_batch(b, ar)) {
-            c->update_resumes_at = ar->home.id;
+        if (ar && needs_report(ar) && !awaits_record(b, ar) && !add_to_batch(b, ar)) {
+            c->update_resumes_at = ar->ctx.id;
             return;
         }
     } while ((it = it->next) != start);

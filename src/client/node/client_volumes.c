@@ -12,43 +12,43 @@
 #include "model/volume.h"
 #include "rpc/messages_volume.h"
 
-static struct client *above(struct client_env *env)
+static struct client *client_of_env(struct client_env *env)
 {
     return container_of(env, struct client, env);
 }
 
-static void on_news(struct client_env *env)
+static void on_volumes_changed(struct client_env *env)
 {
     if (env->node)
-        client_look(above(env));
+        client_look(client_of_env(env));
 }
 
 static void on_ready(struct client_env *env)
 {
     struct err err = {0};
-    if (client_restore(above(env), &err) < 0)
+    if (client_restore(client_of_env(env), &err) < 0)
         log_error("client", "%s", err.text);
 }
 
-static void on_settled(struct client_env *env)
+static void wake_waiting_tasks(struct client_env *env)
 {
-    list_for_each_safe (it, &above(env)->allocs.all) {
-        struct task_home *home = &list_item(it, struct alloc_runner, node)->home;
+    list_for_each_safe (it, &client_of_env(env)->allocs.all) {
+        struct alloc_context *home = &list_item(it, struct alloc_runner, node)->ctx;
         for (size_t i = 0; i < home->n_tasks; i++)
-            task_volumes_settled(&home->tasks[i]);
+            task_volumes_recheck(&home->tasks[i]);
     }
 }
 
 static void on_user_ended(void *user)
 {
-    on_settled(&((struct client *)user)->env);
+    wake_waiting_tasks(&((struct client *)user)->env);
 }
 
-static bool uses(const struct alloc_runner *ar, const char *volume)
+static bool uses_volume(const struct alloc_runner *ar, const char *volume)
 {
-    const struct task_group *g = ar->home.group;
+    const struct task_group *g = ar->ctx.group;
     for (size_t i = 0; g && i < g->volumes.n; i++)
-        if (volume_source_is(g->volumes.items[i].value, ar->home.alloc->name, volume))
+        if (volume_source_is(g->volumes.items[i].value, ar->ctx.alloc->name, volume))
             return true;
     return false;
 }
@@ -57,7 +57,7 @@ static const struct alloc_runner *find_user(struct client *c, const char *volume
 {
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (!alloc_runner_is_done(ar) && uses(ar, volume))
+        if (!alloc_runner_is_done(ar) && uses_volume(ar, volume))
             return ar;
     }
     return NULL;
@@ -65,8 +65,8 @@ static const struct alloc_runner *find_user(struct client *c, const char *volume
 
 static const char *user_of(struct client_env *env, struct arena *a, const char *volume)
 {
-    const struct alloc_runner *ar = find_user(above(env), volume);
-    return ar ? arena_printf(a, "allocation %s", UUID_Z(&ar->home.id)) : NULL;
+    const struct alloc_runner *ar = find_user(client_of_env(env), volume);
+    return ar ? arena_printf(a, "allocation %s", UUID_Z(&ar->ctx.id)) : NULL;
 }
 
 int client_volume_check_unused(struct client *c, const struct uuid *id, struct err *err)
@@ -74,37 +74,37 @@ int client_volume_check_unused(struct client *c, const struct uuid *id, struct e
     const struct host_volume *v = client_volume_of_id(&c->env, id);
     const struct alloc_runner *ar = v ? find_user(c, v->name) : NULL;
     return ar ? err_set(err, -EBUSY, "volume \"%s\" is in use by allocation %s", v->name,
-                        UUID_Z(&ar->home.id))
+                        UUID_Z(&ar->ctx.id))
               : 0;
 }
 
 static bool has_unknown_user(struct client_env *env, const char *volume)
 {
-    list_for_each (it, &above(env)->allocs.all) {
+    list_for_each (it, &client_of_env(env)->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->removed && !alloc_runner_is_done(ar) && uses(ar, volume))
+        if (ar->removed && !alloc_runner_is_done(ar) && uses_volume(ar, volume))
             return true;
     }
     return false;
 }
 
-void client_volumes_note_end(struct alloc_runner *ar)
+void client_volumes_alloc_ended(struct alloc_runner *ar)
 {
-    if (ar->removed && ar->home.group && ar->home.group->volumes.n && !ar->home.env->stopping)
+    if (ar->removed && ar->ctx.group && ar->ctx.group->volumes.n && !ar->ctx.env->stopping)
         env_timer_start(client_of(ar)->volumes_timer, on_user_ended, 0);
 }
 
 int client_volumes_create(struct client *c, struct err *err)
 {
-    static const struct volume_keeper_ops ops = {on_news, on_ready, on_settled, user_of,
-                                                 has_unknown_user};
-    return volume_keeper_create(&c->env, &ops, &c->env.volumes, err);
+    static const struct volume_manager_ops ops = {on_volumes_changed, on_ready, wake_waiting_tasks,
+                                                  user_of, has_unknown_user};
+    return volume_manager_create(&c->env, &ops, &c->env.volumes, err);
 }
 
 int client_reload(struct client *c, const struct omap *volumes)
 {
     int r = volumes_configure(&c->env, &c->volumes_arena, volumes);
-    volume_keeper_look(c->env.volumes);
+    volume_manager_fingerprint(c->env.volumes);
     client_look(c);
     return r;
 }
@@ -113,35 +113,36 @@ int client_reload(struct client *c, const struct omap *volumes)
 
 void client_volume_create(void *impl, struct rpc_call *call)
 {
-    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_CREATE, call);
+    volume_manager_call(((struct client *)impl)->env.volumes, MANAGER_OP_CREATE, call);
 }
 
 void client_volume_register(void *impl, struct rpc_call *call)
 {
-    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_REGISTER, call);
+    volume_manager_call(((struct client *)impl)->env.volumes, MANAGER_OP_REGISTER, call);
 }
 
 void client_volume_delete(void *impl, struct rpc_call *call)
 {
     struct client *c = impl;
     const struct node_volume_args *args = call->args;
-    volume_fill_cancel(&c->env, &args->id);
-    volume_keeper_call(c->env.volumes, args->keep_data ? KEEPER_FORGET : KEEPER_DELETE, call);
+    volume_receive_cancel(&c->env, &args->id);
+    volume_manager_call(c->env.volumes, args->keep_data ? MANAGER_OP_FORGET : MANAGER_OP_DELETE,
+                        call);
 }
 
 void client_volume_snapshot(void *impl, struct rpc_call *call)
 {
-    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_SNAPSHOT, call);
+    volume_manager_call(((struct client *)impl)->env.volumes, MANAGER_OP_SNAPSHOT, call);
 }
 
 void client_volume_snapshot_delete(void *impl, struct rpc_call *call)
 {
-    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_SNAPSHOT_DELETE, call);
+    volume_manager_call(((struct client *)impl)->env.volumes, MANAGER_OP_SNAPSHOT_DELETE, call);
 }
 
 void client_volume_restore(void *impl, struct rpc_call *call)
 {
-    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_RESTORE, call);
+    volume_manager_call(((struct client *)impl)->env.volumes, MANAGER_OP_RESTORE, call);
 }
 
 /* A move begins by seeking a marker, and on shared storage it reads no data afterwards. */
@@ -153,7 +154,7 @@ void client_volume_usage(void *impl, struct rpc_call *call)
     if (args->remove_marker && client_volume_check_unused(c, &args->id, &why) < 0)
         rpc_fail(call, 409, "%s", why.text);
     else
-        volume_keeper_call(c->env.volumes, KEEPER_USAGE, call);
+        volume_manager_call(c->env.volumes, MANAGER_OP_USAGE, call);
 }
 
 void client_volume_fill(void *impl, struct rpc_call *call)
@@ -164,11 +165,11 @@ void client_volume_fill(void *impl, struct rpc_call *call)
     struct err why;
     if (client_volume_check_unused(c, &args->id, &why) < 0)
         rpc_fail(call, 409, "%s", why.text);
-    else if (v && volume_keeper_is_complete(c->env.volumes, &v->id))
+    else if (v && volume_manager_is_complete(c->env.volumes, &v->id))
         rpc_fail(call, 409, "volume \"%s\" is complete on this node and is not overwritten",
                  v->name);
     else if (v)
-        volume_fill(&c->env, v, call);
+        volume_receive(&c->env, v, call);
     else
         rpc_fail(call, 404, "unknown volume %s", UUID_Z(&args->id));
 }

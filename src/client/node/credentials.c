@@ -29,7 +29,7 @@ bool credentials_renew(struct credentials *c, const char *identity)
     return true;
 }
 
-void credentials_taken(struct credentials *c)
+void credentials_accepted(struct credentials *c)
 {
     c->denials = 0;
 }

@@ -21,7 +21,7 @@ const char *credentials_to_call(const struct credentials *c);
 /* Stores a copy of an identity that a server has signed. Returns whether it is a new one. */
 bool credentials_renew(struct credentials *c, const char *identity);
 /* Records a successful registration. */
-void credentials_taken(struct credentials *c);
+void credentials_accepted(struct credentials *c);
 /* Records a denied registration or heartbeat, so that the next registration tries another token. */
 void credentials_denied(struct credentials *c);
 void credentials_free(struct credentials *c);

@@ -7,7 +7,7 @@ static uint64_t known_index(const struct listing_past *past, const struct ikv *i
     return uuid_parse(str_of(item->key), ret_id) < 0 ? UINT64_MAX : past->known(past->ctx, ret_id);
 }
 
-static bool says_less(const struct client_allocs_reply *list, const struct listing_past *past)
+static bool is_older_list(const struct client_allocs_reply *list, const struct listing_past *past)
 {
     struct uuid id;
     if (list->m.index < past->seen)
@@ -20,13 +20,13 @@ static bool says_less(const struct client_allocs_reply *list, const struct listi
     return false;
 }
 
-int listing_read(struct arena *a, const struct client_allocs_reply *list, bool consistent,
-                 const struct listing_past *past, struct listing *ret)
+int listing_evaluate(struct arena *a, const struct client_allocs_reply *list, bool consistent,
+                     const struct listing_past *past, struct listing *ret)
 {
     uint64_t highest = 0;
-    bool less = says_less(list, past);
-    *ret = (struct listing){.doubtful = less && !consistent, .other_state = less && consistent};
-    for (size_t i = 0; !ret->doubtful && i < list->allocs.n; i++) {
+    bool less = is_older_list(list, past);
+    *ret = (struct listing){.is_stale = less && !consistent, .other_state = less && consistent};
+    for (size_t i = 0; !ret->is_stale && i < list->allocs.n; i++) {
         struct uuid id;
         uint64_t index = (uint64_t)list->allocs.items[i].value;
         uint64_t known = known_index(past, &list->allocs.items[i], &id);
@@ -40,7 +40,7 @@ int listing_read(struct arena *a, const struct client_allocs_reply *list, bool c
     return 0;
 }
 
-bool listing_is_of_a_blank_state(const struct client_allocs_reply *list, const struct listing *l)
+bool listing_is_blank_state(const struct client_allocs_reply *list, const struct listing *l)
 {
     return l->other_state && list->allocs.n == 0;
 }

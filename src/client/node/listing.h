@@ -23,7 +23,7 @@ struct listing_past {
 struct listing {
     /* The list is older than what the client knows. Ignore it and repeat the query with
      * `consistent`. */
-    bool doubtful;
+    bool is_stale;
     /* The list is older but consistent, so the servers' state has been replaced. Apply it. */
     bool other_state;
     struct uuids fetch; /* The allocations that are new or have changed. */
@@ -31,12 +31,12 @@ struct listing {
 };
 
 /* Evaluates `list`, and allocates `ret->fetch` in `a`. Returns 0 or -ENOMEM. */
-int listing_read(struct arena *a, const struct client_allocs_reply *list, bool consistent,
-                 const struct listing_past *past, struct listing *ret);
+int listing_evaluate(struct arena *a, const struct client_allocs_reply *list, bool consistent,
+                     const struct listing_past *past, struct listing *ret);
 
 /* Returns whether the server that sent the fetched allocations had passed `min_index`. A blocking
  * query that times out responds even if it has not. */
-static inline bool listing_has_come(const struct full_allocs_reply *r, uint64_t min_index)
+static inline bool listing_reply_is_current(const struct full_allocs_reply *r, uint64_t min_index)
 {
     return r->m.index > min_index;
 }
@@ -44,4 +44,4 @@ static inline bool listing_has_come(const struct full_allocs_reply *r, uint64_t 
 /* Returns whether the servers have started with an empty state, perhaps because all were lost:
  * their state has been replaced, and has no allocations for this node. A snapshot may still be
  * restored. */
-bool listing_is_of_a_blank_state(const struct client_allocs_reply *list, const struct listing *l);
+bool listing_is_blank_state(const struct client_allocs_reply *list, const struct listing *l);

@@ -41,7 +41,7 @@ void client_fs_list(void *impl, struct rpc_call *call)
     if (!ar)
         return;
     struct fs_list_reply *reply = rpc_reply(call);
-    int r = alloc_files_list(&ar->home.dir, call->arena, path_of(args), &reply->files, &err);
+    int r = alloc_files_list(&ar->ctx.dir, call->arena, path_of(args), &reply->files, &err);
     if (r < 0)
         fail(call, r, &err);
     else
@@ -56,7 +56,7 @@ void client_fs_stat(void *impl, struct rpc_call *call)
     if (!ar)
         return;
     struct fs_stat_reply *reply = rpc_reply(call);
-    int r = alloc_files_stat(&ar->home.dir, call->arena, path_of(args), &reply->info, &err);
+    int r = alloc_files_stat(&ar->ctx.dir, call->arena, path_of(args), &reply->info, &err);
     if (r < 0)
         fail(call, r, &err);
     else
@@ -77,7 +77,7 @@ void client_fs_stream(void *impl, struct rpc_call *call, struct rpc_stream *stre
     int64_t size = 0;
     if (!ar)
         return;
-    cleanup_fd int fd = alloc_files_open(&ar->home.dir, path_of(args), &size, &err);
+    cleanup_fd int fd = alloc_files_open(&ar->ctx.dir, path_of(args), &size, &err);
     if (fd < 0) {
         fail(call, fd, &err);
         return;
@@ -117,7 +117,7 @@ struct log_owner {
 
 static void log_dir(const struct alloc_runner *ar, char ret[PATH_MAX])
 {
-    snprintf(ret, PATH_MAX, "%s/alloc/logs", ar->home.dir.path);
+    snprintf(ret, PATH_MAX, "%s/alloc/logs", ar->ctx.dir.path);
 }
 
 /* A task that waits for its next attempt is not dead, and what a dead one printed may still be in
@@ -126,7 +126,7 @@ static bool log_is_complete(void *user)
 {
     const struct log_owner *o = user;
     struct alloc_runner *ar = client_find(o->c, &o->alloc_id);
-    const struct task_runner *tr = ar ? task_home_find(&ar->home, o->task) : NULL;
+    const struct task_runner *tr = ar ? alloc_context_task(&ar->ctx, o->task) : NULL;
     char fifo[PATH_MAX], dir[PATH_MAX];
     if (!tr)
         return true;
@@ -140,7 +140,7 @@ static int open_log(void *user, struct log_reader *log)
 {
     const struct log_owner *o = user;
     struct alloc_runner *ar = client_find(o->c, &o->alloc_id);
-    const struct task_runner *tr = ar ? task_home_find(&ar->home, o->task) : NULL;
+    const struct task_runner *tr = ar ? alloc_context_task(&ar->ctx, o->task) : NULL;
     if (tr && tr->fsm.state == TFS_DEAD && now_mono() < o->asked_at + LAST_WORDS_MAX_TIME &&
         !log_is_complete(user))
         return -EAGAIN;
@@ -176,7 +176,7 @@ static int send_log(struct client *c, struct alloc_runner *ar, const struct fs_l
                                   .is_complete = args->plain_text ? log_is_complete : NULL,
                                   .user = o,
                                   .fd = -1};
-    int r = alloc_dir_open_confined(&ar->home.dir, "alloc/logs", O_RDONLY | O_DIRECTORY, err);
+    int r = alloc_dir_open_confined(&ar->ctx.dir, "alloc/logs", O_RDONLY | O_DIRECTORY, err);
     if (r < 0)
         return r;
     spec.log.dir_fd = r;
@@ -201,7 +201,7 @@ void client_fs_logs(void *impl, struct rpc_call *call, struct rpc_stream *stream
     struct alloc_runner *ar = find(c, call, &args->alloc_id);
     if (!ar)
         return;
-    if (!task_home_find(&ar->home, nonull(args->task))) {
+    if (!alloc_context_task(&ar->ctx, nonull(args->task))) {
         rpc_fail(call, 400, "unknown task name \"%s\"", nonull(args->task));
         return;
     }

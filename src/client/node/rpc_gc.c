@@ -31,6 +31,6 @@ void client_stop_orphans(void *impl, struct rpc_call *call)
     }
     reply->stopped = (int64_t)client_release_orphans(c);
     if (c->orphans.released)
-        client_follow_anew(c);
+        client_restart_poll(c);
     rpc_finish(call);
 }

@@ -17,7 +17,7 @@
 
 #define RECHECK_AFTER NSEC_SEC
 
-struct sending {
+struct sender {
     struct env_work work; /* Packs the next part on the thread pool while `busy` is set. */
     struct client_env *env;
     struct rpc_stream *to; /* NULL once the receiver has disconnected. */
@@ -34,7 +34,7 @@ struct sending {
     nsec_t confirmed_until;
 };
 
-static void sending_free(struct sending *s)
+static void sender_free(struct sender *s)
 {
     pack_free(s->pack);
     buf_free(&s->part);
@@ -44,11 +44,11 @@ static void sending_free(struct sending *s)
 
 static void run_packing(struct env_work *w)
 {
-    struct sending *s = container_of(w, struct sending, work);
+    struct sender *s = container_of(w, struct sender, work);
     s->result = pack_read(s->pack, &s->part, &s->err);
 }
 
-static void sending_fail(struct sending *s, int code, const struct err *why)
+static void sender_fail(struct sender *s, int code, const struct err *why)
 {
     if (s->opening) {
         s->opening->cancel = NULL;
@@ -56,11 +56,11 @@ static void sending_fail(struct sending *s, int code, const struct err *why)
     } else if (s->to) {
         s->to->end(s->to, why);
     }
-    sending_free(s);
+    sender_free(s);
 }
 
 /* The call is answered with the first bytes, so that its response can still carry an error. */
-static void open_directory(struct sending *s, const char *path, const struct strs *roots,
+static void open_directory(struct sender *s, const char *path, const struct strs *roots,
                            const char *user, int64_t offset)
 {
     struct user_ids tasks = {0};
@@ -68,14 +68,14 @@ static void open_directory(struct sending *s, const char *path, const struct str
     if (dir >= 0 && user_get(s->env, user, &tasks, NULL) == 0)
         s->pack = pack_new(dir, roots, &(struct pack_owner){tasks.uid, tasks.gid}, MAX(offset, 0));
     if (!s->pack) {
-        sending_fail(s, err_set(&s->err, 500, "cannot read %s", path), &s->err);
+        sender_fail(s, err_set(&s->err, 500, "cannot read %s", path), &s->err);
         return;
     }
     s->busy = true;
     env_work_queue(s->env, &s->work);
 }
 
-static void open_volume(struct sending *s)
+static void open_volume(struct sender *s)
 {
     const struct volume_data_args *args = s->opening->args;
     const struct host_volume *v = client_volume_of_id(s->env, &args->id);
@@ -83,18 +83,18 @@ static void open_volume(struct sending *s)
     if (!v)
         err_set(&s->err, 0, "unknown volume %s", UUID_Z(&args->id));
     else if (!isempty(args->snapshot) &&
-             !(path = volume_fill_snapshot(s->env, s->opening->arena, v, args->snapshot)))
+             !(path = volume_local_snapshot(s->env, s->opening->arena, v, args->snapshot)))
         err_set(&s->err, 0, "volume %s has no snapshot \"%s\" that can be read", UUID_Z(&args->id),
                 args->snapshot);
     if (path)
-        open_directory(s, path, &(struct strs){&all, 1}, user_without_rights(s->env), args->offset);
+        open_directory(s, path, &(struct strs){&all, 1}, user_unprivileged(s->env), args->offset);
     else
-        sending_fail(s, 404, &s->err);
+        sender_fail(s, 404, &s->err);
 }
 
 static void on_confirmation(struct client *c, struct rpc_call *check, void *user)
 {
-    struct sending *s = user;
+    struct sender *s = user;
     list_del(&s->work.node);
     s->work.waits = false;
     s->confirmed_until = now_mono() + RECHECK_AFTER;
@@ -104,18 +104,18 @@ static void on_confirmation(struct client *c, struct rpc_call *check, void *user
         err_set(&check->err, 0, "Permission denied");
     }
     if (check->code || !s->to)
-        sending_fail(s, check->code == 403 ? 403 : 503, &check->err);
+        sender_fail(s, check->code == 403 ? 403 : 503, &check->err);
     else if (client_volume_check_unused(c, &s->volume, &s->err) < 0)
-        sending_fail(s, 409, &s->err);
+        sender_fail(s, 409, &s->err);
     else if (!s->pack)
         open_volume(s);
     else
         env_work_queue(s->env, &s->work);
-    c->env.ops->ended(&c->env);
+    c->env.ops->work_done(&c->env);
 }
 
 /* Meanwhile the work is listed as waiting, so that it is freed if the client ends. */
-static bool request_confirmation(struct sending *s)
+static bool request_confirmation(struct sender *s)
 {
     struct rpc_call *check = client_call_new(s->env->client, "HostVolume.CheckMove");
     if (!check)
@@ -131,21 +131,21 @@ static bool request_confirmation(struct sending *s)
     return true;
 }
 
-static void pack_more(struct sending *s)
+static void pack_more(struct sender *s)
 {
     s->busy = true;
     if (!s->token || now_mono() < s->confirmed_until)
         env_work_queue(s->env, &s->work);
     else if (!request_confirmation(s))
-        sending_fail(s, 503, &(struct err){"out of memory"});
+        sender_fail(s, 503, &(struct err){"out of memory"});
 }
 
 static void on_packed(struct env_work *w, struct client_env *env)
 {
-    struct sending *s = container_of(w, struct sending, work);
+    struct sender *s = container_of(w, struct sender, work);
     if (s->result < 0) {
         log_warn("client", "data for another node: %s", s->err.text);
-        sending_fail(s, err_wrap(&s->err, 500, PACK_FAILURE), &s->err);
+        sender_fail(s, err_wrap(&s->err, 500, PACK_FAILURE), &s->err);
         return;
     }
     if (s->opening && env && (s->part.n || s->result == 0)) {
@@ -155,7 +155,7 @@ static void on_packed(struct env_work *w, struct client_env *env)
     struct rpc_stream *to = s->to;
     s->busy = false;
     if (!to || !env) {
-        sending_fail(s, 503, &(struct err){"the agent ends"});
+        sender_fail(s, 503, &(struct err){"the agent ends"});
         return;
     }
     s->paused = s->part.n && to->write(to, s->part.p, s->part.n) <= 0;
@@ -164,13 +164,13 @@ static void on_packed(struct env_work *w, struct client_env *env)
         pack_more(s);
     } else if (s->result != 1) {
         to->end(to, NULL);
-        sending_free(s);
+        sender_free(s);
     }
 }
 
 static void on_resume(struct rpc_stream *to)
 {
-    struct sending *s = to->producer;
+    struct sender *s = to->producer;
     if (s->paused && !s->busy) {
         s->paused = false;
         pack_more(s);
@@ -179,30 +179,29 @@ static void on_resume(struct rpc_stream *to)
 
 static void on_cancel(struct rpc_stream *to)
 {
-    struct sending *s = to->producer;
+    struct sender *s = to->producer;
     s->to = NULL;
     if (!s->busy)
-        sending_free(s);
+        sender_free(s);
 }
 
 static void on_opening_cancelled(struct rpc_call *call)
 {
-    struct sending *s = call->waiter;
+    struct sender *s = call->waiter;
     s->to = NULL;
     rpc_fail(take_ptr(s->opening), 503, "the caller has left");
 }
 
 /* Takes the call and its stream. Returns NULL when memory is short. */
-static struct sending *sending_new(struct client *c, struct rpc_call *call,
-                                   struct rpc_stream *stream)
+static struct sender *sender_new(struct client *c, struct rpc_call *call, struct rpc_stream *stream)
 {
-    struct sending *s = malloc(sizeof(*s));
+    struct sender *s = malloc(sizeof(*s));
     if (!s)
         return NULL;
-    *s = (struct sending){.env = &c->env,
-                          .work = {.run = run_packing, .done = on_packed},
-                          .to = stream,
-                          .opening = call};
+    *s = (struct sender){.env = &c->env,
+                         .work = {.run = run_packing, .done = on_packed},
+                         .to = stream,
+                         .opening = call};
     stream->producer = s;
     stream->resume = on_resume;
     stream->cancel = on_cancel;
@@ -219,7 +218,7 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
     struct alloc_runner *kept = ar ? alloc_runner_find_kept_disk(ar, ar) : NULL;
     struct strs roots = {0};
     const struct alloc_runner *taker;
-    struct sending *s;
+    struct sender *s;
     if (!move_token_is(args->c.auth_token, &args->alloc_id, &c->secret_id))
         rpc_fail(call, 403, "Permission denied: it needs the token of this allocation's migration");
     else if (!ar || (ar->removed && !alloc_runner_keeps_disk(ar)))
@@ -228,20 +227,20 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
         rpc_fail(call, 503, PACK_FAILURE ": allocation %s has not ended", UUID_Z(&args->alloc_id));
     else if ((taker = alloc_runner_disk_taker(ar))) /* The remains would look like an empty disk. */
         rpc_fail(call, 503, PACK_FAILURE ": allocation %.8s has taken them over",
-                 UUID_Z(&taker->home.id));
-    else if (alloc_data_roots(call->arena, ar->home.group, &roots) < 0 ||
-             !(s = sending_new(c, call, stream)))
+                 UUID_Z(&taker->ctx.id));
+    else if (alloc_data_roots(call->arena, ar->ctx.group, &roots) < 0 ||
+             !(s = sender_new(c, call, stream)))
         rpc_fail(call, 503, "out of memory");
     else
-        open_directory(s, (kept ?: ar)->home.dir.path, &roots, task_home_user(&(kept ?: ar)->home),
-                       args->offset);
+        open_directory(s, (kept ?: ar)->ctx.dir.path, &roots,
+                       alloc_context_user(&(kept ?: ar)->ctx), args->offset);
 }
 
 void client_volume_data(void *impl, struct rpc_call *call, struct rpc_stream *stream)
 {
     const struct volume_data_args *args = call->args;
     char *token = strdup(nonull(args->c.auth_token));
-    struct sending *s = token ? sending_new(impl, call, stream) : NULL;
+    struct sender *s = token ? sender_new(impl, call, stream) : NULL;
     if (!s) {
         free(token);
         rpc_fail(call, 503, "out of memory");

@@ -6,16 +6,17 @@
 static struct val tasks_usage(struct arena *a, struct alloc_runner *ar, const char *only,
                               const struct node_cpu *cpu)
 {
-    struct val_entry *tasks = arena_array(a, struct val_entry, ar->home.n_tasks + 1);
+    struct val_entry *tasks = arena_array(a, struct val_entry, ar->ctx.n_tasks + 1);
     size_t n = 0;
-    for (size_t i = 0; tasks && i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; tasks && i < ar->ctx.n_tasks; i++) {
+        struct task_runner *tr = &ar->ctx.tasks[i];
         struct cgstat_sample s = {0};
         if ((!isempty(only) && !streq(only, tr->task->name)) || !tr->attempt ||
-            task_home_sample(&ar->home, task_runner_unit(tr).z, &s) < 0)
+            alloc_context_sample(&ar->ctx, task_runner_unit(tr).z, &s) < 0)
             continue;
-        tasks[n++] = (struct val_entry){str_of(arena_strdup(a, tr->task->name)),
-                                        stats_reading(a, &s, &tr->seen, cpu, "Pids", val_null())};
+        tasks[n++] =
+            (struct val_entry){str_of(arena_strdup(a, tr->task->name)),
+                               stats_reading(a, &s, &tr->api_stats, cpu, "Pids", val_null())};
     }
     return val_map_of(tasks, n);
 }
@@ -29,15 +30,15 @@ void client_alloc_stats(void *impl, struct rpc_call *call)
         rpc_fail(call, 404, "unknown allocation \"%s\"", UUID_Z(&args->alloc_id));
         return;
     }
-    if (!isempty(args->task) && !task_home_find(&ar->home, args->task)) {
+    if (!isempty(args->task) && !alloc_context_task(&ar->ctx, args->task)) {
         rpc_fail(call, 404, "unknown task name \"%s\"", args->task);
         return;
     }
     const struct node_cpu *cpu = c->env.node->resources->cpu;
     struct cgstat_sample all = {0};
-    (void)task_home_sample(&ar->home, NULL, &all); /* All zero before the first start. */
+    (void)alloc_context_sample(&ar->ctx, NULL, &all); /* All zero before the first start. */
     struct alloc_stats_reply *reply = rpc_reply(call);
     struct val tasks = tasks_usage(call->arena, ar, args->task, cpu);
-    reply->stats = stats_reading(call->arena, &all, &ar->seen, cpu, "Tasks", tasks);
+    reply->stats = stats_reading(call->arena, &all, &ar->api_stats, cpu, "Tasks", tasks);
     rpc_finish(call);
 }

@@ -9,20 +9,20 @@
 #include "client/template/step.h"
 #include "client/vault/task_vault.h"
 
-const struct step *const client_alloc_steps[] = {
-    &step_alloc_record,  &step_alloc_directory, &step_alloc_memory,
-    &step_alloc_secrets, &step_alloc_consul,    &step_alloc_vault,
-    &step_alloc_user,    &step_alloc_data,      &step_alloc_owner,
-    &step_alloc_tasks,   &step_alloc_ports,     &step_alloc_slice,
-    &step_alloc_network, &step_alloc_shares,    NULL,
+const struct hook *const client_alloc_hooks[] = {
+    &hook_alloc_record,  &hook_alloc_directory, &hook_alloc_memory,
+    &hook_alloc_secrets, &hook_alloc_consul,    &hook_alloc_vault,
+    &hook_alloc_user,    &hook_alloc_data,      &hook_alloc_owner,
+    &hook_alloc_tasks,   &hook_alloc_ports,     &hook_alloc_slice,
+    &hook_alloc_network, &hook_alloc_shares,    NULL,
 };
 
-const struct step *const client_task_steps[] = {
-    &step_allocation, &step_user,    &step_check,
-    &step_directory,  &step_secrets, &step_identity,
-    &step_consul,     &step_vault,   &step_secret_values,
-    &step_api,        &step_payload, &step_artifacts,
-    &step_templates,  &step_volumes, &step_image,
-    &step_logs,       &step_weight,  &step_sessions,
-    &step_holder,     &step_address, NULL,
+const struct hook *const client_task_hooks[] = {
+    &hook_allocation, &hook_user,    &hook_validate,
+    &hook_directory,  &hook_secrets, &hook_identity,
+    &hook_consul,     &hook_vault,   &hook_secret_values,
+    &hook_api,        &hook_payload, &hook_artifacts,
+    &hook_templates,  &hook_volumes, &hook_image,
+    &hook_logs,       &hook_weight,  &hook_sessions,
+    &hook_holder,     &hook_address, NULL,
 };

@@ -37,7 +37,7 @@
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
 
 /* Other system calls fail with EPERM, which the C library tolerates. */
-static int allow_computing(void)
+static int install_seccomp_filter(void)
 {
     static struct sock_filter code[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, arch)),
@@ -63,13 +63,13 @@ static int allow_computing(void)
     return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) < 0 ? -errno : 0;
 }
 
-static int limit(int what, rlim_t most)
+static int set_rlimit(int what, rlim_t most)
 {
     const struct rlimit l = {most, most};
     return setrlimit(what, &l) < 0 ? -errno : 0;
 }
 
-static int drop_rights(void)
+static int drop_privileges(void)
 {
     struct __user_cap_header_struct h = {.version = _LINUX_CAPABILITY_VERSION_3};
     const struct __user_cap_data_struct none[2] = {0};
@@ -84,14 +84,14 @@ int render_confine(struct err *err)
     const rlim_t mb = 1 << 20;
     (void)close_range(3, ~0U, 0);
     alarm(RENDER_SECONDS);
-    int r = limit(RLIMIT_CORE, 0);
+    int r = set_rlimit(RLIMIT_CORE, 0);
     if (r == 0)
-        r = limit(RLIMIT_FSIZE, RENDER_OUTPUT_MB * mb);
+        r = set_rlimit(RLIMIT_FSIZE, RENDER_OUTPUT_MB * mb);
     if (r == 0 && !SANITIZED)
-        r = limit(RLIMIT_AS, RENDER_MEMORY_MB * mb);
+        r = set_rlimit(RLIMIT_AS, RENDER_MEMORY_MB * mb);
     if (r == 0)
-        r = drop_rights();
+        r = drop_privileges();
     if (r == 0 && !SANITIZED)
-        r = allow_computing();
+        r = install_seccomp_filter();
     return r < 0 ? err_errno(err, r, "nomad-render cannot give up its rights") : 0;
 }

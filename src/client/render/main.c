@@ -8,7 +8,7 @@
 #include "client/render/render.h"
 #include "template/zone.h"
 
-static int read_order(struct arena *a, struct buf *in, void **ret)
+static int read_request(struct arena *a, struct buf *in, void **ret)
 {
     for (;;) {
         char *p = buf_reserve(in, 1 << 16);
@@ -20,19 +20,19 @@ static int read_order(struct arena *a, struct buf *in, void **ret)
         in->n += (size_t)n;
     }
     struct reader r = reader_of(in->p, in->n);
-    return model_decode(&render_order_schema, a, &r, ret);
+    return model_decode(&render_request_schema, a, &r, ret);
 }
 
-static int work(struct err *err)
+static int handle_request(struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf in = {0}, out = {0};
     struct render_reply reply = {0};
-    void *order = NULL;
-    int r = a ? read_order(a, &in, &order) : -ENOMEM;
+    void *request = NULL;
+    int r = a ? read_request(a, &in, &request) : -ENOMEM;
     if (r < 0)
         return err_errno(err, r, "nomad-render cannot read its order");
-    r = render_all(a, order, &reply);
+    r = render_all(a, request, &reply);
     if (r == 0)
         model_encode(&render_reply_schema, &reply, &out);
     if (r == 0)
@@ -49,7 +49,7 @@ int main(void)
     (void)zone_local();
     int r = render_confine(&err);
     if (r == 0)
-        r = work(&err);
+        r = handle_request(&err);
     if (r < 0)
         (void)write_all(2, str_of(err.text));
     return r < 0 ? -r : 0;

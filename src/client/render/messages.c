@@ -5,13 +5,13 @@
 
 #define N CHG_NONE
 
-#define S struct render_answer
-static const struct field answer_fields[] = {
+#define S struct render_value
+static const struct field value_fields[] = {
     F(1, key, "Key", NULL, FT_STR, N),
     F(2, text, "Text", NULL, FT_BYTES, N),
     F(3, bytes, "Bytes", NULL, FT_BOOL, N),
 };
-SCHEMA(render_answer_schema, "RenderAnswer", answer_fields);
+SCHEMA(render_value_schema, "RenderAnswer", value_fields);
 #undef S
 
 #define S struct render_template
@@ -20,20 +20,20 @@ static const struct field template_fields[] = {
     F(2, left, "Left", NULL, FT_STR, N),
     F(3, right, "Right", NULL, FT_STR, N),
     F(4, strict, "Strict", NULL, FT_BOOL, N),
-    F(5, answers, "Answers", NULL, FT_OBJS, N, .sub = &render_answer_schema),
+    F(5, values, "Answers", NULL, FT_OBJS, N, .sub = &render_value_schema),
 };
 static SCHEMA(template_schema, "RenderTemplate", template_fields);
 #undef S
 
-#define S struct render_order
-static const struct field order_fields[] = {
+#define S struct render_request
+static const struct field request_fields[] = {
     F(1, templates, "Templates", NULL, FT_OBJS, N, .sub = &template_schema),
     F(2, env, "Env", NULL, FT_SMAP, N),
     F(3, now, "Now", NULL, FT_TIME, N),
     F(4, denied, "Denied", NULL, FT_STRS, N),
     F(5, watched, "Watched", NULL, FT_SMAP, N),
 };
-SCHEMA(render_order_schema, "RenderOrder", order_fields);
+SCHEMA(render_request_schema, "RenderOrder", request_fields);
 #undef S
 
 #define S struct render_result

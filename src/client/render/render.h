@@ -11,7 +11,7 @@
 #include "model/schema.h"
 
 /* The value of a key: JSON from its source or, if `bytes` is set, the raw content of a file. */
-struct render_answer {
+struct render_value {
     const char *key;
     struct str text;
     bool bytes;
@@ -20,14 +20,14 @@ struct render_template {
     struct str text;
     const char *left, *right; /* The delimiters. */
     bool strict;              /* The template's error_on_missing_key. */
-    struct objs answers;      /* A render_value for each key that the template has requested. */
+    struct objs values;       /* A render_value for each key that the template has requested. */
 };
-struct render_order {
+struct render_request {
     struct objs templates;
     struct smap env;
     nsec_t now;
     struct strs denied;  /* The template functions that may not be called. */
-    struct smap watched; /* Its keys are those of template_world.watched. */
+    struct smap watched; /* Its keys are those of template_inputs.watched. */
 };
 /* Only one of `missing`, `error` and `output` is set. */
 struct render_result {
@@ -39,10 +39,10 @@ struct render_result {
 struct render_reply {
     struct objs results; /* A render_result for each template, in the same order. */
 };
-extern const struct schema render_answer_schema, render_order_schema, render_reply_schema;
+extern const struct schema render_value_schema, render_request_schema, render_reply_schema;
 
 /* Renders all templates of a request. It is pure, and returns 0 or -ENOMEM. */
-int render_all(struct arena *a, const struct render_order *order, struct render_reply *ret);
+int render_all(struct arena *a, const struct render_request *request, struct render_reply *ret);
 
 /* The limits that render_confine() sets. Exceeding one ends the process. */
 enum { RENDER_SECONDS = 10, RENDER_MEMORY_MB = 1024, RENDER_OUTPUT_MB = 64 };

@@ -17,12 +17,12 @@ static int fill_env(struct arena *a, const struct smap *from, struct val *ret)
     return e ? 0 : -ENOMEM;
 }
 
-static int fill_answers(struct arena *a, const struct objs *from, struct val *ret, struct err *err)
+static int fill_values(struct arena *a, const struct objs *from, struct val *ret, struct err *err)
 {
     struct val_entry *e = arena_array(a, struct val_entry, from->n + 1);
     int r = e ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < from->n; i++) {
-        const struct render_answer *x = from->items[i];
+        const struct render_value *x = from->items[i];
         const char *bytes = arena_strndup(a, nonull(x->text.p), x->text.n);
         e[i].key = str_of(x->key);
         e[i].value = val_str(str_n(bytes, x->text.n));
@@ -32,24 +32,24 @@ static int fill_answers(struct arena *a, const struct objs *from, struct val *re
     return r;
 }
 
-static int render_text(struct arena *a, const struct render_order *order, struct val env,
+static int render_text(struct arena *a, const struct render_request *request, struct val env,
                        const struct render_template *t, struct render_result *ret, struct err *err)
 {
     const struct template_options o = {
-        .left = t->left, .right = t->right, .denied = &order->denied};
+        .left = t->left, .right = t->right, .denied = &request->denied};
     struct template_report report = {0};
-    struct template_world w = {.env = env,
-                               .now = order->now,
-                               .zone = zone_local(),
-                               .error_on_missing_key = t->strict,
-                               .report = &report};
+    struct template_inputs w = {.env = env,
+                                .now = request->now,
+                                .zone = zone_local(),
+                                .error_on_missing_key = t->strict,
+                                .report = &report};
     struct template *parsed = NULL;
     cleanup_buf struct buf out = {0};
     int r = template_parse_as(a, t->text, &o, &parsed, err);
     if (r == 0)
-        r = fill_env(a, &order->watched, &w.watched);
+        r = fill_env(a, &request->watched, &w.watched);
     if (r == 0)
-        r = fill_answers(a, &t->answers, &w.answers, err);
+        r = fill_values(a, &t->values, &w.responses, err);
     if (r == 0)
         r = template_fill(a, parsed, &w, &out, &ret->missing, err);
     ret->used = report.used;
@@ -61,24 +61,24 @@ static int render_text(struct arena *a, const struct render_order *order, struct
     return copy ? 0 : -ENOMEM;
 }
 
-static int render_one(struct arena *a, const struct render_order *order, struct val env,
+static int render_one(struct arena *a, const struct render_request *request, struct val env,
                       const struct render_template *t, struct render_result *ret)
 {
     struct err err = {0};
-    int r = render_text(a, order, env, t, ret, &err);
+    int r = render_text(a, request, env, t, ret, &err);
     if (r == 0 || r == -ENOMEM)
         return r;
     ret->error = arena_strdup(a, *err.text ? err.text : strerror(-r));
     return ret->error ? 0 : -ENOMEM;
 }
 
-int render_all(struct arena *a, const struct render_order *order, struct render_reply *ret)
+int render_all(struct arena *a, const struct render_request *request, struct render_reply *ret)
 {
     struct val env;
-    int r = fill_env(a, &order->env, &env);
-    OBJS_FOR (const struct render_template, t, order->templates) {
+    int r = fill_env(a, &request->env, &env);
+    OBJS_FOR (const struct render_template, t, request->templates) {
         struct render_result *one = r == 0 ? arena_new_of(a, struct render_result) : NULL;
-        r = one ? render_one(a, order, env, t, one) : -ENOMEM;
+        r = one ? render_one(a, request, env, t, one) : -ENOMEM;
         if (r == 0)
             r = objs_add(a, &ret->results, one);
     }

@@ -11,12 +11,13 @@ struct known_port {
     int64_t value, to;
 };
 
-static const char *host_ip(const struct service_home *h)
+static const char *host_ip(const struct service_context *h)
 {
     return nonull(smap_get(&h->node->attributes, "unique.network.ip-address"));
 }
 
-static bool find_in(const struct objs *networks, const char *label, struct known_port *ret)
+static bool find_network_port(const struct objs *networks, const char *label,
+                              struct known_port *ret)
 {
     OBJS_FOR (const struct network_resource, nw, *networks) {
         const struct objs *lists[] = {&nw->reserved_ports, &nw->dynamic_ports};
@@ -30,7 +31,7 @@ static bool find_in(const struct objs *networks, const char *label, struct known
     return false;
 }
 
-static bool find_port(const struct service_home *h, const char *label, struct known_port *ret)
+static bool find_port(const struct service_context *h, const char *label, struct known_port *ret)
 {
     const struct allocated_resources *r = h->alloc->resources;
     const struct allocated_task *t = r && h->task ? omap_get(&r->tasks, h->task->name) : NULL;
@@ -40,13 +41,13 @@ static bool find_port(const struct service_home *h, const char *label, struct kn
                 *ret = (struct known_port){p->host_ip, p->value, p->to};
                 return true;
             }
-    return (t && find_in(&t->networks, label, ret)) ||
-           (r && r->shared && find_in(&r->shared->networks, label, ret));
+    return (t && find_network_port(&t->networks, label, ret)) ||
+           (r && r->shared && find_network_port(&r->shared->networks, label, ret));
 }
 
 /* `port` is a label or a number. If it is empty, the result is port 0. */
-static int look_up(const struct service_home *h, const char *port, struct known_port *ret,
-                   struct err *err)
+static int resolve_port(const struct service_context *h, const char *port, struct known_port *ret,
+                        struct err *err)
 {
     *ret = (struct known_port){0};
     if (isempty(port) || find_port(h, port, ret))
@@ -62,7 +63,7 @@ static int look_up(const struct service_home *h, const char *port, struct known_
 }
 
 /* Without a port, the address is that of the allocation's only network, or else the host's. */
-static const char *address_on_host(const struct service_home *h, const struct known_port *p)
+static const char *address_on_host(const struct service_context *h, const struct known_port *p)
 {
     const struct allocated_resources *r = h->alloc->resources;
     const struct allocated_task *t = r && h->task ? omap_get(&r->tasks, h->task->name) : NULL;
@@ -80,7 +81,7 @@ static const char *address_on_host(const struct service_home *h, const struct kn
 }
 
 /* Reads the port from the task's environment, which reflects a container's `port_map`. */
-static int64_t port_inside(struct arena *a, const struct service_home *h, const char *label,
+static int64_t port_inside(struct arena *a, const struct service_context *h, const char *label,
                            const struct known_port *p)
 {
     const char *name =
@@ -92,7 +93,7 @@ static int64_t port_inside(struct arena *a, const struct service_home *h, const 
     return p->to > 0 ? p->to : p->value;
 }
 
-static int alloc_address(const struct service_home *h, bool ipv6, const struct known_port *p,
+static int alloc_address(const struct service_context *h, bool ipv6, const struct known_port *p,
                          const char **ret, struct err *err)
 {
     *ret = h->network ? (ipv6 ? h->network->address_ipv6 : h->network->address)
@@ -104,13 +105,14 @@ static int alloc_address(const struct service_home *h, bool ipv6, const struct k
 }
 
 /* A container without an address of its own has that of the network which it shares. */
-static int by_mode(struct arena *a, const struct service_home *h, const char *mode,
-                   const char *label, struct known_port *p, const char **ret, struct err *err)
+static int resolve_by_mode(struct arena *a, const struct service_context *h, const char *mode,
+                           const char *label, struct known_port *p, const char **ret,
+                           struct err *err)
 {
     const bool ipv6 = streq(mode, "alloc_ipv6"), is_drivers = streq(mode, "driver");
     if (is_drivers && !h->driver)
         return err_set(err, -EINVAL, SERVICE_NO_DRIVER_NETWORK);
-    int r = look_up(h, label, p, err);
+    int r = resolve_port(h, label, p, err);
     if (r < 0)
         return r;
     if (is_drivers && *h->driver->ip) {
@@ -129,7 +131,7 @@ static int by_mode(struct arena *a, const struct service_home *h, const char *mo
     return r;
 }
 
-int service_address(struct arena *a, const struct service_home *h, const char *address,
+int service_address(struct arena *a, const struct service_context *h, const char *address,
                     const char *mode, const char *port, const char **ret_address, int64_t *ret_port,
                     struct err *err)
 {
@@ -141,12 +143,12 @@ int service_address(struct arena *a, const struct service_home *h, const char *a
                        "an `address` goes with address_mode \"auto\" alone, not "
                        "\"%s\"",
                        mode);
-    int r = !isempty(address) ? look_up(h, port, &p, err)
-                              : by_mode(a, h,
-                                        !any                                ? mode
-                                        : h->driver && h->driver->advertise ? "driver"
-                                                                            : "host",
-                                        port, &p, &found, err);
+    int r = !isempty(address) ? resolve_port(h, port, &p, err)
+                              : resolve_by_mode(a, h,
+                                                !any                                ? mode
+                                                : h->driver && h->driver->advertise ? "driver"
+                                                                                    : "host",
+                                                port, &p, &found, err);
     if (r < 0)
         return r;
     if (streq(found, "0.0.0.0") || streq(found, "::"))

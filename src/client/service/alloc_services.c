@@ -12,11 +12,11 @@ struct service_set {
     struct arena *arena; /* NULL while the owner's services are not registered. */
     struct objs entries;
     uint64_t inputs;
-    bool is_found;   /* An earlier agent may have registered them. */
-    uint64_t warned; /* A hash of the last warning. */
+    bool is_restored; /* An earlier agent may have registered them. */
+    uint64_t warned;  /* A hash of the last warning. */
 };
 
-struct service_book {
+struct alloc_services {
     struct map by_id; /* service_instance.id -> service_entry */
     bool is_unknown, delays_health;
     struct service_set sets[]; /* One for each task, and then the group's. */
@@ -27,8 +27,8 @@ struct service_book {
 static bool group_is_up(const struct alloc_runner *ar)
 {
     bool has_main_task = false;
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        const struct task_runner *tr = &ar->home.tasks[i];
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
         if (tr->withdraws_group_services && task_fsm_has_unit(&tr->fsm))
             return false;
         has_main_task |= alloc_task_role(tr->task) == ROLE_MAIN && tr->fsm.state != TFS_DEAD &&
@@ -48,13 +48,13 @@ bool services_are_up(const struct alloc_runner *ar, const struct task_runner *tr
               : group_is_up(ar);
 }
 
-uint64_t services_inputs(const struct alloc_runner *ar, const struct task_runner *tr)
+uint64_t services_input_hash(const struct alloc_runner *ar, const struct task_runner *tr)
 {
-    const struct alloc_network_status *n = ar->home.network ? &ar->home.network->status : NULL;
+    const struct alloc_network_status *n = ar->ctx.network ? &ar->ctx.network->status : NULL;
     const char *const addresses[] = {
-        smap_get(&ar->home.env->node->attributes, "unique.network.ip-address"),
+        smap_get(&ar->ctx.env->node->attributes, "unique.network.ip-address"),
         n ? n->address : NULL, n ? n->address_ipv6 : NULL};
-    const uint64_t versions[] = {ar->home.alloc->alloc_modify_index, ar->home.env->meta_version,
+    const uint64_t versions[] = {ar->ctx.alloc->alloc_modify_index, ar->ctx.env->meta_version,
                                  tr ? tr->values_version : 0};
     uint64_t h = hash_bytes(versions, sizeof(versions), 0);
     for (size_t i = 0; i < ARRAY_LEN(addresses); i++)
@@ -64,16 +64,16 @@ uint64_t services_inputs(const struct alloc_runner *ar, const struct task_runner
 
 /* ---- instances ---- */
 
-struct service_home service_home_of(const struct alloc_runner *ar, const struct task *task,
-                                    const struct task_env *env)
+struct service_context service_context_of(const struct alloc_runner *ar, const struct task *task,
+                                          const struct task_env *env)
 {
-    const struct task_runner *tr = task ? task_home_find(&ar->home, task->name) : NULL;
-    return (struct service_home){
-        .alloc = ar->home.alloc,
-        .node = ar->home.env->node,
+    const struct task_runner *tr = task ? alloc_context_task(&ar->ctx, task->name) : NULL;
+    return (struct service_context){
+        .alloc = ar->ctx.alloc,
+        .node = ar->ctx.env->node,
         .task = task,
         .env = env,
-        .network = ar->home.network ? &ar->home.network->status : NULL,
+        .network = ar->ctx.network ? &ar->ctx.network->status : NULL,
         .driver = tr ? task_driver_network(tr) : NULL,
     };
 }
@@ -84,8 +84,8 @@ static int find_instances(struct arena *a, struct alloc_runner *ar, struct task_
 {
     struct task_env env = {0};
     struct err err = {0};
-    const struct service_home h = service_home_of(ar, tr ? tr->task : NULL, &env);
-    const int failure = task_home_env(&ar->home, tr, a, &env);
+    const struct service_context h = service_context_of(ar, tr ? tr->task : NULL, &env);
+    const int failure = alloc_context_env(&ar->ctx, tr, a, &env);
     if (failure < 0)
         (void)task_env_explain(err_errno(&err, failure, "cannot build the environment"), &err);
     const char *problem = failure < 0 ? arena_strdup(a, err.text) : NULL;
@@ -115,13 +115,13 @@ static void warn_of_references(struct alloc_runner *ar, struct task_runner *tr,
     const uint64_t hash = hash_bytes(text.text, strlen(text.text), 0);
     const bool is_new = *text.text && hash != set->warned;
     set->warned = hash;
-    for (size_t i = 0; is_new && i < ar->home.n_tasks; i++) {
-        struct task_runner *to = &ar->home.tasks[i];
+    for (size_t i = 0; is_new && i < ar->ctx.n_tasks; i++) {
+        struct task_runner *to = &ar->ctx.tasks[i];
         if (!reports_to(to, tr))
             continue;
         task_runner_log(to, LOGL_WARN, "%s", text.text);
-        if (!set->is_found) {
-            task_runner_note(to, &(struct task_note){.type = NOTE_HOOK_MESSAGE, .text = text.text});
+        if (!set->is_restored) {
+            task_emit_event(to, &(struct task_note){.type = NOTE_HOOK_MESSAGE, .text = text.text});
             task_changed(to);
         }
     }
@@ -146,13 +146,13 @@ const struct service_entry *service_entry_find(const struct alloc_runner *ar, co
     return e && !e->is->problem && streq(e->is->provider, provider) ? e : NULL;
 }
 
-static void unlist(struct service_book *b, const struct service_set *set)
+static void unindex_set(struct alloc_services *b, const struct service_set *set)
 {
     OBJS_FOR (const struct service_entry, e, set->entries)
         map_del(&b->by_id, str_of(e->is->id));
 }
 
-static int fill(struct alloc_runner *ar, struct task_runner *tr, struct service_set *set)
+static int fill_set(struct alloc_runner *ar, struct task_runner *tr, struct service_set *set)
 {
     struct objs instances = {0};
     set->arena = arena_new(0);
@@ -173,16 +173,16 @@ static int fill(struct alloc_runner *ar, struct task_runner *tr, struct service_
 
 /* Replaces the owner's services with its present ones, or with none. An earlier agent may have
  * registered a service with an address that is unknown now. */
-static void rebuild(const struct service_providers *p, struct alloc_runner *ar,
-                    struct task_runner *tr, struct service_set *set, bool is_up)
+static void rebuild_set(const struct service_providers *p, struct alloc_runner *ar,
+                        struct task_runner *tr, struct service_set *set, bool is_up)
 {
     const struct service_set old = *set;
-    unlist(ar->services, &old);
+    unindex_set(ar->services, &old);
     set->arena = NULL;
     set->entries = (struct objs){0};
-    set->inputs = is_up && fill(ar, tr, set) == 0 ? services_inputs(ar, tr) : 0;
+    set->inputs = is_up && fill_set(ar, tr, set) == 0 ? services_input_hash(ar, tr) : 0;
     OBJS_FOR (const struct service_entry, e, old.entries)
-        if (provider_of(p, e) && (!e->is->problem || old.is_found) &&
+        if (provider_of(p, e) && (!e->is->problem || old.is_restored) &&
             !service_entry_find(ar, e->is->id, e->is->provider))
             provider_of(p, e)->drop(provider_of(p, e), ar, e->is->id);
     arena_free(old.arena);
@@ -208,18 +208,19 @@ static void update_set(const struct service_providers *p, struct alloc_runner *a
                        struct task_runner *tr, struct service_set *set)
 {
     const bool is_up = services_are_up(ar, tr);
-    if (!(tr ? tr->task->services.n : ar->home.group->services.n) && !set->arena)
+    if (!(tr ? tr->task->services.n : ar->ctx.group->services.n) && !set->arena)
         return;
     if (is_up && tr && !task_values_are_known(tr)) {
         ar->services->is_unknown = true;
         return;
     }
-    if (set->is_found && !is_up) /* The earlier agent may have left them registered. */
-        (void)fill(ar, tr, set);
-    const bool has_changed = is_up ? set->inputs != services_inputs(ar, tr) : set->arena != NULL;
+    if (set->is_restored && !is_up) /* The earlier agent may have left them registered. */
+        (void)fill_set(ar, tr, set);
+    const bool has_changed =
+        is_up ? set->inputs != services_input_hash(ar, tr) : set->arena != NULL;
     if (has_changed)
-        rebuild(p, ar, tr, set, is_up);
-    set->is_found = false;
+        rebuild_set(p, ar, tr, set, is_up);
+    set->is_restored = false;
     put_changes(p, ar, set, has_changed);
 }
 
@@ -242,8 +243,8 @@ static bool is_invalid(const struct service_providers *p, const struct service_e
             provider->state(provider, "", &error) != SERVICE_REGISTERED);
 }
 
-static void examine(const struct service_providers *p, struct service_book *b,
-                    const struct service_set *set, struct set_report *report)
+static void collect_failures(const struct service_providers *p, struct alloc_services *b,
+                             const struct service_set *set, struct set_report *report)
 {
     OBJS_FOR (const struct service_entry, e, set->entries) {
         const struct service_provider *provider = e->is->problem ? NULL : provider_of(p, e);
@@ -261,16 +262,16 @@ static void examine(const struct service_providers *p, struct service_book *b,
 
 static void report_failures(const struct service_providers *p, struct alloc_runner *ar)
 {
-    struct service_book *b = ar->services;
-    const struct service_set *group = &b->sets[ar->home.n_tasks];
+    struct alloc_services *b = ar->services;
+    const struct service_set *group = &b->sets[ar->ctx.n_tasks];
     struct set_report of_group = {0};
     b->delays_health = b->is_unknown;
-    examine(p, b, group, &of_group);
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
+    collect_failures(p, b, group, &of_group);
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        struct task_runner *tr = &ar->ctx.tasks[i];
         struct set_report report = reports_to(tr, NULL) ? of_group : (struct set_report){0};
         struct err text;
-        examine(p, b, &b->sets[i], &report);
+        collect_failures(p, b, &b->sets[i], &report);
         err_set(&text, 0, report.failures > 1 ? "%s (%zu more %s affected)" : "%s%.0zu%.0s",
                 report.text.text, MAX(report.failures, (size_t)1) - 1,
                 report.failures > 2 ? "services are" : "service is");
@@ -285,26 +286,26 @@ static void report_failures(const struct service_providers *p, struct alloc_runn
 
 void services_update(const struct service_providers *p, struct alloc_runner *ar)
 {
-    const size_t n = ar->home.n_tasks;
-    if (!ar->services && ar->home.group && group_has_services(ar->home.group)) {
+    const size_t n = ar->ctx.n_tasks;
+    if (!ar->services && ar->ctx.group && group_has_services(ar->ctx.group)) {
         ar->services = calloc(1, sizeof(*ar->services) + (n + 1) * sizeof(struct service_set));
         for (size_t i = 0; ar->services && i <= n; i++)
-            ar->services->sets[i].is_found =
-                ar->found &&
-                (i < n ? ar->home.tasks[i].status.head.started_at : alloc_runner_has_begun(ar));
+            ar->services->sets[i].is_restored =
+                ar->restored &&
+                (i < n ? ar->ctx.tasks[i].status.head.started_at : alloc_runner_has_begun(ar));
     }
     if (!ar->services)
         return;
     ar->services->is_unknown = false;
     for (size_t i = 0; i <= n; i++)
-        update_set(p, ar, i < n ? &ar->home.tasks[i] : NULL, &ar->services->sets[i]);
+        update_set(p, ar, i < n ? &ar->ctx.tasks[i] : NULL, &ar->services->sets[i]);
     report_failures(p, ar);
 }
 
 void services_forget(struct alloc_runner *ar)
 {
-    struct service_book *b = take_ptr(ar->services);
-    for (size_t i = 0; b && i <= ar->home.n_tasks; i++)
+    struct alloc_services *b = take_ptr(ar->services);
+    for (size_t i = 0; b && i <= ar->ctx.n_tasks; i++)
         arena_free(b->sets[i].arena);
     if (b)
         map_free(&b->by_id);
@@ -314,7 +315,7 @@ void services_forget(struct alloc_runner *ar)
 bool services_are_unknown(const struct alloc_runner *ar)
 {
     return ar->services ? ar->services->is_unknown
-                        : alloc_runner_is_set_up(ar) && group_has_services(ar->home.group);
+                        : alloc_runner_is_set_up(ar) && group_has_services(ar->ctx.group);
 }
 
 bool services_delay_health(const struct alloc_runner *ar)
@@ -327,6 +328,6 @@ void allocs_wake_services(struct allocs *all)
     list_for_each (it, &all->all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (ar->services && !alloc_runner_is_done(ar))
-            allocs_soon(all, ar);
+            allocs_schedule(all, ar);
     }
 }

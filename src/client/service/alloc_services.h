@@ -54,10 +54,10 @@ void services_forget(struct alloc_runner *ar);
 /* Returns whether the owner's services are to be registered. */
 bool services_are_up(const struct alloc_runner *ar, const struct task_runner *tr);
 /* Returns a hash of everything that the owner's services are interpolated from. */
-uint64_t services_inputs(const struct alloc_runner *ar, const struct task_runner *tr);
+uint64_t services_input_hash(const struct alloc_runner *ar, const struct task_runner *tr);
 /* Returns the input for service_instances(). It borrows from the arguments. */
-struct service_home service_home_of(const struct alloc_runner *ar, const struct task *task,
-                                    const struct task_env *env);
+struct service_context service_context_of(const struct alloc_runner *ar, const struct task *task,
+                                          const struct task_env *env);
 
 /* Returns whether the allocation may have registered services that this agent cannot name yet. */
 bool services_are_unknown(const struct alloc_runner *ar);

@@ -9,7 +9,8 @@
 #include "model/registration.h"
 
 /* As Nomad names them: _nomad-task-<allocation>-<task, or group-group>-<service>-<port>. */
-static const char *make_id(struct arena *a, const struct service_home *h, const struct service *s)
+static const char *make_id(struct arena *a, const struct service_context *h,
+                           const struct service *s)
 {
     return arena_printf(a, "_nomad-task-%s-%s%s-%s-%s", UUID_Z(&h->alloc->id),
                         h->task ? "" : "group-",
@@ -17,12 +18,12 @@ static const char *make_id(struct arena *a, const struct service_home *h, const 
                         nonull(s->port_label));
 }
 
-static const struct task_group *group_of(const struct service_home *h)
+static const struct task_group *group_of(const struct service_context *h)
 {
     return h->alloc->job ? job_find_group(h->alloc->job, h->alloc->task_group) : NULL;
 }
 
-static const struct objs *services_of(const struct service_home *h)
+static const struct objs *services_of(const struct service_context *h)
 {
     static const struct objs none;
     const struct task_group *g = group_of(h);
@@ -37,7 +38,7 @@ static size_t size_without_checks(struct service s)
 
 /* Returns how many bytes references may add to each of the services. The job's limit is divided
  * evenly among its groups, their allocations, their tasks and their services. */
-static size_t growth_allowed(const struct service_home *h)
+static size_t growth_allowed(const struct service_context *h)
 {
     enum { LEAST = 1024 };
     const struct task_group *g = group_of(h);
@@ -64,7 +65,8 @@ static int check_size(const struct service *s, const struct service *from, size_
     return 0;
 }
 
-static int check_id(const struct service_home *h, const struct service_instance *i, struct err *err)
+static int check_id(const struct service_context *h, const struct service_instance *i,
+                    struct err *err)
 {
     const size_t bytes = strlen(nonull(h->alloc->ns)) + strlen(i->id) + 2;
     if (isempty(i->name))
@@ -74,7 +76,7 @@ static int check_id(const struct service_home *h, const struct service_instance 
                        "its ID, which has the names of its task or group, service and port, is too "
                        "long together with the namespace: %zu bytes (the limit is %d)",
                        bytes, REGISTRATION_KEY_MAX);
-    if (streq(i->provider, "consul") && consul_name_leaves_path(str_of(i->id)))
+    if (streq(i->provider, "consul") && consul_name_escapes_path(str_of(i->id)))
         return err_set(
             err, -EINVAL,
             "the names of its service, group and port may not have \".\" or \"..\" after a slash");
@@ -126,7 +128,7 @@ static int keep_script_references(struct arena *a, struct service *s, const stru
     return 0;
 }
 
-static struct service_instance *make_instance(struct arena *a, const struct service_home *h,
+static struct service_instance *make_instance(struct arena *a, const struct service_context *h,
                                               const struct service *from, size_t growth)
 {
     struct service_instance *i = arena_new_of(a, struct service_instance);
@@ -161,7 +163,7 @@ static struct service_instance *make_instance(struct arena *a, const struct serv
     return i->id && (r == 0 || i->problem) ? i : NULL;
 }
 
-int service_instances(struct arena *a, const struct service_home *h, struct objs *ret)
+int service_instances(struct arena *a, const struct service_context *h, struct objs *ret)
 {
     const size_t growth = growth_allowed(h);
     OBJS_FOR (const struct service, s, *services_of(h)) {

@@ -54,13 +54,13 @@ static void registration_free(struct registration *g)
     free(g);
 }
 
-static void finish(struct registration *g, const char *error, bool is_refused)
+static void finish_registration(struct registration *g, const char *error, bool is_refused)
 {
     const bool was_refused = g->is_refused;
     g->is_refused = is_refused;
     sync_item_finish(&g->registry->set, &g->item, error);
     if (g->ar && was_refused != is_refused)
-        allocs_soon(g->registry->allocs, g->ar);
+        allocs_schedule(g->registry->allocs, g->ar);
     if (!g->ar && g->item.state == SYNC_DONE)
         registration_free(g);
 }
@@ -70,7 +70,7 @@ static void resend_all(void *user)
     struct registry *r = user;
     list_for_each (it, &r->allocs->all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        struct alloc_registrations *of = map_get(&r->by_alloc, str_of(UUID_Z(&ar->home.id)));
+        struct alloc_registrations *of = map_get(&r->by_alloc, str_of(UUID_Z(&ar->ctx.id)));
         if (of)
             list_for_each (at, &of->all)
                 sync_item_change(&r->set, &list_item(at, struct registration, node)->item);
@@ -96,7 +96,7 @@ static void response_cb(struct client *c unused_arg, struct rpc_call *call, void
     if (!is_done && call->code >= 500)
         schedule_resync(b->registry);
     OBJS_FOR (struct registration, g, b->members)
-        finish(g, is_done ? NULL : call->err.text, !is_done && call->code < 500);
+        finish_registration(g, is_done ? NULL : call->err.text, !is_done && call->code < 500);
 }
 
 static void send_batch(struct batch *b)
@@ -113,15 +113,15 @@ static void send_batch(struct batch *b)
         return;
     r->calls--;
     for (size_t i = 0; i < n; i++)
-        finish(members[i], strerror(ENOMEM), false);
+        finish_registration(members[i], strerror(ENOMEM), false);
 }
 
 static struct batch *batch_new(struct registration *g, const char *method)
 {
     const struct client_env *env = g->registry->allocs->env;
-    struct rpc_call *call = env->calls->begin(env->client, method);
+    struct rpc_call *call = env->calls->create(env->client, method);
     struct batch *b = call ? arena_new_of(call->arena, struct batch) : NULL;
-    const char *ns = b ? arena_strdup(call->arena, nonull(g->ar->home.alloc->ns)) : NULL;
+    const char *ns = b ? arena_strdup(call->arena, nonull(g->ar->ctx.alloc->ns)) : NULL;
     if (!ns || vec_push(&g->registry->open, b) < 0) {
         rpc_call_free(call);
         return NULL;
@@ -143,17 +143,17 @@ static int add_deletion(struct registration *g)
     return objs_add(b->call->arena, &b->members, g);
 }
 
-static struct service_registration *describe(struct arena *a, const struct alloc_runner *ar,
-                                             const struct service_entry *e)
+static struct service_registration *
+build_registration(struct arena *a, const struct alloc_runner *ar, const struct service_entry *e)
 {
-    const struct allocation *al = ar->home.alloc;
+    const struct allocation *al = ar->ctx.alloc;
     const struct service_registration r = {
         .id = e->is->id,
         .name = e->is->name,
         .ns = al->ns,
-        .node_id = ar->home.env->node_id,
+        .node_id = ar->ctx.env->node_id,
         .alloc_id = al->id,
-        .datacenter = ar->home.env->node->datacenter,
+        .datacenter = ar->ctx.env->node->datacenter,
         .job_id = al->job_id,
         .tags = e->is->tags,
         .address = e->is->address,
@@ -173,12 +173,12 @@ static int add_upsert(struct registration *g, const struct service_entry *e)
     struct batch *b = NULL;
     for (size_t i = 0; !b && !g->is_refused && i < g->registry->open.n; i++) {
         struct batch *other = g->registry->open.items[i];
-        b = other->bytes < BATCH_BYTES && streq(other->ns, g->ar->home.alloc->ns) ? other : NULL;
+        b = other->bytes < BATCH_BYTES && streq(other->ns, g->ar->ctx.alloc->ns) ? other : NULL;
     }
     if (!b && !(b = batch_new(g, "ServiceRegistration.Upsert")))
         return -ENOMEM;
     struct services_upsert_args *args = b->call->args;
-    struct service_registration *r = describe(b->call->arena, g->ar, e);
+    struct service_registration *r = build_registration(b->call->arena, g->ar, e);
     if (!r || objs_add(b->call->arena, &args->services, r) < 0)
         return -ENOMEM;
     b->bytes += g->is_refused ? BATCH_BYTES : model_encoded_size(&service_registration_schema, r);
@@ -197,12 +197,12 @@ static void send_item(struct sync_set *set unused_arg, struct sync_item *item)
     struct registration *g = container_of(item, struct registration, item);
     const struct service_entry *e = service_entry_find(g->ar, g->id, "nomad");
     if (!g->ar || (!e && has_reported_end(g->ar)))
-        finish(g, NULL, false);
+        finish_registration(g, NULL, false);
     else if ((e ? add_upsert(g, e) : add_deletion(g)) < 0)
-        finish(g, strerror(ENOMEM), false);
+        finish_registration(g, strerror(ENOMEM), false);
 }
 
-static void flush(struct sync_set *set)
+static void flush_batches(struct sync_set *set)
 {
     struct registry *r = container_of(set, struct registry, set);
     for (size_t i = 0; i < r->open.n; i++)
@@ -217,11 +217,11 @@ static bool is_full(const struct sync_set *set)
 }
 
 /* Only marks the registration. What to send is read from the allocation's services at that time. */
-static void change(struct service_provider *p, struct alloc_runner *ar, const char *id)
+static void mark_changed(struct service_provider *p, struct alloc_runner *ar, const char *id)
 {
     struct registry *r = container_of(p, struct registry, provider);
     struct alloc_registrations *of =
-        map_get_or_create(&r->by_alloc, UUID_Z(&ar->home.id), sizeof(*of));
+        map_get_or_create(&r->by_alloc, UUID_Z(&ar->ctx.id), sizeof(*of));
     struct registration *g =
         of ? map_get_or_create(&r->by_id, id, offsetof(struct registration, id)) : NULL;
     if (of && !of->all.next)
@@ -231,24 +231,25 @@ static void change(struct service_provider *p, struct alloc_runner *ar, const ch
         return;
     }
     if (!g->ar) {
-        const char *ns = nonull(ar->home.alloc->ns);
+        const char *ns = nonull(ar->ctx.alloc->ns);
         g->registry = r;
         g->ar = ar;
         g->item.owner = hash_bytes(ns, strlen(ns), 0);
-        g->item.flow = hash_bytes(&ar->home.id, sizeof(ar->home.id), 0);
+        g->item.flow = hash_bytes(&ar->ctx.id, sizeof(ar->ctx.id), 0);
         list_add_tail(&of->all, &g->node);
     }
     sync_item_change(&r->set, &g->item);
 }
 
-static void put(struct service_provider *p, struct alloc_runner *ar, const struct service_entry *e)
+static void put_service(struct service_provider *p, struct alloc_runner *ar,
+                        const struct service_entry *e)
 {
-    change(p, ar, e->is->id);
+    mark_changed(p, ar, e->is->id);
 }
 
 /* Unreachable servers are not reported, because nobody could read the report. */
-static enum service_state state_of(const struct service_provider *p, const char *id,
-                                   const char **ret_error)
+static enum service_state registration_state(const struct service_provider *p, const char *id,
+                                             const char **ret_error)
 {
     const struct registration *g =
         map_get(&container_of(p, struct registry, provider)->by_id, str_of(id));
@@ -261,7 +262,7 @@ static enum service_state state_of(const struct service_provider *p, const char 
 struct registry *registry_new(struct allocs *allocs)
 {
     static const struct sync_ops ops = {.send = send_item,
-                                        .flush = flush,
+                                        .flush = flush_batches,
                                         .is_full = is_full,
                                         .retry = {NSEC_SEC, 30 * NSEC_SEC},
                                         .max_sending = SENDING_MAX,
@@ -269,7 +270,8 @@ struct registry *registry_new(struct allocs *allocs)
     struct registry *r = calloc(1, sizeof(*r));
     if (!r)
         return NULL;
-    r->provider = (struct service_provider){"nomad", put, change, state_of, .wants_health = true};
+    r->provider = (struct service_provider){"nomad", put_service, mark_changed, registration_state,
+                                            .wants_health = true};
     r->allocs = allocs;
     if (sync_set_init(&r->set, allocs->env->loop, &ops) < 0 ||
         !(r->resync_timer = env_timer_new(allocs->env, r)))
@@ -313,7 +315,7 @@ void registry_resume(struct registry *r)
 void registry_forget(struct registry *r, const struct alloc_runner *ar)
 {
     cleanup_free struct alloc_registrations *of =
-        map_del(&r->by_alloc, str_of(UUID_Z(&ar->home.id)));
+        map_del(&r->by_alloc, str_of(UUID_Z(&ar->ctx.id)));
     while (of && !list_empty(&of->all)) {
         struct registration *g = list_item(of->all.next, struct registration, node);
         list_del(&g->node);
@@ -326,7 +328,7 @@ void registry_forget(struct registry *r, const struct alloc_runner *ar)
 int registry_list_dropped(const struct registry *r, const struct alloc_runner *ar, struct arena *a,
                           struct strs *ret)
 {
-    const struct alloc_registrations *of = map_get(&r->by_alloc, str_of(UUID_Z(&ar->home.id)));
+    const struct alloc_registrations *of = map_get(&r->by_alloc, str_of(UUID_Z(&ar->ctx.id)));
     if (!of || alloc_runner_is_done(ar))
         return 0;
     list_for_each (it, &of->all) {

@@ -173,7 +173,7 @@ static struct unit_name unit_of(const struct exec_session *s)
     uuid_random(&random);
     memcpy(&nonce, random.b, sizeof(nonce));
     snprintf(label, sizeof(label), EXEC_UNIT_PREFIX "%s", s->tr->task->name);
-    return unit_name_service(&s->tr->home->id, str_of(label), nonce);
+    return unit_name_service(&s->tr->ctx->id, str_of(label), nonce);
 }
 
 static void start(struct exec_session *s)
@@ -185,7 +185,7 @@ static void start(struct exec_session *s)
                          .terminal = s->tty,
                          .is_script = s->own,
                          .name = unit_of(s),
-                         .slice = unit_name_slice(&s->tr->home->id)};
+                         .slice = unit_name_slice(&s->tr->ctx->id)};
     int r = at.a ? attempt_translate(s->tr, &at, d->session, &s->cmd, &err) : -ENOMEM;
     if (r == 0)
         r = ask_for_unit(s, &at, &err);
@@ -283,7 +283,7 @@ static struct exec_session *session_new(struct task_runner *tr, const struct str
     struct exec_session *s = calloc(1, sizeof(*s));
     if (!s)
         return NULL;
-    *s = (struct exec_session){.env = tr->home->env, .tr = tr, .to = to, .tty = tty};
+    *s = (struct exec_session){.env = tr->ctx->env, .tr = tr, .to = to, .tty = tty};
     s->arena = arena_new(0);
     s->timer = env_timer_new(s->env, s);
     s->streams = exec_streams_new(s->env->loop, to, end_if_done, s, &s->launcher_end);
@@ -304,12 +304,12 @@ static struct task_runner *find_task(const struct allocs *all, struct rpc_call *
 {
     const struct alloc_exec_args *args = call->args;
     struct alloc_runner *ar = allocs_find(all, &args->alloc_id);
-    struct task_runner *tr = ar ? task_home_find(&ar->home, nonull(args->task)) : NULL;
+    struct task_runner *tr = ar ? alloc_context_task(&ar->ctx, nonull(args->task)) : NULL;
     if (all->env->config.disable_remote_exec)
         rpc_fail(call, 403, "Permission denied");
     else if (!ar)
         rpc_fail(call, 404, "Unknown allocation \"%s\"", UUID_Z(&args->alloc_id));
-    else if (!isempty(args->job_id) && !streq(args->job_id, ar->home.alloc->job_id))
+    else if (!isempty(args->job_id) && !streq(args->job_id, ar->ctx.alloc->job_id))
         rpc_fail(call, 400, "job %s does not have allocation %s", args->job_id,
                  UUID_Z(&args->alloc_id));
     else if (isempty(args->task))
@@ -392,7 +392,7 @@ static void end_sessions(struct task_runner *tr, bool at_once)
 {
     struct err err;
     err_set(&err, -ESRCH, "task \"%s\" has ended", tr->task->name);
-    list_for_each_safe (it, &tr->home->env->sessions) {
+    list_for_each_safe (it, &tr->ctx->env->sessions) {
         struct exec_session *s = list_item(it, struct exec_session, node);
         if (s->tr != tr)
             continue;
@@ -414,5 +414,5 @@ static void leave(void *of)
     end_sessions(of, true);
 }
 
-const struct step step_sessions = {
-    .name = "sessions", .each = true, .undo = end_now, .leave = leave};
+const struct hook hook_sessions = {
+    .name = "sessions", .per_attempt = true, .undo = end_now, .release = leave};

@@ -19,4 +19,4 @@ int exec_session_run(struct task_runner *tr, const struct strs *cmd, struct slot
                      struct rpc_stream *to);
 /* A task hook that ends the sessions when the task's process has exited. Their remaining output is
  * still delivered. */
-extern const struct step step_sessions;
+extern const struct hook hook_sessions;

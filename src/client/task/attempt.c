@@ -53,13 +53,13 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
                      bool own_root)
 {
     const struct driver *d = driver_find(tr->task->driver);
-    const struct task_home *h = tr->home;
+    const struct alloc_context *h = tr->ctx;
     dt->alloc_dir = arena_printf(at->a, "%s/alloc", h->dir.path);
     dt->task_dir = arena_printf(at->a, "%s/%s", h->dir.path, tr->task->name);
     dt->local_dir = arena_printf(at->a, "%s/local", nonull(dt->task_dir));
     const char *secrets = arena_printf(at->a, "%s/secrets", tr->task->name);
     dt->secrets_dir =
-        arena_printf(at->a, "%s/%s", secrets_top_of(&h->dir, nonull(secrets)), nonull(secrets));
+        arena_printf(at->a, "%s/%s", secrets_base_dir(&h->dir, nonull(secrets)), nonull(secrets));
     struct task_env_spec s = {
         .node = h->env->node,
         .alloc = h->alloc,
@@ -87,10 +87,10 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
     return dt->env ? task_env_replace_val(&at->env, at->a, tr->task->config, &dt->config) : -ENOMEM;
 }
 
-int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
-                  struct task_env *ret)
+int alloc_context_env(struct alloc_context *h, struct task_runner *tr, struct arena *a,
+                      struct task_env *ret)
 {
-    return tr ? task_env_omitting(tr, 0, a, ret) : task_home_group_env(h, a, ret);
+    return tr ? task_env_omitting(tr, 0, a, ret) : alloc_context_group_env(h, a, ret);
 }
 
 int task_env_omitting(struct task_runner *tr, unsigned omitted, struct arena *a,
@@ -134,7 +134,7 @@ int task_runner_artifact(struct task_runner *tr, struct arena *a, const struct a
 }
 
 /* Interpolates the command of a group service's script check, or of a change_script. */
-static int replace_command(struct attempt *at, struct driver_task *dt, struct err *err)
+static int interpolate_command(struct attempt *at, struct driver_task *dt, struct err *err)
 {
     struct strs *words = arena_new_of(at->a, struct strs);
     if (!words)
@@ -148,18 +148,18 @@ static int replace_command(struct attempt *at, struct driver_task *dt, struct er
     return 0;
 }
 
-static void note_message(struct task_runner *tr, const char *text)
+static void emit_driver_message(struct task_runner *tr, const char *text)
 {
-    task_runner_note(tr, &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
+    task_emit_event(tr, &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
 }
 
 static int add_network(struct task_runner *tr, struct attempt *at, struct driver_task *dt,
                        bool is_holder, bool is_start, struct network_block *b, struct err *err)
 {
-    struct task_home *h = tr->home;
+    struct alloc_context *h = tr->ctx;
     if (!network_has_files(h->group))
         return 0;
-    int r = task_home_network(h, is_holder ? NULL : &at->env, at->a, b, err);
+    int r = network_block_resolve(h, is_holder ? NULL : &at->env, at->a, b, err);
     if (r < 0)
         return r;
     dt->hostname = b->network.hostname;
@@ -170,13 +170,13 @@ static int add_network(struct task_runner *tr, struct attempt *at, struct driver
 }
 
 /* Each start rewrites the task's hosts and resolv.conf from the current job and host settings. */
-static int write_name_files(struct task_runner *tr, struct attempt *at, const struct driver *d,
-                            const struct network_block *b, struct err *err)
+static int write_network_files(struct task_runner *tr, struct attempt *at, const struct driver *d,
+                               const struct network_block *b, struct err *err)
 {
-    const struct task_home *h = tr->home;
+    const struct alloc_context *h = tr->ctx;
     cleanup_buf struct buf cgroup = {0};
     if (!d->own_root)
-        task_home_cgroup(h, at->name.z, &cgroup);
+        alloc_context_cgroup(h, at->name.z, &cgroup);
     const struct network_files files = {.alloc = &h->id,
                                         .task = tr->task->name,
                                         .block = &b->network,
@@ -184,15 +184,17 @@ static int write_name_files(struct task_runner *tr, struct attempt *at, const st
                                         .names = &at->unit.names,
                                         .hostname = d->network ? nonull(h->holder_name) : NULL,
                                         .cgroup = cgroup.p};
-    const int r = network_files_make(h->env, &files, err);
+    const int r = network_files_write(h->env, &files, err);
     if (b->left_out)
-        note_message(tr, arena_printf(at->a,
-                                      "\"%.200s\" is left out of the network's dns block: the "
-                                      "reference is unknown",
-                                      b->left_out));
+        emit_driver_message(tr,
+                            arena_printf(at->a,
+                                         "\"%.200s\" is left out of the network's dns block: the "
+                                         "reference is unknown",
+                                         b->left_out));
     if (r > 0 && !tr->status.head.started_at)
-        note_message(tr, "The task has no name server, because it cannot reach those of the node: "
-                         "name one in the network's dns block");
+        emit_driver_message(
+            tr, "The task has no name server, because it cannot reach those of the node: "
+                "name one in the network's dns block");
     return MIN(r, 0);
 }
 
@@ -232,10 +234,10 @@ static int add_user(const struct task_runner *tr, struct attempt *at, struct dri
     const char *replaced = task_runner_replaced_user(tr);
     struct user_ids owner;
     dt->user = at->user.uid ? user_for_unit(&at->user, at->user_number) : NULL;
-    dt->keeps_user = *tr->home->namespace_user && at->user.uid != 0;
+    dt->keeps_user = *tr->ctx->namespace_user && at->user.uid != 0;
     if (!replaced)
         return 0;
-    int r = user_get(tr->home->env, replaced, &owner, err);
+    int r = user_get(tr->ctx->env, replaced, &owner, err);
     if (r < 0)
         return r;
     dt->volume_owner = arena_printf(at->a, "%u:%u", owner.uid, owner.gid);
@@ -245,13 +247,13 @@ static int add_user(const struct task_runner *tr, struct attempt *at, struct dri
 int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method *work,
                       const struct strs *command, struct err *err)
 {
-    const struct allocated_resources *res = tr->home->alloc->resources;
+    const struct allocated_resources *res = tr->ctx->alloc->resources;
     const struct driver *d = driver_find(tr->task->driver);
     struct driver_task dt = {.task = tr->task,
-                             .alloc = tr->home->alloc,
+                             .alloc = tr->ctx->alloc,
                              .unit = at->name.z,
                              .command = command,
-                             .own_network = !streq(network_mode_of(tr->home->group), "host")};
+                             .own_network = !streq(network_mode_of(tr->ctx->group), "host")};
     if (!d)
         return err_set(err, -EINVAL, "driver \"%s\" is not known on this node",
                        nonull(tr->task->driver));
@@ -264,13 +266,13 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     /* The network holder mounts no volumes, and must not fail because one is not ready. */
     const bool is_holder = work && work == d->network, is_start = !work && !command;
     struct network_block block;
-    r = is_holder ? 0 : task_volumes(tr, &at->env, at->a, &dt, d->own_root, err);
+    r = is_holder ? 0 : task_resolve_mounts(tr, &at->env, at->a, &dt, d->own_root, err);
     if (r == 0)
         r = add_user(tr, at, &dt, err);
     if (r == 0)
         r = add_network(tr, at, &dt, is_holder, is_start, &block, err);
     if (r == 0 && command && at->is_script)
-        r = replace_command(at, &dt, err);
+        r = interpolate_command(at, &dt, err);
     if (r < 0)
         return r;
     dt.terminal = at->terminal;
@@ -279,13 +281,13 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     if (command && work == d->translate)
         dt.config = with_command(at->a, dt.config, dt.command);
     dt.resources = res ? omap_get(&res->tasks, tr->task->name) : NULL;
-    dt.node_cpu = tr->home->env->node->resources->cpu;
+    dt.node_cpu = tr->ctx->env->node->resources->cpu;
     if (dt.node_cpu && find_cores(at->a, dt.node_cpu, res, tr->task->name, &dt.cpus) < 0)
         return -ENOMEM;
-    dt.driver = omap_get(&tr->home->env->node->drivers, d->name);
-    r = driver_work(d, work, &tr->home->env->config.host, &dt, at->a, &at->unit, err);
+    dt.driver = omap_get(&tr->ctx->env->node->drivers, d->name);
+    r = driver_work(d, work, &tr->ctx->env->config.host, &dt, at->a, &at->unit, err);
     if (r == 0 && is_start && dt.etc_dir)
-        r = write_name_files(tr, at, d, &block, err);
+        r = write_network_files(tr, at, d, &block, err);
     at->unit.launch.keep_projects =
         r == 0 && task_keeps_projects(tr, at->a, at->unit.launch.sandbox);
     return r;
@@ -294,7 +296,7 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
 int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err)
 {
     struct unit_spec *s = &at->unit.spec;
-    const struct allocation *al = tr->home->alloc;
+    const struct allocation *al = tr->ctx->alloc;
     const char **fields = arena_array(at->a, const char *, 6);
     int sig = task_runner_kill_signal(tr);
     if (sig < 0)
@@ -302,14 +304,14 @@ int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err
     s->name = at->name.z;
     s->slice = at->slice.z;
     s->description = arena_printf(at->a, "%s %s", nonull(al->name), tr->task->name);
-    s->node_id = arena_strdup(at->a, UUID_Z(&tr->home->env->node_id));
-    s->exec = s->exec ? s->exec : tr->home->env->config.launcher;
+    s->node_id = arena_strdup(at->a, UUID_Z(&tr->ctx->env->node_id));
+    s->exec = s->exec ? s->exec : tr->ctx->env->config.launcher;
     s->kill_signal = s->kill_signal ? s->kill_signal : sig;
     s->kill_timeout = task_runner_kill_timeout(tr);
     s->main_first = true;
     s->limits_best_effort = true;
-    if (tr->home->network && !driver_find(tr->task->driver)->network)
-        s->sandbox.network_namespace_path = tr->home->network->namespace_path;
+    if (tr->ctx->network && !driver_find(tr->task->driver)->network)
+        s->sandbox.network_namespace_path = tr->ctx->network->namespace_path;
     s->stdin_fd = at->stdin_fd;
     if (!fields)
         return -ENOMEM;

@@ -28,8 +28,8 @@ struct attempt {
 void attempt_free(struct attempt *at);
 /* Builds the values for interpolation of the task `tr`, or of the whole group if `tr` is NULL.
  * Fails like task_env_build(). */
-int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
-                  struct task_env *ret);
+int alloc_context_env(struct alloc_context *h, struct task_runner *tr, struct arena *a,
+                      struct task_env *ret);
 /* Builds a task's values without the sources in `omitted` (OMIT_* flags). If any are omitted, the
  * node's current attributes and metadata are used instead of those that the process started
  * with. */
@@ -42,8 +42,8 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
                       const struct strs *command, struct err *err);
 /* Resolves the task's volume_mount blocks into `t->mounts` (task_volumes.c). Returns -ENODEV if the
  * node lacks a volume, which may be temporary. */
-int task_volumes(const struct task_runner *tr, const struct task_env *env, struct arena *a,
-                 struct driver_task *t, bool own_root, struct err *err);
+int task_resolve_mounts(const struct task_runner *tr, const struct task_env *env, struct arena *a,
+                        struct driver_task *t, bool own_root, struct err *err);
 /* Returns the value for launch.keep_projects: whether the task can reach a volume with a project
  * quota. */
 bool task_keeps_projects(const struct task_runner *tr, struct arena *a,

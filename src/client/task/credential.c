@@ -27,14 +27,14 @@ static void cancel_request(struct lease *l)
     c->call = NULL;
 }
 
-static void end_wait(struct credential *c, int r, struct step_failure *f)
+static void end_wait(struct credential *c, int r, struct hook_failure *f)
 {
     c->awaited_since = 0;
     if (r < 0)
         lease_stop(&c->lease);
     else
         r = c->kind->write_files(c->tr, &f->err);
-    steps_went(&c->tr->steps, r, f);
+    hooks_complete(&c->tr->hooks, r, f);
 }
 
 /* Returns whether a start continues although the issuer is unreachable. */
@@ -46,7 +46,7 @@ static bool can_start_without_issuer(const struct credential *c, nsec_t waited)
 
 static void report_failure(struct credential *c, int r, const char *error)
 {
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    struct hook_failure f = {.note = NOTE_SETUP_FAILURE};
     struct err issuer, text;
     err_set(&issuer, 0, c->cluster ? "%s \"%s\"" : "%s%.0s", c->kind->issuer, nonull(c->cluster));
     const bool is_refused = r != -EAGAIN && r != -ENOMEM;
@@ -81,10 +81,10 @@ static bool store_term(const struct credential *c)
     return true;
 }
 
-static void report(struct lease *l, int r, const char *error)
+static void on_lease_result(struct lease *l, int r, const char *error)
 {
     struct credential *c = credential_of(l);
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    struct hook_failure f = {.note = NOTE_SETUP_FAILURE};
     c->call = NULL;
     if (error) {
         report_failure(c, r, error);
@@ -107,14 +107,14 @@ void credential_acquired(struct credential *c, const struct objs *tokens, bool a
     struct err err;
     OBJS_FOR (struct token_record, t, *tokens)
         t->is_unannounced = announces;
-    if (tokens_take(&tr->tokens, tokens) < 0 || !c->kind->stored_term(tr, &term)) {
+    if (tokens_merge(&tr->tokens, tokens) < 0 || !c->kind->stored_term(tr, &term)) {
         lease_failed(&c->lease, -EAGAIN, "the response lacks a token");
         return;
     }
     if (!c->awaited_since && c->kind->write_files(tr, &err) < 0)
         task_runner_log(tr, LOGL_ERROR, "%s", err.text);
     tr->values_version++;
-    steps_tokens_changed(&tr->steps);
+    hooks_tokens_changed(&tr->hooks);
     task_poll_soon(tr);
     lease_acquired(&c->lease, &term);
 }
@@ -127,9 +127,9 @@ static void start_lease(struct credential *c)
 
 static struct credential *find_or_start(struct task_runner *tr, const struct credential_kind *kind)
 {
-    static const struct lease_ops ops = {send_request, cancel_request, report};
-    struct credential *c = steps_make_state(&tr->steps, kind, sizeof(*c));
-    if (!c || (!c->lease.timer && lease_init(&c->lease, tr->home->env, &ops) < 0))
+    static const struct lease_ops ops = {send_request, cancel_request, on_lease_result};
+    struct credential *c = hooks_make_state(&tr->hooks, kind, sizeof(*c));
+    if (!c || (!c->lease.timer && lease_init(&c->lease, tr->ctx->env, &ops) < 0))
         return NULL;
     c->kind = kind;
     c->tr = tr;
@@ -139,7 +139,7 @@ static struct credential *find_or_start(struct task_runner *tr, const struct cre
 }
 
 int credential_begin(struct task_runner *tr, const struct credential_kind *kind,
-                     struct step_failure *f)
+                     struct hook_failure *f)
 {
     struct credential *c = find_or_start(tr, kind);
     if (!c)
@@ -148,17 +148,17 @@ int credential_begin(struct task_runner *tr, const struct credential_kind *kind,
         (c->lease.failures && can_start_without_issuer(c, 0)))
         return kind->write_files(tr, &f->err);
     c->awaited_since = now_mono();
-    return STEP_WAITS;
+    return HOOK_WAITS;
 }
 
 int credential_confirm(struct task_runner *tr, const struct credential_kind *kind)
 {
-    struct credential *c = steps_state(&tr->steps, kind);
+    struct credential *c = hooks_state(&tr->hooks, kind);
     if (c->lease.failures)
         return 0;
     start_lease(c);
     c->awaited_since = now_mono();
-    return STEP_WAITS;
+    return HOOK_WAITS;
 }
 
 void credential_started(struct task_runner *tr, const struct credential_kind *kind)
@@ -174,29 +174,29 @@ void credential_started(struct task_runner *tr, const struct credential_kind *ki
 
 void credential_cancel(struct task_runner *tr, const struct credential_kind *kind)
 {
-    struct credential *c = steps_state(&tr->steps, kind);
+    struct credential *c = hooks_state(&tr->hooks, kind);
     c->awaited_since = 0;
     lease_stop(&c->lease);
 }
 
-void credential_leave(struct task_runner *tr, const struct credential_kind *kind)
+void credential_release(struct task_runner *tr, const struct credential_kind *kind)
 {
-    struct credential *c = steps_state(&tr->steps, kind);
+    struct credential *c = hooks_state(&tr->hooks, kind);
     if (c)
         lease_clear(&c->lease);
-    steps_drop_state(&tr->steps, kind);
+    hooks_drop_state(&tr->hooks, kind);
 }
 
 void credential_reload(struct task_runner *tr, const struct credential_kind *kind)
 {
-    struct credential *c = steps_state(&tr->steps, kind);
+    struct credential *c = hooks_state(&tr->hooks, kind);
     if (c && c->lease.state == LEASE_HELD)
         start_lease(c);
 }
 
-void credential_doubt(struct task_runner *tr, const struct credential_kind *kind)
+void credential_verify_soon(struct task_runner *tr, const struct credential_kind *kind)
 {
-    struct credential *c = steps_state(&tr->steps, kind);
+    struct credential *c = hooks_state(&tr->hooks, kind);
     if (c)
-        lease_doubt(&c->lease);
+        lease_verify_soon(&c->lease);
 }

@@ -45,38 +45,39 @@ struct credential {
 /* Implements hook.begin. credential_started(), credential_cancel() and credential_release()
  * implement the hook's members of the same names. */
 int credential_begin(struct task_runner *tr, const struct credential_kind *kind,
-                     struct step_failure *f);
+                     struct hook_failure *f);
 /* After credential_begin() has returned 0, this lets the start wait until the issuer has confirmed
- * or replaced the token, or has failed to respond. Returns 0 or STEP_WAITS. */
+ * or replaced the token, or has failed to respond. Returns 0 or HOOK_WAITS. */
 int credential_confirm(struct task_runner *tr, const struct credential_kind *kind);
 void credential_started(struct task_runner *tr, const struct credential_kind *kind);
 void credential_cancel(struct task_runner *tr, const struct credential_kind *kind);
-void credential_leave(struct task_runner *tr, const struct credential_kind *kind);
+void credential_release(struct task_runner *tr, const struct credential_kind *kind);
 
 /* Defines the hook `symbol`. The file must already define the credential_kind `kind` and the
  * functions begin_hook() and on_task_started(). */
-#define CREDENTIAL_STEP(symbol, text)                                                              \
-    static void cancel_step(void *of)                                                              \
+#define CREDENTIAL_HOOK(symbol, text)                                                              \
+    static void cancel_hook(void *of)                                                              \
     {                                                                                              \
         credential_cancel(of, &kind);                                                              \
     }                                                                                              \
-    static int undo_step(void *of, struct err *err unused_arg)                                     \
+    static int undo_hook(void *of, struct err *err unused_arg)                                     \
     {                                                                                              \
-        credential_doubt(of, &kind); /* The process may have ended for lack of a valid token. */   \
+        credential_verify_soon(of,                                                                 \
+                               &kind); /* The process may have ended for lack of a valid token. */ \
         return 0;                                                                                  \
     }                                                                                              \
-    static void leave_step(void *of)                                                               \
+    static void release_hook(void *of)                                                             \
     {                                                                                              \
-        credential_leave(of, &kind);                                                               \
+        credential_release(of, &kind);                                                             \
     }                                                                                              \
-    const struct step symbol = {.name = (text),                                                    \
-                                .each = true,                                                      \
+    const struct hook symbol = {.name = (text),                                                    \
+                                .per_attempt = true,                                               \
                                 .outlives_process = true,                                          \
-                                .begin = begin,                                                    \
-                                .cancel = cancel_step,                                             \
-                                .started = started,                                                \
-                                .undo = undo_step,                                                 \
-                                .leave = leave_step}
+                                .begin = begin_hook,                                               \
+                                .cancel = cancel_hook,                                             \
+                                .started = on_task_started,                                        \
+                                .undo = undo_hook,                                                 \
+                                .release = release_hook}
 
 /* Stores new tokens (token_record), writes their files and notifies the task's hooks. The process
  * is notified too if `announces` is set. */
@@ -84,4 +85,4 @@ void credential_acquired(struct credential *c, const struct objs *tokens, bool a
 /* Restarts the lease from the stored token. Does nothing unless the task has such a credential. */
 void credential_reload(struct task_runner *tr, const struct credential_kind *kind);
 /* Calls lease_verify_soon() if the task has such a credential. */
-void credential_doubt(struct task_runner *tr, const struct credential_kind *kind);
+void credential_verify_soon(struct task_runner *tr, const struct credential_kind *kind);

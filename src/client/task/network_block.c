@@ -90,15 +90,15 @@ static int replace_hostname(const struct task_env *env, struct arena *a, struct 
                    HOSTNAME_MAX);
 }
 
-int task_home_group_env(const struct task_home *h, struct arena *a, struct task_env *ret)
+int alloc_context_group_env(const struct alloc_context *h, struct arena *a, struct task_env *ret)
 {
     const struct task_env_spec s = {
         .node = h->env->node, .alloc = h->alloc, .region = h->env->config.region};
     return task_env_build(a, &s, ret);
 }
 
-int task_home_network(struct task_home *h, const struct task_env *task, struct arena *a,
-                      struct network_block *ret, struct err *err)
+int network_block_resolve(struct alloc_context *h, const struct task_env *task, struct arena *a,
+                          struct network_block *ret, struct err *err)
 {
     struct network_block b = {0};
     struct network_resource *w = &b.network;
@@ -108,7 +108,7 @@ int task_home_network(struct task_home *h, const struct task_env *task, struct a
     const bool has_own_dns = dns_has_references(w->dns);
     const bool has_cni = w->cni && has_prefix(w->mode, "cni/");
     int r = has_own_dns || has_reference(w->hostname)
-                ? task_env_explain(task_home_group_env(h, a, &group), err)
+                ? task_env_explain(alloc_context_group_env(h, a, &group), err)
                 : 0;
     if (r == 0 && has_reference(w->hostname))
         r = replace_hostname(&group, a, w, err);

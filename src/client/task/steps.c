@@ -5,24 +5,24 @@
 
 #include "base/log.h"
 
-struct step_state {
-    struct step_state *next;
+struct hook_state {
+    struct hook_state *next;
     const void *key;
     max_align_t data[];
 };
 
-void *steps_state(const struct steps *s, const void *key)
+void *hooks_state(const struct hooks *s, const void *key)
 {
-    struct step_state *state = s->states;
+    struct hook_state *state = s->states;
     while (state && state->key != key)
         state = state->next;
     return state ? state->data : NULL;
 }
 
-void *steps_make_state(struct steps *s, const void *key, size_t size)
+void *hooks_make_state(struct hooks *s, const void *key, size_t size)
 {
-    void *data = steps_state(s, key);
-    struct step_state *state = data ? NULL : calloc(1, sizeof(*state) + size);
+    void *data = hooks_state(s, key);
+    struct hook_state *state = data ? NULL : calloc(1, sizeof(*state) + size);
     if (!state)
         return data;
     state->key = key;
@@ -31,312 +31,312 @@ void *steps_make_state(struct steps *s, const void *key, size_t size)
     return state->data;
 }
 
-void steps_drop_state(struct steps *s, const void *key)
+void hooks_drop_state(struct hooks *s, const void *key)
 {
-    struct step_state **link = &s->states;
+    struct hook_state **link = &s->states;
     while (*link && (*link)->key != key)
         link = &(*link)->next;
-    struct step_state *state = *link;
+    struct hook_state *state = *link;
     if (state)
         *link = state->next;
     free(state);
 }
 
-void steps_init(struct steps *s, const struct step *const *rows, const struct steps_ops *ops,
-                void *of, bool done)
+void hooks_init(struct hooks *s, const struct hook *const *table, const struct hooks_ops *ops,
+                void *owner, bool done)
 {
-    *s = (struct steps){.rows = rows, .ops = ops, .of = of};
-    for (size_t i = 0; done && rows[i]; i++)
-        if (!rows[i]->each)
+    *s = (struct hooks){.table = table, .ops = ops, .owner = owner};
+    for (size_t i = 0; done && table[i]; i++)
+        if (!table[i]->per_attempt)
             s->done |= UINT64_C(1) << i;
     s->begun = s->done;
 }
 
-bool steps_are_done_once(const struct steps *s)
+bool hooks_setup_done(const struct hooks *s)
 {
-    for (size_t i = 0; s->rows[i]; i++)
-        if (!s->rows[i]->each && s->rows[i]->begin && !(s->done >> i & 1))
+    for (size_t i = 0; s->table[i]; i++)
+        if (!s->table[i]->per_attempt && s->table[i]->begin && !(s->done >> i & 1))
             return false;
     return true;
 }
 
-bool steps_repeat(struct steps *s, const struct step *row)
+bool hooks_repeat(struct hooks *s, const struct hook *hook)
 {
     const uint64_t before = s->done;
-    for (size_t i = 0; s->rows[i]; i++)
-        if (s->rows[i] == row)
+    for (size_t i = 0; s->table[i]; i++)
+        if (s->table[i] == hook)
             s->done &= ~(UINT64_C(1) << i);
     return s->done != before;
 }
 
-bool steps_wait_to_begin(const struct steps *s, const struct step *row)
+bool hooks_waiting_for(const struct hooks *s, const struct hook *hook)
 {
-    return s->doing == STEPS_BEGIN && s->waits && s->rows[s->at] == row;
+    return s->phase == HOOKS_BEGIN && s->waits && s->table[s->current] == hook;
 }
 
-static size_t count(const struct steps *s)
+static size_t count_hooks(const struct hooks *s)
 {
     size_t n = 0;
-    while (s->rows[n])
+    while (s->table[n])
         n++;
     return n;
 }
 
 /* ---- undoing ---- */
 
-static bool is_due(const struct steps *s, size_t i)
+static bool needs_undo(const struct hooks *s, size_t i)
 {
-    return s->begun >> i & 1 && (s->all || s->rows[i]->each);
+    return s->begun >> i & 1 && (s->undo_all || s->table[i]->per_attempt);
 }
 
-void steps_undo_failed(struct steps *s, const struct err *err)
+void hooks_undo_failed(struct hooks *s, const struct err *err)
 {
-    log_error("client", "%s: cannot be undone: %s", s->rows[s->at]->name, err->text);
+    log_error("client", "%s: cannot be undone: %s", s->table[s->current]->name, err->text);
     s->broken = true;
 }
 
-static void undone(struct steps *s, int r, const struct err *err)
+static void mark_undone(struct hooks *s, int r, const struct err *err)
 {
     if (r < 0)
-        steps_undo_failed(s, err);
-    s->begun &= ~(UINT64_C(1) << s->at);
-    s->done &= ~(UINT64_C(1) << s->at);
+        hooks_undo_failed(s, err);
+    s->begun &= ~(UINT64_C(1) << s->current);
+    s->done &= ~(UINT64_C(1) << s->current);
 }
 
 /* Suspends the undo until the next hooks_undo(). A pending hooks_begin() need not wait for that. */
-static void leave_undone(struct steps *s)
+static void suspend_undo(struct hooks *s)
 {
-    bool next = s->next;
-    s->doing = STEPS_REST;
-    s->next = s->told = false;
+    bool next = s->begin_pending;
+    s->phase = HOOKS_IDLE;
+    s->begin_pending = s->report_undone = false;
     if (next)
-        steps_begin(s);
+        hooks_begin(s);
 }
 
 /* Returns false if the hook waits or must be retried. */
-static bool undo_one(struct steps *s)
+static bool undo_one(struct hooks *s)
 {
-    const struct step *row = s->rows[s->at];
+    const struct hook *hook = s->table[s->current];
     struct err err = {0};
-    int r = row->undo ? row->undo(s->of, &err) : 0;
-    s->waits = r == STEP_WAITS;
+    int r = hook->undo ? hook->undo(s->owner, &err) : 0;
+    s->waits = r == HOOK_WAITS;
     if (r == -ECONNRESET)
-        leave_undone(s);
-    if (r == STEP_WAITS || r == -ECONNRESET)
+        suspend_undo(s);
+    if (r == HOOK_WAITS || r == -ECONNRESET)
         return false;
-    undone(s, r, &err);
+    mark_undone(s, r, &err);
     return true;
 }
 
 /* Finds the last hook that needs an undo. The search restarts each time, because `undo_all` may
  * have been set meanwhile. */
-static bool find_due(struct steps *s)
+static bool find_next_undo(struct hooks *s)
 {
-    for (s->at = count(s); s->at > 0;)
-        if (is_due(s, --s->at))
+    for (s->current = count_hooks(s); s->current > 0;)
+        if (needs_undo(s, --s->current))
             return true;
     return false;
 }
 
-static void undo_more(struct steps *s)
+static void continue_undo(struct hooks *s)
 {
-    while (find_due(s))
+    while (find_next_undo(s))
         if (!undo_one(s))
             return;
-    bool next = s->next, told = s->told;
-    s->doing = STEPS_REST;
-    s->next = s->told = false;
+    bool next = s->begin_pending, report = s->report_undone;
+    s->phase = HOOKS_IDLE;
+    s->begin_pending = s->report_undone = false;
     if (next)
-        steps_begin(s);
-    else if (told && s->ops->undone)
-        s->ops->undone(s->of, s->all, s->broken);
+        hooks_begin(s);
+    else if (report && s->ops->undone)
+        s->ops->undone(s->owner, s->undo_all, s->broken);
 }
 
-static void undo(struct steps *s, bool all)
+static void start_undo(struct hooks *s, bool all)
 {
-    if (s->waits && s->rows[s->at]->cancel)
-        s->rows[s->at]->cancel(s->of);
+    if (s->waits && s->table[s->current]->cancel)
+        s->table[s->current]->cancel(s->owner);
     s->waits = s->broken = false;
-    s->all = all;
-    s->doing = STEPS_UNDO;
-    undo_more(s);
+    s->undo_all = all;
+    s->phase = HOOKS_UNDO;
+    continue_undo(s);
 }
 
-void steps_undo(struct steps *s, bool all)
+void hooks_undo(struct hooks *s, bool all)
 {
-    s->next = false;
-    s->told = true;
-    if (s->doing == STEPS_UNDO || s->ends)
-        s->all |= all;
-    else if (s->doing == STEPS_BEGIN && s->waits && !s->rows[s->at]->cancel) {
-        s->ends = true;
-        s->all = all;
-        if (s->rows[s->at]->hurry)
-            s->rows[s->at]->hurry(s->of);
+    s->begin_pending = false;
+    s->report_undone = true;
+    if (s->phase == HOOKS_UNDO || s->undo_pending)
+        s->undo_all |= all;
+    else if (s->phase == HOOKS_BEGIN && s->waits && !s->table[s->current]->cancel) {
+        s->undo_pending = true;
+        s->undo_all = all;
+        if (s->table[s->current]->expedite)
+            s->table[s->current]->expedite(s->owner);
     } else {
-        undo(s, all);
+        start_undo(s, all);
     }
 }
 
 /* ---- beginning ---- */
 
-static void fail(struct steps *s, int r, const struct step_failure *f)
+static void fail_hook(struct hooks *s, int r, const struct hook_failure *f)
 {
-    const struct step *row = s->rows[s->at];
-    struct step_failure why = f ? *f : (struct step_failure){.note = NOTE_SETUP_FAILURE};
+    const struct hook *hook = s->table[s->current];
+    struct hook_failure why = f ? *f : (struct hook_failure){.note = NOTE_SETUP_FAILURE};
     why.error = r;
     if (!*why.err.text)
-        err_errno(&why.err, r, "%s", row->name);
+        err_errno(&why.err, r, "%s", hook->name);
     s->waits = false;
-    undo(s, false);
-    s->ops->failed(s->of, row, &why);
+    start_undo(s, false);
+    s->ops->failed(s->owner, hook, &why);
 }
 
-static void begin_more(struct steps *s)
+static void continue_begin(struct hooks *s)
 {
-    for (; s->rows[s->at]; s->at++) {
-        const struct step *row = s->rows[s->at];
-        uint64_t bit = UINT64_C(1) << s->at;
-        struct step_failure f = {.note = NOTE_SETUP_FAILURE};
-        if (s->done & bit || (s->only && row != s->only))
+    for (; s->table[s->current]; s->current++) {
+        const struct hook *hook = s->table[s->current];
+        uint64_t bit = UINT64_C(1) << s->current;
+        struct hook_failure f = {.note = NOTE_SETUP_FAILURE};
+        if (s->done & bit || (s->only && hook != s->only))
             continue;
         s->begun |= bit;
-        int r = row->begin ? row->begin(s->of, &f) : 0;
-        if (r == STEP_WAITS) {
+        int r = hook->begin ? hook->begin(s->owner, &f) : 0;
+        if (r == HOOK_WAITS) {
             s->waits = true;
             return;
         }
         if (r < 0) {
-            fail(s, r, &f);
+            fail_hook(s, r, &f);
             return;
         }
-        if (!row->each)
+        if (!hook->per_attempt)
             s->done |= bit;
     }
-    s->doing = STEPS_REST;
-    s->ops->ready(s->of);
+    s->phase = HOOKS_IDLE;
+    s->ops->ready(s->owner);
 }
 
-void steps_begin(struct steps *s)
+void hooks_begin(struct hooks *s)
 {
-    steps_begin_row(s, NULL);
+    hooks_begin_one(s, NULL);
 }
 
-void steps_begin_row(struct steps *s, const struct step *row)
+void hooks_begin_one(struct hooks *s, const struct hook *hook)
 {
-    s->only = row;
-    if (s->doing == STEPS_UNDO || s->ends) {
-        s->next = true;
+    s->only = hook;
+    if (s->phase == HOOKS_UNDO || s->undo_pending) {
+        s->begin_pending = true;
         return;
     }
-    s->doing = STEPS_BEGIN;
-    s->at = 0;
-    begin_more(s);
+    s->phase = HOOKS_BEGIN;
+    s->current = 0;
+    continue_begin(s);
 }
 
-void steps_went(struct steps *s, int r, const struct step_failure *f)
+void hooks_complete(struct hooks *s, int r, const struct hook_failure *f)
 {
     s->waits = false;
-    if (s->doing == STEPS_UNDO) {
+    if (s->phase == HOOKS_UNDO) {
         if (r == -ECONNRESET) {
-            leave_undone(s);
+            suspend_undo(s);
             return;
         }
-        undone(s, r, f ? &f->err : &(struct err){0});
-        undo_more(s);
+        mark_undone(s, r, f ? &f->err : &(struct err){0});
+        continue_undo(s);
         return;
     }
-    if (s->ends) {
-        s->ends = false;
-        undo(s, s->all);
+    if (s->undo_pending) {
+        s->undo_pending = false;
+        start_undo(s, s->undo_all);
         return;
     }
     if (r < 0) {
-        fail(s, r, f);
+        fail_hook(s, r, f);
         return;
     }
-    if (!s->rows[s->at]->each)
-        s->done |= UINT64_C(1) << s->at;
-    s->at++;
-    begin_more(s);
+    if (!s->table[s->current]->per_attempt)
+        s->done |= UINT64_C(1) << s->current;
+    s->current++;
+    continue_begin(s);
 }
 
-void steps_retry(struct steps *s)
+void hooks_retry(struct hooks *s)
 {
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
-    if (s->doing != STEPS_BEGIN || !s->waits || !s->rows[s->at]->retry)
+    struct hook_failure f = {.note = NOTE_SETUP_FAILURE};
+    if (s->phase != HOOKS_BEGIN || !s->waits || !s->table[s->current]->retry)
         return;
-    int r = s->rows[s->at]->retry(s->of, &f);
-    if (r != STEP_WAITS)
-        steps_went(s, r, &f);
+    int r = s->table[s->current]->retry(s->owner, &f);
+    if (r != HOOK_WAITS)
+        hooks_complete(s, r, &f);
 }
 
-void steps_found(struct steps *s)
+void hooks_assume_begun(struct hooks *s)
 {
-    s->begun = ~UINT64_C(0) >> (64 - count(s));
+    s->begun = ~UINT64_C(0) >> (64 - count_hooks(s));
 }
 
-void steps_poll(struct steps *s)
+void hooks_poll(struct hooks *s)
 {
-    for (size_t i = 0; s->rows[i] && s->doing == STEPS_REST; i++)
-        if (s->rows[i]->poll)
-            s->rows[i]->poll(s->of);
+    for (size_t i = 0; s->table[i] && s->phase == HOOKS_IDLE; i++)
+        if (s->table[i]->poll)
+            s->table[i]->poll(s->owner);
 }
 
-void steps_starting(struct steps *s)
+void hooks_starting(struct hooks *s)
 {
-    for (size_t i = 0; s->rows[i]; i++)
-        if (s->rows[i]->starting)
-            s->rows[i]->starting(s->of);
+    for (size_t i = 0; s->table[i]; i++)
+        if (s->table[i]->starting)
+            s->table[i]->starting(s->owner);
 }
 
-void steps_tokens_changed(struct steps *s)
+void hooks_tokens_changed(struct hooks *s)
 {
-    for (size_t i = 0; s->rows[i]; i++)
-        if (s->rows[i]->tokens_changed)
-            s->rows[i]->tokens_changed(s->of);
+    for (size_t i = 0; s->table[i]; i++)
+        if (s->table[i]->tokens_changed)
+            s->table[i]->tokens_changed(s->owner);
 }
 
-bool steps_are_refreshing(const struct steps *s)
+bool hooks_are_refreshing(const struct hooks *s)
 {
-    for (size_t i = 0; s->rows[i]; i++)
-        if (s->rows[i]->is_refreshing && s->rows[i]->is_refreshing(s->of))
+    for (size_t i = 0; s->table[i]; i++)
+        if (s->table[i]->is_refreshing && s->table[i]->is_refreshing(s->owner))
             return true;
     return false;
 }
 
-void steps_started(struct steps *s)
+void hooks_started(struct hooks *s)
 {
-    steps_found(s);
-    for (size_t i = 0; s->rows[i]; i++)
-        if (s->rows[i]->started)
-            s->rows[i]->started(s->of);
+    hooks_assume_begun(s);
+    for (size_t i = 0; s->table[i]; i++)
+        if (s->table[i]->started)
+            s->table[i]->started(s->owner);
 }
 
-void steps_resume_completed(struct steps *s)
+void hooks_resume_completed(struct hooks *s)
 {
-    for (size_t i = 0; s->rows[i]; i++)
-        if (s->rows[i]->outlives_process)
-            s->rows[i]->started(s->of);
+    for (size_t i = 0; s->table[i]; i++)
+        if (s->table[i]->outlives_process)
+            s->table[i]->started(s->owner);
 }
 
-void steps_release_completed(struct steps *s)
+void hooks_release_completed(struct hooks *s)
 {
     struct err err;
-    for (size_t i = 0; s->rows[i]; i++)
-        if (s->rows[i]->outlives_process)
-            (void)s->rows[i]->undo(s->of, &err);
+    for (size_t i = 0; s->table[i]; i++)
+        if (s->table[i]->outlives_process)
+            (void)s->table[i]->undo(s->owner, &err);
 }
 
-void steps_leave(struct steps *s)
+void hooks_release(struct hooks *s)
 {
-    if (s->waits && s->rows[s->at]->cancel)
-        s->rows[s->at]->cancel(s->of);
+    if (s->waits && s->table[s->current]->cancel)
+        s->table[s->current]->cancel(s->owner);
     s->waits = false;
-    s->doing = STEPS_REST;
-    for (size_t i = 0; s->rows[i]; i++)
-        if (s->rows[i]->leave)
-            s->rows[i]->leave(s->of);
+    s->phase = HOOKS_IDLE;
+    for (size_t i = 0; s->table[i]; i++)
+        if (s->table[i]->release)
+            s->table[i]->release(s->owner);
     while (s->states)
-        steps_drop_state(s, s->states->key);
+        hooks_drop_state(s, s->states->key);
 }

@@ -11,9 +11,9 @@
 #include "client/task/task_event.h"
 
 /* A hook returns this if it will finish asynchronously. */
-enum { STEP_WAITS = 1 };
+enum { HOOK_WAITS = 1 };
 
-struct step_failure {
+struct hook_failure {
     enum task_note_type note; /* The type of the task event that reports the failure. */
     bool final;               /* Retrying cannot help. */
     int error;                /* The negative errno that the hook returned. */
@@ -22,123 +22,123 @@ struct step_failure {
 
 /* The definition of a hook. `owner` is the task_runner or alloc_runner. All functions are
  * optional. */
-struct step {
+struct hook {
     const char *name;
     /* If true, the hook begins before each attempt and is undone after it. Otherwise it runs once
      * and is undone at the very end. */
-    bool each;
+    bool per_attempt;
     /* The hook also serves a completed task (see task_keeps_credentials()). It must then have
      * `started` and `undo`. */
     bool outlives_process;
     /* Does the hook's work. Returns 0, a negative errno, or HOOK_WAITS, after which the hook must
      * call hooks_complete() once. On failure it may adjust `f`, which defaults to
      * NOTE_SETUP_FAILURE, not final, with the errno's message. */
-    int (*begin)(void *of, struct step_failure *f);
+    int (*begin)(void *owner, struct hook_failure *f);
     /* Rechecks the condition for which `begin` waits, as an alternative to hooks_complete(). It is
      * called by hooks_retry() and returns the same values as `begin`. */
-    int (*retry)(void *of, struct step_failure *f);
+    int (*retry)(void *owner, struct hook_failure *f);
     /* Aborts a waiting `begin` when it is no longer wanted or the agent exits. If this is NULL,
      * undoing waits until `begin` has completed. */
-    void (*cancel)(void *of);
+    void (*cancel)(void *owner);
     /* For a hook without `cancel`: asks a waiting `begin` to finish soon, as only its end is
      * awaited. */
-    void (*hurry)(void *of);
+    void (*expedite)(void *owner);
     /* Called in the deferred pass (client/alloc/alloc_runner.h) while no hook is beginning or being
      * undone. */
-    void (*poll)(void *of);
+    void (*poll)(void *owner);
     /* Called just before the task's process starts. The process will see the current files and
      * values. */
-    void (*starting)(void *of);
+    void (*starting)(void *owner);
     /* Called when one of the task's tokens or secrets has been replaced. */
-    void (*tokens_changed)(void *of);
+    void (*tokens_changed)(void *owner);
     /* Returns whether the hook is still replacing secrets that were leased under an old token. The
      * task is notified of the new token only afterwards, so that one restart or signal covers
      * both. */
-    bool (*is_refreshing)(void *of);
+    bool (*is_refreshing)(void *owner);
     /* Called when the task's process has started, and when a restarted agent finds it running. */
-    void (*started)(void *of);
+    void (*started)(void *owner);
     /* Cleans up. Returns 0, HOOK_WAITS, or a negative errno, which is logged. -ECONNRESET means
      * "not undone yet": the owner must call hooks_undo() again. It is also called after a failed or
      * cancelled `begin`. A run-once hook is undone only once, however often its `begin` was
      * tried. */
-    int (*undo)(void *of, struct err *err);
+    int (*undo)(void *owner, struct err *err);
     /* Frees the hook's memory without undoing anything, because the task may outlive the agent. */
-    void (*leave)(void *of);
+    void (*release)(void *owner);
 };
 
-struct steps;
+struct hooks;
 /* Notifications to the owner. */
-struct steps_ops {
+struct hooks_ops {
     /* All hooks have succeeded. May be called from inside hooks_begin(). */
-    void (*ready)(void *of);
-    void (*failed)(void *of, const struct step *step, const struct step_failure *f);
+    void (*ready)(void *owner);
+    void (*failed)(void *owner, const struct hook *hook, const struct hook_failure *f);
     /* Optional. Called when hooks_undo() has finished. `broken` means that a hook could not be
      * undone, which has been logged. */
-    void (*undone)(void *of, bool all, bool broken);
+    void (*undone)(void *owner, bool all, bool broken);
 };
 
 /* The progress of one owner's hooks. */
-struct steps {
-    const struct step *const *rows; /* NULL-terminated, with at most 64 hooks. */
-    const struct steps_ops *ops;
-    void *of;
-    struct step_state *states;
+struct hooks {
+    const struct hook *const *table; /* NULL-terminated, with at most 64 hooks. */
+    const struct hooks_ops *ops;
+    void *owner;
+    struct hook_state *states;
     uint64_t begun; /* A bit for each hook that must be undone. */
     uint64_t done;  /* A bit for each run-once hook that has succeeded. */
-    size_t at;      /* The index of the current hook. */
-    enum { STEPS_REST, STEPS_BEGIN, STEPS_UNDO } doing;
-    bool waits;  /* The current hook has returned HOOK_WAITS. */
-    bool all;    /* The run-once hooks are undone too. */
-    bool broken; /* A hook could not be undone. */
-    bool ends;   /* Undoing starts once a `begin` that cannot be cancelled has completed. */
-    bool next;   /* hooks_begin() was called during an undo, and follows it. */
-    const struct step *only; /* If not NULL, only this hook begins. */
-    bool told;               /* hooks_undo() was called, so `ops->undone` is due at the end. */
+    size_t current; /* The index of the current hook. */
+    enum { HOOKS_IDLE, HOOKS_BEGIN, HOOKS_UNDO } phase;
+    bool waits;         /* The current hook has returned HOOK_WAITS. */
+    bool undo_all;      /* The run-once hooks are undone too. */
+    bool broken;        /* A hook could not be undone. */
+    bool undo_pending;  /* Undoing starts once a `begin` that cannot be cancelled has completed. */
+    bool begin_pending; /* hooks_begin() was called during an undo, and follows it. */
+    const struct hook *only; /* If not NULL, only this hook begins. */
+    bool report_undone;      /* hooks_undo() was called, so `ops->undone` is due at the end. */
 };
 
 /* Pass `done` if an earlier agent has already completed all run-once hooks. */
-void steps_init(struct steps *s, const struct step *const *rows, const struct steps_ops *ops,
-                void *of, bool done);
+void hooks_init(struct hooks *s, const struct hook *const *table, const struct hooks_ops *ops,
+                void *owner, bool done);
 /* Returns whether all run-once hooks have succeeded. */
-bool steps_are_done_once(const struct steps *s);
+bool hooks_setup_done(const struct hooks *s);
 /* Makes the next hooks_begin() repeat a run-once hook. Returns whether that hook had succeeded. */
-bool steps_repeat(struct steps *s, const struct step *row);
+bool hooks_repeat(struct hooks *s, const struct hook *hook);
 /* Returns whether the `begin` of this hook is waiting. */
-bool steps_wait_to_begin(const struct steps *s, const struct step *row);
+bool hooks_waiting_for(const struct hooks *s, const struct hook *hook);
 /* Runs `begin` of each hook that is due, then calls `ops->ready` or `ops->failed`. */
-void steps_begin(struct steps *s);
+void hooks_begin(struct hooks *s);
 /* Works like hooks_begin(), for a single hook. */
-void steps_begin_row(struct steps *s, const struct step *row);
+void hooks_begin_one(struct hooks *s, const struct hook *hook);
 /* Calls `retry` of the hook whose `begin` is waiting, if any. */
-void steps_retry(struct steps *s);
+void hooks_retry(struct hooks *s);
 /* Completes the `begin` or `undo` that has returned HOOK_WAITS. `r` is 0 or a negative errno. `f`
  * describes a failure and may be NULL. */
-void steps_went(struct steps *s, int r, const struct step_failure *f);
+void hooks_complete(struct hooks *s, int r, const struct hook_failure *f);
 /* Logs a partial failure of the current `undo`, which continues with the rest of its work. */
-void steps_undo_failed(struct steps *s, const struct err *err);
+void hooks_undo_failed(struct hooks *s, const struct err *err);
 /* These three call the member of the same name of every hook. */
-void steps_poll(struct steps *s);
-void steps_starting(struct steps *s);
-void steps_started(struct steps *s);
+void hooks_poll(struct hooks *s);
+void hooks_starting(struct hooks *s);
+void hooks_started(struct hooks *s);
 /* Calls `started` of the hooks with `outlives_process`, when a restarted agent has found the task
  * without a process. */
-void steps_resume_completed(struct steps *s);
+void hooks_resume_completed(struct hooks *s);
 /* Calls `undo` of those hooks once the other tasks have ended too. They must not wait. */
-void steps_release_completed(struct steps *s);
-void steps_tokens_changed(struct steps *s);
-bool steps_are_refreshing(const struct steps *s);
+void hooks_release_completed(struct hooks *s);
+void hooks_tokens_changed(struct hooks *s);
+bool hooks_are_refreshing(const struct hooks *s);
 /* Marks every hook as needing an undo, because an earlier agent may have begun it. */
-void steps_found(struct steps *s);
+void hooks_assume_begun(struct hooks *s);
 /* Cancels the current hook, then undoes the per-attempt hooks, or all hooks if `all` is set. */
-void steps_undo(struct steps *s, bool all);
+void hooks_undo(struct hooks *s, bool all);
 /* Cancels the current hook and calls `release` of every hook. Call it before freeing the owner. */
-void steps_leave(struct steps *s);
+void hooks_release(struct hooks *s);
 
 /* The next functions manage a hook's private state. The key is the address of any constant of the
  * hook, such as its `struct hook`. A hook with nothing to do therefore takes no memory.
  * hooks_release() frees all states. */
 /* Returns the state, or NULL. */
-void *steps_state(const struct steps *s, const void *key);
+void *hooks_state(const struct hooks *s, const void *key);
 /* Returns the state, which is zeroed if it is new, or NULL when memory is short. */
-void *steps_make_state(struct steps *s, const void *key, size_t size);
-void steps_drop_state(struct steps *s, const void *key);
+void *hooks_make_state(struct hooks *s, const void *key, size_t size);
+void hooks_drop_state(struct hooks *s, const void *key);

@@ -16,19 +16,19 @@ struct address_state {
 
 const struct driver_network *task_driver_network(const struct task_runner *tr)
 {
-    const struct address_state *s = steps_state(&tr->steps, &step_address);
+    const struct address_state *s = hooks_state(&tr->hooks, &hook_address);
     return s ? &s->network : NULL;
 }
 
-static void read_address(void *of)
+static void read_address(void *owner)
 {
-    struct task_runner *tr = of;
-    struct address_state *s = steps_state(&tr->steps, &step_address);
+    struct task_runner *tr = owner;
+    struct address_state *s = hooks_state(&tr->hooks, &hook_address);
     char link[PATH_MAX], text[1 + sizeof(s->network.ip)] = "";
-    snprintf(link, sizeof(link), "%s/" DRIVER_ADDRESSES "/%s", tr->home->env->config.run_dir,
+    snprintf(link, sizeof(link), "%s/" DRIVER_ADDRESSES "/%s", tr->ctx->env->config.run_dir,
              task_runner_unit(tr).z);
     if (readlink(link, text, sizeof(text) - 1) < 0 && s->is_awaited) {
-        if (s->timer || (s->timer = env_timer_new(tr->home->env, tr)))
+        if (s->timer || (s->timer = env_timer_new(tr->ctx->env, tr)))
             env_timer_start(s->timer, read_address, POLL_MS);
         return;
     }
@@ -40,31 +40,34 @@ static void read_address(void *of)
 
 /* A restarted agent also calls this for a unit that is still starting, whose address comes
  * later. */
-static void on_started(void *of)
+static void on_started(void *owner)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     const struct driver *d = driver_find(tr->task->driver);
     struct address_state *s =
-        d && d->network ? steps_make_state(&tr->steps, &step_address, sizeof(*s)) : NULL;
+        d && d->network ? hooks_make_state(&tr->hooks, &hook_address, sizeof(*s)) : NULL;
     if (!s)
         return;
     s->is_awaited = tr->fsm.state == TFS_STARTING && !tr->unit_started;
     read_address(tr);
 }
 
-static void stop_polling(void *of)
+static void stop_polling(void *owner)
 {
-    const struct task_runner *tr = of;
-    struct address_state *s = steps_state(&tr->steps, &step_address);
+    const struct task_runner *tr = owner;
+    struct address_state *s = hooks_state(&tr->hooks, &hook_address);
     if (s)
         s->timer = env_timer_free(s->timer);
 }
 
-static int undo(void *of, struct err *err unused_arg)
+static int undo_address(void *owner, struct err *err unused_arg)
 {
-    stop_polling(of);
+    stop_polling(owner);
     return 0;
 }
 
-const struct step step_address = {
-    .name = "address", .each = true, .started = on_started, .undo = undo, .leave = stop_polling};
+const struct hook hook_address = {.name = "address",
+                                  .per_attempt = true,
+                                  .started = on_started,
+                                  .undo = undo_address,
+                                  .release = stop_polling};

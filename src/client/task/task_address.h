@@ -6,7 +6,7 @@
 #include <netinet/in.h>
 #include <stdbool.h>
 
-struct step;
+struct hook;
 struct task_runner;
 
 struct driver_network {
@@ -16,4 +16,4 @@ struct driver_network {
 
 /* Returns the network of the task's last attempt, or NULL if its driver makes none. */
 const struct driver_network *task_driver_network(const struct task_runner *tr);
-extern const struct step step_address;
+extern const struct hook hook_address;

@@ -31,11 +31,11 @@ static void on_closed(uv_handle_t *h)
     free(api);
 }
 
-static void stop(struct task_runner *tr)
+static void close_api(struct task_runner *tr)
 {
-    struct task_api **state = steps_state(&tr->steps, &step_api);
+    struct task_api **state = hooks_state(&tr->hooks, &hook_api);
     struct task_api *api = state ? *state : NULL;
-    steps_drop_state(&tr->steps, &step_api);
+    hooks_drop_state(&tr->hooks, &hook_api);
     if (!api)
         return;
     env_timer_free(api->timer);
@@ -44,7 +44,7 @@ static void stop(struct task_runner *tr)
 
 static void accept_connections(void *user);
 
-static void on_visitor(uv_poll_t *poll, int status unused_arg, int events unused_arg)
+static void on_connection(uv_poll_t *poll, int status unused_arg, int events unused_arg)
 {
     static const struct retry_policy policy = {20 * NSEC_MSEC, NSEC_SEC};
     struct task_api *api = container_of(poll, struct task_api, poll);
@@ -65,11 +65,11 @@ static void on_visitor(uv_poll_t *poll, int status unused_arg, int events unused
 static void accept_connections(void *user)
 {
     struct task_api *api = user;
-    (void)uv_poll_start(&api->poll, UV_READABLE, on_visitor);
+    (void)uv_poll_start(&api->poll, UV_READABLE, on_connection);
 }
 
 /* The directory is the task's, which may have put anything in the socket's place meanwhile. */
-static int give_to_task(int dir, const struct user_ids *user, bool for_all)
+static int chown_socket(int dir, const struct user_ids *user, bool for_all)
 {
     char link[40];
     struct stat st;
@@ -94,7 +94,7 @@ static int listen_in(int dir, const struct user_ids *user, bool for_all)
     cleanup_fd int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0 || bind(fd, (const void *)&sa, sizeof(sa)) < 0)
         return -errno;
-    int r = give_to_task(dir, user, for_all);
+    int r = chown_socket(dir, user, for_all);
     if (r == 0 && listen(fd, 128) < 0)
         r = -errno;
     return r < 0 ? r : take_fd(&fd);
@@ -104,31 +104,31 @@ static int open_secrets(const struct task_runner *tr, struct err *err)
 {
     char rel[300];
     snprintf(rel, sizeof(rel), "%s/secrets", tr->task->name);
-    return alloc_dir_open_confined(&tr->home->dir, rel, O_RDONLY | O_DIRECTORY, err);
+    return alloc_dir_open_confined(&tr->ctx->dir, rel, O_RDONLY | O_DIRECTORY, err);
 }
 
-static int serve(struct task_runner *tr, struct err *err)
+static int start_listening(struct task_runner *tr, struct err *err)
 {
     struct user_ids user = {0};
     int r = task_runner_user_ids(tr, &user, err);
     cleanup_fd int dir = r < 0 ? r : open_secrets(tr, err);
     if (dir < 0)
         return dir;
-    struct task_api **state = steps_make_state(&tr->steps, &step_api, sizeof(*state));
+    struct task_api **state = hooks_make_state(&tr->hooks, &hook_api, sizeof(*state));
     struct task_api *api = state ? calloc(1, sizeof(*api)) : NULL;
-    struct client_timer *timer = api ? env_timer_new(tr->home->env, api) : NULL;
+    struct client_timer *timer = api ? env_timer_new(tr->ctx->env, api) : NULL;
     cleanup_fd int fd =
         timer ? listen_in(dir, &user, driver_find(tr->task->driver)->own_image) : -ENOMEM;
-    r = fd < 0 ? fd : uv_poll_init(tr->home->env->loop, &api->poll, fd);
+    r = fd < 0 ? fd : uv_poll_init(tr->ctx->env->loop, &api->poll, fd);
     if (r < 0) {
         env_timer_free(timer);
         free(api);
-        steps_drop_state(&tr->steps, &step_api);
+        hooks_drop_state(&tr->hooks, &hook_api);
         return err_errno(err, r, "secrets/" TASK_API_SOCKET);
     }
     api->fd = take_fd(&fd);
-    api->env = tr->home->env;
-    api->number = ++tr->home->env->api_sockets;
+    api->env = tr->ctx->env;
+    api->number = ++tr->ctx->env->api_sockets;
     api->timer = timer;
     *state = api;
     accept_connections(api);
@@ -136,42 +136,42 @@ static int serve(struct task_runner *tr, struct err *err)
 }
 
 /* A failure is only logged, because the task may not need the API. */
-static void open_api(void *of)
+static void open_api(void *owner)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     struct err err = {0};
-    if (!steps_state(&tr->steps, &step_api) && tr->home->env->config.serve &&
-        task_shows_identities(tr->task) && serve(tr, &err) < 0)
-        log_warn("client", "alloc_id=%s task=%s: no API for the task: %s", UUID_Z(&tr->home->id),
+    if (!hooks_state(&tr->hooks, &hook_api) && tr->ctx->env->config.serve &&
+        task_exposes_identity(tr->task) && start_listening(tr, &err) < 0)
+        log_warn("client", "alloc_id=%s task=%s: no API for the task: %s", UUID_Z(&tr->ctx->id),
                  tr->task->name, err.text);
 }
 
-static int begin_api(void *of, struct step_failure *f unused_arg)
+static int begin_api(void *owner, struct hook_failure *f unused_arg)
 {
-    open_api(of);
+    open_api(owner);
     return 0;
 }
 
-static int undo_api(void *of, struct err *err unused_arg)
+static int undo_api(void *owner, struct err *err unused_arg)
 {
-    struct task_runner *tr = of;
-    if (!task_shows_identities(tr->task))
+    struct task_runner *tr = owner;
+    if (!task_exposes_identity(tr->task))
         return 0;
     cleanup_fd int dir = open_secrets(tr, NULL);
-    stop(tr);
+    close_api(tr);
     if (dir >= 0)
         (void)unlinkat(dir, TASK_API_SOCKET, 0);
     return 0;
 }
 
-static void leave(void *of)
+static void release_api(void *owner)
 {
-    stop(of);
+    close_api(owner);
 }
 
-const struct step step_api = {.name = "api",
-                              .each = true,
+const struct hook hook_api = {.name = "api",
+                              .per_attempt = true,
                               .begin = begin_api,
                               .started = open_api,
                               .undo = undo_api,
-                              .leave = leave};
+                              .release = release_api};

@@ -9,7 +9,7 @@
 #include "client/task/task_runner.h"
 #include "systemd/limits.h"
 
-void task_home_cgroup(const struct task_home *h, const char *service, struct buf *b)
+void alloc_context_cgroup(const struct alloc_context *h, const char *service, struct buf *b)
 {
     char link[4096], path[4096];
     struct unit_name slice = unit_name_slice(&h->id);
@@ -23,10 +23,11 @@ void task_home_cgroup(const struct task_home *h, const char *service, struct buf
         unit_cgroup_path(b, slice.z, service);
 }
 
-int task_home_sample(const struct task_home *h, const char *service, struct cgstat_sample *ret)
+int alloc_context_sample(const struct alloc_context *h, const char *service,
+                         struct cgstat_sample *ret)
 {
     cleanup_buf struct buf b = {0};
-    task_home_cgroup(h, service, &b);
+    alloc_context_cgroup(h, service, &b);
     struct cgstat *cg = NULL;
     int r = b.failed ? -ENOMEM : cgstat_open(b.p, &cg);
     if (r == 0)
@@ -35,10 +36,10 @@ int task_home_sample(const struct task_home *h, const char *service, struct cgst
     return r;
 }
 
-void task_home_see_ooms(struct task_home *h, const struct task_runner *only)
+void alloc_context_ack_ooms(struct alloc_context *h, const struct task_runner *only)
 {
     struct cgstat_sample s = {0};
-    if (task_home_sample(h, NULL, &s) < 0)
+    if (alloc_context_sample(h, NULL, &s) < 0)
         return;
     for (size_t i = 0; i < h->n_tasks; i++)
         if (only ? &h->tasks[i] == only : task_fsm_has_unit(&h->tasks[i].fsm))
@@ -57,7 +58,7 @@ bool cgroup_has_limits(const char *cgroup, const struct unit_limits *l)
     return r != -EIO && !(missing & LIMITS_IO);
 }
 
-static void on_weighed(void *user unused_arg, int r, const struct err *err)
+static void on_weight_set(void *user unused_arg, int r, const struct err *err)
 {
     if (r < 0 && r != -ENOENT && r != -ECONNRESET)
         log_warn("client", "weight of a task: %s", err->text);
@@ -88,22 +89,22 @@ static void keep_limits(const char *cgroup, struct unit_limits *l)
 }
 
 /* Corrects a CPU weight that was set by runc, whose formula has changed, or by an earlier agent. */
-static void weigh(void *of)
+static void fix_cpu_weight(void *owner)
 {
-    struct task_runner *tr = of;
-    struct client_env *env = tr->home->env;
-    const struct allocated_resources *all = tr->home->alloc->resources;
+    struct task_runner *tr = owner;
+    struct client_env *env = tr->ctx->env;
+    const struct allocated_resources *all = tr->ctx->alloc->resources;
     struct unit_limits l = {
         .cpu_weight = driver_weight(all, all ? omap_get(&all->tasks, tr->task->name) : NULL)};
-    struct unit_name slice = unit_name_slice(&tr->home->id);
+    struct unit_name slice = unit_name_slice(&tr->ctx->id);
     cleanup_buf struct buf path = {0};
-    task_home_cgroup(tr->home, task_runner_unit(tr).z, &path);
+    alloc_context_cgroup(tr->ctx, task_runner_unit(tr).z, &path);
     const char *unit = path.failed ? "" : strrchr(path.p, '/') + 1;
     if ((!has_suffix(unit, ".service") && !has_suffix(unit, ".scope")) ||
         cgroup_has_limits(path.p, &l))
         return;
     keep_limits(path.p, &l);
-    (void)units_set_limits(env->units, unit, slice.z, &l, true, on_weighed, env);
+    (void)units_set_limits(env->units, unit, slice.z, &l, true, on_weight_set, env);
 }
 
-const struct step step_weight = {.name = "weight", .started = weigh};
+const struct hook hook_weight = {.name = "weight", .started = fix_cpu_weight};

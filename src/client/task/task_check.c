@@ -5,7 +5,7 @@
 #include "client/task/task_runner.h"
 #include "drivers/table.h"
 
-static const char *unsupported(const struct task *t, const struct task_group *g)
+static const char *find_unsupported(const struct task *t, const struct task_group *g)
 {
     if (t->resources && t->resources->devices.n > 0)
         return "not supported: device blocks";
@@ -15,7 +15,7 @@ static const char *unsupported(const struct task *t, const struct task_group *g)
 static int check_ids(const struct driver *d, const struct user_limits *l,
                      const struct user_ids *user, struct err *err)
 {
-    if (l->allowed_users.n == 0 || user_is_among(user, &l->allowed_users))
+    if (l->allowed_users.n == 0 || user_is_listed(user, &l->allowed_users))
         return user_check(user, l->denied_uids, l->denied_gids, err);
     cleanup_arena struct arena *a = arena_new(0);
     return err_set(err, -EPERM,
@@ -28,7 +28,7 @@ static int check_ids(const struct driver *d, const struct user_limits *l,
 /* Another namespace's user may not exist yet, so its name or number is refused without it. */
 static int check_named_user(const struct task_runner *tr, struct err *err)
 {
-    const struct task_users_config *cf = &tr->home->env->config.users;
+    const struct task_users_config *cf = &tr->ctx->env->config.users;
     const char *named = tr->task->user;
     char own[USER_NAME_SIZE];
     struct user_ids user;
@@ -39,7 +39,7 @@ static int check_named_user(const struct task_runner *tr, struct err *err)
     const bool reserved = !exists && cf->per_namespace && parse_u64(str_of(named), &id) == 0 &&
                           (uid_t)id >= cf->min_id && (uid_t)id <= cf->max_id;
     const char *name = exists ? user.name : named;
-    user_of_namespace(nonull(tr->home->alloc->ns), own);
+    user_of_namespace(nonull(tr->ctx->alloc->ns), own);
     if (reserved || (has_prefix(name, USER_NAMESPACE_PREFIX) && !streq(name, own)))
         return err_set(err, -EPERM,
                        "running as user \"%s\" is disallowed: it is reserved for another namespace",
@@ -55,9 +55,9 @@ static int check_named_user(const struct task_runner *tr, struct err *err)
 /* As in Nomad, an isolated task may not run as root unless the node's options allow it. */
 static int check_user(struct task_runner *tr, struct err *err)
 {
-    const struct client_config *cf = &tr->home->env->config;
+    const struct client_config *cf = &tr->ctx->env->config;
     const char *drivers = smap_get(&cf->options, "user.checked_drivers");
-    const char *denied = env_option(tr->home->env, "user.denylist", "user.blacklist");
+    const char *denied = env_option(tr->ctx->env, "user.denylist", "user.blacklist");
     struct user_ids user;
     int r = check_named_user(tr, err);
     if (r < 0)
@@ -75,16 +75,16 @@ static int check_user(struct task_runner *tr, struct err *err)
                        task_runner_user(tr));
     const struct driver *d = driver_find(tr->task->driver);
     const struct user_limits *limits = driver_user_limits(&cf->host, d);
-    const struct user_ids *root = *user.name ? NULL : user_cache_find(tr->home->env, "root");
+    const struct user_ids *root = *user.name ? NULL : user_cache_find(tr->ctx->env, "root");
     if (root) /* The task names no user, and root's groups may be denied. */
         user = *root;
     return limits ? check_ids(d, limits, &user, err) : 0;
 }
 
-static int check(void *of, struct step_failure *f)
+static int begin_validation(void *owner, struct hook_failure *f)
 {
-    struct task_runner *tr = of;
-    const char *no = unsupported(tr->task, tr->home->group);
+    struct task_runner *tr = owner;
+    const char *no = find_unsupported(tr->task, tr->ctx->group);
     f->final = true;
     if (!driver_find(tr->task->driver)) {
         f->note = NOTE_DRIVER_FAILURE;
@@ -95,4 +95,4 @@ static int check(void *of, struct step_failure *f)
     return no ? err_set(&f->err, -ENOTSUP, "%s", no) : check_user(tr, &f->err);
 }
 
-const struct step step_check = {.name = "check", .begin = check};
+const struct hook hook_validate = {.name = "check", .begin = begin_validation};

@@ -13,30 +13,30 @@ int task_runner_make_directory(struct task_runner *tr, struct err *err)
     int r = task_runner_user_ids(tr, &ids, err);
     if (r < 0)
         return r;
-    r = alloc_dir_make_task(&tr->home->dir, tr->task->name, ids.uid, ids.gid, err);
+    r = alloc_dir_make_task(&tr->ctx->dir, tr->task->name, ids.uid, ids.gid, err);
     return r == 0 && driver_find(tr->task->driver)->own_image
-               ? alloc_dir_close_task(&tr->home->dir, tr->task->name, err)
+               ? alloc_dir_close_task(&tr->ctx->dir, tr->task->name, err)
                : r;
 }
 
-static int begin_directory(void *of, struct step_failure *f)
+static int begin_directory(void *owner, struct hook_failure *f)
 {
-    task_runner_note(of,
-                     &(struct task_note){.type = NOTE_SETUP, .text = "Building Task Directory"});
-    int r = task_runner_make_directory(of, &f->err);
+    task_emit_event(owner,
+                    &(struct task_note){.type = NOTE_SETUP, .text = "Building Task Directory"});
+    int r = task_runner_make_directory(owner, &f->err);
     f->final = r == -EINVAL || r == -EXDEV;
     return r;
 }
 
-const struct step step_directory = {.name = "directory", .begin = begin_directory};
+const struct hook hook_directory = {.name = "directory", .begin = begin_directory};
 
 static int write_payload(struct task_runner *tr, struct err *err)
 {
     const struct dispatch_payload *p = tr->task->dispatch_payload;
-    struct str bytes = tr->home->alloc->job->payload;
+    struct str bytes = tr->ctx->alloc->job->payload;
     if (!p || isempty(p->file))
         return 0;
-    const struct task_root root = {.alloc = tr->home->dir.path, .task = tr->task->name};
+    const struct task_root root = {.alloc = tr->ctx->dir.path, .task = tr->task->name};
     cleanup_arena struct arena *a = arena_new(0);
     const char *rel, *path = a ? arena_printf(a, "local/%s", p->file) : NULL;
     struct user_ids user;
@@ -48,14 +48,14 @@ static int write_payload(struct task_runner *tr, struct err *err)
     if (r < 0)
         return r;
     const struct alloc_file_owner own = {user.uid, user.gid, 0644};
-    return alloc_file_write(&tr->home->dir, tr->task->name, rel, bytes, &own, err);
+    return alloc_file_write(&tr->ctx->dir, tr->task->name, rel, bytes, &own, err);
 }
 
-static int begin_payload(void *of, struct step_failure *f)
+static int begin_payload(void *owner, struct hook_failure *f)
 {
-    int r = write_payload(of, &f->err);
+    int r = write_payload(owner, &f->err);
     f->final = r == -EINVAL || r == -EXDEV;
     return r;
 }
 
-const struct step step_payload = {.name = "payload", .begin = begin_payload};
+const struct hook hook_payload = {.name = "payload", .begin = begin_payload};

@@ -126,7 +126,7 @@ static void add_limits(struct build *b, const struct task_env_spec *s)
 /* NOMAD_TOKEN and NOMAD_TOKEN_<name>, and where the API is that takes them. */
 static void add_tokens(struct build *b, const struct task_env_spec *s)
 {
-    if (!s->task || !task_shows_identities(s->task))
+    if (!s->task || !task_exposes_identity(s->task))
         return;
     put(b, "NOMAD_UNIX_ADDR",
         arena_printf(b->a, "unix://%s/" TASK_API_SOCKET, nonull(s->secrets_dir)));

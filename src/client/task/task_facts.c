@@ -9,7 +9,7 @@
 
 nsec_t task_runner_kill_timeout(const struct task_runner *tr)
 {
-    nsec_t most = tr->home->env->config.max_kill_timeout, asked = tr->task->kill_timeout;
+    nsec_t most = tr->ctx->env->config.max_kill_timeout, asked = tr->task->kill_timeout;
     asked = asked > 0 ? asked : 5 * NSEC_SEC;
     return most > 0 ? MIN(asked, most) : asked;
 }
@@ -22,17 +22,17 @@ int task_runner_kill_signal(const struct task_runner *tr)
 
 struct unit_name task_runner_unit_of(const struct task_runner *tr, uint32_t attempt)
 {
-    return attempt ? unit_name_service(&tr->home->id, str_of(tr->task->name), attempt)
+    return attempt ? unit_name_service(&tr->ctx->id, str_of(tr->task->name), attempt)
                    : (struct unit_name){0};
 }
 
 struct task_root task_runner_root(const struct task_runner *tr)
 {
     const struct driver *d = driver_find(tr->task->driver);
-    return (struct task_root){tr->home->dir.path, tr->task->name, d && d->own_root};
+    return (struct task_root){tr->ctx->dir.path, tr->task->name, d && d->own_root};
 }
 
-void task_runner_note(struct task_runner *tr, const struct task_note *n)
+void task_emit_event(struct task_runner *tr, const struct task_note *n)
 {
     cleanup_free char *text = n->text ? strdup(n->text) : NULL;
     cleanup_free char *detail = n->detail ? strdup(n->detail) : NULL;
@@ -43,13 +43,13 @@ void task_runner_note(struct task_runner *tr, const struct task_note *n)
         task_runner_redact(tr, detail);
     redacted.text = text;
     redacted.detail = detail;
-    tr->home->has_unreported_events = true;
+    tr->ctx->has_unreported_events = true;
     if (task_status_note(&tr->status, &redacted, now_wall()) < 0)
         log_error("client", "out of memory: event \"%s\" of task %s is lost",
                   task_note_type_name(n->type), tr->task->name);
 }
 
-struct task_runner *task_home_find(const struct task_home *h, const char *name)
+struct task_runner *alloc_context_task(const struct alloc_context *h, const char *name)
 {
     for (size_t i = 0; i < h->n_tasks; i++)
         if (streq(h->tasks[i].task->name, name))
@@ -73,8 +73,8 @@ bool task_keeps_credentials(const struct task_runner *tr)
         return true;
     if (!task_may_leave_credentials(tr) || tr->fsm.killed || tr->status.head.failed)
         return false;
-    for (size_t i = 0; i < tr->home->n_tasks; i++)
-        if (tr->home->tasks[i].fsm.state != TFS_DEAD)
+    for (size_t i = 0; i < tr->ctx->n_tasks; i++)
+        if (tr->ctx->tasks[i].fsm.state != TFS_DEAD)
             return true;
     return false;
 }

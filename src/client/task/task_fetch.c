@@ -19,15 +19,15 @@
 #include "drivers/container_user.h"
 #include "drivers/secrets_tree.h"
 
-#define AT_A_TIME 3
-#define PROGRESS_EVERY (30 * NSEC_SEC)
+#define PARALLEL_MAX 3
+#define PROGRESS_INTERVAL (30 * NSEC_SEC)
 #define NETWORK_HINT                                                                               \
     " (the download runs in the allocation's network, unless the agent's configuration has "       \
     "client.artifact.use_host_network)"
 #define MEMORY_HINT " (a larger memory or memory_max of the task raises the limit of its downloads)"
 
 /* The download of one artifact. */
-struct one {
+struct download {
     struct task_fetch *f;
     size_t index;
     struct arena *a;
@@ -54,22 +54,22 @@ struct artifacts_state {
 struct task_fetch {
     struct task_runner *tr;
     struct artifacts_state *state;
-    struct one *items; /* The artifacts that the task lacks, in the job's order. */
-    size_t n, begun;   /* The number of items, and how many have been started. */
-    nsec_t told;
+    struct download *items; /* The artifacts that the task lacks, in the job's order. */
+    size_t n, begun;        /* The number of items, and how many have been started. */
+    nsec_t reported_at;
     struct user_ids user;
     struct placement *placing; /* The placement in progress, or NULL. */
     bool final;
     /* begin_artifacts() is still running, and whether the work has finished meanwhile. */
-    bool beginning, over;
+    bool beginning, finished;
     char text[ERR_TEXT_MAX]; /* The message of the first failure. */
 };
 
-static void go_on(struct task_fetch *f);
+static void advance_downloads(struct task_fetch *f);
 
 /* ---- completion ---- */
 
-static void one_drop(struct client_env *env, struct one *o)
+static void download_clear(struct client_env *env, struct download *o)
 {
     if (o->unit)
         o->unit = fetch_unit_discard(o->unit);
@@ -84,32 +84,32 @@ static void one_drop(struct client_env *env, struct one *o)
 static void fetch_free(struct task_fetch *f)
 {
     for (size_t i = 0; i < f->n; i++)
-        one_drop(f->tr->home->env, &f->items[i]);
+        download_clear(f->tr->ctx->env, &f->items[i]);
     f->state->fetch = NULL;
     free(f->items);
     free(f);
 }
 
-static int finish(struct task_fetch *f, struct step_failure *ret)
+static int collect_result(struct task_fetch *f, struct hook_failure *ret)
 {
-    *ret = (struct step_failure){.note = NOTE_DOWNLOAD_FAILED, .final = f->final};
+    *ret = (struct hook_failure){.note = NOTE_DOWNLOAD_FAILED, .final = f->final};
     int r = *f->text ? err_set(&ret->err, -EIO, "%s", f->text) : 0;
-    struct steps *steps = &f->tr->steps;
+    struct hooks *hooks = &f->tr->hooks;
     fetch_free(f);
     if (r == 0)
-        steps_drop_state(steps, &step_artifacts);
+        hooks_drop_state(hooks, &hook_artifacts);
     return r;
 }
 
-static void end(struct task_fetch *f)
+static void complete_hook(struct task_fetch *f)
 {
     struct task_runner *tr = f->tr;
-    struct step_failure why;
-    f->over = true;
+    struct hook_failure why;
+    f->finished = true;
     if (f->beginning)
         return;
-    int r = finish(f, &why);
-    steps_went(&tr->steps, r, &why);
+    int r = collect_result(f, &why);
+    hooks_complete(&tr->hooks, r, &why);
 }
 
 /* Any of the task's secrets may have been interpolated into a URL. */
@@ -120,7 +120,7 @@ static void hide_secrets(const struct task_runner *tr, char *text)
 }
 
 /* Records the first failure. advance_downloads() then cancels the rest. */
-static void fail(struct one *o, int error, const char *text)
+static void fail_download(struct download *o, int error, const char *text)
 {
     struct task_fetch *f = o->f;
     const struct artifact *raw = f->tr->task->artifacts.items[o->index];
@@ -163,15 +163,16 @@ static int check_memory(struct placement *p)
     cleanup_free char *task = strndup(p->rel, strcspn(p->rel, "/"));
     if (!task)
         return -ENOMEM;
-    return secrets_exceed(&p->root, task, p->memory_mb, 0) ? secrets_refuse(p->memory_mb, &p->err)
-                                                           : 0;
+    return secrets_exceed(&p->root, task, p->memory_mb, 0)
+               ? secrets_limit_error(p->memory_mb, &p->err)
+               : 0;
 }
 
 static void run_placement(struct env_work *w)
 {
     struct placement *p = container_of(w, struct placement, work);
     cleanup_fd int to = alloc_dir_open_or_make(&p->root, p->rel, &p->err);
-    if (!p->memory_mb && secrets_top_of(&p->root, p->rel) != p->root.path) {
+    if (!p->memory_mb && secrets_base_dir(&p->root, p->rel) != p->root.path) {
         p->error = err_set(&p->err, -ENOSPC, "its destination moved into memory meanwhile");
         return;
     }
@@ -193,28 +194,28 @@ static void on_placed(struct env_work *w, struct client_env *env)
 {
     struct placement *p = container_of(w, struct placement, work);
     struct task_runner *tr = env ? p->tr : NULL;
-    struct artifacts_state *state = tr ? steps_state(&tr->steps, &step_artifacts) : NULL;
+    struct artifacts_state *state = tr ? hooks_state(&tr->hooks, &hook_artifacts) : NULL;
     struct task_fetch *f = state ? state->fetch : NULL;
     if (tr) {
-        tr->home->placements--;
-        tr->home->ops->placed(tr->home);
+        tr->ctx->placements--;
+        tr->ctx->ops->schedule(tr->ctx);
     }
     if (f && f->placing == p) { /* Otherwise it was cancelled, and perhaps restarted. */
-        struct one *o = &f->items[state->next];
+        struct download *o = &f->items[state->next];
         f->placing = NULL;
         if (p->error < 0)
-            fail(o, p->error, p->err.text);
+            fail_download(o, p->error, p->err.text);
         else
             state->next++;
-        one_drop(env, o);
-        go_on(f);
+        download_clear(env, o);
+        advance_downloads(f);
     }
     placement_free(p);
 }
 
-static int place(struct task_fetch *f, struct one *o)
+static int start_placement(struct task_fetch *f, struct download *o)
 {
-    struct task_home *h = f->tr->home;
+    struct alloc_context *h = f->tr->ctx;
     struct placement *p = calloc(1, sizeof(*p));
     if (!p)
         return -ENOMEM;
@@ -305,7 +306,7 @@ static const char *without_credentials(struct arena *a, const char *proxy)
 
 /* A job decides what names and loopback addresses mean in its own network. It can pose as a proxy
  * there, and with `insecure` as any server that the operator's variables hold credentials for. */
-static int add_environment(struct one *o, const char *variables)
+static int add_environment(struct download *o, const char *variables)
 {
     const bool own_network = o->network.namespace_path;
     struct smap *env = &o->spec.env;
@@ -321,7 +322,7 @@ static int add_environment(struct one *o, const char *variables)
 }
 
 /* Only a download that names files of the node gets to see the allowed directories. */
-static int allow_local_files(struct one *o, const struct artifact_limits *l, struct err *err)
+static int allow_local_files(struct download *o, const struct artifact_limits *l, struct err *err)
 {
     const char *const paths[] = {o->spec.local, fetch_local_path(o->a, o->spec.digest_url)};
     int r = 0;
@@ -335,9 +336,9 @@ static int allow_local_files(struct one *o, const struct artifact_limits *l, str
 }
 
 /* A download reaches what its task reaches, and shares the cache only with others that do. */
-static int choose_network(struct one *o)
+static int choose_network(struct download *o)
 {
-    const struct task_home *h = o->f->tr->home;
+    const struct alloc_context *h = o->f->tr->ctx;
     const struct client_config *cf = &h->env->config;
     const char *mode = cf->artifact.host_network ? "host" : network_mode_of(h->group);
     const char *ns = nonull(h->alloc->ns);
@@ -358,11 +359,11 @@ static int64_t lower_limit(int64_t configured, int64_t limit)
 }
 
 /* An artifact in a task's secrets takes no more of the node's memory than that task may. */
-static void limit_to_memory(struct one *o)
+static void limit_to_memory(struct download *o)
 {
-    const struct task_home *h = o->f->tr->home;
+    const struct alloc_context *h = o->f->tr->ctx;
     /* The secrets of another task may move into memory during the download. */
-    if (!secrets_part_of(o->rel) || access(nonull(h->dir.secrets), F_OK) < 0)
+    if (!secrets_prefix_length(o->rel) || access(nonull(h->dir.secrets), F_OK) < 0)
         return;
     for (size_t i = 0; i < h->n_tasks; i++)
         if (str_eqz(str_n(o->rel, strcspn(o->rel, "/")), h->tasks[i].task->name))
@@ -373,10 +374,10 @@ static void limit_to_memory(struct one *o)
     o->spec.max_bytes = lower_limit(o->spec.max_bytes, o->memory_mb << 20);
 }
 
-static int make_spec(struct one *o, struct err *err)
+static int make_spec(struct download *o, struct err *err)
 {
     struct task_runner *tr = o->f->tr;
-    const struct artifact_limits *l = &tr->home->env->config.artifact;
+    const struct artifact_limits *l = &tr->ctx->env->config.artifact;
     struct fetch_spec *s = &o->spec;
     const struct task_root root = task_runner_root(tr);
     struct artifact art;
@@ -407,52 +408,52 @@ static int make_spec(struct one *o, struct err *err)
 
 /* ---- downloading one artifact ---- */
 
-static void tell_progress(void *user, int64_t done, int64_t total)
+static void report_progress(void *user, int64_t done, int64_t total)
 {
-    struct one *o = user;
+    struct download *o = user;
     struct task_fetch *f = o->f;
     nsec_t now = now_mono();
     char text[256], a[24], b[24];
-    if (now - f->told < PROGRESS_EVERY)
+    if (now - f->reported_at < PROGRESS_INTERVAL)
         return;
-    f->told = now;
+    f->reported_at = now;
     size_text((uint64_t)done, a);
     size_text((uint64_t)total, b);
     snprintf(text, sizeof(text),
              total > 0 ? "Client is downloading artifacts: %s of %s"
                        : "Client is downloading artifacts: %s",
              a, b);
-    task_runner_note(f->tr, &(struct task_note){.type = NOTE_DOWNLOADING, .text = text});
+    task_emit_event(f->tr, &(struct task_note){.type = NOTE_DOWNLOADING, .text = text});
     task_changed(f->tr);
 }
 
-static int run_fetcher(struct one *o, const char *content, struct err *err);
+static int run_fetcher(struct download *o, const char *content, struct err *err);
 
-static void on_fetched(void *user, const struct errand_result *result)
+static void on_fetched(void *user, const struct oneshot_result *result)
 {
-    struct one *o = user;
+    struct download *o = user;
     struct err err = {0};
     o->unit = NULL;
     if (result->error == -EBADMSG && o->use.entry) {
         /* The cached file matched its checksum when it arrived, so the disk has corrupted it.
          * Download it again. */
         artifact_cache_reject(&o->use);
-        env_remove_later(o->f->tr->home->env, take_ptr(o->target));
+        env_remove_later(o->f->tr->ctx->env, take_ptr(o->target));
         int r = run_fetcher(o, NULL, &err);
         if (r < 0)
-            fail(o, r, err.text);
+            fail_download(o, r, err.text);
     } else if (result->error < 0) {
         err_set(&err, result->error, "%s%s", result->text, result->oom_killed ? MEMORY_HINT : "");
-        fail(o, result->error, err.text);
+        fail_download(o, result->error, err.text);
     } else {
         o->fetched = true;
     }
-    go_on(o->f);
+    advance_downloads(o->f);
 }
 
 /* The task does not run yet, so a download may use its memory. A destination that is in memory
  * holds the archive and its files at once. */
-static int64_t extra_memory_mb(const struct one *o)
+static int64_t extra_memory_mb(const struct download *o)
 {
     const struct task *t = o->f->tr->task;
     if (o->memory_mb > 0)
@@ -460,10 +461,10 @@ static int64_t extra_memory_mb(const struct one *o)
     return t->resources && t->resources->memory_max_mb < 0 ? -1 : secrets_limit_mb(t);
 }
 
-static int run_fetcher(struct one *o, const char *content, struct err *err)
+static int run_fetcher(struct download *o, const char *content, struct err *err)
 {
-    static const struct fetch_unit_ops ops = {.progress = tell_progress, .done = on_fetched};
-    struct task_home *h = o->f->tr->home;
+    static const struct fetch_unit_ops ops = {.progress = report_progress, .done = on_fetched};
+    struct alloc_context *h = o->f->tr->ctx;
     struct uuid nonce;
     uuid_random(&nonce);
     if (asprintf(&o->target, "%s/" ALLOC_DIR_FETCH_PREFIX "%s-%s",
@@ -481,9 +482,9 @@ static int run_fetcher(struct one *o, const char *content, struct err *err)
     return r < 0 ? r : fetch_unit_start(h->env, &s, &ops, o, &o->unit, err);
 }
 
-static void on_content(void *user, const char *path, const struct errand_result *result)
+static void on_content(void *user, const char *path, const struct oneshot_result *result)
 {
-    struct one *o = user;
+    struct download *o = user;
     struct err err = {0};
     int r = result->error;
     if (path || r == -EFBIG)
@@ -491,14 +492,14 @@ static void on_content(void *user, const char *path, const struct errand_result 
     else
         snprintf(err.text, sizeof(err.text), "%s", result->text);
     if (r < 0)
-        fail(o, r, err.text);
-    go_on(o->f);
+        fail_download(o, r, err.text);
+    advance_downloads(o->f);
 }
 
-static int begin(struct one *o, struct err *err)
+static int start_download(struct download *o, struct err *err)
 {
-    static const struct cache_use_ops ops = {.progress = tell_progress, .ready = on_content};
-    struct artifact_cache *cache = o->f->tr->home->env->cache;
+    static const struct cache_use_ops ops = {.progress = report_progress, .ready = on_content};
+    struct artifact_cache *cache = o->f->tr->ctx->env->cache;
     const char *path = NULL;
     o->a = arena_new(0);
     int r = o->a ? make_spec(o, err) : -ENOMEM;
@@ -513,43 +514,43 @@ static int begin(struct one *o, struct err *err)
 
 static void on_slot(void *user, const struct err *timeout unused_arg)
 {
-    struct one *o = user;
+    struct download *o = user;
     struct err err = {0};
-    int r = begin(o, &err);
+    int r = start_download(o, &err);
     if (r < 0)
-        fail(o, r, err.text);
-    go_on(o->f);
+        fail_download(o, r, err.text);
+    advance_downloads(o->f);
 }
 
 /* Slots are granted in order, so an artifact never holds one that an earlier artifact waits for. */
-static int begin_in_turn(struct one *o, struct err *err)
+static int queue_download(struct download *o, struct err *err)
 {
     static const struct slot_limits limits = {"downloads", .per_alloc = 8, .per_job = 16};
-    const struct task_home *h = o->f->tr->home;
+    const struct alloc_context *h = o->f->tr->ctx;
     const struct slot_request request = {.limits = &limits, .alloc = h->alloc};
     int r = slot_acquire(h->env, &request, on_slot, o, &o->slot);
-    return r == 0 ? begin(o, err) : r;
+    return r == 0 ? start_download(o, err) : r;
 }
 
 /* ---- scheduling the downloads ---- */
 
-static void go_on(struct task_fetch *f)
+static void advance_downloads(struct task_fetch *f)
 {
     struct err err = {0};
     size_t *next = &f->state->next;
     if (!*f->text && !f->placing && *next < f->n && f->items[*next].fetched) {
-        int r = place(f, &f->items[*next]);
+        int r = start_placement(f, &f->items[*next]);
         if (r < 0)
-            fail(&f->items[*next], r, "");
+            fail_download(&f->items[*next], r, "");
     }
-    while (!*f->text && f->begun < MIN(f->n, *next + AT_A_TIME)) {
-        struct one *o = &f->items[f->begun++];
-        int r = begin_in_turn(o, &err);
+    while (!*f->text && f->begun < MIN(f->n, *next + PARALLEL_MAX)) {
+        struct download *o = &f->items[f->begun++];
+        int r = queue_download(o, &err);
         if (r < 0)
-            fail(o, r, err.text);
+            fail_download(o, r, err.text);
     }
     if (!f->placing && (*f->text || *next == f->n))
-        end(f);
+        complete_hook(f);
 }
 
 /* Removes the temporary directories that an earlier agent has left. */
@@ -563,7 +564,7 @@ static void remove_leftovers(struct task_runner *tr, const char *top)
         if (has_prefix(e->d_name, ALLOC_DIR_FETCH_PREFIX) && strlen(e->d_name) > task &&
             streq(e->d_name + task, tr->task->name) &&
             asprintf(&path, "%s/%s", top, e->d_name) >= 0)
-            env_remove_later(tr->home->env, path);
+            env_remove_later(tr->ctx->env, path);
     if (dir)
         closedir(dir);
 }
@@ -576,15 +577,15 @@ static bool goes_to_secrets(struct task_runner *tr, size_t index)
     struct artifact art;
     const char *rel;
     return !a || task_runner_artifact(tr, a, tr->task->artifacts.items[index], &art) < 0 ||
-           task_path(&root, a, nonull(art.destination), &rel) < 0 || secrets_part_of(rel);
+           task_path(&root, a, nonull(art.destination), &rel) < 0 || secrets_prefix_length(rel);
 }
 
 static struct task_fetch *fetch_new(struct task_runner *tr)
 {
     size_t n = tr->task->artifacts.n;
-    struct artifacts_state *state = steps_make_state(&tr->steps, &step_artifacts, sizeof(*state));
+    struct artifacts_state *state = hooks_make_state(&tr->hooks, &hook_artifacts, sizeof(*state));
     struct task_fetch *f = calloc(1, sizeof(*f));
-    struct one *items = calloc(n, sizeof(*items));
+    struct download *items = calloc(n, sizeof(*items));
     if (!state || !f || !items) {
         free(f);
         free(items);
@@ -592,18 +593,18 @@ static struct task_fetch *fetch_new(struct task_runner *tr)
     }
     for (size_t i = 0; i < n; i++)
         if (!state->secrets_only || goes_to_secrets(tr, i))
-            items[f->n++] = (struct one){.f = f, .index = i};
+            items[f->n++] = (struct download){.f = f, .index = i};
     f->tr = tr;
     f->state = state;
     f->items = items;
     f->begun = state->next; /* An earlier attempt has placed the preceding ones. */
-    f->told = now_mono();
+    f->reported_at = now_mono();
     return f;
 }
 
-static int begin_artifacts(void *of, struct step_failure *why)
+static int begin_artifacts(void *owner, struct hook_failure *why)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     struct user_ids user;
     if (!tr->task->artifacts.n)
         return 0;
@@ -613,23 +614,23 @@ static int begin_artifacts(void *of, struct step_failure *why)
     if (!f)
         return r < 0 ? r : -ENOMEM;
     if (f->begun >= f->n)
-        return finish(f, why);
+        return collect_result(f, why);
     f->user = user;
     f->state->fetch = f;
-    remove_leftovers(tr, tr->home->dir.path);
-    remove_leftovers(tr, nonull(tr->home->dir.secrets));
-    task_runner_note(tr, &(struct task_note){.type = NOTE_DOWNLOADING});
+    remove_leftovers(tr, tr->ctx->dir.path);
+    remove_leftovers(tr, nonull(tr->ctx->dir.secrets));
+    task_emit_event(tr, &(struct task_note){.type = NOTE_DOWNLOADING});
     task_changed(tr);
     f->beginning = true;
-    go_on(f);
+    advance_downloads(f);
     f->beginning = false;
-    return f->over ? finish(f, why) : STEP_WAITS;
+    return f->finished ? collect_result(f, why) : HOOK_WAITS;
 }
 
-static void cancel_artifacts(void *of)
+static void cancel_artifacts(void *owner)
 {
-    struct task_runner *tr = of;
-    const struct artifacts_state *state = steps_state(&tr->steps, &step_artifacts);
+    struct task_runner *tr = owner;
+    const struct artifacts_state *state = hooks_state(&tr->hooks, &hook_artifacts);
     if (state && state->fetch)
         fetch_free(state->fetch);
 }
@@ -639,16 +640,16 @@ void task_runner_secrets_lost(struct task_runner *tr)
 {
     const struct dispatch_payload *payload = tr->task->dispatch_payload;
     if (payload && strstr(nonull(payload->file), "secrets"))
-        (void)steps_repeat(&tr->steps, &step_payload);
+        (void)hooks_repeat(&tr->hooks, &hook_payload);
     bool repeats = false;
     OBJS_FOR (const struct artifact, x, tr->task->artifacts)
         if (strstr(nonull(x->destination), "secrets") || strstr(nonull(x->destination), "${"))
-            repeats |= steps_repeat(&tr->steps, &step_artifacts);
+            repeats |= hooks_repeat(&tr->hooks, &hook_artifacts);
     struct artifacts_state *state =
-        repeats ? steps_make_state(&tr->steps, &step_artifacts, sizeof(*state)) : NULL;
+        repeats ? hooks_make_state(&tr->hooks, &hook_artifacts, sizeof(*state)) : NULL;
     if (state) /* If memory is short, all artifacts are downloaded again. */
         state->secrets_only = true;
 }
 
-const struct step step_artifacts = {
+const struct hook hook_artifacts = {
     .name = "artifacts", .begin = begin_artifacts, .cancel = cancel_artifacts};

@@ -73,23 +73,23 @@ static int fill_call(const struct credential *c, struct rpc_call *call)
         struct identity_handle *h = arena_new_of(call->arena, struct identity_handle);
         if (!h)
             return -ENOMEM;
-        *h = (struct identity_handle){.alloc_id = tr->home->id,
+        *h = (struct identity_handle){.alloc_id = tr->ctx->id,
                                       .identity = arena_strdup(call->arena, due.items[i]),
                                       .workload = arena_strdup(call->arena, tr->task->name),
                                       .type = WORKLOAD_TASK};
         r = objs_add(call->arena, &args->identities, h);
     }
     /* A server that does not know the allocation yet waits until it does. */
-    args->c.min_query_index = MAX(tr->home->alloc->create_index, (uint64_t)1) - 1;
+    args->c.min_query_index = MAX(tr->ctx->alloc->create_index, (uint64_t)1) - 1;
     args->c.allow_stale = true;
     return r;
 }
 
-static int request(struct credential *c, enum lease_action action unused_arg,
-                   struct err *err unused_arg)
+static int request_signatures(struct credential *c, enum lease_action action unused_arg,
+                              struct err *err unused_arg)
 {
-    const struct client_env *env = c->tr->home->env;
-    struct rpc_call *call = env->calls->begin(env->client, "Alloc.SignIdentities");
+    const struct client_env *env = c->tr->ctx->env;
+    struct rpc_call *call = env->calls->create(env->client, "Alloc.SignIdentities");
     if (!call || fill_call(c, call) < 0) {
         rpc_call_free(call);
         return -ENOMEM;
@@ -98,9 +98,9 @@ static int request(struct credential *c, enum lease_action action unused_arg,
     return c->call ? 0 : -ENOMEM;
 }
 
-static void cancel(struct credential *c)
+static void cancel_request(struct credential *c)
 {
-    c->tr->home->env->calls->drop(c->call);
+    c->tr->ctx->env->calls->abandon(c->call);
 }
 
 /* An expired identity that only the agent uses never delays a start. For the others the start waits
@@ -118,8 +118,8 @@ static const struct credential_kind kind = {.outage = OUTAGE_IDENTITY,
                                             .issuer = "the cluster",
                                             .accepts_expired = accepts_expired,
                                             .stored_term = stored_term,
-                                            .request = request,
-                                            .cancel = cancel,
+                                            .request = request_signatures,
+                                            .cancel = cancel_request,
                                             .write_files = write_files};
 
 void task_renew_identities(struct task_runner *tr, nsec_t restored)
@@ -129,31 +129,31 @@ void task_renew_identities(struct task_runner *tr, nsec_t restored)
 }
 
 /* Nomad's servers send the default identity with the allocation. */
-static int take_given(struct task_runner *tr)
+static int store_default_identity(struct task_runner *tr)
 {
     struct token_record given = {.name = IDENTITY_DEFAULT,
                                  .jwt =
-                                     smap_get(&tr->home->alloc->signed_identities, tr->task->name),
+                                     smap_get(&tr->ctx->alloc->signed_identities, tr->task->name),
                                  .since = now_wall()};
     void *items[] = {&given};
     return !isempty(given.jwt) && !token_find(&tr->tokens.all, IDENTITY_DEFAULT)
-               ? tokens_take(&tr->tokens, &(struct objs){items, 1})
+               ? tokens_merge(&tr->tokens, &(struct objs){items, 1})
                : 0;
 }
 
-static int begin(void *of, struct step_failure *f)
+static int begin_hook(void *owner, struct hook_failure *f)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     if (!task_has_identities(tr->task))
         return 0;
-    return take_given(tr) < 0 ? -ENOMEM : credential_begin(tr, &kind, f);
+    return store_default_identity(tr) < 0 ? -ENOMEM : credential_begin(tr, &kind, f);
 }
 
-static void started(void *of)
+static void on_task_started(void *owner)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     if (task_has_identities(tr->task))
         credential_started(tr, &kind);
 }
 
-CREDENTIAL_STEP(step_identity, "identity");
+CREDENTIAL_HOOK(hook_identity, "identity");

@@ -8,7 +8,7 @@
 #include "client/task/task_runner.h"
 #include "systemd/relay_unit.h"
 
-#define AGAIN_MS 200
+#define RETRY_MS 200
 #define TRIES_MAX 20
 
 /* The hook has this state from its beginning until the unit has the streams. */
@@ -20,7 +20,7 @@ struct task_logs {
 
 static struct task_logs *logs_of(const struct task_runner *tr)
 {
-    return steps_state(&tr->steps, &step_logs);
+    return hooks_state(&tr->hooks, &hook_logs);
 }
 
 int task_logs_stream(const struct task_runner *tr, size_t index)
@@ -29,15 +29,15 @@ int task_logs_stream(const struct task_runner *tr, size_t index)
     return logs ? logs->streams[index] : -1;
 }
 
-static int give_stream(struct task_runner *tr, const struct user_ids *user, size_t i,
-                       struct err *err)
+static int register_stream(struct task_runner *tr, const struct user_ids *user, size_t i,
+                           struct err *err)
 {
     static const char *const names[] = {"stdout", "stderr"};
     const struct log_config *l = tr->task->logs;
     char dir[4200], prefix[300], run[512];
-    snprintf(dir, sizeof(dir), "%s/alloc/logs", tr->home->dir.path);
+    snprintf(dir, sizeof(dir), "%s/alloc/logs", tr->ctx->dir.path);
     snprintf(prefix, sizeof(prefix), "%s.%s", tr->task->name, names[i]);
-    snprintf(run, sizeof(run), "%s/fifo", tr->home->env->config.run_dir);
+    snprintf(run, sizeof(run), "%s/fifo", tr->ctx->env->config.run_dir);
     struct relay_stream_spec s = {
         .dir = run,
         .target_dir = dir,
@@ -63,13 +63,13 @@ static void close_streams(struct task_logs *logs)
     }
 }
 
-static int give_streams(struct task_runner *tr, struct step_failure *f)
+static int register_streams(struct task_runner *tr, struct hook_failure *f)
 {
     struct task_logs *logs = logs_of(tr);
     struct user_ids user;
     int r = task_runner_user_ids(tr, &user, &f->err);
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(logs->streams); i++)
-        r = give_stream(tr, &user, i, &f->err);
+        r = register_stream(tr, &user, i, &f->err);
     f->note = NOTE_DRIVER_FAILURE;
     f->final = task_error_is_final(r);
     if (r < 0)
@@ -78,72 +78,72 @@ static int give_streams(struct task_runner *tr, struct step_failure *f)
 }
 
 /* Schedules a retry if the relay's socket does not exist yet, and returns whether it did. */
-static bool is_tried_again(struct task_runner *tr, int r);
+static bool schedule_retry(struct task_runner *tr, int r);
 
-static void on_again(void *user)
+static void on_retry_timer(void *user)
 {
     struct task_runner *tr = user;
-    struct step_failure f = {0};
-    if (!units_is_up(tr->home->env->units)) { /* Only systemd can start the relay. */
-        env_timer_start(logs_of(tr)->timer, on_again, AGAIN_MS);
+    struct hook_failure f = {0};
+    if (!units_is_up(tr->ctx->env->units)) { /* Only systemd can start the relay. */
+        env_timer_start(logs_of(tr)->timer, on_retry_timer, RETRY_MS);
         return;
     }
-    int r = give_streams(tr, &f);
-    if (!is_tried_again(tr, r))
-        steps_went(&tr->steps, r, &f);
+    int r = register_streams(tr, &f);
+    if (!schedule_retry(tr, r))
+        hooks_complete(&tr->hooks, r, &f);
 }
 
-static bool is_tried_again(struct task_runner *tr, int r)
+static bool schedule_retry(struct task_runner *tr, int r)
 {
     struct task_logs *logs = logs_of(tr);
     if ((r != -ENOTCONN && r != -ECONNRESET) || logs->tries >= TRIES_MAX)
         return false;
     if (!logs->timer)
-        logs->timer = env_timer_new(tr->home->env, tr);
+        logs->timer = env_timer_new(tr->ctx->env, tr);
     if (!logs->timer)
         return false;
     logs->tries++;
-    tr->home->env->ops->ask_relay(tr->home->env);
-    env_timer_start(logs->timer, on_again, AGAIN_MS);
+    tr->ctx->env->ops->request_relay(tr->ctx->env);
+    env_timer_start(logs->timer, on_retry_timer, RETRY_MS);
     return true;
 }
 
-static void forget(void *of)
+static void release_logs(void *owner)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     struct task_logs *logs = logs_of(tr);
     if (!logs)
         return;
     env_timer_free(logs->timer);
     close_streams(logs);
-    steps_drop_state(&tr->steps, &step_logs);
+    hooks_drop_state(&tr->hooks, &hook_logs);
 }
 
-static int begin(void *of, struct step_failure *f)
+static int begin_logs(void *owner, struct hook_failure *f)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     if (tr->task->logs && tr->task->logs->disabled)
         return 0;
-    forget(tr);
-    struct task_logs *logs = steps_make_state(&tr->steps, &step_logs, sizeof(*logs));
+    release_logs(tr);
+    struct task_logs *logs = hooks_make_state(&tr->hooks, &hook_logs, sizeof(*logs));
     if (!logs)
         return -ENOMEM;
     logs->streams[0] = logs->streams[1] = -1;
-    int r = give_streams(tr, f);
-    return is_tried_again(tr, r) ? STEP_WAITS : r;
+    int r = register_streams(tr, f);
+    return schedule_retry(tr, r) ? HOOK_WAITS : r;
 }
 
-static int undo(void *of, struct err *err unused_arg)
+static int undo_logs(void *owner, struct err *err unused_arg)
 {
-    forget(of);
+    release_logs(owner);
     return 0;
 }
 
 /* Once the unit runs, it has its own copies of the streams. */
-const struct step step_logs = {.name = "logs",
-                               .each = true,
-                               .begin = begin,
-                               .cancel = forget,
-                               .started = forget,
-                               .undo = undo,
-                               .leave = forget};
+const struct hook hook_logs = {.name = "logs",
+                               .per_attempt = true,
+                               .begin = begin_logs,
+                               .cancel = release_logs,
+                               .started = release_logs,
+                               .undo = undo_logs,
+                               .release = release_logs};

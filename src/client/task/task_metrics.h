@@ -7,7 +7,7 @@
 
 /* Samples the task's cgroup and passes each CPU and memory gauge to `cb`. Does nothing unless the
  * task is running. */
-void task_metrics(struct task_runner *tr, metric_cb cb, void *ctx);
+void task_metrics_collect(struct task_runner *tr, metric_cb cb, void *ctx);
 /* Increments the counters for the starts, restarts, OOM kills and exits in `fx`. The task runner
  * calls it after each state transition. */
-void task_count(const struct task_runner *tr, const struct task_fsm_effects *fx);
+void task_metrics_count(const struct task_runner *tr, const struct task_fsm_effects *fx);

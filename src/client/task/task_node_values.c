@@ -45,20 +45,20 @@ static struct task_values find_referenced(const struct task_runner *tr)
     struct task_values found = {0};
     add_texts(&texts, &tr->task->env);
     add_texts(&texts, &tr->task->meta);
-    add_texts(&texts, &tr->home->group->meta);
-    add_texts(&texts, &tr->home->alloc->job->meta);
+    add_texts(&texts, &tr->ctx->group->meta);
+    add_texts(&texts, &tr->ctx->alloc->job->meta);
     OBJS_FOR (const struct service, s, tr->task->services)
         model_encode(&service_schema, s, &texts);
     if (texts.n && !texts.failed) {
-        add_referenced(&found, buf_str(&texts), "${meta.", &tr->home->env->node->meta);
-        add_referenced(&found, buf_str(&texts), "${attr.", &tr->home->env->node->attributes);
+        add_referenced(&found, buf_str(&texts), "${meta.", &tr->ctx->env->node->meta);
+        add_referenced(&found, buf_str(&texts), "${attr.", &tr->ctx->env->node->attributes);
     }
     if (found.arena && map_sort(found.arena, &found.map) < 0)
         found.map = (struct smap){0};
     return found;
 }
 
-void task_fix_node_values(struct task_runner *tr)
+void task_pin_node_values(struct task_runner *tr)
 {
     const struct task_values found = find_referenced(tr);
     if (!found.arena && !tr->node_values.arena)

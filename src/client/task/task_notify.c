@@ -92,7 +92,7 @@ void task_announce_tokens(struct task_runner *tr)
     OBJS_FOR (const struct token_record, t, tr->tokens.all)
         has_new |= t->is_unannounced;
     if (has_new && (tr->fsm.state == TFS_RUNNING || tr->fsm.state == TFS_KILL_DELAY) &&
-        !steps_are_refreshing(&tr->steps))
+        !hooks_are_refreshing(&tr->hooks))
         (void)task_notify(tr, false, 0, INT64_MAX, NULL);
 }
 
@@ -146,6 +146,6 @@ void task_outage_set(struct task_runner *tr, enum task_outage kind, const char *
     else if (tr->fsm.state == TFS_SETUP && kind != OUTAGE_SERVICES)
         note.type = NOTE_SETUP;
     task_runner_log(tr, text ? LOGL_WARN : LOGL_INFO, "%s", note.text);
-    task_runner_note(tr, &note);
+    task_emit_event(tr, &note);
     task_changed(tr);
 }

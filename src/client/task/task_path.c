@@ -5,7 +5,7 @@
 
 #include "base/buf.h"
 
-static const char *as_seen(const struct task_root *root, const char *rel)
+static const char *resolve_shared_dir(const struct task_root *root, const char *rel)
 {
     size_t n = strlen(root->task);
     bool shared = root->own_root && has_prefix(rel, root->task) && has_prefix(rel + n, "/alloc/");
@@ -13,7 +13,7 @@ static const char *as_seen(const struct task_root *root, const char *rel)
 }
 
 /* Removes the last component of a path such as "a/b/". Returns false if there is none. */
-static bool climb(struct buf *b)
+static bool drop_last_component(struct buf *b)
 {
     if (b->n == 0)
         return false;
@@ -32,7 +32,7 @@ int task_path(const struct task_root *root, struct arena *a, const char *path, c
     for (const char *p = inside ? path + n : path; *(p += strspn(p, "/"));) {
         size_t k = strcspn(p, "/");
         bool up = k == 2 && p[0] == '.' && p[1] == '.';
-        if (up && !climb(&b))
+        if (up && !drop_last_component(&b))
             return -EXDEV;
         if (!up && !(k == 1 && *p == '.'))
             buf_printf(&b, "%.*s/", (int)k, p);
@@ -41,7 +41,7 @@ int task_path(const struct task_root *root, struct arena *a, const char *path, c
     char *rel = b.failed ? NULL : arena_strndup(a, nonull(b.p), b.n);
     if (!rel)
         return -ENOMEM;
-    const char *seen = inside ? rel : as_seen(root, rel);
+    const char *seen = inside ? rel : resolve_shared_dir(root, rel);
     if (b.n)
         rel[b.n - 1] = '\0';
     *ret = seen;

@@ -11,7 +11,7 @@
 
 struct task_prepare {
     struct task_runner *tr;
-    struct errand *errand;
+    struct oneshot *errand;
     const char *program, *const *argv; /* the driver's, for ever */
     nsec_t told;                       /* 0: nothing yet */
 };
@@ -38,26 +38,26 @@ static void on_progress(void *user, int64_t done, int64_t total)
         snprintf(text, sizeof(text), "Downloading image: %s of %s", size_text((uint64_t)done, a),
                  size_text((uint64_t)total, b));
     p->told = now;
-    task_runner_note(p->tr, &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
+    task_emit_event(p->tr, &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
     task_changed(p->tr);
 }
 
-static void on_done(void *user, const struct errand_result *result)
+static void on_done(void *user, const struct oneshot_result *result)
 {
     struct task_prepare *p = user;
     struct task_runner *tr = p->tr;
-    struct step_failure why = {.note = NOTE_DRIVER_FAILURE,
+    struct hook_failure why = {.note = NOTE_DRIVER_FAILURE,
                                .final = task_error_is_final(result->error)};
-    steps_drop_state(&tr->steps, &step_image);
+    hooks_drop_state(&tr->hooks, &hook_image);
     if (result->error < 0)
         err_set(&why.err, result->error, "%s", result->text);
-    steps_went(&tr->steps, result->error, &why);
+    hooks_complete(&tr->hooks, result->error, &why);
 }
 
 /* Nothing to do: without an errand. */
 static int start(struct task_prepare *p, const struct driver *d, struct err *err)
 {
-    static const struct errand_ops ops = {
+    static const struct oneshot_ops ops = {
         .describe = describe, .progress = on_progress, .done = on_done};
     static const struct slot_limits limits = {"image pulls", .per_alloc = 8, .per_job = 16};
     struct task_runner *tr = p->tr;
@@ -67,44 +67,44 @@ static int start(struct task_prepare *p, const struct driver *d, struct err *err
     if (r == 0 && at.unit.spec.exec) {
         p->program = at.unit.spec.exec;
         p->argv = at.unit.spec.argv;
-        snprintf(name, sizeof(name), ERRAND_IMAGE "%s", tr->task->name);
-        const struct errand_spec s = {.alloc = &tr->home->id,
-                                      .name = name,
-                                      .order = at.unit.order,
-                                      .slot = {.limits = &limits, .alloc = tr->home->alloc}};
-        r = errand_start(tr->home->env, &s, &ops, p, &p->errand, err);
+        snprintf(name, sizeof(name), ONESHOT_IMAGE "%s", tr->task->name);
+        const struct oneshot_spec s = {.alloc = &tr->ctx->id,
+                                       .name = name,
+                                       .request = at.unit.order,
+                                       .slot = {.limits = &limits, .alloc = tr->ctx->alloc}};
+        r = oneshot_start(tr->ctx->env, &s, &ops, p, &p->errand, err);
     }
     attempt_free(&at);
     return r;
 }
 
-static int begin_image(void *of, struct step_failure *why)
+static int begin_image(void *of, struct hook_failure *why)
 {
     struct task_runner *tr = of;
     const struct driver *d = driver_find(tr->task->driver);
     if (!d->prepare)
         return 0;
-    struct task_prepare *p = steps_make_state(&tr->steps, &step_image, sizeof(*p));
+    struct task_prepare *p = hooks_make_state(&tr->hooks, &hook_image, sizeof(*p));
     if (p)
         p->tr = tr;
     int r = p ? start(p, d, &why->err) : -ENOMEM;
     why->note = NOTE_DRIVER_FAILURE;
     why->final = task_error_is_final(r);
     if (r < 0 || !p->errand) {
-        steps_drop_state(&tr->steps, &step_image);
+        hooks_drop_state(&tr->hooks, &hook_image);
         return r;
     }
-    return STEP_WAITS;
+    return HOOK_WAITS;
 }
 
 static void cancel_image(void *of)
 {
     struct task_runner *tr = of;
-    const struct task_prepare *p = steps_state(&tr->steps, &step_image);
+    const struct task_prepare *p = hooks_state(&tr->hooks, &hook_image);
     if (p)
-        errand_cancel(p->errand);
-    steps_drop_state(&tr->steps, &step_image);
+        oneshot_cancel(p->errand);
+    hooks_drop_state(&tr->hooks, &hook_image);
 }
 
-const struct step step_image = {
-    .name = "image", .each = true, .begin = begin_image, .cancel = cancel_image};
+const struct hook hook_image = {
+    .name = "image", .per_attempt = true, .begin = begin_image, .cancel = cancel_image};

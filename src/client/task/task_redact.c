@@ -27,7 +27,7 @@ struct search {
 };
 
 /* Messages are single lines, so a line break of a secret may have become a space. */
-static unsigned char normal(char c)
+static unsigned char normalize_char(char c)
 {
     return isspace((unsigned char)c) ? ' ' : (unsigned char)c;
 }
@@ -36,14 +36,14 @@ static size_t bucket_of(const char *text)
 {
     uint32_t bytes = 0;
     for (size_t i = 0; i < SECRET_MIN; i++)
-        bytes = bytes << 8 | normal(text[i]);
+        bytes = bytes << 8 | normalize_char(text[i]);
     return (bytes * 2654435761U) >> (32 - BUCKET_BITS);
 }
 
 static size_t match_length(const char *text, const char *secret, size_t *steps)
 {
     size_t n = 0;
-    while (secret[n] && normal(text[n]) == normal(secret[n]))
+    while (secret[n] && normalize_char(text[n]) == normalize_char(secret[n]))
         n++;
     const size_t breaks = n < SECRET_MIN ? 0 : strspn(secret + n, "\r\n");
     *steps += 1 + n + breaks;
@@ -85,7 +85,7 @@ void task_runner_redact(const struct task_runner *tr, char *text)
     struct search s = {.text = text,
                        .positions = positions,
                        .steps_max = (size_t)STEPS_MAX * FULL_TASKS /
-                                    MAX(tr->home->n_tasks, (size_t)FULL_TASKS)};
+                                    MAX(tr->ctx->n_tasks, (size_t)FULL_TASKS)};
     if (positions)
         find_secrets(&s, tr, length);
     if (!positions || s.steps > s.steps_max) {
@@ -113,6 +113,6 @@ void task_runner_log(const struct task_runner *tr, enum log_level level, const c
     vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
     task_runner_redact(tr, text);
-    log_write(level, "client", "alloc_id=%s task=%s: %s", UUID_Z(&tr->home->id), tr->task->name,
+    log_write(level, "client", "alloc_id=%s task=%s: %s", UUID_Z(&tr->ctx->id), tr->task->name,
               text);
 }

@@ -11,8 +11,8 @@ static struct task_fsm_config config_of(const struct task_runner *tr)
 {
     const struct task *t = tr->task;
     return (struct task_fsm_config){
-        .policy = t->restart ? t->restart : tr->home->group->restart,
-        .on_success = restart_on_success(tr->home->alloc->job->type, t->lifecycle),
+        .policy = t->restart ? t->restart : tr->ctx->group->restart,
+        .on_success = restart_on_success(tr->ctx->alloc->job->type, t->lifecycle),
         .shutdown_delay = t->shutdown_delay == INT_UNSET ? 0 : t->shutdown_delay,
         .kill_timeout = task_runner_kill_timeout(tr),
     };
@@ -46,11 +46,11 @@ static int restore_told(struct task_runner *tr, const struct ints *from)
 {
     if (!from->n)
         return 0;
-    tr->told.items = malloc(from->n * sizeof(*from->items));
-    if (!tr->told.items)
+    tr->seen_marks.items = malloc(from->n * sizeof(*from->items));
+    if (!tr->seen_marks.items)
         return -ENOMEM;
-    memcpy(tr->told.items, from->items, from->n * sizeof(*from->items));
-    tr->told.n = from->n;
+    memcpy(tr->seen_marks.items, from->items, from->n * sizeof(*from->items));
+    tr->seen_marks.n = from->n;
     return 0;
 }
 
@@ -60,7 +60,7 @@ static void resume_completed(struct task_runner *tr)
 {
     if (!task_keeps_credentials(tr))
         return;
-    steps_resume_completed(&tr->steps);
+    hooks_resume_completed(&tr->hooks);
     task_poll_soon(tr);
 }
 
@@ -73,7 +73,7 @@ static void on_ready(void *of)
         task_runner_event(tr, &(struct task_fsm_event){.type = TFE_SETUP_DONE});
 }
 
-static void on_failed(void *of, const struct step *step unused_arg, const struct step_failure *f)
+static void on_failed(void *of, const struct hook *step unused_arg, const struct hook_failure *f)
 {
     struct task_runner *tr = of;
     if (tr->fsm.state == TFS_DEAD)
@@ -86,26 +86,26 @@ static void on_undone(void *of, bool all, bool broken)
 {
     struct task_runner *tr = of;
     if (all)
-        tr->home->ops->undone(tr->home, broken);
+        tr->ctx->ops->undone(tr->ctx, broken);
 }
 
-static const struct steps_ops steps_ops = {
+static const struct hooks_ops steps_ops = {
     .ready = on_ready, .failed = on_failed, .undone = on_undone};
 
 /* ---- making and freeing ---- */
 
-int task_runner_init(struct task_runner *tr, struct task_home *h, const struct task *task,
+int task_runner_init(struct task_runner *tr, struct alloc_context *h, const struct task *task,
                      const struct task_record *rec)
 {
     *tr = (struct task_runner){.task = task};
     int r = task_status_init(&tr->status, rec ? rec->state : NULL);
     if (r < 0)
         return r;
-    tr->home = h;
-    steps_init(&tr->steps, h->env->task_steps, &steps_ops, tr, rec && rec->setup_done);
+    tr->ctx = h;
+    hooks_init(&tr->hooks, h->env->task_hooks, &steps_ops, tr, rec && rec->setup_done);
     if (rec) {
         restore(tr, rec);
-        r = tokens_take(&tr->tokens, &rec->tokens);
+        r = tokens_merge(&tr->tokens, &rec->tokens);
         if (r == 0)
             r = restore_told(tr, &rec->templates);
         if (r == 0)
@@ -117,21 +117,21 @@ int task_runner_init(struct task_runner *tr, struct task_home *h, const struct t
 
 void task_runner_free(struct task_runner *tr)
 {
-    steps_leave(&tr->steps);
-    units_cancel(tr->home->env->units, tr);
-    record_store_cancel(tr->home->env->store, tr);
+    hooks_release(&tr->hooks);
+    units_cancel(tr->ctx->env->units, tr);
+    record_store_cancel(tr->ctx->env->store, tr);
     tr->watch = unit_watch_free(tr->watch);
-    if (tr->ended && !tr->home->env->stopping) /* else only the unit knows its end */
+    if (tr->ended && !tr->ctx->env->stopping) /* else only the unit knows its end */
         task_runner_forget_unit(tr);
     tr->timer = env_timer_free(tr->timer);
     tr->start_timer = env_timer_free(tr->start_timer);
     task_status_free(&tr->status);
     tokens_free(&tr->tokens);
-    free(tr->told.items);
+    free(tr->seen_marks.items);
     arena_free(tr->template_env.arena);
     arena_free(tr->secrets.arena);
     arena_free(tr->node_values.arena);
-    tr->home = NULL;
+    tr->ctx = NULL;
 }
 
 int task_runner_record(const struct task_runner *tr, struct arena *a, struct task_record *ret)
@@ -147,13 +147,13 @@ int task_runner_record(const struct task_runner *tr, struct arena *a, struct tas
     ret->was_triggered = tr->fsm.was_triggered;
     ret->rerun = tr->fsm.rerun;
     ret->restart_due = tr->restart_due;
-    ret->setup_done = steps_are_done_once(&tr->steps);
+    ret->setup_done = hooks_setup_done(&tr->hooks);
     ret->stop_requested = tr->stop_requested;
     ret->stop_at = tr->stop_at;
     ret->withdraws_group_services = tr->withdraws_group_services;
     ret->keeps_services = tr->keeps_services;
     ret->tokens = tr->tokens.all; /* the record is written at once */
-    ret->templates = tr->told;
+    ret->templates = tr->seen_marks;
     ret->leased_templates = (int64_t)tr->leased_templates;
     ret->unit = arena_strdup(a, task_runner_unit(tr).z);
     if (tr->has_invocation)
@@ -172,7 +172,7 @@ static void on_timer(void *user)
 static void start_timer(struct task_runner *tr, nsec_t delay)
 {
     if (!tr->timer)
-        tr->timer = env_timer_new(tr->home->env, tr);
+        tr->timer = env_timer_new(tr->ctx->env, tr);
     if (tr->timer)
         env_timer_start(tr->timer, on_timer, (uint64_t)(delay / NSEC_MSEC));
 }
@@ -182,8 +182,8 @@ static void start(struct task_runner *tr)
     OBJS_FOR (struct token_record, t, tr->tokens.all)
         t->is_unannounced = false;
     tr->withdraws_group_services = false;
-    task_fix_node_values(tr);
-    steps_starting(&tr->steps);
+    task_pin_node_values(tr);
+    hooks_starting(&tr->hooks);
     task_runner_start(tr);
 }
 
@@ -196,16 +196,16 @@ static void clear_outages(struct task_runner *tr)
 static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nsec_t now)
 {
     for (size_t i = 0; i < fx->n_notes; i++)
-        task_runner_note(tr, &fx->notes[i]);
+        task_emit_event(tr, &fx->notes[i]);
     if (fx->what & TFX_FORGET)
         task_status_forget(&tr->status);
     if (fx->what & TFX_RUN_STATE)
         task_status_set(&tr->status, fx->run_state, now);
     if (fx->what & TFX_DEAD)
         clear_outages(tr);
-    task_count(tr, fx);
+    task_metrics_count(tr, fx);
     if (fx->what & TFX_CANCEL_SETUP)
-        steps_undo(&tr->steps, false);
+        hooks_undo(&tr->hooks, false);
     if ((fx->what & TFX_CANCEL_TIMER) && tr->timer)
         env_timer_stop(tr->timer);
     if (fx->what & TFX_TIMER)
@@ -214,7 +214,7 @@ static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nse
         tr->stop_at = now + MIN(fx->delay, INT64_MAX - now);
     task_changed(tr);
     if (fx->what & TFX_SETUP)
-        steps_begin(&tr->steps);
+        hooks_begin(&tr->hooks);
     if (fx->what & TFX_START)
         start(tr);
     if (fx->what & TFX_STOP)
@@ -231,7 +231,7 @@ void task_runner_event(struct task_runner *tr, struct task_fsm_event *e)
     memcpy(&e->seed, dice.b, sizeof(e->seed));
     const struct task_fsm_config config = config_of(tr);
     int r = task_fsm_step(&tr->fsm, &config, e, &fx);
-    log_debug("client", "alloc_id=%s task=%s event=%d: %s -> %s%s", UUID_Z(&tr->home->id),
+    log_debug("client", "alloc_id=%s task=%s event=%d: %s -> %s%s", UUID_Z(&tr->ctx->id),
               tr->task->name, (int)e->type, task_fsm_state_name(before),
               task_fsm_state_name(tr->fsm.state), r < 0 ? " (ignored)" : "");
     if (r == 0)
@@ -249,13 +249,13 @@ void task_runner_fail(struct task_runner *tr, enum task_fsm_event_type type,
 void task_runner_kill(struct task_runner *tr, const struct task_note *cause, nsec_t delay)
 {
     if (cause && !tr->fsm.killed && tr->fsm.state != TFS_DEAD)
-        task_runner_note(tr, cause);
+        task_emit_event(tr, cause);
     struct task_note n = {.type = NOTE_KILLING, .delay = task_runner_kill_timeout(tr)};
     task_runner_event(
         tr, &(struct task_fsm_event){
                 .type = TFE_KILL, .note = &n, .no_delay = delay < 0, .delay = MAX(delay, 0)});
     if (tr->fsm.state == TFS_STARTING)
-        task_runner_break_start(tr);
+        task_runner_abort_start(tr);
 }
 
 void task_runner_restart(struct task_runner *tr, bool from_hook, nsec_t delay)
@@ -273,7 +273,7 @@ void task_runner_release(struct task_runner *tr)
 {
     if (!task_may_leave_credentials(tr))
         return;
-    steps_release_completed(&tr->steps);
+    hooks_release_completed(&tr->hooks);
     clear_outages(tr);
 }
 
@@ -291,7 +291,7 @@ static void resume_unit(struct task_runner *tr, bool there)
     }
     task_restore_node_values(tr);
     if (there)
-        steps_started(&tr->steps);
+        hooks_started(&tr->hooks);
     if (tr->fsm.state == TFS_STARTING)
         task_runner_event(tr, &(struct task_fsm_event){.type = TFE_STARTED});
     if (tr->fsm.state == TFS_KILL_DELAY && there)
@@ -306,7 +306,7 @@ static void resume_delayed(struct task_runner *tr)
     if (tr->lost)
         tr->fsm.restart.next = now_wall(); /* Its next attempt renders them again. */
     else if (tr->fsm.restart.next > now_wall())
-        steps_resume_completed(&tr->steps);
+        hooks_resume_completed(&tr->hooks);
 }
 
 void task_runner_resume_completed(struct task_runner *tr)
@@ -316,7 +316,7 @@ void task_runner_resume_completed(struct task_runner *tr)
     if (tr->fsm.state != TFS_DEAD)
         return;
     if (tr->lost && task_keeps_credentials(tr))
-        steps_begin_row(&tr->steps, &step_secrets); /* The reboot has taken secrets/ away. */
+        hooks_begin_one(&tr->hooks, &hook_secrets); /* The reboot has taken secrets/ away. */
     else
         resume_completed(tr);
 }
@@ -325,7 +325,7 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item)
 {
     switch (tr->fsm.state) {
     case TFS_SETUP:
-        steps_begin(&tr->steps);
+        hooks_begin(&tr->hooks);
         break;
     case TFS_BACKOFF:
         start_timer(tr, restart_left(&tr->fsm.restart, config_of(tr).policy, now_wall()));
@@ -344,7 +344,7 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item)
     case TFS_KILL_DELAY:
     case TFS_STOPPING:
         if (item && item->state.main_pid)
-            task_home_see_ooms(tr->home, tr);
+            alloc_context_ack_ooms(tr->ctx, tr);
         resume_unit(tr, item);
         break;
     default:

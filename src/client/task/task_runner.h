@@ -23,7 +23,7 @@
 #include "drivers/limits.h"
 #include "systemd/cgstat.h"
 
-struct task_home;
+struct alloc_context;
 
 /* Values that a hook has fetched for the interpolation of the task. */
 struct task_values {
@@ -32,7 +32,7 @@ struct task_values {
 };
 
 struct task_runner {
-    struct task_home *home;
+    struct alloc_context *ctx;
     const struct task *task; /* Points into the allocation's job. */
     struct task_fsm fsm;
     struct task_status status;
@@ -50,35 +50,37 @@ struct task_runner {
     struct client_timer *start_timer; /* Delays the retry of a start that systemd has lost. */
     unsigned lost_starts;
     nsec_t stop_at; /* The wall-clock time at which the latest shutdown_delay ends. */
-    struct steps steps;
+    struct hooks hooks;
     const struct user_ids *user;     /* Set by hook_user. NULL for root, or if not yet known. */
     struct token_list tokens;        /* Its identities and its Vault and Consul tokens. */
     struct task_values secrets;      /* The values of its `secret` blocks, by "NAME.KEY". */
     struct task_values template_env; /* The variables of its templates with `env = true`. */
     struct task_values node_values;  /* See task_node_values.c. */
     uint64_t values_version;         /* Changes whenever those three or `tokens` change. */
-    struct ints told; /* The render_marks of the template output that the process has seen. */
-    /* A bit for each template whose file holds a credential; see one_template_bit(). */
+    struct ints seen_marks; /* The render_marks of the template output that the process has seen. */
+    /* A bit for each template whose file holds a credential; see task_template_bit(). */
     uint64_t leased_templates;
     bool withdraws_group_services; /* The current restart uses the group's shutdown_delay. */
     bool keeps_services; /* The task's services stay registered during the current restart. */
-    struct stats_seen seen, metered; /* The previous samples for the stats API and for metrics. */
+    struct stats_seen api_stats,
+        metric_stats; /* The previous samples for the stats API and for metrics. */
 };
 
 /* Calls from a task to its allocation. */
-struct task_home_ops {
+struct alloc_context_ops {
     /* Reports a change that matters to the record, the servers or the other tasks. */
-    void (*changed)(struct task_home *h);
+    void (*changed)(struct alloc_context *h);
     /* Writes the allocation's record; see record_store_save(). */
-    int (*save)(struct task_home *h, record_saved_cb cb, void *user);
-    void (*placed)(struct task_home *h);              /* Schedules the deferred pass. */
-    void (*undone)(struct task_home *h, bool broken); /* All hooks of a task have been undone. */
+    int (*save)(struct alloc_context *h, record_saved_cb cb, void *user);
+    void (*schedule)(struct alloc_context *h); /* Schedules the deferred pass. */
+    void (*undone)(struct alloc_context *h,
+                   bool broken); /* All hooks of a task have been undone. */
 };
 
 /* The part of an allocation that its tasks can see. */
-struct task_home {
+struct alloc_context {
     struct client_env *env;
-    const struct task_home_ops *ops;
+    const struct alloc_context_ops *ops;
     struct uuid id;
     struct allocation *alloc;
     const struct task_group *group;
@@ -98,23 +100,23 @@ struct task_home {
 
 static inline void task_changed(struct task_runner *tr)
 {
-    tr->home->ops->changed(tr->home);
+    tr->ctx->ops->changed(tr->ctx);
 }
 /* Schedules the deferred pass, without a report to the servers. */
 static inline void task_poll_soon(struct task_runner *tr)
 {
-    tr->home->ops->placed(tr->home);
+    tr->ctx->ops->schedule(tr->ctx);
 }
 static inline int task_save(struct task_runner *tr, record_saved_cb cb)
 {
-    return tr->home->ops->save(tr->home, cb, tr);
+    return tr->ctx->ops->save(tr->ctx, cb, tr);
 }
 
 /* ---- task_util.c ---- */
 /* Returns the task of that name, or NULL. */
-struct task_runner *task_home_find(const struct task_home *h, const char *name);
+struct task_runner *alloc_context_task(const struct alloc_context *h, const char *name);
 /* Adds a task event, with the task's secrets redacted. */
-void task_runner_note(struct task_runner *tr, const struct task_note *n);
+void task_emit_event(struct task_runner *tr, const struct task_note *n);
 /* Returns the unit name for an attempt's nonce, or "" for 0. */
 struct unit_name task_runner_unit_of(const struct task_runner *tr, uint32_t attempt);
 static inline struct unit_name task_runner_unit(const struct task_runner *tr)
@@ -152,7 +154,7 @@ void task_values_remove(const struct task_runner *tr, const char *kind);
 
 /* The first pins the node's attributes and metadata for a process that is about to start. The
  * second reloads them after an agent restart. See task_node_values.c. */
-void task_fix_node_values(struct task_runner *tr);
+void task_pin_node_values(struct task_runner *tr);
 void task_restore_node_values(struct task_runner *tr);
 
 /* ---- task_notify.c ---- */
@@ -175,7 +177,7 @@ bool task_outage_set_quietly(struct task_runner *tr, enum task_outage kind, cons
 
 /* ---- task_runner.c ---- */
 /* `rec` is the task's stored record after an agent restart, or NULL for a new task. */
-int task_runner_init(struct task_runner *tr, struct task_home *h, const struct task *task,
+int task_runner_init(struct task_runner *tr, struct alloc_context *h, const struct task *task,
                      const struct task_record *rec);
 void task_runner_free(struct task_runner *tr);
 /* Feeds an event to the state machine and carries out the effects. */
@@ -203,7 +205,7 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item);
 
 /* ---- task_user.c ---- */
 /* Returns the default user for the allocation's tasks. */
-const char *task_home_user(struct task_home *h);
+const char *alloc_context_user(struct alloc_context *h);
 /* Returns the task's user or its driver's default. NULL means root. */
 const char *task_runner_user(const struct task_runner *tr);
 /* Returns that user's IDs without blocking, as user_get() does. They are looked up before each
@@ -213,10 +215,10 @@ int task_runner_user_ids(const struct task_runner *tr, struct user_ids *ret, str
 int task_user_record(const struct task_runner *tr, struct arena *a, struct task_record *ret);
 int task_user_restore(struct task_runner *tr, const struct task_record *rec);
 /* Returns whether a new allocation gets the user of its namespace. */
-bool task_home_wants_namespace_user(const struct task_home *h);
+bool alloc_wants_namespace_user(const struct alloc_context *h);
 /* Returns the default user that the tasks would have without per-namespace users, as a constant
  * string. */
-const char *task_home_shared_user(struct task_home *h);
+const char *alloc_context_shared_user(struct alloc_context *h);
 /* For a task that runs as its namespace's user, returns the user that it would have on a node
  * without such users. Returns NULL for any other task. */
 const char *task_runner_replaced_user(const struct task_runner *tr);
@@ -231,11 +233,11 @@ void task_runner_log(const struct task_runner *tr, enum log_level level, const c
  * secrets/ is replaced. */
 int task_runner_make_directory(struct task_runner *tr, struct err *err);
 /* Hooks for client_env.task_hooks. */
-extern const struct step step_user, step_check, step_directory, step_secrets, step_identity,
-    step_api, step_payload, step_artifacts, step_volumes, step_image, step_logs, step_weight;
+extern const struct hook hook_user, hook_validate, hook_directory, hook_secrets, hook_identity,
+    hook_api, hook_payload, hook_artifacts, hook_volumes, hook_image, hook_logs, hook_weight;
 
 /* Resumes a task that waits in hook_volumes, if its volumes are ready now (task_volumes.c). */
-void task_volumes_settled(struct task_runner *tr);
+void task_volumes_recheck(struct task_runner *tr);
 
 /* Makes the next attempt fill secrets/ again after a reboot (task_fetch.c). */
 void task_runner_secrets_lost(struct task_runner *tr);
@@ -262,7 +264,7 @@ void task_runner_stop_unit(struct task_runner *tr);
 /* Signals the task's main process, and adds a task event with the reason. */
 void task_runner_signal(struct task_runner *tr, int sig, const char *why);
 /* Interrupts a start in progress, so that a kill need not wait for a slow daemon. */
-void task_runner_break_start(struct task_runner *tr);
+void task_runner_abort_start(struct task_runner *tr);
 void task_runner_forget_unit(struct task_runner *tr);
 /* Reaps the exited unit once its exit has been recorded. */
 void task_runner_reap_later(struct task_runner *tr);
@@ -271,11 +273,12 @@ void task_runner_reap_later(struct task_runner *tr);
 /* Appends the cgroup path of one of the allocation's units to `ret`. If `service` is NULL, it is
  * the path of the slice, which outlives the units. For a container it is the cgroup that dockerd
  * has created. */
-void task_home_cgroup(const struct task_home *h, const char *service, struct buf *ret);
+void alloc_context_cgroup(const struct alloc_context *h, const char *service, struct buf *ret);
 /* Reads the statistics of that cgroup. */
-int task_home_sample(const struct task_home *h, const char *service, struct cgstat_sample *ret);
+int alloc_context_sample(const struct alloc_context *h, const char *service,
+                         struct cgstat_sample *ret);
 /* Records that task `only`, or every running task if it is NULL, has survived the OOM events so
  * far. */
-void task_home_see_ooms(struct task_home *h, const struct task_runner *only);
+void alloc_context_ack_ooms(struct alloc_context *h, const struct task_runner *only);
 /* Returns whether the limits are in force, as far as this host supports them. */
 bool cgroup_has_limits(const char *cgroup, const struct unit_limits *l);

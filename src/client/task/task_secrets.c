@@ -9,7 +9,7 @@
 #include "client/task/task_runner.h"
 #include "client/task/tokens.h"
 
-#define ASK_AGAIN NSEC_MIN
+#define RETRY_INTERVAL NSEC_MIN
 
 static bool is_for_all(const struct task_runner *tr)
 {
@@ -18,30 +18,30 @@ static bool is_for_all(const struct task_runner *tr)
 
 /* ---- the task's own mount ---- */
 
-static void on_hidden(struct client_env *env unused_arg, struct network_ask *ask)
+static void on_task_mounted(struct client_env *env unused_arg, struct helper_op *op)
 {
-    struct task_runner *tr = ask->user;
-    if (ask->error < 0)
-        task_runner_log(tr, LOGL_WARN, "its secrets have no hard limit: %s", ask->err.text);
-    steps_went(&tr->steps, 0, NULL);
+    struct task_runner *tr = op->user;
+    if (op->error < 0)
+        task_runner_log(tr, LOGL_WARN, "its secrets have no hard limit: %s", op->err.text);
+    hooks_complete(&tr->hooks, 0, NULL);
 }
 
-static int ask_own(struct task_runner *tr, const struct user_ids *user)
+static int request_task_mount(struct task_runner *tr, const struct user_ids *user)
 {
     const int64_t limit = secrets_limit_mb(tr->task), wanted = tr->task->resources->secrets_mb;
-    struct network_ask *ask = network_ask_new(tr->home->env, tr, on_hidden);
-    struct helper_directory *d = secrets_add(ask, tr->home->dir.secrets, tr->task->name);
+    struct helper_op *op = helper_op_new(tr->ctx->env, tr, on_task_mounted);
+    struct helper_directory *d = secrets_add(op, tr->ctx->dir.secrets, tr->task->name);
     if (!d) {
-        network_ask_free(ask);
+        helper_op_free(op);
         return -ENOMEM;
     }
     d->mb = MIN(wanted > 0 ? MIN(wanted, limit) : limit, INT32_MAX);
     d->uid = user->uid;
     d->gid = user->gid;
     d->mode = is_for_all(tr) ? 0777 : 0700; /* The same modes as on disk. */
-    ask->q.verb = HELPER_HIDE;
-    network_ask_send_for(tr->home->env, ask, tr->home->alloc);
-    return STEP_WAITS;
+    op->q.verb = HELPER_MOUNT_TMPFS;
+    helper_op_send_for(tr->ctx->env, op, tr->ctx->alloc);
+    return HOOK_WAITS;
 }
 
 /* ---- the node's tmpfs ---- */
@@ -69,17 +69,17 @@ static bool needs_hard_limit(const struct task *t)
     return false;
 }
 
-static int link_shared(struct task_runner *tr, struct err *err)
+static int link_to_tmpfs(struct task_runner *tr, struct err *err)
 {
     struct user_ids user = {0};
-    const struct alloc_dir *dir = &tr->home->dir;
+    const struct alloc_dir *dir = &tr->ctx->dir;
     int r = task_runner_user_ids(tr, &user, err);
     if (r == 0)
         r = secrets_link(dir, tr->task->name, &user, is_for_all(tr), err);
     if (r == 0 && !secrets_exist(dir, tr->task->name) && !secrets_are_mounted(dir, tr->task->name))
         task_runner_log(tr, LOGL_WARN, "its secrets stay on disk, because there are files in them");
     return r == 0 && needs_hard_limit(tr->task) && secrets_can_be_mounted(dir, tr->task->name)
-               ? ask_own(tr, &user)
+               ? request_task_mount(tr, &user)
                : r;
 }
 
@@ -105,13 +105,13 @@ static void run_size_check(struct env_work *w)
 static void on_size_checked(struct env_work *w, struct client_env *env)
 {
     const struct size_check c = *container_of(w, struct size_check, work);
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    struct hook_failure f = {.note = NOTE_SETUP_FAILURE};
     arena_free(c.a);
     if (!env)
         return;
-    int r = c.exceeds ? secrets_refuse(c.mb, &f.err) : link_shared(c.tr, &f.err);
-    if (r != STEP_WAITS)
-        steps_went(&c.tr->steps, r, &f);
+    int r = c.exceeds ? secrets_limit_error(c.mb, &f.err) : link_to_tmpfs(c.tr, &f.err);
+    if (r != HOOK_WAITS)
+        hooks_complete(&c.tr->hooks, r, &f);
 }
 
 static int check_size(struct task_runner *tr, int64_t mb)
@@ -123,26 +123,26 @@ static int check_size(struct task_runner *tr, int64_t mb)
     *c = (struct size_check){.work = {.run = run_size_check, .done = on_size_checked},
                              .tr = tr,
                              .a = a,
-                             .dir.secrets = arena_strdup(a, tr->home->dir.secrets),
+                             .dir.secrets = arena_strdup(a, tr->ctx->dir.secrets),
                              .task = arena_strdup(a, tr->task->name),
                              .mb = mb};
     if (!c->dir.secrets || !c->task)
         return -ENOMEM;
     a = NULL;
-    env_work_queue(tr->home->env, &c->work);
-    return STEP_WAITS;
+    env_work_queue(tr->ctx->env, &c->work);
+    return HOOK_WAITS;
 }
 
 /* Without the node's tmpfs, a link left from before a reboot becomes a directory again. */
-static int place(struct task_runner *tr, struct err *err)
+static int set_up_secrets(struct task_runner *tr, struct err *err)
 {
     const int64_t mb = secrets_limit_mb(tr->task);
-    if (!secrets_are_shared(tr->home->env))
+    if (!secrets_tmpfs_mounted(tr->ctx->env))
         return task_runner_make_directory(tr, err);
-    return mb > 0 && secrets_exist(&tr->home->dir, tr->task->name) &&
-                   !secrets_are_mounted(&tr->home->dir, tr->task->name)
+    return mb > 0 && secrets_exist(&tr->ctx->dir, tr->task->name) &&
+                   !secrets_are_mounted(&tr->ctx->dir, tr->task->name)
                ? check_size(tr, mb)
-               : link_shared(tr, err);
+               : link_to_tmpfs(tr, err);
 }
 
 /* The hook has this state while the task waits for the node's file system. */
@@ -151,58 +151,59 @@ struct secrets_waiter {
     struct task_runner *tr;
 };
 
-static void stop_waiting(void *of)
+static void stop_waiting(void *owner)
 {
-    struct task_runner *tr = of;
-    struct secrets_waiter *waiter = steps_state(&tr->steps, &step_secrets);
+    struct task_runner *tr = owner;
+    struct secrets_waiter *waiter = hooks_state(&tr->hooks, &hook_secrets);
     if (waiter)
         list_del(&waiter->node);
-    steps_drop_state(&tr->steps, &step_secrets);
+    hooks_drop_state(&tr->hooks, &hook_secrets);
 }
 
-static void on_shared(struct client_env *env, struct network_ask *ask)
+static void on_tmpfs_mounted(struct client_env *env, struct helper_op *op)
 {
     struct secrets_wait *w = &env->secrets;
-    if (ask->error < 0 && !w->ask_again)
-        log_warn("client", "the secrets of tasks are on disk: %s", ask->err.text);
-    w->ask_again = ask->error < 0 ? now_mono() + ASK_AGAIN : 0;
-    w->asking = false;
+    if (op->error < 0 && !w->retry_at)
+        log_warn("client", "the secrets of tasks are on disk: %s", op->err.text);
+    w->retry_at = op->error < 0 ? now_mono() + RETRY_INTERVAL : 0;
+    w->requesting = false;
     while (!list_empty(&w->tasks)) {
         struct task_runner *tr = list_item(w->tasks.next, struct secrets_waiter, node)->tr;
-        struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+        struct hook_failure f = {.note = NOTE_SETUP_FAILURE};
         stop_waiting(tr);
-        int r = place(tr, &f.err);
-        if (r != STEP_WAITS)
-            steps_went(&tr->steps, r, &f);
+        int r = set_up_secrets(tr, &f.err);
+        if (r != HOOK_WAITS)
+            hooks_complete(&tr->hooks, r, &f);
     }
 }
 
 /* All waiting tasks share one request, because it takes long if the helper is missing. */
-static int wait_for_shared(struct task_runner *tr)
+static int wait_for_tmpfs(struct task_runner *tr)
 {
-    struct client_env *env = tr->home->env;
-    if (!env->secrets.asking) {
-        int r = secrets_ask(env, HELPER_HIDE, NULL, on_shared);
+    struct client_env *env = tr->ctx->env;
+    if (!env->secrets.requesting) {
+        int r = secrets_tmpfs_request(env, HELPER_MOUNT_TMPFS, NULL, on_tmpfs_mounted);
         if (r < 0)
             return r;
-        env->secrets.asking = true;
+        env->secrets.requesting = true;
     }
-    struct secrets_waiter *waiter = steps_make_state(&tr->steps, &step_secrets, sizeof(*waiter));
+    struct secrets_waiter *waiter = hooks_make_state(&tr->hooks, &hook_secrets, sizeof(*waiter));
     if (!waiter)
         return -ENOMEM;
     waiter->tr = tr;
     list_add_tail(&env->secrets.tasks, &waiter->node);
-    return STEP_WAITS;
+    return HOOK_WAITS;
 }
 
-static int begin_secrets(void *of, struct step_failure *f)
+static int begin_secrets(void *owner, struct hook_failure *f)
 {
-    struct task_runner *tr = of;
-    struct client_env *env = tr->home->env;
-    return secrets_are_shared(env) || now_mono() < env->secrets.ask_again ? place(tr, &f->err)
-                                                                          : wait_for_shared(tr);
+    struct task_runner *tr = owner;
+    struct client_env *env = tr->ctx->env;
+    return secrets_tmpfs_mounted(env) || now_mono() < env->secrets.retry_at
+               ? set_up_secrets(tr, &f->err)
+               : wait_for_tmpfs(tr);
 }
 
 /* The hook runs before each attempt, because a reboot removes the tmpfs. */
-const struct step step_secrets = {
-    .name = "secrets", .each = true, .begin = begin_secrets, .leave = stop_waiting};
+const struct hook hook_secrets = {
+    .name = "secrets", .per_attempt = true, .begin = begin_secrets, .release = stop_waiting};

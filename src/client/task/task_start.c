@@ -14,7 +14,7 @@
 static void start_failed(struct task_runner *tr, int r, const char *text)
 {
     task_runner_forget_unit(tr);
-    steps_undo(&tr->steps, false);
+    hooks_undo(&tr->hooks, false);
     if (tr->fsm.killed)
         task_runner_event(tr, &(struct task_fsm_event){.type = TFE_START_FAILED});
     else
@@ -25,7 +25,7 @@ static void start_failed(struct task_runner *tr, int r, const char *text)
 static void on_start_timer(void *user)
 {
     struct task_runner *tr = user;
-    if (tr->fsm.state == TFS_STARTING && !tr->fsm.killed && !units_is_up(tr->home->env->units))
+    if (tr->fsm.state == TFS_STARTING && !tr->fsm.killed && !units_is_up(tr->ctx->env->units))
         env_timer_start(tr->start_timer, on_start_timer, LOST_START_DELAY_MS);
     else if (tr->fsm.state == TFS_STARTING)
         task_runner_start(tr);
@@ -39,7 +39,7 @@ static bool start_again(struct task_runner *tr, int r)
         tr->lost_starts >= LOST_STARTS_MAX)
         return false;
     if (!tr->start_timer)
-        tr->start_timer = env_timer_new(tr->home->env, tr);
+        tr->start_timer = env_timer_new(tr->ctx->env, tr);
     if (!tr->start_timer)
         return false;
     tr->lost_starts++;
@@ -61,7 +61,7 @@ static void on_started(void *user, int r, const struct unit_state *state, const 
     tr->lost_starts = 0;
     memcpy(tr->invocation_id, state->invocation_id, sizeof(tr->invocation_id));
     tr->has_invocation = tr->unit_started = true;
-    steps_started(&tr->steps);
+    hooks_started(&tr->hooks);
     task_runner_event(tr, &(struct task_fsm_event){.type = TFE_STARTED});
 }
 
@@ -77,7 +77,7 @@ static int launch(struct task_runner *tr, struct attempt *at, struct err *err)
         r = attempt_complete(tr, at, err);
     if (r == 0)
         r = task_runner_watch(tr, false);
-    return r < 0 ? r : units_start(tr->home->env->units, &at->unit.spec, on_started, tr, err);
+    return r < 0 ? r : units_start(tr->ctx->env->units, &at->unit.spec, on_started, tr, err);
 }
 
 static void on_recorded(void *user, int r)
@@ -89,7 +89,7 @@ static void on_recorded(void *user, int r)
     struct attempt at = {.a = arena_new(0),
                          .stdin_fd = -1,
                          .name = task_runner_unit(tr),
-                         .slice = unit_name_slice(&tr->home->id)};
+                         .slice = unit_name_slice(&tr->ctx->id)};
     if (tr->fsm.killed)
         r = -ECANCELED;
     else if (r < 0)
@@ -109,7 +109,7 @@ void task_runner_start(struct task_runner *tr)
     memcpy(&tr->attempt, random.b, sizeof(tr->attempt));
     tr->attempt |= !tr->attempt;
     tr->stop_requested = tr->has_invocation = tr->unit_started = false;
-    task_home_see_ooms(tr->home, NULL);
+    alloc_context_ack_ooms(tr->ctx, NULL);
     if (task_save(tr, on_recorded) < 0)
         on_recorded(tr, -ENOMEM);
 }

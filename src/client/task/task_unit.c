@@ -18,8 +18,8 @@ static void on_reaped(void *user unused_arg, int r, const struct err *err)
 static void reap(struct task_runner *tr)
 {
     if (tr->ended)
-        (void)units_reap(tr->home->env->units, task_runner_unit_of(tr, tr->ended).z, on_reaped,
-                         tr->home->env);
+        (void)units_reap(tr->ctx->env->units, task_runner_unit_of(tr, tr->ended).z, on_reaped,
+                         tr->ctx->env);
     tr->ended = 0;
 }
 
@@ -52,7 +52,7 @@ void task_runner_reap_later(struct task_runner *tr)
 static void explain_oom(const struct task_runner *tr, struct unit_exit *e)
 {
     struct cgstat_sample s = {0};
-    if (task_home_sample(tr->home, NULL, &s) < 0)
+    if (alloc_context_sample(tr->ctx, NULL, &s) < 0)
         return;
     if (!e->error && s.have & CGSTAT_EVENTS && s.oom <= tr->ooms)
         snprintf(e->text, sizeof(e->text), "OOM Killed: the machine was out of memory");
@@ -74,7 +74,7 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
         ev.code = e.code;
         ev.detail = e.error ? e.text : NULL;
         /* It has ended with its daemon. No other node would replace it if it failed. */
-        ev.lost = e.error == -ECONNABORTED && tr->home->alloc->job->type == JOB_SYSTEM;
+        ev.lost = e.error == -ECONNABORTED && tr->ctx->alloc->job->type == JOB_SYSTEM;
         break;
     case UNIT_END_SIGNAL:
     case UNIT_END_OOM:
@@ -95,7 +95,7 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
         ev.detail = e.text;
     }
     task_runner_log(tr, LOGL_INFO, "unit=%s: %s", task_runner_unit(tr).z, e.text);
-    steps_undo(&tr->steps, false);
+    hooks_undo(&tr->hooks, false);
     task_runner_forget_unit(tr);
     if (e.end == UNIT_END_GONE) /* nothing to reap: who has its name now is another */
         tr->ended = 0;
@@ -105,7 +105,7 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
 
 int task_runner_watch(struct task_runner *tr, bool attach)
 {
-    struct units *u = tr->home->env->units;
+    struct units *u = tr->ctx->env->units;
     if (!attach)
         return unit_watch_create(u, task_runner_unit(tr).z, true, on_exit_seen, tr, &tr->watch);
     return unit_watch_attach(u, task_runner_unit(tr).z, true,
@@ -121,11 +121,11 @@ static void on_stopped(void *user, int r, const struct err *err)
     task_runner_log(tr, LOGL_WARN, "cannot stop %s: %s", task_runner_unit(tr).z, err->text);
 }
 
-void task_runner_break_start(struct task_runner *tr)
+void task_runner_abort_start(struct task_runner *tr)
 {
     const struct driver *d = driver_find(tr->task->driver);
     if (d && d->has_daemon && tr->attempt)
-        (void)units_stop(tr->home->env->units, task_runner_unit(tr).z, on_stopped, tr);
+        (void)units_stop(tr->ctx->env->units, task_runner_unit(tr).z, on_stopped, tr);
 }
 
 /* The processes of its unit; 0 where they cannot be read. One of them may be process 1 of the
@@ -136,7 +136,7 @@ static size_t count_processes(const struct task_runner *tr, int sig, bool *ret_d
     int pid, n = 0;
     size_t count = 0;
     cleanup_buf struct buf b = {0}, procs = {0};
-    task_home_cgroup(tr->home, task_runner_unit(tr).z, &b);
+    alloc_context_cgroup(tr->ctx, task_runner_unit(tr).z, &b);
     buf_printf(&b, "/cgroup.procs");
     if (!b.failed)
         proc_read(b.p, &procs);
@@ -160,9 +160,9 @@ static void on_stop_recorded(void *user, int r unused_arg)
     if (tr->fsm.state != TFS_STOPPING || !tr->attempt)
         return;
     size_t n = driver_is_sandboxed(d) && sig > 0 ? count_processes(tr, sig, &deaf) : 0;
-    r = units_stop(tr->home->env->units, task_runner_unit(tr).z, on_stopped, tr);
+    r = units_stop(tr->ctx->env->units, task_runner_unit(tr).z, on_stopped, tr);
     if (r >= 0 && deaf)
-        (void)units_kill(tr->home->env->units, task_runner_unit(tr).z,
+        (void)units_kill(tr->ctx->env->units, task_runner_unit(tr).z,
                          n > 1 ? UNIT_KILL_ALL : UNIT_KILL_MAIN, n > 1 ? sig : SIGKILL, on_stopped,
                          tr);
     if (r < 0 && r != -ENOTCONN)
@@ -177,9 +177,9 @@ void task_runner_signal(struct task_runner *tr, int sig, const char *why)
 {
     char name[24];
     struct task_note n = {.type = NOTE_SIGNALING, .text = why, .detail = signal_name(sig, name)};
-    task_runner_note(tr, &n);
+    task_emit_event(tr, &n);
     task_changed(tr);
-    (void)units_kill(tr->home->env->units, task_runner_unit(tr).z, UNIT_KILL_MAIN, sig,
+    (void)units_kill(tr->ctx->env->units, task_runner_unit(tr).z, UNIT_KILL_MAIN, sig,
                      ignore_answer, tr);
 }
 

@@ -15,7 +15,7 @@ static bool has_own_user(const struct task *t)
 
 /* Returns whether the tasks were started as "nobody", by an agent or on a host without
  * USER_OF_TASKS. They keep that user, so that they still own their files. */
-static bool is_nobodys(const struct task_home *h)
+static bool is_owned_by_nobody(const struct alloc_context *h)
 {
     char path[4600];
     struct stat st;
@@ -30,7 +30,7 @@ static bool is_nobodys(const struct task_home *h)
     return false;
 }
 
-bool task_home_wants_namespace_user(const struct task_home *h)
+bool alloc_wants_namespace_user(const struct alloc_context *h)
 {
     if (!h->env->config.users.per_namespace || !h->group)
         return false;
@@ -40,36 +40,36 @@ bool task_home_wants_namespace_user(const struct task_home *h)
     return false;
 }
 
-const char *task_home_shared_user(struct task_home *h)
+const char *alloc_context_shared_user(struct alloc_context *h)
 {
     struct user_ids ids;
     if (*h->namespace_user)
-        return user_without_rights(h->env);
+        return user_unprivileged(h->env);
     if (h->user)
         return h->user;
-    const char *user = is_nobodys(h) ? "nobody" : user_without_rights(h->env);
+    const char *user = is_owned_by_nobody(h) ? "nobody" : user_unprivileged(h->env);
     if (user_get(h->env, "nobody", &ids, NULL) != -EAGAIN &&
         user_get(h->env, user, &ids, NULL) != -EAGAIN)
         h->user = user;
     return user;
 }
 
-const char *task_home_user(struct task_home *h)
+const char *alloc_context_user(struct alloc_context *h)
 {
-    return *h->namespace_user ? h->namespace_user : task_home_shared_user(h);
+    return *h->namespace_user ? h->namespace_user : alloc_context_shared_user(h);
 }
 
 static const char *user_without_namespaces(const struct task_runner *tr)
 {
     const struct driver *d = driver_find(tr->task->driver);
     if (has_own_user(tr->task))
-        return task_home_shared_user(tr->home);
+        return alloc_context_shared_user(tr->ctx);
     return d && (d->own_image || isempty(tr->task->user)) ? d->default_user : tr->task->user;
 }
 
 static bool has_namespace_user(const struct task_runner *tr)
 {
-    return *tr->home->namespace_user && isempty(tr->task->user) &&
+    return *tr->ctx->namespace_user && isempty(tr->task->user) &&
            driver_is_sandboxed(driver_find(tr->task->driver));
 }
 
@@ -80,13 +80,13 @@ const char *task_runner_replaced_user(const struct task_runner *tr)
 
 const char *task_runner_user(const struct task_runner *tr)
 {
-    return has_namespace_user(tr) ? tr->home->namespace_user : user_without_namespaces(tr);
+    return has_namespace_user(tr) ? tr->ctx->namespace_user : user_without_namespaces(tr);
 }
 
 int task_runner_user_ids(const struct task_runner *tr, struct user_ids *ret, struct err *err)
 {
     if (!tr->user)
-        return user_get(tr->home->env, task_runner_user(tr), ret, err);
+        return user_get(tr->ctx->env, task_runner_user(tr), ret, err);
     *ret = *tr->user;
     return 0;
 }
@@ -109,7 +109,7 @@ int task_user_restore(struct task_runner *tr, const struct task_record *rec)
     struct user_ids ids = {.uid = (uid_t)rec->user->uid, .gid = (gid_t)rec->user->gid};
     snprintf(ids.name, sizeof(ids.name), "%s", nonull(rec->user->name));
     snprintf(ids.home, sizeof(ids.home), "%s", nonull(rec->user->home));
-    tr->user = user_cache_restore(tr->home->env, ids.name, &ids);
+    tr->user = user_cache_restore(tr->ctx->env, ids.name, &ids);
     return tr->user ? 0 : -ENOMEM;
 }
 
@@ -119,56 +119,55 @@ int task_user_restore(struct task_runner *tr, const struct task_record *rec)
 static void user_found_cb(void *ctx, int r, const struct err *err)
 {
     struct task_runner *tr = ctx;
-    const struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
+    const struct hook_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
     const char *name = task_runner_user(tr);
-    steps_drop_state(&tr->steps, &step_user);
-    tr->user = isempty(name) ? NULL : user_cache_find(tr->home->env, name);
-    steps_went(&tr->steps, r == -ENOENT ? 0 : r, &f);
+    hooks_drop_state(&tr->hooks, &hook_user);
+    tr->user = isempty(name) ? NULL : user_cache_find(tr->ctx->env, name);
+    hooks_complete(&tr->hooks, r == -ENOENT ? 0 : r, &f);
 }
 
-static int begin_user(void *of, struct step_failure *f unused_arg)
+static int begin_user(void *owner, struct hook_failure *f unused_arg)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     const struct driver *d = driver_find(tr->task->driver);
-    const struct user_limits *limits =
-        d ? driver_user_limits(&tr->home->env->config.host, d) : NULL;
+    const struct user_limits *limits = d ? driver_user_limits(&tr->ctx->env->config.host, d) : NULL;
     const bool with_groups = limits && !isempty(limits->denied_gids);
     const char *name = task_runner_user(tr);
     if (isempty(name) && !with_groups)
         return 0;
-    struct user_lookup **lookup = steps_make_state(&tr->steps, &step_user, sizeof(*lookup));
+    struct user_lookup **lookup = hooks_make_state(&tr->hooks, &hook_user, sizeof(*lookup));
     if (!lookup)
         return -ENOMEM;
-    const int r = user_lookup_start(tr->home->env, isempty(name) ? "root" : name, with_groups,
+    const int r = user_lookup_start(tr->ctx->env, isempty(name) ? "root" : name, with_groups,
                                     user_found_cb, tr, lookup);
     if (r < 0)
-        steps_drop_state(&tr->steps, &step_user);
-    return r < 0 ? r : STEP_WAITS;
+        hooks_drop_state(&tr->hooks, &hook_user);
+    return r < 0 ? r : HOOK_WAITS;
 }
 
-static void cancel_user(void *of)
+static void cancel_user(void *owner)
 {
-    struct task_runner *tr = of;
-    struct user_lookup **lookup = steps_state(&tr->steps, &step_user);
+    struct task_runner *tr = owner;
+    struct user_lookup **lookup = hooks_state(&tr->hooks, &hook_user);
     if (lookup)
         user_lookup_cancel(*lookup);
-    steps_drop_state(&tr->steps, &step_user);
+    hooks_drop_state(&tr->hooks, &hook_user);
 }
 
 /* Earlier releases did not record the user, and the other hooks of a running task need it now. */
-static void user_started(void *of)
+static void user_started(void *owner)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     if (tr->user || isempty(task_runner_user(tr)))
         return;
-    user_cache_load(tr->home->env, USER_OF_TASKS);
-    user_cache_load(tr->home->env, "nobody");
-    user_cache_load(tr->home->env, task_runner_user(tr));
-    tr->user = user_cache_find(tr->home->env, task_runner_user(tr));
+    user_cache_load(tr->ctx->env, USER_OF_TASKS);
+    user_cache_load(tr->ctx->env, "nobody");
+    user_cache_load(tr->ctx->env, task_runner_user(tr));
+    tr->user = user_cache_find(tr->ctx->env, task_runner_user(tr));
 }
 
-const struct step step_user = {.name = "user",
-                               .each = true,
+const struct hook hook_user = {.name = "user",
+                               .per_attempt = true,
                                .begin = begin_user,
                                .cancel = cancel_user,
                                .started = user_started};

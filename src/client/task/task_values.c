@@ -36,18 +36,18 @@ void task_values_store(const struct task_runner *tr, const char *kind, const str
                        const void *obj)
 {
     char name[NAME_SIZE];
-    memory_file_write(&tr->home->dir, file_name(tr, kind, name), s, obj);
+    memory_file_write(&tr->ctx->dir, file_name(tr, kind, name), s, obj);
 }
 
 void *task_values_load(const struct task_runner *tr, const char *kind, const struct schema *s,
                        struct arena *a)
 {
     char name[NAME_SIZE];
-    return a ? memory_file_read(&tr->home->dir, file_name(tr, kind, name), s, a) : NULL;
+    return a ? memory_file_read(&tr->ctx->dir, file_name(tr, kind, name), s, a) : NULL;
 }
 
 void task_values_remove(const struct task_runner *tr, const char *kind)
 {
     char name[NAME_SIZE];
-    memory_file_remove(&tr->home->dir, file_name(tr, kind, name));
+    memory_file_remove(&tr->ctx->dir, file_name(tr, kind, name));
 }

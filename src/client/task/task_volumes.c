@@ -13,7 +13,7 @@
 
 /* For a task with its own root, the destination is relative to that root. For other tasks, a
  * relative destination is below the task directory and an absolute one is a host path. */
-static const char *target_of(struct arena *a, const char *destination, const char *task_dir)
+static const char *mount_target(struct arena *a, const char *destination, const char *task_dir)
 {
     const char *path = *destination == '/' || !task_dir
                            ? destination
@@ -22,7 +22,7 @@ static const char *target_of(struct arena *a, const char *destination, const cha
 }
 
 /* The error is retryable, because the disk or the configuration may come back. */
-static int no_volume(const struct client_env *env, const char *name, struct err *err)
+static int missing_volume_error(const struct client_env *env, const char *name, struct err *err)
 {
     const struct volume_config *v = omap_get(&env->config.volumes, name);
     return v ? err_set(err, -ENODEV, "volume \"%s\": %s is missing on this node", name, v->path)
@@ -30,33 +30,33 @@ static int no_volume(const struct client_env *env, const char *name, struct err 
 }
 
 /* A task that outlived the previous agent has its volumes, also while this agent restores them. */
-static const struct host_volume *find(const struct client_env *env, struct arena *a,
-                                      const char *name, bool is_running)
+static const struct host_volume *find_volume(const struct client_env *env, struct arena *a,
+                                             const char *name, bool is_running)
 {
     const struct host_volume *v = client_volume_find(env, name);
-    return v || !is_running ? v : volume_keeper_recorded(env->volumes, a, name);
+    return v || !is_running ? v : volume_manager_recorded(env->volumes, a, name);
 }
 
-static int add(const struct task_runner *tr, const struct task_env *env, struct arena *a,
-               const struct volume_mount *m, const char *task_dir, bool is_running,
-               struct driver_mount *ret, struct err *err)
+static int resolve_mount(const struct task_runner *tr, const struct task_env *env, struct arena *a,
+                         const struct volume_mount *m, const char *task_dir, bool is_running,
+                         struct driver_mount *ret, struct err *err)
 {
-    const struct client_env *node = tr->home->env;
-    const struct volume_request *q = omap_get(&tr->home->group->volumes, m->volume);
-    const char *name = q ? volume_source(a, q, tr->home->alloc->name) : NULL;
+    const struct client_env *node = tr->ctx->env;
+    const struct volume_request *q = omap_get(&tr->ctx->group->volumes, m->volume);
+    const char *name = q ? volume_source(a, q, tr->ctx->alloc->name) : NULL;
     if (!q)
         return err_set(err, -EINVAL, "volume_mount: the group has no volume \"%s\"",
                        nonull(m->volume));
-    const struct host_volume *v = name ? find(node, a, name, is_running) : NULL;
+    const struct host_volume *v = name ? find_volume(node, a, name, is_running) : NULL;
     if (!v)
-        return name ? no_volume(node, name, err) : -ENOMEM;
+        return name ? missing_volume_error(node, name, err) : -ENOMEM;
     /* The name may have been given to another volume since the allocation was placed. */
-    if (!is_running && volume_keeper_is_foreign(node->volumes, &v->id, tr->home->alloc->ns))
+    if (!is_running && volume_manager_is_foreign(node->volumes, &v->id, tr->ctx->alloc->ns))
         return err_set(err, -ENODEV, "volume \"%s\" belongs to another namespace", name);
     const char *destination = task_env_replace(env, a, nonull(m->destination));
     *ret = (struct driver_mount){
         .source = client_volume_source(node, a, v),
-        .target = destination ? target_of(a, destination, task_dir) : NULL,
+        .target = destination ? mount_target(a, destination, task_dir) : NULL,
         .propagation = task_env_replace(env, a, nonull(m->propagation_mode)),
         .selinux_label = m->selinux_label,
         .read_only = v->read_only || q->read_only || m->read_only,
@@ -68,39 +68,39 @@ static int add(const struct task_runner *tr, const struct task_env *env, struct 
                : 0;
 }
 
-int task_volumes(const struct task_runner *tr, const struct task_env *env, struct arena *a,
-                 struct driver_task *t, bool own_root, struct err *err)
+int task_resolve_mounts(const struct task_runner *tr, const struct task_env *env, struct arena *a,
+                        struct driver_task *t, bool own_root, struct err *err)
 {
     const struct objs *all = &tr->task->volume_mounts;
     struct driver_mount *mounts = all->n ? arena_array(a, struct driver_mount, all->n) : NULL;
     int r = all->n && !mounts ? -ENOMEM : 0;
     for (size_t i = 0; r == 0 && i < all->n; i++)
-        r = add(tr, env, a, all->items[i], own_root ? NULL : t->task_dir, t->command != NULL,
-                &mounts[i], err);
+        r = resolve_mount(tr, env, a, all->items[i], own_root ? NULL : t->task_dir,
+                          t->command != NULL, &mounts[i], err);
     t->mounts = mounts;
     t->n_mounts = r == 0 ? all->n : 0;
     return r;
 }
 
 /* Returns the node's name for the volume of that mount, or NULL. */
-static const char *name_of(const struct task_runner *tr, struct arena *a,
-                           const struct volume_mount *m)
+static const char *mount_volume_name(const struct task_runner *tr, struct arena *a,
+                                     const struct volume_mount *m)
 {
-    const struct volume_request *q = omap_get(&tr->home->group->volumes, m->volume);
-    return q ? volume_source(a, q, tr->home->alloc->name) : NULL;
+    const struct volume_request *q = omap_get(&tr->ctx->group->volumes, m->volume);
+    return q ? volume_source(a, q, tr->ctx->alloc->name) : NULL;
 }
 
 bool task_keeps_projects(const struct task_runner *tr, struct arena *a,
                          const struct launch_sandbox *sandbox)
 {
-    const struct client_env *node = tr->home->env;
+    const struct client_env *node = tr->ctx->env;
     /* Any task can be passed the descriptor of a file in another task's volume. */
-    if (sandbox && !caps_may_mount(sandbox->caps) && volume_keeper_offers_quota(node->volumes))
+    if (sandbox && !caps_may_mount(sandbox->caps) && volume_manager_offers_quota(node->volumes))
         return true;
     OBJS_FOR (const struct volume_mount, m, tr->task->volume_mounts) {
-        const char *name = name_of(tr, a, m);
-        const struct host_volume *v = name ? find(node, a, name, true) : NULL;
-        if (v && volume_keeper_counts(node->volumes, &v->id))
+        const char *name = mount_volume_name(tr, a, m);
+        const struct host_volume *v = name ? find_volume(node, a, name, true) : NULL;
+        if (v && volume_manager_has_quota(node->volumes, &v->id))
             return true;
     }
     return false;
@@ -112,16 +112,16 @@ bool task_keeps_projects(const struct task_runner *tr, struct arena *a,
 static const char *awaited_volume(const struct task_runner *tr, struct arena *a)
 {
     OBJS_FOR (const struct volume_mount, m, tr->task->volume_mounts) {
-        const char *name = name_of(tr, a, m);
-        if (name && volume_keeper_must_wait(tr->home->env->volumes, name))
+        const char *name = mount_volume_name(tr, a, m);
+        if (name && volume_manager_must_wait(tr->ctx->env->volumes, name))
             return name;
     }
     return NULL;
 }
 
-static int begin_volumes(void *of, struct step_failure *f unused_arg)
+static int begin_volumes(void *owner, struct hook_failure *f unused_arg)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     if (tr->task->volume_mounts.n == 0)
         return 0;
     cleanup_arena struct arena *a = arena_new(0);
@@ -129,24 +129,24 @@ static int begin_volumes(void *of, struct step_failure *f unused_arg)
     const char *text = name ? arena_printf(a, "waiting for volume \"%s\"", name) : NULL;
     if (!text)
         return 0;
-    task_runner_note(tr, &(struct task_note){.type = NOTE_SETUP, .text = text});
+    task_emit_event(tr, &(struct task_note){.type = NOTE_SETUP, .text = text});
     task_changed(tr);
-    return STEP_WAITS;
+    return HOOK_WAITS;
 }
 
-void task_volumes_settled(struct task_runner *tr)
+void task_volumes_recheck(struct task_runner *tr)
 {
-    if (!steps_wait_to_begin(&tr->steps, &step_volumes))
+    if (!hooks_waiting_for(&tr->hooks, &hook_volumes))
         return;
     cleanup_arena struct arena *a = arena_new(0);
     if (!a || !awaited_volume(tr, a))
-        steps_went(&tr->steps, 0, NULL);
+        hooks_complete(&tr->hooks, 0, NULL);
 }
 
 /* The wait holds nothing, but without this function a stop would wait for its end. */
-static void cancel_volumes(void *of unused_arg)
+static void cancel_volumes(void *owner unused_arg)
 {
 }
 
-const struct step step_volumes = {
-    .name = "volumes", .each = true, .begin = begin_volumes, .cancel = cancel_volumes};
+const struct hook hook_volumes = {
+    .name = "volumes", .per_attempt = true, .begin = begin_volumes, .cancel = cancel_volumes};

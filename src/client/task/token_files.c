@@ -17,7 +17,7 @@ static const char *token_path(struct arena *a, const struct identity *i)
                                             : arena_printf(a, "secrets/nomad_%s.jwt", i->name);
 }
 
-int token_write(const struct task_home *h, const char *task, const struct identity *i,
+int token_write(const struct alloc_context *h, const char *task, const struct identity *i,
                 const char *jwt, const struct user_ids *user, bool for_all, struct err *err)
 {
     const struct task_root root = {.alloc = h->dir.path, .task = task};
@@ -44,12 +44,12 @@ int token_write_identity(struct task_runner *tr, const struct identity *i, const
     int r = task_runner_user_ids(tr, &user, err);
     const bool for_all =
         driver_find(tr->task->driver)->own_image && !container_uid(tr->task->user, &user.uid);
-    return r < 0 ? r : token_write(tr->home, tr->task->name, i, jwt, &user, for_all, err);
+    return r < 0 ? r : token_write(tr->ctx, tr->task->name, i, jwt, &user, for_all, err);
 }
 
-int token_write_secret(struct task_runner *tr, const char *whose, const char *path,
+int token_write_secret(struct task_runner *tr, const char *issuer, const char *path,
                        const char *token, struct err *err)
 {
-    const struct identity where = {.name = whose, .file = true, .filepath = path};
+    const struct identity where = {.name = issuer, .file = true, .filepath = path};
     return token_write_identity(tr, &where, token, err);
 }

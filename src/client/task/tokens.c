@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-static bool is_shown(const struct identity *i)
+static bool is_exposed(const struct identity *i)
 {
     return i && (i->env || i->file);
 }
@@ -27,7 +27,7 @@ const struct identity *task_identity(const struct task *t, size_t *at)
     while (*at <= t->identities.n) {
         const struct identity *i = *at ? t->identities.items[*at - 1] : t->identity;
         bool first = !(*at)++;
-        if (is_shown(i) ||
+        if (is_exposed(i) ||
             (!first && (has_prefix(i->name, IDENTITY_CONSUL) || has_prefix(i->name, "vault_"))))
             return i;
         if (first && reads_variables(t))
@@ -36,11 +36,11 @@ const struct identity *task_identity(const struct task *t, size_t *at)
     return NULL;
 }
 
-bool task_shows_identities(const struct task *t)
+bool task_exposes_identity(const struct task *t)
 {
     const struct identity *i;
     for (size_t n = 0; (i = task_identity(t, &n));)
-        if (is_shown(i))
+        if (is_exposed(i))
             return true;
     return false;
 }
@@ -66,7 +66,7 @@ bool token_has_expired(const struct token_record *t)
     return !t || (t->until && t->until <= now_wall());
 }
 
-nsec_t token_half(const struct token_record *t)
+nsec_t token_due_at(const struct token_record *t)
 {
     if (t->is_due)
         return 0;
@@ -91,7 +91,7 @@ int tokens_due(struct arena *a, const struct task *t, const struct objs *tokens,
     const struct identity *i;
     for (size_t n = 0; (i = task_identity(t, &n));) {
         const struct token_record *token = token_find(tokens, i->name);
-        if ((!token || token_half(token) <= now) && strs_add(a, ret, i->name) < 0)
+        if ((!token || token_due_at(token) <= now) && strs_add(a, ret, i->name) < 0)
             return -ENOMEM;
     }
     return 0;
@@ -103,19 +103,19 @@ nsec_t tokens_next(const struct task *t, const struct objs *tokens)
     nsec_t next = INT64_MAX;
     for (size_t n = 0; (i = task_identity(t, &n));) {
         const struct token_record *token = token_find(tokens, i->name);
-        next = MIN(next, token ? token_half(token) : 0);
+        next = MIN(next, token ? token_due_at(token) : 0);
     }
     return next;
 }
 
-int tokens_take(struct token_list *l, const struct objs *news)
+int tokens_merge(struct token_list *l, const struct objs *updates)
 {
     struct arena *a = arena_new(0);
     struct objs all = {0};
     int r = a ? 0 : -ENOMEM;
     for (int old = 0; old < 2; old++)
-        OBJS_FOR (const struct token_record, one, old ? l->all : *news) {
-            if (r < 0 || (old && token_find(news, one->name)))
+        OBJS_FOR (const struct token_record, one, old ? l->all : *updates) {
+            if (r < 0 || (old && token_find(updates, one->name)))
                 continue;
             void *copy = model_copy(&token_record_schema, a, one);
             r = copy ? objs_add(a, &all, copy) : -ENOMEM;

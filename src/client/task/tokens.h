@@ -19,7 +19,7 @@ static inline bool task_has_identities(const struct task *t)
     return task_identity(t, &(size_t){0});
 }
 /* Returns whether any identity is exposed to the task, in a variable or a file. */
-bool task_shows_identities(const struct task *t);
+bool task_exposes_identity(const struct task *t);
 
 struct token_list {
     struct arena *arena;
@@ -27,7 +27,7 @@ struct token_list {
 };
 /* Copies `updates` into the list, replacing tokens of the same names. On -ENOMEM the list is
  * unchanged. */
-int tokens_take(struct token_list *l, const struct objs *news);
+int tokens_merge(struct token_list *l, const struct objs *updates);
 void tokens_free(struct token_list *l);
 
 /* Returns the token_record of that name, or NULL. */
@@ -38,7 +38,7 @@ struct token_record *token_held(const struct objs *tokens, const char *name);
 bool token_has_expired(const struct token_record *t);
 /* Returns the time at which half of the token's lifetime is over, or INT64_MAX if it never
  * expires. */
-nsec_t token_half(const struct token_record *t);
+nsec_t token_due_at(const struct token_record *t);
 /* Marks the tokens signed before `signed_before` as due for renewal, unless a new token would
  * restart the task. Returns whether it marked any. */
 bool tokens_mark_due(const struct task *t, const struct objs *tokens, nsec_t signed_before);
@@ -48,11 +48,11 @@ int tokens_due(struct arena *a, const struct task *t, const struct objs *tokens,
 /* Returns when the next token is due, or INT64_MAX for never. */
 nsec_t tokens_next(const struct task *t, const struct objs *tokens);
 
-struct task_home;
+struct alloc_context;
 struct user_ids;
 /* Atomically writes a token to the identity's file (token_files.c). The file is readable only by
  * `user` or, with `for_all`, by anyone who can reach it. */
-int token_write(const struct task_home *h, const char *task, const struct identity *i,
+int token_write(const struct alloc_context *h, const char *task, const struct identity *i,
                 const char *jwt, const struct user_ids *user, bool for_all, struct err *err);
 struct task_runner;
 /* Has the task's identities signed again, because the servers restored a snapshot at time
@@ -63,5 +63,5 @@ int token_write_identity(struct task_runner *tr, const struct identity *i, const
                          struct err *err);
 /* Writes a token from another system like token_write_identity(). `issuer` is a name for messages,
  * such as "vault". `path` is relative to the task's directory. */
-int token_write_secret(struct task_runner *tr, const char *whose, const char *path,
+int token_write_secret(struct task_runner *tr, const char *issuer, const char *path,
                        const char *token, struct err *err);

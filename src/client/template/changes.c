@@ -4,8 +4,8 @@
 #include "base/signals.h"
 
 /* Changes of several keys often arrive in quick succession. */
-#define QUIET (200 * NSEC_MSEC)
-#define PATIENCE NSEC_SEC
+#define DEFAULT_WAIT_MIN (200 * NSEC_MSEC)
+#define DEFAULT_WAIT_MAX NSEC_SEC
 
 static nsec_t first_set(nsec_t own, nsec_t node, nsec_t usual)
 {
@@ -15,10 +15,10 @@ static nsec_t first_set(nsec_t own, nsec_t node, nsec_t usual)
 struct wait_config changes_wait(const struct template *t, const struct wait_limits *l)
 {
     const struct wait_config none = {INT_UNSET, INT_UNSET}, *own = t->wait ? t->wait : &none;
-    nsec_t min = first_set(own->min, l->wait.min, QUIET);
+    nsec_t min = first_set(own->min, l->wait.min, DEFAULT_WAIT_MIN);
     if (t->wait)
         min = MAX(min, l->bounds.min);
-    nsec_t max = first_set(own->max, l->wait.max, MAX(4 * min, (nsec_t)PATIENCE));
+    nsec_t max = first_set(own->max, l->wait.max, MAX(4 * min, (nsec_t)DEFAULT_WAIT_MAX));
     if (t->wait && l->bounds.max > 0)
         max = MIN(max, l->bounds.max);
     return (struct wait_config){min, MAX(min, max)};

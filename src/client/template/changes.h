@@ -26,13 +26,13 @@ struct change_plan {
 };
 /* Adds a changed template to a plan, which starts zeroed. */
 void changes_add(struct change_plan *p, const struct template *t);
-static inline bool changes_say(const struct change_plan *p)
+static inline bool changes_need_notice(const struct change_plan *p)
 {
     return p->restart || p->signals || p->scripts;
 }
 /* Returns whether the notification waits for a restart slot (restart_slot.h), in which case there
  * is no splay. */
-static inline bool changes_take_turns(const struct change_plan *p)
+static inline bool changes_need_slot(const struct change_plan *p)
 {
-    return changes_say(p) && !p->at_once;
+    return changes_need_notice(p) && !p->at_once;
 }

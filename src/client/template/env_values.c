@@ -36,7 +36,7 @@ static int append_copy(struct arena *a, const struct smap *from, struct smap *to
 }
 
 /* If two templates set one variable, the later one counts. */
-static int merge(struct task_templates *tt, const struct stored_templates *stored)
+static int merge_variables(struct task_templates *tt, const struct stored_templates *stored)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct smap all = {0};
@@ -50,7 +50,8 @@ static int merge(struct task_templates *tt, const struct stored_templates *store
     return r;
 }
 
-static const struct stored_templates *load(const struct task_templates *tt, struct arena *a)
+static const struct stored_templates *load_stored_env(const struct task_templates *tt,
+                                                      struct arena *a)
 {
     const struct stored_templates *stored =
         task_values_load(tt->tr, "env", &stored_templates_schema, a);
@@ -65,23 +66,24 @@ int templates_publish_env(struct task_templates *tt)
     cleanup_arena struct arena *a = arena_new(0);
     struct stored_template *items = a ? arena_array(a, struct stored_template, tt->n) : NULL;
     struct stored_templates stored = {0};
-    const struct stored_templates *old = tt->state > TEMPLATES_AWAITED ? load(tt, a) : NULL;
+    const struct stored_templates *old =
+        tt->state > TEMPLATES_AWAITED ? load_stored_env(tt, a) : NULL;
     bool withholds = false;
     for (size_t i = 0; i < tt->n; i++) {
-        if (one_template_job(&tt->items[i])->envvars && !tt->items[i].arena)
+        if (task_template_block(&tt->items[i])->envvars && !tt->items[i].arena)
             return 0;
         if (!items || objs_add(a, &stored.templates, &items[i]) < 0)
             return -ENOMEM;
         items[i] = (struct stored_template){tt->items[i].env, (int64_t)tt->items[i].env_mark};
         const struct stored_template *known = old ? old->templates.items[i] : &items[i];
         if (known->mark != items[i].mark &&
-            streq(one_template_job(&tt->items[i])->change_mode, "noop")) {
+            streq(task_template_block(&tt->items[i])->change_mode, "noop")) {
             items[i] = *known;
             withholds = true;
         }
     }
     task_values_store(tt->tr, "env", &stored_templates_schema, &stored);
-    int r = merge(tt, &stored);
+    int r = merge_variables(tt, &stored);
     tt->has_new_env = r < 0 || withholds;
     return r;
 }
@@ -89,17 +91,17 @@ int templates_publish_env(struct task_templates *tt)
 void templates_restore_env(struct task_templates *tt)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    const struct stored_templates *stored = load(tt, a);
+    const struct stored_templates *stored = load_stored_env(tt, a);
     if (!stored)
         return;
     for (size_t i = 0; i < tt->n; i++) {
-        struct one_template *o = &tt->items[i];
+        struct task_template *o = &tt->items[i];
         const struct stored_template *from = stored->templates.items[i];
-        if (one_template_job(o)->envvars &&
+        if (task_template_block(o)->envvars &&
             (!(o->arena = arena_new(0)) || append_copy(o->arena, &from->env, &o->env) < 0))
             return;
         o->env_mark = (uint64_t)from->mark;
         tt->env_variables += o->env.n;
     }
-    tt->has_new_env = merge(tt, stored) < 0;
+    tt->has_new_env = merge_variables(tt, stored) < 0;
 }

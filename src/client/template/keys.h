@@ -22,19 +22,20 @@ struct template_key;
 /* One subscription to a key. */
 struct key_user {
     struct list node;
-    struct template_key *of; /* NULL while not subscribed. */
+    struct template_key *key; /* NULL while not subscribed. */
     /* Returns the current description of the subscribing task. */
-    const struct template_asker *(*who)(struct key_user *u);
+    const struct template_reader *(*reader)(struct key_user *u);
     uint64_t seen;
     bool secret; /* The key's arguments may hold a secret, and are never shown. */
-    void (*news)(struct key_user *u); /* Called when the value has changed. It may drop any user. */
+    void (*changed)(
+        struct key_user *u); /* Called when the value has changed. It may drop any user. */
     /* Called when template_key_error() has changed. It must not drop any user. */
-    void (*trouble)(struct key_user *u);
+    void (*error_changed)(struct key_user *u);
 };
 
 /* `context` is copied. `sources` is template_sources, except in tests. Returns NULL if memory is
  * short. */
-struct template_keys *template_keys_new(const struct template_place *place,
+struct template_keys *template_keys_new(const struct source_context *context,
                                         const struct template_source *const *sources);
 /* All users must have been dropped. Accepts NULL and returns NULL. */
 struct template_keys *template_keys_free(struct template_keys *all);
@@ -49,7 +50,7 @@ void template_key_drop(struct key_user *u);
 const char *template_key_name(const struct key_user *u);
 /* Returns the value as JSON, with a NULL pointer if there is none yet. It is valid until control
  * returns to the event loop. */
-struct str template_key_answer(const struct key_user *u);
+struct str template_key_value(const struct key_user *u);
 /* Returns whether the watch has ended because its value exceeded TEMPLATE_WATCHED_MIB. */
 bool template_key_is_refused(const struct key_user *u);
 struct template_watch *template_key_watch(const struct key_user *u);
@@ -62,9 +63,9 @@ bool template_key_is_leased(const struct key_user *u);
 bool template_key_is_stale(const struct key_user *u);
 /* These two call `tokens_changed` and `verify` of the key's source. */
 void template_key_tokens_changed(const struct key_user *u);
-void template_key_doubt(const struct key_user *u);
+void template_key_verify(const struct key_user *u);
 /* Returns why the value is missing or may be out of date, or "" if there is no error. */
-const char *template_key_trouble(const struct key_user *u);
+const char *template_key_error(const struct key_user *u);
 /* Appends the key and its error for display, as in "nomadVar a/b (permission denied)". A secret key
  * appears as "nomadVar [redacted]". */
 void template_key_show(const struct key_user *u, struct buf *b);

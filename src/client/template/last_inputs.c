@@ -13,25 +13,25 @@ enum { INPUT_BYTES_MAX = 1 << 20, KIND_SIZE = 32 };
 
 struct stored_inputs {
     bool is_complete; /* False if the inputs were too large. */
-    struct objs answers;
+    struct objs values;
     bool has_no_lease;
 };
 
 #define S struct stored_inputs
 static const struct field inputs_fields[] = {
     F(1, is_complete, "IsComplete", NULL, FT_BOOL, CHG_NONE),
-    F(2, answers, "Answers", NULL, FT_OBJS, CHG_NONE, .sub = &render_answer_schema),
+    F(2, values, "Answers", NULL, FT_OBJS, CHG_NONE, .sub = &render_value_schema),
     F(3, has_no_lease, "HasNoLease", NULL, FT_BOOL, CHG_NONE)};
 static SCHEMA(stored_inputs_schema, "StoredInputs", inputs_fields);
 #undef S
 
-static const char *kind_of(const struct one_template *o, char ret[KIND_SIZE])
+static const char *storage_name(const struct task_template *o, char ret[KIND_SIZE])
 {
     snprintf(ret, KIND_SIZE, "inputs-%td", o - o->all->items);
     return ret;
 }
 
-bool answer_is_token_file(const struct task_runner *tr, const struct render_answer *x)
+bool value_is_token_file(const struct task_runner *tr, const struct render_value *x)
 {
     OBJS_FOR (const struct token_record, t, tr->tokens.all)
         if (x->bytes && x->text.n && str_eqz(x->text, nonull(t->jwt)))
@@ -39,7 +39,7 @@ bool answer_is_token_file(const struct task_runner *tr, const struct render_answ
     return false;
 }
 
-void one_template_store_inputs(struct one_template *o, const struct render_file *f)
+void task_template_store_inputs(struct task_template *o, const struct render_file *f)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct stored_inputs stored = {.is_complete = a};
@@ -50,67 +50,68 @@ void one_template_store_inputs(struct one_template *o, const struct render_file 
      */
     const size_t limit = INPUT_BYTES_MAX / (o->all->tr->task->vault ? 1 : o->all->n);
     size_t bytes = 0;
-    OBJS_FOR (struct render_answer, x, f->t.answers) {
-        const struct need *n = map_get(&o->needs_by_key, str_of(x->key));
+    OBJS_FOR (struct render_value, x, f->t.values) {
+        const struct template_dep *n = map_get(&o->deps_by_key, str_of(x->key));
         const bool is_leased =
-            n ? template_key_is_leased(&n->user) : answer_is_token_file(o->all->tr, x);
+            n ? template_key_is_leased(&n->user) : value_is_token_file(o->all->tr, x);
         has_lease |= is_leased;
-        const bool is_fixed_file = x->bytes && one_template_job(o)->once;
+        const bool is_fixed_file = x->bytes && task_template_block(o)->once;
         if ((!n && !is_fixed_file) || is_leased || !stored.is_complete)
             continue;
         const struct template_source *own = n ? template_key_watch(&n->user)->source : source;
         mixes_sources |= source && source != own;
         source = own;
         bytes += x->text.n;
-        stored.is_complete = bytes <= limit && objs_add(a, &stored.answers, x) == 0;
+        stored.is_complete = bytes <= limit && objs_add(a, &stored.values, x) == 0;
     }
     if (has_lease)
-        o->all->tr->leased_templates |= one_template_bit(o);
-    const bool is_needed = has_lease || (mixes_sources && !one_template_job(o)->once);
+        o->all->tr->leased_templates |= task_template_bit(o);
+    const bool is_needed = has_lease || (mixes_sources && !task_template_block(o)->once);
     stored.has_no_lease = !has_lease;
     if (!is_needed && !o->has_stored_inputs)
         return;
     if (!is_needed || !stored.is_complete)
         stored = (struct stored_inputs){0};
     o->has_stored_inputs = stored.is_complete;
-    task_values_store(o->all->tr, kind_of(o, kind), &stored_inputs_schema, &stored);
+    task_values_store(o->all->tr, storage_name(o, kind), &stored_inputs_schema, &stored);
 }
 
-static const struct stored_inputs *load(const struct one_template *o, struct arena *a)
+static const struct stored_inputs *load_inputs(const struct task_template *o, struct arena *a)
 {
     char kind[KIND_SIZE];
     const struct stored_inputs *stored =
-        task_values_load(o->all->tr, kind_of(o, kind), &stored_inputs_schema, a);
+        task_values_load(o->all->tr, storage_name(o, kind), &stored_inputs_schema, a);
     return stored && stored->is_complete ? stored : NULL;
 }
 
-void one_template_restore_inputs(struct one_template *o)
+void task_template_restore_inputs(struct task_template *o)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    const struct stored_inputs *stored = load(o, a);
+    const struct stored_inputs *stored = load_inputs(o, a);
     o->has_stored_inputs = stored;
     o->has_new_lease = stored && !stored->has_no_lease;
 }
 
-static bool is_unreachable(const struct need *n)
+static bool is_unreachable(const struct template_dep *n)
 {
-    return n && !template_key_answer(&n->user).p && *template_key_trouble(&n->user);
+    return n && !template_key_value(&n->user).p && *template_key_error(&n->user);
 }
 
-int one_template_add_last_inputs(const struct one_template *o, struct arena *a,
-                                 struct render_file *f)
+int task_template_add_last_inputs(const struct task_template *o, struct arena *a,
+                                  struct render_file *f)
 {
-    const bool is_frozen = o->falls_back || (one_template_job(o)->once && o->marks.output);
+    const bool is_frozen = o->falls_back || (task_template_block(o)->once && o->marks.output);
     bool is_needed = is_frozen;
-    list_for_each (it, &o->needs)
-        is_needed |= is_unreachable(list_item(it, struct need, node));
-    const struct stored_inputs *stored = is_needed && o->has_stored_inputs ? load(o, a) : NULL;
+    list_for_each (it, &o->deps)
+        is_needed |= is_unreachable(list_item(it, struct template_dep, node));
+    const struct stored_inputs *stored =
+        is_needed && o->has_stored_inputs ? load_inputs(o, a) : NULL;
     if (!stored)
         return 0;
     f->has_last_inputs = is_frozen;
-    OBJS_FOR (struct render_answer, x, stored->answers)
-        if ((is_frozen || is_unreachable(map_get(&o->needs_by_key, str_of(x->key)))) &&
-            objs_add(a, &f->t.answers, x) < 0)
+    OBJS_FOR (struct render_value, x, stored->values)
+        if ((is_frozen || is_unreachable(map_get(&o->deps_by_key, str_of(x->key)))) &&
+            objs_add(a, &f->t.values, x) < 0)
             return -ENOMEM;
     return 0;
 }

@@ -57,7 +57,7 @@ uint64_t members_hash(struct str json, bool with_output, uint64_t seed)
 /* An item has only some of these fields. In Consul, an ID is unique within its node. A list may
  * include failing instances, and a template may show that, so one of those, or one with other tags,
  * is another member. */
-static uint64_t id_of(struct val item)
+static uint64_t member_id(struct val item)
 {
     const struct val checks = val_at(item, "Checks");
     bool fails = false;
@@ -81,7 +81,7 @@ static int add_members(struct val v, member_ids *ret)
     for (size_t i = 0; r == 0 && v.type == VAL_LIST && i < v.list.n; i++) {
         const struct val nested = val_at(v.list.items[i], "Services");
         r = nested.type == VAL_LIST ? add_members(nested, ret)
-                                    : vec_push(ret, (int64_t)id_of(v.list.items[i]));
+                                    : vec_push(ret, (int64_t)member_id(v.list.items[i]));
     }
     return r;
 }

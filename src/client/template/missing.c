@@ -25,7 +25,7 @@ static const struct {
     {"nomadServices", "nomad.services"},
 };
 
-int missing_add(struct arena *a, struct strs *missing, const char *key, const char *home,
+int missing_add(struct arena *a, struct strs *missing, const char *key, const char *suffix,
                 bool is_secret)
 {
     struct strs words = {0};
@@ -40,10 +40,10 @@ int missing_add(struct arena *a, struct strs *missing, const char *key, const ch
     if (streq(name, "vault.read") && words.n > 2)
         name = "vault.write";
     if (!has_prefix(name, "nomad.var.") || is_secret || strchr(key, '@'))
-        home = "";
+        suffix = "";
     if (words.n > 1)
         name = arena_printf(a, "%s(%s%s)", name, is_secret ? "[redacted]" : words.items[subject],
-                            home);
+                            suffix);
     return name ? strs_add(a, missing, name) : -ENOMEM;
 }
 

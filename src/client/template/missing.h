@@ -7,7 +7,7 @@
 
 /* Appends Nomad's name for a template key (keys.h) to `missing`. `is_secret` hides its arguments.
  * `suffix` is the "@namespace.region" to add to a variable's path that has none. */
-int missing_add(struct arena *a, struct strs *missing, const char *key, const char *home,
+int missing_add(struct arena *a, struct strs *missing, const char *key, const char *suffix,
                 bool is_secret);
 
 /* Sorts the names, and returns the text of the event with the explanation after them. */

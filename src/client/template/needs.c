@@ -13,104 +13,106 @@ enum { GROUP_VARIABLES_MAX = 200000 };
 
 /* ---- keys ---- */
 
-static const struct template_asker *who_asks(struct key_user *u)
+static const struct template_reader *get_reader(struct key_user *u)
 {
-    struct task_templates *tt = container_of(u, struct need, user)->of->all;
-    tt->who = template_asker_of(tt->tr);
-    return &tt->who;
+    struct task_templates *tt = container_of(u, struct template_dep, user)->tmpl->all;
+    tt->reader = template_reader_of(tt->tr);
+    return &tt->reader;
 }
 
-static void have_news(struct one_template *o)
+static void mark_changed(struct task_template *o)
 {
-    o->last_news = now_mono();
-    if (!o->first_news)
-        o->first_news = o->last_news;
-    templates_look_soon(o->all, 0);
+    o->last_change = now_mono();
+    if (!o->first_change)
+        o->first_change = o->last_change;
+    templates_schedule(o->all, 0);
 }
 
-static void on_trouble(struct key_user *u)
+static void on_key_error(struct key_user *u)
 {
-    const struct need *n = container_of(u, struct need, user);
+    const struct template_dep *n = container_of(u, struct template_dep, user);
     /* The stored last input can stand in for the key's value. */
-    if (n->waits && n->of->has_stored_inputs && *template_key_trouble(u) &&
+    if (n->waits && n->tmpl->has_stored_inputs && *template_key_error(u) &&
         !template_key_is_leased(u)) {
-        n->of->falls_back = false;
-        have_news(n->of);
+        n->tmpl->falls_back = false;
+        mark_changed(n->tmpl);
     }
-    templates_look_soon(n->of->all, 0);
+    templates_schedule(n->tmpl->all, 0);
 }
 
-static void on_news(struct key_user *u)
+static void on_key_changed(struct key_user *u)
 {
-    struct one_template *o = container_of(u, struct need, user)->of;
+    struct task_template *o = container_of(u, struct template_dep, user)->tmpl;
     nsec_t until = template_key_watch(u)->old_until;
-    if (until && (!o->told_until || until < o->told_until))
-        one_template_set_deadline(o, until);
+    if (until && (!o->notify_deadline || until < o->notify_deadline))
+        task_template_set_deadline(o, until);
     o->has_new_lease |= template_key_is_leased(u);
     o->falls_back = false;
-    need_answered(container_of(u, struct need, user));
-    have_news(o);
+    template_dep_changed(container_of(u, struct template_dep, user));
+    mark_changed(o);
 }
 
-static void need_free(struct need *n)
+static void dep_free(struct template_dep *n)
 {
-    if (n->user.of)
-        map_del(&n->of->needs_by_key, str_of(template_key_name(&n->user)));
-    n->of->all->n_needs--;
-    need_forget_list(n);
+    if (n->user.key)
+        map_del(&n->tmpl->deps_by_key, str_of(template_key_name(&n->user)));
+    n->tmpl->all->n_deps--;
+    template_dep_forget_list(n);
     template_key_drop(&n->user);
     list_del(&n->node);
     free(n);
 }
 
-void one_template_rest(struct one_template *o)
+void task_template_unwatch(struct task_template *o)
 {
-    list_for_each_safe (it, &o->needs)
-        need_free(list_item(it, struct need, node));
-    map_free(&o->needs_by_key);
+    list_for_each_safe (it, &o->deps)
+        dep_free(list_item(it, struct template_dep, node));
+    map_free(&o->deps_by_key);
 }
 
-static struct need *find_need(const struct one_template *o, const char *key)
+static struct template_dep *find_dep(const struct task_template *o, const char *key)
 {
-    return map_get(&o->needs_by_key, str_of(key));
+    return map_get(&o->deps_by_key, str_of(key));
 }
 
-static int want_key(struct one_template *o, const char *key, bool secret, struct err *err)
+static int subscribe_key(struct task_template *o, const char *key, bool secret, struct err *err)
 {
-    struct need *known = find_need(o, key);
+    struct template_dep *known = find_dep(o, key);
     if (known) {
         known->waits = true;
         return 0;
     }
-    struct need *n = calloc(1, sizeof(*n));
+    struct template_dep *n = calloc(1, sizeof(*n));
     if (!n)
         return -ENOMEM;
-    *n = (struct need){
-        .user = {.who = who_asks, .news = on_news, .trouble = on_trouble, .secret = secret},
-        .of = o,
-        .waits = true};
-    list_add_tail(&o->needs, &n->node);
-    o->all->n_needs++;
-    int r = template_key_use(o->all->tr->home->env->template_keys, key, &n->user, err);
+    *n = (struct template_dep){.user = {.reader = get_reader,
+                                        .changed = on_key_changed,
+                                        .error_changed = on_key_error,
+                                        .secret = secret},
+                               .tmpl = o,
+                               .waits = true};
+    list_add_tail(&o->deps, &n->node);
+    o->all->n_deps++;
+    int r = template_key_use(o->all->tr->ctx->env->template_keys, key, &n->user, err);
     if (r == 0)
-        r = map_put(&o->needs_by_key, str_of(template_key_name(&n->user)), n, NULL);
+        r = map_put(&o->deps_by_key, str_of(template_key_name(&n->user)), n, NULL);
     if (r == 0)
-        need_restore_list(n);
+        template_dep_restore_list(n);
     if (r < 0)
-        need_free(n);
-    else if (template_key_answer(&n->user).p)
-        on_news(&n->user);
+        dep_free(n);
+    else if (template_key_value(&n->user).p)
+        on_key_changed(&n->user);
     else
-        on_trouble(&n->user);
+        on_key_error(&n->user);
     return r;
 }
 
 /* Returns how many of the keys are not watched yet. */
-static size_t mark_used(struct one_template *o, const struct strs *keys)
+static size_t mark_used(struct task_template *o, const struct strs *keys)
 {
     size_t unknown = 0;
     for (size_t i = 0; i < keys->n; i++) {
-        struct need *n = find_need(o, keys->items[i]);
+        struct template_dep *n = find_dep(o, keys->items[i]);
         if (n)
             n->used = true;
         unknown += !n;
@@ -119,87 +121,87 @@ static size_t mark_used(struct one_template *o, const struct strs *keys)
 }
 
 /* Marks the keys that a rendering has asked for, and returns how many of them are new. */
-static size_t mark_keys_of(struct one_template *o, const struct render_file *f)
+static size_t mark_keys_of(struct task_template *o, const struct render_file *f)
 {
-    list_for_each (it, &o->needs)
-        list_item(it, struct need, node)->used = false;
+    list_for_each (it, &o->deps)
+        list_item(it, struct template_dep, node)->used = false;
     mark_used(o, &f->used);
     return mark_used(o, &f->missing);
 }
 
 /* After a complete rendering, this ends the watches that it has not read. */
-static void drop_unread_keys(struct one_template *o, const struct render_file *f)
+static void drop_unread_keys(struct task_template *o, const struct render_file *f)
 {
     mark_keys_of(o, f);
-    list_for_each_safe (it, &o->needs) {
-        struct need *n = list_item(it, struct need, node);
+    list_for_each_safe (it, &o->deps) {
+        struct template_dep *n = list_item(it, struct template_dep, node);
         if (!n->used)
-            need_free(n);
+            dep_free(n);
     }
 }
 
 /* An incomplete rendering may not have reached all keys that the template reads. Those stay
  * watched, which keeps their leases, unless the limit on keys would be exceeded. */
-static int make_room_for_keys(struct one_template *o, const struct render_file *f, struct err *err)
+static int enforce_key_limit(struct task_template *o, const struct render_file *f, struct err *err)
 {
     const size_t added = mark_keys_of(o, f);
-    if (o->all->n_needs + added <= TEMPLATE_KEYS_MAX)
+    if (o->all->n_deps + added <= TEMPLATE_KEYS_MAX)
         return 0;
-    list_for_each_safe (it, &o->needs)
-        if (!list_item(it, struct need, node)->used)
-            need_free(list_item(it, struct need, node));
-    if (o->all->n_needs + added <= TEMPLATE_KEYS_MAX)
+    list_for_each_safe (it, &o->deps)
+        if (!list_item(it, struct template_dep, node)->used)
+            dep_free(list_item(it, struct template_dep, node));
+    if (o->all->n_deps + added <= TEMPLATE_KEYS_MAX)
         return 0;
     return err_set(err, -E2BIG, "the task's templates read too many keys (the limit is %d)",
                    TEMPLATE_KEYS_MAX);
 }
 
-static int want_missing_keys(struct one_template *o, const struct render_file *f, struct err *err)
+static int subscribe_missing(struct task_template *o, const struct render_file *f, struct err *err)
 {
-    int r = make_room_for_keys(o, f, err);
+    int r = enforce_key_limit(o, f, err);
     for (size_t i = 0, k = 0; r == 0 && i < f->missing.n; i++) {
         const char *key = f->missing.items[i];
         const bool secret = k < f->secret_keys.n && streq(f->secret_keys.items[k], key);
         k += secret;
-        r = want_key(o, key, secret, err);
+        r = subscribe_key(o, key, secret, err);
     }
     return r;
 }
 
-static bool has_refused_key(const struct one_template *o)
+static bool has_refused_key(const struct task_template *o)
 {
-    list_for_each (it, &o->needs)
-        if (template_key_is_refused(&list_item(it, struct need, node)->user))
+    list_for_each (it, &o->deps)
+        if (template_key_is_refused(&list_item(it, struct template_dep, node)->user))
             return true;
     return false;
 }
 
-static void drop_unleased_keys(struct one_template *o)
+static void drop_unleased_keys(struct task_template *o)
 {
-    list_for_each_safe (it, &o->needs)
-        if (!template_key_is_leased(&list_item(it, struct need, node)->user))
-            need_free(list_item(it, struct need, node));
+    list_for_each_safe (it, &o->deps)
+        if (!template_key_is_leased(&list_item(it, struct template_dep, node)->user))
+            dep_free(list_item(it, struct template_dep, node));
 }
 
 /* Drops the refused keys, so that a later rendering asks for them again. Until then the template
  * cannot use its other keys, so it also drops those that have no lease. */
-static void drop_refused_keys(struct one_template *o)
+static void drop_refused_keys(struct task_template *o)
 {
-    list_for_each_safe (it, &o->needs) {
-        struct need *n = list_item(it, struct need, node);
+    list_for_each_safe (it, &o->deps) {
+        struct template_dep *n = list_item(it, struct template_dep, node);
         if (template_key_is_refused(&n->user))
-            need_free(n);
+            dep_free(n);
     }
     drop_unleased_keys(o);
 }
 
 int templates_check_refused_keys(struct task_templates *tt, struct err *err)
 {
-    const size_t before = tt->n_needs;
+    const size_t before = tt->n_deps;
     for (size_t i = 0; i < tt->n; i++)
         if (has_refused_key(&tt->items[i]))
             drop_refused_keys(&tt->items[i]);
-    return tt->n_needs == before
+    return tt->n_deps == before
                ? 0
                : err_set(err, -E2BIG,
                          "the values that the namespace's templates watch on this node are too "
@@ -209,7 +211,7 @@ int templates_check_refused_keys(struct task_templates *tt, struct err *err)
 
 /* ---- results ---- */
 
-static int take_env(struct one_template *o, const struct render_file *f, struct err *err)
+static int apply_env(struct task_template *o, const struct render_file *f, struct err *err)
 {
     const size_t others = o->all->env_bytes - o->env_bytes;
     if (others + f->output.n > RENDER_ENV_MAX)
@@ -218,14 +220,14 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
     struct arena *a = arena_new(f->output.n);
     struct smap m = {0};
     int r = a ? env_file_parse(a, f->output, &m, err) : -ENOMEM;
-    const size_t share = GROUP_VARIABLES_MAX / o->all->tr->home->n_tasks;
+    const size_t share = GROUP_VARIABLES_MAX / o->all->tr->ctx->n_tasks;
     const size_t variables = o->all->env_variables - o->env.n + m.n;
     if (r == 0 && variables > share)
         r = err_set(err, -E2BIG,
                     "the task's env templates have too many variables (the limit is %zu)", share);
     if (r < 0) {
         arena_free(a);
-        return err_wrap(err, r, "error parsing env template \"%s\"", one_template_job(o)->dest);
+        return err_wrap(err, r, "error parsing env template \"%s\"", task_template_block(o)->dest);
     }
     arena_free(o->arena);
     o->arena = a;
@@ -239,41 +241,42 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
 }
 
 /* A rendering with the last inputs says nothing of what the template reads now. */
-static void take_file(struct one_template *o, const struct render_file *f)
+static void apply_file(struct task_template *o, const struct render_file *f)
 {
-    o->all->has_new_marks |= one_template_told(o).output && f->marks.output != o->marks.output;
+    o->all->has_new_marks |= task_template_seen(o).output && f->marks.output != o->marks.output;
     o->marks = f->marks;
-    o->has_new_lease &= o->first_news != 0;
-    o->is_broken &= f->has_last_inputs && !one_template_job(o)->once;
+    o->has_new_lease &= o->first_change != 0;
+    o->is_broken &= f->has_last_inputs && !task_template_block(o)->once;
     o->reads_token_file = false;
-    OBJS_FOR (const struct render_answer, x, f->t.answers)
-        o->reads_token_file |= answer_is_token_file(o->all->tr, x);
+    OBJS_FOR (const struct render_value, x, f->t.values)
+        o->reads_token_file |= value_is_token_file(o->all->tr, x);
     if (f->has_last_inputs)
         return;
     drop_unread_keys(o, f);
-    one_template_store_inputs(o, f);
-    if (one_template_job(o)->once)
+    task_template_store_inputs(o, f);
+    if (task_template_block(o)->once)
         drop_unleased_keys(o);
 }
 
-void one_template_take_result(struct one_template *o, const struct render_file *f)
+void task_template_apply(struct task_template *o, const struct render_file *f)
 {
     struct err err = {0};
     int r = f->error ? err_set(&err, -EINVAL, "%s", f->error) : 0;
-    list_for_each (it, &o->needs)
-        list_item(it, struct need, node)->waits &= f->has_last_inputs && o->falls_back;
+    list_for_each (it, &o->deps)
+        list_item(it, struct template_dep, node)->waits &= f->has_last_inputs && o->falls_back;
     if (r == 0 && f->missing.n)
-        r = want_missing_keys(o, f, &err);
-    if (r == 0 && f->marks.output && one_template_job(o)->envvars && f->marks.output != o->env_mark)
-        r = take_env(o, f, &err);
+        r = subscribe_missing(o, f, &err);
+    if (r == 0 && f->marks.output && task_template_block(o)->envvars &&
+        f->marks.output != o->env_mark)
+        r = apply_env(o, f, &err);
     free(o->error);
     o->error = r < 0 ? strdup(*err.text ? err.text : strerror(-r)) : NULL;
     if (r == 0 && f->marks.output) {
-        take_file(o, f);
+        apply_file(o, f);
     } else if (f->has_last_inputs || o->falls_back) {
         o->falls_back &= r == 0;
-    } else if (o->has_new_lease && o->has_stored_inputs && !o->first_news) {
+    } else if (o->has_new_lease && o->has_stored_inputs && !o->first_change) {
         o->falls_back = true;
-        have_news(o);
+        mark_changed(o);
     }
 }

@@ -43,7 +43,7 @@ static bool is_name(const char *s, const char *more)
 }
 
 /* "path@namespace.region" */
-static int read_place(struct arena *a, const char *text, struct nomad_query *q)
+static int read_location(struct arena *a, const char *text, struct nomad_query *q)
 {
     char *own = arena_strdup(a, text), *at = own ? strchr(own, '@') : NULL;
     if (!own)
@@ -72,13 +72,13 @@ static int read_path(struct arena *a, const char *text, struct nomad_query *q)
     while (n && (isspace((unsigned char)text[n - 1]) || text[n - 1] == '/'))
         n--;
     text = arena_strndup(a, text, n);
-    int r = text ? read_place(a, text, q) : -ENOMEM;
+    int r = text ? read_location(a, text, q) : -ENOMEM;
     return r == 0 && !*q->key.name ? -EINVAL : r;
 }
 
 static int read_prefix(struct arena *a, const char *text, struct nomad_query *q)
 {
-    int r = read_place(a, *text == '/' ? text + 1 : text, q);
+    int r = read_location(a, *text == '/' ? text + 1 : text, q);
     if (r == 0 && !q->key.name[strspn(q->key.name, "/")])
         q->key.name = "";
     return r;
@@ -135,8 +135,8 @@ static const struct form *find_form(const char *function)
     return NULL;
 }
 
-int nomad_query_read(struct arena *a, const struct strs *words, const char *ns,
-                     struct nomad_query *ret, struct err *err)
+int nomad_query_parse(struct arena *a, const struct strs *words, const char *ns,
+                      struct nomad_query *ret, struct err *err)
 {
     const struct form *f = words->n ? find_form(words->items[0]) : NULL;
     if (!f)
@@ -200,7 +200,7 @@ static int write_services(const struct nomad_query *q unused_arg, const void *re
     return 0;
 }
 
-int nomad_query_answer(const struct nomad_query *q, const void *reply, struct buf *ret)
+int nomad_query_to_json(const struct nomad_query *q, const void *reply, struct buf *ret)
 {
     struct json_writer w = json_writer(ret, 0);
     for (size_t i = 0; i < ARRAY_LEN(forms); i++)

@@ -26,8 +26,8 @@ extern const char *const nomad_query_functions[];
 
 /* Parses `words`, a function and its arguments, for a job in namespace `ns`. The result points into
  * `a`, `words` and `ns`. Returns 0, -ENOMEM, or -EINVAL with a message. */
-int nomad_query_read(struct arena *a, const struct strs *words, const char *ns,
-                     struct nomad_query *ret, struct err *err);
+int nomad_query_parse(struct arena *a, const struct strs *words, const char *ns,
+                      struct nomad_query *ret, struct err *err);
 /* Writes a reply from watch_response() as the JSON that the HTTP API would return. Returns 0 or
  * -ENOMEM. */
-int nomad_query_answer(const struct nomad_query *q, const void *reply, struct buf *ret);
+int nomad_query_to_json(const struct nomad_query *q, const void *reply, struct buf *ret);

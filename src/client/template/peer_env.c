@@ -11,7 +11,7 @@ static const struct remote_config *find_vault(const struct client_config *cf, co
     const char *name = t->vault && !isempty(t->vault->cluster) ? t->vault->cluster : "default";
     OBJS_FOR (const struct vault_config, v, cf->vaults)
         if (streq(v->name, name))
-            return &v->there;
+            return &v->remote;
     return &none;
 }
 
@@ -33,9 +33,9 @@ int template_peer_env(const struct client_config *cf, const struct task *t, stru
     const char *const variables[][2] = {
         {"CONSUL_HTTP_ADDR", without_credentials(a, consul->address)},
         {"CONSUL_HTTP_SSL", consul_ssl ? "true" : "false"},
-        {"CONSUL_HTTP_SSL_VERIFY", consul->trusts_all ? "false" : "true"},
+        {"CONSUL_HTTP_SSL_VERIFY", consul->skip_verify ? "false" : "true"},
         {"VAULT_ADDR", without_credentials(a, vault->address)},
-        {"VAULT_SKIP_VERIFY", vault->trusts_all ? "true" : NULL},
+        {"VAULT_SKIP_VERIFY", vault->skip_verify ? "true" : NULL},
         {"VAULT_CACERT", vault->ca_file},
         {"VAULT_CAPATH", vault->ca_path},
         {"VAULT_CLIENT_CERT", vault->cert_file},

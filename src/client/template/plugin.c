@@ -82,7 +82,7 @@ int plugin_check_request(const struct secret_source *s, const struct smap *optio
 
 /* ---- files ---- */
 
-static int check_part(const char *part, struct err *err)
+static int check_owner(const char *part, struct err *err)
 {
     struct stat st;
     if (stat(part, &st) < 0)
@@ -95,14 +95,14 @@ static int check_part(const char *part, struct err *err)
 }
 
 /* Checks every component, because write access to a parent directory allows replacing the file. */
-static int check_way(const char *path, struct err *err)
+static int check_path_owners(const char *path, struct err *err)
 {
     char part[PATH_MAX];
     size_t end = 1;
     int r;
     do {
         snprintf(part, sizeof(part), "%.*s", (int)end, path);
-        r = check_part(part, err);
+        r = check_owner(part, err);
         end += path[end] == '/';
         end += strcspn(path + end, "/");
     } while (r == 0 && strlen(part) < strlen(path));
@@ -124,20 +124,20 @@ int plugin_find(struct arena *a, const char *dir, const char *name, const char *
                                : err_errno(err, -errno, "%s", path);
     if (!S_ISREG(st.st_mode) || !(st.st_mode & 0111))
         return err_set(err, -EACCES, "%s is no program", path);
-    int r = check_way(path, err);
+    int r = check_path_owners(path, err);
     if (r == 0)
-        r = check_way(real, err);
+        r = check_path_owners(real, err);
     if (r == 0)
         *ret = path;
     return r;
 }
 
-static int is_name(const struct dirent *e)
+static int is_plugin_name(const struct dirent *e)
 {
     return provider_name_is_valid(e->d_name) && provider_is_program(e->d_name);
 }
 
-static uint64_t mark_of(const char *path, uint64_t before)
+static uint64_t hash_file_stat(const char *path, uint64_t before)
 {
     struct stat st = {0};
     (void)stat(path, &st);
@@ -153,11 +153,11 @@ int plugin_list(struct arena *a, const char *dir, struct strs *ret, uint64_t *re
     struct dirent **all = NULL;
     int r = 0;
     snprintf(path, sizeof(path), "%s/" PLUGIN_SECRETS, nonull(dir));
-    int n = isempty(dir) ? 0 : scandir(path, &all, is_name, alphasort);
+    int n = isempty(dir) ? 0 : scandir(path, &all, is_plugin_name, alphasort);
     *ret_mark = 0;
     for (int i = 0; i < n; i++) {
         snprintf(path, sizeof(path), "%s/" PLUGIN_SECRETS "/%s", dir, all[i]->d_name);
-        *ret_mark = mark_of(path, *ret_mark);
+        *ret_mark = hash_file_stat(path, *ret_mark);
         const char *name = arena_strdup(a, all[i]->d_name);
         r = name && r == 0 ? strs_add(a, ret, name) : -ENOMEM;
         free(all[i]);
@@ -169,7 +169,7 @@ int plugin_list(struct arena *a, const char *dir, struct strs *ret, uint64_t *re
 /* ---- responses ---- */
 
 /* The parser's message is dropped, because it could quote a part of a secret. */
-static int read_answer(struct arena *a, struct str json, struct val *ret, struct err *err)
+static int parse_response(struct arena *a, struct str json, struct val *ret, struct err *err)
 {
     int r = a ? val_from_json(a, json, ret, NULL) : -ENOMEM;
     return r == 0 && ret->type == VAL_MAP ? 0
@@ -180,7 +180,7 @@ static int read_answer(struct arena *a, struct str json, struct val *ret, struct
 int plugin_read_version(struct arena *a, struct str json, const char **ret, struct err *err)
 {
     struct val all;
-    int r = read_answer(a, json, &all, err);
+    int r = parse_response(a, json, &all, err);
     if (r < 0)
         return r;
     const struct val type = val_at(all, "type"), version = val_at(all, "version");
@@ -194,7 +194,7 @@ int plugin_read_version(struct arena *a, struct str json, const char **ret, stru
     return 0;
 }
 
-static int take_error(struct str text, struct err *err)
+static int set_plugin_error(struct str text, struct err *err)
 {
     cleanup_buf struct buf b = {0};
     utf8_add_clean(&b, text);
@@ -208,12 +208,12 @@ int plugin_read_secret(struct str json, struct buf *ret, struct err *err)
 {
     struct val all;
     cleanup_arena struct arena *a = arena_new(0);
-    int r = read_answer(a, json, &all, err);
+    int r = parse_response(a, json, &all, err);
     if (r < 0)
         return r;
     const struct val error = val_at(all, "error"), result = val_at(all, "result");
     if (error.type == VAL_STR)
-        return take_error(error.s, err);
+        return set_plugin_error(error.s, err);
     if (result.type != VAL_MAP)
         return err_set(err, -EBADMSG, "its answer has no \"result\"");
     struct json_writer w = json_writer(ret, 0);

@@ -10,7 +10,7 @@
 #include "model/job.h"
 
 #define PLUGIN_SECRETS "secrets"
-#define PLUGIN_LIMIT (60 * NSEC_SEC)
+#define SECRET_PLUGIN_TIMEOUT (60 * NSEC_SEC)
 /* Keys of client.options. Each is a list of patterns for names of variables, such as "AWS_*,X". */
 #define PLUGIN_ENV_ALLOWLIST "secret.env.allowlist"
 #define PLUGIN_ENV_DENYLIST "secret.env.denylist"

@@ -6,12 +6,12 @@
 #include "client/env/errand.h"
 #include "systemd/launch.h"
 
-#define ANSWER_MAX ((size_t)1 << 20)
+#define RESPONSE_MAX ((size_t)1 << 20)
 
 struct program_run {
-    struct errand *errand;
+    struct oneshot *oneshot;
     const char *launcher;
-    nsec_t limit;
+    nsec_t timeout;
     struct buf out;
     program_cb done;
     void *user;
@@ -21,7 +21,7 @@ struct program_run *program_cancel(struct program_run *p)
 {
     if (!p)
         return NULL;
-    errand_cancel(p->errand);
+    oneshot_cancel(p->oneshot);
     if (p->out.p)
         explicit_bzero(p->out.p, p->out.n);
     buf_free(&p->out);
@@ -29,31 +29,31 @@ struct program_run *program_cancel(struct program_run *p)
     return NULL;
 }
 
-static void describe(void *user, struct unit_spec *s)
+static void describe_unit(void *user, struct unit_spec *s)
 {
     const struct program_run *p = user;
     s->description = "nomad provider of secrets";
     s->exec = p->launcher;
-    s->runtime_max = p->limit;
+    s->runtime_max = p->timeout;
 }
 
 static void on_output(void *user, struct str bytes)
 {
     struct program_run *p = user;
-    if (p->out.n <= ANSWER_MAX)
+    if (p->out.n <= RESPONSE_MAX)
         buf_add_str(&p->out, bytes);
 }
 
-static void on_done(void *user, const struct errand_result *result)
+static void on_done(void *user, const struct oneshot_result *result)
 {
     struct program_run *p = user;
     struct err err = {0};
     int r = result->error;
-    p->errand = NULL;
+    p->oneshot = NULL;
     if (r < 0) /* The text has the form "secret:NAME: reason". */
         err_set(&err, r, "%s",
                 strstr(result->text, ": ") ? strstr(result->text, ": ") + 2 : result->text);
-    else if (p->out.failed || p->out.n > ANSWER_MAX)
+    else if (p->out.failed || p->out.n > RESPONSE_MAX)
         r = err_set(&err, -EFBIG, "its answer is too long");
     p->done(p->user, r, r < 0 ? str_n(NULL, 0) : buf_str(&p->out), &err);
     program_cancel(p);
@@ -62,20 +62,20 @@ static void on_done(void *user, const struct errand_result *result)
 int program_start(struct client_env *env, const struct program *spec, program_cb done, void *user,
                   struct program_run **ret, struct err *err)
 {
-    static const struct errand_ops ops = {
-        .describe = describe, .output = on_output, .done = on_done};
+    static const struct oneshot_ops ops = {
+        .describe = describe_unit, .output = on_output, .done = on_done};
     const struct launch l = {.path = spec->file, .argv = spec->args, .env = spec->env};
-    cleanup_buf struct buf order = {0}, name = {0};
+    cleanup_buf struct buf request = {0}, name = {0};
     struct program_run *p = calloc(1, sizeof(*p));
     if (!p)
         return -ENOMEM;
     *p = (struct program_run){
-        .launcher = env->config.launcher, .limit = spec->limit, .done = done, .user = user};
-    buf_printf(&name, ERRAND_SECRET "%s", spec->name);
-    int r = name.failed ? -ENOMEM : launch_encode(&l, &order, err);
-    const struct errand_spec s = {.name = name.p, .order = buf_str(&order)};
+        .launcher = env->config.launcher, .timeout = spec->timeout, .done = done, .user = user};
+    buf_printf(&name, ONESHOT_SECRET "%s", spec->name);
+    int r = name.failed ? -ENOMEM : launch_encode(&l, &request, err);
+    const struct oneshot_spec s = {.name = name.p, .request = buf_str(&request)};
     if (r == 0)
-        r = errand_start(env, &s, &ops, p, &p->errand, err);
+        r = oneshot_start(env, &s, &ops, p, &p->oneshot, err);
     if (r < 0)
         program_cancel(p);
     else

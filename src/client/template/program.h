@@ -14,7 +14,7 @@ struct program {
     const char *name, *file; /* The plugin's name and absolute path. */
     /* Both are NULL-terminated. `args` begins with the program's name. */
     const char *const *args, *const *env;
-    nsec_t limit;
+    nsec_t timeout;
 };
 int program_start(struct client_env *env, const struct program *p, program_cb done, void *user,
                   struct program_run **ret, struct err *err);

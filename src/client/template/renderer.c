@@ -57,17 +57,17 @@ static int read_named(struct arena *a, const struct render_job *j, const char *n
 
 static int add_file(struct arena *a, struct render_file *f, const char *key, struct str bytes)
 {
-    struct render_answer *one = arena_new_of(a, struct render_answer);
+    struct render_value *one = arena_new_of(a, struct render_value);
     char *copy = arena_strndup(a, nonull(bytes.p), bytes.n);
     if (!one || !copy)
         return -ENOMEM;
-    *one = (struct render_answer){key, str_n(copy, bytes.n), true};
-    return objs_add(a, &f->t.answers, one);
+    *one = (struct render_value){key, str_n(copy, bytes.n), true};
+    return objs_add(a, &f->t.values, one);
 }
 
 /* Returns 1 if `key` names a file, whose content has then been added. */
-static int answer_file(struct arena *a, const struct render_job *j, struct render_file *f,
-                       const char *key, struct err *err)
+static int resolve_file_key(struct arena *a, const struct render_job *j, struct render_file *f,
+                            const char *key, struct err *err)
 {
     cleanup_buf struct buf b = {0};
     struct strs words = {0};
@@ -86,7 +86,7 @@ static int answer_file(struct arena *a, const struct render_job *j, struct rende
 /* ---- one round ---- */
 
 /* Returns whether the file still needs a run: it is not rendered, waiting for keys or failed. */
-static bool is_open(const struct render_file *f)
+static bool is_pending(const struct render_file *f)
 {
     return !f->error && !f->missing.n && !f->marks.output;
 }
@@ -99,27 +99,28 @@ static bool is_plain(const struct render_template *t)
 }
 
 /* Avoids 0, which means unknown. */
-static uint64_t mark(uint64_t hash)
+static uint64_t nonzero_hash(uint64_t hash)
 {
     return hash ? hash : 1;
 }
 
-static void finish(struct render_file *f, struct str output)
+static void set_output(struct render_file *f, struct str output)
 {
-    const bool shows_output = f->t.answers.n && f->t.text.n &&
+    const bool shows_output = f->t.values.n && f->t.text.n &&
                               memmem(f->t.text.p, f->t.text.n, ".Output", strlen(".Output"));
     uint64_t inputs = 0;
-    OBJS_FOR (const struct render_answer, x, f->t.answers) {
-        if (f->used.n != f->t.answers.n && !strs_has(&f->used, x->key))
+    OBJS_FOR (const struct render_value, x, f->t.values) {
+        if (f->used.n != f->t.values.n && !strs_has(&f->used, x->key))
             continue; /* The next agent would not read it. */
         const struct str text =
-            has_prefix(x->key, "secret ") ? vault_shown_without_request_id(x->text) : x->text;
+            has_prefix(x->key, "secret ") ? vault_strip_request_id(x->text) : x->text;
         const uint64_t seed = hash_bytes(x->key, strlen(x->key), 1);
         inputs += key_lists_services(x->key) ? members_hash(text, shows_output, seed)
                                              : hash_bytes(text.p, text.n, seed);
     }
     f->output = output;
-    f->marks = (struct render_marks){mark(inputs), mark(hash_bytes(output.p, output.n, 1))};
+    f->marks = (struct render_marks){nonzero_hash(inputs),
+                                     nonzero_hash(hash_bytes(output.p, output.n, 1))};
 }
 
 /* The usual text quotes the path, which here may hold a secret. */
@@ -138,8 +139,8 @@ static int add_missing(struct arena *a, struct render_file *f, const char *key, 
 
 /* Reads the files among the missing keys. If no other keys are missing, the template stays pending
  * for another run. */
-static int take_missing(struct arena *a, const struct render_job *j, struct render_file *f,
-                        const struct render_result *from)
+static int resolve_missing(struct arena *a, const struct render_job *j, struct render_file *f,
+                           const struct render_result *from)
 {
     int r = 0;
     for (size_t i = 0, k = 0; i < from->missing.n && r >= 0; i++) {
@@ -147,7 +148,7 @@ static int take_missing(struct arena *a, const struct render_job *j, struct rend
         const bool secret = k < from->secret_keys.n && streq(from->secret_keys.items[k], key);
         struct err err = {0};
         k += secret;
-        r = answer_file(a, j, f, key, &err);
+        r = resolve_file_key(a, j, f, key, &err);
         if (r == 0)
             r = add_missing(a, f, key, secret);
         if (r < 0 && secret)
@@ -158,20 +159,20 @@ static int take_missing(struct arena *a, const struct render_job *j, struct rend
     return MIN(r, 0);
 }
 
-static int take(struct arena *a, const struct render_job *j, struct render_file *f,
-                const struct render_result *from)
+static int apply_result(struct arena *a, const struct render_job *j, struct render_file *f,
+                        const struct render_result *from)
 {
     f->used = from->used;
     if (!isempty(from->error))
         f->error = from->error;
     else if (from->missing.n)
-        return take_missing(a, j, f, from);
+        return resolve_missing(a, j, f, from);
     else
-        finish(f, from->output);
+        set_output(f, from->output);
     return 0;
 }
 
-static int take_reply(struct arena *a, struct render_job *j, struct str bytes, struct err *err)
+static int apply_reply(struct arena *a, struct render_job *j, struct str bytes, struct err *err)
 {
     struct reader rd = reader_of(bytes.p, bytes.n);
     void *decoded = NULL;
@@ -179,11 +180,11 @@ static int take_reply(struct arena *a, struct render_job *j, struct str bytes, s
         return budget_error(&j->outputs, err, -E2BIG);
     int r = model_decode(&render_reply_schema, a, &rd, &decoded);
     const struct render_reply *reply = decoded;
-    if (r < 0 || reply->results.n != j->order.templates.n)
+    if (r < 0 || reply->results.n != j->request.templates.n)
         return err_errno(err, r < 0 ? r : -EBADMSG, "rendering templates");
     for (size_t i = 0, at = 0; i < j->n && r == 0; i++)
-        if (is_open(&j->files[i]))
-            r = take(a, j, &j->files[i], reply->results.items[at++]);
+        if (is_pending(&j->files[i]))
+            r = apply_result(a, j, &j->files[i], reply->results.items[at++]);
     return r;
 }
 
@@ -196,7 +197,7 @@ static int finish_round(struct arena *a, struct render_job *j, struct err *err)
         return RENDER_WAITS;
     const int r = child_finish(&j->child, &out, err), status = j->child.status;
     if (r == 0)
-        return take_reply(a, j, buf_str(&out), err);
+        return apply_reply(a, j, buf_str(&out), err);
     if (r == -ETIMEDOUT ||
         (WIFSIGNALED(status) && (WTERMSIG(status) == SIGALRM || WTERMSIG(status) == SIGXCPU)))
         return err_set(err, -ETIME, "rendering templates takes too long (the limit is %d seconds)",
@@ -208,28 +209,28 @@ static int finish_round(struct arena *a, struct render_job *j, struct err *err)
 static int start_round(struct arena *a, struct render_job *j, struct err *err)
 {
     cleanup_buf struct buf in = {0}, out = {0};
-    j->order.templates = (struct objs){0};
+    j->request.templates = (struct objs){0};
     for (size_t i = 0; i < j->n; i++)
-        if (is_open(&j->files[i]) && objs_add(a, &j->order.templates, &j->files[i].t) < 0)
+        if (is_pending(&j->files[i]) && objs_add(a, &j->request.templates, &j->files[i].t) < 0)
             return -ENOMEM;
     if (j->rounds++ == ROUNDS_MAX)
         return err_set(err, -ELOOP, "templates read ever more files");
     if (now_mono() > j->deadline)
         return err_set(err, -ETIME, "rendering templates takes too long (the limit is %d seconds)",
                        RENDER_SECONDS);
-    model_encode(&render_order_schema, &j->order, &in);
+    model_encode(&render_request_schema, &j->request, &in);
     const int r =
         in.failed ? -ENOMEM : renderer_spawn(j->program, buf_str(&in), &j->child, &out, err);
     if (r < 0)
         return err_wrap(err, r, "rendering templates");
     j->child_deadline = now_mono() + 2 * NSEC_SEC * RENDER_SECONDS;
-    return r == RENDERER_RUNS ? RENDER_WAITS : take_reply(a, j, buf_str(&out), err);
+    return r == RENDERER_RUNS ? RENDER_WAITS : apply_reply(a, j, buf_str(&out), err);
 }
 
-static bool any_is_open(const struct render_job *j)
+static bool any_is_pending(const struct render_job *j)
 {
     for (size_t i = 0; i < j->n; i++)
-        if (is_open(&j->files[i]))
+        if (is_pending(&j->files[i]))
             return true;
     return false;
 }
@@ -270,7 +271,7 @@ static int check_secrets(const struct render_job *j, struct err *err)
 {
     int64_t more = 0;
     for (size_t i = 0; i < j->n && j->secrets_mb; i++)
-        if (is_changed(&j->files[i]) && secrets_top_of(&j->dir, j->files[i].dest) != j->dir.path)
+        if (is_changed(&j->files[i]) && secrets_base_dir(&j->dir, j->files[i].dest) != j->dir.path)
             more += (int64_t)j->files[i].output.n;
     return more && secrets_exceed(&j->dir, j->root.task, j->secrets_mb, more)
                ? err_set(err, -EDQUOT,
@@ -279,7 +280,7 @@ static int check_secrets(const struct render_job *j, struct err *err)
                : 0;
 }
 
-static void put(const struct render_job *j, struct arena *a, struct render_file *f)
+static void write_output(const struct render_job *j, struct arena *a, struct render_file *f)
 {
     struct err err = {0};
     if (f->marks.inputs == f->known.inputs)
@@ -329,7 +330,7 @@ static int begin_job(struct arena *a, struct render_job *j)
         if (!isempty(f->source))
             r = read_source(a, j, f);
         if (r == 0 && !f->error && is_plain(&f->t))
-            finish(f, f->t.text);
+            set_output(f, f->t.text);
     }
     return r;
 }
@@ -337,14 +338,14 @@ static int begin_job(struct arena *a, struct render_job *j)
 int render_step(struct arena *a, struct render_job *j, struct err *err)
 {
     int r = j->child.pid ? finish_round(a, j, err) : begin_job(a, j);
-    while (r == 0 && any_is_open(j))
+    while (r == 0 && any_is_pending(j))
         r = start_round(a, j, err);
     for (size_t i = 0; i < j->n && r == 0; i++)
         r = check_env(a, &j->files[i]);
     if (r == 0)
         r = check_secrets(j, err);
     for (size_t i = 0; i < j->n && r == 0; i++)
-        put(j, a, &j->files[i]);
+        write_output(j, a, &j->files[i]);
     return r;
 }
 

@@ -44,9 +44,9 @@ struct render_job {
     const char *program; /* The path of nomad-render. */
     struct alloc_dir dir;
     struct task_root root;
-    bool any_file;             /* `file` and `source` may read any file on the host. */
-    int64_t secrets_mb;        /* The size limit of the task's secrets/, or 0 for none. */
-    struct render_order order; /* render_step() fills in its templates. */
+    bool any_file;                 /* `file` and `source` may read any file on the host. */
+    int64_t secrets_mb;            /* The size limit of the task's secrets/, or 0 for none. */
+    struct render_request request; /* render_step() fills in its templates. */
     struct render_file *files;
     size_t n;
     struct budget *inputs; /* From render_input_budget(), with the values already charged. */

@@ -12,17 +12,17 @@
 
 static void add_event(struct task_templates *tt, const char *text)
 {
-    task_runner_note(tt->tr, &(struct task_note){.type = NOTE_TEMPLATE, .text = text});
+    task_emit_event(tt->tr, &(struct task_note){.type = NOTE_TEMPLATE, .text = text});
     task_changed(tt->tr);
 }
 
 /* Returns whether the source has responded, but without a value that the template can use. */
-static bool is_gone(const struct need *n)
+static bool is_gone(const struct template_dep *n)
 {
-    return n->waits && template_key_answer(&n->user).p && !n->of->first_news;
+    return n->waits && template_key_value(&n->user).p && !n->tmpl->first_change;
 }
 
-static bool blocks_start(const struct need *n)
+static bool blocks_start(const struct template_dep *n)
 {
     return n->waits || template_key_is_stale(&n->user);
 }
@@ -31,15 +31,15 @@ static void add_waiting_event(struct task_templates *tt, const char *explanation
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct strs missing = {0};
-    const struct task_home *h = tt->tr->home;
-    const char *home =
+    const struct alloc_context *h = tt->tr->ctx;
+    const char *suffix =
         a ? arena_printf(a, "@%s.%s", nonull(h->alloc->ns), nonull(h->env->config.region)) : NULL;
-    for (size_t i = 0; home && i < tt->n; i++)
-        list_for_each (it, &tt->items[i].needs) {
-            const struct need *need = list_item(it, struct need, node);
-            if (blocks_start(need) && missing.n < NAMES_MAX)
-                (void)missing_add(a, &missing, template_key_name(&need->user), home,
-                                  need->user.secret);
+    for (size_t i = 0; suffix && i < tt->n; i++)
+        list_for_each (it, &tt->items[i].deps) {
+            const struct template_dep *dep = list_item(it, struct template_dep, node);
+            if (blocks_start(dep) && missing.n < NAMES_MAX)
+                (void)missing_add(a, &missing, template_key_name(&dep->user), suffix,
+                                  dep->user.secret);
         }
     add_event(tt, missing_event(a, &missing, explanation));
 }
@@ -51,18 +51,18 @@ static size_t list_keys(const struct task_templates *tt, struct buf *b, bool *re
 {
     size_t n = 0;
     for (size_t i = 0; i < tt->n; i++) {
-        *ret_is_unknown |= tt->items[i].first_news || tt->items[i].is_broken || tt->round;
-        list_for_each (it, &tt->items[i].needs) {
-            const struct need *need = list_item(it, struct need, node);
+        *ret_is_unknown |= tt->items[i].first_change || tt->items[i].is_broken || tt->round;
+        list_for_each (it, &tt->items[i].deps) {
+            const struct template_dep *dep = list_item(it, struct template_dep, node);
             const bool is_listed = tt->state == TEMPLATES_AWAITED
-                                       ? blocks_start(need)
-                                       : *template_key_trouble(&need->user) || is_gone(need);
-            *ret_is_unknown |= !template_key_answer(&need->user).p;
+                                       ? blocks_start(dep)
+                                       : *template_key_error(&dep->user) || is_gone(dep);
+            *ret_is_unknown |= !template_key_value(&dep->user).p;
             if (!is_listed || n++ >= NAMES_MAX)
                 continue;
             buf_addz(b, n > 1 ? ", " : "");
-            template_key_show(&need->user, b);
-            if (tt->state != TEMPLATES_AWAITED && !*template_key_trouble(&need->user))
+            template_key_show(&dep->user, b);
+            if (tt->state != TEMPLATES_AWAITED && !*template_key_error(&dep->user))
                 buf_addz(b, " (there is none)");
         }
     }
@@ -106,7 +106,7 @@ void templates_report_errors(struct task_templates *tt)
         tt->items[i].is_broken |= error != NULL;
         if (!error || ++errors > NAMES_MAX)
             continue;
-        err_set(&text, 0, "\"%s\" stays as it was: %s", one_template_job(&tt->items[i])->dest,
+        err_set(&text, 0, "\"%s\" stays as it was: %s", task_template_block(&tt->items[i])->dest,
                 error);
         if (task_outage_set_quietly(tt->tr, OUTAGE_TEMPLATES, text.text))
             add_event(tt, text.text);
@@ -122,9 +122,9 @@ void templates_report_failure(struct task_templates *tt, const char *text)
 {
     struct err event;
     task_runner_log(tt->tr, LOGL_ERROR, "templates: %s", text);
-    if (now_mono() < tt->tell_failure_at)
+    if (now_mono() < tt->report_failure_at)
         return;
-    tt->tell_failure_at = now_mono() + REPORT_FAILURE_AGAIN;
+    tt->report_failure_at = now_mono() + REPORT_FAILURE_AGAIN;
     err_set(&event, 0, "The files stay as they were: %s", text);
     (void)task_outage_set_quietly(tt->tr, OUTAGE_TEMPLATES, event.text);
     add_event(tt, event.text);

@@ -17,8 +17,8 @@ struct round {
     struct arena *a;
     struct render_job job;
     struct budget inputs;
-    struct map answers; /* Indexed by key, so all templates that read a value share one copy. */
-    size_t *which;      /* The template's index for each file of the job. */
+    struct map values; /* Indexed by key, so all templates that read a value share one copy. */
+    size_t *which;     /* The template's index for each file of the job. */
     round_cb done;
     bool is_final; /* Another attempt would end with the same error. */
     int error;
@@ -29,7 +29,7 @@ static struct round *round_free(struct round *r)
 {
     render_abort(&r->job);
     alloc_dir_free(&r->job.dir);
-    map_free(&r->answers);
+    map_free(&r->values);
     arena_free(r->a);
     free(r);
     return NULL;
@@ -43,7 +43,7 @@ static int fill_env(struct task_runner *tr, struct arena *a, struct smap *ret)
     struct task_env e;
     int r = task_env_omitting(tr, OMIT_TEMPLATES, a, &e);
     if (r == 0)
-        r = template_peer_env(&tr->home->env->config, tr->task, a, ret);
+        r = template_peer_env(&tr->ctx->env->config, tr->task, a, ret);
     for (int part = 0; r == 0 && part < 2; part++) {
         const struct smap *m = part ? &e.node : &e.env;
         for (size_t i = 0; r == 0 && i < m->n; i++) {
@@ -65,39 +65,39 @@ static int fill_watched(const struct task_templates *tt, struct arena *a, struct
     return 0;
 }
 
-static struct render_answer *copy_answer(struct round *r, const char *key, struct str json)
+static struct render_value *copy_value(struct round *r, const char *key, struct str json)
 {
-    struct render_answer *x = map_get(&r->answers, str_of(key));
-    if (x || !(x = arena_new_of(r->a, struct render_answer)))
+    struct render_value *x = map_get(&r->values, str_of(key));
+    if (x || !(x = arena_new_of(r->a, struct render_value)))
         return x;
     x->key = arena_strdup(r->a, key);
     x->text = str_n(arena_str(r->a, json), json.n);
-    return x->key && x->text.p && map_put(&r->answers, str_of(x->key), x, NULL) == 0 ? x : NULL;
+    return x->key && x->text.p && map_put(&r->values, str_of(x->key), x, NULL) == 0 ? x : NULL;
 }
 
-static bool has_answer(const struct objs *answers, const char *key)
+static bool has_value(const struct objs *values, const char *key)
 {
-    OBJS_FOR (const struct render_answer, x, *answers)
+    OBJS_FOR (const struct render_value, x, *values)
         if (streq(x->key, key))
             return true;
     return false;
 }
 
-static int fill_answers(const struct one_template *o, struct round *r, struct render_file *f,
-                        struct err *err)
+static int fill_values(const struct task_template *o, struct round *r, struct render_file *f,
+                       struct err *err)
 {
-    struct objs *ret = &f->t.answers;
-    if (one_template_add_last_inputs(o, r->a, f) < 0)
+    struct objs *ret = &f->t.values;
+    if (task_template_add_last_inputs(o, r->a, f) < 0)
         return -ENOMEM;
-    list_for_each (it, &o->needs) {
-        struct need *n = list_item(it, struct need, node);
-        need_rendered(n);
-        struct str json = template_key_answer(&n->user);
-        if (!json.p || (f->has_last_inputs && has_answer(ret, template_key_name(&n->user))))
+    list_for_each (it, &o->deps) {
+        struct template_dep *n = list_item(it, struct template_dep, node);
+        template_dep_rendered(n);
+        struct str json = template_key_value(&n->user);
+        if (!json.p || (f->has_last_inputs && has_value(ret, template_key_name(&n->user))))
             continue;
         if (!budget_hold(&r->inputs, json.n))
             return budget_error(&r->inputs, err, -E2BIG);
-        struct render_answer *x = copy_answer(r, template_key_name(&n->user), json);
+        struct render_value *x = copy_value(r, template_key_name(&n->user), json);
         if (!x || objs_add(r->a, ret, x) < 0)
             return -ENOMEM;
     }
@@ -114,10 +114,10 @@ static int find_path(const struct round *r, const struct task_env *host, const c
                : e;
 }
 
-static int fill_file(const struct one_template *o, struct round *r, const struct task_env *host,
+static int fill_file(const struct task_template *o, struct round *r, const struct task_env *host,
                      struct render_file *f, struct err *err)
 {
-    const struct template *t = one_template_job(o);
+    const struct template *t = task_template_block(o);
     unsigned perms = isempty(t->perms) ? 0644 : (unsigned)strtoul(t->perms, NULL, 8);
     *f = (struct render_file){.t = {.text = str_of(arena_strdup(r->a, nonull(t->data))),
                                     .left = arena_strdup(r->a, t->left_delim),
@@ -128,7 +128,7 @@ static int fill_file(const struct one_template *o, struct round *r, const struct
                               .known = o->marks};
     if (t->envvars && !(f->env_name = arena_strdup(r->a, nonull(t->dest))))
         return -ENOMEM;
-    int e = fill_answers(o, r, f, err);
+    int e = fill_values(o, r, f, err);
     if (e == 0 && !isempty(t->source)) { /* The renderer resolves this path and reads the file. */
         f->source = arena_strdup(r->a, task_env_replace(host, r->a, t->source));
         e = f->source ? 0 : task_env_failure(host);
@@ -136,10 +136,10 @@ static int fill_file(const struct one_template *o, struct round *r, const struct
     return e < 0 ? e : find_path(r, host, t->dest, &f->dest, err);
 }
 
-static int fill(struct task_templates *tt, struct round *r, struct err *err)
+static int fill_job(struct task_templates *tt, struct round *r, struct err *err)
 {
     struct task_runner *tr = tt->tr;
-    const struct client_config *cf = &tr->home->env->config;
+    const struct client_config *cf = &tr->ctx->env->config;
     struct task_env host;
     if (templates_check_refused_keys(tt, err) < 0)
         return -E2BIG;
@@ -148,26 +148,26 @@ static int fill(struct task_templates *tt, struct round *r, struct err *err)
     r->job.program = cf->renderer;
     r->job.secrets_mb = secrets_limit_mb(tr->task);
     r->job.any_file = cf->templates.any_file;
-    r->job.order = (struct render_order){.now = now_wall(), .denied = cf->templates.denied};
+    r->job.request = (struct render_request){.now = now_wall(), .denied = cf->templates.denied};
     r->job.files = arena_array(r->a, struct render_file, tt->n);
     r->which = arena_array(r->a, size_t, tt->n);
     int e = r->job.files && r->which ? task_runner_host_env(tr, r->a, &host) : -ENOMEM;
     if (e == 0)
-        e = fill_env(tr, r->a, &r->job.order.env);
+        e = fill_env(tr, r->a, &r->job.request.env);
     if (e == 0)
-        e = fill_watched(tt, r->a, &r->job.order.watched);
+        e = fill_watched(tt, r->a, &r->job.request.watched);
     if (e == 0)
-        e = alloc_dir_of(cf->alloc_dir, cf->run_dir, &tr->home->id, &r->job.dir);
+        e = alloc_dir_of(cf->alloc_dir, cf->run_dir, &tr->ctx->id, &r->job.dir);
     r->job.root = task_runner_root(tr);
     r->job.root.alloc = r->job.dir.path;
     r->job.root.task = arena_strdup(r->a, tr->task->name);
     for (size_t i = 0; i < tt->n && e == 0; i++) {
-        struct one_template *o = &tt->items[i];
+        struct task_template *o = &tt->items[i];
         if (!o->due)
             continue;
         r->which[r->job.n] = i;
         e = fill_file(o, r, &host, &r->job.files[r->job.n++], err);
-        o->first_news = o->last_news = 0;
+        o->first_change = o->last_change = 0;
     }
     return *err->text ? e : task_env_explain(e, err);
 }
@@ -180,19 +180,19 @@ static void on_rendered(struct env_work *w, struct client_env *env)
     struct task_runner *tr = env ? r->tr : NULL;
     struct task_templates *tt = tr ? templates_of(tr) : NULL;
     if (tr) {
-        tr->home->placements--;
-        tr->home->ops->placed(tr->home);
+        tr->ctx->placements--;
+        tr->ctx->ops->schedule(tr->ctx);
     }
     if (tt && tt->round == r) { /* Otherwise it was cancelled, and perhaps restarted. */
         tt->round = NULL;
         for (size_t i = 0; r->error == 0 && i < r->job.n; i++)
-            one_template_take_result(&tt->items[r->which[i]], &r->job.files[i]);
+            task_template_apply(&tt->items[r->which[i]], &r->job.files[i]);
         r->done(tt, r->error, r->err.text, r->is_final);
     }
     round_free(r);
 }
 
-static void run(struct env_work *w)
+static void run_round(struct env_work *w)
 {
     struct round *r = container_of(w, struct round, work);
     const int e = r->error < 0 ? r->error : render_step(r->a, &r->job, &r->err);
@@ -203,11 +203,11 @@ static void run(struct env_work *w)
 }
 
 /* The inputs are copied only now, so a round that waits holds no memory. */
-static void on_turn(struct env_work *w)
+static void prepare_round(struct env_work *w)
 {
     struct round *r = container_of(w, struct round, work);
     struct task_templates *tt = templates_of(r->tr);
-    r->error = tt && tt->round == r ? fill(tt, r, &r->err) : -ECANCELED;
+    r->error = tt && tt->round == r ? fill_job(tt, r, &r->err) : -ECANCELED;
     r->is_final = r->error < 0 && r->error != -ENOMEM;
 }
 
@@ -216,15 +216,16 @@ int templates_render(struct task_templates *tt, round_cb done)
     struct round *r = calloc(1, sizeof(*r));
     if (!r)
         return -ENOMEM;
-    *r = (struct round){
-        .work = {.run = run, .done = on_rendered, .turn = on_turn}, .tr = tt->tr, .done = done};
+    *r = (struct round){.work = {.run = run_round, .done = on_rendered, .prepare = prepare_round},
+                        .tr = tt->tr,
+                        .done = done};
     r->a = arena_new(0);
     if (!r->a) {
         round_free(r);
         return -ENOMEM;
     }
     tt->round = r;
-    tt->tr->home->placements++;
-    env_work_queue_fairly(tt->tr->home->env, &r->work, tt->tr->home->alloc->ns);
+    tt->tr->ctx->placements++;
+    env_work_queue_fairly(tt->tr->ctx->env, &r->work, tt->tr->ctx->alloc->ns);
     return 0;
 }

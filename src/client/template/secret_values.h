@@ -5,7 +5,7 @@
 #pragma once
 #include "client/task/steps.h"
 
-extern const struct step step_secret_values;
+extern const struct hook hook_secret_values;
 
 struct task_runner;
 /* Returns whether one of the task's `secret` blocks has a lease, so that its value will be

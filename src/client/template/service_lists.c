@@ -39,22 +39,22 @@ static const struct field list_fields[] = {
 static SCHEMA(stored_list_schema, "StoredList", list_fields);
 #undef S
 
-static bool is_list(const struct need *n)
+static bool is_list(const struct template_dep *n)
 {
-    return n->user.of && key_lists_services(template_key_name(&n->user));
+    return n->user.key && key_lists_services(template_key_name(&n->user));
 }
 
 /* ---- storing the history ---- */
 
-static const char *kind_of(const struct need *n, char ret[KIND_SIZE])
+static const char *storage_name(const struct template_dep *n, char ret[KIND_SIZE])
 {
     const char *key = template_key_name(&n->user);
-    const uint64_t hash = hash_bytes(key, strlen(key), (uint64_t)(n->of - n->of->all->items));
+    const uint64_t hash = hash_bytes(key, strlen(key), (uint64_t)(n->tmpl - n->tmpl->all->items));
     snprintf(ret, KIND_SIZE, "list-%016llx", (unsigned long long)hash);
     return ret;
 }
 
-static void store_list(const struct need *n)
+static void store_list(const struct template_dep *n)
 {
     cleanup_arena struct arena *a = arena_new(0);
     const struct damping *d = n->damping ?: &(struct damping){0};
@@ -63,20 +63,21 @@ static void store_list(const struct need *n)
     for (size_t i = 0; i < d->members.n; i++)
         if (!a || objs_add(a, &stored.members, &d->members.items[i]) < 0)
             return;
-    task_values_store(n->of->all->tr, kind_of(n, kind), &stored_list_schema, &stored);
+    task_values_store(n->tmpl->all->tr, storage_name(n, kind), &stored_list_schema, &stored);
 }
 
-void need_restore_list(struct need *n)
+void template_dep_restore_list(struct template_dep *n)
 {
     cleanup_arena struct arena *a = is_list(n) ? arena_new(0) : NULL;
     struct template_watch *w = template_key_watch(&n->user);
     char kind[KIND_SIZE];
     const struct stored_list *stored =
-        a ? task_values_load(n->of->all->tr, kind_of(n, kind), &stored_list_schema, a) : NULL;
+        a ? task_values_load(n->tmpl->all->tr, storage_name(n, kind), &stored_list_schema, a)
+          : NULL;
     if (!stored)
         return;
     n->length = (uint32_t)stored->length;
-    if (!template_key_answer(&n->user).p)
+    if (!template_key_value(&n->user).p)
         w->length = MAX(w->length, n->length);
     if (!stored->restarted_at || !(n->damping = malloc(sizeof(*n->damping))))
         return;
@@ -86,37 +87,37 @@ void need_restore_list(struct need *n)
         (void)vec_push(&n->damping->members, *m);
 }
 
-void need_forget_list(struct need *n)
+void template_dep_forget_list(struct template_dep *n)
 {
     char kind[KIND_SIZE];
-    if (is_list(n) && !n->of->all->tr->home->env->stopping)
-        task_values_remove(n->of->all->tr, kind_of(n, kind));
+    if (is_list(n) && !n->tmpl->all->tr->ctx->env->stopping)
+        task_values_remove(n->tmpl->all->tr, storage_name(n, kind));
     n->damping = damping_free(n->damping);
 }
 
 /* ---- restart loops ---- */
 
 /* Instances of both providers have their allocation's ID in the value. */
-static void update_damping(struct need *n)
+static void update_damping(struct template_dep *n)
 {
-    const struct task_runner *tr = n->of->all->tr;
-    const struct str json = template_key_answer(&n->user);
+    const struct task_runner *tr = n->tmpl->all->tr;
+    const struct str json = template_key_value(&n->user);
     struct damping *d = n->damping;
     if ((tr->task->shutdown_delay && tr->task->services.n) ||
-        tr->home->unlisted_at > d->restarted_at)
+        tr->ctx->unlisted_at > d->restarted_at)
         d->disrupted_at = d->restarted_at;
-    d->lists_reader |= json.p && memmem(json.p, json.n, UUID_Z(&tr->home->id), UUID_TEXT_LEN);
+    d->lists_reader |= json.p && memmem(json.p, json.n, UUID_Z(&tr->ctx->id), UUID_TEXT_LEN);
     damping_update(d, template_key_members(&n->user), now_mono());
 }
 
-void one_template_restarts_task(struct one_template *o)
+void task_template_restarts_task(struct task_template *o)
 {
     struct task_runner *tr = o->all->tr;
-    list_for_each (it, &o->needs) {
-        struct need *n = list_item(it, struct need, node);
-        if (!is_list(n) || !group_has_services(tr->home->group))
+    list_for_each (it, &o->deps) {
+        struct template_dep *n = list_item(it, struct template_dep, node);
+        if (!is_list(n) || !group_has_services(tr->ctx->group))
             continue;
-        tr->keeps_services |= n->is_untold && !tr->task->shutdown_delay;
+        tr->keeps_services |= n->is_unannounced && !tr->task->shutdown_delay;
         if (!n->damping && !(n->damping = calloc(1, sizeof(*n->damping))))
             continue;
         update_damping(n);
@@ -127,7 +128,7 @@ void one_template_restarts_task(struct one_template *o)
     }
 }
 
-void need_answered(struct need *n)
+void template_dep_changed(struct template_dep *n)
 {
     n->has_changed = true;
     if (!n->damping)
@@ -139,13 +140,13 @@ void need_answered(struct need *n)
     store_list(n);
 }
 
-void need_rendered(struct need *n)
+void template_dep_rendered(struct template_dep *n)
 {
     const uint32_t old_length = n->length;
     if (!n->has_changed)
         return;
     n->has_changed = false;
-    n->is_untold = true;
+    n->is_unannounced = true;
     n->length = template_key_watch(&n->user)->length;
     if (n->damping)
         damping_rendered(n->damping);
@@ -153,10 +154,10 @@ void need_rendered(struct need *n)
         store_list(n);
 }
 
-static bool awaits_a_name(const struct one_template *o)
+static bool awaits_a_name(const struct task_template *o)
 {
-    list_for_each (it, &o->needs) {
-        const struct need *n = list_item(it, struct need, node);
+    list_for_each (it, &o->deps) {
+        const struct template_dep *n = list_item(it, struct template_dep, node);
         if (n->damping && key_lists_names(template_key_name(&n->user)) &&
             damping_deadline(n->damping) < INT64_MAX)
             return true;
@@ -166,14 +167,14 @@ static bool awaits_a_name(const struct one_template *o)
 
 /* A template that ranges over all services drops the list of one that is gone, with its history. So
  * the list of names decides for those that have become empty, and for its own. */
-nsec_t one_template_held_until(const struct one_template *o)
+nsec_t task_template_held_until(const struct task_template *o)
 {
     nsec_t until = INT64_MAX;
-    if (!o->first_news || !o->marks.output || o->has_new_lease)
+    if (!o->first_change || !o->marks.output || o->has_new_lease)
         return 0;
     const bool skips_empty = awaits_a_name(o);
-    for (const struct list *it = o->needs.next; until && it != &o->needs; it = it->next) {
-        const struct need *n = list_item(it, struct need, node);
+    for (const struct list *it = o->deps.next; until && it != &o->deps; it = it->next) {
+        const struct template_dep *n = list_item(it, struct template_dep, node);
         const bool is_skipped = skips_empty && n->damping &&
                                 !key_lists_names(template_key_name(&n->user)) &&
                                 (!template_key_members(&n->user)->n || n->damping->lists_reader);

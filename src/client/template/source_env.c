@@ -10,7 +10,7 @@
 
 /* An entry of task_templates.credentials is that hash as a JSON string, followed by the name of the
  * token in the variable. */
-enum { ANSWER_LENGTH = 18 };
+enum { HASH_LENGTH = 18 };
 
 struct env_watch {
     struct client_timer *timer; /* Publishes the first value. */
@@ -66,17 +66,17 @@ int templates_find_credentials(struct task_templates *tt)
 }
 
 /* Only a Vault token is renewed, and the runner keeps its end after the replacement. */
-static void answer(struct template_watch *w)
+static void publish_hash(struct template_watch *w)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct env_watch *e = w->own;
-    const struct task_runner *tr = template_watch_asker(w)->tr;
+    struct env_watch *e = w->state;
+    const struct task_runner *tr = template_watch_reader(w)->tr;
     struct strs words = {0};
     const char *entry = a && template_key_args(a, w->key, &words) == 0 && words.n == 2
                             ? smap_get(&templates_of(tr)->credentials.map, words.items[1])
                             : NULL;
     const struct token_record *token =
-        entry ? token_held(&tr->tokens.all, entry + ANSWER_LENGTH) : NULL;
+        entry ? token_held(&tr->tokens.all, entry + HASH_LENGTH) : NULL;
     const struct token_record *previous = token_held(&tr->tokens.all, TOKEN_VAULT_PREVIOUS);
     if (e->until && previous && token && streq(token->name, TOKEN_VAULT))
         e->until = previous->until;
@@ -84,32 +84,32 @@ static void answer(struct template_watch *w)
     w->valid_until = INT64_MAX;
     e->until = token ? token->until : 0;
     e->timer = env_timer_free(e->timer);
-    template_watch_answer(w, entry ? str_n(entry, ANSWER_LENGTH) : str_of("null"));
+    template_watch_publish(w, entry ? str_n(entry, HASH_LENGTH) : str_of("null"));
 }
 
-static void first_answer_cb(void *user)
+static void first_value_cb(void *user)
 {
-    answer(user);
+    publish_hash(user);
 }
 
-static int begin(struct template_watch *w, struct err *err unused_arg)
+static int begin_env_watch(struct template_watch *w, struct err *err unused_arg)
 {
     struct env_watch *e = calloc(1, sizeof(*e));
-    if (!e || !(e->timer = env_timer_new(w->place->env, w))) {
+    if (!e || !(e->timer = env_timer_new(w->context->env, w))) {
         free(e);
         return -ENOMEM;
     }
-    env_timer_start(e->timer, first_answer_cb, 0);
-    w->own = e;
+    env_timer_start(e->timer, first_value_cb, 0);
+    w->state = e;
     return 0;
 }
 
-static void end(struct template_watch *w)
+static void end_env_watch(struct template_watch *w)
 {
-    env_timer_free(((struct env_watch *)w->own)->timer);
-    free(w->own);
+    env_timer_free(((struct env_watch *)w->state)->timer);
+    free(w->state);
 }
 
 static const char *const functions[] = {"env", NULL};
-const struct template_source template_source_env = {functions, template_scope_of_task, begin, end,
-                                                    answer};
+const struct template_source template_source_env = {functions, template_scope_of_task,
+                                                    begin_env_watch, end_env_watch, publish_hash};

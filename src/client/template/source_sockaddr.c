@@ -15,35 +15,35 @@ static void read_addresses(void *user)
     cleanup_buf struct buf json = {0};
     struct links links;
     struct err err = {0};
-    env_timer_start(w->own, read_addresses, POLL_MS);
+    env_timer_start(w->state, read_addresses, POLL_MS);
     int r = a ? links_read(a, &links, &err) : -ENOMEM;
     if (r == 0)
         links_write_addresses(&links, &json);
     if (r < 0 || json.failed)
-        template_watch_trouble(w, *err.text ? err.text : "out of memory");
+        template_watch_set_error(w, *err.text ? err.text : "out of memory");
     else
-        template_watch_answer(w, buf_str(&json));
+        template_watch_publish(w, buf_str(&json));
 }
 
-static void scope(const struct template_asker *who unused_arg, const char *key unused_arg,
-                  struct buf *b unused_arg)
+static void write_no_scope(const struct template_reader *reader unused_arg,
+                           const char *key unused_arg, struct buf *b unused_arg)
 {
 }
 
-static int begin(struct template_watch *w, struct err *err unused_arg)
+static int begin_polling(struct template_watch *w, struct err *err unused_arg)
 {
-    w->own = env_timer_new(w->place->env, w);
-    if (!w->own)
+    w->state = env_timer_new(w->context->env, w);
+    if (!w->state)
         return -ENOMEM;
-    env_timer_start(w->own, read_addresses, 0);
+    env_timer_start(w->state, read_addresses, 0);
     return 0;
 }
 
-static void end(struct template_watch *w)
+static void end_polling(struct template_watch *w)
 {
-    env_timer_free(w->own);
+    env_timer_free(w->state);
 }
 
 static const char *const functions[] = {"sockaddr", NULL};
 const struct template_source template_source_sockaddr = {
-    .functions = functions, .scope = scope, .begin = begin, .end = end};
+    .functions = functions, .scope = write_no_scope, .begin = begin_polling, .end = end_polling};

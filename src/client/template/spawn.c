@@ -7,7 +7,7 @@
 enum { REPLY_MAX = 256 << 20 };
 
 /* The renderer gets only TZ of the agent's environment. */
-int renderer_spawn(const char *program, struct str order, struct child *ret,
+int renderer_spawn(const char *program, struct str request, struct child *ret,
                    struct buf *reply unused_arg, struct err *err)
 {
     char variable[NAME_MAX + 4];
@@ -15,7 +15,7 @@ int renderer_spawn(const char *program, struct str order, struct child *ret,
     snprintf(variable, sizeof(variable), "TZ=%s", nonull(zone));
     const struct child_spec spec = {.argv = (const char *[]){program, NULL},
                                     .env = (const char *[]){zone ? variable : NULL, NULL},
-                                    .input = order,
+                                    .input = request,
                                     .output_max = REPLY_MAX};
     const int r = child_start(&spec, ret, err);
     return r < 0 ? r : RENDERER_RUNS;

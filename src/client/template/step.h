@@ -6,4 +6,4 @@
 #pragma once
 #include "client/task/steps.h"
 
-extern const struct step step_templates;
+extern const struct hook hook_templates;

@@ -30,7 +30,7 @@ void templates_store_marks(struct task_templates *tt)
     for (size_t i = 0; i < tt->n; i++) {
         outputs[i] = (int64_t)tt->items[i].marks.output;
         outputs[tt->n + i] = tt->items[i].awaits_script;
-        outputs[2 * tt->n + i] = tt->items[i].told_until;
+        outputs[2 * tt->n + i] = tt->items[i].notify_deadline;
     }
     task_values_store(tt->tr, "marks", &stored_marks_schema,
                       &(struct stored_marks){{outputs, tt->n},
@@ -39,11 +39,11 @@ void templates_store_marks(struct task_templates *tt)
     tt->has_new_marks = false;
 }
 
-void one_template_set_deadline(struct one_template *o, nsec_t until)
+void task_template_set_deadline(struct task_template *o, nsec_t until)
 {
-    if (o->told_until == until)
+    if (o->notify_deadline == until)
         return;
-    o->told_until = until;
+    o->notify_deadline = until;
     o->all->has_new_marks = true;
     templates_store_marks(o->all);
 }
@@ -61,12 +61,12 @@ void templates_restore_marks(struct task_templates *tt)
     if (stored && (stored->outputs.n != tt->n || stored->scripts.n != tt->n))
         stored = NULL;
     for (size_t i = 0; i < tt->n; i++) {
-        const struct render_marks told = one_template_told(&tt->items[i]);
-        if (!stored || (uint64_t)stored->outputs.items[i] == told.output)
-            tt->items[i].marks = told;
+        const struct render_marks seen = task_template_seen(&tt->items[i]);
+        if (!stored || (uint64_t)stored->outputs.items[i] == seen.output)
+            tt->items[i].marks = seen;
         tt->items[i].awaits_script = stored && stored->scripts.items[i];
         if (stored && i < stored->deadlines.n)
-            tt->items[i].told_until = stored->deadlines.items[i];
-        tt->first |= tt->items[i].awaits_script;
+            tt->items[i].notify_deadline = stored->deadlines.items[i];
+        tt->scripts_due |= tt->items[i].awaits_script;
     }
 }

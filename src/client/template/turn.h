@@ -6,26 +6,27 @@
 #pragma once
 #include "client/alloc/alloc_runner.h"
 
-enum turn_step {
-    TURN_RESTS,
-    TURN_ASKS, /* Send a new request. */
-    TURN_COMES,
-    TURN_ENDS, /* The next allocation may have the slot. */
+enum restart_slot_action {
+    RESTART_SLOT_NO_ACTION,
+    RESTART_SLOT_REQUEST, /* Send a new request. */
+    RESTART_SLOT_USE,
+    RESTART_SLOT_RELEASE, /* The next allocation may have the slot. */
 };
 
-struct turn_facts {
-    bool wanted;    /* A task waits for a slot. */
-    bool begins;    /* A task is about to use the slot. */
-    bool well;      /* All tasks have been healthy for long enough. */
-    uint64_t given; /* The request that the servers have granted, or 0. */
+struct restart_slot_inputs {
+    bool wanted;      /* A task waits for a slot. */
+    bool begins;      /* A task is about to use the slot. */
+    bool healthy;     /* All tasks have been healthy for long enough. */
+    uint64_t granted; /* The request that the servers have granted, or 0. */
 };
 /* Decides what to do next. It is pure. */
-enum turn_step turn_next(const struct own_turn *t, const struct turn_facts *f);
+enum restart_slot_action restart_slot_decide(const struct restart_slot_state *t,
+                                             const struct restart_slot_inputs *f);
 
 /* Requests, uses or releases the slot. Call it after each evaluation of the allocation. */
-void turn_look(struct alloc_runner *ar);
+void restart_slot_update(struct alloc_runner *ar);
 /* Sets `*ret` to the state to report to the servers, or to NULL if there is none. Returns 0 or
  * -ENOMEM. */
-int turn_report(struct arena *a, const struct alloc_runner *ar, struct alloc_turn **ret);
+int restart_slot_report(struct arena *a, const struct alloc_runner *ar, struct alloc_turn **ret);
 /* Frees the slot's timer before the runner is freed. */
-void turn_forget(struct alloc_runner *ar);
+void restart_slot_clear(struct alloc_runner *ar);

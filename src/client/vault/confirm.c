@@ -8,22 +8,22 @@
 
 /* Vault also responds with 404 to a path that it does not have, which says nothing of the lease. It
  * responds with 400 to a renewal while the database behind the lease is away. */
-static int classify(int r, const struct err *err)
+static int classify_error(int r, const struct err *err)
 {
-    if (vault_says_revoked(r, err))
+    if (vault_error_is_revoked(r, err))
         return -ENOENT;
     if (strstr(err->text, "failed to renew entry"))
         return -EAGAIN;
     return r == -ENOENT ? -EINVAL : r;
 }
 
-void vault_confirm_lease(struct lease *l, int r, const struct vault_answer *answer,
+void vault_confirm_lease(struct lease *l, int r, const struct vault_response *response,
                          const struct err *err)
 {
     if (r < 0)
-        lease_failed(l, classify(r, err), err->text);
+        lease_failed(l, classify_error(r, err), err->text);
     else if (l->action == LEASE_RENEW)
-        lease_renewed(l, answer->lease, answer->renewable);
+        lease_renewed(l, response->lease, response->renewable);
     else
         lease_verified(l);
 }

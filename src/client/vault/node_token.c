@@ -20,17 +20,17 @@ static void response_cb(void *user, int status, struct str body)
 {
     struct node_token *t = user;
     cleanup_arena struct arena *a = arena_new(0);
-    struct vault_answer answer = {0};
+    struct vault_response response = {0};
     struct err err = {"out of memory"};
     t->call = NULL;
-    const int r = a ? vault_read(a, status, body, &answer, &err) : -ENOMEM;
+    const int r = a ? vault_response_parse(a, status, body, &response, &err) : -ENOMEM;
     if (r < 0 || t->lease.action != LEASE_ACQUIRE) {
-        vault_confirm_lease(&t->lease, r, &answer, &err);
+        vault_confirm_lease(&t->lease, r, &response, &err);
         return;
     }
-    const nsec_t life = MIN(vault_token_life(&answer), INT64_MAX / 2);
+    const nsec_t life = MIN(vault_token_ttl(&response), INT64_MAX / 2);
     struct lease_term term = lease_term_ending(life ? t->lease.requested_at + life : 0, life);
-    term.is_renewable = life && val_eq(val_at(answer.data, "renewable"), val_bool(true));
+    term.is_renewable = life && val_eq(val_at(response.data, "renewable"), val_bool(true));
     term.is_verifiable = true;
     lease_acquired(&t->lease, &term);
 }
@@ -38,9 +38,9 @@ static void response_cb(void *user, int status, struct str body)
 static int send_request(struct lease *l, enum lease_action action, struct err *err unused_arg)
 {
     struct node_token *t = container_of(l, struct node_token, lease);
-    return vault_send(t->vault,
-                      action == LEASE_RENEW ? &vault_ask_renew_token : &vault_ask_lookup_token,
-                      vault_config_of(t->vault)->token, NULL, response_cb, t, &t->call);
+    return vault_send(
+        t->vault, action == LEASE_RENEW ? &vault_request_renew_token : &vault_request_lookup_token,
+        vault_config_of(t->vault)->token, NULL, response_cb, t, &t->call);
 }
 
 static void cancel_request(struct lease *l)

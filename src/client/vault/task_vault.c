@@ -9,7 +9,7 @@
 
 static struct vault *vault_of(const struct task_runner *tr)
 {
-    return tr->task->vault ? vaults_find(tr->home->env->vaults, tr->task->vault->cluster) : NULL;
+    return tr->task->vault ? vaults_find(tr->ctx->env->vaults, tr->task->vault->cluster) : NULL;
 }
 
 /* Earlier releases recorded a non-renewable token without its start time. */
@@ -32,7 +32,7 @@ static bool is_left_to_expire(const struct credential *c)
 {
     const struct task_runner *tr = c->tr;
     const bool is_needed =
-        tr->fsm.state == TFS_DEAD ? steps_are_refreshing(&tr->steps) : tr->fsm.state == TFS_SETUP;
+        tr->fsm.state == TFS_DEAD ? hooks_are_refreshing(&tr->hooks) : tr->fsm.state == TFS_SETUP;
     return tr->task->vault->allow_token_expiration && !is_needed;
 }
 
@@ -45,44 +45,44 @@ static int write_files(struct task_runner *tr, struct err *err)
 }
 
 /* The previous token is not revoked yet, because the task may still use what is leased under it. */
-static void take_token(struct credential *c, const struct vault_answer *answer)
+static void store_token(struct credential *c, const struct vault_response *response)
 {
     const struct token_record *old = token_held(&c->tr->tokens.all, TOKEN_VAULT);
     const nsec_t since = c->lease.requested_at;
     struct token_record token = {
         .name = TOKEN_VAULT,
-        .jwt = answer->token,
+        .jwt = response->token,
         .since = since,
-        .until = answer->lease ? since + MIN(answer->lease, INT64_MAX - since) : 0,
-        .is_final = !answer->renewable};
+        .until = response->lease ? since + MIN(response->lease, INT64_MAX - since) : 0,
+        .is_final = !response->renewable};
     struct token_record previous = {
         .name = TOKEN_VAULT_PREVIOUS, .jwt = old ? old->jwt : NULL, .until = old ? old->until : 0};
     void *items[] = {&token, &previous};
     credential_acquired(c, &(struct objs){items, old ? 2 : 1}, true);
     /* Some servers refuse a revoked token just as they refuse a lookup that its policies forbid. An
      * early lookup tells the two apart. */
-    lease_doubt(&c->lease);
+    lease_verify_soon(&c->lease);
 }
 
 static void response_cb(void *user, int status, struct str body)
 {
     struct credential *c = user;
     cleanup_arena struct arena *a = arena_new(0);
-    struct vault_answer answer = {0};
+    struct vault_response response = {0};
     struct err err = {"out of memory"};
-    int r = a ? vault_read(a, status, body, &answer, &err) : -ENOMEM;
+    int r = a ? vault_response_parse(a, status, body, &response, &err) : -ENOMEM;
     if (c->lease.action != LEASE_ACQUIRE)
-        vault_confirm_lease(&c->lease, r, &answer, &err);
+        vault_confirm_lease(&c->lease, r, &response, &err);
     else if (r < 0)
         lease_failed(&c->lease, r, err.text);
-    else if (isempty(answer.token))
+    else if (isempty(response.token))
         lease_failed(&c->lease, -EINVAL, "the answer has no token");
     else
-        take_token(c, &answer);
+        store_token(c, &response);
 }
 
 /* Sets `*ret_token` to the token that authorizes the request, or to NULL for a login. */
-static int make_login(const struct task_runner *tr, struct arena *a, struct vault_ask *ret,
+static int make_login(const struct task_runner *tr, struct arena *a, struct vault_request *ret,
                       const char **ret_token, struct err *err)
 {
     const struct vault_config *cf = vault_config_of(vault_of(tr));
@@ -96,18 +96,19 @@ static int make_login(const struct task_runner *tr, struct arena *a, struct vaul
     if (isempty(cf->token) && identity && token_has_expired(identity))
         return err_set(err, -EAGAIN, "the task's identity has expired");
     if (isempty(cf->token))
-        return identity ? vault_ask_login(a, cf->method_path, role, identity->jwt, ret)
+        return identity ? vault_request_login(a, cf->method_path, role, identity->jwt, ret)
                         : err_set(err, -EINVAL, "the task has no identity \"%s\"", nonull(name));
-    int r = vault_ask_token(a, role, &v->policies, ret);
+    int r = vault_request_token(a, role, &v->policies, ret);
     return r == -EINVAL ? err_set(err, r, "\"%s\" is not the name of a role", role) : r;
 }
 
-static int request(struct credential *c, enum lease_action action, struct err *err)
+static int send_token_request(struct credential *c, enum lease_action action, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
     const struct token_record *held = token_held(&c->tr->tokens.all, TOKEN_VAULT);
     const char *token = held ? held->jwt : NULL;
-    struct vault_ask q = action == LEASE_RENEW ? vault_ask_renew_token : vault_ask_lookup_token;
+    struct vault_request q =
+        action == LEASE_RENEW ? vault_request_renew_token : vault_request_lookup_token;
     struct remote_call *call = NULL;
     int r = !a ? -ENOMEM : action == LEASE_ACQUIRE ? make_login(c->tr, a, &q, &token, err) : 0;
     c->cluster = vault_config_of(vault_of(c->tr))->name;
@@ -117,7 +118,7 @@ static int request(struct credential *c, enum lease_action action, struct err *e
     return r;
 }
 
-static void cancel(struct credential *c)
+static void cancel_request(struct credential *c)
 {
     remote_cancel(c->call);
 }
@@ -127,18 +128,18 @@ static const struct credential_kind kind = {.outage = OUTAGE_VAULT,
                                             .issuer = "Vault",
                                             .is_left_to_expire = is_left_to_expire,
                                             .stored_term = stored_term,
-                                            .request = request,
-                                            .cancel = cancel,
+                                            .request = send_token_request,
+                                            .cancel = cancel_request,
                                             .write_files = write_files};
 
-void task_vault_doubt(struct task_runner *tr)
+void task_vault_verify_soon(struct task_runner *tr)
 {
-    credential_doubt(tr, &kind);
+    credential_verify_soon(tr, &kind);
 }
 
-static int begin(void *of, struct step_failure *f)
+static int begin_hook(void *owner, struct hook_failure *f)
 {
-    struct task_runner *tr = of;
+    struct task_runner *tr = owner;
     if (!tr->task->vault)
         return 0;
     if (!vault_of(tr))
@@ -149,13 +150,13 @@ static int begin(void *of, struct step_failure *f)
     return r == 0 && tr->task->vault->allow_token_expiration ? credential_confirm(tr, &kind) : r;
 }
 
-static void started(void *of)
+static void on_task_started(void *owner)
 {
-    if (vault_of(of))
-        credential_started(of, &kind);
+    if (vault_of(owner))
+        credential_started(owner, &kind);
 }
 
-CREDENTIAL_STEP(step_vault, "vault");
+CREDENTIAL_HOOK(hook_vault, "vault");
 
 static int revoke_token(struct task_runner *tr, const char *name)
 {
@@ -167,17 +168,17 @@ static int revoke_token(struct task_runner *tr, const char *name)
     return r;
 }
 
-static int revoke_tokens(void *of, struct err *err unused_arg)
+static int revoke_tokens(void *owner, struct err *err unused_arg)
 {
-    struct alloc_runner *ar = of;
+    struct alloc_runner *ar = owner;
     int r = 0;
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        credential_leave(&ar->home.tasks[i], &kind);
-        if (revoke_token(&ar->home.tasks[i], TOKEN_VAULT) < 0 ||
-            revoke_token(&ar->home.tasks[i], TOKEN_VAULT_PREVIOUS) < 0)
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        credential_release(&ar->ctx.tasks[i], &kind);
+        if (revoke_token(&ar->ctx.tasks[i], TOKEN_VAULT) < 0 ||
+            revoke_token(&ar->ctx.tasks[i], TOKEN_VAULT_PREVIOUS) < 0)
             r = -ENOMEM;
     }
     return r;
 }
 
-const struct step step_alloc_vault = {.name = "vault", .each = true, .undo = revoke_tokens};
+const struct hook hook_alloc_vault = {.name = "vault", .per_attempt = true, .undo = revoke_tokens};

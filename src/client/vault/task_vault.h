@@ -7,13 +7,13 @@
 
 struct lease;
 struct task_runner;
-struct vault_answer;
+struct vault_response;
 
-extern const struct step step_vault, step_alloc_vault;
+extern const struct hook hook_vault, hook_alloc_vault;
 
 /* Schedules a check whether the task's token has been revoked. Call it when Vault has refused a
  * request with that token. */
-void task_vault_doubt(struct task_runner *tr);
-/* Completes a lease's renewal or verification with the result of vault_read(). */
-void vault_confirm_lease(struct lease *l, int r, const struct vault_answer *answer,
+void task_vault_verify_soon(struct task_runner *tr);
+/* Completes a lease's renewal or verification with the result of vault_response_parse(). */
+void vault_confirm_lease(struct lease *l, int r, const struct vault_response *response,
                          const struct err *err);

@@ -17,7 +17,7 @@
 #include "client/volume/volume_dir.h"
 #include "client/volume/volume_limit.h"
 
-static bool offered(const struct client_config *c)
+static bool btrfs_is_available(const struct client_config *c)
 {
     struct statfs fs;
     cleanup_free char *path = strdup(c->volumes_dir);
@@ -39,7 +39,7 @@ static int open_dir(const char *path)
 /* ---- subvolumes ---- */
 
 /* Creates a snapshot of the directory `from`, or an empty subvolume if that is -1. */
-static int create(const char *parent, const char *name, int from, bool read_only)
+static int create_subvolume(const char *parent, const char *name, int from, bool read_only)
 {
     struct btrfs_ioctl_vol_args_v2 args = {.fd = from,
                                            .flags = read_only ? BTRFS_SUBVOL_RDONLY : 0};
@@ -53,13 +53,13 @@ static int create(const char *parent, const char *name, int from, bool read_only
 }
 
 /* A read-only subvolume must be made writable before its files can be removed. */
-static int put_aside(const struct maker_order *o, struct arena *a, const char *path,
-                     struct maker_result *ret, struct err *err)
+static int discard_subvolume(const struct backend_request *o, struct arena *a, const char *path,
+                             struct backend_result *ret, struct err *err)
 {
     cleanup_fd int fd = open_dir(path);
     const int r = fd < 0 ? 0 : subvolume_make_writable(fd);
     return r < 0 && r != -ENOTTY ? err_errno(err, r, "%s", path)
-                                 : volume_put_aside(o, a, path, ret, err);
+                                 : volume_discard(o, a, path, ret, err);
 }
 
 /* A snapshot has an empty directory in place of each nested subvolume. */
@@ -75,37 +75,37 @@ static int check_no_children(const char *path, struct err *err)
     return r < 0 ? err_errno(err, r, "%s", path) : 0;
 }
 
-static int limit(const struct maker_order *o, struct arena *a, const char *path, int64_t bytes,
-                 int64_t *ret_used, struct err *err)
+static int set_limit(const struct backend_request *o, struct arena *a, const char *path,
+                     int64_t bytes, int64_t *ret_used, struct err *err)
 {
     struct helper_volume v = {.path = path, .bytes = bytes};
-    return volume_limit_ask(o, a, &v, ret_used, err);
+    return volume_limit_request(o, a, &v, ret_used, err);
 }
 
 /* ---- the backend ---- */
 
-static int make(const struct maker_order *o, struct arena *a, const char *name,
-                struct maker_result *ret, struct err *err)
+static int create_volume(const struct backend_request *o, struct arena *a, const char *name,
+                         struct backend_result *ret, struct err *err)
 {
     const struct volume_record *v = o->volume;
     const int64_t bytes = volume_size_of(v);
     struct volume_owner owner;
     bool fresh = access(ret->path, F_OK) < 0;
     int64_t used = 0;
-    int r = volume_owner_of(&v->parameters, &owner, err);
+    int r = volume_owner_parse(&v->parameters, &owner, err);
     if (r < 0)
         return r;
     if (mkdir(o->volumes_dir, 0700) < 0 && errno != EEXIST)
         return err_errno(err, -errno, "cannot make %s (client.host_volumes_dir)", o->volumes_dir);
-    if (fresh && (r = create(o->volumes_dir, name, -1, false)) < 0)
+    if (fresh && (r = create_subvolume(o->volumes_dir, name, -1, false)) < 0)
         return err_errno(err, r, "cannot make %s", ret->path);
     cleanup_fd int fd = open_dir(ret->path);
     if (fd < 0 || (fresh && (fchown(fd, owner.uid, owner.gid) < 0 || fchmod(fd, owner.mode) < 0)))
         r = err_errno(err, fd < 0 ? fd : -errno, "%s", ret->path);
-    if (r == 0 && !fresh && limit(o, a, name, -1, &used, NULL) == 0)
+    if (r == 0 && !fresh && set_limit(o, a, name, -1, &used, NULL) == 0)
         r = volume_size_check(v, used, err);
     if (r == 0 && (bytes || !fresh))
-        r = limit(o, a, name, bytes, NULL, bytes ? err : NULL);
+        r = set_limit(o, a, name, bytes, NULL, bytes ? err : NULL);
     if (r == -EOPNOTSUPP && !bytes) /* Quotas are not needed without a limit. */
         r = 0;
     if (r < 0 && fresh)
@@ -114,77 +114,77 @@ static int make(const struct maker_order *o, struct arena *a, const char *name,
     return r;
 }
 
-static int snapshot(const struct maker_order *o, struct arena *a, const char *at,
-                    struct maker_result *ret, struct err *err)
+static int create_snapshot(const struct backend_request *o, struct arena *a, const char *at,
+                           struct backend_result *ret, struct err *err)
 {
     int r = access(at, F_OK) == 0 ? 0 : volume_snapshot_parents(o, err);
     cleanup_fd int fd = open_dir(ret->path);
     if (r == 0 && access(at, F_OK) < 0) {
         const char *parent = arena_strndup(a, at, (size_t)(strrchr(at, '/') - at));
-        r = fd < 0 ? fd : parent ? create(parent, o->snapshot, fd, true) : -ENOMEM;
+        r = fd < 0 ? fd : parent ? create_subvolume(parent, o->snapshot, fd, true) : -ENOMEM;
         if (r < 0)
             return err_errno(err, r, "snapshot \"%s\"", o->snapshot);
     }
     if (r == 0)
-        (void)limit(o, a, at + strlen(o->volumes_dir) + 1, -1, &ret->used, NULL);
+        (void)set_limit(o, a, at + strlen(o->volumes_dir) + 1, -1, &ret->used, NULL);
     return r;
 }
 
 /* The exchange is atomic: the volume has either its old or its restored content. */
-static int restore(const struct maker_order *o, struct arena *a, const char *at,
-                   struct maker_result *ret, struct err *err)
+static int restore_snapshot(const struct backend_request *o, struct arena *a, const char *at,
+                            struct backend_result *ret, struct err *err)
 {
     const char *name = arena_printf(a, ".restored-%s", UUID_Z(&o->volume->id));
     const char *part = arena_printf(a, "%s/%s", o->volumes_dir, nonull(name));
     cleanup_fd int from = open_dir(at);
     if (from < 0)
         return err_errno(err, from, "snapshot \"%s\"", o->snapshot);
-    int r = name && part ? put_aside(o, a, part, ret, err) : -ENOMEM;
-    if (r == 0 && (r = create(o->volumes_dir, name, from, false)) < 0)
+    int r = name && part ? discard_subvolume(o, a, part, ret, err) : -ENOMEM;
+    if (r == 0 && (r = create_subvolume(o->volumes_dir, name, from, false)) < 0)
         err_errno(err, r, "%s", part);
     if (r == 0 && o->volume->capacity)
-        r = limit(o, a, name, o->volume->capacity, NULL, err);
+        r = set_limit(o, a, name, o->volume->capacity, NULL, err);
     if (r == 0 && renameat2(AT_FDCWD, part, AT_FDCWD, ret->path, RENAME_EXCHANGE) < 0)
         r = err_errno(err, -errno, "%s", ret->path);
-    return r < 0 ? r : put_aside(o, a, part, ret, err);
+    return r < 0 ? r : discard_subvolume(o, a, part, ret, err);
 }
 
 struct removal {
-    const struct maker_order *o;
+    const struct backend_request *o;
     struct arena *a;
-    struct maker_result *ret;
+    struct backend_result *ret;
 };
 
 /* Snapshots are discarded one by one, because a subvolume is not removed with its parent. */
 static int remove_snapshot(void *ctx, const char *path, struct err *err)
 {
     const struct removal *r = ctx;
-    return put_aside(r->o, r->a, path, r->ret, err);
+    return discard_subvolume(r->o, r->a, path, r->ret, err);
 }
 
-static int run(const struct maker_order *o, struct arena *a, struct maker_result *ret,
-               struct err *err)
+static int btrfs_run(const struct backend_request *o, struct arena *a, struct backend_result *ret,
+                     struct err *err)
 {
     const char *name = arena_strdup(a, UUID_Z(&o->volume->id)), *at = NULL;
     ret->path = volume_dir_path(o, a);
     if (!name || !ret->path)
         return -ENOMEM;
-    if (o->verb == MAKER_MAKE)
-        return make(o, a, name, ret, err);
-    if (o->verb == MAKER_MEASURE)
-        return limit(o, a, name, -1, &ret->used, err);
-    if (o->verb == MAKER_REMOVE) {
+    if (o->verb == BACKEND_CREATE)
+        return create_volume(o, a, name, ret, err);
+    if (o->verb == BACKEND_MEASURE)
+        return set_limit(o, a, name, -1, &ret->used, err);
+    if (o->verb == BACKEND_REMOVE) {
         int r = volume_snapshots_each(o, a, remove_snapshot, &(struct removal){o, a, ret}, err);
-        return r < 0 ? r : put_aside(o, a, ret->path, ret, err);
+        return r < 0 ? r : discard_subvolume(o, a, ret->path, ret, err);
     }
     int r = volume_snapshot_path(o, a, &at, err);
-    if (r == 0 && (o->verb == MAKER_SNAPSHOT || o->verb == MAKER_RESTORE))
+    if (r == 0 && (o->verb == BACKEND_SNAPSHOT || o->verb == BACKEND_RESTORE))
         r = check_no_children(ret->path, err);
-    return r < 0                       ? r
-           : o->verb == MAKER_SNAPSHOT ? snapshot(o, a, at, ret, err)
-           : o->verb == MAKER_RESTORE  ? restore(o, a, at, ret, err)
-                                       : put_aside(o, a, at, ret, err);
+    return r < 0                         ? r
+           : o->verb == BACKEND_SNAPSHOT ? create_snapshot(o, a, at, ret, err)
+           : o->verb == BACKEND_RESTORE  ? restore_snapshot(o, a, at, ret, err)
+                                         : discard_subvolume(o, a, at, ret, err);
 }
 
-const struct volume_maker volume_maker_btrfs = {
-    .name = "btrfs", .version = "1.0.0", .offered = offered, .run = run};
+const struct volume_backend volume_backend_btrfs = {
+    .name = "btrfs", .version = "1.0.0", .is_available = btrfs_is_available, .run = btrfs_run};

@@ -4,7 +4,7 @@
 
 #include "client/volume/keeper_parts.h"
 
-struct known_volume *known_volume_find(const struct volume_keeper *k, const struct uuid *id)
+struct known_volume *known_volume_find(const struct volume_manager *k, const struct uuid *id)
 {
     list_for_each (it, &k->volumes) {
         struct known_volume *v = list_item(it, struct known_volume, node);
@@ -35,7 +35,7 @@ int known_volume_set(struct known_volume *v, const struct volume_record *r)
     return 0;
 }
 
-struct known_volume *known_volume_named(const struct volume_keeper *k, const char *name)
+struct known_volume *known_volume_named(const struct volume_manager *k, const char *name)
 {
     list_for_each (it, &k->volumes) {
         struct known_volume *v = list_item(it, struct known_volume, node);
@@ -45,7 +45,7 @@ struct known_volume *known_volume_named(const struct volume_keeper *k, const cha
     return NULL;
 }
 
-struct known_volume *known_volume_new(struct volume_keeper *k, const struct volume_record *r)
+struct known_volume *known_volume_new(struct volume_manager *k, const struct volume_record *r)
 {
     struct known_volume *v = calloc(1, sizeof(*v));
     if (!v || known_volume_set(v, r) < 0) {
@@ -56,7 +56,7 @@ struct known_volume *known_volume_new(struct volume_keeper *k, const struct volu
     return v;
 }
 
-struct volume_change *volume_change_new(struct volume_keeper *k, enum keeper_task what)
+struct volume_change *volume_change_new(struct volume_manager *k, enum volume_manager_op what)
 {
     struct volume_change *ch = calloc(1, sizeof(*ch));
     if (!ch || !(ch->a = arena_new(0))) {
@@ -64,7 +64,7 @@ struct volume_change *volume_change_new(struct volume_keeper *k, enum keeper_tas
         return NULL;
     }
     ch->k = k;
-    ch->what = what;
+    ch->op = what;
     list_add_tail(&k->changes, &ch->node);
     return ch;
 }
@@ -74,12 +74,12 @@ void volume_change_drop(struct volume_change *ch)
     struct rpc_call *call = take_ptr(ch->call);
     list_del(&ch->node);
     ch->run = plugin_run_cancel(ch->run);
-    ch->unit = maker_unit_cancel(ch->unit);
+    ch->unit = backend_unit_cancel(ch->unit);
     if (call) {
         call->cancel = NULL;
         rpc_fail(call, 503, "agent is shutting down");
     }
-    if (ch->works) { /* The work's completion callback frees it. */
+    if (ch->work_pending) { /* The work's completion callback frees it. */
         ch->k = NULL;
         return;
     }

@@ -16,7 +16,7 @@ const char *const lvm_list_command[] = {
     "lvs", "--noheadings", "--nosuffix", "--units", "b", "--separator",
     "|",   "--options",    fields,       NULL};
 
-static size_t split(struct str line, struct str ret[FIELDS])
+static size_t split_fields(struct str line, struct str ret[FIELDS])
 {
     size_t n = 0;
     for (const char *end; n < FIELDS; n++) {
@@ -42,7 +42,7 @@ static bool has_tag(struct str tags, const char *tag)
 }
 
 /* The field is empty for an inactive volume. */
-static double percent(struct str s)
+static double parse_percent(struct str s)
 {
     double value = 0;
     return s.n && parse_double(s, &value) == 0 ? value : 0;
@@ -51,7 +51,7 @@ static double percent(struct str s)
 static int read_line(struct arena *a, struct str line, struct lvm_volume *ret)
 {
     struct str f[FIELDS];
-    if (split(line, f) != FIELDS || f[4].n < 6 || parse_i64(f[2], &ret->size) < 0 ||
+    if (split_fields(line, f) != FIELDS || f[4].n < 6 || parse_i64(f[2], &ret->size) < 0 ||
         parse_i64(f[3], &ret->extent) < 0 || ret->size < 0 || ret->extent < 1)
         return -EBADMSG;
     ret->group = arena_strndup(a, f[0].p, f[0].n);
@@ -60,7 +60,7 @@ static int read_line(struct arena *a, struct str line, struct lvm_volume *ret)
     ret->path = arena_printf(a, STR_FMT "/" STR_FMT, STR_ARG(f[0]), STR_ARG(f[1]));
     ret->is_pool = f[4].p[0] == 't';
     ret->active = f[4].p[4] == 'a';
-    ret->full = MAX(percent(f[6]), percent(f[7]));
+    ret->full = MAX(parse_percent(f[6]), parse_percent(f[7]));
     ret->unfinished = has_tag(f[8], LVM_UNFINISHED);
     return ret->group && ret->name && ret->pool && ret->path ? 0 : -ENOMEM;
 }

@@ -36,7 +36,7 @@ static int mount_as(const char *device, const char *path, const char *type, cons
 /* "discard" returns the space of deleted files to the pool. XFS needs "nouuid" to mount a volume
  * beside its snapshot, and ext4 rejects that option. The type is not probed, because a task's files
  * can look like any signature. */
-static int mount_it(const char *device, const char *path, bool read_only, struct err *err)
+static int mount_device(const char *device, const char *path, bool read_only, struct err *err)
 {
     struct err ext4, xfs;
     if (mount_as(device, path, "ext4", read_only ? "ro" : "discard", &ext4) == 0)
@@ -60,7 +60,7 @@ int lvm_mount(struct arena *a, const struct lvm_volume *v, const char *path, boo
                                                        "--ignoreactivationskip", v->path, NULL},
                                  err);
     if (r == 0)
-        r = mount_it(device, path, read_only, err);
+        r = mount_device(device, path, read_only, err);
     if (r < 0)
         (void)rmdir(path);
     return r;
@@ -76,7 +76,7 @@ int lvm_unmount(const char *path, struct err *err)
 
 /* ---- snapshots ---- */
 
-int lvm_mount_snapshot(const struct maker_order *o, struct arena *a, const struct lvm_volume *v,
+int lvm_mount_snapshot(const struct backend_request *o, struct arena *a, const struct lvm_volume *v,
                        struct err *err)
 {
     const char *path;
@@ -86,7 +86,7 @@ int lvm_mount_snapshot(const struct maker_order *o, struct arena *a, const struc
     return r < 0 ? r : lvm_mount(a, v, path, true, err);
 }
 
-int lvm_unmount_snapshot(const struct maker_order *o, struct arena *a, struct err *err)
+int lvm_unmount_snapshot(const struct backend_request *o, struct arena *a, struct err *err)
 {
     const char *path;
     int r = volume_snapshot_path(o, a, &path, err);
@@ -100,11 +100,12 @@ static int remove_empty(void *ctx unused_arg, const char *path, struct err *err 
     return 0;
 }
 
-void lvm_mount_snapshots(const struct maker_order *o, struct arena *a, const struct lvm_list *all)
+void lvm_mount_snapshots(const struct backend_request *o, struct arena *a,
+                         const struct lvm_list *all)
 {
     (void)volume_snapshots_each(o, a, remove_empty, NULL, NULL);
     for (size_t i = 0; i < all->n; i++) {
-        struct maker_order one = *o;
+        struct backend_request one = *o;
         struct err err = {0};
         one.snapshot = lvm_snapshot_of(a, &o->volume->id, all->items[i].name);
         if (one.snapshot && lvm_mount_snapshot(&one, a, &all->items[i], &err) < 0)
@@ -118,7 +119,7 @@ static int unmount_one(void *ctx unused_arg, const char *path, struct err *err)
     return lvm_unmount(path, err);
 }
 
-int lvm_unmount_snapshots(const struct maker_order *o, struct arena *a, struct err *err)
+int lvm_unmount_snapshots(const struct backend_request *o, struct arena *a, struct err *err)
 {
     return volume_snapshots_each(o, a, unmount_one, NULL, err);
 }

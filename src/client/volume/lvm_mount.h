@@ -14,9 +14,10 @@ int lvm_mount(struct arena *a, const struct lvm_volume *v, const char *path, boo
 int lvm_unmount(const char *path, struct err *err);
 
 /* These two mount and unmount the snapshot named `o->snapshot`. */
-int lvm_mount_snapshot(const struct maker_order *o, struct arena *a, const struct lvm_volume *v,
+int lvm_mount_snapshot(const struct backend_request *o, struct arena *a, const struct lvm_volume *v,
                        struct err *err);
-int lvm_unmount_snapshot(const struct maker_order *o, struct arena *a, struct err *err);
+int lvm_unmount_snapshot(const struct backend_request *o, struct arena *a, struct err *err);
 /* Mounts all of the volume's snapshots that are in `all`. Failures are only logged. */
-void lvm_mount_snapshots(const struct maker_order *o, struct arena *a, const struct lvm_list *all);
-int lvm_unmount_snapshots(const struct maker_order *o, struct arena *a, struct err *err);
+void lvm_mount_snapshots(const struct backend_request *o, struct arena *a,
+                         const struct lvm_list *all);
+int lvm_unmount_snapshots(const struct backend_request *o, struct arena *a, struct err *err);

@@ -8,31 +8,31 @@
 #include "base/child.h"
 #include "client/volume/maker_unit.h"
 
-static int work(int in_fd, struct arena *a, int64_t *ret, struct err *err)
+static int perform_request(int in_fd, struct arena *a, int64_t *ret, struct err *err)
 {
-    cleanup_buf struct buf order = {0};
-    struct maker_order *o;
-    struct maker_result result = {.used = -1};
-    int r = read_whole_fd(in_fd, SIZE_MAX, &order);
+    cleanup_buf struct buf request = {0};
+    struct backend_request *o;
+    struct backend_result result = {.used = -1};
+    int r = read_whole_fd(in_fd, SIZE_MAX, &request);
     if (r == 0)
-        r = maker_order_read(a, buf_str(&order), &o, err);
+        r = backend_request_decode(a, buf_str(&request), &o, err);
     if (r < 0)
         return r;
-    const struct volume_maker *m = volume_maker_find(o->volume->plugin_id);
+    const struct volume_backend *m = volume_backend_find(o->volume->plugin_id);
     if (!m)
         return err_set(err, -ENOENT, "there is no maker \"%s\"", o->volume->plugin_id);
     r = m->run(o, a, &result, err);
-    *ret = o->verb == MAKER_MAKE ? result.capacity : result.used;
+    *ret = o->verb == BACKEND_CREATE ? result.capacity : result.used;
     return r;
 }
 
-int maker_main(int in_fd, int out_fd)
+int volume_backend_main(int in_fd, int out_fd)
 {
     struct err err = {0};
     int64_t bytes = 0;
     cleanup_arena struct arena *a = arena_new(0);
     umask(022);
-    int r = a ? work(in_fd, a, &bytes, &err) : -ENOMEM;
+    int r = a ? perform_request(in_fd, a, &bytes, &err) : -ENOMEM;
     if (r == 0)
         dprintf(out_fd, "OK %lld\n", (long long)bytes);
     else

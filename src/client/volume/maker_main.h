@@ -5,4 +5,4 @@
 
 /* Reads an encoded backend_request from `in_fd`, performs it, and writes "OK <bytes>" or "FAIL
  * <errno> <reason>" to `out_fd`. Returns the exit status. */
-int maker_main(int in_fd, int out_fd);
+int volume_backend_main(int in_fd, int out_fd);

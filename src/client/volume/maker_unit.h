@@ -9,19 +9,20 @@
 #include "client/volume/maker.h"
 
 /* The concurrency limit for these units and those of external plugins together. */
-extern const struct slot_limits maker_slots;
+extern const struct slot_limits backend_slots;
 
-struct maker_unit;
+struct backend_unit;
 /* `error` is 0 or a negative errno, which `text` describes. `bytes` is backend_result.capacity for
  * BACKEND_CREATE, and otherwise backend_result.used. The backend_unit has already been freed. */
-typedef void (*maker_unit_cb)(void *user, int error, int64_t bytes, const char *text);
+typedef void (*backend_unit_cb)(void *user, int error, int64_t bytes, const char *text);
 
 /* Starts the unit with a copy of the request. `cb` is never called before this returns. */
-int maker_unit_start(struct client_env *env, const struct maker_order *o, maker_unit_cb cb,
-                     void *user, struct maker_unit **ret, struct err *err);
+int backend_unit_start(struct client_env *env, const struct backend_request *o, backend_unit_cb cb,
+                       void *user, struct backend_unit **ret, struct err *err);
 /* Stops the unit. No callback follows. Accepts NULL and returns NULL. */
-struct maker_unit *maker_unit_cancel(struct maker_unit *u);
+struct backend_unit *backend_unit_cancel(struct backend_unit *u);
 
 /* Decodes the request inside the unit. Returns -EBADMSG or -EINVAL if it is malformed or
  * incomplete. */
-int maker_order_read(struct arena *a, struct str bytes, struct maker_order **ret, struct err *err);
+int backend_request_decode(struct arena *a, struct str bytes, struct backend_request **ret,
+                           struct err *err);

@@ -2,19 +2,19 @@
 /* The table of built-in volume backends. */
 #include "client/volume/maker.h"
 
-static const struct volume_maker *const makers[] = {&volume_maker_mkdir, &volume_maker_quota,
-                                                    &volume_maker_btrfs, &volume_maker_lvm};
+static const struct volume_backend *const backends[] = {
+    &volume_backend_mkdir, &volume_backend_quota, &volume_backend_btrfs, &volume_backend_lvm};
 
-const struct volume_maker *const *volume_makers(size_t *ret_n)
+const struct volume_backend *const *volume_backends(size_t *ret_n)
 {
-    *ret_n = ARRAY_LEN(makers);
-    return makers;
+    *ret_n = ARRAY_LEN(backends);
+    return backends;
 }
 
-const struct volume_maker *volume_maker_find(const char *name)
+const struct volume_backend *volume_backend_find(const char *name)
 {
-    for (size_t i = 0; i < ARRAY_LEN(makers); i++)
-        if (streq(makers[i]->name, name))
-            return makers[i];
+    for (size_t i = 0; i < ARRAY_LEN(backends); i++)
+        if (streq(backends[i]->name, name))
+            return backends[i];
     return NULL;
 }

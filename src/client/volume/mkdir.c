@@ -6,25 +6,25 @@
 #include "client/volume/volume_copy.h"
 #include "client/volume/volume_dir.h"
 
-static int run(const struct maker_order *o, struct arena *a, struct maker_result *ret,
-               struct err *err)
+static int mkdir_run(const struct backend_request *o, struct arena *a, struct backend_result *ret,
+                     struct err *err)
 {
-    const char *path = o->verb == MAKER_MEASURE ? ret->path : volume_dir_path(o, a);
+    const char *path = o->verb == BACKEND_MEASURE ? ret->path : volume_dir_path(o, a);
     if (!path)
         return -ENOMEM;
     ret->path = path;
-    if (o->verb == MAKER_MAKE) {
+    if (o->verb == BACKEND_CREATE) {
         cleanup_fd int fd = volume_dir_make(o, path, err);
         return MIN(fd, 0);
     }
-    if (o->verb == MAKER_REMOVE)
+    if (o->verb == BACKEND_REMOVE)
         return volume_dir_remove(o, a, path, ret, err);
-    if (o->verb == MAKER_MEASURE) {
+    if (o->verb == BACKEND_MEASURE) {
         ret->used = volume_dir_used(path);
         return 0;
     }
     return volume_copy(o, a, path, ret, err);
 }
 
-const struct volume_maker volume_maker_mkdir = {
-    .name = "mkdir", .version = "0.0.1", .copies = true, .run = run};
+const struct volume_backend volume_backend_mkdir = {
+    .name = "mkdir", .version = "0.0.1", .copies = true, .run = mkdir_run};

@@ -8,19 +8,19 @@
 #include "model/version.h"
 #include "model/volume.h"
 
-struct answer {
+struct plugin_response {
     const char *path, *error, *version;
     int64_t bytes;
 };
 
-#define S struct answer
-static const struct field answer_fields[] = {
+#define S struct plugin_response
+static const struct field response_fields[] = {
     F(1, path, "path", NULL, FT_STR, CHG_NONE),
     F(2, bytes, "bytes", NULL, FT_INT, CHG_NONE),
     F(3, error, "error", NULL, FT_STR, CHG_NONE),
     F(4, version, "version", NULL, FT_STR, CHG_NONE),
 };
-static SCHEMA(answer_schema, "PluginAnswer", answer_fields);
+static SCHEMA(response_schema, "PluginAnswer", response_fields);
 #undef S
 
 bool plugin_name_is_valid(const char *name)
@@ -28,14 +28,14 @@ bool plugin_name_is_valid(const char *name)
     return !isempty(name) && *name != '.' && !strchr(name, '/') && strlen(name) < 256;
 }
 
-const char *plugin_operation(enum maker_verb verb)
+const char *plugin_operation(enum backend_verb verb)
 {
-    return verb == MAKER_MAKE ? "create" : verb == MAKER_REMOVE ? "delete" : NULL;
+    return verb == BACKEND_CREATE ? "create" : verb == BACKEND_REMOVE ? "delete" : NULL;
 }
 
 /* ---- the request ---- */
 
-static int add(struct arena *a, struct strs *l, const char *name, const char *value)
+static int add_variable(struct arena *a, struct strs *l, const char *name, const char *value)
 {
     const char *line = arena_printf(a, "%s=%s", name, nonull(value));
     return line ? strs_add(a, l, line) : -ENOMEM;
@@ -54,8 +54,8 @@ static const char *parameters_of(struct arena *a, const struct smap *m)
     return b.failed ? NULL : arena_strndup(a, b.p, b.n);
 }
 
-int plugin_environment(const struct plugin_place *p, const struct maker_order *o, struct arena *a,
-                       struct strs *ret)
+int plugin_environment(const struct plugin_node_info *p, const struct backend_request *o,
+                       struct arena *a, struct strs *ret)
 {
     const struct volume_record *v = o->volume;
     const char *parameters = parameters_of(a, &v->parameters);
@@ -73,27 +73,29 @@ int plugin_environment(const struct plugin_place *p, const struct maker_order *o
     *ret = (struct strs){0};
     int r = parameters ? strs_add(a, ret, PLUGIN_PATH) : -ENOMEM;
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(texts); i++)
-        r = add(a, ret, texts[i][0], texts[i][1]);
-    if (r == 0 && o->verb == MAKER_REMOVE)
-        r = add(a, ret, "DHV_CREATED_PATH", v->host_path);
-    if (r == 0 && o->verb == MAKER_MAKE)
+        r = add_variable(a, ret, texts[i][0], texts[i][1]);
+    if (r == 0 && o->verb == BACKEND_REMOVE)
+        r = add_variable(a, ret, "DHV_CREATED_PATH", v->host_path);
+    if (r == 0 && o->verb == BACKEND_CREATE)
         r = add_bytes(a, ret, "DHV_CAPACITY_MIN_BYTES", v->capacity_min);
-    if (r == 0 && o->verb == MAKER_MAKE)
+    if (r == 0 && o->verb == BACKEND_CREATE)
         r = add_bytes(a, ret, "DHV_CAPACITY_MAX_BYTES", v->capacity_max);
     return r;
 }
 
 /* ---- the response ---- */
 
-static int read_answer(struct arena *a, struct str out, struct answer **ret, struct err *err)
+static int parse_response(struct arena *a, struct str out, struct plugin_response **ret,
+                          struct err *err)
 {
-    return model_from_json(&answer_schema, a, out, "answer", 0, (void **)ret, err);
+    return model_from_json(&response_schema, a, out, "answer", 0, (void **)ret, err);
 }
 
-int plugin_created(struct arena *a, struct str out, struct maker_result *ret, struct err *err)
+int plugin_parse_created(struct arena *a, struct str out, struct backend_result *ret,
+                         struct err *err)
 {
-    struct answer *x;
-    int r = read_answer(a, out, &x, err);
+    struct plugin_response *x;
+    int r = parse_response(a, out, &x, err);
     if (r < 0)
         return r;
     if (!has_prefix(x->path, "/"))
@@ -105,18 +107,18 @@ int plugin_created(struct arena *a, struct str out, struct maker_result *ret, st
     return 0;
 }
 
-const char *plugin_error(struct arena *a, struct str out)
+const char *plugin_parse_error(struct arena *a, struct str out)
 {
-    struct answer *x;
+    struct plugin_response *x;
     struct err ignored;
-    return read_answer(a, out, &x, &ignored) == 0 && !isempty(x->error) ? x->error : NULL;
+    return parse_response(a, out, &x, &ignored) == 0 && !isempty(x->error) ? x->error : NULL;
 }
 
-int plugin_version(struct arena *a, struct str out, const char **ret, struct err *err)
+int plugin_parse_version(struct arena *a, struct str out, const char **ret, struct err *err)
 {
-    struct answer *x;
+    struct plugin_response *x;
     cleanup_buf struct buf b = {0};
-    int r = read_answer(a, out, &x, err);
+    int r = parse_response(a, out, &x, err);
     if (r < 0)
         return r;
     if (!version_normal(str_of(nonull(x->version)), &b))

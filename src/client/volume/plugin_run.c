@@ -13,38 +13,38 @@
 #include "systemd/launch.h"
 
 #define OUT_MAX ((size_t)1 << 20)
-#define SAID_MAX 4096
+#define STDERR_TAIL_MAX 4096
 
 struct plugin_run {
-    struct errand *errand;
+    struct oneshot *oneshot;
     plugin_done_cb cb;
     void *user;
     const char *launcher;
     char *name;
     nsec_t timeout;
     struct buf out;
-    int said; /* A memfd. */
+    int stderr_fd; /* A memfd. */
 };
 
 struct plugin_run *plugin_run_cancel(struct plugin_run *r)
 {
     if (!r)
         return NULL;
-    errand_cancel(r->errand);
+    oneshot_cancel(r->oneshot);
     buf_free(&r->out);
-    if (r->said >= 0)
-        close(r->said);
+    if (r->stderr_fd >= 0)
+        close(r->stderr_fd);
     free(r->name);
     free(r);
     return NULL;
 }
 
-static void describe(void *user, struct unit_spec *s)
+static void describe_unit(void *user, struct unit_spec *s)
 {
     const struct plugin_run *r = user;
     s->description = "nomad host volume plugin";
     s->exec = r->launcher;
-    s->stderr_fd = r->said;
+    s->stderr_fd = r->stderr_fd;
     s->runtime_max = r->timeout;
 }
 
@@ -56,26 +56,26 @@ static void on_output(void *user, struct str bytes)
 }
 
 /* Logs the end of the plugin's stderr, and returns its last non-empty line. */
-static const char *last_words(const struct plugin_run *r, char said[SAID_MAX + 1])
+static const char *last_stderr_line(const struct plugin_run *r, char tail[STDERR_TAIL_MAX + 1])
 {
     struct stat st;
-    off_t size = fstat(r->said, &st) == 0 ? st.st_size : 0;
-    ssize_t n = pread(r->said, said, SAID_MAX, MAX(size - SAID_MAX, 0));
-    said[MAX(n, 0)] = 0;
-    for (size_t k = strlen(said); k > 0 && strchr(" \t\r\n", said[k - 1]); k--)
-        said[k - 1] = 0;
-    if (*said)
-        log_debug("client", "volume plugin %s: %s", r->name, said);
-    const char *line = strrchr(said, '\n');
-    return line ? line + 1 : said;
+    off_t size = fstat(r->stderr_fd, &st) == 0 ? st.st_size : 0;
+    ssize_t n = pread(r->stderr_fd, tail, STDERR_TAIL_MAX, MAX(size - STDERR_TAIL_MAX, 0));
+    tail[MAX(n, 0)] = 0;
+    for (size_t k = strlen(tail); k > 0 && strchr(" \t\r\n", tail[k - 1]); k--)
+        tail[k - 1] = 0;
+    if (*tail)
+        log_debug("client", "volume plugin %s: %s", r->name, tail);
+    const char *line = strrchr(tail, '\n');
+    return line ? line + 1 : tail;
 }
 
-static void on_done(void *user, const struct errand_result *result)
+static void on_done(void *user, const struct oneshot_result *result)
 {
     struct plugin_run *r = user;
-    char said[SAID_MAX + 1], text[ERR_TEXT_MAX] = "";
-    const char *words = last_words(r, said);
-    r->errand = NULL;
+    char tail[STDERR_TAIL_MAX + 1], text[ERR_TEXT_MAX] = "";
+    const char *words = last_stderr_line(r, tail);
+    r->oneshot = NULL;
     if (result->error < 0)
         snprintf(text, sizeof(text), "%s%s%.500s", result->text, *words ? ": " : "", words);
     const bool is_truncated = result->error == 0 && r->out.n > OUT_MAX;
@@ -96,13 +96,13 @@ static int check_program(const struct plugin_command *c, const char *path, struc
     return 0;
 }
 
-static int start(struct plugin_run *r, struct client_env *env, const struct plugin_command *c,
-                 const char *path, struct err *err)
+static int start_unit(struct plugin_run *r, struct client_env *env, const struct plugin_command *c,
+                      const char *path, struct err *err)
 {
-    static const struct errand_ops ops = {
-        .describe = describe, .output = on_output, .done = on_done};
+    static const struct oneshot_ops ops = {
+        .describe = describe_unit, .output = on_output, .done = on_done};
     cleanup_arena struct arena *a = arena_new(0);
-    cleanup_buf struct buf order = {0};
+    cleanup_buf struct buf request = {0};
     char label[300];
     struct strs variables = {0};
     int e = a ? 0 : -ENOMEM;
@@ -115,11 +115,11 @@ static int start(struct plugin_run *r, struct client_env *env, const struct plug
     const struct launch l = {.path = path,
                              .argv = (const char *const[]){path, c->operation, NULL},
                              .env = variables.items};
-    e = launch_encode(&l, &order, err);
-    snprintf(label, sizeof(label), ERRAND_VOLUME "%s", c->name);
-    const struct errand_spec s = {
-        .name = label, .order = buf_str(&order), .slot = {&maker_slots, .ns = c->ns}};
-    return e < 0 ? e : errand_start(env, &s, &ops, r, &r->errand, err);
+    e = launch_encode(&l, &request, err);
+    snprintf(label, sizeof(label), ONESHOT_VOLUME "%s", c->name);
+    const struct oneshot_spec s = {
+        .name = label, .request = buf_str(&request), .slot = {&backend_slots, .ns = c->ns}};
+    return e < 0 ? e : oneshot_start(env, &s, &ops, r, &r->oneshot, err);
 }
 
 int plugin_run_start(struct client_env *env, const struct plugin_command *c, plugin_done_cb cb,
@@ -137,11 +137,11 @@ int plugin_run_start(struct client_env *env, const struct plugin_command *c, plu
                              .launcher = env->config.launcher,
                              .name = strdup(c->name),
                              .timeout = c->timeout,
-                             .said = memfd_create("stderr", MFD_CLOEXEC)};
+                             .stderr_fd = memfd_create("stderr", MFD_CLOEXEC)};
     if (!r->name)
         e = -ENOMEM;
     else
-        e = r->said < 0 ? err_errno(err, -errno, "memfd") : start(r, env, c, path, err);
+        e = r->stderr_fd < 0 ? err_errno(err, -errno, "memfd") : start_unit(r, env, c, path, err);
     if (e < 0)
         plugin_run_cancel(r);
     else

@@ -35,7 +35,7 @@ static uint64_t mount_of(const char *dir)
 
 /* Both file systems show project quotas in their mount options. Any closer check needs
  * privileges. */
-static bool offered(const struct client_config *c)
+static bool quota_is_available(const struct client_config *c)
 {
     const uint64_t id = mount_of(c->volumes_dir);
     char line[8192];
@@ -68,7 +68,7 @@ static uint32_t candidate_project(const struct volume_record *v, uint32_t attemp
 
 /* Returns 0 for a project that the volume cannot have been given: a container can set any, and the
  * limit of that one may be somebody else's. */
-static uint32_t own_project(const struct maker_order *o, int dir)
+static uint32_t own_project(const struct backend_request *o, int dir)
 {
     const uint32_t project = project_of(dir);
     for (uint32_t i = 0; i < TRIES; i++)
@@ -87,17 +87,17 @@ static int set_project(int dir, uint32_t project)
     return ioctl(dir, FS_IOC_FSSETXATTR, &attr) < 0 ? -errno : 0;
 }
 
-static int limit(const struct maker_order *o, struct arena *a, uint32_t project, int64_t bytes,
-                 int64_t *ret_used, struct err *err)
+static int set_limit(const struct backend_request *o, struct arena *a, uint32_t project,
+                     int64_t bytes, int64_t *ret_used, struct err *err)
 {
     struct helper_volume v = {
         .path = arena_strdup(a, UUID_Z(&o->volume->id)), .project = project, .bytes = bytes};
-    return volume_limit_ask(o, a, &v, ret_used, err);
+    return volume_limit_request(o, a, &v, ret_used, err);
 }
 
 /* Assigns the first unused project ID, starting from one derived from the volume's ID. */
-static int begin_project(const struct maker_order *o, struct arena *a, int dir, int64_t bytes,
-                         struct err *err)
+static int assign_project(const struct backend_request *o, struct arena *a, int dir, int64_t bytes,
+                          struct err *err)
 {
     int r = -EEXIST;
     struct helper_volume v = {
@@ -108,15 +108,15 @@ static int begin_project(const struct maker_order *o, struct arena *a, int dir, 
         if (r < 0)
             return err_errno(err, r, "project of volume \"%s\"", o->volume->name);
         v.project = project;
-        r = volume_limit_ask(o, a, &v, NULL, err);
+        r = volume_limit_request(o, a, &v, NULL, err);
     }
     return r;
 }
 
 /* ---- the backend ---- */
 
-static int make(const struct maker_order *o, struct arena *a, struct maker_result *ret,
-                struct err *err)
+static int create_volume(const struct backend_request *o, struct arena *a,
+                         struct backend_result *ret, struct err *err)
 {
     const struct volume_record *v = o->volume;
     const int64_t bytes = volume_size_of(v);
@@ -135,11 +135,12 @@ static int make(const struct maker_order *o, struct arena *a, struct maker_resul
             o->volumes_dir, project);
     }
     project = own_project(o, dir);
-    int r = project ? limit(o, a, project, -1, &used, err) : begin_project(o, a, dir, bytes, err);
+    int r =
+        project ? set_limit(o, a, project, -1, &used, err) : assign_project(o, a, dir, bytes, err);
     if (r == 0)
         r = volume_size_check(v, used, err);
     if (r == 0 && project)
-        r = limit(o, a, project, bytes, NULL, err);
+        r = set_limit(o, a, project, bytes, NULL, err);
     if (r < 0 && is_new)
         (void)rmdir(ret->path);
     ret->capacity = bytes;
@@ -147,37 +148,40 @@ static int make(const struct maker_order *o, struct arena *a, struct maker_resul
 }
 
 /* The limit is lifted meanwhile, because the old and the restored files briefly coexist. */
-static int restore(const struct maker_order *o, struct arena *a, uint32_t project,
-                   struct maker_result *ret, struct err *err)
+static int restore_snapshot(const struct backend_request *o, struct arena *a, uint32_t project,
+                            struct backend_result *ret, struct err *err)
 {
-    int r = limit(o, a, project, 0, NULL, err);
+    int r = set_limit(o, a, project, 0, NULL, err);
     if (r == 0)
         r = volume_copy(o, a, ret->path, ret, err);
-    int back = limit(o, a, project, o->volume->capacity, NULL, r == 0 ? err : NULL);
+    int back = set_limit(o, a, project, o->volume->capacity, NULL, r == 0 ? err : NULL);
     return r < 0 ? r : back;
 }
 
-static int run(const struct maker_order *o, struct arena *a, struct maker_result *ret,
-               struct err *err)
+static int quota_run(const struct backend_request *o, struct arena *a, struct backend_result *ret,
+                     struct err *err)
 {
     ret->path = volume_dir_path(o, a);
     if (!ret->path)
         return -ENOMEM;
-    if (o->verb == MAKER_MAKE)
-        return make(o, a, ret, err);
+    if (o->verb == BACKEND_CREATE)
+        return create_volume(o, a, ret, err);
     cleanup_fd int dir = open(ret->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     uint32_t project = dir < 0 ? 0 : own_project(o, dir);
-    if (o->verb == MAKER_REMOVE) {
+    if (o->verb == BACKEND_REMOVE) {
         if (project) /* Another volume may get this project ID later. */
-            (void)limit(o, a, project, 0, NULL, NULL);
+            (void)set_limit(o, a, project, 0, NULL, NULL);
         return volume_dir_remove(o, a, ret->path, ret, err);
     }
     if (!project)
         return err_set(err, -ENOENT, "%s is not in its own project", ret->path);
-    return o->verb == MAKER_MEASURE   ? limit(o, a, project, -1, &ret->used, err)
-           : o->verb == MAKER_RESTORE ? restore(o, a, project, ret, err)
-                                      : volume_copy(o, a, ret->path, ret, err);
+    return o->verb == BACKEND_MEASURE   ? set_limit(o, a, project, -1, &ret->used, err)
+           : o->verb == BACKEND_RESTORE ? restore_snapshot(o, a, project, ret, err)
+                                        : volume_copy(o, a, ret->path, ret, err);
 }
 
-const struct volume_maker volume_maker_quota = {
-    .name = "quota", .version = "1.0.0", .offered = offered, .copies = true, .run = run};
+const struct volume_backend volume_backend_quota = {.name = "quota",
+                                                    .version = "1.0.0",
+                                                    .is_available = quota_is_available,
+                                                    .copies = true,
+                                                    .run = quota_run};

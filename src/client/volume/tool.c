@@ -7,7 +7,8 @@
 
 enum { OUTPUT_MAX = 64 << 20 };
 
-static int run(const char *const *argv, enum child_stderr mode, struct buf *out, struct err *err)
+static int run_program(const char *const *argv, enum child_stderr mode, struct buf *out,
+                       struct err *err)
 {
     static const char *const env[] = {"LC_ALL=C", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", NULL};
     const struct child_spec spec = {
@@ -18,7 +19,7 @@ static int run(const char *const *argv, enum child_stderr mode, struct buf *out,
 int tool_run(const char *const *argv, struct err *err)
 {
     cleanup_buf struct buf text = {0};
-    const int r = run(argv, CHILD_STDERR_MERGE, &text, err);
+    const int r = run_program(argv, CHILD_STDERR_MERGE, &text, err);
     if (r != -EIO || text.n == 0)
         return r == -EIO ? err_wrap(err, r, "%s", argv[0]) : r;
     /* mount prints this after the reason. */
@@ -28,5 +29,5 @@ int tool_run(const char *const *argv, struct err *err)
 
 int tool_read(const char *const *argv, struct buf *ret, struct err *err)
 {
-    return run(argv, CHILD_STDERR_CAPTURE, ret, err);
+    return run_program(argv, CHILD_STDERR_CAPTURE, ret, err);
 }

@@ -24,7 +24,7 @@ struct clone {
     char names[XATTR_LIST_MAX], value[XATTR_SIZE_MAX];
 };
 
-static int target(const struct clone *c)
+static int target_dir(const struct clone *c)
 {
     return dir_stack_top(&c->to);
 }
@@ -68,7 +68,7 @@ static int copy_attributes(struct clone *c, const struct entry *from, const char
     const struct stat *st = &from->st;
     const struct timespec times[2] = {st->st_atim, st->st_mtim};
     struct entry to;
-    cleanup_fd int fd = open_entry(target(c), name, &to);
+    cleanup_fd int fd = open_entry(target_dir(c), name, &to);
     if (fd < 0)
         return fd;
     if (fchownat(fd, "", st->st_uid, st->st_gid, AT_EMPTY_PATH) < 0)
@@ -78,7 +78,7 @@ static int copy_attributes(struct clone *c, const struct entry *from, const char
         return r;
     if (!S_ISLNK(st->st_mode) && chmod(to.path, st->st_mode & ALLPERMS) < 0)
         return -errno;
-    return utimensat(target(c), name, times, AT_SYMLINK_NOFOLLOW) < 0 ? -errno : 0;
+    return utimensat(target_dir(c), name, times, AT_SYMLINK_NOFOLLOW) < 0 ? -errno : 0;
 }
 
 /* ---- files ---- */
@@ -97,7 +97,7 @@ static int clone_data(const struct clone *c, const struct entry *from, const cha
     cleanup_fd int in = plain_file_open(from->fd, &(struct stat){0});
     if (in < 0)
         return in;
-    cleanup_fd int out = openat(target(c), name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    cleanup_fd int out = openat(target_dir(c), name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (out < 0)
         return -errno;
     copy_nocow_flag(in, out);
@@ -109,13 +109,14 @@ static int create_file(struct clone *c, const struct entry *from, const char *na
     if (S_ISREG(from->st.st_mode))
         return clone_data(c, from, name);
     if (!S_ISLNK(from->st.st_mode))
-        return mknodat(target(c), name, from->st.st_mode & S_IFMT, from->st.st_rdev) < 0 ? -errno
-                                                                                         : 0;
+        return mknodat(target_dir(c), name, from->st.st_mode & S_IFMT, from->st.st_rdev) < 0
+                   ? -errno
+                   : 0;
     const ssize_t n = readlinkat(from->fd, "", c->value, sizeof(c->value) - 1);
     if (n < 0)
         return -errno;
     c->value[n] = '\0';
-    return symlinkat(c->value, target(c), name) < 0 ? -errno : 0;
+    return symlinkat(c->value, target_dir(c), name) < 0 ? -errno : 0;
 }
 
 static int copy_file(struct clone *c, const struct entry *from, const char *name)
@@ -126,14 +127,15 @@ static int copy_file(struct clone *c, const struct entry *from, const char *name
              (unsigned long long)from->st.st_ino);
     if (has_other_names) {
         /* At the file system's limit, the temporary link itself becomes the last name. */
-        if (linkat(c->linked, key, target(c), name, 0) == 0 ||
-            (errno == EMLINK && renameat2(c->linked, key, target(c), name, RENAME_NOREPLACE) == 0))
+        if (linkat(c->linked, key, target_dir(c), name, 0) == 0 ||
+            (errno == EMLINK &&
+             renameat2(c->linked, key, target_dir(c), name, RENAME_NOREPLACE) == 0))
             return 0;
         if (errno != ENOENT)
             return -errno;
     }
     const int r = create_file(c, from, name);
-    if (r == 0 && has_other_names && linkat(target(c), name, c->linked, key, 0) < 0)
+    if (r == 0 && has_other_names && linkat(target_dir(c), name, c->linked, key, 0) < 0)
         return -errno;
     return r < 0 ? r : copy_attributes(c, from, name);
 }
@@ -151,7 +153,7 @@ static int stop_on_error(struct clone *c, int r, const char *name)
 static int enter_cb(void *ctx, const char *name)
 {
     struct clone *c = ctx;
-    const int r = mkdirat(target(c), name, 0700) < 0 ? -errno : dir_stack_push(&c->to, name);
+    const int r = mkdirat(target_dir(c), name, 0700) < 0 ? -errno : dir_stack_push(&c->to, name);
     return stop_on_error(c, r, name);
 }
 
@@ -177,14 +179,14 @@ static int copy_contents(struct clone *c, int from)
 {
     struct uuid id;
     uuid_random(&id);
-    if (mkdirat(target(c), UUID_Z(&id), 0700) < 0)
+    if (mkdirat(target_dir(c), UUID_Z(&id), 0700) < 0)
         return -errno;
-    cleanup_fd int linked = openat(target(c), UUID_Z(&id), O_PATH | O_DIRECTORY | O_CLOEXEC);
+    cleanup_fd int linked = openat(target_dir(c), UUID_Z(&id), O_PATH | O_DIRECTORY | O_CLOEXEC);
     c->linked = linked;
     int r = linked < 0 ? -errno : tree_walk_entering(from, enter_cb, visit_cb, c);
     if (r == 0)
         r = tree_walk(linked, unlink_cb, NULL);
-    return r == 0 && unlinkat(target(c), UUID_Z(&id), AT_REMOVEDIR) < 0 ? -errno : r;
+    return r == 0 && unlinkat(target_dir(c), UUID_Z(&id), AT_REMOVEDIR) < 0 ? -errno : r;
 }
 
 int tree_clone(const char *from, const char *to, struct err *err)

@@ -14,7 +14,7 @@
 #include "client/volume/tree_clone.h"
 #include "client/volume/volume_dir.h"
 
-int volume_snapshot_path(const struct maker_order *o, struct arena *a, const char **ret,
+int volume_snapshot_path(const struct backend_request *o, struct arena *a, const char **ret,
                          struct err *err)
 {
     const char *name = nonull(o->snapshot);
@@ -27,7 +27,7 @@ int volume_snapshot_path(const struct maker_order *o, struct arena *a, const cha
     return *ret ? 0 : -ENOMEM;
 }
 
-static int check_blocks(const char *path, struct err *err)
+static int check_reflinks(const char *path, struct err *err)
 {
     struct statfs fs;
     if (statfs(path, &fs) < 0)
@@ -41,7 +41,7 @@ static int check_blocks(const char *path, struct err *err)
 }
 
 /* Puts the copy in the same quota project as `from`. */
-static int inherit(const char *from, const char *to)
+static int inherit_project(const char *from, const char *to)
 {
     struct fsxattr had, has;
     cleanup_fd int a = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
@@ -56,20 +56,21 @@ static int inherit(const char *from, const char *to)
 
 /* First discards what a crashed agent has left at `to`. The copy gets the quota project of the
  * directory `like`, unless that is NULL. */
-static int copy(const struct maker_order *o, struct arena *a, const char *from, const char *to,
-                const char *like, struct maker_result *ret, struct err *err)
+static int clone_volume(const struct backend_request *o, struct arena *a, const char *from,
+                        const char *to, const char *like, struct backend_result *ret,
+                        struct err *err)
 {
-    int r = volume_put_aside(o, a, to, ret, err);
+    int r = volume_discard(o, a, to, ret, err);
     if (r == 0 && mkdir(to, 0700) < 0)
         r = err_errno(err, -errno, "%s", to);
-    if (r == 0 && like && (r = inherit(like, to)) < 0)
+    if (r == 0 && like && (r = inherit_project(like, to)) < 0)
         err_errno(err, r, "%s", to);
     if (r == 0 && (r = tree_clone(from, to, err)) < 0)
-        (void)volume_put_aside(o, a, to, ret, NULL);
+        (void)volume_discard(o, a, to, ret, NULL);
     return r;
 }
 
-int volume_snapshot_parents(const struct maker_order *o, struct err *err)
+int volume_snapshot_parents(const struct backend_request *o, struct err *err)
 {
     char path[4200];
     snprintf(path, sizeof(path), "%s/.snapshots", o->volumes_dir);
@@ -79,7 +80,7 @@ int volume_snapshot_parents(const struct maker_order *o, struct err *err)
     return mkdir(path, 0700) < 0 && errno != EEXIST ? err_errno(err, -errno, "%s", path) : 0;
 }
 
-int volume_snapshots_each(const struct maker_order *o, struct arena *a, volume_snapshot_fn fn,
+int volume_snapshots_each(const struct backend_request *o, struct arena *a, volume_snapshot_fn fn,
                           void *ctx, struct err *err)
 {
     const char *path = arena_printf(a, "%s/.snapshots/%s", o->volumes_dir, UUID_Z(&o->volume->id));
@@ -97,48 +98,48 @@ int volume_snapshots_each(const struct maker_order *o, struct arena *a, volume_s
     return r;
 }
 
-static int take(const struct maker_order *o, struct arena *a, const char *path, const char *to,
-                struct maker_result *ret, struct err *err)
+static int create_snapshot(const struct backend_request *o, struct arena *a, const char *path,
+                           const char *to, struct backend_result *ret, struct err *err)
 {
     const char *part =
         arena_printf(a, "%s/.snapshots/%s/.part", o->volumes_dir, UUID_Z(&o->volume->id));
     if (access(to, F_OK) == 0)
         return 0;
-    int r = part ? check_blocks(path, err) : -ENOMEM;
+    int r = part ? check_reflinks(path, err) : -ENOMEM;
     if (r == 0)
         r = volume_snapshot_parents(o, err);
     if (r == 0)
-        r = copy(o, a, path, part, NULL, ret, err);
+        r = clone_volume(o, a, path, part, NULL, ret, err);
     return r == 0 && rename(part, to) < 0 ? err_errno(err, -errno, "%s", to) : r;
 }
 
 /* The exchange is atomic: the volume has either its old or its restored content. */
-static int restore(const struct maker_order *o, struct arena *a, const char *path, const char *from,
-                   struct maker_result *ret, struct err *err)
+static int restore_snapshot(const struct backend_request *o, struct arena *a, const char *path,
+                            const char *from, struct backend_result *ret, struct err *err)
 {
     const char *part = arena_printf(a, "%s/.restored-%s", o->volumes_dir, UUID_Z(&o->volume->id));
     if (!part)
         return -ENOMEM;
     if (access(from, F_OK) < 0)
         return err_set(err, -ENOENT, "there is no snapshot \"%s\"", o->snapshot);
-    int r = copy(o, a, from, part, path, ret, err);
+    int r = clone_volume(o, a, from, part, path, ret, err);
     if (r == 0 && renameat2(AT_FDCWD, part, AT_FDCWD, path, RENAME_EXCHANGE) < 0)
         r = err_errno(err, -errno, "%s", path);
-    return r < 0 ? r : volume_put_aside(o, a, part, ret, err);
+    return r < 0 ? r : volume_discard(o, a, part, ret, err);
 }
 
-int volume_copy(const struct maker_order *o, struct arena *a, const char *path,
-                struct maker_result *ret, struct err *err)
+int volume_copy(const struct backend_request *o, struct arena *a, const char *path,
+                struct backend_result *ret, struct err *err)
 {
     const char *at;
     int r = volume_snapshot_path(o, a, &at, err);
     if (r < 0)
         return r;
-    if (o->verb == MAKER_SNAPSHOT) {
-        r = take(o, a, path, at, ret, err);
+    if (o->verb == BACKEND_SNAPSHOT) {
+        r = create_snapshot(o, a, path, at, ret, err);
         ret->used = r == 0 ? volume_dir_used(at) : -1;
         return r;
     }
-    return o->verb == MAKER_RESTORE ? restore(o, a, path, at, ret, err)
-                                    : volume_put_aside(o, a, at, ret, err);
+    return o->verb == BACKEND_RESTORE ? restore_snapshot(o, a, path, at, ret, err)
+                                      : volume_discard(o, a, at, ret, err);
 }

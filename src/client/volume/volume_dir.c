@@ -36,7 +36,7 @@ static int parse_id(struct str s, uint32_t *ret)
     return 0;
 }
 
-int volume_owner_of(const struct smap *parameters, struct volume_owner *ret, struct err *err)
+int volume_owner_parse(const struct smap *parameters, struct volume_owner *ret, struct err *err)
 {
     *ret = (struct volume_owner){.uid = (uid_t)-1, .gid = (gid_t)-1, .mode = 0700};
     for (size_t i = 0; i < parameters->n; i++) {
@@ -58,7 +58,7 @@ int volume_owner_of(const struct smap *parameters, struct volume_owner *ret, str
 
 /* ---- the directory ---- */
 
-const char *volume_dir_path(const struct maker_order *o, struct arena *a)
+const char *volume_dir_path(const struct backend_request *o, struct arena *a)
 {
     return arena_printf(a, "%s/%s", o->volumes_dir, UUID_Z(&o->volume->id));
 }
@@ -71,7 +71,7 @@ static int open_dir(const char *path)
 }
 
 /* The owner is set last, so that it cannot enter a directory that is not ready. */
-static int make(const char *path, const struct volume_owner *owner)
+static int create_directory(const char *path, const struct volume_owner *owner)
 {
     if (mkdir(path, 0700) < 0)
         return -errno;
@@ -83,23 +83,23 @@ static int make(const char *path, const struct volume_owner *owner)
     return r;
 }
 
-int volume_dir_make(const struct maker_order *o, const char *path, struct err *err)
+int volume_dir_make(const struct backend_request *o, const char *path, struct err *err)
 {
     struct volume_owner owner;
     int fd = open_dir(path);
     if (fd >= 0)
         return fd;
-    int r = volume_owner_of(&o->volume->parameters, &owner, err);
+    int r = volume_owner_parse(&o->volume->parameters, &owner, err);
     if (r < 0)
         return r;
     if (mkdir(o->volumes_dir, 0700) < 0 && errno != EEXIST)
         return err_errno(err, -errno, "cannot make %s (client.host_volumes_dir)", o->volumes_dir);
-    r = make(path, &owner);
+    r = create_directory(path, &owner);
     return r < 0 ? err_errno(err, r, "cannot make %s", path) : r;
 }
 
-int volume_put_aside(const struct maker_order *o, struct arena *a, const char *path,
-                     struct maker_result *ret, struct err *err)
+int volume_discard(const struct backend_request *o, struct arena *a, const char *path,
+                   struct backend_result *ret, struct err *err)
 {
     struct uuid random;
     uuid_random(&random);
@@ -111,13 +111,13 @@ int volume_put_aside(const struct maker_order *o, struct arena *a, const char *p
     return errno == ENOENT ? 0 : err_errno(err, -errno, "cannot remove %s", path);
 }
 
-int volume_dir_remove(const struct maker_order *o, struct arena *a, const char *path,
-                      struct maker_result *ret, struct err *err)
+int volume_dir_remove(const struct backend_request *o, struct arena *a, const char *path,
+                      struct backend_result *ret, struct err *err)
 {
     const char *snapshots =
         arena_printf(a, "%s/.snapshots/%s", o->volumes_dir, UUID_Z(&o->volume->id));
-    int r = snapshots ? volume_put_aside(o, a, path, ret, err) : -ENOMEM;
-    return r < 0 ? r : volume_put_aside(o, a, snapshots, ret, err);
+    int r = snapshots ? volume_discard(o, a, path, ret, err) : -ENOMEM;
+    return r < 0 ? r : volume_discard(o, a, snapshots, ret, err);
 }
 
 /* If the volume is a mount, statvfs() gives its usage without a walk. */

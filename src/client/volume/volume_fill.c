@@ -16,7 +16,7 @@
 /* The receiver remembers the path of every directory until the end. */
 enum { RECEIVER_MB = 1024 };
 
-struct fill {
+struct transfer {
     struct list node; /* In client_env.transfers. */
     struct arena *a;  /* Holds this struct. */
     struct client_env *env;
@@ -24,20 +24,20 @@ struct fill {
     const char *name, *snapshot;
     struct rpc_call *call; /* NULL while no caller waits. */
     struct fetch_unit *unit;
-    struct fetch_spec order;
+    struct fetch_spec request;
 };
 
-static struct fill *find(struct client_env *env, const struct uuid *id)
+static struct transfer *find_transfer(struct client_env *env, const struct uuid *id)
 {
-    list_for_each (it, &env->fills) {
-        struct fill *f = list_item(it, struct fill, node);
+    list_for_each (it, &env->transfers) {
+        struct transfer *f = list_item(it, struct transfer, node);
         if (uuid_eq(&f->id, id))
             return f;
     }
     return NULL;
 }
 
-static void fill_free(struct fill *f)
+static void transfer_free(struct transfer *f)
 {
     list_del(&f->node);
     f->unit = fetch_unit_cancel(f->unit);
@@ -47,13 +47,13 @@ static void fill_free(struct fill *f)
 /* The caller has disconnected, but the transfer continues. */
 static void on_cancel(struct rpc_call *call)
 {
-    struct fill *f = call->waiter;
+    struct transfer *f = call->waiter;
     f->call = NULL;
     call->cancel = NULL;
     rpc_fail(call, 503, "the caller has left");
 }
 
-static void answer(struct fill *f, int r, const char *why)
+static void send_response(struct transfer *f, int r, const char *why)
 {
     struct rpc_call *call = take_ptr(f->call);
     if (!call)
@@ -69,9 +69,9 @@ static void answer(struct fill *f, int r, const char *why)
     rpc_finish(call);
 }
 
-static void on_done(void *user, const struct errand_result *result)
+static void on_done(void *user, const struct oneshot_result *result)
 {
-    struct fill *f = user;
+    struct transfer *f = user;
     struct err why;
     f->unit = NULL;
     if (result->oom_killed)
@@ -84,46 +84,46 @@ static void on_done(void *user, const struct errand_result *result)
     else
         log_info("client", "volume \"%s\" (%s) has its data from another node", f->name,
                  UUID_Z(&f->id));
-    answer(f, result->error, why.text);
-    fill_free(f);
+    send_response(f, result->error, why.text);
+    transfer_free(f);
 }
 
-const char *volume_fill_snapshot(const struct client_env *env, struct arena *a,
-                                 const struct host_volume *v, const char *name)
+const char *volume_local_snapshot(const struct client_env *env, struct arena *a,
+                                  const struct host_volume *v, const char *name)
 {
     const struct volume_record r = {.id = v->id};
-    const struct maker_order o = {
+    const struct backend_request o = {
         .volume = &r, .snapshot = name, .volumes_dir = env->config.volumes_dir};
     const char *path;
     return volume_snapshot_path(&o, a, &path, NULL) == 0 && access(path, F_OK) == 0 ? path : NULL;
 }
 
-static const char *escape(struct arena *a, const char *z)
+static const char *escape_for_url(struct arena *a, const char *z)
 {
     cleanup_buf struct buf b = {0};
     percent_encode(&b, str_of(z));
     return b.failed ? NULL : arena_strndup(a, nonull(b.p), b.n);
 }
 
-static int start(struct fill *f, const struct host_volume *v, const struct node_volume_args *args,
-                 struct err *err)
+static int start_transfer(struct transfer *f, const struct host_volume *v,
+                          const struct node_volume_args *args, struct err *err)
 {
     static const struct fetch_unit_ops ops = {.done = on_done};
     static const struct slot_limits limits = {"moves of volumes", .per_namespace = 4};
     const char *all = ".", *task = arena_printf(f->a, "volume-%s", UUID_Z(&f->id)),
-               *snapshot = escape(f->a, f->snapshot);
+               *snapshot = escape_for_url(f->a, f->snapshot);
     struct strs roots = {0};
-    const struct move_source from = {
+    const struct migration_source from = {
         .address = args->from_address,
         .tls = args->from_tls,
         .path = arena_printf(f->a, "/v1/client/volume/%s/snapshot?node_id=%s&snapshot=%s",
                              UUID_Z(&f->id), UUID_Z(&args->from_node), nonull(snapshot)),
         .token = args->from_token,
-        .user = user_without_rights(f->env)};
+        .user = user_unprivileged(f->env)};
     int r = task && from.path && snapshot ? strs_add(f->a, &roots, all) : -ENOMEM;
     if (r == 0)
-        r = move_order_of(f->env, f->a, &from, &roots, &f->order, err);
-    const struct fetch_unit_spec s = {.order = &f->order,
+        r = migration_request_build(f->env, f->a, &from, &roots, &f->request, err);
+    const struct fetch_unit_spec s = {.order = &f->request,
                                       .target = v->path,
                                       .task = task,
                                       .extra_memory_mb = RECEIVER_MB - FETCHER_MB,
@@ -131,11 +131,11 @@ static int start(struct fill *f, const struct host_volume *v, const struct node_
     return r < 0 ? r : fetch_unit_start(f->env, &s, &ops, f, &f->unit, err);
 }
 
-static struct fill *fill_new(struct client_env *env, const struct host_volume *v,
-                             const char *snapshot)
+static struct transfer *transfer_new(struct client_env *env, const struct host_volume *v,
+                                     const char *snapshot)
 {
     struct arena *a = arena_new(0);
-    struct fill *f = a ? arena_new_of(a, struct fill) : NULL;
+    struct transfer *f = a ? arena_new_of(a, struct transfer) : NULL;
     if (!f || !(f->name = arena_strdup(a, v->name)) ||
         !(f->snapshot = arena_strdup(a, nonull(snapshot)))) {
         arena_free(a);
@@ -144,24 +144,24 @@ static struct fill *fill_new(struct client_env *env, const struct host_volume *v
     f->a = a;
     f->env = env;
     f->id = v->id;
-    list_add_tail(&env->fills, &f->node);
+    list_add_tail(&env->transfers, &f->node);
     return f;
 }
 
-void volume_fill(struct client_env *env, const struct host_volume *v, struct rpc_call *call)
+void volume_receive(struct client_env *env, const struct host_volume *v, struct rpc_call *call)
 {
     const struct node_volume_args *args = call->args;
     struct err err = {0};
-    struct fill *f = find(env, &v->id);
+    struct transfer *f = find_transfer(env, &v->id);
     bool fresh = !f;
-    if (!isempty(args->snapshot) && volume_fill_snapshot(env, call->arena, v, args->snapshot)) {
+    if (!isempty(args->snapshot) && volume_local_snapshot(env, call->arena, v, args->snapshot)) {
         if (rpc_reply(call))
             rpc_finish(call);
         else
             rpc_fail(call, 503, "out of memory");
         return;
     }
-    if (fresh && !(f = fill_new(env, v, args->snapshot))) {
+    if (fresh && !(f = transfer_new(env, v, args->snapshot))) {
         rpc_fail(call, 503, "out of memory");
         return;
     }
@@ -172,27 +172,27 @@ void volume_fill(struct client_env *env, const struct host_volume *v, struct rpc
     f->call = call;
     call->cancel = on_cancel;
     call->waiter = f;
-    int r = fresh ? start(f, v, call->args, &err) : 0;
+    int r = fresh ? start_transfer(f, v, call->args, &err) : 0;
     if (r < 0) {
-        answer(f, r, *err.text ? err.text : strerror(-r));
-        fill_free(f);
+        send_response(f, r, *err.text ? err.text : strerror(-r));
+        transfer_free(f);
     }
 }
 
-void volume_fill_cancel(struct client_env *env, const struct uuid *id)
+void volume_receive_cancel(struct client_env *env, const struct uuid *id)
 {
-    struct fill *f = find(env, id);
+    struct transfer *f = find_transfer(env, id);
     if (!f)
         return;
-    answer(f, -ECANCELED, "the volume is being deleted");
-    fill_free(f);
+    send_response(f, -ECANCELED, "the volume is being deleted");
+    transfer_free(f);
 }
 
-void volume_fills_drop(struct client_env *env)
+void volume_receive_cancel_all(struct client_env *env)
 {
-    list_for_each_safe (it, &env->fills) {
-        struct fill *f = list_item(it, struct fill, node);
-        answer(f, -ECANCELED, "agent is shutting down");
-        fill_free(f);
+    list_for_each_safe (it, &env->transfers) {
+        struct transfer *f = list_item(it, struct transfer, node);
+        send_response(f, -ECANCELED, "agent is shutting down");
+        transfer_free(f);
     }
 }

@@ -8,11 +8,11 @@ struct host_volume;
 /* Starts the download that `call` describes in its node_volume_args, and completes the call when
  * the data has arrived. A volume has one transfer at a time. A request that is repeated after a
  * broken connection joins the running transfer. */
-void volume_fill(struct client_env *env, const struct host_volume *v, struct rpc_call *call);
+void volume_receive(struct client_env *env, const struct host_volume *v, struct rpc_call *call);
 /* Returns the directory of the volume's snapshot `name` on this node, or NULL if there is none. */
-const char *volume_fill_snapshot(const struct client_env *env, struct arena *a,
-                                 const struct host_volume *v, const char *name);
+const char *volume_local_snapshot(const struct client_env *env, struct arena *a,
+                                  const struct host_volume *v, const char *name);
 /* Ends the transfer into a volume that is being deleted, so that no later move adopts it. */
-void volume_fill_cancel(struct client_env *env, const struct uuid *id);
+void volume_receive_cancel(struct client_env *env, const struct uuid *id);
 /* Cancels all transfers when the agent exits. */
-void volume_fills_drop(struct client_env *env);
+void volume_receive_cancel_all(struct client_env *env);

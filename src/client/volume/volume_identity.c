@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-static bool handle_marker(const struct maker_order *o, int dir)
+static bool handle_marker(const struct backend_request *o, int dir)
 {
     char name[40];
     snprintf(name, sizeof(name), ".nomad-move-%lld",
@@ -21,14 +21,14 @@ static bool handle_marker(const struct maker_order *o, int dir)
     return true;
 }
 
-int volume_identify(const struct maker_order *o, struct maker_result *ret, struct err *err)
+int volume_identify(const struct backend_request *o, struct backend_result *ret, struct err *err)
 {
     struct statx st;
     cleanup_fd int dir = open(ret->path, O_PATH | O_CLOEXEC);
     if (dir < 0 || statx(dir, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC,
                          STATX_INO | STATX_BTIME | STATX_MTIME, &st) < 0)
         return err_errno(err, -errno, "cannot read %s", ret->path);
-    if (streq(o->volume->plugin_id, volume_maker_lvm.name)) /* A thin pool is never shared. */
+    if (streq(o->volume->plugin_id, volume_backend_lvm.name)) /* A thin pool is never shared. */
         return 0;
     ret->inode = (int64_t)(st.stx_ino & INT64_MAX);
     if (st.stx_mask & STATX_BTIME)

@@ -10,8 +10,8 @@
 #include "client/volume/volume_dir.h"
 
 /* The first heartbeat waits this long, and the servers' default grace is ten seconds. */
-#define PATIENCE_MS 5000
-#define LOOK_EVERY 5 /* In calls of volume_manager_retry(). */
+#define STARTUP_TIMEOUT_MS 5000
+#define FINGERPRINT_EVERY 5 /* In calls of volume_manager_retry(). */
 
 /* ---- queries ---- */
 
@@ -25,8 +25,8 @@ static struct host_volume *host_volume_of(struct arena *a, const struct known_vo
     return h && h->name && h->path ? h : NULL;
 }
 
-const struct host_volume *volume_keeper_recorded(const struct volume_keeper *k, struct arena *a,
-                                                 const char *name)
+const struct host_volume *volume_manager_recorded(const struct volume_manager *k, struct arena *a,
+                                                  const char *name)
 {
     const struct known_volume *v = known_volume_named(k, name);
     return v && v->record->phase == VOLUME_PHASE_READY ? host_volume_of(a, v) : NULL;
@@ -45,25 +45,26 @@ static int add_report(struct arena *a, const struct volume_record *r, struct obj
     return copy ? objs_add(a, to, copy) : -ENOMEM;
 }
 
-bool volume_keeper_is_complete(const struct volume_keeper *k, const struct uuid *id)
+bool volume_manager_is_complete(const struct volume_manager *k, const struct uuid *id)
 {
     const struct known_volume *v = known_volume_find(k, id);
     return v && v->record->since && !v->record->arriving;
 }
 
-int volume_keeper_add(const struct volume_keeper *k, struct arena *a, struct node *n)
+int volume_manager_fill_node(const struct volume_manager *k, struct arena *a, struct node *n)
 {
     int r = smap_set(a, &n->attributes, VOLUME_REPORTS_ATTRIBUTE, "true");
-    for (size_t i = 0; r == 0 && i < k->makers.n; i++) {
-        const char *key = arena_printf(a, "plugins.host_volume.%s.version", k->makers.items[i].key);
-        r = key ? smap_set(a, &n->attributes, key, arena_strdup(a, k->makers.items[i].value))
+    for (size_t i = 0; r == 0 && i < k->backends.n; i++) {
+        const char *key =
+            arena_printf(a, "plugins.host_volume.%s.version", k->backends.items[i].key);
+        r = key ? smap_set(a, &n->attributes, key, arena_strdup(a, k->backends.items[i].value))
                 : -ENOMEM;
     }
     list_for_each (it, &k->volumes) {
         const struct known_volume *v = list_item(it, struct known_volume, node);
         if (r == 0)
             r = add_report(a, v->record, &n->volume_reports);
-        if (!v->there || r < 0)
+        if (!v->available || r < 0)
             continue;
         struct host_volume *h = host_volume_of(a, v);
         r = h ? omap_set(a, &n->host_volumes, h->name, h) : -ENOMEM;
@@ -86,26 +87,29 @@ static int on_record(void *user, const struct uuid *id, struct str bytes, struct
 /* Returns the operation that recovers a recorded volume. A creation that the servers never heard of
  * is undone, unless the volume has files by now. With -dev the servers have no earlier state, so
  * all volumes are deleted. */
-static enum keeper_task rest_of(const struct volume_keeper *k, const struct volume_record *r)
+static enum volume_manager_op recovery_op(const struct volume_manager *k,
+                                          const struct volume_record *r)
 {
     char path[4200];
     snprintf(path, sizeof(path), "%s/%s", k->env->config.volumes_dir, UUID_Z(&r->id));
     if (k->env->config.dev)
-        return KEEPER_DELETE;
+        return MANAGER_OP_DELETE;
     switch ((enum volume_phase)r->phase) {
     case VOLUME_PHASE_REMOVING:
-        return KEEPER_DELETE;
+        return MANAGER_OP_DELETE;
     case VOLUME_PHASE_RESTORING:
-        return KEEPER_RESTORE;
-    case VOLUME_PHASE_MAKING:
+        return MANAGER_OP_RESTORE;
+    case VOLUME_PHASE_CREATING:
         /* A volume that already has a path moves here, and may share it with its old node. */
-        return isempty(r->host_path) && volume_dir_is_empty(path) ? KEEPER_DELETE : KEEPER_CREATE;
+        return isempty(r->host_path) && volume_dir_is_empty(path) ? MANAGER_OP_DELETE
+                                                                  : MANAGER_OP_CREATE;
     default:
-        return isempty(r->plugin_id) ? KEEPER_REGISTER : KEEPER_CREATE;
+        return isempty(r->plugin_id) ? MANAGER_OP_REGISTER : MANAGER_OP_CREATE;
     }
 }
 
-static void change_one(struct volume_keeper *k, const struct known_volume *v, enum keeper_task what)
+static void queue_change(struct volume_manager *k, const struct known_volume *v,
+                         enum volume_manager_op what)
 {
     struct volume_change *ch = volume_change_new(k, what);
     if (ch)
@@ -116,14 +120,14 @@ static void change_one(struct volume_keeper *k, const struct known_volume *v, en
         volume_change_drop(ch);
 }
 
-static void get_ready(struct volume_keeper *k)
+static void mark_ready(struct volume_manager *k)
 {
-    env_timer_stop(k->patience);
+    env_timer_stop(k->startup_timer);
     k->ready = true;
     k->ops->ready(k->env);
 }
 
-static bool is_busy(const struct volume_keeper *k)
+static bool is_busy(const struct volume_manager *k)
 {
     list_for_each (it, &k->changes)
         if (!list_item(it, struct volume_change, node)->call)
@@ -131,79 +135,80 @@ static bool is_busy(const struct volume_keeper *k)
     return false;
 }
 
-static void settle(struct volume_keeper *k)
+static void check_ready(struct volume_manager *k)
 {
-    if (!k->ready && k->listed && k->looked && !is_busy(k))
-        get_ready(k);
+    if (!k->ready && k->listed && k->fingerprinted && !is_busy(k))
+        mark_ready(k);
     else if (k->ready)
-        k->ops->settled(k->env);
+        k->ops->change_done(k->env);
 }
 
-static void on_late(void *user)
+static void on_startup_timeout(void *user)
 {
-    struct volume_keeper *k = user;
+    struct volume_manager *k = user;
     log_warn("client", "some volumes or their plugins are not there yet; the node goes on without "
                        "them");
-    get_ready(k);
+    mark_ready(k);
 }
 
-static void resume(struct volume_keeper *k)
+static void recover_volumes(struct volume_manager *k)
 {
     list_for_each (it, &k->volumes) {
         const struct known_volume *v = list_item(it, struct known_volume, node);
-        change_one(k, v, rest_of(k, v->record));
+        queue_change(k, v, recovery_op(k, v->record));
     }
     k->listed = true;
-    if (k->patience)
-        env_timer_start(k->patience, on_late, PATIENCE_MS);
-    maker_look_start(k);
-    volume_changes_go_on(k);
-    settle(k);
+    if (k->startup_timer)
+        env_timer_start(k->startup_timer, on_startup_timeout, STARTUP_TIMEOUT_MS);
+    backend_fingerprint_start(k);
+    volume_changes_dispatch(k);
+    check_ready(k);
 }
 
-void volume_keeper_retry(struct volume_keeper *k)
+void volume_manager_retry(struct volume_manager *k)
 {
     list_for_each (it, &k->volumes) {
         const struct known_volume *v = list_item(it, struct known_volume, node);
-        if (k->ready && !v->there && !v->now)
-            change_one(k, v, rest_of(k, v->record));
+        if (k->ready && !v->available && !v->change)
+            queue_change(k, v, recovery_op(k, v->record));
     }
-    volume_changes_go_on(k);
-    if (++k->retries % LOOK_EVERY == 0 && maker_look_is_due(k))
-        volume_keeper_look(k);
+    volume_changes_dispatch(k);
+    if (++k->retries % FINGERPRINT_EVERY == 0 && backend_fingerprint_is_due(k))
+        volume_manager_fingerprint(k);
 }
 
-bool volume_keeper_clear(struct volume_keeper *k)
+bool volume_manager_clear(struct volume_manager *k)
 {
     if (!k->cleared && k->listed)
         list_for_each (it, &k->volumes)
-            change_one(k, list_item(it, struct known_volume, node), KEEPER_DELETE);
+            queue_change(k, list_item(it, struct known_volume, node), MANAGER_OP_DELETE);
     k->cleared = true;
-    volume_changes_go_on(k);
+    volume_changes_dispatch(k);
     return k->listed && !list_empty(&k->changes);
 }
 
-bool volume_keeper_must_wait(const struct volume_keeper *k, const char *name)
+bool volume_manager_must_wait(const struct volume_manager *k, const char *name)
 {
     const struct known_volume *v = known_volume_named(k, name);
-    return (v && v->now && (!v->there || volume_change_is_alone(v->now))) ||
+    return (v && v->change && (!v->available || volume_change_is_exclusive(v->change))) ||
            k->ops->has_unknown_user(k->env, name);
 }
 
-bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id)
+bool volume_manager_has_quota(const struct volume_manager *k, const struct uuid *id)
 {
     const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(k, id);
-    return v && streq(v->record->plugin_id, volume_maker_quota.name);
+    return v && streq(v->record->plugin_id, volume_backend_quota.name);
 }
 
-bool volume_keeper_offers_quota(const struct volume_keeper *k)
+bool volume_manager_offers_quota(const struct volume_manager *k)
 {
     /* The list is empty until the plugins have answered for the first time. */
-    return k->makers.n ? smap_get(&k->makers, volume_maker_quota.name) != NULL
-                       : volume_maker_quota.offered(&k->env->config);
+    return k->backends.n ? smap_get(&k->backends, volume_backend_quota.name) != NULL
+                         : volume_backend_quota.is_available(&k->env->config);
 }
 
-bool volume_keeper_is_foreign(const struct volume_keeper *k, const struct uuid *id, const char *ns)
+bool volume_manager_is_foreign(const struct volume_manager *k, const struct uuid *id,
+                               const char *ns)
 {
     const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(k, id);
     /* Nomad's servers name no namespace when they register a volume, which reads as "default". */
@@ -212,18 +217,18 @@ bool volume_keeper_is_foreign(const struct volume_keeper *k, const struct uuid *
     return !streq(v->record->ns, ns);
 }
 
-static void on_ended(void *user, int r unused_arg, const struct err *err unused_arg)
+static void on_leftover_gone(void *user, int r unused_arg, const struct err *err unused_arg)
 {
-    struct volume_keeper *k = user;
+    struct volume_manager *k = user;
     if (--k->leftovers == 0)
-        resume(k);
+        recover_volumes(k);
 }
 
 /* Stops the plugins of an earlier agent, which must not run while their operation is repeated. */
 static void on_units(void *user, int r, const struct unit_item *items, size_t n,
                      const struct err *err unused_arg)
 {
-    struct volume_keeper *k = user;
+    struct volume_manager *k = user;
     if (r < 0) { /* This is retried when the system bus is back. */
         k->started = false;
         return;
@@ -232,9 +237,9 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
     for (size_t i = 0; i < n; i++)
         if (items[i].parts.kind == UNIT_NAME_SERVICE &&
             uuid_eq(&items[i].state.node_id, &k->env->node_id) &&
-            has_prefix(items[i].parts.task, ERRAND_VOLUME))
-            k->leftovers += units_reap(k->env->units, items[i].name, on_ended, k) == 0;
-    on_ended(k, 0, NULL);
+            has_prefix(items[i].parts.task, ONESHOT_VOLUME))
+            k->leftovers += units_reap(k->env->units, items[i].name, on_leftover_gone, k) == 0;
+    on_leftover_gone(k, 0, NULL);
 }
 
 static void remove_garbage(void *ctx, char *path)
@@ -242,11 +247,11 @@ static void remove_garbage(void *ctx, char *path)
     env_remove_fairly(ctx, path, NULL);
 }
 
-bool volume_keeper_start(struct volume_keeper *k)
+bool volume_manager_start(struct volume_manager *k)
 {
     if (k->started)
         return k->ready;
-    if (!k->patience && !(k->patience = env_timer_new(k->env, k)))
+    if (!k->startup_timer && !(k->startup_timer = env_timer_new(k->env, k)))
         return false;
     if (!list_empty(&k->volumes) && units_list(k->env->units, on_units, k) < 0)
         return false;
@@ -255,59 +260,59 @@ bool volume_keeper_start(struct volume_keeper *k)
     if (!isempty(k->env->config.volumes_dir))
         volume_dir_each_garbage(k->env->config.volumes_dir, remove_garbage, k->env);
     if (k->listed)
-        maker_look_start(k);
-    k->ready = k->listed && k->looked;
+        backend_fingerprint_start(k);
+    k->ready = k->listed && k->fingerprinted;
     if (k->listed && !k->ready)
-        env_timer_start(k->patience, on_late, PATIENCE_MS);
-    volume_changes_go_on(k); /* Requests may have arrived already. */
+        env_timer_start(k->startup_timer, on_startup_timeout, STARTUP_TIMEOUT_MS);
+    volume_changes_dispatch(k); /* Requests may have arrived already. */
     return k->ready;
 }
 
-void volume_keeper_look(struct volume_keeper *k)
+void volume_manager_fingerprint(struct volume_manager *k)
 {
-    if (k->looked && !k->look)
-        maker_look_start(k);
+    if (k->fingerprinted && !k->fingerprint)
+        backend_fingerprint_start(k);
 }
 
 /* ---- creating and freeing ---- */
 
-int volume_keeper_create(struct client_env *env, const struct volume_keeper_ops *ops,
-                         struct volume_keeper **ret, struct err *err)
+int volume_manager_create(struct client_env *env, const struct volume_manager_ops *ops,
+                          struct volume_manager **ret, struct err *err)
 {
-    struct volume_keeper *k = calloc(1, sizeof(*k));
+    struct volume_manager *k = calloc(1, sizeof(*k));
     if (!k)
         return -ENOMEM;
     k->env = env;
     k->ops = ops;
-    k->go_on = volume_changes_go_on;
-    k->settle = settle;
+    k->dispatch = volume_changes_dispatch;
+    k->check_ready = check_ready;
     list_init(&k->volumes);
     list_init(&k->changes);
     if (asprintf(&k->dir, "%s/volumes", env->config.state_dir) < 0)
         k->dir = NULL;
     int r = k->dir ? records_each(k->dir, volume_record_kind.what, on_record, k, err) : -ENOMEM;
     if (r < 0)
-        volume_keeper_free(k);
+        volume_manager_free(k);
     else
         *ret = k;
     return r;
 }
 
-struct volume_keeper *volume_keeper_free(struct volume_keeper *k)
+struct volume_manager *volume_manager_free(struct volume_manager *k)
 {
     if (!k)
         return NULL;
     if (k->env->units)
         units_cancel(k->env->units, k);
-    env_timer_free(k->patience);
+    env_timer_free(k->startup_timer);
     if (k->store)
         record_store_free(k->store);
-    k->look = maker_look_cancel(k->look);
+    k->fingerprint = backend_fingerprint_cancel(k->fingerprint);
     list_for_each_safe (it, &k->changes)
         volume_change_drop(list_item(it, struct volume_change, node));
     list_for_each_safe (it, &k->volumes)
         known_volume_free(list_item(it, struct known_volume, node));
-    arena_free(k->makers_arena);
+    arena_free(k->backends_arena);
     free(k->dir);
     free(k);
     return NULL;

@@ -18,11 +18,11 @@ int volume_size_check(const struct volume_record *v, int64_t used, struct err *e
                : 0;
 }
 
-int volume_limit_ask(const struct maker_order *o, struct arena *a, struct helper_volume *v,
-                     int64_t *ret_used, struct err *err)
+int volume_limit_request(const struct backend_request *o, struct arena *a, struct helper_volume *v,
+                         int64_t *ret_used, struct err *err)
 {
-    const struct helper_request q = {.verb = HELPER_LIMIT, .volume = v};
-    struct helper_answer *x;
+    const struct helper_request q = {.verb = HELPER_LIMIT_VOLUME, .volume = v};
+    struct helper_response *x;
     v->base = o->volumes_dir;
     struct helper_call call = {.run_dir = o->run_dir, .request = &q, .a = a};
     int r = -ENOMEM;

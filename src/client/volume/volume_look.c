@@ -10,9 +10,9 @@
 #include "client/env/user.h"
 #include "client/volume_config.h"
 
-struct look {
+struct volume_probe {
     struct env_work work;
-    void (*news)(struct client *c);
+    void (*changed)(struct client *c);
     /* Holds copies of all inputs, because the client may be destroyed meanwhile. */
     struct arena *a;
     const char *marks;   /* A directory with a marker file for each volume that has existed. */
@@ -47,7 +47,7 @@ static int find_owner(const char *owner, uid_t *uid, gid_t *gid, struct err *err
     return r < 0 ? err_errno(err, r, "cannot look up group \"%s\"", group) : 0;
 }
 
-static int make(const struct volume_config *v, struct err *err)
+static int create_directory(const struct volume_config *v, struct err *err)
 {
     unsigned mode = 0755;
     uid_t uid = 0;
@@ -72,8 +72,8 @@ static int make(const struct volume_config *v, struct err *err)
 
 /* A directory that existed once and is missing now is on a lost disk, so it is not replaced with an
  * empty one. */
-static int make_once(const struct look *l, const char *name, const struct volume_config *v,
-                     bool there, struct err *err)
+static int create_once(const struct volume_probe *l, const char *name,
+                       const struct volume_config *v, bool there, struct err *err)
 {
     char mark[4096], before[4096] = "";
     snprintf(mark, sizeof(mark), "%s/%s", l->marks, name);
@@ -87,7 +87,7 @@ static int make_once(const struct look *l, const char *name, const struct volume
                        "%s was there and is gone: is its disk mounted? If it is lost, make an "
                        "empty directory in its place",
                        v->path);
-    int r = there ? 0 : make(v, err);
+    int r = there ? 0 : create_directory(v, err);
     if (r < 0 || known)
         return r;
     bool written =
@@ -95,15 +95,15 @@ static int make_once(const struct look *l, const char *name, const struct volume
     return written ? 0 : err_errno(err, -errno, "%s", mark);
 }
 
-static void run(struct env_work *w)
+static void run_probe(struct env_work *w)
 {
-    struct look *l = container_of(w, struct look, work);
+    struct volume_probe *l = container_of(w, struct volume_probe, work);
     struct stat st;
     for (size_t i = 0; i < l->volumes.n; i++) {
         const struct volume_config *v = l->volumes.items[i].value;
         int r = stat(v->path, &st) < 0 ? -errno : 0;
         if (v->create && (r == 0 || r == -ENOENT))
-            (void)make_once(l, l->volumes.items[i].key, v, r == 0, &l->why[i]);
+            (void)create_once(l, l->volumes.items[i].key, v, r == 0, &l->why[i]);
         else if (r < 0)
             err_errno(&l->why[i], r, "%s", v->path);
     }
@@ -111,20 +111,20 @@ static void run(struct env_work *w)
 
 /* ---- on the event loop ---- */
 
-static void done(struct env_work *w, struct client_env *env)
+static void on_probe_done(struct env_work *w, struct client_env *env)
 {
-    struct look *l = container_of(w, struct look, work);
-    bool news = false;
+    struct volume_probe *l = container_of(w, struct volume_probe, work);
+    bool changed = false;
     for (size_t i = 0; env && i < l->volumes.n; i++) {
         const struct volume_config *seen = l->volumes.items[i].value;
         struct volume_config *v = omap_get(&env->config.volumes, l->volumes.items[i].key);
         bool missing = *l->why[i].text;
         if (!v || !streq(v->path, seen->path)) /* The configuration was reloaded meanwhile. */
             continue;
-        v->looking = false;
+        v->probing = false;
         if (missing == v->missing)
             continue;
-        news = true;
+        changed = true;
         v->missing = missing;
         if (missing)
             log_warn("client", "host_volume \"%s\" is not offered: %s", l->volumes.items[i].key,
@@ -132,25 +132,26 @@ static void done(struct env_work *w, struct client_env *env)
         else
             log_info("client", "host_volume \"%s\" is there again", l->volumes.items[i].key);
     }
-    void (*tell)(struct client * c) = l->news;
+    void (*notify)(struct client * c) = l->changed;
     arena_free(l->a);
-    if (news)
-        tell(env->client);
+    if (changed)
+        notify(env->client);
 }
 
-static struct look *look_new(const struct client_env *env)
+static struct volume_probe *volume_probe_new(const struct client_env *env)
 {
     const struct omap *all = &env->config.volumes;
     struct arena *a = arena_new(0);
-    struct look *l = a ? arena_new_of(a, struct look) : NULL;
+    struct volume_probe *l = a ? arena_new_of(a, struct volume_probe) : NULL;
     if (!l) {
         arena_free(a);
         return NULL;
     }
-    *l = (struct look){.work = {.run = run, .done = done, .own_thread = true},
-                       .a = a,
-                       .marks = arena_printf(a, "%s/host_volumes_made", env->config.state_dir),
-                       .why = arena_array(a, struct err, all->n)};
+    *l = (struct volume_probe){
+        .work = {.run = run_probe, .done = on_probe_done, .own_thread = true},
+        .a = a,
+        .marks = arena_printf(a, "%s/host_volumes_made", env->config.state_dir),
+        .why = arena_array(a, struct err, all->n)};
     bool all_there = l->marks && l->why;
     for (size_t i = 0; all_there && i < all->n; i++) {
         const char *key = arena_strdup(a, all->items[i].key);
@@ -164,16 +165,16 @@ static struct look *look_new(const struct client_env *env)
     return l;
 }
 
-void volumes_look(struct client_env *env, void (*news)(struct client *c))
+void volumes_probe(struct client_env *env, void (*changed)(struct client *c))
 {
     const struct omap *all = &env->config.volumes;
-    if (all->n == 0 || ((struct volume_config *)all->items[0].value)->looking)
+    if (all->n == 0 || ((struct volume_config *)all->items[0].value)->probing)
         return;
-    struct look *l = look_new(env);
+    struct volume_probe *l = volume_probe_new(env);
     if (!l)
         return;
-    l->news = news;
+    l->changed = changed;
     for (size_t i = 0; i < all->n; i++)
-        ((struct volume_config *)all->items[i].value)->looking = true;
+        ((struct volume_config *)all->items[i].value)->probing = true;
     env_work_queue(env, &l->work);
 }

@@ -8,4 +8,4 @@
 /* Starts a check that updates `missing` of each entry in `env->config.volumes`. Does nothing while
  * the previous check is running. `changed` is called on the event loop if a volume has disappeared
  * or returned. */
-void volumes_look(struct client_env *env, void (*news)(struct client *c));
+void volumes_probe(struct client_env *env, void (*changed)(struct client *c));

@@ -37,7 +37,7 @@ int volume_record_decode(struct arena *a, struct str bytes, struct volume_record
                          struct err *err)
 {
     void *object = NULL;
-    int r = record_open(&volume_record_kind, a, bytes, &object, err);
+    int r = record_deserialize(&volume_record_kind, a, bytes, &object, err);
     struct volume_record *v = object;
     if (r < 0)
         return r;

@@ -7,7 +7,7 @@
 
 enum volume_phase {
     VOLUME_PHASE_READY,
-    VOLUME_PHASE_MAKING,    /* The first creation, which has not been reported to the servers. */
+    VOLUME_PHASE_CREATING,  /* The first creation, which has not been reported to the servers. */
     VOLUME_PHASE_REMOVING,  /* The deletion has begun and will be completed. */
     VOLUME_PHASE_RESTORING, /* The volume is being restored from `snapshot`. */
     VOLUME_PHASE_MAX

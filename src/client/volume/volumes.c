@@ -63,7 +63,7 @@ int volumes_add_configured(const struct client_env *env, struct arena *a, struct
 
 /* If `path` is inside a writable volume, returns the part of it below the outermost such volume,
  * which tasks may have tampered with. Otherwise returns NULL. */
-static const char *trap_of(const struct client_env *env, const char *path)
+static const char *untrusted_suffix(const struct client_env *env, const char *path)
 {
     const struct omap *all = &env->node->host_volumes;
     const char *least = NULL;
@@ -79,7 +79,8 @@ static const char *trap_of(const struct client_env *env, const char *path)
 const char *client_volume_source(const struct client_env *env, struct arena *a,
                                  const struct host_volume *v)
 {
-    const char *trap = trap_of(env, v->path);
-    return trap ? arena_printf(a, "%.*s" VOLUME_TRAP "%s", (int)(trap - v->path), v->path, trap + 1)
+    const char *trap = untrusted_suffix(env, v->path);
+    return trap ? arena_printf(a, "%.*s" VOLUME_NOFOLLOW_MARK "%s", (int)(trap - v->path), v->path,
+                               trap + 1)
                 : arena_strdup(a, v->path);
 }

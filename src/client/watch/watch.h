@@ -20,7 +20,7 @@ struct watch_key {
     const char *choose; /* Selects service instances, as in "2|key". NULL or "" selects all. */
     /* An ID shared by watchers with the same permissions. NULL or "" uses the node's
      * permissions. */
-    const char *as;
+    const char *principal;
 };
 
 /* One subscription to a key. */
@@ -29,9 +29,9 @@ struct watcher {
     struct watch *watch; /* NULL while not watching. */
     uint64_t seen;
     /* Called when the response has changed, but never from inside watch_begin(). */
-    void (*news)(struct watcher *w);
+    void (*changed)(struct watcher *w);
     /* Optional. Called when watch_last_error() has changed. It must not end any watcher. */
-    void (*trouble)(struct watcher *w);
+    void (*error_changed)(struct watcher *w);
     /* Used if the key has a `principal`. Returns the token for the next query, which is copied at
      * once, or NULL if there is none now. */
     const char *(*token)(struct watcher *w);
@@ -48,10 +48,10 @@ int watch_begin(struct watches *all, const struct watch_key *key, struct watcher
 void watch_end(struct watcher *w);
 /* Returns the method's reply, or NULL if there is none yet. It is valid until control returns to
  * the event loop. */
-const void *watch_answer(const struct watcher *w);
+const void *watch_response(const struct watcher *w);
 /* Returns the memory that the response takes. */
 size_t watch_bytes(const struct watcher *w);
 /* Returns whether the current value exceeds what a server sends in one response. */
 bool watch_is_too_large(const struct watcher *w);
 /* Returns why the response is missing or may be stale, or "" if the last query succeeded. */
-const char *watch_trouble(const struct watcher *w);
+const char *watch_last_error(const struct watcher *w);

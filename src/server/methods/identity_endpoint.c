@@ -199,7 +199,7 @@ static int read_caller(struct server *s, struct rpc_call *call, const struct sna
     struct err err = {0};
     int r = who ? -EACCES : -ENOMEM;
     *ret_key = state_key_table(TABLE_ACL_TOKENS);
-    if (who && jwt_is(str_of(token))) {
+    if (who && jwt_is_token(str_of(token))) {
         r = server_find_workload(s, snap, call->arena, str_of(token), &w, &err);
         r = r == 0 ? fill_claims(call->arena, &w, who) : r;
     } else if (who && s->o.acl && server_is_proxy_check(s, call)) {

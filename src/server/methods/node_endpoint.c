@@ -281,7 +281,7 @@ static void *stub_of(struct rpc_call *call, const void *node, const void *with, 
     struct arena *a = call->arena;
     struct node_stub *b = arena_new_of(a, struct node_stub);
     bool resources = args->fields && args->fields->resources, os = args->fields && args->fields->os;
-    const struct str host = address_of(n->http_addr).host;
+    const struct str host = address_split(n->http_addr).host;
     if (!b)
         return NULL;
     *b = (struct node_stub){

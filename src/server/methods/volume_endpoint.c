@@ -119,7 +119,7 @@ static int check_users(struct rpc_call *call, const struct snap *snap, const str
 }
 
 /* A task finds its volume by name when it restarts. Its node compares the namespaces then, but it
- * cannot do so for every registered volume (volume_keeper_is_foreign()). */
+ * cannot do so for every registered volume (volume_manager_is_foreign()). */
 static int check_foreign_users(const struct snap *snap, const struct volume *v, struct err *err)
 {
     struct state_iter it;

@@ -418,22 +418,22 @@ int alloc_dir_destroy(const struct alloc_dir *d, struct err *err)
 
 /* ---- client/env/secrets.c: all have theirs in the node's memory ---- */
 
-bool secrets_are_shared(const struct client_env *env)
+bool secrets_tmpfs_mounted(const struct client_env *env)
 {
     return true;
 }
 
-bool secrets_are_in_use(const struct client_env *env)
+bool secrets_tmpfs_in_use(const struct client_env *env)
 {
     return false;
 }
 
-void secrets_remove_place(const struct client_env *env)
+void secrets_remove_mountpoint(const struct client_env *env)
 {
 }
 
-int secrets_ask(struct client_env *env, enum helper_verb verb, void *user,
-                void (*done)(struct client_env *env, struct network_ask *ask))
+int secrets_tmpfs_request(struct client_env *env, enum helper_verb verb, void *user,
+                          void (*done)(struct client_env *env, struct helper_op *ask))
 {
     return -ENOTSUP;
 }
@@ -454,12 +454,12 @@ bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb, int
     return false;
 }
 
-const char *secrets_top_of(const struct alloc_dir *d, const char *rel)
+const char *secrets_base_dir(const struct alloc_dir *d, const char *rel)
 {
     return d->path;
 }
 
-struct helper_directory *secrets_add(struct network_ask *ask, const char *top, const char *task)
+struct helper_directory *secrets_add(struct helper_op *ask, const char *top, const char *task)
 {
     return NULL;
 }

@@ -19,7 +19,7 @@ bool box_has_network(const struct box *b, const struct uuid *alloc)
     return find(b, alloc) < b->networks.n;
 }
 
-static void add(struct box *b, const struct uuid *alloc, struct helper_answer *x)
+static void add(struct box *b, const struct uuid *alloc, struct helper_response *x)
 {
     if (!box_has_network(b, alloc) && vec_push(&b->networks, *alloc) < 0)
         abort();
@@ -41,8 +41,8 @@ const char *network_files_dir(const struct client_env *env unused_arg, struct ar
     return "/run/nomad/etc";
 }
 
-int network_files_make(const struct client_env *env unused_arg,
-                       const struct network_files *f unused_arg, struct err *err)
+int network_files_write(const struct client_env *env unused_arg,
+                        const struct network_files *f unused_arg, struct err *err)
 {
     return box_refuses(box_here()) ? err_set(err, -ENOSPC, "no room for files") : 0;
 }
@@ -52,12 +52,12 @@ void network_files_remove(const struct client_env *env unused_arg,
 {
 }
 
-int helper_call_step(struct helper_call *c, struct helper_answer **ret, struct err *err)
+int helper_call_step(struct helper_call *c, struct helper_response **ret, struct err *err)
 {
     const struct helper_request *q = c->request;
     struct arena *a = c->a;
     struct box *b = box_here();
-    struct helper_answer *x = model_new(&helper_answer_schema, a);
+    struct helper_response *x = model_new(&helper_response_schema, a);
     const struct helper_network *w = q->networks.n ? q->networks.items[0] : NULL;
     if (box_refuses(b))
         return err_set(err, -EIO, "the helper fails");

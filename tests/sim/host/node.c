@@ -80,7 +80,7 @@ int client_load_identity(struct client *c, struct err *err)
     return 0;
 }
 
-void client_keep_identity(struct client *c unused_arg)
+void client_save_identity(struct client *c unused_arg)
 {
 }
 
@@ -110,7 +110,7 @@ int client_node_legacy(struct arena *a, struct node *n)
     return 0;
 }
 
-void client_look_at_drivers(struct client *c)
+void client_fingerprint_drivers(struct client *c)
 {
     struct err err = {0};
     c->drivers_known = true;

@@ -560,7 +560,7 @@ void box_forget_units(struct box *b)
 /* ---- systemd/socket_unit.h, systemd/relay_unit.h ---- */
 
 int socket_unit_ensure(struct units *u, const struct socket_unit *s,
-                       const struct socket_unit_at *at, units_done_cb cb, void *user,
+                       const struct socket_unit_paths *at, units_done_cb cb, void *user,
                        struct err *err)
 {
     return ask(u, (struct ask){.act = act_nothing, .done = cb, .user = user});

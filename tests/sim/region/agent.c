@@ -71,12 +71,12 @@ static bool is_batch(const struct job *j)
 
 static nsec_t life_of_main(const struct agent *m, const struct alloc_runner *ar, int *ret_code)
 {
-    uint64_t f = fate(&ar->home.id);
+    uint64_t f = fate(&ar->ctx.id);
     bool quiet = m->g->w.quiet;
     *ret_code = 1;
-    if (group_is_bad(ar->home.group) || (!quiet && (f >> 16) % 10 == 0))
+    if (group_is_bad(ar->ctx.group) || (!quiet && (f >> 16) % 10 == 0))
         return (nsec_t)(1 + f % 100) * NSEC_MSEC;
-    if (is_batch(ar->home.alloc->job)) {
+    if (is_batch(ar->ctx.alloc->job)) {
         *ret_code = !quiet && (f >> 20) % 4 == 0;
         return NSEC_SEC + (nsec_t)(f % 9000) * NSEC_MSEC;
     }
@@ -108,9 +108,9 @@ static void doubled(struct box *b, const struct unit_name_parts *task)
 static void check_done(const struct agent *m, const struct alloc_runner *ar)
 {
     for (size_t i = 0; i < m->done.n && !m->g->restored_at; i++)
-        if (uuid_eq(&m->done.items[i], &ar->home.id))
+        if (uuid_eq(&m->done.items[i], &ar->ctx.id))
             world_fail(&m->g->w, "host %u starts %s again, which has ended well", m->h->number,
-                       ar->home.alloc->name);
+                       ar->ctx.alloc->name);
 }
 
 static bool was_wiped(const struct agent *m, const struct uuid *alloc,
@@ -125,14 +125,14 @@ static bool was_wiped(const struct agent *m, const struct uuid *alloc,
 /* Whose data it should have; NULL: nobody's, or they may be lost. */
 static const struct allocation *bequeather(const struct snap *snap, const struct alloc_runner *ar)
 {
-    const struct allocation *a = state_get_alloc(snap, &ar->home.alloc->previous_allocation);
+    const struct allocation *a = state_get_alloc(snap, &ar->ctx.alloc->previous_allocation);
     while (a && alloc_passes_data(a))
         a = state_get_alloc(snap, &a->previous_allocation);
     const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
     bool ended = a && (a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED);
     /* The node of a lost allocation may have returned after its data had been given up. */
     const bool was_away = ended && n && streq(a->desired_description, STOP_LOST) &&
-                          n->status_updated_at * NSEC_SEC >= ar->home.alloc->create_time - NSEC_SEC;
+                          n->status_updated_at * NSEC_SEC >= ar->ctx.alloc->create_time - NSEC_SEC;
     return ended && !was_away && n && n->status == NODE_READY &&
                    n->status_updated_at * NSEC_SEC < a->modify_time - NSEC_SEC
                ? a
@@ -143,18 +143,18 @@ static const struct allocation *bequeather(const struct snap *snap, const struct
 static void check_data(struct agent *m, const struct alloc_runner *ar)
 {
     struct voter *leader = region_leader(m->g);
-    if (!alloc_wants_data(ar->home.alloc) || box_has_data(&m->box, &ar->home.id, false))
+    if (!alloc_wants_data(ar->ctx.alloc) || box_has_data(&m->box, &ar->ctx.id, false))
         return;
-    box_set_data(&m->box, &ar->home.id, false, true);
+    box_set_data(&m->box, &ar->ctx.id, false, true);
     if (!leader || m->g->restored_at)
         return;
     cleanup_snap struct snap *snap = state_pin(leader->v.state);
     const struct allocation *a = bequeather(snap, ar);
     const struct agent *had = a ? &m->g->agents[a->node_id.b[0] / 2] : NULL;
-    if (had && (box_has_data(&had->box, &a->id, false) || was_wiped(had, &a->id, ar->home.alloc)))
+    if (had && (box_has_data(&had->box, &a->id, false) || was_wiped(had, &a->id, ar->ctx.alloc)))
         world_fail(&m->g->w, "host %u starts %s (%.8s) without the data that host %u %s",
-                   m->h->number, ar->home.alloc->name, UUID_Z(&ar->home.id), had->h->number,
-                   was_wiped(had, &a->id, ar->home.alloc) ? "had when it was drained" : "has");
+                   m->h->number, ar->ctx.alloc->name, UUID_Z(&ar->ctx.id), had->h->number,
+                   was_wiped(had, &a->id, ar->ctx.alloc) ? "had when it was drained" : "has");
 }
 
 struct overlap {
@@ -167,7 +167,7 @@ static void must_have_ended(struct box *b, const struct unit_name_parts *task, v
     const struct overlap *o = ctx;
     if (uuid_eq(&task->alloc, &o->previous->id))
         world_fail(&agent_of(b)->g->w, "%s (%.8s) starts while host %u still runs %.8s",
-                   o->previous->name, UUID_Z(&o->replacement->home.id), agent_of(b)->h->number,
+                   o->previous->name, UUID_Z(&o->replacement->ctx.id), agent_of(b)->h->number,
                    UUID_Z(&task->alloc));
 }
 
@@ -179,7 +179,7 @@ static void check_predecessors(struct agent *m, const struct alloc_runner *ar)
     if (!leader || m->g->restored_at || alloc_runner_has_begun(ar))
         return;
     cleanup_snap struct snap *snap = state_pin(leader->v.state);
-    const struct allocation *next = ar->home.alloc, *a;
+    const struct allocation *next = ar->ctx.alloc, *a;
     for (; (a = state_get_alloc(snap, &next->previous_allocation)); next = a) {
         const struct node *n = state_get_node(snap, &a->node_id);
         if (a->desired_status != ALLOC_RUN && a->alloc_modify_index <= next->create_index &&
@@ -195,11 +195,11 @@ static nsec_t life(struct box *b, const struct unit_name_parts *task, int *ret_c
 {
     struct agent *m = agent_of(b);
     const struct alloc_runner *ar = runner_of(m, &task->alloc);
-    if (!streq(network_mode_of(ar->home.group), "host") &&
-        (!ar->home.network || !box_has_network(b, &task->alloc)))
+    if (!streq(network_mode_of(ar->ctx.group), "host") &&
+        (!ar->ctx.network || !box_has_network(b, &task->alloc)))
         world_fail(&m->g->w, "host %u starts %s without its network", m->h->number,
-                   ar->home.alloc->name);
-    enum alloc_task_role role = alloc_task_role(task_home_find(&ar->home, task->task)->task);
+                   ar->ctx.alloc->name);
+    enum alloc_task_role role = alloc_task_role(alloc_context_task(&ar->ctx, task->task)->task);
     *ret_code = 0;
     if (alloc_task_is_sidecar(role))
         return 0;
@@ -219,30 +219,30 @@ static void check_unlisted(struct agent *m, const struct alloc_runner *ar)
 {
     struct region *g = m->g;
     struct voter *leader = region_leader(g);
-    const char *name = ar->home.alloc->name;
+    const char *name = ar->ctx.alloc->name;
     if (g->blank && g->chaos && m->listed == 1)
         world_fail(&g->w, "host %u ends %s (%.8s), as its servers begin anew", m->h->number, name,
-                   UUID_Z(&ar->home.id));
+                   UUID_Z(&ar->ctx.id));
     if (!leader || g->restored_at)
         return;
     cleanup_snap struct snap *snap = state_pin(leader->v.state);
-    const struct allocation *a = state_get_alloc(snap, &ar->home.id);
+    const struct allocation *a = state_get_alloc(snap, &ar->ctx.id);
     if (a && !alloc_terminal(a) && state_index(snap) >= m->listed)
         world_fail(&g->w, "host %u ends %s (%.8s), which is to run", m->h->number, name,
-                   UUID_Z(&ar->home.id));
+                   UUID_Z(&ar->ctx.id));
 }
 
 static void stopping(struct box *b, const struct unit_name_parts *task)
 {
     struct agent *m = agent_of(b);
     const struct alloc_runner *ar = runner_of(m, &task->alloc);
-    const struct task_runner *tr = ar ? task_home_find(&ar->home, task->task) : NULL;
+    const struct task_runner *tr = ar ? alloc_context_task(&ar->ctx, task->task) : NULL;
     if (!tr || alloc_task_role(tr->task) != ROLE_MAIN)
         return;
-    if (is_batch(ar->home.alloc->job) && !find_cut(m, &task->alloc) &&
+    if (is_batch(ar->ctx.alloc->job) && !find_cut(m, &task->alloc) &&
         vec_push(&m->cut_short, task->alloc) < 0)
         abort();
-    if (ar->removed && ar->home.alloc->desired_status == ALLOC_RUN)
+    if (ar->removed && ar->ctx.alloc->desired_status == ALLOC_RUN)
         check_unlisted(m, ar);
 }
 
@@ -407,11 +407,11 @@ static bool was_just_given_up(const struct agent *m, const struct uuid *alloc)
 static const char *stray(const struct agent *m, const struct snap *snap,
                          const struct alloc_runner *ar)
 {
-    const struct allocation *a = state_get_alloc(snap, &ar->home.id);
-    if (m->g->chaos && ar->home.alloc->alloc_modify_index > state_index(snap))
+    const struct allocation *a = state_get_alloc(snap, &ar->ctx.id);
+    if (m->g->chaos && ar->ctx.alloc->alloc_modify_index > state_index(snap))
         return NULL; /* so may other servers be */
     if (!a)
-        return was_just_given_up(m, &ar->home.id) ? NULL : "nobody knows of it";
+        return was_just_given_up(m, &ar->ctx.id) ? NULL : "nobody knows of it";
     if (a->desired_status != ALLOC_RUN && now_of(m) - a->modify_time > PATIENCE)
         return "it was to stop";
     return alloc_client_terminal(a) && a->client_status != ALLOC_LOST ? "it had ended" : NULL;
@@ -427,7 +427,7 @@ static bool is_in_touch(const struct agent *m)
 static const struct alloc_runner *main_of(struct agent *m, const struct unit_name_parts *task)
 {
     const struct alloc_runner *ar = runner_of(m, &task->alloc);
-    const struct task_runner *tr = ar ? task_home_find(&ar->home, task->task) : NULL;
+    const struct task_runner *tr = ar ? alloc_context_task(&ar->ctx, task->task) : NULL;
     if (!ar)
         world_fail(&m->g->w, "host %u runs %.8s, and its agent does not know it", m->h->number,
                    UUID_Z(&task->alloc));
@@ -438,9 +438,9 @@ static void must_not_run(struct box *b, const struct unit_name_parts *task, void
 {
     struct agent *m = agent_of(b);
     const struct alloc_runner *ar = main_of(m, task);
-    if (ar && ar->home.alloc->job->type != JOB_SYSTEM)
+    if (ar && ar->ctx.alloc->job->type != JOB_SYSTEM)
         world_fail(&m->g->w, "host %u is drained, and %s runs there", m->h->number,
-                   ar->home.alloc->name);
+                   ar->ctx.alloc->name);
 }
 
 void agent_check_empty(struct agent *m, uint64_t owed_until)
@@ -462,19 +462,19 @@ static void must_be_wanted(struct box *b, const struct unit_name_parts *task, vo
     const struct alloc_runner *ar = main_of(m, task);
     const char *why = ar ? stray(m, ctx, ar) : NULL;
     if (why)
-        world_fail(&m->g->w, "host %u runs %s (%.8s), and %s", m->h->number, ar->home.alloc->name,
-                   UUID_Z(&ar->home.id), why);
+        world_fail(&m->g->w, "host %u runs %s (%.8s), and %s", m->h->number, ar->ctx.alloc->name,
+                   UUID_Z(&ar->ctx.id), why);
 }
 
 /* Neither ready nor gone, and nobody will look at it. */
 static bool is_forgotten(const struct agent *m, const struct alloc_runner *ar)
 {
-    const struct alloc_runner *before = runner_of(m, &ar->home.alloc->previous_allocation);
+    const struct alloc_runner *before = runner_of(m, &ar->ctx.alloc->previous_allocation);
     while (before && alloc_runner_is_gone(
                          before)) /* one that never began has left the one before it to wait for */
-        before = runner_of(m, &before->home.alloc->previous_allocation);
-    if (!ar->allocs->units_known || !units_is_up(ar->home.env->units) || ar->phase == PHASE_HELD ||
-        !list_empty(&ar->dirty_node) || ar->steps.doing != STEPS_REST)
+        before = runner_of(m, &before->ctx.alloc->previous_allocation);
+    if (!ar->allocs->units_known || !units_is_up(ar->ctx.env->units) || ar->phase == PHASE_HELD ||
+        !list_empty(&ar->dirty_node) || ar->hooks.phase != HOOKS_IDLE)
         return false;
     return alloc_runner_is_done(ar) ? ar->phase == PHASE_ENDED
                                     : alloc_runner_awaits_setup(ar) && !before;
@@ -486,7 +486,7 @@ static void must_go_on(const struct agent *m)
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (is_forgotten(m, ar))
             world_fail(&m->g->w, "host %u does not go on with %s (%.8s)", m->h->number,
-                       ar->home.alloc->name, UUID_Z(&ar->home.id));
+                       ar->ctx.alloc->name, UUID_Z(&ar->ctx.id));
     }
 }
 

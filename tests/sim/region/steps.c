@@ -9,18 +9,18 @@
 
 enum { ROWS_MAX = 20 };
 
-static struct step tables[2][ROWS_MAX]; /* tasks, allocations */
-static const struct step *faulty[2][ROWS_MAX + 1];
+static struct hook tables[2][ROWS_MAX]; /* tasks, allocations */
+static const struct hook *faulty[2][ROWS_MAX + 1];
 static size_t failures[2][ROWS_MAX];
 
-static const struct step *const *table(size_t which)
+static const struct hook *const *table(size_t which)
 {
-    return which ? client_alloc_steps : client_task_steps;
+    return which ? client_alloc_hooks : client_task_hooks;
 }
 
-static int begin(size_t which, size_t row, void *of, struct step_failure *f)
+static int begin(size_t which, size_t row, void *of, struct hook_failure *f)
 {
-    const struct step *s = table(which)[row];
+    const struct hook *s = table(which)[row];
     if (box_refuses(box_here())) {
         failures[which][row]++;
         return err_set(&f->err, -EIO, "%s fails", s->name);
@@ -30,14 +30,14 @@ static int begin(size_t which, size_t row, void *of, struct step_failure *f)
 
 static int undo(size_t which, size_t row, void *of, struct err *err)
 {
-    const struct step *s = table(which)[row];
+    const struct hook *s = table(which)[row];
     int r = s->undo ? s->undo(of, err) : 0;
     return r || !box_refuses(box_here()) ? r : err_set(err, -EIO, "%s fails", s->name);
 }
 
 /* A row knows only its subject, so each has functions of its own. */
 #define ROW(t, i)                                                                                  \
-    static int begin_##t##_##i(void *of, struct step_failure *f)                                   \
+    static int begin_##t##_##i(void *of, struct hook_failure *f)                                   \
     {                                                                                              \
         return begin(t, i, of, f);                                                                 \
     }                                                                                              \
@@ -55,7 +55,7 @@ ROWS(ROW, 0)
 ROWS(ROW, 1)
 
 static const struct {
-    int (*begin)(void *of, struct step_failure *f);
+    int (*begin)(void *of, struct hook_failure *f);
     int (*undo)(void *of, struct err *err);
 } functions[2][ROWS_MAX] = {
 #define PAIR(t, i) {begin_##t##_##i, undo_##t##_##i},
@@ -65,10 +65,10 @@ static const struct {
 
 /* These steps only wait or check, and do no I/O. Every step that may fail draws a random number, so
  * a new one changes all histories, and the seeds in seeds.txt must then be searched again. */
-static bool is_spared(const struct step *s)
+static bool is_spared(const struct hook *s)
 {
-    return s == &step_volumes || s == &step_allocation || s == &step_alloc_ports ||
-           s == &step_user || s == &step_holder || s == &step_address;
+    return s == &hook_volumes || s == &hook_allocation || s == &hook_alloc_ports ||
+           s == &hook_user || s == &hook_holder || s == &hook_address;
 }
 
 void steps_let_fail(struct client_env *env)
@@ -81,8 +81,8 @@ void steps_let_fail(struct client_env *env)
             tables[t][i].undo = functions[t][i].undo;
             faulty[t][i] = is_spared(table(t)[i]) ? table(t)[i] : &tables[t][i];
         }
-    env->task_steps = faulty[0];
-    env->alloc_steps = faulty[1];
+    env->task_hooks = faulty[0];
+    env->alloc_hooks = faulty[1];
 }
 
 const char *steps_without_failure(void)

@@ -52,15 +52,15 @@ static void on_end(void *ctx)
 {
     struct fetch_unit *u = ctx;
     struct agent *m = giver(u);
-    struct errand_result r = {0};
+    struct oneshot_result r = {0};
     u->timer = NULL;
     box_enter(u->b);
     if (is_deleted(u))
-        r = (struct errand_result){.error = -EREMOTEIO, .text = PACK_GONE};
+        r = (struct oneshot_result){.error = -EREMOTEIO, .text = PACK_GONE};
     else if (!m || box_refuses(u->b))
-        r = (struct errand_result){.error = -EHOSTUNREACH, .text = "nobody answers"};
+        r = (struct oneshot_result){.error = -EHOSTUNREACH, .text = "nobody answers"};
     else if (!move_token_is(u->token, &u->from, &m->h->secret))
-        r = (struct errand_result){.error = -EACCES, .text = "Permission denied"};
+        r = (struct oneshot_result){.error = -EACCES, .text = "Permission denied"};
     else
         box_set_data(u->b, &u->to, true, box_has_data(&m->box, &u->from, false));
     const struct fetch_unit_ops *ops = u->ops;

@@ -59,7 +59,7 @@ int renderer_spawn(const char *program, struct str order, struct child *ret, str
     struct reader r = reader_of(order.p, order.n);
     struct render_reply results = {0};
     void *decoded;
-    if (model_decode(&render_order_schema, a, &r, &decoded) < 0 ||
+    if (model_decode(&render_request_schema, a, &r, &decoded) < 0 ||
         render_all(a, decoded, &results) < 0)
         abort();
     model_encode(&render_reply_schema, &results, reply);
@@ -72,7 +72,7 @@ struct probe_request {
     struct machine *m;
     const struct process *process;
     struct env_timer *timer;
-    check_found_cb found;
+    check_done_cb found;
     void *user;
 };
 
@@ -92,12 +92,12 @@ static void probed_cb(void *ctx)
     const bool passes = process_passes_checks(q.process);
     free(ctx);
     box_enter(&q.m->box);
-    q.found(q.user, &(struct check_finding){.status = passes ? CHECK_PASSING : CHECK_CRITICAL,
+    q.found(q.user, &(struct check_outcome){.status = passes ? CHECK_PASSING : CHECK_CRITICAL,
                                             .text = passes ? "fine" : "connection refused"});
 }
 
 int probe_thread_submit(struct probe_thread *t, const struct service_check *c,
-                        const struct check_target *to, check_found_cb found, void *user,
+                        const struct check_target *to, check_done_cb found, void *user,
                         struct probe_request **ret)
 {
     struct probe_request *q = *ret = malloc(sizeof(*q));
@@ -188,14 +188,14 @@ void machine_start_agent(struct machine *m)
     static const struct raw_exec_options raw_exec = {.enabled = true};
     static struct vault_config vault = {.name = "default",
                                         .method_path = "jwt",
-                                        .there = {.address = "vault", .timeout = NSEC_MIN}};
+                                        .remote = {.address = "vault", .timeout = NSEC_MIN}};
     static void *vaults[] = {&vault};
     const struct client_config config = {
         .host = {.root = "", .systemd = true, .is_root = true, .own = {.settings = &raw_exec}},
         .data_dir = box_data_dir(),
         .node_name = "host",
         .renderer = "nomad-render",
-        .consul = {.address = "consul", .is_named = true},
+        .consul = {.address = "consul", .is_configured = true},
         .consul_auth_method = "jwt",
         .vaults = {vaults, 1},
         .templates = {.wait_min = scene.template_wait, .max_consul_watches = 100},

@@ -47,7 +47,7 @@ static void read_env(struct process *p, struct alloc_runner *ar)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct task_env e;
-    if (task_home_env(&ar->home, ar->home.tasks, a, &e) < 0)
+    if (alloc_context_env(&ar->ctx, ar->ctx.tasks, a, &e) < 0)
         abort();
     buf_reset(&p->env);
     buf_printf(&p->env, "%s%s", nonull(smap_get(&e.env, "PASSWORD")),
@@ -74,9 +74,9 @@ nsec_t process_start(struct box *b, const struct unit_name_parts *task, int *ret
     if (!p && (!(p = calloc(1, sizeof(*p))) || vec_push(&m->processes, p) < 0))
         abort();
     p->alloc = task->alloc;
-    p->job = job_name(ar->home.alloc->job_id);
+    p->job = job_name(ar->ctx.alloc->job_id);
     p->is_running = true;
-    p->has_shutdown_delay = ar->home.tasks->task->shutdown_delay;
+    p->has_shutdown_delay = ar->ctx.tasks->task->shutdown_delay;
     p->started_at = scene_now();
     read_files(b, p, &p->files);
     read_env(p, ar);

@@ -17,7 +17,7 @@ struct remote_call {
     nsec_t deadline, block_until;
     int status;
     bool is_absent;
-    remote_answer_cb answer;
+    remote_response_cb answer;
     void *user;
 };
 
@@ -90,8 +90,8 @@ void peer_wake(struct mock_peer *p)
         set_timer(list_item(it, struct remote_call, blocked_node), 0, arrive_cb);
 }
 
-int remote_ask(struct remote *c, const struct remote_request *q, remote_answer_cb answer,
-               void *user, struct remote_call **ret)
+int remote_send(struct remote *c, const struct remote_request *q, remote_response_cb answer,
+                void *user, struct remote_call **ret)
 {
     struct remote_call *k = malloc(sizeof(*k));
     struct arena *a = arena_new(0);
@@ -115,12 +115,12 @@ int remote_ask(struct remote *c, const struct remote_request *q, remote_answer_c
     return 0;
 }
 
-uint64_t remote_number(const struct remote_call *k, const char *header)
+uint64_t remote_header_number(const struct remote_call *k, const char *header)
 {
     return k->status ? k->q.index : 0;
 }
 
-bool remote_is_absent(const struct remote_call *k)
+bool remote_is_unreachable(const struct remote_call *k)
 {
     return k->is_absent;
 }

@@ -173,7 +173,7 @@ static void counters_and_samples_are_summed_up(void **state)
     metric_count("nomad.c", 2);
     metric_count("nomad.c", 3);
     metric_set_add(&s, &used);
-    metrics_recorded(metric_set_add, &s, now_mono());
+    metrics_foreach(metric_set_add, &s, now_mono());
     metric_set_sort(&s);
     metric_set_prometheus(&s, &b);
     assert_string_equal(b.p, "# HELP nomad_c nomad_c\n"
@@ -201,7 +201,7 @@ static void counters_and_samples_are_summed_up(void **state)
     metric_record(&(struct metric){
         .name = "nomad.gone", .kind = METRIC_COUNTER, .value = 1, .labels = labels, .n_labels = 2});
     s.all.n = 0;
-    metrics_recorded(metric_set_add, &s, now_mono() + 2 * NSEC_MIN);
+    metrics_foreach(metric_set_add, &s, now_mono() + 2 * NSEC_MIN);
     assert_int_equal(s.all.n, 2);
     vec_free(&s.all);
 }

@@ -339,7 +339,7 @@ static void addresses_have_a_host_and_perhaps_a_port(void **state)
         {"[]:1", "", "1"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct address a = address_of(cases[i].text);
+        struct address a = address_split(cases[i].text);
         assert_true(str_eqz(a.host, cases[i].host));
         assert_string_equal(a.port.p, cases[i].port);
         assert_int_equal(a.port.n, strlen(cases[i].port));

@@ -57,8 +57,8 @@ test(
     'test_source_consul.c', '../../sim/host/box.c',
     dependencies: [client, server_test, cmocka],
     link_args: [
-      '-Wl,--wrap=consul_begin,--wrap=consul_index,--wrap=template_watch_asker',
-      '-Wl,--wrap=template_watch_answer,--wrap=template_watch_trouble',
+      '-Wl,--wrap=consul_send,--wrap=consul_index,--wrap=template_watch_reader',
+      '-Wl,--wrap=template_watch_publish,--wrap=template_watch_set_error',
     ],
   ),
   suite: 'unit',

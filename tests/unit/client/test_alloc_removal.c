@@ -14,9 +14,9 @@ static struct world {
 } w;
 
 /* This hook never completes, so the task does not start. */
-static int begin_hook(void *runner, struct step_failure *failure)
+static int begin_hook(void *runner, struct hook_failure *failure)
 {
-    return STEP_WAITS;
+    return HOOK_WAITS;
 }
 
 static void cancel_hook(void *runner)
@@ -50,25 +50,25 @@ static void freed_cb(struct client_env *env)
 
 static int set_up(void **state)
 {
-    static const struct step hook = {.name = "hook",
-                                     .each = true,
+    static const struct hook hook = {.name = "hook",
+                                     .per_attempt = true,
                                      .begin = begin_hook,
                                      .cancel = cancel_hook,
                                      .undo = undo_hook};
-    static const struct step *const alloc_hooks[] = {&hook, NULL}, *const task_hooks[] = {NULL};
+    static const struct hook *const alloc_hooks[] = {&hook, NULL}, *const task_hooks[] = {NULL};
     static const struct box_ops box_ops = {0};
     static const struct units_ops units_ops = {.relist_cb = bus_up_cb};
-    static const struct env_ops env_ops = {.freed = freed_cb};
-    static const struct allocs_ops allocs_ops = {.passed = ignore_pass_cb,
-                                                 .news = ignore_runner_cb,
-                                                 .share = ignore_runner_cb,
-                                                 .looked = ignore_runner_cb,
-                                                 .forget = ignore_runner_cb};
+    static const struct env_ops env_ops = {.disk_freed = freed_cb};
+    static const struct allocs_ops allocs_ops = {.pass_done = ignore_pass_cb,
+                                                 .changed = ignore_runner_cb,
+                                                 .rebalance = ignore_runner_cb,
+                                                 .evaluated = ignore_runner_cb,
+                                                 .release = ignore_runner_cb};
     struct err err;
     w = (struct world){.env = {.config = {.alloc_dir = "/nonexistent", .run_dir = "/nonexistent"},
                                .ops = &env_ops,
-                               .task_steps = task_hooks,
-                               .alloc_steps = alloc_hooks}};
+                               .task_hooks = task_hooks,
+                               .alloc_hooks = alloc_hooks}};
     venv_init(&w.clock, 1, 1000 * NSEC_HOUR, NULL, 0);
     box_init(&w.box, &w.clock.env, &box_ops, 1, 0);
     box_enter(&w.box);
@@ -124,10 +124,10 @@ static struct alloc_runner *add_allocation_with_poststop(void)
 {
     struct task task = {
         .name = "last", .driver = "raw_exec", .lifecycle = &(struct lifecycle){.hook = "poststop"}};
-    static const struct step idle = {.name = "idle"};
-    static const struct step *const idle_hooks[] = {&idle, NULL};
-    w.env.task_steps = w.env.alloc_steps;
-    w.env.alloc_steps = idle_hooks;
+    static const struct hook idle = {.name = "idle"};
+    static const struct hook *const idle_hooks[] = {&idle, NULL};
+    w.env.task_hooks = w.env.alloc_hooks;
+    w.env.alloc_hooks = idle_hooks;
     struct alloc_runner *runner = add_allocation_with(&task);
     venv_run(&w.clock, w.clock.now + NSEC_SEC);
     return runner;
@@ -135,14 +135,14 @@ static struct alloc_runner *add_allocation_with_poststop(void)
 
 static void stop(struct alloc_runner *runner)
 {
-    runner->home.alloc->desired_status = ALLOC_STOP;
+    runner->ctx.alloc->desired_status = ALLOC_STOP;
     alloc_runner_changed(runner);
 }
 
 static void a_poststop_task_that_cannot_start_fails_after_a_stop(void **state)
 {
     struct alloc_runner *runner = add_allocation_with_poststop();
-    const struct task_runner *last = &runner->home.tasks[1];
+    const struct task_runner *last = &runner->ctx.tasks[1];
     venv_run(&w.clock, w.clock.now + NSEC_HOUR);
     stop(runner);
     venv_run(&w.clock, w.clock.now + 110 * NSEC_SEC);

@@ -109,14 +109,14 @@ static void on_update_says_what_a_deployment_overlooks(void **state)
                                                        [CHECK_PASSING] = "111"};
     for (int s = 0; s < CHECK_STATUS_MAX; s++)
         for (size_t i = 0; i < ARRAY_LEN(all); i++)
-            assert_int_equal(check_lets_pass(all[i], (enum check_status)s), want[s][i] == '1');
+            assert_int_equal(check_is_acceptable(all[i], (enum check_status)s), want[s][i] == '1');
 }
 
 static enum check_status recall(const char *record, const char *id)
 {
     struct map index = {0};
     assert_int_equal(checks_index_record(record, &index), 0);
-    enum check_status status = checks_recall(&index, id);
+    enum check_status status = checks_saved_status(&index, id);
     map_free(&index);
     return status;
 }
@@ -134,7 +134,7 @@ static void a_record_says_how_checks_stood(void **state)
 
 /* ---- gRPC's messages ---- */
 
-#define GRPC(bytes) grpc_health_answer(str_n(bytes, sizeof(bytes) - 1))
+#define GRPC(bytes) grpc_health_parse(str_n(bytes, sizeof(bytes) - 1))
 
 static void health_messages_of_grpc_are_written_and_read(void **state)
 {
@@ -254,7 +254,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void on_found(void *user, const struct check_finding *f)
+static void on_found(void *user, const struct check_outcome *f)
 {
     struct world *w = user;
     w->found = true;
@@ -399,10 +399,10 @@ static const struct check_reach *reach_in(struct arena *a, const char *mode, con
     struct client_env env = {.config = *config};
     struct allocation alloc = {.resources = &resources};
     struct task_network own = {.address = streq(mode, "none") ? "" : "172.26.64.2", .address6 = ""};
-    const struct task_home home = {.env = &env,
-                                   .alloc = &alloc,
-                                   .group = &group,
-                                   .network = streq(mode, "host") ? NULL : &own};
+    const struct alloc_context home = {.env = &env,
+                                       .alloc = &alloc,
+                                       .group = &group,
+                                       .network = streq(mode, "host") ? NULL : &own};
     objs_add(a, &shared.ports, &port);
     objs_add(a, &group.networks, &network);
     objs_add(a, &group.tasks, &task);
@@ -620,16 +620,16 @@ static void abandoned_lookups_give_their_places_back_slowly(void **state)
     struct lookup_quota q = {0};
     const nsec_t now = 100 * NSEC_SEC;
     for (int i = 0; i < LOOKUP_QUOTA_MAX; i++)
-        assert_true(lookup_quota_take(&q, now));
-    assert_false(lookup_quota_take(&q, now));
-    lookup_quota_give_back(&q, false, now);
-    assert_true(lookup_quota_take(&q, now));
+        assert_true(lookup_quota_acquire(&q, now));
+    assert_false(lookup_quota_acquire(&q, now));
+    lookup_quota_release(&q, false, now);
+    assert_true(lookup_quota_acquire(&q, now));
     for (int i = 0; i < LOOKUP_QUOTA_MAX; i++)
-        lookup_quota_give_back(&q, true, now);
-    assert_false(lookup_quota_take(&q, now));
+        lookup_quota_release(&q, true, now);
+    assert_false(lookup_quota_acquire(&q, now));
     for (int i = 0; i < 4; i++)
-        assert_true(lookup_quota_take(&q, now + NSEC_SEC));
-    assert_false(lookup_quota_take(&q, now + NSEC_SEC));
+        assert_true(lookup_quota_acquire(&q, now + NSEC_SEC));
+    assert_false(lookup_quota_acquire(&q, now + NSEC_SEC));
 }
 
 static void only_names_need_a_place_for_a_lookup(void **state)

@@ -44,7 +44,7 @@ static void an_introduction_that_has_expired_does_not_keep_a_node_out_that_needs
     credentials_denied(&c);
     assert_string_equal(credentials_to_register(&c), "operator's");
     credentials_denied(&c);
-    credentials_taken(&c);
+    credentials_accepted(&c);
     assert_string_equal(credentials_to_register(&c), "operator's");
 }
 

@@ -94,8 +94,8 @@ static uint64_t hash_of(const char *function, const char *response, bool with_ou
     const char *words[] = {function, "web"};
     const struct strs key = {words, streq(function, "service") ? 2 : 1};
     struct consul_query q;
-    assert_int_equal(consul_query_read(a, &key, &q, NULL), 0);
-    assert_int_equal(consul_query_answer(&q, 200, str_of(response), &json, NULL), 0);
+    assert_int_equal(consul_query_parse(a, &key, &q, NULL), 0);
+    assert_int_equal(consul_query_result(&q, 200, str_of(response), &json, NULL), 0);
     return members_hash(buf_str(&json), with_output, 0);
 }
 

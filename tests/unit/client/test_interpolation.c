@@ -22,7 +22,7 @@ struct world {
     struct client_env env;
     struct node node;
     struct allocation alloc;
-    struct task_home home;
+    struct alloc_context home;
     struct task_runner tr;
 };
 
@@ -57,9 +57,9 @@ static struct world *place(struct arena *a, struct job *j)
     struct volume_config *volume = model_new(&volume_config_schema, a);
     *w = (struct world){.a = a, .env.node = &w->node};
     w->alloc = (struct allocation){.name = "shop.api[2]", .task_group = "api", .job = j};
-    w->home = (struct task_home){
+    w->home = (struct alloc_context){
         .env = &w->env, .alloc = &w->alloc, .group = g, .dir.path = "/a", .user = "root"};
-    w->tr = (struct task_runner){.home = &w->home, .task = g->tasks.items[0]};
+    w->tr = (struct task_runner){.ctx = &w->home, .task = g->tasks.items[0]};
     w->tr.user = &root;
     smap_set(a, &w->node.meta, "rack", "r1");
     smap_set(a, &w->node.meta, "list", "a;NOMAD_NAMESPACE=other");
@@ -85,7 +85,7 @@ static const char *json_of(struct world *w, const struct schema *s, const void *
 static struct task_env env_of(struct world *w, struct task_runner *tr)
 {
     struct task_env env;
-    assert_int_equal(task_home_env(&w->home, tr, w->a, &env), 0);
+    assert_int_equal(alloc_context_env(&w->home, tr, w->a, &env), 0);
     return env;
 }
 
@@ -115,7 +115,7 @@ static const char *mount(struct world *w)
 {
     const struct task_env env = env_of(w, &w->tr);
     struct driver_task t = {0};
-    assert_int_equal(task_volumes(&w->tr, &env, w->a, &t, true, NULL), 0);
+    assert_int_equal(task_resolve_mounts(&w->tr, &env, w->a, &t, true, NULL), 0);
     return t.mounts->target;
 }
 
@@ -123,7 +123,7 @@ static const char *service(struct world *w)
 {
     struct task_runner *tr = w->tr.task->services.n ? &w->tr : NULL;
     const struct task_env env = env_of(w, tr);
-    const struct service_home home = {
+    const struct service_context home = {
         .alloc = &w->alloc, .node = &w->node, .task = tr ? tr->task : NULL, .env = &env};
     struct objs all = {0};
     assert_int_equal(service_instances(w->a, &home, &all), 0);
@@ -134,7 +134,7 @@ static const char *network_for(struct world *w, const struct task_env *task)
 {
     struct network_block n;
     struct err err;
-    return task_home_network(&w->home, task, w->a, &n, &err) < 0
+    return network_block_resolve(&w->home, task, w->a, &n, &err) < 0
                ? arena_strdup(w->a, err.text)
                : json_of(w, &network_resource_schema, &n.network);
 }
@@ -326,10 +326,10 @@ static void meta_does_not_displace_the_parent_label_of_metrics(void **state)
     bool found = false;
     j->parent_id = "parent";
     w->env.config.metric_labels.meta = true;
-    metric_tap(find_parent_label_cb, &found);
-    task_count(&w->tr,
-               &(struct task_fsm_effects){.what = TFX_RUN_STATE, .run_state = TASK_RUNNING});
-    metric_tap(NULL, NULL);
+    metric_set_sink(find_parent_label_cb, &found);
+    task_metrics_count(
+        &w->tr, &(struct task_fsm_effects){.what = TFX_RUN_STATE, .run_state = TASK_RUNNING});
+    metric_set_sink(NULL, NULL);
     assert_true(found);
 }
 

@@ -47,8 +47,8 @@ static void who_has_a_loopback_of_its_own_asks_elsewhere(void **state unused_arg
     assert_conf(&c, "nameserver 10.0.0.1\nsearch lan example.org\noptions edns0\n");
     c.server = "172.26.64.1";
     assert_conf(&c, "nameserver 172.26.64.1\nsearch lan example.org\noptions edns0\n");
-    assert_true(resolv_conf_serves(str_of(machine)));
-    assert_false(resolv_conf_serves(str_of("nameserver 127.0.0.53\nsearch 10.0.0.1\n")));
+    assert_true(resolv_conf_has_remote(str_of(machine)));
+    assert_false(resolv_conf_has_remote(str_of("nameserver 127.0.0.53\nsearch 10.0.0.1\n")));
 }
 
 #define LOOPBACK "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n"
@@ -63,7 +63,7 @@ static void assert_hosts(const struct hosts *h, const char *expected)
 static void an_allocation_knows_its_name(void **state unused_arg)
 {
     const struct alloc_network_status at = {.address = "172.26.64.2", .address_ipv6 = "fd00::2"};
-    assert_hosts(&(struct hosts){.at = &at, .names = {"web", "web", "db"}},
+    assert_hosts(&(struct hosts){.network = &at, .names = {"web", "web", "db"}},
                  LOOPBACK "172.26.64.2 web db\nfd00::2 web db\n");
     assert_hosts(&(struct hosts){.names = {"web"}},
                  "127.0.0.1 localhost web\n::1 localhost ip6-localhost ip6-loopback\n");
@@ -73,7 +73,7 @@ static void a_task_has_the_machines_entries_but_keeps_its_own_names(void **state
 {
     const struct alloc_network_status at = {.address = "172.26.64.2"};
     struct skv extra[] = {{"10.0.0.9", "db"}};
-    struct hosts h = {.at = &at,
+    struct hosts h = {.network = &at,
                       .names = {"n1"},
                       .machine = str_of("# comment\r\n127.0.0.1 localhost\n127.0.1.1\tn1.lan n1\n"
                                         "10.0.0.5 db dbhost # old\r\n\n127.0.0.1 blocked"),

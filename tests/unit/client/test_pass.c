@@ -67,13 +67,13 @@ static void run_timer(struct allocs *all)
 
 static void a_long_pass_continues_after_a_turn_of_the_loop(void **state)
 {
-    static const struct allocs_ops ops = {.passed = on_passed};
+    static const struct allocs_ops ops = {.pass_done = on_passed};
     static struct alloc_runner runners[3];
     static struct allocs all;
     assert_int_equal(allocs_init(&all, NULL, &ops), 0);
     for (size_t i = 0; i < ARRAY_LEN(runners); i++) {
         list_init(&runners[i].dirty_node);
-        allocs_soon(&all, &runners[i]);
+        allocs_schedule(&all, &runners[i]);
     }
     run_timer(&all);
     assert_int_equal(evaluated, 2);

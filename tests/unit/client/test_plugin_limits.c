@@ -12,24 +12,24 @@
 enum { N_PLUGINS = 66 };
 
 static char directory[] = "/tmp/nomad-plugins-XXXXXX";
-static const struct errand_ops *last_ops;
+static const struct oneshot_ops *last_ops;
 static void *last_user;
 static unsigned n_ignored;
 
-int errand_start(struct client_env *env, const struct errand_spec *spec,
-                 const struct errand_ops *ops, void *user, struct errand **ret, struct err *err)
+int oneshot_start(struct client_env *env, const struct oneshot_spec *spec,
+                  const struct oneshot_ops *ops, void *user, struct oneshot **ret, struct err *err)
 {
     last_ops = ops;
     last_user = user;
     return 0;
 }
 
-struct errand *errand_cancel(struct errand *e)
+struct oneshot *oneshot_cancel(struct oneshot *e)
 {
     return NULL;
 }
 
-struct errand *errand_discard(struct errand *e, char *path)
+struct oneshot *oneshot_discard(struct oneshot *e, char *path)
 {
     free(path);
     return NULL;
@@ -72,7 +72,7 @@ static void truncated_output_is_an_error(void **state)
     assert_int_equal(plugin_run_start(&env, &command, store_error_cb, &error, &run, NULL), 0);
     last_ops->output(last_user, str_n(megabyte, sizeof(megabyte)));
     last_ops->output(last_user, str_of("x"));
-    last_ops->done(last_user, &(struct errand_result){0});
+    last_ops->done(last_user, &(struct oneshot_result){0});
     assert_int_equal(error, -EFBIG);
 }
 
@@ -84,11 +84,11 @@ static void count_ignored_cb(enum log_level level, const char *subsystem, const 
 static void plugins_beyond_the_limit_are_logged(void **state)
 {
     struct client_env env = {.config = {.volumes_dir = directory, .volume_plugin_dir = directory}};
-    struct volume_keeper keeper = {.env = &env};
+    struct volume_manager keeper = {.env = &env};
     log_tap(LOGL_WARN, count_ignored_cb);
-    maker_look_start(&keeper);
+    backend_fingerprint_start(&keeper);
     log_tap(LOGL_WARN, NULL);
-    maker_look_cancel(keeper.look);
+    backend_fingerprint_cancel(keeper.fingerprint);
     assert_int_equal(n_ignored, 2);
 }
 

@@ -113,9 +113,9 @@ static struct allocation *store(unsigned number, int32_t desired, int32_t status
 /* --- this node --- */
 
 /* Tasks get no further than this hook. */
-static int begin_task_hook(void *runner, struct step_failure *failure)
+static int begin_task_hook(void *runner, struct hook_failure *failure)
 {
-    return STEP_WAITS;
+    return HOOK_WAITS;
 }
 
 static void cancel_task_hook(void *runner)
@@ -124,7 +124,7 @@ static void cancel_task_hook(void *runner)
 
 static int undo_alloc_hook(void *runner, struct err *err)
 {
-    return runner == w.slow ? STEP_WAITS : 0;
+    return runner == w.slow ? HOOK_WAITS : 0;
 }
 
 static void ignore_runner_cb(struct alloc_runner *runner)
@@ -163,29 +163,30 @@ static void describe_job(void)
 
 static int set_up(void **state)
 {
-    static const struct step task_hook = {.name = "task",
+    static const struct hook task_hook = {.name = "task",
                                           .begin = begin_task_hook,
                                           .cancel = cancel_task_hook},
-                             alloc_hook = {.name = "alloc", .each = true, .undo = undo_alloc_hook};
-    static const struct step *const alloc_hooks[] = {&step_alloc_data, &alloc_hook, NULL},
+                             alloc_hook = {
+                                 .name = "alloc", .per_attempt = true, .undo = undo_alloc_hook};
+    static const struct hook *const alloc_hooks[] = {&hook_alloc_data, &alloc_hook, NULL},
                                     *const task_hooks[] = {&task_hook, NULL};
     static const struct box_ops box_ops = {0};
     static const struct units_ops units_ops = {.relist_cb = bus_up_cb};
-    static const struct env_ops env_ops = {.freed = freed_cb};
+    static const struct env_ops env_ops = {.disk_freed = freed_cb};
     static const struct client_calls calls = {begin_call, send_call, drop_call};
-    static const struct allocs_ops allocs_ops = {.passed = ignore_pass_cb,
-                                                 .news = ignore_runner_cb,
-                                                 .share = ignore_runner_cb,
-                                                 .looked = ignore_runner_cb,
+    static const struct allocs_ops allocs_ops = {.pass_done = ignore_pass_cb,
+                                                 .changed = ignore_runner_cb,
+                                                 .rebalance = ignore_runner_cb,
+                                                 .evaluated = ignore_runner_cb,
                                                  .passing_since = passing_since_cb,
-                                                 .forget = ignore_runner_cb};
+                                                 .release = ignore_runner_cb};
     struct err err;
     w = (struct world){.arena = arena_new(0),
                        .env = {.config = {.alloc_dir = "/nonexistent", .run_dir = "/nonexistent"},
                                .ops = &env_ops,
                                .calls = &calls,
-                               .task_steps = task_hooks,
-                               .alloc_steps = alloc_hooks}};
+                               .task_hooks = task_hooks,
+                               .alloc_hooks = alloc_hooks}};
     describe_job();
     w.other_node = model_new(&node_schema, w.arena);
     w.other_node->status = NODE_READY;
@@ -221,22 +222,22 @@ static struct alloc_runner *run_here(unsigned number)
     struct alloc_runner *runner = NULL;
     assert_int_equal(alloc_runner_new(&w.allocs, store(number, ALLOC_RUN, ALLOC_PENDING), &runner),
                      0);
-    allocs_soon(&w.allocs, runner);
+    allocs_schedule(&w.allocs, runner);
     pass(2 * NSEC_SEC);
     return runner;
 }
 
 static void stop_here(struct alloc_runner *runner, int32_t status)
 {
-    alloc_runner_update(runner, store(runner->home.id.b[0], ALLOC_STOP, status));
+    alloc_runner_update(runner, store(runner->ctx.id.b[0], ALLOC_STOP, status));
     pass(NSEC_SEC);
 }
 
-/* Returns A, which has started on this node and whose teardown lasts until steps_went(). */
+/* Returns A, which has started on this node and whose teardown lasts until hooks_complete(). */
 static struct alloc_runner *run_slow_predecessor_here(void)
 {
     struct alloc_runner *runner = run_here(A);
-    runner->home.tasks[0].status.head.started_at = now_wall();
+    runner->ctx.tasks[0].status.head.started_at = now_wall();
     store(A, ALLOC_RUN, ALLOC_RUNNING);
     w.slow = runner;
     return runner;
@@ -244,7 +245,7 @@ static struct alloc_runner *run_slow_predecessor_here(void)
 
 static size_t count_events(struct alloc_runner *runner, const char *text)
 {
-    const struct task_state *state = task_status_copy(&runner->home.tasks[0].status, w.arena);
+    const struct task_state *state = task_status_copy(&runner->ctx.tasks[0].status, w.arena);
     size_t n = 0;
     OBJS_FOR (const struct task_event, e, state->events)
         n += strstr(nonull(e->display_message), text) != NULL;
@@ -416,7 +417,7 @@ static struct alloc_runner *restart_agent(struct alloc_runner *runner, nsec_t do
     alloc_runner_free(runner);
     pass(downtime);
     assert_int_equal(alloc_runner_from_record(&w.allocs, record, &runner), 0);
-    allocs_soon(&w.allocs, runner);
+    allocs_schedule(&w.allocs, runner);
     pass(2 * NSEC_SEC);
     return runner;
 }
@@ -435,7 +436,7 @@ static void an_allocation_that_has_started_needs_no_servers_to_be_set_up_again(v
 {
     store(A, ALLOC_RUN, ALLOC_RUNNING);
     struct alloc_runner *b = run_here(B);
-    b->home.tasks[0].status.head.started_at = now_wall();
+    b->ctx.tasks[0].status.head.started_at = now_wall();
     alloc_runner_changed(b);
     pass(NSEC_SEC);
     w.error = 500;
@@ -484,7 +485,7 @@ static void assert_waits_for_local_a(struct alloc_runner *a, struct alloc_runner
     pass(NSEC_MIN);
     assert_true(alloc_runner_awaits_setup(replacement));
     assert_int_equal(count_events(replacement, "previous allocation 01000000"), 1);
-    steps_went(&a->steps, 0, NULL);
+    hooks_complete(&a->hooks, 0, NULL);
     pass(NSEC_SEC);
     assert_false(alloc_runner_awaits_setup(replacement));
 }

@@ -18,7 +18,7 @@ static void secrets_are_removed_however_a_text_quotes_them(void **state)
         {"\"-----BEGIN KEY----- line\" was shortened", "\"*\" was shortened"},
         {"more-or-less stays", "more-or-less stays"},
     };
-    const struct task_runner tr = {.home = &(struct task_home){.n_tasks = 1},
+    const struct task_runner tr = {.ctx = &(struct alloc_context){.n_tasks = 1},
                                    .secrets.map = {secrets, ARRAY_LEN(secrets)},
                                    .template_env.map = {variables, ARRAY_LEN(variables)}};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -32,7 +32,7 @@ static void a_text_that_takes_too_long_to_search_is_not_shown(void **state)
 {
     char secret[4000] = "", text[4000] = "x ";
     struct skv secrets[] = {{"s", memset(secret, 'a', sizeof(secret) - 1)}};
-    const struct task_runner tr = {.home = &(struct task_home){.n_tasks = 1},
+    const struct task_runner tr = {.ctx = &(struct alloc_context){.n_tasks = 1},
                                    .secrets.map = {secrets, 1}};
     memset(text + 2, 'a', 100);
     task_runner_redact(&tr, text);

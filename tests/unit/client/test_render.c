@@ -197,8 +197,10 @@ static void templates_see_the_addresses_of_consul_and_their_vault(void **state)
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf all = {0};
     struct vault_config vaults[] = {
-        {.name = "default", .token = "s", .there = {.address = "https://one", .trusts_all = true}},
-        {.name = "other", .there = {.address = "https://u:s@two/a@b", .ca_file = "/ca.pem"}}};
+        {.name = "default",
+         .token = "s",
+         .remote = {.address = "https://one", .skip_verify = true}},
+        {.name = "other", .remote = {.address = "https://u:s@two/a@b", .ca_file = "/ca.pem"}}};
     struct client_config cf = {
         .consul = {.address = "localhost:8500", .token = "s", .auth = "u:s"}};
     const struct task tasks[] = {{0}, {.vault = &(struct vault_access){.cluster = "other"}}};
@@ -254,9 +256,9 @@ static void a_key_that_is_computed_from_a_secret_is_marked(void **state)
         file("{{ key (print \"v\" 1) }}{{ key (file \"local/pw\") }}{{ key \"plain\" }}",
              "web/local/b"),
     };
-    const struct render_answer secret = {"file local/pw", str_of("hunter2"), true};
+    const struct render_value secret = {"file local/pw", str_of("hunter2"), true};
     put_file("web/local/pw", "hunter2");
-    objs_add(a, &f[1].t.answers, (void *)&secret);
+    objs_add(a, &f[1].t.values, (void *)&secret);
     run(a, f, 2);
     assert_string_equal(nonull(f[0].error), "file [redacted]: No such file or directory");
     assert_string_equal(strs_join(a, &f[1].missing), "key v1, key hunter2, key plain");
@@ -288,15 +290,15 @@ static void a_new_request_id_alone_changes_no_file(void **state)
     struct render_marks known = {0};
     for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
         cleanup_buf struct buf shown = {0};
-        struct vault_answer response;
-        assert_int_equal(vault_read(a, 200, str_of(steps[i][0]), &response, NULL), 0);
-        vault_show_secret(&response, &shown);
-        vault_show_request_id(&response, &shown);
-        struct render_answer answer = {"secret x", buf_str(&shown), false};
+        struct vault_response response;
+        assert_int_equal(vault_response_parse(a, 200, str_of(steps[i][0]), &response, NULL), 0);
+        vault_format_secret(&response, &shown);
+        vault_format_request_id(&response, &shown);
+        struct render_value answer = {"secret x", buf_str(&shown), false};
         struct render_file f =
             file("{{with secret `x`}}{{.RequestID}} {{.Data.RequestID}}{{end}}", "web/local/id");
         f.known = known;
-        assert_int_equal(objs_add(a, &f.t.answers, &answer), 0);
+        assert_int_equal(objs_add(a, &f.t.values, &answer), 0);
         run(a, &f, 1);
         check_file("web/local/id", steps[i][1], 0640);
         known = f.marks;

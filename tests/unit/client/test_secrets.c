@@ -66,14 +66,14 @@ static void link_web(const struct world *w)
 
 static void the_path_of_secrets_is_known(void **state unused_arg)
 {
-    assert_int_equal(secrets_part_of("web/secrets"), 11);
-    assert_int_equal(secrets_part_of("web//secrets/a/b"), 12);
-    assert_int_equal(secrets_part_of("web/secrets.old"), 0);
-    assert_int_equal(secrets_part_of("web/secret"), 0);
-    assert_int_equal(secrets_part_of("web/local/secrets"), 0);
-    assert_int_equal(secrets_part_of("secrets"), 0);
-    assert_int_equal(secrets_part_of("/secrets"), 0);
-    assert_int_equal(secrets_part_of(""), 0);
+    assert_int_equal(secrets_prefix_length("web/secrets"), 11);
+    assert_int_equal(secrets_prefix_length("web//secrets/a/b"), 12);
+    assert_int_equal(secrets_prefix_length("web/secrets.old"), 0);
+    assert_int_equal(secrets_prefix_length("web/secret"), 0);
+    assert_int_equal(secrets_prefix_length("web/local/secrets"), 0);
+    assert_int_equal(secrets_prefix_length("secrets"), 0);
+    assert_int_equal(secrets_prefix_length("/secrets"), 0);
+    assert_int_equal(secrets_prefix_length(""), 0);
 }
 
 static void secrets_are_in_the_tree_and_nowhere_else(void **state)
@@ -88,8 +88,8 @@ static void secrets_are_in_the_tree_and_nowhere_else(void **state)
     assert_true(S_ISREG(mode_at(w->dir.secrets, "web/secrets/key")));
     assert_true(S_ISREG(mode_at(w->dir.path, "web/secrets/key"))); /* by the link */
     assert_true(S_ISDIR(mode_at(w->dir.secrets, "web/secrets/a/b")));
-    assert_string_equal(secrets_top_of(&w->dir, "web/secrets"), w->dir.secrets);
-    assert_string_equal(secrets_top_of(&w->dir, "web/local"), w->dir.path);
+    assert_string_equal(secrets_base_dir(&w->dir, "web/secrets"), w->dir.secrets);
+    assert_string_equal(secrets_base_dir(&w->dir, "web/local"), w->dir.path);
     link_web(w); /* the next attempt */
     assert_true(S_ISREG(mode_at(w->dir.secrets, "web/secrets/key")));
     assert_int_equal(alloc_dir_destroy(&w->dir, NULL), 0);

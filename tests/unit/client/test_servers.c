@@ -47,7 +47,7 @@ int client_node_legacy(struct arena *a, struct node *n)
     return 0;
 }
 
-void client_keep_identity(struct client *c)
+void client_save_identity(struct client *c)
 {
 }
 
@@ -55,7 +55,7 @@ void client_learn_servers(struct client *c, const struct node_update_reply *repl
 {
 }
 
-void names_note_servers(struct names *n)
+void dns_manager_servers_up(struct dns_manager *n)
 {
 }
 
@@ -67,7 +67,7 @@ void client_update_all(struct client *c)
 {
 }
 
-void allocs_soon(struct allocs *all, struct alloc_runner *ar)
+void allocs_schedule(struct allocs *all, struct alloc_runner *ar)
 {
 }
 
@@ -79,7 +79,7 @@ void registry_resume(struct registry *r)
 {
 }
 
-void client_follow_anew(struct client *c)
+void client_restart_poll(struct client *c)
 {
 }
 

@@ -54,13 +54,13 @@ static struct service_health health(const struct alloc_runner *ar,
     return (struct service_health){said};
 }
 
-static void ignore_change(struct task_home *h)
+static void ignore_change(struct alloc_context *h)
 {
 }
 
 static int setup(void **state)
 {
-    static const struct task_home_ops ops = {.changed = ignore_change};
+    static const struct alloc_context_ops ops = {.changed = ignore_change};
     struct world *w = calloc(1, sizeof(*w));
     w->a = arena_new(0);
     w->env.node = &w->node;
@@ -75,12 +75,12 @@ static int setup(void **state)
     for (int i = 0; i < 2; i++) {
         w->tasks[i].name = i ? "b" : "a";
         objs_add(w->a, &w->group.tasks, &w->tasks[i]);
-        w->runners[i] = (struct task_runner){.home = &w->ar.home, .task = &w->tasks[i]};
+        w->runners[i] = (struct task_runner){.ctx = &w->ar.ctx, .task = &w->tasks[i]};
         task_status_init(&w->runners[i].status, NULL);
     }
-    w->ar.home = (struct task_home){
+    w->ar.ctx = (struct alloc_context){
         .env = &w->env, .alloc = &w->alloc, .group = &w->group, .tasks = w->runners, .n_tasks = 2};
-    w->ar.home.ops = &ops;
+    w->ar.ctx.ops = &ops;
     w->ar.setup = SETUP_DONE;
     w->nomad = (struct service_provider){"nomad", put, drop, state_of, .wants_health = true};
     w->consul = (struct service_provider){"consul", put, drop, state_of, .delays_health = true};

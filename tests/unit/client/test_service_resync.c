@@ -108,13 +108,13 @@ static struct service_health no_checks(const struct alloc_runner *ar,
     return (struct service_health){0};
 }
 
-void allocs_soon(struct allocs *all, struct alloc_runner *ar)
+void allocs_schedule(struct allocs *all, struct alloc_runner *ar)
 {
 }
 
 static int set_up(void **state)
 {
-    static const struct client_calls calls = {.begin = begin_call, .send = send_call};
+    static const struct client_calls calls = {.create = begin_call, .send = send_call};
     w = (struct world){.arena = arena_new(0), .env = {.node = &w.node, .calls = &calls}};
     venv_init(&w.clock, 1, NSEC_HOUR, NULL, 0);
     box_init(&w.box, &w.clock.env, NULL, 1, 0);
@@ -128,13 +128,13 @@ static int set_up(void **state)
     objs_add(w.arena, &w.job.task_groups, &w.group);
     w.alloc = (struct allocation){
         .id = {{1}}, .name = "j.g[0]", .ns = "default", .task_group = "g", .job = &w.job};
-    w.task_runner = (struct task_runner){.home = &w.runner.home, .task = &w.task};
-    w.runner.home = (struct task_home){.id = w.alloc.id,
-                                       .env = &w.env,
-                                       .alloc = &w.alloc,
-                                       .group = &w.group,
-                                       .tasks = &w.task_runner,
-                                       .n_tasks = 1};
+    w.task_runner = (struct task_runner){.ctx = &w.runner.ctx, .task = &w.task};
+    w.runner.ctx = (struct alloc_context){.id = w.alloc.id,
+                                          .env = &w.env,
+                                          .alloc = &w.alloc,
+                                          .group = &w.group,
+                                          .tasks = &w.task_runner,
+                                          .n_tasks = 1};
     w.runner.setup = SETUP_DONE;
     w.allocs.env = &w.env;
     list_init(&w.allocs.all);
@@ -222,10 +222,10 @@ static void a_refused_service_delays_no_other(void **state)
     }
     set_task_running(true);
     struct allocation alloc = w.alloc;
-    struct alloc_runner other = {.home = w.runner.home, .setup = SETUP_DONE};
+    struct alloc_runner other = {.ctx = w.runner.ctx, .setup = SETUP_DONE};
     alloc.ns = "other";
-    alloc.id = other.home.id = (struct uuid){{2}};
-    other.home.alloc = &alloc;
+    alloc.id = other.ctx.id = (struct uuid){{2}};
+    other.ctx.alloc = &alloc;
     services_update(&w.providers, &other);
     const nsec_t begin = w.clock.now;
     while (accepted.n < 2 * COUNT + 1) {

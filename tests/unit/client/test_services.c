@@ -19,7 +19,7 @@ struct world {
     struct allocation alloc;
     struct service service;
     struct task_env env;
-    struct service_home home;
+    struct service_context home;
 };
 
 static int setup(void **state)
@@ -46,7 +46,7 @@ static int setup(void **state)
     smap_set(a, &w->node.attributes, "unique.network.ip-address", "192.0.2.1");
     w->service = (struct service){
         .name = "web", .port_label = "http", .address_mode = "auto", .provider = "nomad"};
-    w->home = (struct service_home){.alloc = &w->alloc, .node = &w->node, .env = &w->env};
+    w->home = (struct service_context){.alloc = &w->alloc, .node = &w->node, .env = &w->env};
     *state = w;
     return 0;
 }

@@ -12,19 +12,19 @@
 
 static bool is_filtered;
 static struct venv clock_env;
-static consul_answer_cb pending;
+static consul_response_cb pending;
 static void *pending_user;
 static size_t answer_size;
 
-int __wrap_consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
-                        void *user, struct consul_call **ret);
+int __wrap_consul_send(struct consul *c, const struct consul_request *r, consul_response_cb answer,
+                       void *user, struct consul_call **ret);
 uint64_t __wrap_consul_index(const struct consul_call *k);
-const struct template_asker *__wrap_template_watch_asker(const struct template_watch *w);
-void __wrap_template_watch_answer(struct template_watch *w, struct str json);
-void __wrap_template_watch_trouble(struct template_watch *w, const char *text);
+const struct template_reader *__wrap_template_watch_reader(const struct template_watch *w);
+void __wrap_template_watch_publish(struct template_watch *w, struct str json);
+void __wrap_template_watch_set_error(struct template_watch *w, const char *text);
 
-int __wrap_consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
-                        void *user, struct consul_call **ret)
+int __wrap_consul_send(struct consul *c, const struct consul_request *r, consul_response_cb answer,
+                       void *user, struct consul_call **ret)
 {
     is_filtered = strstr(r->path, "passing");
     pending = answer;
@@ -37,20 +37,20 @@ uint64_t __wrap_consul_index(const struct consul_call *k)
     return (uint64_t)clock_env.now;
 }
 
-const struct template_asker *__wrap_template_watch_asker(const struct template_watch *w)
+const struct template_reader *__wrap_template_watch_reader(const struct template_watch *w)
 {
     static const struct allocation alloc = {.ns = "default", .job_id = "j"};
     static const struct task task = {.name = "t"};
-    static const struct template_asker who = {.alloc = &alloc, .task = &task};
+    static const struct template_reader who = {.alloc = &alloc, .task = &task};
     return &who;
 }
 
-void __wrap_template_watch_answer(struct template_watch *w, struct str json)
+void __wrap_template_watch_publish(struct template_watch *w, struct str json)
 {
     answer_size = json.n;
 }
 
-void __wrap_template_watch_trouble(struct template_watch *w, const char *text)
+void __wrap_template_watch_set_error(struct template_watch *w, const char *text)
 {
 }
 
@@ -76,8 +76,8 @@ static void a_shrunken_list_is_doubted_only_after_an_outage(void **state)
 {
     struct client_env env = {.consul = (struct consul *)&env,
                              .config.templates.max_consul_watches = 1};
-    const struct template_place place = {.env = &env};
-    struct template_watch w = {.place = &place, .key = "service web"};
+    const struct source_context place = {.env = &env};
+    struct template_watch w = {.context = &place, .key = "service web"};
     struct err err;
     assert_int_equal(template_source_consul.begin(&w, &err), 0);
     assert_false(consul_says(200, ONE_INSTANCE));

@@ -18,14 +18,14 @@
 
 static struct {
     char asked[300], body[300], token[50]; /* the last request */
-    remote_answer_cb then;
+    remote_response_cb then;
     void *user;
     char answer[2000], trouble[300];
     unsigned answers, slots, doubts;
     bool slots_are_taken;
     slot_cb grant;
 } seen;
-static struct template_asker who;
+static struct template_reader who;
 static struct venv clock_env;
 static struct box box;
 
@@ -38,7 +38,7 @@ void box_forget_records(struct box *b unused_arg, bool all unused_arg)
 {
 }
 
-void task_vault_doubt(struct task_runner *tr unused_arg)
+void task_vault_verify_soon(struct task_runner *tr unused_arg)
 {
     seen.doubts++;
 }
@@ -55,8 +55,8 @@ const struct vault_config *vault_config_of(const struct vault *v unused_arg)
     return &config;
 }
 
-int vault_send(struct vault *v unused_arg, const struct vault_ask *q, const char *token,
-               const char *ns unused_arg, remote_answer_cb answer, void *user,
+int vault_send(struct vault *v unused_arg, const struct vault_request *q, const char *token,
+               const char *ns unused_arg, remote_response_cb answer, void *user,
                struct remote_call **ret unused_arg)
 {
     snprintf(seen.asked, sizeof(seen.asked), "%s %s", q->method, q->path);
@@ -87,18 +87,18 @@ struct slot *slot_release(struct slot *s)
     return NULL;
 }
 
-const struct template_asker *template_watch_asker(const struct template_watch *w unused_arg)
+const struct template_reader *template_watch_reader(const struct template_watch *w unused_arg)
 {
     return &who;
 }
 
-void template_watch_answer(struct template_watch *w unused_arg, struct str json)
+void template_watch_publish(struct template_watch *w unused_arg, struct str json)
 {
     seen.answers++;
     snprintf(seen.answer, sizeof(seen.answer), "%.*s", STR_ARG(json));
 }
 
-void template_watch_trouble(struct template_watch *w unused_arg, const char *text)
+void template_watch_set_error(struct template_watch *w unused_arg, const char *text)
 {
     snprintf(seen.trouble, sizeof(seen.trouble), "%s", text);
 }
@@ -123,17 +123,17 @@ static struct vault_access access_block = {.cluster = "default"};
 static const struct task task = {.name = "t", .vault = &access_block};
 static struct client_env env;
 static struct allocation alloc = {.id = {{1}}, .ns = "default"};
-static struct task_home home = {.env = &env, .alloc = &alloc};
-static struct task_runner runner = {.home = &home, .task = &task, .tokens.all = {tokens, 1}};
-static const struct template_place place = {.env = &env};
+static struct alloc_context home = {.env = &env, .alloc = &alloc};
+static struct task_runner runner = {.ctx = &home, .task = &task, .tokens.all = {tokens, 1}};
+static const struct source_context place = {.env = &env};
 
 static struct template_watch *begin(const char *key)
 {
     static struct template_watch w;
     struct err err = {0};
-    w = (struct template_watch){.source = &template_source_vault, .place = &place, .key = key};
+    w = (struct template_watch){.source = &template_source_vault, .context = &place, .key = key};
     memset(&seen, 0, sizeof(seen));
-    who = (struct template_asker){.alloc = &alloc, .task = &task, .tr = &runner};
+    who = (struct template_reader){.alloc = &alloc, .task = &task, .tr = &runner};
     assert_int_equal(template_source_vault.begin(&w, &err), 0);
     return &w;
 }
@@ -196,7 +196,7 @@ static void a_request_waits_for_a_slot_and_holds_it_until_the_answer(void **stat
     time_comes();
     assert_string_equal(seen.asked, "");
     seen.slots_are_taken = false;
-    seen.grant(w->own, NULL);
+    seen.grant(w->state, NULL);
     vault_says(403, DENIED);
     assert_int_equal(seen.slots, 1);
     vault_says(200, "{\"data\":{\"a\":\"b\"}}");
@@ -440,9 +440,9 @@ static void names_and_certificates_are_answers_too(void **state)
 static void what_no_try_would_mend_fails_at_once(void **state)
 {
     static const struct task plain = {.name = "t"};
-    struct template_watch w = {.place = &place, .key = "secret kv/x"};
+    struct template_watch w = {.context = &place, .key = "secret kv/x"};
     struct err err = {0};
-    who = (struct template_asker){.task = &plain, .tr = &runner};
+    who = (struct template_reader){.task = &plain, .tr = &runner};
     assert_int_equal(template_source_vault.begin(&w, &err), -EOPNOTSUPP);
     assert_string_equal(err.text, "the task has no vault block");
     who.task = &task;
@@ -457,8 +457,8 @@ static void what_no_try_would_mend_fails_at_once(void **state)
 
 static int try_key(const char *key, const char *ns, struct err *err)
 {
-    struct template_watch w = {.place = &place, .key = key};
-    who = (struct template_asker){.alloc = &alloc, .task = &task, .tr = &runner};
+    struct template_watch w = {.context = &place, .key = key};
+    who = (struct template_reader){.alloc = &alloc, .task = &task, .tr = &runner};
     access_block.ns = ns;
     int r = template_source_vault.begin(&w, err);
     if (r == 0)

@@ -13,7 +13,7 @@ static int read_query(struct arena *a, const char *const *w, struct nomad_query 
     struct strs words = {0};
     for (size_t i = 0; i < 4 && w[i]; i++)
         strs_add(a, &words, w[i]);
-    return nomad_query_read(a, &words, "own", q, err);
+    return nomad_query_parse(a, &words, "own", q, err);
 }
 
 static void a_key_is_a_question(void **state)
@@ -75,7 +75,7 @@ static void check_answer(const char *function, const char *arg, const void *repl
     struct nomad_query q;
     struct err err = {0};
     assert_int_equal(read_query(a, (const char *const[4]){function, arg}, &q, &err), 0);
-    assert_int_equal(nomad_query_answer(&q, reply, &b), 0);
+    assert_int_equal(nomad_query_to_json(&q, reply, &b), 0);
     if (!strstr(b.p, want))
         fail_msg("%s", b.p);
 }
@@ -110,8 +110,8 @@ static const char *listed(struct arena *a, const char *const words[4], const str
     struct val list;
     assert_int_equal(read_query(a, words, &q, NULL), 0);
     q.job = "own";
-    assert_int_equal(nomad_query_answer(&q, &(struct services_reply){.services = *services}, &json),
-                     0);
+    assert_int_equal(
+        nomad_query_to_json(&q, &(struct services_reply){.services = *services}, &json), 0);
     assert_int_equal(val_from_json(a, buf_str(&json), &list, NULL), 0);
     for (size_t i = 0; i < list.list.n; i++)
         buf_addz(&ids, val_text_at(list.list.items[i], "ID"));
@@ -151,7 +151,7 @@ static const char *consul_scope(struct arena *a, const char *consul_ns, const ch
     objs_add(a, &job.task_groups, &group);
     if (has_identity)
         objs_add(a, &task.identities, &identity);
-    template_source_consul.scope(&(struct template_asker){.alloc = &alloc, .task = &task}, "key k",
+    template_source_consul.scope(&(struct template_reader){.alloc = &alloc, .task = &task}, "key k",
                                  &scope);
     return arena_strdup(a, scope.p);
 }

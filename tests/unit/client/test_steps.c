@@ -12,7 +12,7 @@ enum how { FINE, FAILS, WAITS, WAITS_AND_FAILS };
 
 /* What each row does, and what has been done: "b0 b1 u1 u0". */
 struct life {
-    struct steps s;
+    struct hooks s;
     enum how begin[ROWS], undo[ROWS];
     bool waiting[ROWS];
     char said[200];
@@ -27,11 +27,11 @@ static void say(struct life *l, char what, int row)
 static int do_as_told(struct life *l, enum how how, int row, struct err *err)
 {
     l->waiting[row] = how >= WAITS;
-    return l->waiting[row] ? STEP_WAITS : how == FAILS ? err_set(err, -EIO, "row %d", row) : 0;
+    return l->waiting[row] ? HOOK_WAITS : how == FAILS ? err_set(err, -EIO, "row %d", row) : 0;
 }
 
 #define ROW(i, is_each)                                                                            \
-    static int begin_##i(void *of, struct step_failure *f)                                         \
+    static int begin_##i(void *of, struct hook_failure *f)                                         \
     {                                                                                              \
         struct life *l = of;                                                                       \
         say(l, 'b', i);                                                                            \
@@ -50,8 +50,8 @@ static int do_as_told(struct life *l, enum how how, int row, struct err *err)
         say(l, 'u', i);                                                                            \
         return do_as_told(l, l->undo[i], i, err);                                                  \
     }                                                                                              \
-    static const struct step row_##i = {.name = #i,                                                \
-                                        .each = (is_each),                                         \
+    static const struct hook row_##i = {.name = #i,                                                \
+                                        .per_attempt = (is_each),                                  \
                                         .begin = begin_##i,                                        \
                                         .cancel = cancel_##i,                                      \
                                         .undo = undo_##i};
@@ -62,14 +62,14 @@ ROW(2, false)
 ROW(3, true)
 ROW(4, true)
 
-static const struct step *const rows[] = {&row_0, &row_1, &row_2, &row_3, &row_4, NULL};
+static const struct hook *const rows[] = {&row_0, &row_1, &row_2, &row_3, &row_4, NULL};
 
 static void on_ready(void *of)
 {
     say(of, 'R', 0);
 }
 
-static void on_failed(void *of, const struct step *step, const struct step_failure *f)
+static void on_failed(void *of, const struct hook *step, const struct hook_failure *f)
 {
     char text[20];
     snprintf(text, sizeof(text), "row %s", step->name);
@@ -89,23 +89,23 @@ static void go_on(struct life *l)
     for (int i = 0; i < ROWS; i++) {
         if (!l->waiting[i])
             continue;
-        enum how how = l->s.doing == STEPS_UNDO ? l->undo[i] : l->begin[i];
-        struct step_failure f = {0};
+        enum how how = l->s.phase == HOOKS_UNDO ? l->undo[i] : l->begin[i];
+        struct hook_failure f = {0};
         int r = how == WAITS_AND_FAILS ? err_set(&f.err, -EIO, "row %d", i) : 0;
         l->waiting[i] = false;
-        steps_went(&l->s, r, &f);
+        hooks_complete(&l->s, r, &f);
         i = -1;
     }
 }
 
 static struct life begin(enum how all)
 {
-    static const struct steps_ops ops = {
+    static const struct hooks_ops ops = {
         .ready = on_ready, .failed = on_failed, .undone = on_undone};
     struct life l = {0};
     for (int i = 0; i < ROWS; i++)
         l.begin[i] = l.undo[i] = all;
-    steps_init(&l.s, rows, &ops, NULL, false);
+    hooks_init(&l.s, rows, &ops, NULL, false);
     return l;
 }
 
@@ -119,21 +119,21 @@ static void attempts_repeat_what_is_done_each_time(void **state)
 {
     for (enum how how = FINE; how <= WAITS; how += WAITS) {
         struct life l = begin(how);
-        l.s.of = &l;
-        steps_begin(&l.s);
+        l.s.owner = &l;
+        hooks_begin(&l.s);
         go_on(&l);
         SAID(&l, "b0 b1 b2 b3 b4 R0");
-        assert_true(steps_are_done_once(&l.s));
-        steps_undo(&l.s, false);
+        assert_true(hooks_setup_done(&l.s));
+        hooks_undo(&l.s, false);
         go_on(&l);
         SAID(&l, "u4 u3 u1 U0");
-        steps_begin(&l.s);
+        hooks_begin(&l.s);
         go_on(&l);
         SAID(&l, "b1 b3 b4 R0");
-        steps_undo(&l.s, true);
+        hooks_undo(&l.s, true);
         go_on(&l);
         SAID(&l, "u4 u3 u2 u1 u0 U1");
-        steps_undo(&l.s, true);
+        hooks_undo(&l.s, true);
         SAID(&l, "U1");
     }
 }
@@ -146,12 +146,12 @@ static void a_failure_in_any_row_undoes_what_began(void **state)
     for (int bad = 0; bad < ROWS; bad++)
         for (enum how how = FAILS; how <= WAITS_AND_FAILS; how += 2) {
             struct life l = begin(FINE);
-            l.s.of = &l;
+            l.s.owner = &l;
             l.begin[bad] = how;
-            steps_begin(&l.s);
+            hooks_begin(&l.s);
             go_on(&l);
             SAID(&l, said[bad]);
-            steps_undo(&l.s, true);
+            hooks_undo(&l.s, true);
             SAID(&l, later[bad]);
         }
 }
@@ -161,11 +161,11 @@ static void what_cannot_be_undone_keeps_no_other_from_it(void **state)
     for (int bad = 0; bad < ROWS; bad++)
         for (enum how how = FAILS; how <= WAITS_AND_FAILS; how += 2) {
             struct life l = begin(FINE);
-            l.s.of = &l;
+            l.s.owner = &l;
             l.undo[bad] = how;
-            steps_begin(&l.s);
+            hooks_begin(&l.s);
             SAID(&l, "b0 b1 b2 b3 b4 R0");
-            steps_undo(&l.s, true);
+            hooks_undo(&l.s, true);
             go_on(&l);
             SAID(&l, "u4 u3 u2 u1 u0 X1");
         }
@@ -178,34 +178,34 @@ static void what_is_not_wanted_any_more_is_cancelled_in_any_row(void **state)
                                            "b0 b1 b2 b3 b4 c4 u4 u3 u1 U0"};
     for (int slow = 0; slow < ROWS; slow++) {
         struct life l = begin(FINE);
-        l.s.of = &l;
+        l.s.owner = &l;
         l.begin[slow] = WAITS;
-        steps_begin(&l.s);
-        steps_undo(&l.s, false);
+        hooks_begin(&l.s);
+        hooks_undo(&l.s, false);
         SAID(&l, said[slow]);
     }
 }
 
 static void what_cannot_be_cancelled_ends_first(void **state)
 {
-    struct step slow = row_1;
-    const struct step *const table[] = {&row_0, &slow, &row_2, NULL};
+    struct hook slow = row_1;
+    const struct hook *const table[] = {&row_0, &slow, &row_2, NULL};
     struct life l = begin(FINE);
     slow.cancel = NULL;
-    l.s.of = &l;
-    l.s.rows = table;
+    l.s.owner = &l;
+    l.s.table = table;
     for (int fails = 0; fails < 2; fails++) {
         l.begin[1] = fails ? WAITS_AND_FAILS : WAITS;
-        steps_begin(&l.s);
-        steps_undo(&l.s, false);
+        hooks_begin(&l.s);
+        hooks_undo(&l.s, false);
         SAID(&l, fails ? "b1" : "b0 b1");
-        steps_undo(&l.s, fails);
+        hooks_undo(&l.s, fails);
         go_on(&l);
         SAID(&l, fails ? "u1 u0 U1" : "u1 U0");
     }
-    steps_begin(&l.s);
-    steps_undo(&l.s, false);
-    steps_begin(&l.s);
+    hooks_begin(&l.s);
+    hooks_undo(&l.s, false);
+    hooks_begin(&l.s);
     l.begin[1] = FINE;
     go_on(&l);
     SAID(&l, "b0 b1 u1 b1 b2 R0");
@@ -214,11 +214,11 @@ static void what_cannot_be_cancelled_ends_first(void **state)
 static void the_next_attempt_waits_until_the_last_is_undone(void **state)
 {
     struct life l = begin(FINE);
-    l.s.of = &l;
+    l.s.owner = &l;
     l.undo[3] = WAITS;
-    steps_begin(&l.s);
-    steps_undo(&l.s, false);
-    steps_begin(&l.s);
+    hooks_begin(&l.s);
+    hooks_undo(&l.s, false);
+    hooks_begin(&l.s);
     SAID(&l, "b0 b1 b2 b3 b4 R0 u4 u3");
     go_on(&l);
     SAID(&l, "u1 b1 b3 b4 R0");
@@ -227,41 +227,41 @@ static void the_next_attempt_waits_until_the_last_is_undone(void **state)
 /* An agent that restarts while an image is on its way need not fetch the artifacts again. */
 static void what_has_no_begin_is_not_waited_for(void **state)
 {
-    const struct step only_started = {.name = "2"};
-    const struct step *const table[] = {&row_0, &row_1, &only_started, NULL};
+    const struct hook only_started = {.name = "2"};
+    const struct hook *const table[] = {&row_0, &row_1, &only_started, NULL};
     struct life l = begin(FINE);
-    l.s.of = &l;
-    l.s.rows = table;
-    assert_false(steps_are_done_once(&l.s));
+    l.s.owner = &l;
+    l.s.table = table;
+    assert_false(hooks_setup_done(&l.s));
     l.begin[1] = WAITS;
-    steps_begin(&l.s);
-    assert_true(steps_are_done_once(&l.s));
+    hooks_begin(&l.s);
+    assert_true(hooks_setup_done(&l.s));
 }
 
 static void an_attempt_begins_though_the_last_could_not_be_undone_yet(void **state)
 {
     struct life l = begin(FINE);
-    l.s.of = &l;
+    l.s.owner = &l;
     l.undo[3] = WAITS;
-    steps_begin(&l.s);
-    steps_undo(&l.s, false);
-    steps_begin(&l.s);
+    hooks_begin(&l.s);
+    hooks_undo(&l.s, false);
+    hooks_begin(&l.s);
     l.waiting[3] = false;
-    steps_went(&l.s, -ECONNRESET, NULL);
+    hooks_complete(&l.s, -ECONNRESET, NULL);
     SAID(&l, "b0 b1 b2 b3 b4 R0 u4 u3 b1 b3 b4 R0");
     l.undo[3] = FINE;
-    steps_undo(&l.s, true);
+    hooks_undo(&l.s, true);
     SAID(&l, "u4 u3 u2 u1 u0 U1");
 }
 
 static void an_end_that_comes_while_an_attempt_is_undone_undoes_all(void **state)
 {
     struct life l = begin(FINE);
-    l.s.of = &l;
+    l.s.owner = &l;
     l.undo[1] = WAITS;
-    steps_begin(&l.s);
-    steps_undo(&l.s, false);
-    steps_undo(&l.s, true);
+    hooks_begin(&l.s);
+    hooks_undo(&l.s, false);
+    hooks_undo(&l.s, true);
     go_on(&l);
     SAID(&l, "b0 b1 b2 b3 b4 R0 u4 u3 u1 u2 u0 U1");
 }

@@ -28,12 +28,12 @@ static void a_lack_of_descriptors_delays_a_connection_without_spinning(void **st
     struct task task = {.name = "t",
                         .driver = "raw_exec",
                         .identity = &(struct identity){.name = IDENTITY_DEFAULT, .env = true}};
-    struct task_home home = {.env = &env, .dir.path = rig.dir};
+    struct alloc_context home = {.env = &env, .dir.path = rig.dir};
     const struct user_ids ids = {.uid = geteuid(), .gid = getegid()};
-    struct task_runner tr = {.home = &home, .task = &task, .user = &ids};
+    struct task_runner tr = {.ctx = &home, .task = &task, .user = &ids};
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     assert_int_equal(task_runner_make_directory(&tr, NULL), 0);
-    assert_int_equal(step_api.begin(&tr, NULL), 0);
+    assert_int_equal(hook_api.begin(&tr, NULL), 0);
     snprintf(address.sun_path, sizeof(address.sun_path), "%s/t/secrets/" TASK_API_SOCKET, rig.dir);
     cleanup_fd int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     assert_int_equal(connect(fd, (const void *)&address, sizeof(address)), 0);
@@ -48,7 +48,7 @@ static void a_lack_of_descriptors_delays_a_connection_without_spinning(void **st
     assert_int_equal(poll(&events, 1, 0), 0);
 
     rig_wait(&rig, served);
-    assert_int_equal(step_api.undo(&tr, NULL), 0);
+    assert_int_equal(hook_api.undo(&tr, NULL), 0);
     rig_stop(&rig);
 }
 

@@ -32,22 +32,23 @@ static void query_vault(struct arena *a, const struct row *row, const struct str
                                  : is_certificate || pairs.n ? VAULT_WRITE
                                                              : VAULT_READ;
     const struct vault_mount mount = {"kv/", true};
-    struct vault_ask q;
-    struct vault_answer answer;
+    struct vault_request q;
+    struct vault_response answer;
     const bool in_kv = has_prefix(words->items[1], "kv/");
-    assert_int_equal(vault_ask_secret(a, verb, words->items[1],
-                                      in_kv ? &mount : &(struct vault_mount){0}, &pairs, &q, NULL),
+    assert_int_equal(vault_request_secret(a, verb, words->items[1],
+                                          in_kv ? &mount : &(struct vault_mount){0}, &pairs, &q,
+                                          NULL),
                      0);
     assert_string_equal(arena_printf(a, "%s %s " STR_FMT, q.method, q.path, STR_ARG(q.body)),
                         row->request);
-    assert_int_equal(vault_read(a, *row->body ? 200 : 204, response_body(a, row), &answer, NULL),
-                     0);
+    assert_int_equal(
+        vault_response_parse(a, *row->body ? 200 : 204, response_body(a, row), &answer, NULL), 0);
     if (is_list)
-        vault_show_names(&answer, ret);
+        vault_format_names(&answer, ret);
     else if (is_certificate)
-        vault_show_certificate(&answer, ret);
+        vault_format_certificate(&answer, ret);
     else
-        vault_show_secret(&answer, ret);
+        vault_format_secret(&answer, ret);
 }
 
 static void query_consul(struct arena *a, const struct row *row, const struct strs *words,
@@ -55,15 +56,15 @@ static void query_consul(struct arena *a, const struct row *row, const struct st
 {
     struct consul_query q;
     struct err err = {0};
-    if (consul_query_read(a, words, &q, &err) < 0 ||
-        consul_query_answer(&q, 200, response_body(a, row), ret, &err) < 0)
+    if (consul_query_parse(a, words, &q, &err) < 0 ||
+        consul_query_result(&q, 200, response_body(a, row), ret, &err) < 0)
         fail_msg("%s: %s", row->template, err.text);
     assert_string_equal(q.path, row->request);
 }
 
 static const struct render_result *render(struct arena *a, struct render_template *t)
 {
-    struct render_order order = {0};
+    struct render_request order = {0};
     struct render_reply reply = {0};
     assert_int_equal(objs_add(a, &order.templates, t), 0);
     assert_int_equal(render_all(a, &order, &reply), 0);
@@ -77,7 +78,7 @@ static void check_row(void **state)
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf json = {0};
     struct render_template t = {.text = str_of(row->template)};
-    struct render_answer answer = {0};
+    struct render_value answer = {0};
     const struct render_result *result = render(a, &t);
     if (row->request) {
         struct strs words = {0};
@@ -86,7 +87,7 @@ static void check_row(void **state)
         assert_int_equal(template_key_args(a, answer.key, &words), 0);
         (*row->request == '/' ? query_consul : query_vault)(a, row, &words, &json);
         answer.text = buf_str(&json);
-        assert_int_equal(objs_add(a, &t.answers, &answer), 0);
+        assert_int_equal(objs_add(a, &t.values, &answer), 0);
         result = render(a, &t);
     }
     if (*row->output == '!') {

@@ -98,7 +98,7 @@ static void a_restart_is_all_of_it_and_the_longest_splay_counts(void **state)
 {
     struct change_plan p = {0};
     changes_add(&p, &(struct template){.change_mode = "noop", .splay = NSEC_HOUR});
-    assert_false(changes_say(&p));
+    assert_false(changes_need_notice(&p));
     assert_int_equal(p.splay, 0);
     changes_add(&p, &(struct template){.change_mode = "signal", .change_signal = "SIGHUP"});
     changes_add(&p, &(struct template){.change_mode = "signal", .change_signal = "SIGHUP"});
@@ -114,34 +114,38 @@ static void a_task_that_hears_of_any_change_at_once_does_not_wait_for_its_turn(v
 {
     struct change_plan p = {0};
     changes_add(&p, &(struct template){.change_mode = "noop"});
-    assert_false(changes_take_turns(&p));
+    assert_false(changes_need_slot(&p));
     changes_add(&p, &(struct template){.change_mode = "restart", .rolling = true});
-    assert_true(changes_take_turns(&p));
+    assert_true(changes_need_slot(&p));
     changes_add(&p, &(struct template){.change_mode = "script"});
-    assert_false(changes_take_turns(&p));
+    assert_false(changes_need_slot(&p));
 }
 
 /* Of one allocation, from the first change to the agent after the next. */
 static void a_turn_is_asked_for_used_once_and_given_back(void **state)
 {
     const struct {
-        struct own_turn own;
-        struct turn_facts facts;
-        enum turn_step step;
+        struct restart_slot_state own;
+        struct restart_slot_inputs facts;
+        enum restart_slot_action step;
     } rows[] = {
-        {{0}, {.well = true}, TURN_RESTS},
-        {{0}, {.wanted = true}, TURN_ASKS},
-        {{.asked = 5}, {.wanted = true}, TURN_RESTS},
-        {{.asked = 5}, {.wanted = true, .given = 4}, TURN_RESTS}, /* that was another change */
-        {{.asked = 5}, {.wanted = true, .given = 5}, TURN_COMES},
-        {{.asked = 5, .used = true}, {.begins = true, .given = 5, .well = true}, TURN_RESTS},
-        {{.asked = 5, .used = true}, {.given = 5}, TURN_RESTS},
-        {{.asked = 5, .used = true}, {.wanted = true, .given = 5}, TURN_ASKS},
-        {{.asked = 5, .used = true}, {.given = 5, .well = true}, TURN_ENDS},
-        {{.asked = 5}, {0}, TURN_ENDS}, /* the value has changed back */
+        {{0}, {.healthy = true}, RESTART_SLOT_NO_ACTION},
+        {{0}, {.wanted = true}, RESTART_SLOT_REQUEST},
+        {{.request = 5}, {.wanted = true}, RESTART_SLOT_NO_ACTION},
+        {{.request = 5},
+         {.wanted = true, .granted = 4},
+         RESTART_SLOT_NO_ACTION}, /* that was another change */
+        {{.request = 5}, {.wanted = true, .granted = 5}, RESTART_SLOT_USE},
+        {{.request = 5, .used = true},
+         {.begins = true, .granted = 5, .healthy = true},
+         RESTART_SLOT_NO_ACTION},
+        {{.request = 5, .used = true}, {.granted = 5}, RESTART_SLOT_NO_ACTION},
+        {{.request = 5, .used = true}, {.wanted = true, .granted = 5}, RESTART_SLOT_REQUEST},
+        {{.request = 5, .used = true}, {.granted = 5, .healthy = true}, RESTART_SLOT_RELEASE},
+        {{.request = 5}, {0}, RESTART_SLOT_RELEASE}, /* the value has changed back */
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-        assert_int_equal(turn_next(&rows[i].own, &rows[i].facts), rows[i].step);
+        assert_int_equal(restart_slot_decide(&rows[i].own, &rows[i].facts), rows[i].step);
 }
 
 /* ---- keys ---- */
@@ -149,7 +153,7 @@ static void a_turn_is_asked_for_used_once_and_given_back(void **state)
 static struct template_watch *watched;
 static int begun, ended;
 
-static void scope(const struct template_asker *who, const char *key, struct buf *b)
+static void scope(const struct template_reader *who, const char *key, struct buf *b)
 {
     buf_addz(b, who->region);
 }
@@ -174,12 +178,12 @@ static const struct template_source *const sources[] = {&source, NULL};
 
 struct asker {
     struct key_user user;
-    struct template_asker who;
+    struct template_reader who;
     int news;
     bool leaves;
 };
 
-static const struct template_asker *who_asks(struct key_user *u)
+static const struct template_reader *who_asks(struct key_user *u)
 {
     return &container_of(u, struct asker, user)->who;
 }
@@ -195,14 +199,14 @@ static void on_news(struct key_user *u)
 static struct asker asker(const char *region)
 {
     static const struct allocation alloc = {.ns = "a"};
-    return (struct asker){.user = {.who = who_asks, .news = on_news},
+    return (struct asker){.user = {.reader = who_asks, .changed = on_news},
                           .who = {.alloc = &alloc, .region = region}};
 }
 
 static void one_watch_serves_all_who_ask_the_same(void **state)
 {
     struct err err = {0};
-    struct template_keys *all = template_keys_new(&(struct template_place){0}, sources);
+    struct template_keys *all = template_keys_new(&(struct source_context){0}, sources);
     struct asker a = asker("r1"), b = asker("r1"), c = asker("r2");
     begun = ended = 0;
     assert_int_equal(template_key_use(all, "say x", &a.user, &err), 0);
@@ -211,19 +215,19 @@ static void one_watch_serves_all_who_ask_the_same(void **state)
     assert_int_equal(begun, 1);
     assert_int_equal(template_key_use(all, "say x", &c.user, &err), 0);
     assert_int_equal(begun, 2);
-    assert_null(template_key_answer(&a.user).p);
-    template_watch_trouble(first, "closed");
-    assert_string_equal(template_key_trouble(&b.user), "closed");
-    template_watch_answer(first, str_of("1"));
-    template_watch_answer(first, str_of("1"));
+    assert_null(template_key_value(&a.user).p);
+    template_watch_set_error(first, "closed");
+    assert_string_equal(template_key_error(&b.user), "closed");
+    template_watch_publish(first, str_of("1"));
+    template_watch_publish(first, str_of("1"));
     assert_true(a.news == 1 && b.news == 1 && c.news == 0);
-    assert_string_equal(template_key_trouble(&b.user), "");
-    assert_string_equal(template_key_answer(&b.user).p, "1");
-    assert_ptr_equal(template_watch_asker(first), &a.who);
+    assert_string_equal(template_key_error(&b.user), "");
+    assert_string_equal(template_key_value(&b.user).p, "1");
+    assert_ptr_equal(template_watch_reader(first), &a.who);
     template_key_drop(&a.user);
-    assert_ptr_equal(template_watch_asker(first), &b.who);
+    assert_ptr_equal(template_watch_reader(first), &b.who);
     b.leaves = true; /* the last one, from inside */
-    template_watch_answer(first, str_of("2"));
+    template_watch_publish(first, str_of("2"));
     assert_true(b.news == 2 && ended == 1);
     template_key_drop(&b.user);
     template_key_drop(&c.user);
@@ -234,13 +238,13 @@ static void one_watch_serves_all_who_ask_the_same(void **state)
 static void what_nobody_answers_is_refused(void **state)
 {
     struct err err = {0};
-    struct template_keys *all = template_keys_new(&(struct template_place){0}, sources);
+    struct template_keys *all = template_keys_new(&(struct source_context){0}, sources);
     struct asker a = asker("r1");
     begun = ended = 0;
     assert_int_equal(template_key_use(all, "ask x", &a.user, &err), -EOPNOTSUPP);
     assert_string_equal(err.text, "not supported: ask");
     assert_int_equal(template_key_use(all, "say no", &a.user, &err), -EINVAL);
-    assert_true(begun == 0 && ended == 0 && !a.user.of);
+    assert_true(begun == 0 && ended == 0 && !a.user.key);
     template_keys_free(all);
 }
 
@@ -270,13 +274,13 @@ static void the_arguments_of_a_secret_key_are_never_shown(void **state)
 {
     cleanup_buf struct buf shown = {0};
     struct err err = {0};
-    struct template_keys *all = template_keys_new(&(struct template_place){0}, sources);
+    struct template_keys *all = template_keys_new(&(struct source_context){0}, sources);
     struct asker a = asker("r1");
     a.user.secret = true;
     assert_int_equal(template_key_use(all, "say no", &a.user, &err), -EINVAL);
     assert_string_equal(err.text, "say [redacted]: Invalid argument");
     assert_int_equal(template_key_use(all, "say hunter2", &a.user, &err), 0);
-    template_watch_trouble(watched, "GET /hunter2: Permission denied");
+    template_watch_set_error(watched, "GET /hunter2: Permission denied");
     template_key_show(&a.user, &shown);
     assert_string_equal(shown.p, "say [redacted] (permission denied)");
     template_key_drop(&a.user);
@@ -286,22 +290,22 @@ static void the_arguments_of_a_secret_key_are_never_shown(void **state)
 static void the_watched_values_of_a_namespace_are_limited(void **state)
 {
     const size_t half = (size_t)TEMPLATE_WATCHED_MIB << 19;
-    struct template_keys *all = template_keys_new(&(struct template_place){0}, sources);
+    struct template_keys *all = template_keys_new(&(struct source_context){0}, sources);
     struct asker a = asker("r1"), b = asker("r1"), other = asker("r2");
     other.who.alloc = &(struct allocation){.ns = "b"};
     begun = ended = 0;
     assert_int_equal(template_key_use(all, "say a", &a.user, NULL), 0);
-    assert_true(template_watch_hold(watched, half));
+    assert_true(template_watch_charge(watched, half));
     assert_int_equal(template_key_use(all, "say b", &b.user, NULL), 0);
-    template_watch_answer(watched, str_of("1"));
-    assert_false(template_watch_hold(watched, half));
+    template_watch_publish(watched, str_of("1"));
+    assert_false(template_watch_charge(watched, half));
     assert_true(template_key_is_refused(&b.user) && b.news == 2 && ended == 1);
-    assert_null(template_key_answer(&b.user).p);
+    assert_null(template_key_value(&b.user).p);
     assert_int_equal(template_key_use(all, "say b", &other.user, NULL), 0);
-    assert_true(template_watch_hold(watched, half));
+    assert_true(template_watch_charge(watched, half));
     template_key_drop(&a.user);
     assert_int_equal(template_key_use(all, "say b", &a.user, NULL), 0);
-    assert_true(template_watch_hold(watched, half));
+    assert_true(template_watch_charge(watched, half));
     assert_false(template_key_is_refused(&b.user));
     template_key_drop(&a.user);
     template_key_drop(&b.user);

@@ -33,9 +33,9 @@ static void only_what_the_task_is_shown_is_asked_for(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct strs due = {0};
-    assert_false(task_shows_identities(&plain));
-    assert_false(task_shows_identities(&hidden));
-    assert_true(task_shows_identities(&task));
+    assert_false(task_exposes_identity(&plain));
+    assert_false(task_exposes_identity(&hidden));
+    assert_true(task_exposes_identity(&task));
     assert_int_equal(tokens_next(&plain, &tokens), INT64_MAX);
     assert_int_equal(tokens_due(a, &task, &(struct objs){0}, 0, &due), 0);
     assert_int_equal(due.n, 3);
@@ -54,13 +54,13 @@ static void what_the_agent_shows_for_it_is_asked_for_too(void **state)
     for (size_t i = 0; i < 3; i++) {
         const struct task t = {.templates = {&all_templates[i], 1}};
         assert_int_equal(task_has_identities(&t), i > 0);
-        assert_false(task_shows_identities(&t));
+        assert_false(task_exposes_identity(&t));
     }
     const struct task both = {.templates = {all_templates, 3}, .identities = {of_consul, 2}};
     assert_string_equal(task_identity(&both, &at)->name, "default");
     assert_string_equal(task_identity(&both, &at)->name, "consul_default");
     assert_null(task_identity(&both, &at));
-    assert_false(task_shows_identities(&both));
+    assert_false(task_exposes_identity(&both));
 }
 
 static void a_token_is_renewed_when_half_of_its_life_is_over(void **state)
@@ -100,7 +100,7 @@ static void tokens_are_in_the_environment(void **state)
 
 struct world {
     char base[64];
-    struct task_home home;
+    struct alloc_context home;
     struct user_ids user;
 };
 

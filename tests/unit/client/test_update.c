@@ -82,7 +82,7 @@ bool record_store_is_behind(struct record_store *s, const struct uuid *alloc)
     return w.is_record_behind;
 }
 
-int turn_report(struct arena *a, const struct alloc_runner *ar, struct alloc_turn **ret)
+int restart_slot_report(struct arena *a, const struct alloc_runner *ar, struct alloc_turn **ret)
 {
     return 0;
 }
@@ -91,12 +91,11 @@ static int set_up(void **state)
 {
     w = (struct world){.c.registered = true, .now = NSEC_HOUR, .call.arena = arena_new(0)};
     w.alloc.ns = "default";
-    w.ar =
-        (struct alloc_runner){.home.alloc = &w.alloc, .allocs = &w.c.allocs, .health = TRI_UNSET};
-    w.ar.home.env = &w.c.env;
+    w.ar = (struct alloc_runner){.ctx.alloc = &w.alloc, .allocs = &w.c.allocs, .health = TRI_UNSET};
+    w.ar.ctx.env = &w.c.env;
     list_init(&w.c.allocs.all);
     list_add_tail(&w.c.allocs.all, &w.ar.node);
-    return map_put(&w.c.allocs.by_id, uuid_key(&w.ar.home.id), &w.ar, NULL);
+    return map_put(&w.c.allocs.by_id, uuid_key(&w.ar.ctx.id), &w.ar, NULL);
 }
 
 static int tear_down(void **state)
@@ -110,7 +109,7 @@ static void news(int32_t status)
 {
     w.ar.client_status = status;
     w.ar.version++;
-    client_update_news(&w.ar);
+    client_update_alloc(&w.ar);
 }
 
 /* Milliseconds until the report leaves. */
@@ -140,7 +139,7 @@ static void events_wait_for_their_record_and_a_new_status_does_not(void **state)
     news(ALLOC_RUNNING); /* Neither does a health verdict. */
     assert_int_equal(send_report(), 200);
     answer(0);
-    w.ar.home.has_unreported_events = true;
+    w.ar.ctx.has_unreported_events = true;
     news(ALLOC_RUNNING);
     w.now = w.due;
     client_on_update_timer(&w.c);
@@ -192,7 +191,7 @@ static void an_end_goes_at_once_when_nothing_is_left(void **state)
     news(ALLOC_COMPLETE);
     assert_int_equal(w.due - w.now, 200 * NSEC_MSEC);
     w.ar.phase = PHASE_GONE;
-    client_update_news(&w.ar);
+    client_update_alloc(&w.ar);
     assert_int_equal(send_report(), 0);
 }
 

@@ -15,7 +15,7 @@ struct world {
     struct task_group group;
     struct task task;
     struct allocation alloc;
-    struct task_home home;
+    struct alloc_context home;
     struct task_runner tr;
 };
 
@@ -46,8 +46,8 @@ static struct world *world_new(void)
     *w = (struct world){.a = a};
     w->env.node = &w->node;
     w->alloc.name = "j.g[2]";
-    w->home = (struct task_home){.env = &w->env, .alloc = &w->alloc, .group = &w->group};
-    w->tr = (struct task_runner){.home = &w->home, .task = &w->task};
+    w->home = (struct alloc_context){.env = &w->env, .alloc = &w->alloc, .group = &w->group};
+    w->tr = (struct task_runner){.ctx = &w->home, .task = &w->task};
     add_volume(w, "db", "/srv//db/", false);
     add_volume(w, "db-log", "/srv/db/log", true);
     add_volume(w, "data[2]", "/srv/db2", false);
@@ -66,7 +66,7 @@ static const char *mount_of(const char *name, const char *source, const char *to
     const struct task_env env = {0};
     struct err err = {0};
     add_mount(w, name, source, to);
-    if (task_volumes(&w->tr, &env, w->a, &t, own_root, &err) < 0)
+    if (task_resolve_mounts(&w->tr, &env, w->a, &t, own_root, &err) < 0)
         snprintf(text, sizeof(text), "%s", err.text);
     else
         snprintf(text, sizeof(text), "%s %s%s", t.mounts->source, t.mounts->target,

@@ -52,8 +52,8 @@ static void a_program_is_told_what_nomad_tells_it(void **state)
 {
     struct arena *a = *state;
     const struct volume_record *v = sample(a);
-    const struct plugin_place place = {"/opt/plugins", "/srv", "gpu", &v->id};
-    struct maker_order o = {.verb = MAKER_MAKE, .volume = v};
+    const struct plugin_node_info place = {"/opt/plugins", "/srv", "gpu", &v->id};
+    struct backend_request o = {.verb = BACKEND_CREATE, .volume = v};
     struct strs env;
     assert_int_equal(plugin_environment(&place, &o, a, &env), 0);
     const char *const made[] = {"DHV_OPERATION=create",
@@ -71,7 +71,7 @@ static void a_program_is_told_what_nomad_tells_it(void **state)
         if (!has(&env, made[i]))
             fail_msg("%s", made[i]);
     assert_int_equal(env.n, ARRAY_LEN(made) + 1); /* and PATH */
-    o.verb = MAKER_REMOVE;
+    o.verb = BACKEND_REMOVE;
     assert_int_equal(plugin_environment(&place, &o, a, &env), 0);
     assert_true(has(&env, "DHV_OPERATION=delete"));
     assert_true(has(&env, "DHV_CREATED_PATH=/srv/data"));
@@ -81,19 +81,20 @@ static void a_program_is_told_what_nomad_tells_it(void **state)
 static void its_answer_has_a_path_or_an_error(void **state)
 {
     struct arena *a = *state;
-    struct maker_result x = {0};
+    struct backend_result x = {0};
     struct err err;
-    assert_int_equal(plugin_created(a, str_of("{\"path\": \"/x\", \"bytes\": 7}\n"), &x, &err), 0);
+    assert_int_equal(
+        plugin_parse_created(a, str_of("{\"path\": \"/x\", \"bytes\": 7}\n"), &x, &err), 0);
     assert_string_equal(x.path, "/x");
     assert_int_equal(x.capacity, 7);
-    assert_int_equal(plugin_created(a, str_of("{\"path\": \"x\"}"), &x, &err), -EINVAL);
-    assert_int_equal(plugin_created(a, str_of("{\"path\": \"/x\", \"bytes\": -1}"), &x, &err),
+    assert_int_equal(plugin_parse_created(a, str_of("{\"path\": \"x\"}"), &x, &err), -EINVAL);
+    assert_int_equal(plugin_parse_created(a, str_of("{\"path\": \"/x\", \"bytes\": -1}"), &x, &err),
                      -EINVAL);
-    assert_int_equal(plugin_created(a, str_of("done"), &x, &err), -EINVAL);
-    assert_int_equal(plugin_created(a, str_of(""), &x, &err), -EINVAL);
-    assert_string_equal(plugin_error(a, str_of("{\"error\": \"full\"}")), "full");
-    assert_null(plugin_error(a, str_of("{}")));
-    assert_null(plugin_error(a, str_of("full")));
+    assert_int_equal(plugin_parse_created(a, str_of("done"), &x, &err), -EINVAL);
+    assert_int_equal(plugin_parse_created(a, str_of(""), &x, &err), -EINVAL);
+    assert_string_equal(plugin_parse_error(a, str_of("{\"error\": \"full\"}")), "full");
+    assert_null(plugin_parse_error(a, str_of("{}")));
+    assert_null(plugin_parse_error(a, str_of("full")));
 }
 
 static void its_version_is_that_of_an_attribute(void **state)
@@ -101,10 +102,10 @@ static void its_version_is_that_of_an_attribute(void **state)
     struct arena *a = *state;
     struct err err;
     const char *v;
-    assert_int_equal(plugin_version(a, str_of("{\"version\": \"v1.2-rc1+b\"}"), &v, &err), 0);
+    assert_int_equal(plugin_parse_version(a, str_of("{\"version\": \"v1.2-rc1+b\"}"), &v, &err), 0);
     assert_string_equal(v, "1.2.0-rc1+b");
-    assert_int_equal(plugin_version(a, str_of("{\"version\": \"new\"}"), &v, &err), -EINVAL);
-    assert_int_equal(plugin_version(a, str_of("{}"), &v, &err), -EINVAL);
+    assert_int_equal(plugin_parse_version(a, str_of("{\"version\": \"new\"}"), &v, &err), -EINVAL);
+    assert_int_equal(plugin_parse_version(a, str_of("{}"), &v, &err), -EINVAL);
     assert_true(plugin_name_is_valid("zfs"));
     const char *const bad[] = {"", ".hidden", "..", "a/b", "/bin/sh", NULL};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++)
@@ -118,7 +119,7 @@ static int owner_of(struct arena *a, const char *key, const char *value, struct 
     struct smap m = {0};
     struct err err;
     smap_set(a, &m, key, value);
-    return volume_owner_of(&m, ret, &err);
+    return volume_owner_parse(&m, ret, &err);
 }
 
 static void the_owner_of_a_directory_is_as_its_parameters_say(void **state)
@@ -126,7 +127,7 @@ static void the_owner_of_a_directory_is_as_its_parameters_say(void **state)
     struct arena *a = *state;
     struct volume_owner o;
     struct smap none = {0};
-    assert_int_equal(volume_owner_of(&none, &o, NULL), 0);
+    assert_int_equal(volume_owner_parse(&none, &o, NULL), 0);
     assert_int_equal(o.mode, 0700);
     assert_true(o.uid == (uid_t)-1);
     assert_int_equal(owner_of(a, "mode", "2770", &o), 0);
@@ -142,12 +143,12 @@ static void the_owner_of_a_directory_is_as_its_parameters_say(void **state)
             fail_msg("%s = %s", bad[i][0], bad[i][1]);
 }
 
-static int make(struct arena *a, const struct maker_order *o, enum maker_verb verb,
-                struct maker_result *ret, struct err *err)
+static int make(struct arena *a, const struct backend_request *o, enum backend_verb verb,
+                struct backend_result *ret, struct err *err)
 {
-    struct maker_order next = *o;
+    struct backend_request next = *o;
     next.verb = verb;
-    return volume_maker_mkdir.run(&next, a, ret, err);
+    return volume_backend_mkdir.run(&next, a, ret, err);
 }
 
 static void a_directory_is_made_kept_and_put_aside(void **state)
@@ -159,22 +160,22 @@ static void a_directory_is_made_kept_and_put_aside(void **state)
     struct volume_record *v = sample(a);
     v->parameters = (struct smap){0};
     assert_non_null(mkdtemp(base));
-    const struct maker_order o = {.volume = v, .volumes_dir = base};
-    struct maker_result x = {0};
-    assert_int_equal(make(a, &o, MAKER_MAKE, &x, &err), 0);
+    const struct backend_request o = {.volume = v, .volumes_dir = base};
+    struct backend_result x = {0};
+    assert_int_equal(make(a, &o, BACKEND_CREATE, &x, &err), 0);
     assert_int_equal(stat(x.path, &st), 0);
     assert_int_equal(st.st_mode & 07777, 0700);
     assert_true(volume_dir_is_empty(x.path));
     snprintf(file, sizeof(file), "%s/file", x.path);
     assert_int_equal(mkdir(file, 0700), 0);
-    assert_int_equal(make(a, &o, MAKER_MAKE, &x, &err), 0);
+    assert_int_equal(make(a, &o, BACKEND_CREATE, &x, &err), 0);
     assert_false(volume_dir_is_empty(x.path));
-    assert_int_equal(make(a, &o, MAKER_SNAPSHOT, &x, &err), -EINVAL); /* it has no name */
-    assert_int_equal(make(a, &o, MAKER_REMOVE, &x, &err), 0);
+    assert_int_equal(make(a, &o, BACKEND_SNAPSHOT, &x, &err), -EINVAL); /* it has no name */
+    assert_int_equal(make(a, &o, BACKEND_REMOVE, &x, &err), 0);
     assert_int_equal(stat(x.path, &st), -1);
     snprintf(file, sizeof(file), "rm -r %s", base);
     assert_int_equal(x.garbage.n, 1);
-    assert_int_equal(make(a, &o, MAKER_REMOVE, &x, &err), 0); /* gone is fine */
+    assert_int_equal(make(a, &o, BACKEND_REMOVE, &x, &err), 0); /* gone is fine */
     assert_int_equal(x.garbage.n, 1);
     assert_int_equal(system(file), 0);
 }
@@ -189,7 +190,7 @@ static void a_record_comes_back_or_is_refused(void **state)
     struct volume_record *v = sample(a), *back;
     v->phase = VOLUME_PHASE_RESTORING;
     v->snapshot = "monday";
-    record_seal(&volume_record_kind, v, &b);
+    record_serialize(&volume_record_kind, v, &b);
     assert_int_equal(volume_record_decode(a, buf_str(&b), &back, &err), 0);
     assert_true(model_equal(&volume_record_schema, v, back, true));
     for (size_t n = 0; n < b.n; n++)
@@ -198,7 +199,7 @@ static void a_record_comes_back_or_is_refused(void **state)
     assert_int_equal(volume_record_decode(a, buf_str(&b), &back, &err), -EBADMSG);
     buf_reset(&b);
     v->phase = VOLUME_PHASE_MAX;
-    record_seal(&volume_record_kind, v, &b);
+    record_serialize(&volume_record_kind, v, &b);
     assert_int_equal(volume_record_decode(a, buf_str(&b), &back, &err), -EBADMSG);
 }
 

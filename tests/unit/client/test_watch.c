@@ -109,14 +109,15 @@ static void on_news(struct watcher *w)
 
 static const char *text_of(const struct user *u)
 {
-    const struct submission_reply *reply = watch_answer(&u->w);
+    const struct submission_reply *reply = watch_response(&u->w);
     return reply ? reply->submission->source : NULL;
 }
 
 static void who_wants_the_same_shares_one_question(void **state)
 {
     struct client *x = *state;
-    struct user a = {.w.news = on_news}, b = {.w.news = on_news}, late = {.w.news = on_news};
+    struct user a = {.w.changed = on_news}, b = {.w.changed = on_news},
+                late = {.w.changed = on_news};
     assert_int_equal(watch_begin(x->all, &web, &a.w), 0);
     assert_int_equal(watch_begin(x->all, &web, &b.w), 0);
     assert_string_equal(question(x)->job_id, "web");
@@ -141,19 +142,19 @@ static void who_wants_the_same_shares_one_question(void **state)
 static void only_changes_are_news(void **state)
 {
     struct client *x = *state;
-    struct user a = {.w.news = on_news};
+    struct user a = {.w.changed = on_news};
     watch_begin(x->all, &web, &a.w);
     answer(x, 7, "one", 0);
     answer(x, 8, "one", 0); /* something else has changed */
     assert_int_equal(a.told, 1);
     answer(x, 0, NULL, 500);
     assert_string_equal(text_of(&a), "one"); /* without a leader, too */
-    assert_string_equal(watch_trouble(&a.w), "no leader");
+    assert_string_equal(watch_last_error(&a.w), "no leader");
     assert_int_equal(question(x)->c.min_query_index, 7); /* The outage ends without a change. */
     answer(x, 9, "two", 0);
     assert_int_equal(question(x)->c.min_query_index, 9);
     assert_string_equal(text_of(&a), "two");
-    assert_string_equal(watch_trouble(&a.w), "");
+    assert_string_equal(watch_last_error(&a.w), "");
     assert_int_equal(a.told, 2);
     answer(x, 3, "restored", 0); /* an older state, which is read from its beginning */
     assert_int_equal(question(x)->c.min_query_index, 0);
@@ -164,7 +165,7 @@ static void only_changes_are_news(void **state)
 static void whoever_is_told_may_end_anyone(void **state)
 {
     struct client *x = *state;
-    struct user a = {.w.news = on_news}, b = {.w.news = on_news}, c = {.w.news = on_news};
+    struct user a = {.w.changed = on_news}, b = {.w.changed = on_news}, c = {.w.changed = on_news};
     a.ends = &b.w;
     c.ends = &c.w;
     watch_begin(x->all, &other, &a.w);
@@ -195,21 +196,21 @@ static void each_asks_with_its_own_rights(void **state)
 {
     struct client *x = *state;
     struct watch_key mine = web, theirs = web;
-    struct user a = {.w = {.news = on_news, .token = token_of, .trouble = on_trouble}},
-                b = {.w = {.news = on_news}};
-    mine.as = "default/api";
+    struct user a = {.w = {.changed = on_news, .token = token_of, .error_changed = on_trouble}},
+                b = {.w = {.changed = on_news}};
+    mine.principal = "default/api";
     mine.region = "eu";
-    theirs.as = "default/db";
+    theirs.principal = "default/db";
     watch_begin(x->all, &mine, &a.w);
     assert_string_equal(question(x)->c.auth_token, "eyJ.of.task");
     assert_string_equal(question(x)->c.region, "eu");
     answer(x, 7, "one", 0);
     answer(x, 0, NULL, 403);
     assert_int_equal(troubles, 1);
-    assert_string_equal(watch_trouble(&a.w), "no leader");
+    assert_string_equal(watch_last_error(&a.w), "no leader");
     answer(x, 8, "one", 0);
     assert_int_equal(troubles, 2);
-    assert_string_equal(watch_trouble(&a.w), "");
+    assert_string_equal(watch_last_error(&a.w), "");
     watch_end(&a.w);
     watch_begin(x->all, &theirs, &b.w);
     assert_null(text_of(&b));
@@ -220,7 +221,7 @@ static void each_asks_with_its_own_rights(void **state)
 static void answers_of_servers_that_may_be_empty_are_ignored(void **state)
 {
     struct client *x = *state;
-    struct user a = {.w.news = on_news};
+    struct user a = {.w.changed = on_news};
     assert_int_equal(watch_begin(x->all, &web, &a.w), 0);
     answer(x, 7, "one", 0);
     x->env.servers_in_doubt = true;

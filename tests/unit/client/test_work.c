@@ -39,7 +39,7 @@ static void on_ended(struct client_env *env)
 /* Each letter of `namespaces` is the namespace of one work. */
 static void queue(const char *namespaces, enum work_lane lane)
 {
-    static const struct env_ops ops = {.ended = on_ended};
+    static const struct env_ops ops = {.work_done = on_ended};
     static const char *const names[] = {"a", "b", "c"};
     memset(&world, 0, sizeof(world));
     assert_int_equal(uv_loop_init(&world.loop), 0);
@@ -47,7 +47,7 @@ static void queue(const char *namespaces, enum work_lane lane)
     list_init(&world.env.works);
     for (size_t i = 0; namespaces[i]; i++) {
         world.works[i] =
-            (struct env_work){.run = run, .done = on_done, .turn = on_turn, .lane = lane};
+            (struct env_work){.run = run, .done = on_done, .prepare = on_turn, .lane = lane};
         env_work_queue_fairly(&world.env, &world.works[i], names[namespaces[i] - 'a']);
     }
 }
@@ -85,7 +85,7 @@ static void a_full_lane_does_not_delay_another(void **state)
 {
     queue("aabbccc", LANE_TREES);
     struct env_work *w = &world.works[WORKS - 1];
-    *w = (struct env_work){.run = run, .done = on_done, .turn = on_turn, .lane = LANE_TEMPLATES};
+    *w = (struct env_work){.run = run, .done = on_done, .prepare = on_turn, .lane = LANE_TEMPLATES};
     env_work_queue_fairly(&world.env, w, "a");
     assert_string_equal(world.begun, "aaba");
     finish();
@@ -95,7 +95,7 @@ static void a_full_lane_does_not_delay_another(void **state)
 
 enum { PLUGINS_PER_NAMESPACE = 32 };
 
-static void on_answer(struct client_env *env, struct network_ask *ask)
+static void on_answer(struct client_env *env, struct helper_op *ask)
 {
     *(int *)ask->user = ask->error;
     world.n_done++;
@@ -114,7 +114,7 @@ static void slow_plugins_run_concurrently_and_hold_no_thread(void **state)
 {
     char dir[] = "/tmp/work-XXXXXX";
     struct sockaddr_un at = {.sun_family = AF_UNIX};
-    struct network_ask *ask = NULL;
+    struct helper_op *ask = NULL;
     int errors[PLUGINS_PER_NAMESPACE + 1] = {0}, fds[PLUGINS_PER_NAMESPACE];
     queue("", LANE_PLUGINS);
     world.env.config.run_dir = mkdtemp(dir);
@@ -123,27 +123,27 @@ static void slow_plugins_run_concurrently_and_hold_no_thread(void **state)
     assert_int_equal(bind(listener, (void *)&at, sizeof(at)), 0);
     assert_int_equal(listen(listener, 64), 0);
     for (size_t i = 0; i < ARRAY_LEN(errors); i++) {
-        ask = network_ask_new(&world.env, &errors[i], on_answer);
+        ask = helper_op_new(&world.env, &errors[i], on_answer);
         ask->work.lane = LANE_PLUGINS;
         ask->q.verb = HELPER_LIST;
-        network_ask_send_for(&world.env, ask, &(struct allocation){.ns = "a"});
+        helper_op_send_for(&world.env, ask, &(struct allocation){.ns = "a"});
     }
     for (size_t i = 0; i < ARRAY_LEN(fds); i++)
         fds[i] = accept_request(listener);
     assert_true(ask->work.waits);
-    network_ask_withdraw(ask);
+    helper_op_cancel(ask);
 
     close(fds[0]); /* The helper has died, so that request is repeated. */
     fds[0] = accept_request(listener);
     cleanup_buf struct buf answer = {0};
-    model_encode(&helper_answer_schema, &(struct helper_answer){.answered = true}, &answer);
+    model_encode(&helper_response_schema, &(struct helper_response){.answered = true}, &answer);
     assert_int_equal(send(fds[0], answer.p, answer.n, 0), answer.n);
     while (world.n_done < 2)
         uv_run(&world.loop, UV_RUN_ONCE);
     for (size_t i = 0; i < ARRAY_LEN(errors); i++)
         assert_int_equal(errors[i], i == PLUGINS_PER_NAMESPACE ? -ECANCELED : 0);
 
-    env_works_drop(&world.env); /* A client that ends does not wait for the other answers. */
+    env_works_detach(&world.env); /* A client that ends does not wait for the other answers. */
     uv_run(&world.loop, UV_RUN_DEFAULT);
     assert_int_equal(world.n_done, 2);
     assert_int_equal(uv_loop_close(&world.loop), 0);

@@ -88,25 +88,25 @@ static void what_consul_has_lost_or_changed_is_seen(void **state)
     struct val there = read_json(a, "{" THERE "\"Tags\":[\"a\"]}");
     struct val other = read_json(a, "{" THERE "\"Tags\":[\"b\"]}");
     struct val all = read_json(a, "{\"c1\":{},\"c2\":{},\"c3\":{},\"x\":{}}");
-    assert_true(consul_service_is_there(body, there, all));
-    assert_false(consul_service_is_there(body, other, all));
-    assert_false(consul_service_is_there(body, there, read_json(a, "{\"c1\":{},\"c3\":{}}")));
-    assert_false(consul_service_is_there(body, val_null(), all));
+    assert_true(consul_service_matches(body, there, all));
+    assert_false(consul_service_matches(body, other, all));
+    assert_false(consul_service_matches(body, there, read_json(a, "{\"c1\":{},\"c3\":{}}")));
+    assert_false(consul_service_matches(body, val_null(), all));
     s.port = 81;
     consul_service_write(&s, &override);
-    assert_false(consul_service_is_there(read_json(a, override.p), there, all));
+    assert_false(consul_service_matches(read_json(a, override.p), there, all));
     /* Others may change these tags. */
     s.port = 8080;
     s.enable_tag_override = true;
     buf_reset(&override);
     consul_service_write(&s, &override);
     other = read_json(a, "{" THERE "\"EnableTagOverride\":true,\"Tags\":[\"b\"]}");
-    assert_true(consul_service_is_there(read_json(a, override.p), other, all));
+    assert_true(consul_service_matches(read_json(a, override.p), other, all));
     s.kind = "api-gateway";
     buf_reset(&override);
     consul_service_write(&s, &override);
     assert_non_null(strstr(override.p, "\"Kind\":\"api-gateway\""));
-    assert_false(consul_service_is_there(read_json(a, override.p), other, all));
+    assert_false(consul_service_matches(read_json(a, override.p), other, all));
 }
 
 static void a_check_that_the_client_runs_replaces_the_one_that_consul_ran(void **state)
@@ -122,8 +122,8 @@ static void a_check_that_the_client_runs_replaces_the_one_that_consul_ran(void *
     const char *others = "\"c2\":{\"Type\":\"ttl\"},\"c3\":{\"Type\":\"grpc\"}";
     const char *before = arena_printf(a, "{\"c1\":{\"Type\":\"http\"},%s}", others);
     const char *after = arena_printf(a, "{\"c1\":{\"Type\":\"ttl\"},%s}", others);
-    assert_false(consul_service_is_there(body, there, read_json(a, before)));
-    assert_true(consul_service_is_there(body, there, read_json(a, after)));
+    assert_false(consul_service_matches(body, there, read_json(a, before)));
+    assert_true(consul_service_matches(body, there, read_json(a, after)));
 }
 
 static void a_node_says_what_its_consul_is(void **state)

@@ -14,7 +14,7 @@ static int read_query(struct arena *a, const char *const *w, struct consul_query
     struct strs words = {0};
     for (size_t i = 0; i < 3 && w[i]; i++)
         strs_add(a, &words, w[i]);
-    return consul_query_read(a, &words, q, err);
+    return consul_query_parse(a, &words, q, err);
 }
 
 static void a_key_is_a_request(void **state)
@@ -51,7 +51,7 @@ static void a_key_is_a_request(void **state)
             fail_msg("%s: %s", all[i].words[0], err.text);
         assert_string_equal(q.path, all[i].path);
         assert_string_equal(nonull(q.ns), nonull(all[i].ns));
-        assert_int_equal(q.itself, streq(all[i].words[0], "node") && !all[i].words[1]);
+        assert_int_equal(q.is_local_node, streq(all[i].words[0], "node") && !all[i].words[1]);
         assert_int_equal(q.polled, streq(all[i].words[0], "datacenters"));
     }
 }
@@ -98,7 +98,7 @@ static void check_answer(const char *function, const char *arg, int status, cons
     struct err err = {0};
     const char *const words[3] = {function, arg};
     assert_int_equal(read_query(a, words, &q, &err), 0);
-    int r = consul_query_answer(&q, status, str_of(body), &b, &err);
+    int r = consul_query_result(&q, status, str_of(body), &b, &err);
     assert_int_equal(r, want ? 0 : -EIO);
     if (want)
         assert_string_equal(b.p, want);

@@ -102,7 +102,7 @@ static void a_lock_is_removed_only_when_nobody_holds_it(void **state)
                    released = image_lock_try(*state, "team+a:1", NULL);
     assert_true(held >= 0);
     assert_int_equal(flock(released, LOCK_UN), 0);
-    image_locks_tidy(*state);
+    image_locks_prune(*state);
     assert_int_equal(image_lock_try(*state, "team/a:1", NULL), -EAGAIN);
     assert_int_equal(fstat(released, &st), 0);
     assert_int_equal(st.st_nlink, 0);

@@ -43,7 +43,7 @@ static void each_plugin_reads_what_is_for_it(void **state unused_arg)
     assert_string_equal(cni_record_text(record, "Args"), "K=v");
     assert_input(record, 0,
                  "{\"type\":\"bridge\",\"mtu\":1400,\"name\":\"own\",\"cniVersion\":\"1.0.0\"}");
-    assert_int_equal(cni_take_result(record, str_of("{\"ips\":[]}"), NULL), 0);
+    assert_int_equal(cni_store_result(record, str_of("{\"ips\":[]}"), NULL), 0);
     assert_input(record, 1,
                  "{\"type\":\"portmap\",\"capabilities\":{\"portMappings\":true},\"name\":\"own\","
                  "\"cniVersion\":\"1.0.0\",\"prevResult\":{\"ips\":[]},\"runtimeConfig\":"
@@ -103,9 +103,9 @@ static void the_address_is_the_one_inside(void **state unused_arg)
     };
     cleanup_arena struct arena *a = arena_new(0);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        struct helper_answer x = {0};
+        struct helper_response x = {0};
         cleanup_json json_t *record = record_of(two);
-        assert_int_equal(cni_take_result(record, str_of(rows[i].result), NULL), 0);
+        assert_int_equal(cni_store_result(record, str_of(rows[i].result), NULL), 0);
         assert_int_equal(cni_addresses(record, a, &x, NULL), rows[i].address ? 0 : -ENOENT);
         assert_string_equal(nonull(x.address), nonull(rows[i].address));
         assert_string_equal(nonull(x.address6), nonull(rows[i].address6));

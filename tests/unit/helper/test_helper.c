@@ -95,7 +95,7 @@ static char *table(const char *subnet6, bool closed)
     struct buf b = {0};
     struct helper_bridge bridge = {"nomad", "172.26.64.0/20", subnet6};
     struct subnet s = parse(bridge.subnet, subnet6);
-    rules_print(&bridge, &s, &(struct rules_closure){.is_global = {false, closed}}, &b);
+    rules_print(&bridge, &s, &(struct rules_forwarding){.is_global = {false, closed}}, &b);
     return buf_steal(&b);
 }
 
@@ -168,7 +168,7 @@ static void directories_of_tasks_are_checked(void **state unused_arg)
         "/var/lib/nomad/alloc/1", "web/secrets", 1, 1000, 1000, 0700};
     struct helper_directory d = good;
     void *all[] = {&d};
-    struct helper_request q = {.verb = HELPER_HIDE, .directories = {all, 1}};
+    struct helper_request q = {.verb = HELPER_MOUNT_TMPFS, .directories = {all, 1}};
     assert_int_equal(read_back(&q), 0);
     d.path = "/etc";
     assert_int_equal(read_back(&q), -EINVAL);
@@ -178,7 +178,7 @@ static void directories_of_tasks_are_checked(void **state unused_arg)
     d = good;
     d.mb = 0;
     assert_int_equal(read_back(&q), -EINVAL);
-    q.verb = HELPER_SHOW;
+    q.verb = HELPER_UNMOUNT_TMPFS;
     assert_int_equal(read_back(&q), 0);
     q.directories.n = 0;
     assert_int_equal(read_back(&q), -EINVAL);
@@ -199,7 +199,7 @@ static void a_volume_is_checked(void **state unused_arg)
 {
     static const struct helper_volume good = {"/srv/volumes", "1", 0x40000001, 1 << 20, true};
     struct helper_volume v = good;
-    struct helper_request q = {.verb = HELPER_LIMIT, .volume = &v};
+    struct helper_request q = {.verb = HELPER_LIMIT_VOLUME, .volume = &v};
     assert_int_equal(read_back(&q), 0);
     v.bytes = -2;
     assert_int_equal(read_back(&q), -EINVAL);

@@ -24,14 +24,14 @@ static struct networks *nets;
 static struct arena *a;
 static struct helper_bridge bridge = {"nomad", "172.26.64.0/20", "fd00:a110:c8::/64"};
 
-static struct helper_answer ask(enum helper_verb verb, struct helper_bridge *b,
-                                struct helper_network *w)
+static struct helper_response ask(enum helper_verb verb, struct helper_bridge *b,
+                                  struct helper_network *w)
 {
     struct err err = {0};
-    struct helper_answer answer = {0};
+    struct helper_response answer = {0};
     void *items[] = {w};
     struct helper_request q = {.verb = verb, .bridge = b, .networks = {items, w ? 1 : 0}};
-    answer.error = networks_do(nets, &q, a, &answer, &err);
+    answer.error = networks_handle(nets, &q, a, &answer, &err);
     if (answer.error < 0)
         print_message("%s\n", err.text);
     return answer;
@@ -138,7 +138,7 @@ static void a_host_is_probed_without_a_trace(void **state unused_arg)
 static void a_mapped_port_answers_everywhere(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80), *two = network(2, 20081, 80);
-    struct helper_answer x = ask(HELPER_ADD, &bridge, one), y = ask(HELPER_ADD, &bridge, two);
+    struct helper_response x = ask(HELPER_ADD, &bridge, one), y = ask(HELPER_ADD, &bridge, two);
     assert_int_equal(x.error, 0);
     assert_int_equal(y.error, 0);
     assert_string_equal(x.interface, "eth0");
@@ -164,7 +164,7 @@ static void a_mapped_port_answers_everywhere(void **state unused_arg)
 static void a_repetition_gives_the_same(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
-    struct helper_answer x = ask(HELPER_ADD, &bridge, one), y = ask(HELPER_ADD, &bridge, one);
+    struct helper_response x = ask(HELPER_ADD, &bridge, one), y = ask(HELPER_ADD, &bridge, one);
     assert_string_equal(x.address, y.address);
     assert_string_equal(x.address6, y.address6);
     assert_int_equal(count_links(), 1);
@@ -269,13 +269,13 @@ static void elements_of_other_tables_need_no_repair(void **state unused_arg)
 static void what_dockerd_drops_goes_through(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80), *two = network(2, 20081, 80);
-    struct helper_answer x;
+    struct helper_response x;
     assert_int_equal(system("iptables -P FORWARD DROP && iptables -N DOCKER-USER && "
                             "iptables -A DOCKER-USER -j RETURN && "
                             "iptables -A FORWARD -j DOCKER-USER"),
                      0);
     x = ask(HELPER_ADD, &bridge, one);
-    assert_int_equal(x.obstacles.n, 0);
+    assert_int_equal(x.warnings.n, 0);
     ask(HELPER_ADD, &bridge, two);
     pid_t server = serve(one, 80, 'x');
     assert_int_equal(call(two, "172.26.64.1", 20080), 'x');
@@ -296,24 +296,24 @@ static void who_may_drop_packets_is_named(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
     run_nft("table inet own { chain gate { type filter hook forward priority 0; policy drop; }; }");
-    struct helper_answer x = ask(HELPER_ADD, &bridge, one);
-    assert_int_equal(x.obstacles.n, 1);
-    assert_non_null(strstr(x.obstacles.items[0], "chain \"gate\" of nftables' table \"inet own\""));
+    struct helper_response x = ask(HELPER_ADD, &bridge, one);
+    assert_int_equal(x.warnings.n, 1);
+    assert_non_null(strstr(x.warnings.items[0], "chain \"gate\" of nftables' table \"inet own\""));
     ask(HELPER_REMOVE, &bridge, one);
     run_nft("add rule inet own gate iifname nomad accept");
-    assert_int_equal(ask(HELPER_ADD, &bridge, one).obstacles.n, 1);
+    assert_int_equal(ask(HELPER_ADD, &bridge, one).warnings.n, 1);
     ask(HELPER_REMOVE, &bridge, one);
     run_nft("add rule inet own gate oifname nomad accept");
-    assert_int_equal(ask(HELPER_ADD, &bridge, one).obstacles.n, 0);
+    assert_int_equal(ask(HELPER_ADD, &bridge, one).warnings.n, 0);
     ask(HELPER_REMOVE, &bridge, one);
     run_nft("delete table inet own");
     run_nft("table inet own { chain deny { log prefix \"no: \" counter reject; }; "
             "chain gate { type filter hook forward priority 0; jump deny; }; }");
-    assert_int_equal(ask(HELPER_ADD, &bridge, one).obstacles.n, 1);
+    assert_int_equal(ask(HELPER_ADD, &bridge, one).warnings.n, 1);
     ask(HELPER_REMOVE, &bridge, one);
     run_nft("delete table inet own");
     assert_int_equal(system("iptables -A FORWARD -j REJECT"), 0);
-    assert_int_equal(ask(HELPER_ADD, &bridge, one).obstacles.n, 1);
+    assert_int_equal(ask(HELPER_ADD, &bridge, one).warnings.n, 1);
     ask(HELPER_REMOVE, &bridge, one);
     run_nft("delete table ip filter");
 }
@@ -322,11 +322,11 @@ static void who_may_drop_packets_is_named(void **state unused_arg)
 static const char *find_obstacle(void)
 {
     struct helper_network *one = network(1, 20080, 80);
-    const struct helper_answer x = ask(HELPER_ADD, &bridge, one);
+    const struct helper_response x = ask(HELPER_ADD, &bridge, one);
     ask(HELPER_REMOVE, &bridge, one);
     assert_int_equal(x.error, 0);
-    assert_in_range(x.obstacles.n, 0, 1);
-    return x.obstacles.n ? x.obstacles.items[0] : "";
+    assert_in_range(x.warnings.n, 0, 1);
+    return x.warnings.n ? x.warnings.items[0] : "";
 }
 
 static void redirect_dns(bool is_wanted)
@@ -334,7 +334,7 @@ static void redirect_dns(bool is_wanted)
     const char *address = "172.26.64.1";
     const struct helper_request q = {
         .verb = HELPER_DNS, .dns_addresses = {&address, is_wanted}, .dns_port = 296};
-    assert_int_equal(networks_do(nets, &q, a, &(struct helper_answer){0}, NULL), 0);
+    assert_int_equal(networks_handle(nets, &q, a, &(struct helper_response){0}, NULL), 0);
 }
 
 static void rules_for_the_bridge_are_found_in_each_form(void **state unused_arg)
@@ -472,7 +472,7 @@ static void ports_become_elements_and_lost_ones_are_removed(void **state unused_
     void *ports[] = {&all, &one, &six, &one};
     struct helper_network w = {.alloc = {{1}}, .ports = {ports, ARRAY_LEN(ports)}};
     for (int is_lost = 0; is_lost < 2; is_lost++) {
-        const struct helper_answer x = ask(HELPER_ADD, &bridge, &w);
+        const struct helper_response x = ask(HELPER_ADD, &bridge, &w);
         const char *const rows[][3] = {
             {"map inet nomad ports4", "tcp . 8080 : %s . 8080", x.address},
             {"map inet nomad ports6", "udp . 8080 : %s . 8080", x.address6},
@@ -545,9 +545,9 @@ static void a_subnet_that_the_host_routes_elsewhere_is_reported(void **state unu
         system("ip link add vpn up type bridge && ip route add 172.26.64.0/20 dev vpn"), 0);
     assert_int_equal(ask(HELPER_ADD, &bridge, one).error, -EADDRINUSE);
     assert_int_equal(system("ip route flush dev vpn && ip route add 172.16.0.0/12 dev vpn"), 0);
-    const struct helper_answer x = ask(HELPER_ADD, &bridge, one);
-    assert_int_equal(x.obstacles.n, 1);
-    assert_non_null(strstr(x.obstacles.items[0], "route to 172.16.0.0/12 by vpn"));
+    const struct helper_response x = ask(HELPER_ADD, &bridge, one);
+    assert_int_equal(x.warnings.n, 1);
+    assert_non_null(strstr(x.warnings.items[0], "route to 172.16.0.0/12 by vpn"));
     ask(HELPER_REMOVE, &bridge, one);
     assert_int_equal(system("ip link delete vpn"), 0);
 }
@@ -557,7 +557,7 @@ static void forwarding_that_others_turn_on_during_a_repair_is_theirs(void **stat
 {
     static const char *const settings[] = {"conf/lan/forwarding", "ip_forward"};
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
-        struct rules_closure plan;
+        struct rules_forwarding plan;
         assert_int_equal(system("ip link add lan type bridge"), 0);
         assert_int_equal(forwarding_plan(DIR_OF_RUN "/netns", false, a, &plan, NULL), 0);
         assert_true(strs_has(&plan.interfaces[0], "lan"));
@@ -572,7 +572,7 @@ static void forwarding_that_others_turn_on_during_a_repair_is_theirs(void **stat
 static void without_a_bridge_there_is_a_loopback(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
-    struct helper_answer x = ask(HELPER_ADD, NULL, one);
+    struct helper_response x = ask(HELPER_ADD, NULL, one);
     assert_int_equal(x.error, 0);
     assert_null(x.address);
     pid_t server = serve(one, 80, 'z');

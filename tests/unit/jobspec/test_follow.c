@@ -80,7 +80,7 @@ static struct job *settled(struct world *w, const char *image, const char *sourc
     struct job *j = job_of(w, image, source);
     const struct follow_values v = values(w);
     struct strs errors = {0};
-    assert_int_equal(follow_settle(w->a, j, &v, &errors), 0);
+    assert_int_equal(follow_resolve(w->a, j, &v, &errors), 0);
     assert_int_equal(errors.n, 0);
     return j;
 }
@@ -89,7 +89,7 @@ static struct job *looked_at(struct world *w, const struct job *j)
 {
     const struct follow_values v = values(w);
     struct job *fresh;
-    assert_int_equal(follow_look(w->a, j, &v, &fresh), 0);
+    assert_int_equal(follow_refresh(w->a, j, &v, &fresh), 0);
     return fresh;
 }
 
@@ -122,7 +122,7 @@ static void a_value_cannot_name_another_variable(void **state)
     struct job *j = job_of(w, "web:1", "http://h/{{ app/version }}");
     const struct follow_values v = values(w);
     struct strs errors = {0};
-    assert_int_equal(follow_settle(w->a, j, &v, &errors), 0);
+    assert_int_equal(follow_resolve(w->a, j, &v, &errors), 0);
     assert_int_equal(errors.n, 1);
     assert_non_null(strstr(errors.items[0], "may not name another variable"));
 
@@ -137,7 +137,7 @@ static void a_missing_value_is_named(void **state)
     struct job *j = job_of(w, "web:{{ app/versoin }}", "http://h/x");
     const struct follow_values v = values(w);
     struct strs errors = {0};
-    assert_int_equal(follow_settle(w->a, j, &v, &errors), 0);
+    assert_int_equal(follow_resolve(w->a, j, &v, &errors), 0);
     assert_int_equal(errors.n, 1);
     assert_string_equal(errors.items[0],
                         "task \"g/t\": image: there is no variable \"app/versoin\"");
@@ -173,7 +173,7 @@ static void an_older_version_stays_and_a_plain_text_follows_nothing(void **state
     struct strs errors = {0};
     change(w, "1.3");
     struct follow_values v = values(w);
-    assert_int_equal(follow_settle(w->a, j, &v, &errors), 0); /* reverted to */
+    assert_int_equal(follow_resolve(w->a, j, &v, &errors), 0); /* reverted to */
     assert_string_equal(image_of(j), "web:1.2");
     assert_null(looked_at(w, j));
     change(w, "1.4");
@@ -181,7 +181,7 @@ static void an_older_version_stays_and_a_plain_text_follows_nothing(void **state
 
     struct job *other = job_of(w, "api:1.2", "http://h/x");
     other->follows = j->follows;
-    assert_int_equal(follow_settle(w->a, other, &v, &errors), 0);
+    assert_int_equal(follow_resolve(w->a, other, &v, &errors), 0);
     assert_int_equal(other->follows.n, 0);
 }
 

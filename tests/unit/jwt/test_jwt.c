@@ -120,7 +120,7 @@ static void check_round_trip(const char *alg)
     assert_string_equal(jwt_key_id(read.items[0]), "k1");
     assert_string_equal(jwt_key_alg(read.items[0]), alg);
     cleanup_free char *token = sign(k, "{\"sub\":\"a\"}");
-    assert_true(jwt_is(str_of(token)));
+    assert_true(jwt_is_token(str_of(token)));
     assert_int_equal(verify(&read, token, &rfc_time), 0);
     buf_addz(&damaged, token);
     damaged.p[damaged.n - 10] = damaged.p[damaged.n - 10] == 'A' ? 'B' : 'A';
@@ -202,23 +202,23 @@ static void a_token_names_its_key(void **state)
     cleanup_jwt_keys struct jwt_keys keys = {0};
     struct jwt_key *k = make("EdDSA", "right");
     cleanup_free char *token = sign(k, "{}");
-    assert_string_equal(jwt_names_key(a, str_of(token)), "right");
+    assert_string_equal(jwt_peek_key_id(a, str_of(token)), "right");
     assert_int_equal(vec_push(&keys, make("EdDSA", "right")), 0);
     assert_int_equal(vec_push(&keys, k), 0);
     assert_int_equal(verify(&keys, token, &rfc_time), 0);
     jwt_key_unref(keys.items[--keys.n]);
     assert_int_equal(verify(&keys, token, &rfc_time), -ENOKEY);
-    assert_null(jwt_names_key(a, str_of("a.b")));
-    assert_false(jwt_is(str_of("9b5ad9b0-11b7-4d0b-86d3-8ac7f8b2a3a1")));
-    assert_false(jwt_is(str_of("a.b.c.d")));
-    assert_false(jwt_is(str_of("")));
+    assert_null(jwt_peek_key_id(a, str_of("a.b")));
+    assert_false(jwt_is_token(str_of("9b5ad9b0-11b7-4d0b-86d3-8ac7f8b2a3a1")));
+    assert_false(jwt_is_token(str_of("a.b.c.d")));
+    assert_false(jwt_is_token(str_of("")));
 }
 
 static int check(const char *claims, struct jwt_rules rules)
 {
     struct err err = {0};
     json_t *c = json_loads(claims, 0, NULL);
-    int r = jwt_check(c, &rules, &err);
+    int r = jwt_check_claims(c, &rules, &err);
     json_decref(c);
     return r;
 }
@@ -226,7 +226,7 @@ static int check(const char *claims, struct jwt_rules rules)
 static void times_are_checked(void **state)
 {
     const struct jwt_rules at = {.now = 1000 * NSEC_SEC}, about = {at.now, 10 * NSEC_SEC},
-                           lasting = {.now = at.now, .life = 60 * NSEC_SEC};
+                           lasting = {.now = at.now, .default_ttl = 60 * NSEC_SEC};
     assert_int_equal(check("{}", at), 0);
     assert_int_equal(check("{\"exp\":1001}", at), 0);
     assert_int_equal(check("{\"exp\":1000}", at), -EKEYEXPIRED);

@@ -39,7 +39,8 @@ static void a_provider_is_who_it_says(void **state)
         "[\"client_secret_post\"]}";
     struct oidc_provider p;
     struct err err;
-    assert_string_equal(oidc_discovery(a, ISSUER "/"), ISSUER "/.well-known/openid-configuration");
+    assert_string_equal(oidc_discovery_url(a, ISSUER "/"),
+                        ISSUER "/.well-known/openid-configuration");
     assert_int_equal(oidc_read_provider(a, ISSUER, str_of(text), &p, &err), 0);
     assert_true(p.secret_in_body);
     assert_int_equal(oidc_read_provider(a, "https://other", str_of(text), &p, &err), -EINVAL);
@@ -91,9 +92,9 @@ static void requests_carry_what_the_standard_wants(void **state)
                         "grant_type=authorization_code&code=c%26&redirect_uri=http%3A%2F%2F"
                         "localhost%3A1%2Fcb&code_verifier="
                         "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk");
-    assert_string_equal(oidc_basic(a, &p, &c), "Basic bm8lMjBtYWQ6cyUzQTE=");
+    assert_string_equal(oidc_basic_auth(a, &p, &c), "Basic bm8lMjBtYWQ6cyUzQTE=");
     p.secret_in_body = true;
-    assert_null(oidc_basic(a, &p, &c));
+    assert_null(oidc_basic_auth(a, &p, &c));
     assert_non_null(strstr(oidc_code_form(a, &p, &c, &r, "c", NULL),
                            "&client_id=no%20mad&client_secret=s%3A1"));
 }
@@ -165,9 +166,10 @@ static void what_is_said_of_the_user_changes_neither_who_nor_by_whom(void **stat
 {
     json_t *claims = json_loads("{\"iss\":\"i\",\"sub\":\"ann\",\"x\":1}", 0, NULL);
     struct err err;
-    assert_int_equal(oidc_add_user(claims, str_of("{\"sub\":\"bob\",\"x\":2}"), &err), -EINVAL);
-    assert_int_equal(oidc_add_user(claims, str_of("{\"sub\":\"ann\",\"iss\":\"j\",\"x\":2}"), &err),
-                     0);
+    assert_int_equal(oidc_merge_userinfo(claims, str_of("{\"sub\":\"bob\",\"x\":2}"), &err),
+                     -EINVAL);
+    assert_int_equal(
+        oidc_merge_userinfo(claims, str_of("{\"sub\":\"ann\",\"iss\":\"j\",\"x\":2}"), &err), 0);
     assert_string_equal(json_string_value(json_object_get(claims, "iss")), "i");
     assert_int_equal(json_integer_value(json_object_get(claims, "x")), 2);
     json_decref(claims);
@@ -205,16 +207,16 @@ static void a_cluster_may_show_who_it_is_by_a_signature(void **state)
     json_t *claims;
     assert_int_equal(jwt_key_new("RS256", "k9", &k, &err), 0);
     assert_int_equal(vec_push(&rsa, k), 0);
-    assert_string_equal(oidc_assertion_fault(&c), "PrivateKey is to have PemKey or PemKeyFile");
+    assert_string_equal(oidc_assertion_error(&c), "PrivateKey is to have PemKey or PemKeyFile");
     how.source = "nomad";
-    assert_null(oidc_assertion_fault(&c));
+    assert_null(oidc_assertion_error(&c));
     assert_int_equal(oidc_assertion(a, &c, k, "id", NOW, &token, &err), 0);
     assert_int_equal(jwt_verify(&rsa, str_of(token), &rules, &claims, &err), 0);
     assert_string_equal(json_string_value(json_object_get(claims, "jti")), "id");
     json_decref(claims);
     how.source = "client_secret";
     assert_int_equal(oidc_assertion(a, &c, NULL, "id", NOW, &token, &err), 0);
-    assert_true(jwt_is(str_of(token)));
+    assert_true(jwt_is_token(str_of(token)));
     how.source = "private_key";
     key.pem_file = "/dev/zero";
     assert_int_equal(oidc_assertion(a, &c, NULL, "id", NOW, &token, &err), -EFBIG);
@@ -226,7 +228,7 @@ static void a_cluster_may_show_who_it_is_by_a_signature(void **state)
     const char *form = oidc_code_form(a, &p, &c, &r, "c", "a.b.c");
     assert_non_null(strstr(form, "&client_assertion=a.b.c"));
     assert_null(strstr(form, "client_secret"));
-    assert_null(oidc_basic(a, &p, &c));
+    assert_null(oidc_basic_auth(a, &p, &c));
     jwt_keys_free(&rsa);
 }
 

@@ -23,22 +23,22 @@ static void test_where_an_address_is_follows_from_the_way_to_it(void **state)
     const struct {
         const char *what;
         struct owner_route route;
-        enum owner_place place;
+        enum owner_location place;
     } cases[] = {
-        {"an address of this machine", {.own = true, .host = true}, OWNER_HERE},
+        {"an address of this machine", {.own = true, .host = true}, OWNER_LOCAL},
         {"by a gateway", {.gateway = true, .host = true, .link = "veth"}, OWNER_REMOTE},
         {"a neighbour on the wire", {.link = "", .port = ""}, OWNER_REMOTE},
-        {"a container at a bridge", {.link = "bridge", .port = "veth"}, OWNER_BESIDE},
+        {"a container at a bridge", {.link = "bridge", .port = "veth"}, OWNER_CONTAINER},
         {"a virtual machine at a bridge", {.link = "bridge", .port = "tun"}, OWNER_REMOTE},
         {"the network behind a bridge", {.link = "bridge", .port = ""}, OWNER_REMOTE},
-        {"a container with a link of its own", {.link = "veth", .host = true}, OWNER_BESIDE},
+        {"a container with a link of its own", {.link = "veth", .host = true}, OWNER_CONTAINER},
         {"the network of a machine that is a container", {.link = "veth"}, OWNER_REMOTE},
         {"a host route over hardware", {.link = "", .host = true}, OWNER_REMOTE},
         {"a host route into a tunnel", {.link = "wireguard", .host = true}, OWNER_REMOTE},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++)
-        if (owner_place_of(&cases[i].route) != cases[i].place)
-            fail_msg("%s: found %d", cases[i].what, (int)owner_place_of(&cases[i].route));
+        if (owner_classify_route(&cases[i].route) != cases[i].place)
+            fail_msg("%s: found %d", cases[i].what, (int)owner_classify_route(&cases[i].route));
 }
 
 /* A connection within this process. */
@@ -108,8 +108,8 @@ static void test_a_connection_within_the_machine_has_its_users_name(void **state
     for (size_t i = 0; i < ARRAY_LEN(ways); i++) {
         struct pair p = connect_pair(ways[i].bound, ways[i].to);
         struct net_owner o = owner(&p);
-        if (o.place != OWNER_HERE || o.uid != getuid() || *o.cgroup != '/')
-            fail_msg("%s: place %d uid %u cgroup %s", ways[i].to, (int)o.place, o.uid, o.cgroup);
+        if (o.location != OWNER_LOCAL || o.uid != getuid() || *o.cgroup != '/')
+            fail_msg("%s: place %d uid %u cgroup %s", ways[i].to, (int)o.location, o.uid, o.cgroup);
         end(&p);
     }
 }
@@ -118,9 +118,9 @@ static void test_who_has_closed_the_socket_is_not_taken_for_root(void **state)
 {
     struct pair p = connect_pair("127.0.0.1", "127.0.0.1");
     close(p.client);
-    assert_int_equal(owner(&p).place, OWNER_GONE);
+    assert_int_equal(owner(&p).location, OWNER_GONE);
     close(p.served); /* now nothing is left of it but the time that both ends wait */
-    assert_int_equal(owner(&p).place, OWNER_GONE);
+    assert_int_equal(owner(&p).location, OWNER_GONE);
     p.client = p.served = -1;
     close(p.listener);
 }
@@ -133,7 +133,7 @@ static void test_a_listener_at_the_callers_port_is_not_the_caller(void **state)
     socklen_t n = sizeof(other.theirs);
     getsockname(p.listener, (void *)&other.theirs, &n);
     ((struct sockaddr_in *)(void *)&other.ours)->sin_port = htons(1);
-    assert_int_equal(owner(&other).place, OWNER_GONE);
+    assert_int_equal(owner(&other).location, OWNER_GONE);
     end(&p);
 }
 
@@ -167,7 +167,7 @@ static void test_a_unix_socket_says_who_opened_it(void **state)
     struct net_owner o;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
     net_owner_of_unix(fds[0], &o);
-    assert_int_equal(o.place, OWNER_HERE);
+    assert_int_equal(o.location, OWNER_LOCAL);
     assert_int_equal(o.uid, getuid());
     assert_int_equal(o.gid, getgid());
     assert_int_equal(*o.cgroup, '/');

@@ -114,7 +114,7 @@ static int ask(struct remote_config cf, const char *method, const char *to)
     struct remote *r = remote_new(&w.rig.loop, &cf);
     const struct remote_request q = {method, path, str_of("{}"), {{"Token", "t"}}};
     w.status = -1;
-    assert_int_equal(remote_ask(r, &q, response_cb, NULL, NULL), 0);
+    assert_int_equal(remote_send(r, &q, response_cb, NULL, NULL), 0);
     rig_wait(&w.rig, w.status >= 0);
     remote_free(r);
     return w.status;

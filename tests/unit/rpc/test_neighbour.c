@@ -17,11 +17,11 @@ static bool is_member(const char *group, struct net_owner *o)
 
 #define HERE(UID, CGROUP)                                                                          \
     {                                                                                              \
-        .place = OWNER_HERE, .uid = (UID), .cgroup = (CGROUP)                                      \
+        .location = OWNER_LOCAL, .uid = (UID), .cgroup = (CGROUP)                                  \
     }
 #define BESIDE(LINK)                                                                               \
     {                                                                                              \
-        .place = OWNER_BESIDE, .link = (LINK)                                                      \
+        .location = OWNER_CONTAINER, .link = (LINK)                                                \
     }
 
 /* What is found is why it is refused; "" if it is not. */
@@ -49,9 +49,9 @@ static const struct {
     {"an allocation with a network of its own", BESIDE("nomad"), "a container of this machine",
      "a container of this machine"},
     {"another container", BESIDE("docker0"), "a container of this machine", ""},
-    {"who has hung up", {.place = OWNER_GONE}, "who has hung up", "who has hung up"},
-    {"whom the kernel does not name", {.place = OWNER_HIDDEN}, "does not name", ""},
-    {"another machine", {.place = OWNER_REMOTE}, "", ""},
+    {"who has hung up", {.location = OWNER_GONE}, "who has hung up", "who has hung up"},
+    {"whom the kernel does not name", {.location = OWNER_HIDDEN}, "does not name", ""},
+    {"another machine", {.location = OWNER_REMOTE}, "", ""},
 };
 
 static void judge(size_t i, const char *group, const char *expected)

@@ -230,7 +230,7 @@ static void a_node_forgets_the_addresses_that_it_no_longer_has(void **state)
         assert_int_equal(host_ports_count(*ports, "10.0.3.7", 80), round == 3 ? 2 : 0);
     }
     int64_t number;
-    assert_int_equal(host_ports_number(ports, "10.1.0.0", 0, &number), 0);
+    assert_int_equal(host_ports_key(ports, "10.1.0.0", 0, &number), 0);
     assert_in_range(number >> 16, 0, 40);
 }
 

@@ -592,7 +592,7 @@ static void the_ed25519_key_has_its_own_id_and_old_tokens_stay_valid(void **stat
         x->s.shares_key_id = !upgraded;
         assert_int_equal(server_sign_node(&x->s, fx_snap(x->f), x->f->a, n, NSEC_MIN, &token, &err),
                          0);
-        assert_int_equal(streq(jwt_names_key(x->f->a, str_of(token)), UUID_Z(&root)), !upgraded);
+        assert_int_equal(streq(jwt_peek_key_id(x->f->a, str_of(token)), UUID_Z(&root)), !upgraded);
         x->s.shares_key_id = false;
         assert_int_equal(
             server_find_node_claims(&x->s, fx_snap(x->f), x->f->a, str_of(token), &claims, &err),

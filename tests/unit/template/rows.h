@@ -11,7 +11,7 @@ static inline struct str row_field(struct arena *a, const char **at, const char 
 {
     const char *why = "";
     struct str s;
-    if (quoted_text(a, at, end, &s, &why) < 0)
+    if (quoted_parse(a, at, end, &s, &why) < 0)
         fail_msg("%s: %.60s", why, *at);
     return s;
 }

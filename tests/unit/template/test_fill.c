@@ -28,7 +28,7 @@ static int fill(struct arena *a, struct str text, struct val answers, struct buf
 {
     struct val_entry env[] = {{str_of("GREETING"), val_str(str_of("hi there"))},
                               {str_of("EMPTY"), val_str(str_of(""))}};
-    struct template_world w = {.env = val_map_of(env, 2), .answers = answers};
+    struct template_inputs w = {.env = val_map_of(env, 2), .responses = answers};
     struct template *t;
     w.error_on_missing_key = str_has_prefix(text, "{{/* strict */}}");
     int r = template_parse(a, text, &t, err);

@@ -21,7 +21,7 @@ static struct val json_of(struct arena *a, struct str text)
 }
 
 /* NULL and the error's text, or what it gives. */
-static struct str render(struct arena *a, const struct template_world *w, struct str text,
+static struct str render(struct arena *a, const struct template_inputs *w, struct str text,
                          struct err *err)
 {
     static const char *names[] = {"executeTemplate", "plugin", "writeToFile"};
@@ -73,9 +73,9 @@ static void functions_give_what_consul_template_gives(void **state)
     cleanup_arena struct arena *a = arena_new(0);
     struct val rows = read_rows(a, TABLES "/functions.jsonl"), known = differing(a);
     struct val world = read_json(a, TABLES "/world.json"); /* facts/main.go has the same */
-    const struct template_world w = {.env = *val_get(world, str_of("env")),
-                                     .answers = *val_get(world, str_of("answers")),
-                                     .now = NOW};
+    const struct template_inputs w = {.env = *val_get(world, str_of("env")),
+                                      .responses = *val_get(world, str_of("answers")),
+                                      .now = NOW};
     size_t wrong = 0;
     bool all = getenv("NOMAD_TEST_ALL_ROWS") != NULL;
     for (size_t i = 0; i < rows.list.n; i++) {
@@ -110,8 +110,8 @@ static void an_address_of_the_machine_is_asked_for(void **state)
         {"{{ sockaddr \"GetMoney\" }}", NULL, "\"GetMoney\" is not known here"},
     };
     cleanup_arena struct arena *a = arena_new(0);
-    const struct template_world w = {.env = val_map_of(NULL, 0),
-                                     .answers = json_of(a, str_of(answers))};
+    const struct template_inputs w = {.env = val_map_of(NULL, 0),
+                                      .responses = json_of(a, str_of(answers))};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct err err = {{0}};
         struct str got = render(a, &w, str_of(rows[i].text), &err);

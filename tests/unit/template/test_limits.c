@@ -20,11 +20,11 @@ static const char *fill(struct arena *a, const char *text)
     static const char answers[] =
         "{\"nomadVar v\":{\"Items\":{\"pw\":\"hunter2\\\"x\"}},\"service web\":[{\"ID\":\"a\"}]}";
     cleanup_buf struct buf out = {0};
-    struct template_world w = {0};
+    struct template_inputs w = {0};
     struct template *t;
     struct strs missing;
     struct err err = {{0}};
-    assert_int_equal(val_from_json(a, str_of(answers), &w.answers, NULL), 0);
+    assert_int_equal(val_from_json(a, str_of(answers), &w.responses, NULL), 0);
     int r = template_parse(a, str_of(text), &t, &err);
     r = r < 0 ? r : template_fill(a, t, &w, &out, &missing, &err);
     return r == 1 ? "waits" : arena_strdup(a, r < 0 ? err.text : nonull(out.p));

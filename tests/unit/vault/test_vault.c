@@ -19,8 +19,8 @@ static struct val read_json(struct arena *a, const char *text)
 static void a_task_signs_in_with_its_identity(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct vault_ask q;
-    assert_int_equal(vault_ask_login(a, "jwt-nomad", "web", "a.b.c", &q), 0);
+    struct vault_request q;
+    assert_int_equal(vault_request_login(a, "jwt-nomad", "web", "a.b.c", &q), 0);
     assert_string_equal(q.method, "POST");
     assert_string_equal(q.path, "/v1/auth/jwt-nomad/login");
     assert_string_equal(q.body.p, "{\"jwt\":\"a.b.c\",\"role\":\"web\"}");
@@ -30,11 +30,11 @@ static void a_token_of_the_node_makes_those_of_tasks(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
     const char *names[] = {"read"};
-    struct vault_ask q;
-    assert_int_equal(vault_ask_token(a, "nomad-cluster", &(struct strs){names, 1}, &q), 0);
+    struct vault_request q;
+    assert_int_equal(vault_request_token(a, "nomad-cluster", &(struct strs){names, 1}, &q), 0);
     assert_string_equal(q.path, "/v1/auth/token/create/nomad-cluster");
     assert_string_equal(q.body.p, "{\"policies\":[\"read\"],\"display_name\":\"nomad\"}");
-    assert_int_equal(vault_ask_token(a, "", &(struct strs){0}, &q), 0);
+    assert_int_equal(vault_request_token(a, "", &(struct strs){0}, &q), 0);
     assert_string_equal(q.path, "/v1/auth/token/create");
 }
 
@@ -49,10 +49,10 @@ static void a_role_is_a_name(void **state)
                                         "x#",
                                         "x y"};
     cleanup_arena struct arena *a = arena_new(0);
-    struct vault_ask q;
+    struct vault_request q;
     for (size_t i = 0; i < ARRAY_LEN(roles); i++)
-        assert_int_equal(vault_ask_token(a, roles[i], &(struct strs){0}, &q), -EINVAL);
-    assert_int_equal(vault_ask_token(a, "Web_1.eu-west", &(struct strs){0}, &q), 0);
+        assert_int_equal(vault_request_token(a, roles[i], &(struct strs){0}, &q), -EINVAL);
+    assert_int_equal(vault_request_token(a, "Web_1.eu-west", &(struct strs){0}, &q), 0);
 }
 
 static void a_namespace_is_a_plain_path(void **state)
@@ -70,11 +70,12 @@ static void the_path_of_a_secret_stays_below_the_api(void **state)
     cleanup_arena struct arena *a = arena_new(0);
     const struct vault_mount m = {0};
     const struct strs none = {0};
-    struct vault_ask q;
+    struct vault_request q;
     for (size_t i = 0; i < ARRAY_LEN(paths); i++)
-        assert_int_equal(vault_ask_secret(a, VAULT_READ, paths[i], &m, &none, &q, NULL), -EINVAL);
-    assert_int_equal(vault_ask_secret(a, VAULT_READ, "kv/.a/b../...?x=/../", &m, &none, &q, NULL),
-                     0);
+        assert_int_equal(vault_request_secret(a, VAULT_READ, paths[i], &m, &none, &q, NULL),
+                         -EINVAL);
+    assert_int_equal(
+        vault_request_secret(a, VAULT_READ, "kv/.a/b../...?x=/../", &m, &none, &q, NULL), 0);
 }
 
 /* Values: consul-template 0.42.1. */
@@ -104,9 +105,10 @@ static void paths_of_a_store_with_versions_get_their_part(void **state)
     cleanup_arena struct arena *a = arena_new(0);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const struct vault_mount m = {cases[i].mount, cases[i].mount};
-        struct vault_ask q;
+        struct vault_request q;
         assert_int_equal(
-            vault_ask_secret(a, cases[i].verb, cases[i].path, &m, &(struct strs){0}, &q, NULL), 0);
+            vault_request_secret(a, cases[i].verb, cases[i].path, &m, &(struct strs){0}, &q, NULL),
+            0);
         assert_string_equal(q.path, cases[i].want);
     }
 }
@@ -116,40 +118,42 @@ static void what_is_written_is_in_pairs(void **state)
     cleanup_arena struct arena *a = arena_new(0);
     const char *pairs[] = {"common_name=a.example=b", "", "ttl=1h"}, *bad[] = {"hidden"};
     const struct vault_mount pki = {0}, kv = {"kv/", true};
-    struct vault_ask q;
+    struct vault_request q;
     struct err err = {0};
-    assert_int_equal(
-        vault_ask_secret(a, VAULT_WRITE, "pki/issue/web", &pki, &(struct strs){pairs, 3}, &q, &err),
-        0);
+    assert_int_equal(vault_request_secret(a, VAULT_WRITE, "pki/issue/web", &pki,
+                                          &(struct strs){pairs, 3}, &q, &err),
+                     0);
     assert_string_equal(q.body.p, "{\"common_name\":\"a.example=b\",\"ttl\":\"1h\"}");
     assert_int_equal(
-        vault_ask_secret(a, VAULT_WRITE, "kv/x", &kv, &(struct strs){pairs + 2, 1}, &q, &err), 0);
+        vault_request_secret(a, VAULT_WRITE, "kv/x", &kv, &(struct strs){pairs + 2, 1}, &q, &err),
+        0);
     assert_string_equal(q.body.p, "{\"data\":{\"ttl\":\"1h\"}}");
     assert_int_equal(
-        vault_ask_secret(a, VAULT_WRITE, "kv/x", &kv, &(struct strs){bad, 1}, &q, &err), -EINVAL);
+        vault_request_secret(a, VAULT_WRITE, "kv/x", &kv, &(struct strs){bad, 1}, &q, &err),
+        -EINVAL);
     assert_null(strstr(err.text, "hidden"));
     assert_null(q.wrap_ttl);
-    assert_int_equal(
-        vault_ask_secret(a, VAULT_WRITE, "sys/wrapping/wrap", &pki, &(struct strs){0}, &q, &err),
-        0);
+    assert_int_equal(vault_request_secret(a, VAULT_WRITE, "sys/wrapping/wrap", &pki,
+                                          &(struct strs){0}, &q, &err),
+                     0);
     assert_string_equal(q.wrap_ttl, "5m");
-    assert_int_equal(vault_ask_secret(a, VAULT_READ, " / ", &kv, &(struct strs){0}, &q, &err),
+    assert_int_equal(vault_request_secret(a, VAULT_READ, " / ", &kv, &(struct strs){0}, &q, &err),
                      -EINVAL);
 }
 
 static void a_mount_says_whether_it_has_versions(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct vault_ask q;
-    assert_int_equal(vault_ask_mount(a, "/kv/a b?version=1", &q), 0);
+    struct vault_request q;
+    assert_int_equal(vault_request_mount(a, "/kv/a b?version=1", &q), 0);
     assert_string_equal(q.path, "/v1/sys/internal/ui/mounts/kv/a%20b");
     struct vault_mount m = vault_mount_of(read_json(
         a, "{\"data\":{\"path\":\"kv/\",\"type\":\"kv\",\"options\":{\"version\":\"2\"}}}"));
     assert_string_equal(m.path, "kv/");
-    assert_true(m.versions);
+    assert_true(m.is_kv2);
     m = vault_mount_of(
         read_json(a, "{\"data\":{\"path\":\"pki/\",\"type\":\"pki\",\"options\":null}}"));
-    assert_false(m.versions);
+    assert_false(m.is_kv2);
     assert_null(vault_mount_of(val_null()).path);
 }
 
@@ -184,31 +188,31 @@ static void answers_say_what_to_do_next(void **state)
     };
     cleanup_arena struct arena *a = arena_new(0);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct vault_answer x;
+        struct vault_response x;
         struct err err = {0};
-        assert_int_equal(vault_read(a, cases[i].status, str_of(cases[i].body), &x, &err),
+        assert_int_equal(vault_response_parse(a, cases[i].status, str_of(cases[i].body), &x, &err),
                          cases[i].want);
         assert_string_equal(err.text, cases[i].text);
     }
 }
 
-static struct vault_answer answer(struct arena *a, const char *body)
+static struct vault_response answer(struct arena *a, const char *body)
 {
-    struct vault_answer x;
-    assert_int_equal(vault_read(a, 200, str_of(body), &x, NULL), 0);
+    struct vault_response x;
+    assert_int_equal(vault_response_parse(a, 200, str_of(body), &x, NULL), 0);
     return x;
 }
 
 static void a_login_gives_a_token_with_a_lease(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct vault_answer x =
+    struct vault_response x =
         answer(a, "{\"lease_id\":\"\",\"lease_duration\":0,\"auth\":{\"client_token\":\"hvs.x\","
                   "\"lease_duration\":3600,\"renewable\":true}}");
     assert_string_equal(x.token, "hvs.x");
     assert_int_equal(x.lease, NSEC_HOUR);
     assert_true(x.renewable);
-    assert_int_equal(vault_secret_next(&x, 0, NSEC_MIN), 40 * NSEC_MIN);
+    assert_int_equal(vault_refresh_delay(&x, 0, NSEC_MIN), 40 * NSEC_MIN);
 }
 
 static void secrets_are_read_anew_before_they_end(void **state)
@@ -234,18 +238,19 @@ static void secrets_are_read_anew_before_they_end(void **state)
     };
     cleanup_arena struct arena *a = arena_new(0);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct vault_answer x = answer(a, cases[i].body);
-        assert_int_equal(vault_secret_next(&x, 1000 * NSEC_SEC, 5 * NSEC_MIN), cases[i].want);
+        struct vault_response x = answer(a, cases[i].body);
+        assert_int_equal(vault_refresh_delay(&x, 1000 * NSEC_SEC, 5 * NSEC_MIN), cases[i].want);
     }
 }
 
 static void a_deleted_version_is_none(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct vault_answer gone = answer(a, "{\"data\":{\"data\":null,\"metadata\":{\"deletion_time\":"
-                                         "\"2020-01-02T03:04:05.6Z\"}}}"),
-                        there = answer(
-                            a, "{\"data\":{\"data\":{},\"metadata\":{\"deletion_time\":\"\"}}}");
+    struct vault_response gone =
+                              answer(a, "{\"data\":{\"data\":null,\"metadata\":{\"deletion_time\":"
+                                        "\"2020-01-02T03:04:05.6Z\"}}}"),
+                          there = answer(
+                              a, "{\"data\":{\"data\":{},\"metadata\":{\"deletion_time\":\"\"}}}");
     assert_true(vault_is_deleted(&gone, now_wall()));
     assert_false(vault_is_deleted(&gone, 0));
     assert_false(vault_is_deleted(&there, now_wall()));
@@ -278,8 +283,8 @@ static void the_path_of_the_auth_method_is_cleaned_and_escaped(void **state)
     };
     cleanup_arena struct arena *a = arena_new(0);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct vault_ask q;
-        assert_int_equal(vault_ask_login(a, cases[i][0], "web", "a.b.c", &q), 0);
+        struct vault_request q;
+        assert_int_equal(vault_request_login(a, cases[i][0], "web", "a.b.c", &q), 0);
         assert_string_equal(q.path, cases[i][1]);
     }
 }
