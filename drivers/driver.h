@@ -149,7 +149,7 @@ struct driver {
     driver_method *translate;
 
     /* What must be on the node before each start of the task, such as its image: a program that
-     * brings it, with spec.exec, spec.argv and order, and says what client/env/errand.h reads.
+     * brings it, with spec.exec, spec.argv and order, and says what client/env/oneshot.h reads.
      * These two texts outlive the call. Errors are those of translate. NULL, or no spec.exec:
      * nothing. */
     driver_method *prepare;

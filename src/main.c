@@ -6,7 +6,7 @@
 #include "agent/agent.h"
 #include "cli/cli.h"
 #include "client/fetch/fetch.h"
-#include "client/volume/maker_main.h"
+#include "client/volume/backend_main.h"
 
 int main(int argc, char **argv)
 {

@@ -28,7 +28,7 @@ ALLOWED = {
     "src/rpc": 5,
     "src/sched": 4,
     "src/server": 7,
-    "src/server/duties": 2,
+    "src/server/controllers": 2,
     "src/server/methods": 2,
     "src/systemd": 5,
     "src/template": 3,

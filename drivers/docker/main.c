@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "base/core.h"
+#include "base/core_dump.h"
 #include "drivers/docker/attendant.h"
 
 /* By its read position the agent sees what became of the order: it is the main process that moves

@@ -6,7 +6,7 @@
 #include "agent/audit.h"
 #include "agent/parts.h"
 #include "rpc/witness.h"
-#include "server/access.h"
+#include "server/access/access.h"
 
 static int came(void *ctx, struct rpc_call *call, const struct rpc_visitor *v, void **ret_note)
 {

@@ -9,7 +9,7 @@
 #include "agent/log_outputs.h"
 #include "agent/parts.h"
 #include "agent/settings.h"
-#include "base/core.h"
+#include "base/core_dump.h"
 #include "systemd/notify.h"
 
 static void print_usage(void)

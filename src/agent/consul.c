@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* This agent and Consul: it registers itself there, and finds servers there when it knows none. */
-#include "consul/keep.h"
+#include "consul/sync.h"
 
 #include "agent/listen.h"
 #include "agent/parts.h"

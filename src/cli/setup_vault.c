@@ -4,7 +4,7 @@
 
 #include "cli/integration.h"
 #include "cli/verbs.h"
-#include "vault/ask.h"
+#include "vault/api.h"
 
 #define AUTH_PATH "jwt-nomad"
 

@@ -13,7 +13,7 @@ struct volume_config {
     /* The created directory's owner ("user" or "user:group") and octal mode. */
     const char *owner, *mode;
     /* Runtime state, not settings: whether the path was missing at the last probe, and whether a
-     * probe is running. See client/volume/volume_look.h. */
+     * probe is running. See client/volume/volume_probe.h. */
     bool missing, probing;
 };
 extern const struct schema volume_config_schema;

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "filter/parts.h"
+#include "filter/internal.h"
 
 /* A variable that `any` or `all` binds. */
 struct local {

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "filter/lex.h"
-#include "filter/parts.h"
+#include "filter/internal.h"
 
 /* A field is found by comparing its name with those of its type. */
 enum { STEPS_PER_PART = 4 };

@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "helper/desired.h"
-#include "helper/doors.h"
+#include "helper/firewall.h"
 #include "helper/forwarding.h"
 #include "helper/links.h"
 #include "helper/listeners.h"

@@ -16,7 +16,7 @@
 
 #include "base/log.h"
 #include "base/program.h"
-#include "helper/memory.h"
+#include "helper/tmpfs.h"
 #include "helper/name_mounts.h"
 #include "helper/network.h"
 #include "helper/volume.h"

@@ -2,7 +2,7 @@
 # What agents use: messages, and asking.
 helper_lib = static_library(
   'helper',
-  'address.c', 'ask.c', 'cni.c', 'cni_dir.c', 'cni_rules.c', 'elements.c', 'filter_rules.c',
+  'address.c', 'call.c', 'cni.c', 'cni_dir.c', 'cni_rules.c', 'elements.c', 'filter_rules.c',
   'message.c', 'rules.c', 'saved_rules.c',
   include_directories: root_inc,
   implicit_include_directories: false,
@@ -12,10 +12,10 @@ helper = declare_dependency(link_with: helper_lib, include_directories: root_inc
 # What only root can do.
 helper_root_lib = static_library(
   'helper-root',
-  'attachment.c', 'bridge.c', 'desired.c', 'doors.c', 'filter_chains.c', 'firewalld.c', 'flows.c', 'forwarding.c',
-  'iptables.c', 'links.c', 'listeners.c', 'memory.c',
+  'attachment.c', 'bridge.c', 'desired.c', 'firewall.c', 'filter_chains.c', 'firewalld.c', 'conntrack.c', 'forwarding.c',
+  'iptables.c', 'links.c', 'listeners.c', 'tmpfs.c',
   'name_mounts.c', 'netns.c', 'network.c', 'nft.c', 'nft_listing.c',
-  'place.c', 'plugin_rules.c', 'plugins.c', 'repair.c', 'routes.c',
+  'subdir.c', 'plugin_rules.c', 'plugins.c', 'repair.c', 'routes.c',
   'strays.c', 'unmap.c', 'volume.c', 'workers.c',
   include_directories: root_inc,
   implicit_include_directories: false,

@@ -8,7 +8,7 @@
 
 #include "base/hash.h"
 #include "helper/desired.h"
-#include "helper/flows.h"
+#include "helper/conntrack.h"
 #include "helper/forwarding.h"
 #include "helper/links.h"
 #include "helper/listeners.h"

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "helper/attachment.h"
 #include "helper/cni_rules.h"
-#include "helper/flows.h"
+#include "helper/conntrack.h"
 #include "helper/iptables.h"
 #include "helper/plugins.h"
 #include "helper/workers.h"

@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "helper/attachment.h"
 #include "helper/cni_dir.h"
-#include "helper/flows.h"
+#include "helper/conntrack.h"
 #include "helper/links.h"
 #include "helper/listeners.h"
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "helper/desired.h"
-#include "helper/flows.h"
+#include "helper/conntrack.h"
 #include "helper/forwarding.h"
 #include "helper/iptables.h"
 #include "helper/links.h"

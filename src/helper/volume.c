@@ -14,7 +14,7 @@
 #include <sys/syscall.h>
 #include <sys/vfs.h>
 
-#include "helper/place.h"
+#include "helper/subdir.h"
 
 #define SECTOR 512 /* The unit of quota values, in bytes. */
 

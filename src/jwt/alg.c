@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The tables of the supported key types and signature algorithms. */
-#include "jwt/parts.h"
+#include "jwt/internal.h"
 
 const struct jwt_kind_names jwt_kinds[JWT_KIND_MAX] = {
     [JWT_ED25519] = {"OKP", "Ed25519", "ED25519", NULL, 0},

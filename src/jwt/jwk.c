@@ -7,7 +7,7 @@
 #include <openssl/param_build.h>
 
 #include "base/base64.h"
-#include "jwt/parts.h"
+#include "jwt/internal.h"
 
 enum { SET_MAX = 1 << 20, NUMBER_MAX = 1024, DEPTH_MAX = 16 };
 

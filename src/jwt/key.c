@@ -5,7 +5,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
-#include "jwt/parts.h"
+#include "jwt/internal.h"
 
 enum { RSA_BITS = 2048, RSA_BITS_MIN = 2048, RSA_BITS_MAX = 8192 };
 

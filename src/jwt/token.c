@@ -8,7 +8,7 @@
 
 #include "base/base64.h"
 #include "base/json_repair.h"
-#include "jwt/parts.h"
+#include "jwt/internal.h"
 
 enum { SIGNATURE_MAX = 1024, NUMBER_MAX = 66 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What may become of a deployment: one table of moves, which every entry of the log keeps to. Who
- * makes them: people and the leader's duty (server/duties/deployments.h) by an entry of their own,
- * the scheduler with the plan that finds the work done, and a change of the job, which outdates the
- * deployment in the same entry. Pure. */
+ * makes them: people and the leader's duty (server/controllers/deployments.h) by an entry of their
+ * own, the scheduler with the plan that finds the work done, and a change of the job, which
+ * outdates the deployment in the same entry. Pure. */
 #pragma once
 #include "base/err.h"
 #include "model/eval.h"

@@ -44,7 +44,7 @@ struct auth_method {
     nsec_t create_time, modify_time;
     uint64_t create_index, modify_index;
     /* In the state alone: the config's secrets, and the root key that opens them
-     * (server/login_secrets.h). */
+     * (server/access/login_secrets.h). */
     struct uuid key_id;
     struct str sealed;
 };

@@ -17,7 +17,7 @@ struct variable {
     int64_t create_time, modify_time; /* ns since 1970 */
     struct smap items;                /* in messages alone */
     struct uuid key_id;               /* of the root key; in the state alone, as what follows */
-    struct str sealed;                /* the items: server/keyring.h */
+    struct str sealed;                /* the items: server/keys/keyring.h */
 };
 
 enum root_key_state {
@@ -35,7 +35,7 @@ struct root_key {
     uint64_t create_index, modify_index;
     int32_t state;
     struct uuid outer_id; /* of the outer key that `sealed` opens with; both in the state alone */
-    struct str sealed;    /* server/keyring.h */
+    struct str sealed;    /* server/keys/keyring.h */
     /* Only the RSA key is published, and it signs every token that a task can read. Regions that
      * earlier releases have begun also publish the Ed25519 key, so each key inherits this. */
     bool publishes_rsa_only;

@@ -31,7 +31,7 @@ struct volume {
     const char *failure;
     int64_t failing_since; /* ns since 1970; 0: nothing fails */
     struct uuid failed_node;
-    /* The next three are for server/volume_recovery.h, and not in Nomad. */
+    /* The next three are for server/volumes/volume_recovery.h, and not in Nomad. */
     bool unconfirmed;     /* This record is from a snapshot, and no node has confirmed it yet. */
     const char *conflict; /* It tells the operator how the nodes' reports differ from the record. */
     int64_t chosen_time;  /* When an operator last chose this copy over others, in ns since 1970. */

@@ -625,7 +625,7 @@ struct server_intro {
     bool distinct_key_ids;   /* It accepts tokens whose Ed25519 key has an ID of its own. */
     bool full;               /* its disk nearly is: it cannot lead */
     int64_t command_version; /* the newest kind of log entry it reads; 0: the first */
-    struct uuid outer_key;   /* which of the region's it has (server/keyring.h); zero: none */
+    struct uuid outer_key;   /* which of the region's it has (server/keys/keyring.h); zero: none */
 };
 struct server_hello_args {
     struct rpc_common c;

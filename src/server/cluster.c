@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "server/regions.h"
-#include "server/server_parts.h"
+#include "server/regions/regions.h"
+#include "server/server_internal.h"
 
 #define HEARD_LATELY (5 * NSEC_SEC)
 #define DEAD_AFTER (30 * NSEC_SEC)

@@ -6,8 +6,8 @@
 #include "jobspec/follow.h"
 #include "raft/types.h"
 #include "rpc/gate.h"
-#include "server/keyring.h"
-#include "server/server_parts.h"
+#include "server/keys/keyring.h"
+#include "server/server_internal.h"
 
 enum { OPENED_MIB_MAX = 8 };
 #define DENIED "variable \"%s\": permission denied: it needs %s"

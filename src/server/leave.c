@@ -3,8 +3,8 @@
  * member any more. */
 #include <errno.h>
 
-#include "server/regions.h"
-#include "server/server_parts.h"
+#include "server/regions/regions.h"
+#include "server/server_internal.h"
 
 #define TRIES 25
 #define PAUSE (NSEC_SEC / 5)

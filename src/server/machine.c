@@ -2,8 +2,8 @@
 /* The log's side of a server: entries into the state, the state into snapshots and back. */
 #include <errno.h>
 
-#include "server/replicate.h"
-#include "server/server_parts.h"
+#include "server/regions/replicate.h"
+#include "server/server_internal.h"
 
 /* Only what changes the state has an index of it: a server that begins with a snapshot knows of
  * nothing else. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Figures for /v1/metrics, named as Nomad's. What the loop counts is copied a few times a second;
  * the rest is counted from the state on the caller's thread. */
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "server/snapshot_schedule.h"
 
 void server_publish_figures(struct server *s)

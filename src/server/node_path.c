@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 #define VALID NSEC_SEC /* agents move: what was found is for the call that waits */
 

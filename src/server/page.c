@@ -6,7 +6,7 @@
 
 #include "base/name.h"
 #include "filter/filter.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 /* Rows are ordered by index, then namespace, then ID. A token is the position of a row. */
 struct position {

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "raft-io/snapshot.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static int replay_snapshot(struct server *s, const char *dir, const struct raft_boot *boot,
                            struct err *err)

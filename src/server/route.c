@@ -5,13 +5,13 @@
 
 #include "rpc/messages_access.h"
 #include "rpc/route.h"
-#include "server/login.h"
+#include "server/access/login.h"
 #include "server/node_path.h"
-#include "server/node_proof.h"
-#include "server/proxy_token.h"
-#include "server/regions.h"
-#include "server/replicate.h"
-#include "server/server_parts.h"
+#include "server/access/node_auth.h"
+#include "server/access/proxy_token.h"
+#include "server/regions/regions.h"
+#include "server/regions/replicate.h"
+#include "server/server_internal.h"
 
 /* ---- which connection leads to which client agent ---- */
 

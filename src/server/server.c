@@ -8,17 +8,17 @@
 #include <unistd.h>
 
 #include "sched/sched.h"
-#include "server/event_feed.h"
-#include "server/login.h"
+#include "server/events/event_feed.h"
+#include "server/access/login.h"
 #include "server/node_path.h"
-#include "server/outer_keys.h"
-#include "server/region_round.h"
-#include "server/regions.h"
-#include "server/replicate.h"
-#include "server/server_parts.h"
-#include "server/signing.h"
+#include "server/keys/kek_store.h"
+#include "server/regions/region_round.h"
+#include "server/regions/regions.h"
+#include "server/regions/replicate.h"
+#include "server/server_internal.h"
+#include "server/keys/signing.h"
 #include "server/snapshot_schedule.h"
-#include "server/volume_work.h"
+#include "server/volumes/volume_work.h"
 
 /* --- the log's side --- */
 

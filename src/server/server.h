@@ -47,8 +47,8 @@ struct server_options {
     nsec_t failover_heartbeat_ttl;         /* 0: 5 min */
     int64_t mass_loss_share; /* percent of the nodes; 0: work is always moved (heartbeat.h) */
     nsec_t mass_loss_window;
-    /* When what has ended is forgotten (server/duties/garbage.h). 0: Nomad's 1 h, 24 h, 5 min, 4 h,
-     * 1 h, 24 h, 1 h; and 50000 objects. */
+    /* When what has ended is forgotten (server/controllers/garbage.h). 0: Nomad's 1 h, 24 h, 5 min,
+     * 4 h, 1 h, 24 h, 1 h; and 50000 objects. */
     nsec_t eval_gc_threshold, batch_eval_gc_threshold, job_gc_interval, job_gc_threshold,
         deployment_gc_threshold, node_gc_threshold, token_gc_threshold;
     int64_t gc_max_ended;

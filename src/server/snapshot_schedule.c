@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "server/snapshot_files.h"
 
 #define TICK (NSEC_SEC / 2)

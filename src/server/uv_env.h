@@ -5,7 +5,7 @@
 #include <uv.h>
 
 #include "rpc/rpc.h"
-#include "server/duties/env.h"
+#include "server/controllers/env.h"
 
 struct uv_env;
 

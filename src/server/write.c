@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "server/apply/command_cost.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 /* Entries are applied in order, so those of one namespace that wait delay all later ones. */
 enum { LOAD_MAX_MIB = 64, JOB_BUCKETS = 64 };

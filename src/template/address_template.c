@@ -8,7 +8,7 @@
 #include "base/cidr.h"
 #include "base/quoted.h"
 #include "base/vec.h"
-#include "template/answer.h"
+#include "template/response.h"
 
 /* The special-purpose addresses of RFC 6890 and its updates, which go-sockaddr calls "private". */
 #define SPECIAL                                                                                    \

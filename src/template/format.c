@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
-#include "template/format_parts.h"
+#include "template/format_internal.h"
 
 enum { NUMBER_MAX = 1000000 };
 

@@ -5,7 +5,7 @@
 
 #include "base/number.h"
 #include "base/text.h"
-#include "template/format_parts.h"
+#include "template/format_internal.h"
 
 /* ---- integers ---- */
 

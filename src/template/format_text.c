@@ -3,7 +3,7 @@
 #include <limits.h>
 
 #include "base/text.h"
-#include "template/format_parts.h"
+#include "template/format_internal.h"
 
 static int count_runes(struct str s)
 {

@@ -9,7 +9,7 @@ enum { FUNCTIONS_MAX = 1024 };
 
 #define TABLE(name) extern const struct function name[];
 #define SPRIG(name) extern const struct function name[];
-#include "template/fn_tables.h"
+#include "template/functions/tables.h"
 #undef TABLE
 #undef SPRIG
 
@@ -19,7 +19,7 @@ static const struct {
 } tables[] = {
 #define TABLE(name) {name, ""},
 #define SPRIG(name) {name, "sprig_"},
-#include "template/fn_tables.h"
+#include "template/functions/tables.h"
 };
 
 struct entry {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 vault_lib = static_library(
   'vault',
-  'answer.c', 'ask.c', 'attributes.c', 'show.c', 'vault.c',
+  'response.c', 'request.c', 'attributes.c', 'format.c', 'vault.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model, net],

@@ -4,7 +4,7 @@
  * Call all functions on the event loop, unless they are marked as pure. */
 #pragma once
 #include "net/remote.h"
-#include "vault/ask.h"
+#include "vault/api.h"
 
 struct vault_config {
     const char *name; /* The cluster's name. */

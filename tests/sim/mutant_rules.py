@@ -233,7 +233,7 @@ REGION = [
     ),
     (
         "a client ends what the servers have forgotten",
-        "src/client/node/client_follow.c",
+        "src/client/node/client_poll.c",
         "if (ar->removed || is_listed)",
         "if (is_unfinished(ar) || ar->removed || is_listed)",
     ),
@@ -257,25 +257,25 @@ REGION = [
     ),
     (
         "the time in the log never goes back",
-        "src/server/duties/env.h",
+        "src/server/controllers/env.h",
         "env->latest = MAX(env->latest, env->now(env));",
         "env->latest = env->now(env);",
     ),
     (
         "a new leader gives every node time to call",
-        "src/server/duties/heartbeat.c",
+        "src/server/controllers/heartbeat.c",
         "is_alive(h, get_beat(h, &n->id), now + h->o.failover_ttl);",
         "is_alive(h, get_beat(h, &n->id), now);",
     ),
     (
         "a drain is over when nothing is left, not when all was told to go",
-        "src/server/duties/drain.c",
+        "src/server/controllers/drain.c",
         "return !alloc_client_terminal(x) &&\n           !(x->job->type",
         "return !alloc_terminal(x) &&\n           !(x->job->type",
     ),
     (
         "a drain waits until the data of its allocations have been read",
-        "src/server/duties/drain.c",
+        "src/server/controllers/drain.c",
         "empty = empty && !has_data_to_give(p, x, over);",
         "(void)has_data_to_give(p, x, over);",
     ),
@@ -329,13 +329,13 @@ REGION = [
     ),
     (
         "before its deadline, a drain waits for a replacement that is not placed yet",
-        "src/server/duties/drain.c",
+        "src/server/controllers/drain.c",
         "!over && (last != x || alloc_is_told_to_leave(x)) && is_awaited(p, last)",
         "false",
     ),
     (
         "a drain waits for data while the agent that takes them restarts",
-        "src/server/duties/drain.c",
+        "src/server/controllers/drain.c",
         "!node_is_away(there)",
         "there->status == NODE_READY",
     ),
@@ -384,7 +384,7 @@ UPDATES = [
     ),
     (
         "termination: a renaming that cannot be placed fails at its deadline",
-        "src/server/duties/deployments.c",
+        "src/server/controllers/deployments.c",
         "c.open |= is_renaming;",
         "",
     ),
@@ -556,13 +556,13 @@ SURVIVORS = {
 TASKS = [
     (
         "a new credential is rendered with the last usable inputs",
-        "src/client/template/needs.c",
+        "src/client/template/deps.c",
         "o->has_new_lease && o->has_stored_inputs && !o->first_news",
         "false",
     ),
     (
         "a template that is rendered once keeps its leases",
-        "src/client/template/needs.c",
+        "src/client/template/deps.c",
         "        drop_unleased_keys(o);",
         "        one_template_rest(o), (void)drop_unleased_keys;",
     ),
@@ -616,7 +616,7 @@ TASKS = [
     ),
     (
         "a new agent renders before it announces a token",
-        "src/client/template/step.c",
+        "src/client/template/hook.c",
         "tt->state > TEMPLATES_AWAITED && is_outdated)",
         "tt->state > TEMPLATES_AWAITED && is_outdated && is_rendered(tt))",
     ),
@@ -652,7 +652,7 @@ TASKS = [
     ),
     (
         "what Consul has lost is registered again",
-        "src/consul/keep.c",
+        "src/consul/sync.c",
         "if (!s->is_registered)",
         "if (false)",
     ),

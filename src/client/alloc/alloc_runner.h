@@ -76,7 +76,7 @@ struct alloc_job *alloc_job_get(struct allocs *all, const struct job *job);
 struct alloc_job *alloc_job_put(struct alloc_job *j);
 
 /* The restart slot that the allocation's tasks wait for or have used. See
- * client/template/turn.h. */
+ * client/template/restart_slot.h. */
 struct restart_slot_state {
     uint64_t request; /* The number of the request, as in the allocation's alloc_turn. */
     nsec_t used_at;   /* Wall-clock time, or 0 if an earlier agent used the slot. */

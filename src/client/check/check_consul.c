@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "base/name.h"
-#include "client/check/checks_impl.h"
+#include "client/check/internal.h"
 #include "net/outbox.h"
 
 /* The key of a result is the ID of its check, a space, and the ID of its service. */

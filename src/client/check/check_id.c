@@ -5,7 +5,7 @@
 #include <openssl/evp.h>
 #include <stdio.h>
 
-#include "client/check/checks_impl.h"
+#include "client/check/internal.h"
 
 static void add_duration(struct buf *b, nsec_t d)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reads the status of the checks that Consul runs, for deployments and restarts. */
-#include "client/check/checks_impl.h"
+#include "client/check/internal.h"
 
 /* Consul gives a check no output before it has run it. */
 static bool read_result(const struct check *c, struct check_outcome *ret)

@@ -2,7 +2,7 @@
 /* Stores the status of checks in the allocation's record. A restarted agent then reports neither a
  * working service as down, nor the reverse, before it has run the checks itself. */
 #include "base/log.h"
-#include "client/check/checks_impl.h"
+#include "client/check/internal.h"
 #include "model/registration.h"
 
 int checks_index_record(const char *record, struct map *ret)

@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "client/alloc/alloc_health.h"
-#include "client/check/checks_impl.h"
+#include "client/check/internal.h"
 
 static void on_due(void *user);
 

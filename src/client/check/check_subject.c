@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Follows the tasks that a check is about: the one that owns it or that it names, or else the main
  * tasks of its group. A group's checks outlast their restarts. */
-#include "client/check/checks_impl.h"
+#include "client/check/internal.h"
 #include "model/registration.h"
 
 /* After a deliberate restart, a check has this long, plus twice its time_to_pass, to pass again. */

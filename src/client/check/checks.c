@@ -7,7 +7,7 @@
 
 #include "base/hash.h"
 #include "base/log.h"
-#include "client/check/checks_impl.h"
+#include "client/check/internal.h"
 #include "client/task/attempt.h"
 #include "model/job_services.h"
 #include "rpc/messages.h"

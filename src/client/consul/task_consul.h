@@ -4,7 +4,7 @@
  * hook_alloc_consul deletes it once all tasks of the allocation have ended. Everything runs on the
  * event loop. */
 #pragma once
-#include "client/task/steps.h"
+#include "client/task/hooks.h"
 #include "model/job.h"
 
 struct allocation;

@@ -60,7 +60,7 @@ struct client_env {
     struct record_store *store;
     struct artifact_cache *cache;
     /* Background work (env_work), exec sessions, and volume transfers
-     * (client/volume/volume_fill.h). */
+     * (client/volume/volume_receive.h). */
     struct list works, sessions, transfers;
     struct map semaphores;    /* Concurrency limits (client/env/slot.h). */
     struct map users;         /* The user cache (client/env/user_cache.h). */
@@ -72,7 +72,7 @@ struct client_env {
     bool servers_in_doubt;
     uint32_t api_sockets;  /* The number of Task API sockets created so far. */
     struct vaults *vaults; /* The Vault clusters (vault/vault.h), or NULL if there are none. */
-    struct volume_manager *volumes;      /* See client/volume/volume_keeper.h. */
+    struct volume_manager *volumes;      /* See client/volume/volume_manager.h. */
     struct template_keys *template_keys; /* See client/template/keys.h. */
     struct consul *consul;               /* The local Consul agent, or NULL. */
     /* The DNS server for tasks on the bridge. If it is empty, they use the host's servers. */
@@ -80,7 +80,7 @@ struct client_env {
     const struct env_ops *ops;
     const struct client_calls *calls;
     struct client *client; /* The first argument of the functions in `calls`. */
-    const struct hook *const *task_hooks, *const *alloc_hooks; /* See client/task/steps.h. */
+    const struct hook *const *task_hooks, *const *alloc_hooks; /* See client/task/hooks.h. */
 };
 
 /* Returns the value in client.options for `name`, or else for `old_name`. An option that is not set

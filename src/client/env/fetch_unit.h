@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* One run of the fetcher: an errand with nobody's rights and one writable directory. */
 #pragma once
-#include "client/env/errand.h"
+#include "client/env/oneshot.h"
 #include "client/fetch/fetch.h"
 
 struct fetch_unit;

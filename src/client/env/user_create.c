@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <sys/mman.h>
 
-#include "client/env/errand.h"
+#include "client/env/oneshot.h"
 #include "client/env/user_cache.h"
 
 #define TIMEOUT NSEC_MIN

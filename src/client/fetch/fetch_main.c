@@ -5,7 +5,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include "base/core.h"
+#include "base/core_dump.h"
 #include "base/read.h"
 #include "client/fetch/s3.h"
 

@@ -10,12 +10,12 @@
 #include "client/env/slot.h"
 #include "client/node/client_internal.h"
 #include "client/template/keys.h"
-#include "client/template/turn.h"
+#include "client/template/restart_slot.h"
 #include "client/node/client_node.h"
 #include "client/node/host_meter.h"
-#include "client/volume/volume_fill.h"
+#include "client/volume/volume_receive.h"
 #include "client/volume/volumes.h"
-#include "client/volume/volume_keeper.h"
+#include "client/volume/volume_manager.h"
 
 const struct artifact_limits artifact_limits_default = {
     .http_read_timeout = 30 * NSEC_MIN,

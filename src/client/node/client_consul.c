@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "client/node/client_internal.h"
-#include "consul/keep.h"
+#include "consul/sync.h"
 #include "consul/service.h"
 
 struct client_consul {

@@ -9,9 +9,9 @@
 #include "base/log.h"
 #include "client/node/client_internal.h"
 #include "client/node/host_meter.h"
-#include "client/volume/volume_look.h"
+#include "client/volume/volume_probe.h"
 #include "client/volume/volumes.h"
-#include "client/volume/volume_keeper.h"
+#include "client/volume/volume_manager.h"
 #include "fingerprint/fingerprint.h"
 #include "helper/cni_dir.h"
 

@@ -6,10 +6,10 @@
 
 #include "base/log.h"
 #include "client/alloc/alloc_holder.h"
-#include "client/env/errand.h"
+#include "client/env/oneshot.h"
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
-#include "client/volume/volume_keeper.h"
+#include "client/volume/volume_manager.h"
 
 static void on_record(void *user, struct arena *arena, struct alloc_record *rec)
 {

@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 #include "base/retry.h"
-#include "client/names/names.h"
+#include "client/dns/manager.h"
 #include "client/node/client_internal.h"
 #include "client/node/client_node.h"
 

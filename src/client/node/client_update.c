@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/retry.h"
 #include "client/node/client_internal.h"
-#include "client/template/turn.h"
+#include "client/template/restart_slot.h"
 
 #define BATCH_MS 200
 #define REGISTRATION_POLL_MS 1000

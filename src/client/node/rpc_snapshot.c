@@ -10,7 +10,7 @@
 #include "client/fetch/pack.h"
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
-#include "client/volume/volume_fill.h"
+#include "client/volume/volume_receive.h"
 #include "client/volume/volumes.h"
 #include "rpc/messages_volume.h"
 #include "rpc/move_token.h"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 render_lib = static_library(
   'render',
-  'messages.c', 'work.c', 'confine.c',
+  'messages.c', 'render.c', 'confine.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model, template],

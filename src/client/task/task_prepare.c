@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "client/task/attempt.h"
-#include "client/env/errand.h"
+#include "client/env/oneshot.h"
 #include "drivers/limits.h"
 
 #define PROGRESS_EVERY NSEC_MIN

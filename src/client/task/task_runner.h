@@ -16,7 +16,7 @@
 #include "client/task/stats.h"
 #include "client/task/task_env.h"
 #include "client/task/task_event.h"
-#include "client/task/steps.h"
+#include "client/task/hooks.h"
 #include "client/task/task_fsm.h"
 #include "client/task/task_path.h"
 #include "client/task/tokens.h"

@@ -5,7 +5,7 @@
 
 #include "client/task/attempt.h"
 #include "client/volume_config.h"
-#include "client/volume/volume_keeper.h"
+#include "client/volume/volume_manager.h"
 #include "client/volume/volumes.h"
 #include "drivers/caps.h"
 #include "drivers/command.h"

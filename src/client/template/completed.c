@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The templates of a prestart or poststart task that has completed. Nobody is notified of their
  * changes, but the other tasks may read those in the shared directory. */
-#include "client/template/parts.h"
+#include "client/template/internal.h"
 
 static bool has_expired_token(const struct task_runner *tr)
 {

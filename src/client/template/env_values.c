@@ -2,7 +2,7 @@
 /* The variables that templates with `env = true` give to their task. */
 #include <errno.h>
 
-#include "client/template/parts.h"
+#include "client/template/internal.h"
 #include "model/table.h"
 
 struct stored_template {

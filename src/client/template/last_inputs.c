@@ -3,7 +3,7 @@
  * file get a new credential even if another input is missing or broken, or if the template is
  * rendered only once. They also let a restarted agent follow one source while another is
  * unreachable. */
-#include "client/template/parts.h"
+#include "client/template/internal.h"
 #include "model/table.h"
 
 #include <errno.h>

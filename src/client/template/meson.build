@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 client_sources += files(
-  'act.c',
+  'notify.c',
   'changes.c',
   'completed.c',
   'damping.c',
@@ -9,7 +9,7 @@ client_sources += files(
   'keys.c',
   'last_inputs.c',
   'members.c',
-  'needs.c',
+  'deps.c',
   'nomad_query.c',
   'peer_env.c',
   'plugin.c',
@@ -27,7 +27,7 @@ client_sources += files(
   'source_vault.c',
   'sources.c',
   'spawn.c',
-  'step.c',
+  'hook.c',
   'stored_marks.c',
-  'turn.c',
+  'restart_slot.c',
 )

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "client/env/errand.h"
+#include "client/env/oneshot.h"
 #include "systemd/launch.h"
 
 #define RESPONSE_MAX ((size_t)1 << 20)

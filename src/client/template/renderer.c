@@ -12,7 +12,7 @@
 #include "client/template/members.h"
 #include "client/template/source.h"
 #include "client/template/spawn.h"
-#include "vault/ask.h"
+#include "vault/api.h"
 
 enum { FILE_MAX = 32 << 20, INPUTS_MAX = 64 << 20, ROUNDS_MAX = 32 };
 /* A file costs this much beside its bytes, so that the budget also limits how many are opened. */

@@ -6,7 +6,7 @@
 
 #include "client/env/secrets.h"
 #include "client/task/attempt.h"
-#include "client/template/parts.h"
+#include "client/template/internal.h"
 #include "client/template/peer_env.h"
 
 /* Holds copies of its inputs, because the hook may be cancelled meanwhile. The allocation stays

@@ -3,7 +3,7 @@
  * variables, Vault or a plugin before the task first starts. A secret with a lease stays watched,
  * and its replacement restarts the task. Everything runs on the event loop. */
 #pragma once
-#include "client/task/steps.h"
+#include "client/task/hooks.h"
 
 extern const struct hook hook_secret_values;
 

@@ -3,7 +3,7 @@
  * to the task's templates, and stores the history and length of each list for the next agent. */
 #include <stdio.h>
 
-#include "client/template/parts.h"
+#include "client/template/internal.h"
 #include "model/job_services.h"
 #include "model/table.h"
 

@@ -5,7 +5,7 @@
 #include <errno.h>
 
 #include "client/task/attempt.h"
-#include "client/template/parts.h"
+#include "client/template/internal.h"
 #include "client/template/secret_values.h"
 
 /* An entry of task_templates.credentials is that hash as a JSON string, followed by the name of the

@@ -2,7 +2,7 @@
 /* A file is replaced some time before its task is notified. If the agent ends in between and the
  * value changes back, the record says that the task knows the right content, and only these marks
  * show that the file has another one. They also name the scripts that have ended with the agent. */
-#include "client/template/parts.h"
+#include "client/template/internal.h"
 #include "model/table.h"
 
 const char templates_state_key;

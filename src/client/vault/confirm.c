@@ -4,7 +4,7 @@
 
 #include "client/env/lease.h"
 #include "client/vault/task_vault.h"
-#include "vault/ask.h"
+#include "vault/api.h"
 
 /* Vault also responds with 404 to a path that it does not have, which says nothing of the lease. It
  * responds with 400 to a renewal while the database behind the lease is away. */

@@ -3,7 +3,7 @@
  * token before the task starts and keeps it renewed (client/task/credential.h). hook_alloc_vault
  * revokes it once all tasks of the allocation have ended. Everything runs on the event loop. */
 #pragma once
-#include "client/task/steps.h"
+#include "client/task/hooks.h"
 
 struct lease;
 struct task_runner;

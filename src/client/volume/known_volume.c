@@ -2,7 +2,7 @@
 /* The entries of the volume manager's lists: known volumes and changes. */
 #include <errno.h>
 
-#include "client/volume/keeper_parts.h"
+#include "client/volume/manager_internal.h"
 
 struct known_volume *known_volume_find(const struct volume_manager *k, const struct uuid *id)
 {

@@ -4,7 +4,7 @@
  * and run as root in the backend's unit (backend_unit.h). */
 #pragma once
 #include "client/volume/lvm_list.h"
-#include "client/volume/maker.h"
+#include "client/volume/backend.h"
 
 /* Creates the mount point, activates the volume and mounts it. Does nothing if `path` is mounted
  * already. */

@@ -3,7 +3,7 @@
  * only argument and the details in DHV_* environment variables, and prints a JSON response. These
  * functions are pure; plugin_run.h runs the plugin. `out` is always the plugin's stdout. */
 #pragma once
-#include "client/volume/maker.h"
+#include "client/volume/backend.h"
 
 /* Nomad sets no PATH. We do, so that plugins find the tools in /usr/sbin. */
 #define PLUGIN_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 
 #include "base/log.h"
-#include "client/env/errand.h"
-#include "client/volume/maker_unit.h"
+#include "client/env/oneshot.h"
+#include "client/volume/backend_unit.h"
 #include "client/volume/plugin.h"
 #include "systemd/launch.h"
 

@@ -3,7 +3,7 @@
  * a volume that is a plain directory, a snapshot is a reflink copy, which needs XFS or btrfs. The
  * functions that access files block. */
 #pragma once
-#include "client/volume/maker.h"
+#include "client/volume/backend.h"
 
 /* Builds the path of the snapshot `o->snapshot` in `a`. Returns -EINVAL if the name is invalid. */
 int volume_snapshot_path(const struct backend_request *o, struct arena *a, const char **ret,

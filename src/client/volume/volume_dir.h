@@ -4,7 +4,7 @@
 #pragma once
 #include <sys/types.h>
 
-#include "client/volume/maker.h"
+#include "client/volume/backend.h"
 
 struct volume_owner {
     uid_t uid; /* -1 keeps the agent's. */

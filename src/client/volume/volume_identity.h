@@ -3,7 +3,7 @@
  * before they move the volume. Each node reports the directory's inode and birth time. The servers
  * can also have one node create a marker file and the other remove it. */
 #pragma once
-#include "client/volume/maker.h"
+#include "client/volume/backend.h"
 
 /* Sets `inode` and `birth_time` for `ret->path`, and creates or removes the marker that the request
  * names. `marker_done` says whether the marker was created or found. It blocks, and runs on the

@@ -2,7 +2,7 @@
 /* Size limits for volume backends (backend.h). Setting a quota needs privileges, so nomad-helper
  * does it. */
 #pragma once
-#include "client/volume/maker.h"
+#include "client/volume/backend.h"
 #include "helper/message.h"
 
 /* Returns the size limit that the volume should have, in bytes, or 0 for none. */

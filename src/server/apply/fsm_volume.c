@@ -354,8 +354,9 @@ static void displace_users(struct fsm_apply *f, const struct volume *old)
     }
 }
 
-/* The leader has compared the record with the nodes' reports (server/volume_recovery.h). The time
- * of the record stays unless the volume's place changes, because reports are compared with it. */
+/* The leader has compared the record with the nodes' reports (server/volumes/volume_recovery.h).
+ * The time of the record stays unless the volume's place changes, because reports are compared with
+ * it. */
 static void store_found(struct fsm_apply *f, const struct volume *old, struct volume *v)
 {
     const struct node *n = state_get_node(f->snap, &v->node_id);

@@ -5,7 +5,7 @@
 #include "net/net.h"
 #include "rpc/messages.h"
 #include "rpc/wire.h"
-#include "server/duties/env.h"
+#include "server/controllers/env.h"
 
 struct peers;
 

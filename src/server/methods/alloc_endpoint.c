@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "server/server_parts.h"
-#include "server/signing.h"
+#include "server/server_internal.h"
+#include "server/keys/signing.h"
 
 struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x)
 {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The parts of the RPC methods that are specific to auth methods and binding rules, and the method
- * table for logins (server/login.h). */
+ * table for logins (server/access/login.h). */
 #include <errno.h>
 
 #include "login/login.h"
 #include "login/oidc.h"
 #include "rpc/messages_login.h"
 #include "server/await.h"
-#include "server/login.h"
-#include "server/login_secrets.h"
+#include "server/access/login.h"
+#include "server/access/login_secrets.h"
 #include "server/methods/object_endpoint.h"
 
 /* --- auth methods --- */

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "model/deployment.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static void applied(struct server *s unused_arg, struct rpc_call *call,
                     const struct fsm_result *res)

@@ -5,8 +5,8 @@
 
 #include "base/hash.h"
 #include "sched/placer.h"
-#include "server/duties/drain_volumes.h"
-#include "server/duties/feed.h"
+#include "server/controllers/drain_volumes.h"
+#include "server/controllers/feed.h"
 
 struct planner {
     struct arena *a;

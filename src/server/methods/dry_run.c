@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "model/diff.h"
-#include "server/duties/scheduling_parts.h"
+#include "server/controllers/scheduling_parts.h"
 
 struct dry_run {
     struct eval_run run;

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "filter/filter.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 enum { IDS_MAX = 7281 /* in an entry, as in Nomad */ };
 

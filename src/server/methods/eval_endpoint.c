@@ -2,7 +2,7 @@
 /* Eval.* */
 #include <errno.h>
 
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static int add_once(struct arena *a, struct objs *l, const struct snap *snap, const struct uuid *id)
 {

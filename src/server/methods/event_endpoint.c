@@ -2,8 +2,8 @@
 /* Event.Stream. Every server has the events of what it applies. */
 #include <errno.h>
 
-#include "server/event_feed.h"
-#include "server/server_parts.h"
+#include "server/events/event_feed.h"
+#include "server/server_internal.h"
 
 #define METHOD "Event.Stream"
 

@@ -4,8 +4,8 @@
 
 #include "base/base64.h"
 #include "server/await.h"
-#include "server/regions.h"
-#include "server/server_parts.h"
+#include "server/regions/regions.h"
+#include "server/server_internal.h"
 
 enum { SEEN_MAX = 64 };
 #define SILENT (10 * NSEC_SEC)

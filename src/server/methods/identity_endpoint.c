@@ -5,9 +5,9 @@
 #include "base/budget.h"
 #include "rpc/messages_access.h"
 #include "server/await.h"
-#include "server/server_parts.h"
-#include "server/signing.h"
-#include "server/token_links.h"
+#include "server/server_internal.h"
+#include "server/keys/signing.h"
+#include "server/access/token_links.h"
 
 enum { IDENTITIES_PER_CALL = 1000, SIGNED_MIB_PER_CALL = 16 };
 

@@ -5,7 +5,7 @@
 #include "model/deployment.h"
 #include "server/apply/fsm_home.h"
 #include "server/methods/job_submitted.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static void no_memory(struct rpc_call *call)
 {

@@ -4,7 +4,7 @@
  */
 #include <errno.h>
 
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static bool has_identity(const struct task *t, const char *name)
 {

@@ -10,7 +10,7 @@
 #include "server/methods/job_view.h"
 #include "server/methods/plan_endpoint.h"
 #include "rpc/gate.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 /* --- writes --- */
 

@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "model/provider.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 /* `constrained` has the attributes that the group's constraints name. */
 static int want_nodes(struct arena *a, struct task_group *g, struct map *constrained,

@@ -4,7 +4,7 @@
 
 #include "model/job_services.h"
 #include "sched/feasible.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static bool means_consul(const struct service *s)
 {

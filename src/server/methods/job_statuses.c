@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Job.Statuses: what a page of Nomad's web UI shows of its jobs, in one answer. */
 #include "model/deployment.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static struct alloc_overview *overview_of_alloc(struct arena *a, const struct allocation *x)
 {

@@ -3,7 +3,7 @@
 
 #include "jobspec/jobspec.h"
 #include "model/multiregion.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 /* A launched job has the identity of its parent. A caller may stop and start it, but with any other
  * change it becomes a job of its own. */

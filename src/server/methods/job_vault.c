@@ -3,7 +3,7 @@
  * reach it. */
 #include <errno.h>
 
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static const struct identity *find_identity(const struct objs *all, const char *name)
 {

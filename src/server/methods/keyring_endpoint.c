@@ -5,8 +5,8 @@
 #include <openssl/x509.h>
 
 #include "server/apply/references.h"
-#include "server/server_parts.h"
-#include "server/signing.h"
+#include "server/server_internal.h"
+#include "server/keys/signing.h"
 
 /* --- the public halves of what identities are signed with --- */
 

@@ -4,8 +4,8 @@
 
 #include "jobspec/jobspec.h"
 #include "rpc/messages_launch.h"
-#include "server/duties/periodic.h"
-#include "server/server_parts.h"
+#include "server/controllers/periodic.h"
+#include "server/server_internal.h"
 
 enum { PREFIX_MAX = 128, ARRAY_MAX = 1000000 };
 

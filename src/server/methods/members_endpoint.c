@@ -2,8 +2,8 @@
 /* Status.Members and Server.*: the servers as they know each other. */
 #include <errno.h>
 
-#include "server/regions.h"
-#include "server/server_parts.h"
+#include "server/regions/regions.h"
+#include "server/server_internal.h"
 
 enum { SEEN_MAX = 64 };
 #define ALIVE (10 * NSEC_SEC)

@@ -8,11 +8,11 @@
 #include "rpc/gate.h"
 #include "rpc/move_token.h"
 #include "server/methods/plan_endpoint.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "server/node_limits.h"
-#include "server/node_proof.h"
-#include "server/subject.h"
-#include "server/volume_move.h"
+#include "server/access/node_auth.h"
+#include "server/access/subject.h"
+#include "server/volumes/volume_move.h"
 
 static bool node_error(struct rpc_call *call, int code, const char *text)
 {

@@ -6,7 +6,7 @@
 #include "server/await.h"
 #include "server/methods/object_endpoint.h"
 #include "server/methods/region_check.h"
-#include "server/regions.h"
+#include "server/regions/regions.h"
 
 enum { DESCRIPTION_MAX = 256 };
 

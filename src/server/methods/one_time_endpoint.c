@@ -2,9 +2,9 @@
 /* ACL.*OneTimeToken*: a secret that can be passed on in an address, because it counts once and not
  * for long. */
 #include "rpc/messages_access.h"
-#include "server/duties/garbage.h"
-#include "server/server_parts.h"
-#include "server/token_links.h"
+#include "server/controllers/garbage.h"
+#include "server/server_internal.h"
+#include "server/access/token_links.h"
 
 #define LIFE (10 * NSEC_MIN)
 

@@ -2,7 +2,7 @@
 /* Operator.*: how the cluster schedules and looks after its servers. */
 #include <errno.h>
 
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static int read_scheduler_config(struct server *s, struct rpc_call *call, const struct snap *snap,
                                  struct state_key *ret_key)

@@ -5,7 +5,7 @@
 #include "model/multiregion.h"
 #include "server/methods/drain_plan.h"
 #include "server/methods/job_submitted.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static void planned(void *ctx, const struct plan_answer *answer)
 {

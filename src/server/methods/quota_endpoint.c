@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "base/base64.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 /* Each limit of devices, with the number of those that are held in its stead. */
 static int add_devices(struct arena *a, const struct quota_resources *limits,

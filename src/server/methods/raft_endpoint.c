@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "server/membership/peers.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 enum { SEEN_MAX = 64 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/methods/region_check.h"
 
-#include "server/region_round.h"
+#include "server/regions/region_round.h"
 
 #define TIMEOUT (10 * NSEC_SEC)
 

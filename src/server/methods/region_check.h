@@ -3,7 +3,7 @@
  * copy it whether they still refer to it. A region that cannot be asked prevents the deletion. All
  * of this runs on the event loop. */
 #pragma once
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 struct region_check {
     struct rpc_call *call; /* This is the deletion, and its arguments are object_keys_args. */

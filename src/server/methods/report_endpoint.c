@@ -7,7 +7,7 @@
 #include "model/deployment.h"
 #include "model/moving.h"
 #include "sched/availability.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 enum { ALLOCS_MAX = 1000 }; /* of one entry */
 #define MOMENT (50 * NSEC_MSEC)
@@ -100,7 +100,7 @@ static bool may_fall_back(const struct snap *snap, const struct allocation *a)
     return d && !deployment_runs(d) && d->status != DEPLOYMENT_SUCCESSFUL;
 }
 
-/* When a deployment has no step left, its controller ends it (server/duties/deployments.h). */
+/* When a deployment has no step left, its controller ends it (server/controllers/deployments.h). */
 static const char *eval_trigger(struct batch *b, const struct snap *snap,
                                 const struct allocation *old, const struct allocation *u)
 {

@@ -5,7 +5,7 @@
 
 #include "base/budget.h"
 #include "rpc/gate.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 /* --- what client agents say --- */
 

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "raft-io/snapshot.h"
-#include "server/regions.h"
-#include "server/server_parts.h"
+#include "server/regions/regions.h"
+#include "server/server_internal.h"
 #include "state/offline.h"
 
 enum { CHUNK = 64 * 1024, BURST = 16, PART = 256 * 1024 };

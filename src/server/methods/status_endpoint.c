@@ -2,8 +2,8 @@
 /* Status.*, and the sections of agent-info a server knows. */
 #include <errno.h>
 
-#include "server/regions.h"
-#include "server/server_parts.h"
+#include "server/regions/regions.h"
+#include "server/server_internal.h"
 
 static void handle_ping(void *impl, struct rpc_call *call)
 {

@@ -2,7 +2,7 @@
 /* System.* */
 #include <errno.h>
 
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static void collected(void *ctx, int r)
 {

@@ -5,9 +5,9 @@
 
 #include "rpc/gate.h"
 #include "rpc/messages_access.h"
-#include "server/grant.h"
+#include "server/access/grant.h"
 #include "server/methods/object_endpoint.h"
-#include "server/token_links.h"
+#include "server/access/token_links.h"
 
 /* --- the first token --- */
 

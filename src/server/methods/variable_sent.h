@@ -2,7 +2,7 @@
 /* What of a variable goes from server to server: variable_sent.c. */
 #pragma once
 #include "rpc/messages_variable.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 /* As it is for callers: neither key nor sealed text. */
 void variable_forget_seal(struct variable *v);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* TaskGroupHostVolumeClaim.*: which volumes belong to whom. */
 #include "rpc/messages_volume.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 static bool is_meant(const struct volume_claims_args *args, const struct volume_claim *c)
 {

@@ -9,9 +9,9 @@
 #include "server/apply/volume_rules.h"
 #include "server/await.h"
 #include "server/methods/job_submitted.h"
-#include "server/volume_move.h"
-#include "server/volume_recovery.h"
-#include "server/volume_work.h"
+#include "server/volumes/volume_move.h"
+#include "server/volumes/volume_recovery.h"
+#include "server/volumes/volume_work.h"
 
 /* --- reads --- */
 

@@ -98,7 +98,7 @@ void box_free(struct box *b)
     vec_free(&b->data);
 }
 
-/* ---- base/outside.c ---- */
+/* ---- base/clock_random.c ---- */
 
 static nsec_t real(clockid_t id)
 {

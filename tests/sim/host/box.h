@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A machine in virtual time for the client agent of src/client: its systemd, disk, threads, timers
- * and clock. The functions are those of client/env/, systemd/units.h and base/outside.c; whoever
- * links these files gets them instead of the real ones. What they ask for takes a while, so an
- * agent can die between any two of its steps. */
+ * and clock. The functions are those of client/env/, systemd/units.h and base/clock_random.c;
+ * whoever links these files gets them instead of the real ones. What they ask for takes a while, so
+ * an agent can die between any two of its steps. */
 #pragma once
 #include "base/vec.h"
 #include "client/env/env.h"
-#include "server/duties/env.h"
+#include "server/controllers/env.h"
 #include "tests/support/random_stream.h"
 
 struct box;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Replaces src/base/outside.c in the seeded simulations of one server, so that no code reads the
- * real clock or the kernel's random numbers. */
+/* Replaces src/base/clock_random.c in the seeded simulations of one server, so that no code reads
+ * the real clock or the kernel's random numbers. */
 #include "tests/sim/server/world.h"
 
 nsec_t now_wall(void)

@@ -2,7 +2,7 @@
 /* What must hold once nothing happens any more. */
 #include "model/deployment.h"
 #include "sched/feasible.h"
-#include "server/duties/scheduling_parts.h"
+#include "server/controllers/scheduling_parts.h"
 #include "tests/sim/server/world.h"
 
 static bool distinct(const struct task_group *g)

@@ -2,7 +2,7 @@
 /* The nodes and the job of updates.h. */
 #include "tests/sim/server/updates.h"
 
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 
 #define START (INT64_C(1700000000) * NSEC_SEC)
 

@@ -4,7 +4,7 @@
  * told (alone.c), or with several and all that lies between them (tests/sim/region). */
 #pragma once
 #include "base/hash.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "tests/sim/digest.h"
 #include "tests/support/server/venv.h"
 

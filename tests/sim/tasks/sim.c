@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "server/signing.h"
+#include "server/keys/signing.h"
 #include "tests/sim/seed_range.h"
 #include "tests/sim/tasks/tasks.h"
 

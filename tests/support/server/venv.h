@@ -4,7 +4,7 @@
  * the order of calls; workers do not. */
 #pragma once
 #include "base/vec.h"
-#include "server/duties/env.h"
+#include "server/controllers/env.h"
 #include "tests/support/random_stream.h"
 
 struct venv_entry {

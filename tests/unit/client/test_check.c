@@ -9,7 +9,7 @@
 #include <poll.h>
 #include <stdio.h>
 
-#include "client/check/checks_impl.h"
+#include "client/check/internal.h"
 #include "client/check/grpc_health.h"
 #include "client/check/probe.h"
 #include "net/owner.h"

@@ -5,7 +5,7 @@
 #include <errno.h>
 
 #include "client/volume/lvm_list.h"
-#include "client/volume/maker_unit.h"
+#include "client/volume/backend_unit.h"
 #include "client/volume_config.h"
 
 #define ID "9e57a1f0-0000-4000-8000-000000000001"

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Limits on volume plugins. This file replaces client/env/errand.c, so no unit is started. */
+/* Limits on volume plugins. This file replaces client/env/oneshot.c, so no unit is started. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 
 #include "base/log.h"
-#include "client/env/errand.h"
-#include "client/volume/keeper_parts.h"
+#include "client/env/oneshot.h"
+#include "client/volume/manager_internal.h"
 #include "tests/unit/cmocka_all.h"
 
 enum { N_PLUGINS = 66 };

@@ -11,7 +11,7 @@
 
 #include "client/template/renderer.h"
 #include "client/template/spawn.h"
-#include "vault/ask.h"
+#include "vault/api.h"
 #include "vault/vault.h"
 
 static struct alloc_dir dir;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* When a client registers: client_servers.c with the timer and the servers of this file. */
-#include "client/names/names.h"
+#include "client/dns/manager.h"
 #include "client/node/client_internal.h"
 #include "client/node/client_node.h"
 #include "tests/unit/cmocka_all.h"

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "client/task/steps.h"
+#include "client/task/hooks.h"
 #include "tests/unit/cmocka_all.h"
 
 enum { ROWS = 5 };

@@ -7,7 +7,7 @@
 #include "client/render/render.h"
 #include "client/template/source.h"
 #include "consul/query.h"
-#include "vault/ask.h"
+#include "vault/api.h"
 
 /* A template that sends one request. In `body`, a single quote stands for a double quote. */
 struct row {

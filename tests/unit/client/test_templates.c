@@ -9,7 +9,7 @@
 #include "client/template/changes.h"
 #include "client/template/env_file.h"
 #include "client/template/keys.h"
-#include "client/template/turn.h"
+#include "client/template/restart_slot.h"
 #include "tests/unit/repeat.h"
 
 /* ---- variables ---- */

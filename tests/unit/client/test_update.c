@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* When a client reports: client_update.c with the clock, the timer and the servers of this file. */
 #include "client/node/client_internal.h"
-#include "client/template/turn.h"
+#include "client/template/restart_slot.h"
 #include "tests/unit/cmocka_all.h"
 
 static struct world {

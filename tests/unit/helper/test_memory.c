@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "helper/memory.h"
+#include "helper/tmpfs.h"
 
 /* A task may put a link where its secrets are to be. */
 static void memory_goes_nowhere_by_a_link(void **state unused_arg)

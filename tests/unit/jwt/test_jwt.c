@@ -7,7 +7,7 @@
 #include <openssl/evp.h>
 
 #include "base/base64.h"
-#include "jwt/parts.h"
+#include "jwt/internal.h"
 
 static const char rfc_keys[] =
     "{\"keys\":["

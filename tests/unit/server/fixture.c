@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/unit/server/fixture.h"
 
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "tests/unit/cmocka_all.h"
 
 int fx_setup(void **state)

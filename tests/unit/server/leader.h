@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A fixture with a leader's scheduling on it, in virtual time. */
 #pragma once
-#include "server/duties/scheduling.h"
+#include "server/controllers/scheduling.h"
 #include "tests/unit/server/fixture.h"
 
 struct leader {

@@ -2,7 +2,7 @@
 /* A server that answers calls of its method table at once: it leads alone, in a time that the test
  * moves on. */
 #pragma once
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "tests/unit/server/fixture.h"
 
 struct srv {

@@ -11,9 +11,9 @@
 #include "rpc/gate.h"
 #include "rpc/messages_identity.h"
 #include "rpc/table.h"
-#include "server/keyring.h"
-#include "server/node_proof.h"
-#include "server/signing.h"
+#include "server/keys/keyring.h"
+#include "server/access/node_auth.h"
+#include "server/keys/signing.h"
 #include "tests/unit/server/fixture.h"
 
 static const char *wanted_file;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <stdio.h>
 
-#include "server/duties/broker.h"
+#include "server/controllers/broker.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 

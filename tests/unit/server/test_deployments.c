@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Scheduler and duty together: a system job's deployment wants no more than its nodes can give. */
-#include "server/duties/deployments.h"
+#include "server/controllers/deployments.h"
 #include "tests/unit/server/leader.h"
 #include "tests/unit/cmocka_all.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A node is emptied: who goes when, and when it is done. */
 #include "model/moving.h"
-#include "server/duties/drain.h"
+#include "server/controllers/drain.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The feed of events with readers that come late, and that are slow. */
-#include "server/event_feed.h"
+#include "server/events/event_feed.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/served.h"
 

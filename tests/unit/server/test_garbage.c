@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/duties/collector.h"
+#include "server/controllers/collector.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 

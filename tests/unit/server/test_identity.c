@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What tokens say of tasks, and whose token one is. */
-#include "server/identity.h"
-#include "server/node_claims.h"
+#include "server/access/identity.h"
+#include "server/access/node_claims.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "model/msgpack.h"
-#include "server/key_care.h"
+#include "server/keys/rotation.h"
 #include "server/methods/variable_sent.h"
 #include "tests/unit/server/fixture.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Auth methods and binding rules in the log: what points to what. */
 #include "rpc/messages_login.h"
-#include "server/documents.h"
-#include "server/sent_out.h"
+#include "server/access/provider_cache.h"
+#include "server/access/pending_logins.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/served.h"
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "server/membership/peers.h"
 #include "server/uv_env.h"
 #include "tests/support/net/rig.h"

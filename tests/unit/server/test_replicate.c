@@ -3,7 +3,7 @@
  * table of the other one, so calls need no network. */
 #include "model/quota.h"
 #include "rpc/route.h"
-#include "server/replicate.h"
+#include "server/regions/replicate.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
 

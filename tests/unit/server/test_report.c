@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What client agents report, on its way into the log. */
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "tests/support/server/venv.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/fixture.h"

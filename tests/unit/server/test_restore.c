@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "raft-io/snapshot.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 

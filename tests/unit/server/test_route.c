@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "rpc/messages_access.h"
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "tests/support/net/rig.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"

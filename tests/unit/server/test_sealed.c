@@ -5,9 +5,9 @@
 #include <errno.h>
 
 #include "rpc/messages_login.h"
-#include "server/key_care.h"
-#include "server/login_secrets.h"
-#include "server/signing.h"
+#include "server/keys/rotation.h"
+#include "server/access/login_secrets.h"
+#include "server/keys/signing.h"
 #include "tests/unit/server/served.h"
 
 static const uint8_t outer[KEY_SIZE] = {1, 2, 3};

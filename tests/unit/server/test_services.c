@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Instances of services: as long as their allocation and its node, and how they are asked for. */
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Allocations of a group hear of changed templates in turns. */
-#include "server/duties/turns.h"
+#include "server/controllers/turns.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/fixture.h"
 

@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-#include "server/duties/locks.h"
+#include "server/controllers/locks.h"
 #include "server/variable_rules.h"
 #include "tests/unit/server/fixture.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What servers add to jobs with `vault` and `secret` blocks. */
-#include "server/server_parts.h"
+#include "server/server_internal.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/fixture.h"
 

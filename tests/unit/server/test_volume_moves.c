@@ -3,8 +3,8 @@
 #include <errno.h>
 
 #include "model/moving.h"
-#include "server/duties/drain.h"
-#include "server/duties/drain_volumes.h"
+#include "server/controllers/drain.h"
+#include "server/controllers/drain_volumes.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/volume_mock.h"
 

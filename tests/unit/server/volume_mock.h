@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A server with the methods of volumes, whose nodes are a mock. */
 #pragma once
-#include "server/volume_work.h"
+#include "server/volumes/volume_work.h"
 #include "tests/unit/server/served.h"
 
 /* What the node was asked, and how it answers. */

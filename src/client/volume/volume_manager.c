@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/volume/volume_manager.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/log.h"
+#include "client/env/oneshot.h"
+#include "client/volume/manager_internal.h"
+#include "client/volume/volume_dir.h"
+
+/* The first heartbeat waits this long, and the servers' default grace is ten seconds. */
+#define STARTUP_TIMEOUT_MS 5000
+#define FINGERPRINT_EVERY 5 /* In calls of volume_manager_retry(). */
+
+/* ---- queries ---- */
+
+static struct host_volume *host_volume_of(struct arena *a, const struct known_volume *v)
+{
+    struct host_volume *h = model_new(&host_volume_schema, a);
+    if (h)
+        *h = (struct host_volume){.name = arena_strdup(a, v->record->name),
+                                  .path = arena_strdup(a, v->record->host_path),
+                                  .id = v->record->id};
+    return h && h->name && h->path ? h : NULL;
+}
+
+const struct host_volume *volume_manager_recorded(const struct volume_manager *k, struct arena *a,
+                                                  const char *name)
+{
+    const struct known_volume *v = known_volume_named(k, name);
+    return v && v->record->phase == VOLUME_PHASE_READY ? host_volume_of(a, v) : NULL;
+}
+
+static int add_report(struct arena *a, const struct volume_record *r, struct objs *to)
+{
+    const struct volume_report report = {.id = r->id,
+                                         .ns = r->ns,
+                                         .since = r->since,
+                                         .arriving = r->arriving,
+                                         .capacity_min = r->capacity_min,
+                                         .capacity_max = r->capacity_max,
+                                         .capacity = r->capacity};
+    struct volume_report *copy = model_copy(&volume_report_schema, a, &report);
+    return copy ? objs_add(a, to, copy) : -ENOMEM;
+}
+
+bool volume_manager_is_complete(const struct volume_manager *k, const struct uuid *id)
+{
+    const struct known_volume *v = known_volume_find(k, id);
+    return v && v->record->since && !v->record->arriving;
+}
+
+int volume_manager_fill_node(const struct volume_manager *k, struct arena *a, struct node *n)
+{
+    int r = smap_set(a, &n->attributes, VOLUME_REPORTS_ATTRIBUTE, "true");
+    for (size_t i = 0; r == 0 && i < k->backends.n; i++) {
+        const char *key =
+            arena_printf(a, "plugins.host_volume.%s.version", k->backends.items[i].key);
+        r = key ? smap_set(a, &n->attributes, key, arena_strdup(a, k->backends.items[i].value))
+                : -ENOMEM;
+    }
+    list_for_each (it, &k->volumes) {
+        const struct known_volume *v = list_item(it, struct known_volume, node);
+        if (r == 0)
+            r = add_report(a, v->record, &n->volume_reports);
+        if (!v->available || r < 0)
+            continue;
+        struct host_volume *h = host_volume_of(a, v);
+        r = h ? omap_set(a, &n->host_volumes, h->name, h) : -ENOMEM;
+    }
+    return r;
+}
+
+/* ---- recovery at startup ---- */
+
+static int on_record(void *user, const struct uuid *id, struct str bytes, struct err *err)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct volume_record *v = NULL;
+    int r = a ? volume_record_decode(a, bytes, &v, err) : -ENOMEM;
+    if (r == 0 && !uuid_eq(&v->id, id))
+        r = err_set(err, -EBADMSG, "it is of volume %s", UUID_Z(&v->id));
+    return r < 0 ? r : known_volume_new(user, v) ? 0 : -ENOMEM;
+}
+
+/* Returns the operation that recovers a recorded volume. A creation that the servers never heard of
+ * is undone, unless the volume has files by now. With -dev the servers have no earlier state, so
+ * all volumes are deleted. */
+static enum volume_manager_op recovery_op(const struct volume_manager *k,
+                                          const struct volume_record *r)
+{
+    char path[4200];
+    snprintf(path, sizeof(path), "%s/%s", k->env->config.volumes_dir, UUID_Z(&r->id));
+    if (k->env->config.dev)
+        return MANAGER_OP_DELETE;
+    switch ((enum volume_phase)r->phase) {
+    case VOLUME_PHASE_REMOVING:
+        return MANAGER_OP_DELETE;
+    case VOLUME_PHASE_RESTORING:
+        return MANAGER_OP_RESTORE;
+    case VOLUME_PHASE_CREATING:
+        /* A volume that already has a path moves here, and may share it with its old node. */
+        return isempty(r->host_path) && volume_dir_is_empty(path) ? MANAGER_OP_DELETE
+                                                                  : MANAGER_OP_CREATE;
+    default:
+        return isempty(r->plugin_id) ? MANAGER_OP_REGISTER : MANAGER_OP_CREATE;
+    }
+}
+
+static void queue_change(struct volume_manager *k, const struct known_volume *v,
+                         enum volume_manager_op what)
+{
+    struct volume_change *ch = volume_change_new(k, what);
+    if (ch)
+        ch->want = model_copy(&volume_record_schema, ch->a, v->record);
+    if (ch && ch->want)
+        ch->snapshot = ch->want->snapshot;
+    else if (ch)
+        volume_change_drop(ch);
+}
+
+static void mark_ready(struct volume_manager *k)
+{
+    env_timer_stop(k->startup_timer);
+    k->ready = true;
+    k->ops->ready(k->env);
+}
+
+static bool is_busy(const struct volume_manager *k)
+{
+    list_for_each (it, &k->changes)
+        if (!list_item(it, struct volume_change, node)->call)
+            return true;
+    return false;
+}
+
+static void check_ready(struct volume_manager *k)
+{
+    if (!k->ready && k->listed && k->fingerprinted && !is_busy(k))
+        mark_ready(k);
+    else if (k->ready)
+        k->ops->change_done(k->env);
+}
+
+static void on_startup_timeout(void *user)
+{
+    struct volume_manager *k = user;
+    log_warn("client", "some volumes or their plugins are not there yet; the node goes on without "
+                       "them");
+    mark_ready(k);
+}
+
+static void recover_volumes(struct volume_manager *k)
+{
+    list_for_each (it, &k->volumes) {
+        const struct known_volume *v = list_item(it, struct known_volume, node);
+        queue_change(k, v, recovery_op(k, v->record));
+    }
+    k->listed = true;
+    if (k->startup_timer)
+        env_timer_start(k->startup_timer, on_startup_timeout, STARTUP_TIMEOUT_MS);
+    backend_fingerprint_start(k);
+    volume_changes_dispatch(k);
+    check_ready(k);
+}
+
+void volume_manager_retry(struct volume_manager *k)
+{
+    list_for_each (it, &k->volumes) {
+        const struct known_volume *v = list_item(it, struct known_volume, node);
+        if (k->ready && !v->available && !v->change)
+            queue_change(k, v, recovery_op(k, v->record));
+    }
+    volume_changes_dispatch(k);
+    if (++k->retries % FINGERPRINT_EVERY == 0 && backend_fingerprint_is_due(k))
+        volume_manager_fingerprint(k);
+}
+
+bool volume_manager_clear(struct volume_manager *k)
+{
+    if (!k->cleared && k->listed)
+        list_for_each (it, &k->volumes)
+            queue_change(k, list_item(it, struct known_volume, node), MANAGER_OP_DELETE);
+    k->cleared = true;
+    volume_changes_dispatch(k);
+    return k->listed && !list_empty(&k->changes);
+}
+
+bool volume_manager_must_wait(const struct volume_manager *k, const char *name)
+{
+    const struct known_volume *v = known_volume_named(k, name);
+    return (v && v->change && (!v->available || volume_change_is_exclusive(v->change))) ||
+           k->ops->has_unknown_user(k->env, name);
+}
+
+bool volume_manager_has_quota(const struct volume_manager *k, const struct uuid *id)
+{
+    const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(k, id);
+    return v && streq(v->record->plugin_id, volume_backend_quota.name);
+}
+
+bool volume_manager_offers_quota(const struct volume_manager *k)
+{
+    /* The list is empty until the plugins have answered for the first time. */
+    return k->backends.n ? smap_get(&k->backends, volume_backend_quota.name) != NULL
+                         : volume_backend_quota.is_available(&k->env->config);
+}
+
+bool volume_manager_is_foreign(const struct volume_manager *k, const struct uuid *id,
+                               const char *ns)
+{
+    const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(k, id);
+    /* Nomad's servers name no namespace when they register a volume, which reads as "default". */
+    if (!v || (isempty(v->record->plugin_id) && streq(v->record->ns, "default")))
+        return false;
+    return !streq(v->record->ns, ns);
+}
+
+static void on_leftover_gone(void *user, int r unused_arg, const struct err *err unused_arg)
+{
+    struct volume_manager *k = user;
+    if (--k->leftovers == 0)
+        recover_volumes(k);
+}
+
+/* Stops the plugins of an earlier agent, which must not run while their operation is repeated. */
+static void on_units(void *user, int r, const struct unit_item *items, size_t n,
+                     const struct err *err unused_arg)
+{
+    struct volume_manager *k = user;
+    if (r < 0) { /* This is retried when the system bus is back. */
+        k->started = false;
+        return;
+    }
+    k->leftovers = 1;
+    for (size_t i = 0; i < n; i++)
+        if (items[i].parts.kind == UNIT_NAME_SERVICE &&
+            uuid_eq(&items[i].state.node_id, &k->env->node_id) &&
+            has_prefix(items[i].parts.task, ONESHOT_VOLUME))
+            k->leftovers += units_reap(k->env->units, items[i].name, on_leftover_gone, k) == 0;
+    on_leftover_gone(k, 0, NULL);
+}
+
+static void remove_garbage(void *ctx, char *path)
+{
+    env_remove_fairly(ctx, path, NULL);
+}
+
+bool volume_manager_start(struct volume_manager *k)
+{
+    if (k->started)
+        return k->ready;
+    if (!k->startup_timer && !(k->startup_timer = env_timer_new(k->env, k)))
+        return false;
+    if (!list_empty(&k->volumes) && units_list(k->env->units, on_units, k) < 0)
+        return false;
+    k->started = true;
+    k->listed = list_empty(&k->volumes);
+    if (!isempty(k->env->config.volumes_dir))
+        volume_dir_each_garbage(k->env->config.volumes_dir, remove_garbage, k->env);
+    if (k->listed)
+        backend_fingerprint_start(k);
+    k->ready = k->listed && k->fingerprinted;
+    if (k->listed && !k->ready)
+        env_timer_start(k->startup_timer, on_startup_timeout, STARTUP_TIMEOUT_MS);
+    volume_changes_dispatch(k); /* Requests may have arrived already. */
+    return k->ready;
+}
+
+void volume_manager_fingerprint(struct volume_manager *k)
+{
+    if (k->fingerprinted && !k->fingerprint)
+        backend_fingerprint_start(k);
+}
+
+/* ---- creating and freeing ---- */
+
+int volume_manager_create(struct client_env *env, const struct volume_manager_ops *ops,
+                          struct volume_manager **ret, struct err *err)
+{
+    struct volume_manager *k = calloc(1, sizeof(*k));
+    if (!k)
+        return -ENOMEM;
+    k->env = env;
+    k->ops = ops;
+    k->dispatch = volume_changes_dispatch;
+    k->check_ready = check_ready;
+    list_init(&k->volumes);
+    list_init(&k->changes);
+    if (asprintf(&k->dir, "%s/volumes", env->config.state_dir) < 0)
+        k->dir = NULL;
+    int r = k->dir ? records_each(k->dir, volume_record_kind.what, on_record, k, err) : -ENOMEM;
+    if (r < 0)
+        volume_manager_free(k);
+    else
+        *ret = k;
+    return r;
+}
+
+struct volume_manager *volume_manager_free(struct volume_manager *k)
+{
+    if (!k)
+        return NULL;
+    if (k->env->units)
+        units_cancel(k->env->units, k);
+    env_timer_free(k->startup_timer);
+    if (k->store)
+        record_store_free(k->store);
+    k->fingerprint = backend_fingerprint_cancel(k->fingerprint);
+    list_for_each_safe (it, &k->changes)
+        volume_change_drop(list_item(it, struct volume_change, node));
+    list_for_each_safe (it, &k->volumes)
+        known_volume_free(list_item(it, struct known_volume, node));
+    arena_free(k->backends_arena);
+    free(k->dir);
+    free(k);
+    return NULL;
+}

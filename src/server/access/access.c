@@ -1,0 +1,417 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/access/access.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "rpc/gate.h"
+#include "server/server_internal.h"
+#include "server/keys/signing.h"
+#include "server/access/subject.h"
+
+enum { KNOWN_MAX = 10000 };
+
+struct known {
+    struct uuid accessor;
+    uint64_t token_index;
+    struct acl *acl;
+};
+struct known_node {
+    struct uuid secret, id;
+};
+
+/* --- what was decided before --- */
+
+void access_cache_init(struct access_cache *c)
+{
+    *c = (struct access_cache){0};
+    pthread_mutex_init(&c->lock, NULL);
+}
+
+static void forget(struct access_cache *c)
+{
+    size_t i = 0;
+    struct map_slot *slot;
+    while ((slot = map_next(&c->known, &i))) {
+        struct known *k = slot->value;
+        acl_unref(k->acl);
+        free(k);
+    }
+    map_free(&c->known);
+    c->known = (struct map){0};
+}
+
+void access_cache_free(struct access_cache *c)
+{
+    size_t i = 0;
+    struct map_slot *slot;
+    while ((slot = map_next(&c->nodes, &i)))
+        free(slot->value);
+    map_free(&c->nodes);
+    i = 0;
+    while ((slot = map_next(&c->proofs, &i)))
+        free(slot->value);
+    map_free(&c->proofs);
+    forget(c);
+    pthread_mutex_destroy(&c->lock);
+}
+
+static uint64_t rules_index(const struct snap *snap)
+{
+    struct state_key policies = state_key_table(TABLE_ACL_POLICIES),
+                     roles = state_key_table(TABLE_ACL_ROLES);
+    return MAX(state_key_index(snap, &policies), state_key_index(snap, &roles));
+}
+
+static struct acl *look_up(struct access_cache *c, uint64_t rules, const struct acl_token *t)
+{
+    struct acl *found = NULL;
+    pthread_mutex_lock(&c->lock);
+    if (rules > c->rules_index) {
+        forget(c);
+        c->rules_index = rules;
+    }
+    struct known *k =
+        rules == c->rules_index ? map_get(&c->known, uuid_key(&t->accessor_id)) : NULL;
+    if (k && k->token_index == t->modify_index)
+        found = acl_ref(k->acl);
+    pthread_mutex_unlock(&c->lock);
+    return found;
+}
+
+static void keep(struct access_cache *c, uint64_t rules, const struct acl_token *t, struct acl *acl)
+{
+    struct known *k = malloc(sizeof(*k)), *old = NULL;
+    if (!k)
+        return;
+    *k = (struct known){t->accessor_id, t->modify_index, acl_ref(acl)};
+    pthread_mutex_lock(&c->lock);
+    if (c->known.n >= KNOWN_MAX)
+        forget(c);
+    if (rules == c->rules_index && (old = map_get(&c->known, uuid_key(&k->accessor))))
+        map_del(&c->known, uuid_key(&k->accessor)); /* the key lives in it */
+    bool kept = rules == c->rules_index && map_put(&c->known, uuid_key(&k->accessor), k, NULL) == 0;
+    pthread_mutex_unlock(&c->lock);
+    if (!kept)
+        old = k;
+    if (old) {
+        acl_unref(old->acl);
+        free(old);
+    }
+}
+
+/* --- what a token allows --- */
+
+static int add_policy(struct arena *a, struct strs *l, const char *name)
+{
+    return isempty(name) || strs_has(l, name) ? 0 : strs_add(a, l, name);
+}
+
+int server_policies_of(const struct snap *snap, struct arena *a, const struct acl_token *t,
+                       struct strs *ret)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < t->policies.n; i++)
+        r = add_policy(a, ret, t->policies.items[i]);
+    OBJS_FOR (const struct acl_link, l, t->roles) {
+        struct uuid id;
+        const struct acl_role *role =
+            uuid_parse(str_of(nonull(l->id)), &id) == 0 ? state_get_role(snap, &id) : NULL;
+        for (size_t i = 0; r == 0 && role && i < role->policies.n; i++)
+            r = add_policy(a, ret, ((const struct acl_link *)role->policies.items[i])->name);
+    }
+    return r;
+}
+
+static struct acl *compile(const struct snap *snap, struct arena *a, const struct strs *names,
+                           bool known)
+{
+    struct objs policies = {0};
+    for (size_t i = 0; i < names->n; i++) {
+        const void *p = state_get_named(snap, TABLE_ACL_POLICIES, names->items[i]);
+        if (p && objs_add(a, &policies, (void *)p) < 0)
+            return NULL;
+    }
+    return acl_of_policies(&policies, NULL, known);
+}
+
+static const struct acl_token *nobody(void)
+{
+    static const char *names[] = {"anonymous"};
+    static const struct acl_token t = {.name = "anonymous", .policies = {names, 1}};
+    return &t;
+}
+
+struct acl *server_acl_of(struct server *s, const struct snap *snap, const struct acl_token *t)
+{
+    uint64_t rules = rules_index(snap);
+    struct strs names = {0};
+    if (streq(t->type, "management"))
+        return &acl_management;
+    struct acl *acl = look_up(&s->access, rules, t);
+    if (acl)
+        return acl;
+    cleanup_arena struct arena *a = arena_new(0);
+    if (!a || server_policies_of(snap, a, t, &names) < 0 ||
+        !(acl = compile(snap, a, &names, !uuid_is_zero(&t->accessor_id))))
+        return NULL;
+    keep(&s->access, rules, t, acl);
+    return acl;
+}
+
+/* --- who calls --- */
+
+static int refuse(struct rpc_call *call, const char *why)
+{
+    err_set(&call->err, 0, "%s", why);
+    return 403;
+}
+
+static bool is_over(struct server *s, const struct acl_token *t)
+{
+    return t->expiration_time && t->expiration_time <= s->env->now(s->env);
+}
+
+const struct acl_token *server_token_of(struct server *s, const struct snap *snap,
+                                        struct rpc_call *call)
+{
+    const char *text = nonull(rpc_common_of(call)->auth_token);
+    struct uuid secret;
+    const struct acl_token *t = uuid_parse(str_of(text), &secret) == 0 && !uuid_is_zero(&secret)
+                                    ? state_get_token_by_secret(snap, &secret)
+                                    : NULL;
+    return t && !is_over(s, t) ? t : NULL;
+}
+
+static void name_caller(struct rpc_call *call, const struct acl_token *t)
+{
+    char text[256] = "nobody (no token)";
+    if (!uuid_is_zero(&t->accessor_id))
+        snprintf(text, sizeof(text), "token \"%s\" (%s)", nonull(t->name), UUID_Z(&t->accessor_id));
+    call->who = arena_strdup(call->arena, text);
+}
+
+/* A node's agent asks for services with its secret. All nodes are looked at only for those who were
+ * not seen before. */
+static const struct node *node_of_secret(struct access_cache *c, const struct snap *snap,
+                                         const struct uuid *secret)
+{
+    struct state_iter it;
+    const struct node *n;
+    pthread_mutex_lock(&c->lock);
+    struct known_node *k = map_get(&c->nodes, uuid_key(secret));
+    struct uuid id = k ? k->id : (struct uuid){{0}};
+    pthread_mutex_unlock(&c->lock);
+    if (k && (n = state_get_node(snap, &id)) && uuid_eq(&n->secret_id, secret))
+        return n;
+    state_iter_all(&it, snap, TABLE_NODES);
+    while ((n = state_next(&it)) && !uuid_eq(&n->secret_id, secret))
+        ;
+    if (n && !k && (k = malloc(sizeof(*k)))) {
+        *k = (struct known_node){*secret, n->id};
+        pthread_mutex_lock(&c->lock);
+        if (map_get(&c->nodes, uuid_key(secret)) ||
+            map_put(&c->nodes, uuid_key(&k->secret), k, NULL) < 0)
+            free(k);
+        pthread_mutex_unlock(&c->lock);
+    }
+    return n;
+}
+
+static bool is_for(const struct job_acl *j, const struct workload *w)
+{
+    return j && streq(j->ns, w->ns) && (isempty(j->job_id) || streq(j->job_id, w->job)) &&
+           (isempty(j->group) || streq(j->group, w->group)) &&
+           (isempty(j->task) || streq(j->task, w->task));
+}
+
+int server_policies_of_task(const struct snap *snap, struct arena *a, const struct workload *w,
+                            struct objs *ret)
+{
+    struct state_iter it;
+    const struct acl_policy *p;
+    int r = 0;
+    state_iter_all(&it, snap, TABLE_ACL_POLICIES);
+    while (r == 0 && (p = state_next(&it)))
+        if (is_for(p->job_acl, w))
+            r = objs_add(a, ret, (void *)p);
+    return r;
+}
+
+static int take_node(struct rpc_call *call, const struct uuid *id)
+{
+    call->acl = &acl_of_nodes;
+    call->who = "a node";
+    call->node_id = *id;
+    return 0;
+}
+
+static int identify_bearer(struct server *s, const struct snap *snap, struct rpc_call *call,
+                           const char *token)
+{
+    struct workload w;
+    struct objs policies = {0};
+    struct err err = {0};
+    struct uuid node;
+    int r = server_find_bearer(s, snap, call->arena, str_of(token), &w, &node, &err);
+    if (!uuid_is_zero(&node))
+        return take_node(call, &node);
+    if (r == -EACCES || r == -ENOENT) {
+        err_set(&call->err, 0, "Permission denied: %s", err.text);
+        return 403;
+    }
+    if (r == 0)
+        r = server_policies_of_task(snap, call->arena, &w, &policies);
+    const struct acl_task task = {w.ns, w.job, w.group, w.task};
+    if (r < 0 || !(call->acl = acl_of_policies(&policies, &task, true))) {
+        err_set(&call->err, 0, "%s", *err.text ? err.text : "out of memory");
+        return 503;
+    }
+    call->who = arena_printf(call->arena, "task \"%s\" of job \"%s\" (allocation %s)", w.task,
+                             w.job, UUID_Z(&w.alloc_id));
+    return 0;
+}
+
+static int identify(struct server *s, const struct snap *snap, struct rpc_call *call)
+{
+    const char *text = nonull(rpc_common_of(call)->auth_token);
+    const struct acl_token *t = nobody();
+    struct uuid secret;
+    if (jwt_is_token(str_of(text)))
+        return identify_bearer(s, snap, call, text);
+    if (*text) {
+        if (uuid_parse(str_of(text), &secret) < 0)
+            return refuse(call, "Permission denied: ACL token is invalid");
+        if (!(t = state_get_token_by_secret(snap, &secret))) {
+            const struct node *n = node_of_secret(&s->access, snap, &secret);
+            return n ? take_node(call, &n->id)
+                     : refuse(call, "Permission denied: ACL token not found");
+        }
+        if (is_over(s, t))
+            return refuse(call, "Permission denied: ACL token expired");
+    }
+    if (!(call->acl = server_acl_of(s, snap, t))) {
+        err_set(&call->err, 0, "out of memory");
+        return 503;
+    }
+    name_caller(call, t);
+    return 0;
+}
+
+/* Returns the ID of the node whose secret or identity the call shows, or zero. */
+static struct uuid calling_node(struct server *s, const struct snap *snap, struct rpc_call *call)
+{
+    const struct str token = str_of(nonull(rpc_common_of(call)->auth_token));
+    const struct node *n;
+    struct uuid id = {{0}}, secret;
+    struct workload w;
+    if (jwt_is_token(token))
+        (void)server_find_bearer(s, snap, call->arena, token, &w, &id, NULL);
+    else if (uuid_parse(token, &secret) == 0 && !uuid_is_zero(&secret) &&
+             (n = node_of_secret(&s->access, snap, &secret)))
+        id = n->id;
+    return id;
+}
+
+void server_name_token(struct server *s, struct rpc_call *call, struct token_name *ret)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct acl_token *t = server_token_of(s, snap, call);
+    *ret = (struct token_name){0};
+    if (t) {
+        ret->accessor = arena_strdup(call->arena, UUID_Z(&t->accessor_id));
+        ret->name = arena_strdup(call->arena, t->name);
+    } else {
+        const struct uuid node = calling_node(s, snap, call);
+        ret->node = !uuid_is_zero(&node);
+    }
+}
+
+/* --- the decision --- */
+
+static int admit_server(const struct server *s, struct rpc_call *call)
+{
+    const struct net_peer *peer = call->from ? rpc_peer_net(call->from) : NULL;
+    call->acl = acl_unref(call->acl);
+    return peer && rpc_wire_is_server(s->o.wire, peer, s->o.region)
+               ? 0
+               : refuse(call, "Permission denied: it needs a server's certificate");
+}
+
+/* Nodes prove themselves with or without access control. The node of the first allocation is tried
+ * first, because the signature of its identity is then verified only once. */
+static int admit_node(struct server *s, struct rpc_call *call)
+{
+    const enum rpc_subject_kind kind = call->method->subject.kind;
+    if (kind == SUBJECT_NODE_SESSION ||
+        (s->o.legacy_clients && isempty(rpc_common_of(call)->auth_token)))
+        return 0;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct allocation *a =
+        kind == SUBJECT_OWN_ALLOCS ? subject_first_alloc(snap, call) : NULL;
+    const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
+    call->node_id = n && server_is_node(s, call, n) ? n->id : calling_node(s, snap, call);
+    if (uuid_is_zero(&call->node_id))
+        return refuse(call, "Permission denied");
+    return subject_allows_node(snap, call) ? 0 : 403;
+}
+
+/* Without access control everybody may everything, but who says that it is a task has to be one. */
+static int admit_all(struct server *s, struct rpc_call *call)
+{
+    const char *token = nonull(rpc_common_of(call)->auth_token);
+    if (cap_about(call->method->capability) != ABOUT_VARIABLE || !jwt_is_token(str_of(token)))
+        return 0;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    int r = identify_bearer(s, snap, call, token);
+    call->acl = acl_unref(call->acl);
+    return r;
+}
+
+int server_admit(struct server *s, struct rpc_call *call)
+{
+    const enum capability c = call->method->capability;
+    call->subject_missing = false;
+    if (c == CAP_NODE_SELF)
+        return admit_node(s, call);
+    if (!s->o.acl)
+        return admit_all(s, call);
+    if (c == CAP_SERVER)
+        return admit_server(s, call);
+    if (c == CAP_NONE) {
+        acl_unref(call->acl);
+        call->acl = &acl_of_nobody;
+        return 0;
+    }
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    int r = call->acl ? 0 : identify(s, snap, call);
+    if (r)
+        return r;
+    if (call->acl == &acl_of_nodes && call->method->flags & RPC_NODE_TOO)
+        return call->screening || subject_allows_node(snap, call) ? 0 : 403;
+    return (call->screening ? caller_require_anywhere(call) : subject_allows_caller(snap, call))
+               ? 0
+               : 403;
+}
+
+uint64_t server_access_index(const struct snap *snap)
+{
+    const struct state_key tokens = state_key_table(TABLE_ACL_TOKENS);
+    return MAX(rules_index(snap), state_key_index(snap, &tokens));
+}
+
+/* The seconds stand for tokens that expire and for tasks that end. */
+uint64_t server_access_epoch(struct server *s)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    return server_access_index(snap) + (uint64_t)(s->env->mono(s->env) / NSEC_SEC);
+}
+
+bool access_is_on(const struct server *s, struct rpc_call *call)
+{
+    if (!s->o.acl)
+        rpc_fail(call, 400, "ACL support disabled");
+    else
+        return true;
+    return false;
+}

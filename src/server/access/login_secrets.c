@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/access/login_secrets.h"
+
+#include <errno.h>
+
+enum { SECRETS = 2 };
+static const char *const names[SECRETS] = {"client_secret", "private_key"};
+
+/* Where they are; NULL: the method has no place for it. */
+static void find_places(const struct auth_method *m, const char **ret[SECRETS])
+{
+    struct auth_config *c = m->config;
+    struct client_key *k = c && c->assertion ? c->assertion->key : NULL;
+    ret[0] = c ? &c->client_secret : NULL;
+    ret[1] = k ? &k->pem : NULL;
+}
+
+/* Which one it is: the secrets of another do not open under its name. No namespace is called so. */
+static struct str about(struct arena *a, const struct auth_method *m)
+{
+    return str_of(nonull(arena_printf(a, "auth method/%s", m->name)));
+}
+
+bool login_has_secret(const struct auth_method *m, bool hidden)
+{
+    const char **places[SECRETS];
+    find_places(m, places);
+    for (size_t i = 0; i < SECRETS; i++)
+        if (places[i] && !isempty(*places[i]) && streq(*places[i], LOGIN_HIDDEN) == hidden)
+            return true;
+    return false;
+}
+
+void login_hide(struct auth_method *m)
+{
+    const char **places[SECRETS];
+    find_places(m, places);
+    for (size_t i = 0; i < SECRETS; i++)
+        if (places[i] && !isempty(*places[i]))
+            *places[i] = LOGIN_HIDDEN;
+    m->key_id = (struct uuid){{0}};
+    m->sealed = (struct str){0};
+}
+
+int login_seal(struct region_keys *r, const struct snap *snap, struct arena *a,
+               struct auth_method *m, struct err *err)
+{
+    cleanup_ring_key struct ring_key *k = NULL;
+    const char **places[SECRETS];
+    struct smap secrets = {0};
+    struct str sealed;
+    int q = 0;
+    find_places(m, places);
+    for (size_t i = 0; q == 0 && i < SECRETS; i++)
+        if (places[i] && !isempty(*places[i]))
+            q = smap_push(a, &secrets, names[i], *places[i]);
+    if (q == 0 && !secrets.n) {
+        login_hide(m);
+        return 0;
+    }
+    if (q == 0 && (q = keyring_active(r, snap, &k, err)) < 0)
+        return q;
+    if (q < 0 || (q = ring_key_seal(k, a, about(a, m), &secrets, &sealed)) < 0)
+        return err_set(err, q, "out of memory");
+    login_hide(m);
+    m->key_id = k->id;
+    m->sealed = sealed;
+    return 0;
+}
+
+int login_open(struct region_keys *r, const struct snap *snap, struct arena *a,
+               struct auth_method *m, struct err *err)
+{
+    cleanup_ring_key struct ring_key *k = NULL;
+    const char **places[SECRETS];
+    struct smap secrets;
+    if (!m->sealed.n)
+        return 0;
+    int q = keyring_find(r, snap, &m->key_id, &k, err);
+    if (q < 0)
+        return err_wrap(err, q, "the secrets of auth method \"%s\" do not open", m->name);
+    if ((q = ring_key_open(k, a, about(a, m), m->sealed, &secrets)) < 0)
+        return err_set(err, q, "the secrets of auth method \"%s\" do not open: %s", m->name,
+                       q == -ENOMEM ? "out of memory" : "they are damaged");
+    find_places(m, places);
+    for (size_t i = 0; i < SECRETS; i++)
+        if (places[i])
+            *places[i] = smap_get(&secrets, names[i]);
+    m->key_id = (struct uuid){{0}};
+    m->sealed = (struct str){0};
+    return 0;
+}
+
+bool login_is_due(const struct auth_method *m, const struct root_key *k)
+{
+    return m->sealed.n ? uuid_eq(&m->key_id, &k->id) : login_has_secret(m, false);
+}

@@ -1,0 +1,399 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/broker.h"
+
+#include <errno.h>
+
+#include "base/hash.h"
+#include "base/list.h"
+#include "base/vec.h"
+
+#define OVERDUE_AFTER NSEC_SEC
+enum { OVERDUE_MAX = 2 };
+
+struct queue;
+struct tenant;
+
+struct item {
+    struct uuid id;
+    char *job; /* "namespace\0job": at most one outstanding for each */
+    struct str job_key;
+    struct tenant *tenant;
+    int64_t priority;
+    uint64_t create_index;
+    nsec_t due; /* wall clock; 0: at once */
+    int attempts;
+    bool outstanding;
+    bool overdue;       /* It is outstanding through broker_next_overdue(). */
+    bool again;         /* while outstanding: pending once more after the next ack */
+    bool removed;       /* while outstanding: gone with the next ack */
+    struct queue *in;   /* NULL: outstanding, or behind its job */
+    size_t at;          /* there */
+    struct list link;   /* in the outstanding item's `behind` */
+    struct list behind; /* while outstanding: others of the job */
+};
+
+/* A binary heap, for there may be very many. */
+struct queue {
+    VEC(struct item *) items;
+    bool (*before)(const struct item *a, const struct item *b);
+};
+
+/* A namespace that has evaluations. */
+struct tenant {
+    struct queue ready;
+    struct list link; /* It is in the broker's `waiting` while `ready` is not empty. */
+    size_t n_items, n_outstanding;
+    nsec_t overdue_at; /* It is 0 until all runs are found busy while evaluations are ready. */
+};
+
+struct broker {
+    struct map by_id;    /* uuid bytes -> item */
+    struct map busy_job; /* job_key -> outstanding item */
+    struct map tenants;  /* by namespace */
+    struct list waiting; /* The tenant that was served last is at the end. */
+    struct queue later;
+    size_t n_behind, n_overdue;
+};
+
+/* --- queues --- */
+
+static bool is_better(const struct item *a, const struct item *b)
+{
+    if (a->priority != b->priority)
+        return a->priority > b->priority;
+    if (a->create_index != b->create_index)
+        return a->create_index < b->create_index;
+    return uuid_cmp(&a->id, &b->id) < 0;
+}
+
+static bool is_sooner(const struct item *a, const struct item *b)
+{
+    return a->due != b->due ? a->due < b->due : is_better(a, b);
+}
+
+static void set_at(struct queue *q, size_t at, struct item *it)
+{
+    q->items.items[at] = it;
+    it->at = at;
+}
+
+/* To where it belongs; the place `at` is free. */
+static void settle(struct queue *q, size_t at, struct item *it)
+{
+    struct item **all = q->items.items;
+    for (; at && q->before(it, all[(at - 1) / 2]); at = (at - 1) / 2)
+        set_at(q, at, all[(at - 1) / 2]);
+    for (size_t next; (next = 2 * at + 1) < q->items.n; at = next) {
+        next += next + 1 < q->items.n && q->before(all[next + 1], all[next]);
+        if (!q->before(all[next], it))
+            break;
+        set_at(q, at, all[next]);
+    }
+    set_at(q, at, it);
+}
+
+/* Never fails: there is room for every item. */
+static void push(struct queue *q, struct item *it)
+{
+    assert(q->items.n < q->items.cap);
+    it->in = q;
+    settle(q, q->items.n++, it);
+}
+
+static void take_out(struct item *it)
+{
+    struct queue *q = take_ptr(it->in);
+    struct item *last = q->items.items[--q->items.n];
+    if (last != it)
+        settle(q, it->at, last);
+    if (it->tenant->ready.items.n == 0) {
+        list_del(&it->tenant->link);
+        it->tenant->overdue_at = 0;
+    }
+}
+
+/* --- items --- */
+
+struct broker *broker_new(void)
+{
+    struct broker *b = calloc(1, sizeof(*b));
+    if (b) {
+        list_init(&b->waiting);
+        b->later.before = is_sooner;
+    }
+    return b;
+}
+
+static int join_tenant(struct broker *b, struct item *it)
+{
+    struct tenant *t = it->tenant = map_get_or_create(&b->tenants, it->job, sizeof(*t));
+    if (!t)
+        return -ENOMEM;
+    if (t->n_items++ == 0) {
+        t->ready.before = is_better;
+        list_init(&t->link);
+    }
+    return vec_reserve(&t->ready.items, t->n_items);
+}
+
+static void free_item(struct broker *b, struct item *it)
+{
+    if (it->tenant && --it->tenant->n_items == 0) {
+        vec_free(&it->tenant->ready.items);
+        free(map_del(&b->tenants, str_of(it->job)));
+    }
+    free(it->job);
+    free(it);
+}
+
+struct broker *broker_free(struct broker *b)
+{
+    size_t i = 0;
+    struct map_slot *slot;
+    if (!b)
+        return NULL;
+    while ((slot = map_next(&b->by_id, &i)))
+        free_item(b, slot->value);
+    map_free(&b->by_id);
+    map_free(&b->busy_job);
+    map_free(&b->tenants);
+    vec_free(&b->later.items);
+    free(b);
+    return NULL;
+}
+
+static void add_behind(struct broker *b, struct item *busy, struct item *it)
+{
+    list_add_tail(&busy->behind, &it->link);
+    b->n_behind++;
+}
+
+static void put(struct broker *b, struct item *it)
+{
+    struct item *busy = map_get(&b->busy_job, it->job_key);
+    if (it->due)
+        push(&b->later, it);
+    else if (busy)
+        add_behind(b, busy, it);
+    else
+        push(&it->tenant->ready, it);
+    if (it->tenant->ready.items.n && list_empty(&it->tenant->link))
+        list_add_tail(&b->waiting, &it->tenant->link);
+}
+
+static void make_ready(struct broker *b, struct item *delayed)
+{
+    take_out(delayed);
+    delayed->due = 0;
+    put(b, delayed);
+}
+
+/* Those whose time has come. */
+static void promote(struct broker *b, nsec_t now)
+{
+    while (b->later.items.n && b->later.items.items[0]->due <= now)
+        make_ready(b, b->later.items.items[0]);
+}
+
+static struct item *new_item(const struct evaluation *e)
+{
+    struct item *it = calloc(1, sizeof(*it));
+    size_t n = strlen(nonull(e->ns)), m = strlen(nonull(e->job_id));
+    if (!it || !(it->job = malloc(n + m + 2))) {
+        free(it);
+        return NULL;
+    }
+    memcpy(it->job, nonull(e->ns), n + 1);
+    memcpy(it->job + n + 1, nonull(e->job_id), m + 1);
+    it->job_key = str_n(it->job, n + m + 2);
+    it->id = e->id;
+    it->priority = e->priority;
+    it->create_index = e->create_index;
+    it->due = e->wait_until;
+    list_init(&it->link);
+    list_init(&it->behind);
+    return it;
+}
+
+int broker_enqueue(struct broker *b, const struct evaluation *e, nsec_t now)
+{
+    struct item *it = map_get(&b->by_id, uuid_key(&e->id));
+    if (it && it->removed) {
+        it->removed = false;
+        it->again = true;
+    }
+    if (it)
+        return 0;
+    it = new_item(e);
+    if (!it)
+        return -ENOMEM;
+    if (it->due == 0 && e->wait)
+        it->due = now + e->wait;
+    if (join_tenant(b, it) < 0 || vec_reserve(&b->later.items, b->by_id.n + 1) < 0 ||
+        map_put(&b->by_id, uuid_key(&it->id), it, NULL) < 0) {
+        free_item(b, it);
+        return -ENOMEM;
+    }
+    put(b, it);
+    return 0;
+}
+
+static void release_job(struct broker *b, struct item *it)
+{
+    map_del(&b->busy_job, it->job_key);
+    it->tenant->n_outstanding--;
+    b->n_overdue -= it->overdue;
+    it->outstanding = it->overdue = false;
+    list_for_each_safe (l, &it->behind) {
+        list_del(l);
+        b->n_behind--;
+        put(b, list_item(l, struct item, link));
+    }
+}
+
+static void forget(struct broker *b, struct item *it)
+{
+    map_del(&b->by_id, uuid_key(&it->id));
+    if (it->outstanding) {
+        release_job(b, it);
+    } else if (it->in) {
+        take_out(it);
+    } else {
+        list_del(&it->link);
+        b->n_behind--;
+    }
+    free_item(b, it);
+}
+
+void broker_remove(struct broker *b, const struct uuid *eval_id)
+{
+    struct item *it = map_get(&b->by_id, uuid_key(eval_id));
+    if (it && !it->outstanding)
+        forget(b, it);
+    else if (it)
+        it->again = !(it->removed = true);
+}
+
+void broker_end_delay(struct broker *b, const struct uuid *eval_id)
+{
+    struct item *it = map_get(&b->by_id, uuid_key(eval_id));
+    if (it && it->in == &b->later && !it->attempts)
+        make_ready(b, it);
+}
+
+/* Returns false if memory is short. */
+static bool hand_out(struct broker *b, struct item *it, struct uuid *ret_id)
+{
+    if (map_put(&b->busy_job, it->job_key, it, NULL) < 0)
+        return false;
+    list_del(&it->tenant->link);
+    list_add_tail(&b->waiting, &it->tenant->link);
+    take_out(it);
+    it->outstanding = true;
+    it->tenant->n_outstanding++;
+    it->attempts++;
+    *ret_id = it->id;
+    return true;
+}
+
+static struct item *best_ready(const struct broker *b)
+{
+    struct item *best = NULL;
+    list_for_each (l, &b->waiting) {
+        struct item *it = list_item(l, struct tenant, link)->ready.items.items[0];
+        if (!best || is_better(it, best))
+            best = it;
+    }
+    return best;
+}
+
+bool broker_next(struct broker *b, nsec_t now, struct uuid *ret_id, int *ret_attempt)
+{
+    promote(b, now);
+    for (struct item *it; (it = best_ready(b));) {
+        struct item *busy = map_get(&b->busy_job, it->job_key);
+        if (!busy) {
+            *ret_attempt = it->attempts + 1;
+            return hand_out(b, it, ret_id);
+        }
+        take_out(it);
+        add_behind(b, busy, it);
+    }
+    return false;
+}
+
+static bool may_overtake(const struct broker *b, const struct tenant *t)
+{
+    return t->n_outstanding == 0 && b->n_overdue < OVERDUE_MAX;
+}
+
+bool broker_next_overdue(struct broker *b, nsec_t now, struct uuid *ret_id)
+{
+    promote(b, now);
+    list_for_each (l, &b->waiting) {
+        struct tenant *t = list_item(l, struct tenant, link);
+        struct item *it = t->ready.items.items[0];
+        if (!t->overdue_at || t->overdue_at > now + OVERDUE_AFTER) /* The clock can go back. */
+            t->overdue_at = now + OVERDUE_AFTER;
+        if (now < t->overdue_at || !may_overtake(b, t))
+            continue;
+        it->overdue = hand_out(b, it, ret_id);
+        b->n_overdue += it->overdue;
+        return it->overdue;
+    }
+    return false;
+}
+
+size_t broker_count_overdue(const struct broker *b)
+{
+    return b->n_overdue;
+}
+
+void broker_ack(struct broker *b, const struct uuid *eval_id)
+{
+    struct item *it = map_get(&b->by_id, uuid_key(eval_id));
+    if (it && it->outstanding && it->again) {
+        release_job(b, it);
+        it->again = false;
+        it->due = it->attempts = 0;
+        put(b, it);
+    } else if (it) {
+        forget(b, it);
+    }
+}
+
+int broker_nack(struct broker *b, const struct uuid *eval_id, nsec_t now)
+{
+    struct item *it = map_get(&b->by_id, uuid_key(eval_id));
+    if (!it || !it->outstanding)
+        return 0;
+    if (it->removed) {
+        forget(b, it);
+        return 0;
+    }
+    release_job(b, it);
+    it->again = false;
+    it->due = now + (it->attempts <= 1 ? NSEC_SEC : 20 * NSEC_SEC);
+    put(b, it);
+    return it->attempts;
+}
+
+nsec_t broker_wake_time(const struct broker *b)
+{
+    nsec_t at = b->later.items.n ? b->later.items.items[0]->due : INT64_MAX;
+    list_for_each (l, &b->waiting) {
+        const struct tenant *t = list_item(l, struct tenant, link);
+        if (t->overdue_at && may_overtake(b, t))
+            at = MIN(at, t->overdue_at);
+    }
+    return at;
+}
+
+void broker_stats(const struct broker *b, struct broker_stats *ret)
+{
+    *ret =
+        (struct broker_stats){.ready = b->by_id.n - b->later.items.n - b->busy_job.n - b->n_behind,
+                              .waiting = b->later.items.n,
+                              .outstanding = b->busy_job.n,
+                              .behind_job = b->n_behind};
+}

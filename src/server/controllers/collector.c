@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/collector.h"
+
+#include <errno.h>
+
+#include "base/log.h"
+#include "base/vec.h"
+
+enum { PIECE = 1000 }; /* deletions of one log entry */
+#define LOOK_EVERY (10 * NSEC_SEC)
+
+struct asker {
+    void (*done_cb)(void *ctx, int r);
+    void *ctx;
+};
+
+struct collector {
+    struct server_env *env;
+    struct state *st;
+    struct garbage_options o;
+    nsec_t interval, next; /* next: monotonic, when it is due */
+    bool leading, running;
+    struct env_timer *timer;
+    size_t left;              /* objects after the last run */
+    uint64_t written;         /* This was state_bytes_written() when the last run began. */
+    VEC(struct asker) asking; /* for a run that has not begun */
+    void (*freed_cb)(void *);
+    void *freed_ctx;
+};
+
+struct collection {
+    struct collector *c;
+    struct arena *arena;
+    struct snap *snap; /* until it was searched */
+    uint64_t seen_index;
+    struct garbage_options o;
+    nsec_t now;
+    struct garbage found; /* what is left to delete */
+    size_t deleted;
+    int r;
+    VEC(struct asker) askers;
+};
+
+static void begin(struct collector *c);
+
+static size_t count(struct collector *c)
+{
+    static const enum state_table tables[] = {TABLE_JOBS, TABLE_ALLOCS, TABLE_EVALS};
+    struct snap *snap = state_pin(c->st);
+    size_t n = 0;
+    for (size_t i = 0; i < ARRAY_LEN(tables); i++)
+        n += snap_count(snap, tables[i]);
+    state_unpin(snap);
+    return n;
+}
+
+static void finish_free(struct collector *c)
+{
+    void (*cb)(void *) = c->freed_cb;
+    void *ctx = c->freed_ctx;
+    vec_free(&c->asking);
+    free(c);
+    cb(ctx);
+}
+
+static void end(struct collection *run, int r)
+{
+    struct collector *c = run->c;
+    if (run->deleted)
+        log_info("server", "garbage collected: objects=%zu", run->deleted);
+    c->running = false;
+    c->left = count(c);
+    c->next = c->env->mono(c->env) + c->interval;
+    for (size_t i = 0; i < run->askers.n; i++)
+        run->askers.items[i].done_cb(run->askers.items[i].ctx, r);
+    vec_free(&run->askers);
+    arena_free(run->arena);
+    free(run);
+    if (c->freed_cb)
+        finish_free(c);
+    else if (c->asking.n)
+        begin(c);
+}
+
+/* --- deleting --- */
+
+/* Moves up to *room ids from one list to the other. */
+static void take_ids(struct uuids *from, struct uuids *to, size_t *room)
+{
+    size_t n = MIN(from->n, *room);
+    if (!n)
+        return;
+    *to = (struct uuids){from->items, n};
+    from->items += n;
+    from->n -= n;
+    *room -= n;
+}
+
+static size_t take_piece(struct garbage *g, struct command *c)
+{
+    size_t room = PIECE, n = MIN(g->jobs.n, room);
+    c->reap.jobs = (struct objs){g->jobs.items, n};
+    if (n > 0)
+        g->jobs.items += n;
+    g->jobs.n -= n;
+    room -= n;
+    take_ids(&g->orphans, &c->reap.orphans, &room);
+    take_ids(&g->allocs, &c->reap.allocs, &room);
+    take_ids(&g->evals, &c->reap.evals, &room);
+    take_ids(&g->deployments, &c->reap.deployments, &room);
+    take_ids(&g->nodes, &c->reap.nodes, &room);
+    take_ids(&g->tokens, &c->reap.tokens, &room);
+    take_ids(&g->one_time_tokens, &c->reap.one_time_tokens, &room);
+    return PIECE - room;
+}
+
+static void delete_next(struct collection *run);
+
+static void on_deleted(void *ctx, int r, const struct fsm_result *res)
+{
+    if (r < 0)
+        end(ctx, r);
+    else
+        delete_next(ctx);
+}
+
+static void delete_next(struct collection *run)
+{
+    struct server_env *env = run->c->env;
+    struct command *c = command_new(run->arena, CMD_REAP);
+    size_t n = c ? take_piece(&run->found, c) : 0;
+    struct buf b = {0};
+    int r = c ? 0 : -ENOMEM;
+    if (n) {
+        c->now = env_stamp(env);
+        c->reap.seen_index = run->seen_index;
+        command_encode(c, env->command_version, &b);
+        run->deleted += n;
+        r = b.failed ? -ENOMEM : env->propose(env, b.p, b.n, on_deleted, run);
+    }
+    buf_free(&b);
+    if (r < 0 || !n)
+        end(run, r);
+}
+
+/* --- looking --- */
+
+static void search(void *ctx)
+{
+    struct collection *run = ctx;
+    run->r = garbage_find(run->arena, run->snap, &run->o, run->now, &run->found);
+}
+
+static void searched(void *ctx)
+{
+    struct collection *run = ctx;
+    state_unpin(run->snap);
+    if (run->r < 0 || !run->c->leading)
+        end(run, run->r < 0 ? run->r : -ENOTCONN);
+    else
+        delete_next(run);
+}
+
+static void begin(struct collector *c)
+{
+    struct collection *run = calloc(1, sizeof(*run));
+    if (!run || !(run->arena = arena_new(0)))
+        abort();
+    run->c = c;
+    run->askers.items = c->asking.items;
+    run->askers.n = run->askers.cap = c->asking.n;
+    c->asking.items = NULL;
+    c->asking.n = c->asking.cap = 0;
+    run->o = c->o;
+    if (run->askers.n)
+        run->o = (struct garbage_options){.max_ended = SIZE_MAX,
+                                          .max_ended_bytes = SIZE_MAX,
+                                          .keep_global_tokens = c->o.keep_global_tokens};
+    run->snap = state_pin(c->st);
+    run->seen_index = snap_index(run->snap);
+    run->now = c->env->now(c->env);
+    c->written = state_bytes_written(c->st);
+    c->running = true;
+    c->env->work(c->env, search, searched, run);
+}
+
+static void look(void *ctx)
+{
+    struct collector *c = ctx;
+    size_t n = count(c);
+    bool crowded = n > c->o.max_ended && n > c->left + c->o.max_ended / 4;
+    crowded |= state_bytes_written(c->st) - c->written > c->o.max_ended_bytes / 4;
+    c->timer = c->env->timer(c->env, MIN(c->interval, LOOK_EVERY), look, c);
+    if (!c->running && (crowded || c->env->mono(c->env) >= c->next))
+        begin(c);
+}
+
+/* --- life --- */
+
+struct collector *collector_new(struct server_env *env, struct state *st,
+                                const struct garbage_options *o, nsec_t interval)
+{
+    struct collector *c = calloc(1, sizeof(*c));
+    if (c)
+        *c = (struct collector){.env = env, .st = st, .o = *o, .interval = interval};
+    return c;
+}
+
+void collector_start(struct collector *c)
+{
+    assert(!c->leading);
+    c->leading = true;
+    c->left = 0;
+    c->next = c->env->mono(c->env) + c->interval;
+    c->timer = c->env->timer(c->env, MIN(c->interval, LOOK_EVERY), look, c);
+}
+
+void collector_stop(struct collector *c)
+{
+    if (!c->leading)
+        return;
+    c->leading = false;
+    c->env->cancel(c->env, c->timer);
+}
+
+void collector_run(struct collector *c, void (*done_cb)(void *ctx, int r), void *ctx)
+{
+    struct asker a = {done_cb, ctx};
+    if (!c->leading || vec_push(&c->asking, a) < 0)
+        done_cb(ctx, c->leading ? -ENOMEM : -ENOTCONN);
+    else if (!c->running)
+        begin(c);
+}
+
+void collector_free(struct collector *c, void (*freed_cb)(void *), void *ctx)
+{
+    assert(!c->leading);
+    c->freed_cb = freed_cb;
+    c->freed_ctx = ctx;
+    if (!c->running)
+        finish_free(c);
+}

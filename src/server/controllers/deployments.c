@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/deployments.h"
+
+#include <errno.h>
+
+#include "base/log.h"
+#include "model/constraint.h"
+#include "model/moving.h"
+#include "sched/availability.h"
+#include "sched/sched.h"
+#include "server/apply/fsm_home.h"
+#include "server/controllers/places.h"
+#include "state/by_group.h"
+
+struct look {
+    struct arena *a;
+    const struct deployment_options *o;
+    const struct snap *snap;
+    const struct deployment *d;
+    const struct job *job; /* its version */
+    nsec_t now;
+    uint64_t *seed;
+    struct duty_result *out;
+    struct map budgets; /* By namespace, for the constraints that one pass checks. */
+};
+
+/* The allocations of a group that count. */
+struct counted {
+    int64_t healthy, canaries; /* canaries: healthy ones that are not promoted */
+    int64_t ready;             /* These canaries also run at the moment. */
+    int64_t relapsed;          /* These are healthy, but do not serve at the moment. */
+    nsec_t relapsed_at;        /* It is the oldest of their last reports. */
+    bool hopeless;             /* one is unhealthy, and nothing may take its place */
+    bool open;                 /* one is not healthy, or of an older version */
+};
+
+static bool may_be_replaced(const struct task_group *g, const struct deployment_state *s,
+                            const struct allocation *x)
+{
+    const struct reschedule_policy *p = g->reschedule;
+    nsec_t at;
+    if (s->progress_deadline == 0 || !p)
+        return false;
+    return x->client_status == ALLOC_FAILED ? reschedule_time(x, &at)
+                                            : p->unlimited == 1 || p->attempts > 0;
+}
+
+static struct counted count(const struct look *l, const struct task_group *g,
+                            const struct deployment_state *s, struct objs allocs)
+{
+    struct counted c = {0};
+    OBJS_FOR (const struct allocation, x, allocs) {
+        const int8_t health = deployment_health_of(x);
+        bool stays = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
+        bool ours = uuid_eq(&x->deployment_id, &l->d->id);
+        if (!stays)
+            continue;
+        const bool has_successor = alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation);
+        bool good = ours && health == 1 && !alloc_terminal(x) && !has_successor;
+        c.healthy += good;
+        if (good && alloc_has_relapsed(x))
+            c.relapsed_at = c.relapsed++ ? MIN(c.relapsed_at, x->modify_time) : x->modify_time;
+        c.canaries += good && alloc_is_canary(x);
+        c.ready += good && alloc_is_ready_canary(x, state_get_node(l->snap, &x->node_id));
+        c.hopeless |= ours && health == 0 && !may_be_replaced(g, s, x);
+        c.open |= !good;
+    }
+    return c;
+}
+
+/* Clients could not report while there was no leader, and a restored state lacks their reports. A
+ * deadline from before that time, which would leave them no time to report, starts again. */
+static nsec_t after_outage(const struct look *l, nsec_t deadline, nsec_t length)
+{
+    const nsec_t since = __atomic_load_n(&l->o->leading_since, __ATOMIC_RELAXED);
+    if (!deadline || deadline - length >= since || deadline >= since + CLIENT_REPORT_TIME)
+        return deadline;
+    return since + MIN(MAX(length, CLIENT_REPORT_TIME), INT64_MAX - since);
+}
+
+static nsec_t progress_deadline(const struct look *l, const struct deployment_state *s)
+{
+    return after_outage(l, s->require_progress_by, s->progress_deadline);
+}
+
+/* If all allocations are healthy and of the new version, the rest may wait for capacity without a
+ * deadline. So may a job that has never worked, because there is nothing to go back to. */
+static bool is_late(const struct look *l, const struct deployment_state *s, struct counted c)
+{
+    if (!s->require_progress_by || progress_deadline(l, s) > l->now)
+        return false;
+    return c.open || (!c.healthy && state_revert_target(l->snap, l->d));
+}
+
+/* The group's own deadline may have passed while it waited for another group, for its promotion or
+ * for capacity. An allocation that has relapsed therefore gets one of its own. Returns 0 if none
+ * has. */
+static nsec_t relapse_deadline(const struct look *l, const struct task_group *g,
+                               const struct deployment_state *s, struct counted c)
+{
+    const nsec_t time = s->progress_deadline ?: g->update ? g->update->healthy_deadline : 0;
+    const nsec_t since = MAX(c.relapsed_at, l->d->modify_time); /* A pause may just have ended. */
+    return c.relapsed && time > 0 ? after_outage(l, since + MIN(time, INT64_MAX - since), time) : 0;
+}
+
+static bool has_enough(const struct deployment_state *s, struct counted c)
+{
+    return deployment_waits_for_promotion(s) ? c.canaries >= s->desired_canaries
+                                             : c.healthy - c.relapsed >= s->desired_total;
+}
+
+/* --- what follows --- */
+
+static struct command *with_eval(struct arena *a, uint64_t seed[2], enum command_type type,
+                                 const struct deployment *d, const struct job *j)
+{
+    struct command *c = command_new(a, type);
+    struct evaluation *v = duty_eval(a, seed, j, TRIGGER_DEPLOYMENT);
+    if (!c || !v || objs_add(a, &c->evals, v) < 0)
+        return NULL;
+    if (d->eval_priority)
+        v->priority = d->eval_priority;
+    v->deployment_id = d->id;
+    return c;
+}
+
+struct command *deployment_command(struct arena *a, uint64_t seed[2],
+                                   const struct deployment_options *o, const struct deployment *d,
+                                   const struct job *j, enum deployment_event e)
+{
+    struct command *c = with_eval(a, seed, CMD_DEPLOYMENT, d, j);
+    if (!c)
+        return NULL;
+    c->deployment.id = d->id;
+    c->deployment.event = e;
+    c->deployment.versions_kept = o->versions_kept;
+    return c;
+}
+
+void deployment_set_failure(struct arena *a, const struct snap *snap, const struct deployment *d,
+                            struct command *c, const char *why, bool revert)
+{
+    const struct job *target = revert ? state_revert_target(snap, d) : NULL;
+    const char *refusal = NULL;
+    struct err err;
+    if (target && fsm_check_old_version(snap, a, target, &err) < 0) {
+        revert = false;
+        refusal = arena_printf(a, "%s - not rolling back to stable job version %llu: %s", why,
+                               (unsigned long long)target->version, err.text);
+    }
+    c->deployment.event = DEPLOYMENT_FAIL;
+    c->deployment.why = refusal ? refusal : why;
+    c->deployment.revert = revert;
+}
+
+static struct command *change(struct look *l, enum deployment_event e)
+{
+    struct command *c = deployment_command(l->a, l->seed, l->o, l->d, l->job, e);
+    return c && objs_add(l->a, &l->out->commands, c) == 0 ? c : NULL;
+}
+
+static int fail(struct look *l, const char *why, bool revert)
+{
+    struct command *c = change(l, DEPLOYMENT_FAIL);
+    if (!c)
+        return -ENOMEM;
+    deployment_set_failure(l->a, l->snap, l->d, c, why, revert);
+    return 0;
+}
+
+static void look_again(struct duty_result *out, nsec_t at)
+{
+    if (!out->next || at < out->next)
+        out->next = at;
+}
+
+/* The scheduler counts anew what it wants, and ends it unless it finds more to do. */
+static int look_for_end(struct look *l)
+{
+    struct command *c = with_eval(l->a, l->seed, CMD_EVAL_UPDATE, l->d, l->job);
+    return c ? objs_add(l->a, &l->out->commands, c) : -ENOMEM;
+}
+
+static int has_too_few_places(struct look *l, const struct task_group *g, struct objs allocs,
+                              int64_t wanted)
+{
+    struct budget *budget = constraint_budget_of_namespace(&l->budgets, l->d->ns);
+    return budget ? places_too_few(l->snap, l->d, l->job, g, allocs, wanted, budget) : -ENOMEM;
+}
+
+/* A group that the update has renamed runs until its successor serves (sched/removed.c). */
+static bool has_outgoing_group(const struct look *l, const struct map *by_group)
+{
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(by_group, &i));) {
+        const struct objs *allocs = slot->value;
+        const struct allocation *runs = NULL;
+        OBJS_FOR (const struct allocation, x, *allocs)
+            runs = alloc_terminal(x) ? runs : x;
+        if (runs && !omap_get(&l->d->task_groups, runs->task_group) &&
+            !job_find_group(l->job, runs->task_group))
+            return true;
+    }
+    return false;
+}
+
+static int look_at(struct look *l)
+{
+    bool hopeless = false, late = false, revert = false, waits = false, promotes = true, all = true;
+    bool shrunk = false;
+    cleanup_map struct map by_group = {0};
+    struct state_iter it;
+    state_allocs_by_job(&it, l->snap, l->d->ns, l->d->job_id);
+    if (allocs_by_group(&it, l->a, &by_group) < 0)
+        return -ENOMEM;
+    const bool is_renaming = has_outgoing_group(l, &by_group);
+    OBJS_FOR (const struct task_group, g, l->job->task_groups) {
+        const struct deployment_state *s = omap_get(&l->d->task_groups, g->name);
+        if (!s)
+            continue;
+        const struct objs allocs = allocs_of_group(&by_group, g->name);
+        struct counted c = count(l, g, s, allocs);
+        c.open |= is_renaming;
+        bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
+        const nsec_t recover_by = relapse_deadline(l, g, s, c);
+        bool late_here = (!enough && is_late(l, s, c)) || (recover_by && recover_by <= l->now);
+        int too_many = !enough && job_runs_everywhere(l->job)
+                           ? has_too_few_places(l, g, allocs, s->desired_total)
+                           : 0;
+        if (too_many < 0)
+            return too_many;
+        shrunk |= too_many;
+        hopeless |= c.hopeless;
+        late |= late_here;
+        revert |= (c.hopeless || late_here) && s->auto_revert;
+        all &= enough;
+        waits |= waits_here;
+        promotes &= !waits_here || (c.ready >= s->desired_canaries && s->auto_promote);
+        if (!enough && progress_deadline(l, s) > l->now)
+            look_again(l->out, progress_deadline(l, s));
+        if (recover_by > l->now)
+            look_again(l->out, recover_by);
+    }
+    if (hopeless || late)
+        return fail(l, hopeless ? DEPLOYMENT_BAD_ALLOCS : DEPLOYMENT_TOO_LATE, revert);
+    if (waits && promotes)
+        return change(l, DEPLOYMENT_PROMOTE) ? 0 : -ENOMEM;
+    return shrunk || (all && !waits) ? look_for_end(l) : 0;
+}
+
+static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
+                  struct duty_result *ret)
+{
+    struct state_iter it;
+    struct look l = {.a = a, .o = ctx, .snap = snap, .now = now, .seed = seed, .out = ret};
+    int r = 0;
+    state_deployments_active(&it, snap);
+    while (r == 0 && (l.d = state_next(&it))) {
+        ret->busy = true;
+        l.job = state_get_job_version(snap, l.d->ns, l.d->job_id, l.d->job_version);
+        if (deployment_runs(l.d) && l.job)
+            r = look_at(&l);
+    }
+    map_free_with_values(&l.budgets);
+    return r;
+}
+
+/* Deployments, the health of what belongs to one, and nodes that one may have counted on. */
+static bool cares(const struct store_change *c, bool busy)
+{
+    if (c->table == TABLE_DEPLOYMENTS)
+        return c->now;
+    if (c->table == TABLE_NODES)
+        return busy && c->old && node_is_ready(state_data(c->old));
+    const struct allocation *x = c->table == TABLE_ALLOCS ? state_data(c->now) : NULL;
+    const struct allocation *old = x ? state_data(c->old) : NULL;
+    return x && !uuid_is_zero(&x->deployment_id) &&
+           (deployment_health_of(x) != deployment_health_of(old) ||
+            (old && alloc_has_relapsed(x) != alloc_has_relapsed(old)) ||
+            (old && alloc_is_canary(x) && x->client_status != old->client_status));
+}
+
+/* The description names the version that the job goes back to. */
+static void log_failure(const struct store_change *c)
+{
+    const struct deployment *d = c->table == TABLE_DEPLOYMENTS ? state_data(c->now) : NULL;
+    const struct deployment *old = d ? state_data(c->old) : NULL;
+    if (old && old->status != d->status && d->status == DEPLOYMENT_FAILED)
+        log_warn(
+            "deployments",
+            "deployment failed: deployment_id=%s namespace=%s job=%s version=%llu reason=\"%s\"",
+            UUID_Z(&d->id), d->ns, d->job_id, (unsigned long long)d->job_version,
+            nonull(d->status_description));
+}
+
+const struct duty_rules deployment_rules = {cares, decide, log_failure};

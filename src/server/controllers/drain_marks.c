@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Decides which allocations a drain tells to leave, and under which condition. */
+#include <errno.h>
+
+#include "model/moving.h"
+#include "sched/availability.h"
+#include "server/apply/fsm_volumes.h"
+#include "server/controllers/drain_pass.h"
+#include "server/controllers/drain_room.h"
+#include "server/controllers/drain_volumes.h"
+#include "state/by_group.h"
+
+/* --- orders --- */
+
+int drain_add_job(struct drain_pass *p, struct map *to, const char *ns, const char *id,
+                  const void *value, bool *ret_new)
+{
+    const char *key = arena_printf(p->a, "%s/%s", ns, id); /* no namespace has a slash */
+    if (!key)
+        return -ENOMEM;
+    *ret_new = !map_get(to, str_of(key));
+    return *ret_new ? map_put(to, str_of(key), (void *)value, NULL) : 0;
+}
+
+int drain_evaluate(struct drain_pass *p, struct command *c, const struct allocation *x)
+{
+    struct evaluation *e = duty_eval(p->a, p->seed, x->job, TRIGGER_NODE_DRAIN);
+    return e ? objs_add(p->a, &c->evals, e) : -ENOMEM;
+}
+
+int drain_tell(struct drain_pass *p, const struct allocation *x, enum migrate_mode mode)
+{
+    bool fresh;
+    struct command *c = x->job->type == JOB_BATCH ? p->end : p->move[mode];
+    int r = drain_add_job(p, &p->evaluated[mode], x->ns, x->job_id, x, &fresh);
+    if (r == 0 && fresh)
+        r = drain_evaluate(p, c, x);
+    return r < 0 ? r : uuids_add(p->a, &c->alloc_transition.ids, &x->id);
+}
+
+/* --- services --- */
+
+/* Returns the volume_outlook of each of the node's volumes, or NULL if memory is short. */
+static const struct objs *volume_outlooks(struct drain_pass *p, const struct node *n)
+{
+    struct objs *all = map_get(&p->outlooks, uuid_key(&n->id));
+    if (all)
+        return all;
+    all = arena_new_of(p->a, struct objs);
+    return all && drain_volumes_preview(p->a, p->snap, n, p->now, false, all) == 0 &&
+                   map_put(&p->outlooks, uuid_key(&n->id), all, NULL) == 0
+               ? all
+               : NULL;
+}
+
+/* Returns the node that a volume of the allocation is to get, or has got. It may return NULL. */
+static const struct node *destination_of(const struct drain_pass *p, const struct allocation *x,
+                                         struct objs outlooks)
+{
+    OBJS_FOR (const struct volume_outlook, o, outlooks)
+        if (o->moved && alloc_mounts(x, o->volume->ns, o->volume->name))
+            return state_get_node(p->snap, &o->moved->node_id);
+    const struct volume *latest = NULL;
+    struct state_iter it;
+    state_iter_all(&it, p->snap, TABLE_VOLUMES);
+    for (const struct volume *v; (v = state_next(&it));)
+        if (v->modify_index > x->create_index && !uuid_eq(&v->node_id, &x->node_id) &&
+            (!latest || v->modify_index > latest->modify_index) && alloc_mounts(x, v->ns, v->name))
+            latest = v;
+    return latest ? state_get_node(p->snap, &latest->node_id) : NULL;
+}
+
+static int reserve(struct drain_pass *p, const struct allocation *x)
+{
+    const struct objs *outlooks = volume_outlooks(p, state_get_node(p->snap, &x->node_id));
+    if (!outlooks)
+        return -ENOMEM;
+    const struct node *to = destination_of(p, x, *outlooks);
+    if (!to)
+        return 0;
+    OBJS_FOR (struct reservation, r, p->reservations)
+        if (r->node == to) {
+            capacity_add_compute(&r->needed, alloc_needs(x));
+            return 0;
+        }
+    struct reservation *r =
+        arena_memdup(p->a, &(struct reservation){to, alloc_needs(x)}, sizeof(*r));
+    return r ? objs_add(p->a, &p->reservations, r) : -ENOMEM;
+}
+
+/* No drain may give away the room for which the user of a volume has been stopped. */
+static int find_reservations(struct drain_pass *p)
+{
+    int r = transit_find(p->a, p->snap, &p->transit);
+    OBJS_FOR (const struct allocation, x, p->transit.allocs)
+        if (r == 0 && alloc_awaits_volume(p->snap, x))
+            r = reserve(p, x);
+    return r;
+}
+
+/* This allocation is to stop so that the volumes of its party can move. */
+struct follower {
+    const struct allocation *alloc;
+    const struct party *party;
+    enum migrate_mode otherwise; /* This mode applies while another service holds a volume. */
+};
+
+/* A party stops as a whole, and only when what is under way leaves it room. */
+static int mark_party(struct drain_pass *p, const struct follower *first)
+{
+    const struct party *party = first->party;
+    const struct node *from = state_get_node(p->snap, &first->alloc->node_id);
+    const bool is_held = party_is_held_by_service(p->snap, party, from, &p->follower_ids);
+    const bool may_stop = !is_held && drain_room_suffices(p->snap, party, &p->transit);
+    for (size_t i = 0; may_stop && i < party->members.n; i++) {
+        const struct party_member *m = party->members.items[i];
+        if (!alloc_awaits_volume(p->snap, m->alloc) && transit_add(p->a, &p->transit, m->alloc) < 0)
+            return -ENOMEM;
+    }
+    OBJS_FOR (struct follower, f, p->followers) {
+        if (f->party != party)
+            continue;
+        f->party = NULL;
+        const bool changes = may_stop || (is_held && alloc_migrate_mode(f->alloc) != f->otherwise);
+        if (changes && drain_tell(p, f->alloc, may_stop ? MIGRATE_WITHIN_LIMIT : f->otherwise) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+/* Followers come after all other services. */
+static int mark_followers(struct drain_pass *p)
+{
+    OBJS_FOR (const struct follower, f, p->followers)
+        if (f->party && mark_party(p, f) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+/* Marks a service's allocation, or updates the mode of its mark. A volume or a disk follows only
+ * after the allocation has ended, so its replacement cannot come first. */
+static int mark(struct drain_pass *p, const struct task_group *g, const struct allocation *x,
+                enum standing s)
+{
+    const struct node *n = state_get_node(p->snap, &x->node_id);
+    const struct objs *outlooks = volume_outlooks(p, n);
+    if (!outlooks)
+        return -ENOMEM;
+    /* Keeping an instance on a machine that is shutting down would only delay its return. */
+    enum migrate_mode mode = n->drain->until_start ? MIGRATE_WITHIN_LIMIT : MIGRATE_KEEP_LAST;
+    const bool may_serve = s >= STANDING_UNPROVEN || x->healthy_before_update ||
+                           alloc_migrate_mode(x) == MIGRATE_START_FIRST;
+    if (g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x))
+        mode = MIGRATE_START_FIRST;
+    struct follower f = {.alloc = x, .otherwise = mode};
+    OBJS_FOR (const struct volume_outlook, o, *outlooks) {
+        if (!o->party || !alloc_mounts(x, o->volume->ns, o->volume->name))
+            continue;
+        if (o->is_delayed ||
+            (o->moved && !n->drain->until_start && party_is_held_by_batch(p->snap, o->party, n)))
+            return 0;
+        if (o->moved) {
+            mode = MIGRATE_WITHIN_LIMIT;
+            f.party = o->party;
+        }
+    }
+    if (mode == alloc_migrate_mode(x))
+        return 0;
+    if (f.party && p->marks_conditions && !n->drain->until_start) {
+        struct follower *later = arena_memdup(p->a, &f, sizeof(f));
+        if (!later || map_put(&p->follower_ids, uuid_key(&x->id), later, NULL) < 0)
+            return -ENOMEM;
+        return objs_add(p->a, &p->followers, later);
+    }
+    if (!alloc_is_told_to_migrate(x) && !n->drain->until_start &&
+        drain_room_is_reserved(p->snap, p->reservations, x, &p->transit))
+        return 0;
+    if (transit_add(p->a, &p->transit, x) < 0)
+        return -ENOMEM;
+    return drain_tell(p, x, p->marks_conditions ? mode : MIGRATE_NOW);
+}
+
+static enum standing standing_now(const struct drain_pass *p, const struct allocation *x)
+{
+    return alloc_standing(x, state_get_node(p->snap, &x->node_id));
+}
+
+static bool is_draining(const struct drain_pass *p, const struct allocation *x)
+{
+    const struct node *n = state_get_node(p->snap, &x->node_id);
+    return n && n->drain && !drain_is_over(n->drain, p->now);
+}
+
+/* Counts an allocation that has no mark yet and keeps the mode of a marked one up to date. Canaries
+ * are no part of the count, so they move at once. */
+static int sort_out(struct drain_pass *p, const struct task_group *g, const struct allocation *x,
+                    struct availability *v, struct objs candidates[])
+{
+    const enum standing s = standing_now(p, x);
+    const bool drains = is_draining(p, x);
+    if (alloc_is_canary(x))
+        return drains && !alloc_is_told_to_migrate(x) ? drain_tell(p, x, MIGRATE_NOW) : 0;
+    if (!alloc_is_told_to_migrate(x)) {
+        availability_add(v, s, drains);
+        return drains ? objs_add(p->a, &candidates[s], (void *)x) : 0;
+    }
+    v->starting++;
+    return drains && alloc_migrate_mode(x) != MIGRATE_NOW ? mark(p, g, x, s) : 0;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strverscmp(nonull((*(const struct allocation *const *)a)->name),
+                      nonull((*(const struct allocation *const *)b)->name));
+}
+
+static int move_some(struct drain_pass *p, const struct job *j, const struct task_group *g,
+                     struct objs allocs)
+{
+    struct availability v = {.count = g->count};
+    struct objs candidates[STANDING_SERVING + 1] = {0};
+    OBJS_FOR (const struct allocation, x, allocs)
+        if (!alloc_terminal(x) && x->job_create_index == j->create_index &&
+            sort_out(p, g, x, &v, candidates) < 0)
+            return -ENOMEM;
+    for (enum standing s = 0; s <= STANDING_SERVING; s++) {
+        if (candidates[s].n > 1)
+            qsort(candidates[s].items, candidates[s].n, sizeof(void *), by_name);
+        OBJS_FOR (const struct allocation, x, candidates[s])
+            if (availability_take(&v, s, g->migrate ? g->migrate->max_parallel : 1) &&
+                mark(p, g, x, s) < 0)
+                return -ENOMEM;
+    }
+    return 0;
+}
+
+/* A group that an unfinished update has renamed runs with its last version. Its successor may have
+ * filled some of its places, so only the occupied ones count here. The scheduler has the last word.
+ */
+static int move_outgoing(struct drain_pass *p, const struct job *j, struct objs allocs)
+{
+    const struct allocation *newest = NULL;
+    int64_t count = 0;
+    OBJS_FOR (const struct allocation, x, allocs) {
+        if (x->desired_status != ALLOC_RUN || x->job_create_index != j->create_index)
+            continue;
+        count += !alloc_is_replaced(x);
+        newest = !newest || x->job_version > newest->job_version ? x : newest;
+    }
+    const struct task_group *last = newest ? alloc_latest_group(j, newest) : NULL;
+    if (!last)
+        return 0;
+    struct task_group g = *last;
+    g.count = MIN(g.count, count);
+    return move_some(p, j, &g, allocs);
+}
+
+int drain_mark_services(struct drain_pass *p)
+{
+    size_t i = 0;
+    struct map_slot *slot;
+    int r = p->services.n ? find_reservations(p) : 0;
+    while (r == 0 && (slot = map_next(&p->services, &i))) {
+        const struct job *j = slot->value;
+        cleanup_map struct map by_group = {0};
+        struct state_iter it;
+        state_allocs_by_job(&it, p->snap, j->ns, j->id);
+        r = allocs_by_group(&it, p->a, &by_group);
+        OBJS_FOR (const struct task_group, g, j->task_groups) {
+            r = r < 0 ? r : move_some(p, j, g, allocs_of_group(&by_group, g->name));
+            map_del(&by_group, str_of(g->name));
+        }
+        for (size_t k = 0; r == 0 && (slot = map_next(&by_group, &k));)
+            r = move_outgoing(p, j, *(const struct objs *)slot->value);
+    }
+    return r < 0 ? r : mark_followers(p);
+}

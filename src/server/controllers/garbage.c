@@ -1,0 +1,453 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/garbage.h"
+
+#include <errno.h>
+
+#include "base/hash.h"
+#include "base/vec.h"
+#include "model/deployment.h"
+#include "model/moving.h"
+#include "sched/sched.h"
+#include "server/apply/references.h"
+
+struct ended {
+    const char *ns;
+    nsec_t changed;
+    size_t bytes;
+    const struct job *held; /* Only allocations keep this copy. It counts for the newest. */
+};
+
+struct ended_list {
+    struct ended *items;
+    size_t n, cap;
+};
+
+/* One walk over the state. What is older than `cut` goes whatever its threshold; with `times` the
+ * walk only notes how old everything is that may ever go. */
+struct walk {
+    struct arena *a;
+    const struct snap *snap;
+    const struct garbage_options *o;
+    nsec_t now, cut;
+    struct garbage *out;
+    struct ended_list *times;
+    const char *ns;         /* The walk is in this namespace, and `cut` applies to it. */
+    nsec_t cut_by_count;    /* This cut applies to all namespaces. */
+    struct ended_list cuts; /* These are the cuts of the namespaces that use too much memory. */
+    bool awaits_placement;  /* The job that the walk is in has a pending or blocked evaluation. */
+};
+
+static bool is_batch(int32_t type)
+{
+    return type == JOB_BATCH || type == JOB_SYSBATCH;
+}
+
+static bool is_old(const struct walk *w, nsec_t changed, nsec_t threshold)
+{
+    return changed <= w->cut || w->now - changed > threshold;
+}
+
+static nsec_t eval_threshold(const struct walk *w, int32_t type)
+{
+    return is_batch(type) ? w->o->batch_eval_threshold : w->o->eval_threshold;
+}
+
+/* --- what goes --- */
+
+static bool is_unused(const struct walk *w, enum state_table table, const void *object)
+{
+    return !is_referenced(w->snap, table, object, COMMAND_VERSION, NULL);
+}
+
+/* What a system job knows of a node is of use while there is that node. */
+static bool is_needed(const struct walk *w, const struct job *j, const struct allocation *x)
+{
+    return sched_needs_ended(j, x) &&
+           (!job_runs_everywhere(j) || state_get_node(w->snap, &x->node_id));
+}
+
+/* A drain has ended the allocation, it is lost, or it had ended before a snapshot was restored in
+ * which it is to run. Its replacement has no place yet. */
+static bool awaits_replacement(const struct walk *w, const struct allocation *x)
+{
+    const bool is_undone = x->job->type == JOB_SERVICE && x->desired_status == ALLOC_RUN &&
+                           x->client_status == ALLOC_COMPLETE;
+    const struct node *n = state_get_node(w->snap, &x->node_id);
+    /* A system job has no evaluation while it waits for its node. */
+    return n && (w->awaits_placement || (x->job->type == JOB_SYSTEM && !node_is_ready(n))) &&
+           (alloc_is_told_to_migrate(x) || is_undone || x->client_status == ALLOC_LOST) &&
+           uuid_is_zero(&x->next_allocation);
+}
+
+/* A node deletes the directory of an allocation that the servers have forgotten. */
+static bool has_disk_to_migrate(const struct walk *w, const struct allocation *x)
+{
+    enum { SUCCESSORS_MAX = 64 };
+    const struct allocation *last = state_last_passing_data(w->snap, x, SUCCESSORS_MAX);
+    const struct allocation *next = state_get_alloc(w->snap, &last->next_allocation);
+    if (next)
+        return !alloc_terminal(next) && !alloc_has_begun(next);
+    if (!uuid_is_zero(&last->next_allocation))
+        return false;
+    if (!alloc_terminal(last) && alloc_passes_data(last))
+        return true; /* It takes the disk when its node returns. */
+    /* The next placement finds the disk by way of the allocations that never began. */
+    if (alloc_passes_data(last) && !uuid_is_zero(&last->previous_allocation) && w->awaits_placement)
+        return true;
+    const struct node *n = state_get_node(w->snap, &x->node_id);
+    return (n && n->drain) || awaits_replacement(w, x);
+}
+
+/* Only an ended allocation says where the job's ephemeral disk is, and that the job waits for the
+ * volumes of that node. */
+static bool leads_to_data(const struct walk *w, const struct job *j, const struct allocation *x)
+{
+    if (!j || j->stop)
+        return false;
+    const struct task_group *g = alloc_latest_group(j, x);
+    return (alloc_wants_data(x) && has_disk_to_migrate(w, x)) ||
+           (g && (g->volumes.n || disk_is_taken_over(g->ephemeral_disk)) &&
+            awaits_replacement(w, x));
+}
+
+/* It never began, so its replacement follows it back to the allocation that is still stopping. */
+static bool links_to_stopping(const struct walk *w, const struct allocation *x)
+{
+    enum { PREDECESSORS_MAX = 64 };
+    for (int i = 0; x && i < PREDECESSORS_MAX && alloc_client_terminal(x); i++)
+        x = alloc_has_begun(x) ? NULL : state_get_alloc(w->snap, &x->previous_allocation);
+    return x && x->desired_status != ALLOC_RUN && !alloc_client_terminal(x);
+}
+
+/* After scaling down, only this allocation shows that the update under way does not work. */
+static bool halts_update(const struct walk *w, const struct job *j, const struct allocation *x)
+{
+    if (!j || j->type != JOB_SERVICE || !verdict_is_bad(x->deployment_status) ||
+        !streq(x->desired_description, STOP_NOT_NEEDED))
+        return false;
+    const struct deployment *d = state_latest_deployment(w->snap, j->ns, j->id);
+    return d && !deployment_terminal(d);
+}
+
+static bool alloc_goes(const struct walk *w, const struct job *j, const struct allocation *x)
+{
+    return alloc_client_terminal(x) && !is_needed(w, j, x) &&
+           is_old(w, x->modify_time, eval_threshold(w, x->job->type)) && !leads_to_data(w, j, x) &&
+           !links_to_stopping(w, x) && !halts_update(w, j, x);
+}
+
+/* *ret_changed: when it or the last of its allocations did. */
+static bool eval_goes(const struct walk *w, const struct job *j, const struct evaluation *e,
+                      nsec_t *ret_changed)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    nsec_t changed = e->modify_time;
+    if (!eval_terminal(e) || !is_old(w, changed, eval_threshold(w, e->type)))
+        return false;
+    state_allocs_by_eval(&it, w->snap, &e->id);
+    while ((x = state_next(&it))) {
+        if (!alloc_goes(w, j, x))
+            return false;
+        changed = MAX(changed, x->modify_time);
+    }
+    *ret_changed = changed;
+    return true;
+}
+
+static bool job_is_over(const struct job *j)
+{
+    return j && j->status == JOB_DEAD && (j->stop || is_batch(j->type));
+}
+
+/* With everything that bears its name. */
+static bool job_goes(const struct walk *w, const struct job *j, nsec_t *ret_changed)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    const struct evaluation *e;
+    nsec_t changed = j->submit_time;
+    if (!is_unused(w, TABLE_JOBS, j))
+        return false;
+    state_allocs_by_job(&it, w->snap, j->ns, j->id);
+    while ((x = state_next(&it))) {
+        if (!alloc_client_terminal(x))
+            return false;
+        changed = MAX(changed, x->modify_time);
+    }
+    state_evals_by_job(&it, w->snap, j->ns, j->id);
+    while ((e = state_next(&it))) {
+        if (!eval_terminal(e))
+            return false;
+        changed = MAX(changed, e->modify_time);
+    }
+    *ret_changed = changed;
+    return is_old(w, changed, w->o->job_threshold);
+}
+
+/* --- the walk --- */
+
+static void enter_namespace(struct walk *w, const char *ns)
+{
+    w->ns = nonull(ns);
+    w->cut = w->cut_by_count;
+    for (size_t i = 0; i < w->cuts.n; i++)
+        if (streq(w->cuts.items[i].ns, w->ns))
+            w->cut = MAX(w->cut, w->cuts.items[i].changed);
+}
+
+static int note_time(struct walk *w, nsec_t changed, size_t bytes, const struct job *held)
+{
+    const struct ended e = {w->ns, changed, bytes, held};
+    return vec_push(w->times, e);
+}
+
+static int note(struct walk *w, struct uuids *list, const void *object, const struct uuid *id,
+                nsec_t changed)
+{
+    return w->times ? note_time(w, changed, state_object_bytes(object), NULL)
+                    : uuids_add(w->a, list, id);
+}
+
+static int note_alloc(struct walk *w, struct uuids *list, const struct allocation *x,
+                      nsec_t changed)
+{
+    if (!w->times)
+        return uuids_add(w->a, list, &x->id);
+    const struct job *stored = state_get_job_version(w->snap, x->ns, x->job_id, x->job->version);
+    return note_time(w, changed, state_object_bytes(x), x->job != stored ? x->job : NULL);
+}
+
+static size_t job_bytes(const struct walk *w, const struct job *j)
+{
+    struct state_iter it;
+    size_t bytes = state_object_bytes(state_get_job_summary(w->snap, j->ns, j->id)) +
+                   state_object_bytes(state_get_job_scaling(w->snap, j->ns, j->id));
+    state_job_versions(&it, w->snap, j->ns, j->id);
+    for (const struct job *v; (v = state_next(&it));)
+        bytes += state_object_bytes(v) +
+                 state_object_bytes(state_get_job_submission(w->snap, j->ns, j->id, v->version));
+    return bytes;
+}
+
+static int take_job(struct walk *w, const struct job *j, nsec_t changed)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    const struct evaluation *e;
+    int r = 0;
+    if (w->times) {
+        r = note_time(w, changed, job_bytes(w, j), NULL);
+    } else {
+        struct job_ref *ref = arena_new_of(w->a, struct job_ref);
+        if (!ref || objs_add(w->a, &w->out->jobs, ref) < 0)
+            return -ENOMEM;
+        *ref = (struct job_ref){arena_strdup(w->a, j->ns), arena_strdup(w->a, j->id)};
+        r = ref->ns && ref->id ? 0 : -ENOMEM;
+    }
+    state_allocs_by_job(&it, w->snap, j->ns, j->id);
+    while (r == 0 && (x = state_next(&it)))
+        r = note_alloc(w, &w->out->orphans, x, changed);
+    state_evals_by_job(&it, w->snap, j->ns, j->id);
+    while (r == 0 && (e = state_next(&it)))
+        r = note(w, &w->out->evals, e, &e->id, changed);
+    return r;
+}
+
+static int take_parts(struct walk *w, const struct job *j, const char *ns, const char *id)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    const struct evaluation *e;
+    nsec_t changed;
+    int r = 0;
+    w->awaits_placement = j && state_job_awaits_placement(w->snap, j);
+    state_allocs_by_job(&it, w->snap, ns, id);
+    while (r == 0 && (x = state_next(&it)))
+        if (alloc_goes(w, j, x))
+            r = note_alloc(w, &w->out->allocs, x, x->modify_time);
+    state_evals_by_job(&it, w->snap, ns, id);
+    while (r == 0 && (e = state_next(&it)))
+        if (eval_goes(w, j, e, &changed))
+            r = note(w, &w->out->evals, e, &e->id, changed);
+    return r;
+}
+
+static int walk_jobs(struct walk *w)
+{
+    struct state_iter it;
+    const struct job *j;
+    const struct job_stats *s;
+    nsec_t changed;
+    int r = 0;
+    state_iter_all(&it, w->snap, TABLE_JOBS);
+    while (r == 0 && (j = state_next(&it))) {
+        enter_namespace(w, j->ns);
+        r = job_is_over(j) && job_goes(w, j, &changed) ? take_job(w, j, changed)
+                                                       : take_parts(w, j, j->ns, j->id);
+    }
+    /* Purged ones leave something behind, too. */
+    state_iter_all(&it, w->snap, TABLE_JOB_STATS);
+    while (r == 0 && (s = state_next(&it))) {
+        enter_namespace(w, s->ns);
+        if (!state_get_job(w->snap, s->ns, s->job_id))
+            r = take_parts(w, NULL, s->ns, s->job_id);
+    }
+    return r;
+}
+
+static int by_time(const void *pa, const void *pb)
+{
+    nsec_t a = ((const struct ended *)pa)->changed, b = ((const struct ended *)pb)->changed;
+    return (a > b) - (a < b);
+}
+
+/* The time up to which things go so that the newest max_ended stay; what ended last stays even if
+ * it is more than that. */
+static nsec_t cut_of(struct ended_list *times, size_t max)
+{
+    if (times->n <= max)
+        return INT64_MIN;
+    qsort(times->items, times->n, sizeof(*times->items), by_time);
+    for (size_t i = times->n - max; i-- > 0;)
+        if (times->items[i].changed < times->items[times->n - 1].changed)
+            return times->items[i].changed;
+    return INT64_MIN;
+}
+
+static int by_namespace_newest_first(const void *a, const void *b)
+{
+    const int order = strcmp(((const struct ended *)a)->ns, ((const struct ended *)b)->ns);
+    return order ? order : by_time(b, a);
+}
+
+static int charge_held_jobs(struct ended_list *newest_first)
+{
+    cleanup_map struct map charged = {0};
+    for (size_t i = 0; i < newest_first->n; i++) {
+        struct ended *e = &newest_first->items[i];
+        const struct str address = str_n((const char *)&e->held, sizeof(void *));
+        if (!e->held || map_get(&charged, address))
+            continue;
+        if (map_put(&charged, address, e, NULL) < 0)
+            return -ENOMEM;
+        e->bytes += state_object_bytes(e->held);
+    }
+    return 0;
+}
+
+/* Adds the newest object of each namespace that does not fit. What ended last always stays. */
+static int find_cuts_by_size(struct ended_list *times, size_t max, struct ended_list *cuts)
+{
+    if (times->n)
+        qsort(times->items, times->n, sizeof(*times->items), by_namespace_newest_first);
+    if (charge_held_jobs(times) < 0)
+        return -ENOMEM;
+    for (size_t i = 0; i < times->n;) {
+        const struct ended *newest = &times->items[i], *cut = NULL;
+        for (size_t bytes = 0; i < times->n && streq(times->items[i].ns, newest->ns); i++) {
+            bytes += times->items[i].bytes;
+            if (!cut && bytes > max && times->items[i].changed < newest->changed)
+                cut = &times->items[i];
+        }
+        if (cut && vec_push(cuts, *cut) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+/* Without it the job would go on with the version that failed. */
+static bool holds_back(const struct walk *w, const struct deployment *d)
+{
+    const struct job *j = state_get_job(w->snap, d->ns, d->job_id);
+    return d->status == DEPLOYMENT_FAILED && j && !j->stop && deployment_is_of(d, j) &&
+           state_latest_deployment(w->snap, d->ns, d->job_id) == d;
+}
+
+static int walk_deployments(struct walk *w)
+{
+    struct state_iter it;
+    const struct deployment *d;
+    int r = 0;
+    state_iter_all(&it, w->snap, TABLE_DEPLOYMENTS);
+    while (r == 0 && (d = state_next(&it))) {
+        enter_namespace(w, d->ns);
+        if (deployment_terminal(d) && !holds_back(w, d) &&
+            is_old(w, d->modify_time, w->o->deployment_threshold) &&
+            is_unused(w, TABLE_DEPLOYMENTS, d))
+            r = note(w, &w->out->deployments, d, &d->id, d->modify_time);
+    }
+    return r;
+}
+
+static int find_cut(struct walk *w)
+{
+    struct ended_list times = {0};
+    w->cut_by_count = INT64_MAX;
+    w->times = &times;
+    int r = walk_jobs(w);
+    const nsec_t cut = cut_of(&times, w->o->max_ended);
+    if (r == 0)
+        r = walk_deployments(w);
+    w->times = NULL;
+    w->cut_by_count = cut;
+    if (r == 0)
+        r = find_cuts_by_size(&times, w->o->max_ended_bytes, &w->cuts);
+    vec_free(&times);
+    return r;
+}
+
+static int walk_nodes(struct walk *w)
+{
+    struct state_iter it;
+    const struct node *n;
+    int r = 0;
+    state_iter_all(&it, w->snap, TABLE_NODES);
+    while (r == 0 && (n = state_next(&it)))
+        if (node_is_away(n) && w->now - n->status_updated_at * NSEC_SEC > w->o->node_threshold &&
+            is_unused(w, TABLE_NODES, n))
+            r = uuids_add(w->a, &w->out->nodes, &n->id);
+    return r;
+}
+
+static int walk_tokens(struct walk *w)
+{
+    struct state_iter it;
+    const struct acl_token *t;
+    int r = 0;
+    state_iter_all(&it, w->snap, TABLE_ACL_TOKENS);
+    while (r == 0 && (t = state_next(&it)))
+        if (t->expiration_time && w->now - t->expiration_time > w->o->token_threshold &&
+            !(t->global && w->o->keep_global_tokens))
+            r = uuids_add(w->a, &w->out->tokens, &t->accessor_id);
+    return r;
+}
+
+int garbage_find_one_time_tokens(struct arena *a, const struct snap *snap, nsec_t now,
+                                 struct uuids *ret)
+{
+    struct state_iter it;
+    const struct one_time_token *t;
+    int r = 0;
+    state_iter_all(&it, snap, TABLE_ONE_TIME_TOKENS);
+    while (r == 0 && (t = state_next(&it)))
+        if (t->expires_at <= now)
+            r = uuids_add(a, ret, &t->accessor_id);
+    return r;
+}
+
+int garbage_find(struct arena *a, const struct snap *snap, const struct garbage_options *o,
+                 nsec_t now, struct garbage *ret)
+{
+    struct garbage out = {{0}};
+    struct walk w = {.a = a, .snap = snap, .o = o, .now = now, .out = &out};
+    bool has_failed = find_cut(&w) < 0 || walk_jobs(&w) < 0;
+    w.cut_by_count = INT64_MIN; /* Deployments count only by their size. */
+    has_failed = has_failed || walk_deployments(&w) < 0;
+    vec_free(&w.cuts);
+    if (has_failed || walk_nodes(&w) < 0 || walk_tokens(&w) < 0 ||
+        garbage_find_one_time_tokens(a, snap, now, &out.one_time_tokens) < 0)
+        return -ENOMEM;
+    *ret = out;
+    return 0;
+}

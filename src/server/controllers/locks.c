@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/locks.h"
+
+#include <stdio.h>
+
+#include "base/hash.h"
+#include "base/log.h"
+
+struct held {
+    struct locks *l;
+    const struct variable *v; /* a reference: its name is the map's key */
+    struct env_timer *timer;
+    bool lost;
+    char key[]; /* namespace and path */
+};
+
+struct locks {
+    struct server_env *env;
+    struct state *st;
+    struct store_listener listener;
+    struct map held;
+    lock_over_cb over_cb;
+    void *ctx;
+    bool leading;
+};
+
+static struct held *find(struct locks *l, const struct variable *v)
+{
+    char key[1024];
+    int n = snprintf(key, sizeof(key), "%s%c%s", v->ns, '\n', v->path);
+    return map_get(&l->held, str_n(key, MIN((size_t)n, sizeof(key) - 1)));
+}
+
+static void forget(struct held *h)
+{
+    if (h->timer)
+        h->l->env->cancel(h->l->env, h->timer);
+    map_del(&h->l->held, str_of(h->key));
+    state_unref(h->v);
+    free(h);
+}
+
+static void on_time(void *ctx)
+{
+    struct held *h = ctx;
+    struct locks *l = h->l;
+    const struct variable_lock *lock = h->v->lock;
+    nsec_t next = NSEC_SEC;
+    h->timer = NULL;
+    if (!h->lost) {
+        h->lost = true;
+        next = lock->delay;
+        log_info("server", "the lock of variable %s was not renewed", h->v->path);
+    } else if (l->over_cb(l->ctx, h->v)) {
+        next = 10 * lock->delay; /* the change that follows ends this */
+    }
+    h->timer = l->env->timer(l->env, next, on_time, h);
+}
+
+static void restart(struct held *h)
+{
+    if (h->timer)
+        h->l->env->cancel(h->l->env, h->timer);
+    h->lost = false;
+    h->timer = h->l->env->timer(h->l->env, h->v->lock->ttl, on_time, h);
+}
+
+static void hold(struct locks *l, const struct variable *v)
+{
+    struct held *h = find(l, v);
+    if (!h) {
+        size_t n = strlen(v->ns) + strlen(v->path) + 2;
+        h = calloc(1, sizeof(*h) + n);
+        if (!h)
+            abort(); /* a lock without its end would be held for ever */
+        snprintf(h->key, n, "%s%c%s", v->ns, '\n', v->path);
+        h->l = l;
+        if (map_put(&l->held, str_of(h->key), h, NULL) < 0)
+            abort();
+    }
+    state_unref(h->v);
+    h->v = state_ref(v);
+    restart(h);
+}
+
+static void on_changes(struct store_listener *listener, const struct store_changes *c)
+{
+    struct locks *l = container_of(listener, struct locks, listener);
+    for (size_t i = 0; l->leading && i < c->n; i++) {
+        const struct variable *old, *now;
+        if (c->items[i].table != TABLE_VARIABLES)
+            continue;
+        old = state_data(c->items[i].old);
+        now = state_data(c->items[i].now);
+        if (now && now->lock && (!old || old->modify_index != now->modify_index)) {
+            hold(l, now);
+        } else if (old && old->lock && (!now || !now->lock)) {
+            struct held *h = find(l, old);
+            if (h)
+                forget(h);
+        }
+    }
+}
+
+bool locks_renew(struct locks *l, const struct variable *v)
+{
+    struct held *h = v->lock ? find(l, v) : NULL;
+    if (!h || h->lost || !streq(h->v->lock->id, v->lock->id))
+        return false;
+    restart(h);
+    return true;
+}
+
+void locks_start(struct locks *l, const struct snap *snap)
+{
+    struct state_iter it;
+    const struct variable *v;
+    l->leading = true;
+    state_iter_all(&it, snap, TABLE_VARIABLES);
+    while ((v = state_next(&it)))
+        if (v->lock)
+            hold(l, v);
+}
+
+void locks_stop(struct locks *l)
+{
+    struct map_slot *slot;
+    l->leading = false;
+    for (size_t i = 0; (slot = map_next(&l->held, &i)); i = 0)
+        forget(slot->value);
+}
+
+struct locks *locks_new(struct server_env *env, struct state *st, lock_over_cb cb, void *ctx)
+{
+    struct locks *l = calloc(1, sizeof(*l));
+    if (!l)
+        return NULL;
+    *l = (struct locks){.env = env, .st = st, .over_cb = cb, .ctx = ctx, .listener.cb = on_changes};
+    state_listen(st, &l->listener);
+    return l;
+}
+
+struct locks *locks_free(struct locks *l)
+{
+    if (!l)
+        return NULL;
+    store_unlisten(&l->listener);
+    map_free(&l->held);
+    free(l);
+    return NULL;
+}

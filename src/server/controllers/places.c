@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/places.h"
+
+#include <errno.h>
+
+#include "base/hash.h"
+#include "sched/feasible.h"
+
+static bool may_use(const struct feasible *f, const struct node *n)
+{
+    return node_is_ready(n) && feasible_here(f, n);
+}
+
+struct places {
+    const struct feasible *f;
+    int64_t all;
+    struct values {
+        struct map taken; /* a value of the property -> how many have it */
+        int64_t all;
+    } * by_property; /* beside f->distinct */
+};
+
+static int add_places(struct places *p, const struct node *n, int64_t count)
+{
+    p->all += count;
+    for (size_t i = 0; i < p->f->n_distinct; i++) {
+        struct values *v = &p->by_property[i];
+        struct uuid_text scratch;
+        const char *value = target_value(&p->f->distinct[i].target, n, &scratch);
+        int64_t taken = value ? (intptr_t)map_get(&v->taken, str_of(value)) : 0;
+        int64_t more = value ? MIN(count, p->f->distinct[i].allowed - taken) : 0;
+        if (more > 0 && (!(value = arena_strdup(p->f->arena, value)) ||
+                         map_put(&v->taken, str_of(value), (void *)(taken + more), NULL) < 0))
+            return -ENOMEM;
+        v->all += more;
+    }
+    return 0;
+}
+
+static int64_t count_places(const struct places *p)
+{
+    int64_t most = p->all;
+    for (size_t i = 0; i < p->f->n_distinct; i++)
+        most = MIN(most, p->by_property[i].all);
+    return most;
+}
+
+/* Until there are enough: those of nodes that may be used, then the deployment's allocations that
+ * go on where no new one may be placed. */
+static int find_places(struct places *p, const struct snap *snap, const struct deployment *d,
+                       struct objs allocs, int64_t enough)
+{
+    const struct task_group *g = p->f->group;
+    struct state_iter it;
+    const struct node *n;
+    state_iter_all(&it, snap, TABLE_NODES);
+    while (count_places(p) < enough && (n = state_next(&it)))
+        if (may_use(p->f, n) && add_places(p, n, g->count) < 0)
+            return -ENOMEM;
+    for (size_t i = 0; count_places(p) < enough && i < allocs.n; i++) {
+        const struct allocation *x = allocs.items[i];
+        if (alloc_terminal(x) || !uuid_eq(&x->deployment_id, &d->id))
+            continue;
+        n = state_get_node(snap, &x->node_id);
+        if (!node_is_lost(n) && !may_use(p->f, n) && add_places(p, n, 1) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+int places_too_few(const struct snap *snap, const struct deployment *d, const struct job *j,
+                   const struct task_group *g, struct objs allocs, int64_t wanted,
+                   struct budget *budget)
+{
+    struct feasible *f = NULL;
+    if (budget->state != BUDGET_OK)
+        return 0;
+    int r = feasible_new(j, g, budget, NULL, &f);
+    if (r < 0)
+        return r == -ENOMEM ? r : 0;
+    struct places p = {f, 0, arena_array(f->arena, struct values, f->n_distinct + 1)};
+    r = p.by_property ? find_places(&p, snap, d, allocs, wanted) : -ENOMEM;
+    if (r == 0)
+        r = !budget->state && count_places(&p) < wanted;
+    for (size_t i = 0; p.by_property && i < f->n_distinct; i++)
+        map_free(&p.by_property[i].taken);
+    feasible_free(f);
+    return r;
+}

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A run's answer as plan entries: stops first, the evaluation's end and what follows from it with
+ * the last. */
+#include <errno.h>
+
+#include "server/apply/command.h"
+#include "server/controllers/scheduling_parts.h"
+
+static int add_stop(struct arena *a, struct command *c, const struct uuid *id, const char *text,
+                    int32_t client_status)
+{
+    struct stop_record *s = arena_new_of(a, struct stop_record);
+    if (!s)
+        return -ENOMEM;
+    *s = (struct stop_record){*id, text, client_status};
+    return objs_add(a, &c->plan.stops, s);
+}
+
+static size_t n_untold(const struct eval_run *r)
+{
+    const struct reconcile_result *t = r->todo;
+    return t->n_stop + t->n_inplace + t->n_unknown - r->told;
+}
+
+bool run_stops_first(const struct eval_run *r)
+{
+    return n_untold(r) > SCHED_PIECE_MAX;
+}
+
+/* Those that no placement needs, in pieces too: an entry is applied in one go. */
+static int add_untold(struct eval_run *r, struct command *c)
+{
+    const struct reconcile_result *t = r->todo;
+    size_t n = MIN(n_untold(r), (size_t)SCHED_PIECE_MAX);
+    int e = 0;
+    for (; e == 0 && n; n--, r->told++) {
+        size_t i = r->told;
+        if (i < t->n_stop)
+            e = add_stop(r->arena, c, &t->stop[i].alloc->id, t->stop[i].description,
+                         t->stop[i].client_status);
+        else if ((i -= t->n_stop) < t->n_inplace)
+            e = uuids_add(r->arena, &c->plan.inplace, &t->inplace[i]->id);
+        else
+            e = uuids_add(r->arena, &c->plan.unknown, &t->unknown[i - t->n_inplace]->id);
+    }
+    return e;
+}
+
+static int add_placed(struct eval_run *r, struct command *c)
+{
+    const struct place_result *p = r->placed;
+    if (!p)
+        return 0;
+    c->plan.placed = p->allocs;
+    for (size_t i = 0; i < p->stops.n; i++) {
+        const struct allocation *a = p->stops.items[i];
+        if (add_stop(r->arena, c, &a->id, p->stop_descriptions[i], -1) < 0)
+            return -ENOMEM;
+    }
+    OBJS_FOR (const struct stop_request, s, p->further_stops)
+        if (add_stop(r->arena, c, &s->alloc->id, s->description, s->client_status) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+/* With the evaluations they name: without these a marked allocation would never be replaced. */
+static int add_marks(struct eval_run *r, struct command *c)
+{
+    for (size_t i = 0; i < r->todo->n_marks; i++) {
+        struct mark_record *m = arena_new_of(r->arena, struct mark_record);
+        if (!m)
+            return -ENOMEM;
+        *m = (struct mark_record){r->todo->marks[i].alloc->id, r->todo->marks[i].eval_id};
+        if (objs_add(r->arena, &c->plan.marks, m) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+/* What could not be placed waits as a blocked evaluation: this one again if it is one already. */
+static int add_blocked(struct eval_run *r, struct command *c, struct evaluation *done)
+{
+    if (streq(done->triggered_by, TRIGGER_QUEUED_ALLOCS)) {
+        done->status = EVAL_BLOCKED;
+        done->status_description = EVAL_BLOCKED_DESC;
+        done->snapshot_index = snap_index(r->snap);
+        done->class_eligibility = r->placed->class_eligibility;
+        done->escaped_computed_class = r->placed->escaped;
+        done->quota_limit_reached = r->placed->quota_reached;
+        return 0;
+    }
+    struct uuid id;
+    env_uuid(r->s->env, &id);
+    struct evaluation *b = sched_blocked_eval(r->arena, done, &id, r->placed);
+    if (!b)
+        return -ENOMEM;
+    b->snapshot_index = snap_index(r->snap);
+    done->blocked_eval = id;
+    return objs_add(r->arena, &c->evals, b);
+}
+
+/* A system job that no node allows waits for nodes, and those make evaluations themselves. */
+bool run_waits_for_room(const struct place_result *p)
+{
+    for (size_t i = 0; p && i < p->queued.n; i++)
+        if (p->queued.items[i].value)
+            return true;
+    return false;
+}
+
+/* Cancels evaluations that have nothing to add to this one, which saw them: many nodes that come or
+ * go at once make one each, and the next step of a system job's update has just been planned anew.
+ */
+static int cancel_seen(struct eval_run *r, struct command *c)
+{
+    struct state_iter it;
+    const struct evaluation *e;
+    bool nodes = streq(r->eval->triggered_by, TRIGGER_NODE_UPDATE);
+    bool steps = r->job && job_runs_everywhere(r->job);
+    if (!nodes && !steps)
+        return 0;
+    state_evals_by_job(&it, r->snap, r->eval->ns, r->eval->job_id);
+    while ((e = state_next(&it)) && c->evals.n < SCHED_PIECE_MAX) {
+        bool needless = (nodes && streq(e->triggered_by, TRIGGER_NODE_UPDATE)) ||
+                        (steps && streq(e->triggered_by, TRIGGER_ROLLING_UPDATE));
+        if (e->status != EVAL_PENDING || e == r->eval || !needless)
+            continue;
+        struct evaluation *seen = model_copy(&evaluation_schema, r->arena, e);
+        if (!seen || objs_add(r->arena, &c->evals, seen) < 0)
+            return -ENOMEM;
+        seen->status = EVAL_CANCELED;
+        seen->status_description = "canceled after more recent eval was processed";
+    }
+    return 0;
+}
+
+static int add_last(struct eval_run *r, struct command *c)
+{
+    struct evaluation *done = model_copy(&evaluation_schema, r->arena, r->eval);
+    if (!done || cancel_seen(r, c) < 0)
+        return -ENOMEM;
+    done->status = EVAL_COMPLETE;
+    done->status_description = "";
+    done->quota_limit_reached = NULL;
+    done->deployment_id = r->todo->deployment_id;
+    /* Of this run: a blocked evaluation still holds those of the run before. */
+    done->failed_tg_allocs = r->placed ? r->placed->failed : (struct omap){0};
+    done->queued_allocations = r->placed ? r->placed->queued : (struct imap){0};
+    const struct imap waiting = done->queued_allocations;
+    for (size_t i = 0; i < r->todo->n_groups; i++) {
+        int64_t n;
+        const char *name = r->todo->groups[i].name;
+        if (!imap_get(&waiting, name, &n) &&
+            imap_push(r->arena, &done->queued_allocations, name, 0) < 0)
+            return -ENOMEM;
+    }
+    if (map_sort(r->arena, &done->queued_allocations) < 0)
+        return -ENOMEM;
+    if (run_waits_for_room(r->placed) && add_blocked(r, c, done) < 0)
+        return -ENOMEM;
+    for (size_t i = 0; i < r->todo->n_followups; i++)
+        if (objs_add(r->arena, &c->evals, r->todo->followups[i]) < 0)
+            return -ENOMEM;
+    return add_marks(r, c) < 0 ? -ENOMEM : objs_add(r->arena, &c->evals, done);
+}
+
+/* With the first entry, since what is placed belongs to it; its size and its end are told with the
+ * last. */
+static int add_deployment(struct eval_run *r, struct command *c)
+{
+    if (r->placed)
+        reconcile_take_declined(r->todo, &r->placed->declined);
+    c->plan.deployment_id = r->todo->deployment_id;
+    c->plan.begun = r->todo->begun;
+    r->todo->begun = NULL;
+    c->plan.deployed = r->last && r->todo->deployed;
+    return r->last ? reconcile_resized(r->arena, r->todo, &c->plan.resized) : 0;
+}
+
+int run_command(struct eval_run *r, struct buf *out)
+{
+    struct command *c = command_new(r->arena, CMD_PLAN);
+    r->last = !run_stops_first(r) && (!r->placed || r->placed->next >= r->todo->n_place);
+    if (!c)
+        return -ENOMEM;
+    c->now = env_stamp(r->s->env);
+    c->plan.ns = r->eval->ns;
+    c->plan.job_id = r->eval->job_id;
+    c->plan.eval_id = r->eval->id;
+    if (r->job) {
+        c->plan.job_version = r->job->version;
+        c->plan.job_modify_index = r->job->job_modify_index;
+    }
+    if (add_deployment(r, c) < 0 || add_untold(r, c) < 0 || add_placed(r, c) < 0 ||
+        (r->last && add_last(r, c) < 0))
+        return -ENOMEM;
+    command_encode(c, r->s->env->command_version, out);
+    return out->failed ? -ENOMEM : 0;
+}

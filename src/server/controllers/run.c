@@ -1,0 +1,462 @@
+// SPDX-License-Identifier: Apache-2.0
+/* One try of one evaluation: reconcile on a worker, place on the placer's thread, a plan entry
+ * through the log, and again while there are pieces left. */
+#include <errno.h>
+
+#include "base/log.h"
+#include "server/apply/fsm_home.h"
+#include "server/controllers/scheduling_parts.h"
+
+void run_free(struct eval_run *r)
+{
+    struct scheduling *s = r->s;
+    state_unpin(r->snap);
+    arena_free(r->arena);
+    free(r);
+    s->n_runs--;
+}
+
+static const struct node *find_node(void *ctx, const struct uuid *id)
+{
+    struct eval_run *r = ctx;
+    return state_get_node(r->snap, id);
+}
+
+static bool is_open(void *ctx, const struct uuid *eval_id)
+{
+    const struct evaluation *e = state_get_eval(((struct eval_run *)ctx)->snap, eval_id);
+    return e && !eval_terminal(e);
+}
+
+static bool is_planned(void *ctx, nsec_t at)
+{
+    struct eval_run *r = ctx;
+    struct state_iter it;
+    const struct evaluation *e;
+    state_evals_by_job(&it, r->snap, r->eval->ns, r->eval->job_id);
+    while ((e = state_next(&it)))
+        if (e->status == EVAL_PENDING && e->wait_until == at && !uuid_eq(&e->id, &r->eval->id))
+            return true;
+    return false;
+}
+
+static bool is_forbidden(void *ctx, const struct job *version)
+{
+    const struct eval_run *r = ctx;
+    struct err err;
+    return fsm_check_old_version(r->snap, r->arena, version, &err) < 0;
+}
+
+static const struct job *find_version(void *ctx, uint64_t below)
+{
+    const struct eval_run *r = ctx;
+    struct state_iter it;
+    const struct job *v;
+    state_job_versions(&it, r->snap, r->eval->ns, r->eval->job_id);
+    while ((v = state_next(&it)) && v->version >= below)
+        ;
+    return v;
+}
+
+static struct capacity find_free(void *ctx, const struct node *n)
+{
+    const struct node_usage used = state_node_usage(((struct eval_run *)ctx)->snap, &n->id);
+    const struct capacity all = node_capacity(n);
+    return (struct capacity){.cpu = all.cpu - used.cpu,
+                             .memory_mb = all.memory_mb - used.memory_mb,
+                             .disk_mb = all.disk_mb - used.disk_mb};
+}
+
+static int gather_allocs(struct eval_run *r)
+{
+    struct state_iter it;
+    const struct allocation *a;
+    size_t n = 0, i = 0;
+    state_allocs_by_job(&it, r->snap, r->eval->ns, r->eval->job_id);
+    while (state_next(&it))
+        n++;
+    if (!(r->allocs = arena_array(r->arena, const struct allocation *, n)))
+        return -ENOMEM;
+    state_allocs_by_job(&it, r->snap, r->eval->ns, r->eval->job_id);
+    while ((a = state_next(&it)))
+        r->allocs[i++] = a;
+    r->n_allocs = n;
+    return 0;
+}
+
+static int gather_nodes(struct eval_run *r, struct reconcile_input *in)
+{
+    struct state_iter it;
+    const struct node *n;
+    size_t count = 0;
+    state_iter_all(&it, r->snap, TABLE_NODES);
+    while (state_next(&it))
+        count++;
+    const struct node **nodes = arena_array(r->arena, const struct node *, count);
+    if (!nodes)
+        return -ENOMEM;
+    state_iter_all(&it, r->snap, TABLE_NODES);
+    while ((n = state_next(&it)))
+        nodes[in->n_nodes++] = n;
+    in->nodes = nodes;
+    return 0;
+}
+
+void run_reconcile(void *ctx)
+{
+    struct eval_run *r = ctx;
+    struct reconcile_input in = {
+        .ns = r->eval->ns,
+        .job_id = r->eval->job_id,
+        .job = r->job,
+        .eval = r->eval,
+        .node_cb = find_node,
+        .open_cb = is_open,
+        .planned_cb = is_planned,
+        .forbidden_cb = is_forbidden,
+        .version_cb = find_version,
+        .free_cb = find_free,
+        .ctx = r,
+        .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),
+        .deploys = r->s->env->command_version >= 5,
+        .has_format_6 = r->s->env->command_version >= 6,
+        .restored = state_restore_time(r->snap, r->now),
+        .now = r->now,
+        .seed = {r->seed[0], r->seed[1]},
+        .cancel = r->cancel,
+    };
+    if ((r->code = gather_allocs(r)) < 0)
+        return;
+    if (r->job && job_runs_everywhere(r->job) && (r->code = gather_nodes(r, &in)) < 0)
+        return;
+    in.allocs = r->allocs;
+    in.n_allocs = r->n_allocs;
+    r->code = reconcile(r->arena, &in, &r->err, &r->todo);
+}
+
+/* The placer lends a replacement its predecessor's room. What ended since the run's snapshot has
+ * none to lend: the ledger may have given it back already. */
+static int forget_ended(struct eval_run *r)
+{
+    cleanup_snap struct snap *newest = state_pin(r->s->st);
+    for (size_t i = r->in.first; i < r->todo->n_place; i++) {
+        struct place_request *q = &r->todo->place[i];
+        if (!q->previous || !q->stop_description || alloc_client_terminal(q->previous))
+            continue;
+        const struct allocation *now = state_get_alloc(newest, &q->previous->id);
+        if (now && alloc_holds_resources(now))
+            continue;
+        struct allocation *ended = arena_memdup(r->arena, q->previous, sizeof(*ended));
+        if (!ended)
+            return -ENOMEM;
+        ended->client_status = now ? now->client_status : ALLOC_LOST;
+        q->previous = ended;
+    }
+    return 0;
+}
+
+void run_place_input(struct eval_run *r)
+{
+    r->in = (struct place_input){
+        .eval = r->eval,
+        .job = r->job,
+        .deployment_id = r->todo->deployment_id,
+        .requests = r->todo->place,
+        .n_requests = r->todo->n_place,
+        .stops = r->todo->stop,
+        .n_stops = r->todo->n_stop,
+        .empty_first = state_scheduler_config(r->snap)->algorithm == SCHEDULER_SPREAD,
+        .cancel = r->cancel,
+    };
+}
+
+static void run_place(void *ctx)
+{
+    struct eval_run *r = ctx;
+    r->placed = NULL;
+    if ((r->code = forget_ended(r)) < 0)
+        return;
+    r->code = placer_place(r->lead->placer, r->arena, &r->in, &r->err, &r->placed);
+}
+
+/* --- turns on the threads --- */
+
+static void skip_work(void *ctx)
+{
+    struct eval_run *r = ctx;
+    r->code = err_set(&r->err, -ECANCELED, "the request was cancelled");
+}
+
+static bool is_wanted(const struct eval_run *r)
+{
+    return run_is_current(r) && !(r->cancel.cancelled && r->cancel.cancelled(r->cancel.ctx));
+}
+
+static void end_turn(void *ctx)
+{
+    struct eval_run *r = ctx;
+    gate_leave(&r->ticket);
+    r->done(r);
+}
+
+static void begin_on_worker(void *ctx)
+{
+    struct eval_run *r = ctx;
+    r->s->env->work(r->s->env, is_wanted(r) ? r->work : skip_work, end_turn, r);
+}
+
+void run_on_worker(struct eval_run *r, void (*work)(void *ctx), void (*done)(void *ctx))
+{
+    r->work = work;
+    r->done = done;
+    gate_enter(&r->s->workers, &r->ticket, r->eval->ns, begin_on_worker, r);
+}
+
+static void begin_on_placer(void *ctx)
+{
+    struct eval_run *r = ctx;
+    struct server_env *env = r->s->env;
+    r->in.now = env->now(env);
+    r->in.seed[0] = env->random(env);
+    r->in.seed[1] = env->random(env);
+    env->place(env, is_wanted(r) ? run_place : skip_work, end_turn, r);
+}
+
+void run_on_placer(struct eval_run *r, void (*done)(void *ctx))
+{
+    r->done = done;
+    gate_enter(&r->s->placer, &r->ticket, r->eval->ns, begin_on_placer, r);
+}
+
+/* --- the stages of a run --- */
+
+static void finished(struct eval_run *r, bool retry)
+{
+    struct scheduling *s = r->s;
+    if (run_is_current(r)) {
+        if (retry)
+            broker_nack(r->lead->broker, &r->eval_id, s->env->now(s->env));
+        else
+            broker_ack(r->lead->broker, &r->eval_id);
+    }
+    scheduling_pump_soon(s); /* A new leadership also waits for the runs of the last one. */
+    run_free(r);
+    scheduling_landed(s);
+}
+
+static void release_claims(struct eval_run *r, const struct fsm_result *res)
+{
+    if (!r->placed || !run_is_current(r) || (res && !res->code && !res->dropped))
+        return;
+    scheduling_room_again(r->s);
+    feed_release(r->lead->feed, r->todo, r->placed);
+}
+
+static void failed_applied(void *ctx, int code, const struct fsm_result *res)
+{
+    finished(ctx, code < 0);
+}
+
+/* Work that was only refused too often is looked at again later. */
+static int add_follow_up(struct eval_run *r, struct command *c, struct evaluation *failed)
+{
+    struct evaluation *e = model_new(&evaluation_schema, r->arena);
+    if (!e)
+        return -ENOMEM;
+    env_uuid(r->s->env, &e->id);
+    e->ns = failed->ns;
+    e->job_id = failed->job_id;
+    e->type = failed->type;
+    e->priority = failed->priority;
+    e->triggered_by = TRIGGER_FAILED_FOLLOW_UP;
+    e->status = EVAL_PENDING;
+    e->status_description = "created to try a failed evaluation again";
+    e->previous_eval = failed->id;
+    e->wait_until = c->now + FOLLOW_UP_WAIT;
+    failed->next_eval = e->id;
+    return objs_add(r->arena, &c->evals, e);
+}
+
+/* The evaluation cannot be done: say so in the state. */
+static void give_up(struct eval_run *r, const char *why, bool again)
+{
+    struct scheduling *s = r->s;
+    struct command *c = command_new(r->arena, CMD_EVAL_UPDATE);
+    struct evaluation *e = model_copy(&evaluation_schema, r->arena, r->eval);
+    struct buf b = {0};
+    int q = -ENOMEM;
+    s->stats.evals_failed++;
+    log_warn("scheduler", "evaluation failed: eval_id=%s job=%s error=\"%s\"", UUID_Z(&r->eval_id),
+             r->eval->job_id, why);
+    if (c && e) {
+        c->now = env_stamp(s->env);
+        e->status = EVAL_FAILED;
+        e->status_description = why;
+        if (objs_add(r->arena, &c->evals, e) == 0 && (!again || add_follow_up(r, c, e) == 0)) {
+            command_encode(c, s->env->command_version, &b);
+            q = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, failed_applied, r);
+        }
+    }
+    buf_free(&b);
+    if (q < 0)
+        finished(r, true);
+}
+
+static void go_on(struct eval_run *r);
+static void restart(struct eval_run *r);
+
+static void plan_applied(void *ctx, int code, const struct fsm_result *res)
+{
+    struct eval_run *r = ctx;
+    struct scheduling *s = r->s;
+    if (code < 0) {
+        release_claims(r, NULL);
+        finished(r, true);
+        return;
+    }
+    release_claims(r, res);
+    s->stats.dropped += res->dropped;
+    s->stats.no_room += res->no_room;
+    if (r->placed)
+        s->stats.placements += r->placed->allocs.n - res->dropped;
+    if (res->no_room)
+        log_error("scheduler", "placements refused for lack of room: eval_id=%s count=%llu",
+                  UUID_Z(&r->eval_id), (unsigned long long)res->no_room);
+    if (res->code) {
+        finished(r, false);
+    } else if (res->dropped) {
+        restart(r);
+    } else if (!r->last) {
+        go_on(r);
+    } else {
+        s->stats.evals_done++;
+        finished(r, false);
+    }
+}
+
+static void propose_plan(struct eval_run *r)
+{
+    struct buf b = {0};
+    int q = run_command(r, &b);
+    if (q == 0)
+        q = r->s->env->propose(r->s->env, b.p, b.n, plan_applied, r);
+    buf_free(&b);
+    if (q == 0)
+        return;
+    release_claims(r, NULL);
+    if (q == -EBADMSG) /* nor would it be better the next time */
+        give_up(r, "the plan cannot be written to the log", false);
+    else if (q == -E2BIG)
+        give_up(r,
+                "an allocation, or the reasons why groups were not placed, take too much room (the "
+                "limit is 4 MiB)",
+                false);
+    else
+        finished(r, true);
+}
+
+static void after_place(void *ctx)
+{
+    struct eval_run *r = ctx;
+    if (!run_is_current(r) || r->code == -ENOMEM) {
+        finished(r, true);
+    } else if (r->code < 0) {
+        give_up(r, r->err.text, false);
+    } else if (r->placed->is_late) {
+        release_claims(r, NULL);
+        restart(r);
+    } else {
+        propose_plan(r);
+    }
+}
+
+static void place_next(struct eval_run *r)
+{
+    if (!run_is_current(r)) {
+        finished(r, true);
+        return;
+    }
+    size_t stopped = MIN(r->told, r->todo->n_stop); /* the ledger has heard of them */
+    r->in.stops = r->todo->n_stop ? r->todo->stop + stopped : NULL;
+    r->in.n_stops = r->todo->n_stop - stopped;
+    if (r->placed) {
+        r->in.first = r->placed->next;
+        r->in.failed = r->placed->failed;
+    }
+    run_on_placer(r, after_place);
+}
+
+static void go_on(struct eval_run *r)
+{
+    if (r->todo->n_place && !run_stops_first(r))
+        place_next(r);
+    else
+        propose_plan(r);
+}
+
+static void after_reconcile(void *ctx)
+{
+    struct eval_run *r = ctx;
+    if (!run_is_current(r) || r->code == -ENOMEM) {
+        finished(r, true);
+        return;
+    }
+    if (r->code < 0) {
+        give_up(r, r->err.text, false);
+        return;
+    }
+    run_place_input(r);
+    go_on(r);
+}
+
+/* From a fresh snapshot, keeping the evaluation's place in the broker. */
+static void restart(struct eval_run *r)
+{
+    struct scheduling *s = r->s;
+    struct uuid id = r->eval_id;
+    int attempt = r->attempt + 1;
+    if (!run_is_current(r)) {
+        finished(r, true);
+        return;
+    }
+    if (attempt > PLAN_ATTEMPTS_MAX) {
+        give_up(r, "maximum attempts reached (5)", true);
+        return;
+    }
+    run_free(r);
+    run_start(s, &id, attempt);
+    scheduling_landed(s);
+}
+
+void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
+{
+    struct eval_run *r = calloc(1, sizeof(*r));
+    if (!r || !(r->arena = arena_new(4096))) {
+        free(r);
+        broker_nack(s->lead->broker, eval_id, s->env->now(s->env));
+        return;
+    }
+    r->s = s;
+    r->lead = s->lead;
+    r->lead_serial = s->lead->serial;
+    r->eval_id = *eval_id;
+    r->attempt = attempt;
+    r->snap = state_pin(s->st);
+    r->eval = state_get_eval(r->snap, eval_id);
+    r->now = s->env->now(s->env);
+    r->seed[0] = s->env->random(s->env);
+    r->seed[1] = s->env->random(s->env);
+    s->n_runs++;
+    s->in_flight++;
+    if (!r->eval || r->eval->status != EVAL_PENDING) {
+        finished(r, false);
+        return;
+    }
+    r->job = (struct job *)state_get_job(r->snap, r->eval->ns, r->eval->job_id);
+    /* A deleted namespace leaves its dead jobs, to which no quota or other rule applies. */
+    if (r->job && !r->job->stop && !state_get_named(r->snap, TABLE_NAMESPACES, r->job->ns)) {
+        give_up(r, "the job's namespace does not exist", false);
+        return;
+    }
+    run_on_worker(r, run_reconcile, after_reconcile);
+}

@@ -1,0 +1,427 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/scheduling.h"
+
+#include <errno.h>
+
+#include "base/log.h"
+#include "server/apply/fsm_volumes.h"
+#include "server/controllers/scheduling_parts.h"
+#include "server/controllers/waiting.h"
+
+void scheduling_landed(struct scheduling *s)
+{
+    s->in_flight--;
+    if (s->freed_cb && s->in_flight == 0) {
+        void (*cb)(void *) = s->freed_cb;
+        void *ctx = s->freed_ctx;
+        free(s);
+        cb(ctx);
+    }
+}
+
+/* --- the pump: work starts from a timer, never from within an apply --- */
+
+static void pump(struct scheduling *s);
+
+static void on_pump(void *ctx)
+{
+    struct scheduling *s = ctx;
+    s->pump_timer = NULL;
+    pump(s);
+}
+
+void scheduling_pump_soon(struct scheduling *s)
+{
+    if (s->lead && !s->pump_timer)
+        s->pump_timer = s->env->timer(s->env, 0, on_pump, s);
+}
+
+static void on_wake(void *ctx)
+{
+    struct scheduling *s = ctx;
+    s->wake_timer = NULL;
+    pump(s);
+}
+
+static void arm_wake(struct scheduling *s)
+{
+    /* When paused, the entry that ends the pause pumps. */
+    nsec_t at = s->paused ? INT64_MAX : broker_wake_time(s->lead->broker);
+    if (s->wake_timer && at == s->wake_at)
+        return;
+    if (s->wake_timer)
+        s->env->cancel(s->env, s->wake_timer);
+    s->wake_timer = NULL;
+    s->wake_at = at;
+    if (at != INT64_MAX)
+        s->wake_timer = s->env->timer(s->env, MAX(at - s->env->now(s->env), (nsec_t)0), on_wake, s);
+}
+
+static bool take_next(struct scheduling *s, struct uuid *ret)
+{
+    struct broker *b = s->lead->broker;
+    const nsec_t now = s->env->now(s->env);
+    int attempt;
+    return s->n_runs < RUNS_MAX + broker_count_overdue(b) ? broker_next(b, now, ret, &attempt)
+                                                          : broker_next_overdue(b, now, ret);
+}
+
+static void pump(struct scheduling *s)
+{
+    struct uuid id;
+    while (s->lead && !s->paused && take_next(s, &id))
+        run_start(s, &id, 1);
+    if (s->lead)
+        arm_wake(s);
+}
+
+/* --- evaluations whose status the leader itself changes --- */
+
+static void on_rescan(void *ctx);
+
+/* The log did not take it, but may soon: what was lost is found in the state. */
+static void rescan_later(struct scheduling *s)
+{
+    if (s->lead && !s->rescan_timer)
+        s->rescan_timer = s->env->timer(s->env, NSEC_SEC, on_rescan, s);
+}
+
+void scheduling_room_again(struct scheduling *s)
+{
+    struct snap *snap = state_pin(s->st);
+    s->lead->capacity_index = MAX(s->lead->capacity_index, snap_index(snap) + 1);
+    s->lead->quota_index = MAX(s->lead->quota_index, snap_index(snap) + 1);
+    state_unpin(snap);
+    rescan_later(s);
+}
+
+static void status_applied(void *ctx, int r, const struct fsm_result *res)
+{
+    struct scheduling *s = ctx;
+    if (r < 0)
+        rescan_later(s);
+    scheduling_landed(s);
+}
+
+static void set_status(struct scheduling *s, const struct snap *snap, const struct uuid *ids,
+                       size_t n, int32_t status, const char *description)
+{
+    struct arena *a = arena_new(0);
+    struct command *c = a ? command_new(a, CMD_EVAL_UPDATE) : NULL;
+    struct buf b = {0};
+    size_t i = 0;
+    for (; c && i < n; i++) {
+        const struct evaluation *old = state_get_eval(snap, &ids[i]);
+        struct evaluation *e;
+        if (!old || eval_terminal(old) || old->status == status)
+            continue;
+        if (!(e = model_copy(&evaluation_schema, a, old)))
+            break;
+        e->status = status;
+        e->status_description = description;
+        if (objs_add(a, &c->evals, e) < 0)
+            break;
+    }
+    if (i < n)
+        rescan_later(s);
+    if (c && c->evals.n) {
+        c->now = env_stamp(s->env);
+        command_encode(c, s->env->command_version, &b);
+        if (!b.failed && s->env->propose(s->env, b.p, b.n, status_applied, s) == 0)
+            s->in_flight++;
+        else
+            rescan_later(s);
+    }
+    buf_free(&b);
+    arena_free(a);
+}
+
+/* --- what a commit means for the queues --- */
+
+struct woken {
+    struct scheduling *s;
+    const struct snap *snap;
+    struct uuid ids[256]; /* The size of a log entry is limited. */
+    size_t n;
+};
+
+static void flush_woken(struct woken *w)
+{
+    if (w->n)
+        set_status(w->s, w->snap, w->ids, w->n, EVAL_PENDING, "");
+    w->n = 0;
+}
+
+static void add_woken(void *ctx, const struct uuid *id)
+{
+    struct woken *w = ctx;
+    w->ids[w->n++] = *id;
+    if (w->n == ARRAY_LEN(w->ids))
+        flush_woken(w);
+}
+
+static void wake_blocked(struct scheduling *s, const struct snap *snap)
+{
+    struct woken w = {.s = s, .snap = snap};
+    blocked_wake(s->lead->blocked, add_woken, &w);
+    flush_woken(&w);
+}
+
+static void end_delay(void *broker, const struct uuid *eval_id)
+{
+    broker_end_delay(broker, eval_id);
+}
+
+static void take_eval(struct scheduling *s, const struct evaluation *e, const struct snap *snap)
+{
+    struct lead *l = s->lead;
+    struct uuid dup;
+    if (e->status == EVAL_PENDING) {
+        blocked_note_pending(l->blocked, &e->id);
+        if (broker_enqueue(l->broker, e, s->env->now(s->env)) < 0)
+            log_error("scheduler", "no memory to queue evaluation %s", UUID_Z(&e->id));
+    } else if (e->status == EVAL_BLOCKED) {
+        const struct shape shape = shape_of(snap, e);
+        const struct capacity_indexes latest = {l->capacity_index, l->quota_index};
+        broker_remove(l->broker, &e->id);
+        if (blocked_add(l->blocked, e, &shape, latest, &dup) < 0)
+            log_error("scheduler", "no memory to queue evaluation %s", UUID_Z(&e->id));
+        else if (!uuid_is_zero(&dup))
+            set_status(s, snap, &dup, 1, EVAL_CANCELED,
+                       "existing blocked evaluation exists for job");
+    } else {
+        broker_remove(l->broker, &e->id);
+        blocked_remove(l->blocked, &e->id);
+    }
+}
+
+static const char *class_of_node(const struct snap *snap, const struct uuid *id)
+{
+    const struct node *n = state_get_node(snap, id);
+    return n ? nonull(n->computed_class) : NULL;
+}
+
+/* A volume may be used that could not be before, or nobody has a claim on it any more. */
+static const char *class_of_volume(const struct store_change *c, const struct snap *snap)
+{
+    if (c->table == TABLE_VOLUMES) {
+        const struct volume *now = state_data(c->now);
+        return now && streq(now->state, VOLUME_READY) ? class_of_node(snap, &now->node_id) : NULL;
+    }
+    const struct volume_claim *old = state_data(c->old);
+    return old && !c->now ? "" : NULL;
+}
+
+/* What was lost with its node has ended there after all, and writes to no volume any more. */
+static bool lets_go(const struct allocation *old, const struct allocation *now)
+{
+    const struct task_group *g =
+        old->client_status == ALLOC_LOST && old->job && (!now || now->client_status != ALLOC_LOST)
+            ? job_find_group(old->job, old->task_group)
+            : NULL;
+    return g && g->volumes.n;
+}
+
+static const char *class_of_room(const struct store_change *c, const struct snap *snap)
+{
+    if (c->table == TABLE_VOLUMES || c->table == TABLE_VOLUME_CLAIMS)
+        return class_of_volume(c, snap);
+    if (c->table == TABLE_NODES) {
+        const struct node *old = state_data(c->old), *now = state_data(c->now);
+        if (!now || !node_is_ready(now))
+            return NULL;
+        if (old && node_is_ready(old) && streq(old->computed_class, now->computed_class) &&
+            !fsm_node_differs_within_class(old, now) && nodes_have_same_volumes(old, now))
+            return NULL;
+        return nonull(now->computed_class);
+    }
+    if (c->table == TABLE_ALLOCS) {
+        const struct allocation *old = state_data(c->old), *now = state_data(c->now);
+        if (!old || ((!alloc_holds_resources(old) || (now && alloc_holds_resources(now))) &&
+                     !lets_go(old, now)))
+            return NULL;
+        return class_of_node(snap, &old->node_id);
+    }
+    return NULL;
+}
+
+/* A quota was changed, less of it is used, or a namespace got another. */
+static void look_at_quotas(struct lead *l, const struct store_change *c, uint64_t index)
+{
+    const void *old = state_data(c->old), *now = state_data(c->now);
+    if (c->table == TABLE_QUOTAS && now) {
+        blocked_unblock_quota(l->blocked, ((const struct quota *)now)->name, NULL, index);
+    } else if (c->table == TABLE_QUOTA_SUMS && old) {
+        const struct quota_sum *was = old, *is = now;
+        if (!quota_use_fell(&was->used, is ? &is->used : &(struct quota_use){{0}}))
+            return;
+        blocked_unblock_quota(l->blocked, was->quota, NULL, index);
+    } else if (c->table == TABLE_NAMESPACES && now) {
+        const struct namespace *was = old, *is = now;
+        if (streq(was ? was->quota : NULL, is->quota))
+            return;
+        blocked_unblock_quota(l->blocked, NULL, is->name, index);
+        l->capacity_index = index; /* who waited for a quota may wait for none now */
+    } else {
+        return;
+    }
+    l->quota_index = index;
+}
+
+static void on_changes(struct store_listener *l, const struct store_changes *c)
+{
+    struct scheduling *s = container_of(l, struct scheduling, listener);
+    const char *done = NULL;
+    if (!s->lead || c->cause == STATE_RESTORED)
+        return;
+    feed_changes(s->lead->feed, c);
+    s->paused = state_scheduler_config(c->snap)->pause_eval_broker;
+    for (size_t i = 0; i < c->n; i++) {
+        look_at_quotas(s->lead, &c->items[i], c->index);
+        const char *computed_class = class_of_room(&c->items[i], c->snap);
+        if (!computed_class || (done && streq(done, computed_class)))
+            continue;
+        done = computed_class;
+        s->lead->capacity_index = c->index;
+        blocked_unblock(s->lead->blocked, computed_class, c->index);
+    }
+    for (size_t i = 0; i < c->n; i++) {
+        const struct store_change *x = &c->items[i];
+        if (x->table != TABLE_EVALS || (!x->old && !x->now))
+            continue;
+        const struct evaluation *e = state_data(x->now ? x->now : x->old);
+        if (x->now)
+            take_eval(s, e, c->snap);
+        else {
+            broker_remove(s->lead->broker, &e->id);
+            blocked_remove(s->lead->blocked, &e->id);
+        }
+    }
+    for (size_t i = 0; i < c->n; i++)
+        if (c->items[i].table == TABLE_JOB_STATS && c->items[i].now)
+            waiting_find_needless(c->snap, state_data(c->items[i].now), c->index, end_delay,
+                                  s->lead->broker);
+    wake_blocked(s, c->snap);
+    scheduling_pump_soon(s);
+}
+
+/* --- leadership --- */
+
+struct scheduling *scheduling_new(struct server_env *env, struct state *st)
+{
+    struct scheduling *s = calloc(1, sizeof(*s));
+    if (!s)
+        return NULL;
+    s->env = env;
+    s->st = st;
+    gate_init(&s->workers, 3, 2); /* POOL_THREADS in agent/command.c leaves room for these. */
+    gate_init(&s->placer, 3, 2);
+    gate_init(&s->dry_runs, 4, 2);
+    s->listener.cb = on_changes;
+    state_listen(st, &s->listener);
+    return s;
+}
+
+static void nothing(void *ctx)
+{
+}
+
+/* Comes after everything that was queued for the placer. */
+static void free_lead(void *ctx)
+{
+    struct lead *l = ctx;
+    struct scheduling *s = l->owner;
+    placer_free(l->placer);
+    ledger_free(l->ledger);
+    feed_free(l->feed);
+    broker_free(l->broker);
+    blocked_free(l->blocked);
+    free(l);
+    scheduling_landed(s);
+}
+
+/* Queues what is to do; what is queued already stays as it is. */
+static void scan(struct scheduling *s, const struct snap *snap)
+{
+    struct state_iter it;
+    const struct evaluation *e;
+    state_iter_all(&it, snap, TABLE_EVALS);
+    while ((e = state_next(&it)))
+        if (!eval_terminal(e))
+            take_eval(s, e, snap);
+    state_iter_all(&it, snap, TABLE_JOB_STATS);
+    for (const struct job_stats *job; (job = state_next(&it));)
+        waiting_find_needless(snap, job, UINT64_MAX, end_delay, s->lead->broker);
+    wake_blocked(s, snap);
+    scheduling_pump_soon(s);
+}
+
+static void on_rescan(void *ctx)
+{
+    struct scheduling *s = ctx;
+    struct snap *snap = state_pin(s->st);
+    s->rescan_timer = NULL;
+    scan(s, snap);
+    state_unpin(snap);
+}
+
+void scheduling_start(struct scheduling *s)
+{
+    struct lead *l = calloc(1, sizeof(*l));
+    struct snap *snap = state_pin(s->st);
+    assert(!s->lead);
+    if (!l || !(l->ledger = ledger_new()) || !(l->placer = placer_new(l->ledger)) ||
+        !(l->feed = feed_new(s->env, l->ledger)) || !(l->broker = broker_new()) ||
+        !(l->blocked = blocked_new()))
+        abort();
+    l->owner = s;
+    l->serial = ++s->last_serial;
+    /* Whoever led before may have died before it said that there is room, or before it sent a plan
+     * whose room nobody else could have. All that waits is tried once. */
+    l->capacity_index = l->quota_index = snap_index(snap);
+    s->lead = l;
+    s->paused = state_scheduler_config(snap)->pause_eval_broker;
+    feed_all(l->feed, snap);
+    scan(s, snap);
+    state_unpin(snap);
+}
+
+void scheduling_stop(struct scheduling *s)
+{
+    struct lead *l = s->lead;
+    if (!l)
+        return;
+    s->lead = NULL;
+    if (s->pump_timer)
+        s->env->cancel(s->env, s->pump_timer);
+    if (s->wake_timer)
+        s->env->cancel(s->env, s->wake_timer);
+    if (s->rescan_timer)
+        s->env->cancel(s->env, s->rescan_timer);
+    s->pump_timer = s->wake_timer = s->rescan_timer = NULL;
+    s->in_flight++;
+    s->env->place(s->env, nothing, free_lead, l);
+}
+
+void scheduling_free(struct scheduling *s, void (*freed_cb)(void *), void *ctx)
+{
+    assert(!s->lead);
+    store_unlisten(&s->listener);
+    s->freed_cb = freed_cb;
+    s->freed_ctx = ctx;
+    s->in_flight++;
+    scheduling_landed(s);
+}
+
+void scheduling_stats(struct scheduling *s, struct scheduling_stats *ret)
+{
+    struct broker_stats b = {0};
+    *ret = s->stats;
+    if (!s->lead)
+        return;
+    broker_stats(s->lead->broker, &b);
+    ret->blocked = blocked_count(s->lead->blocked);
+    ret->ready = b.ready;
+    ret->waiting = b.waiting;
+    ret->outstanding = b.outstanding;
+}

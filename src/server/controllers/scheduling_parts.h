@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+/* One leadership and the runs of evaluations in it. */
+#pragma once
+#include "sched/placer.h"
+#include "server/controllers/blocked.h"
+#include "server/controllers/broker.h"
+#include "server/controllers/feed.h"
+#include "server/controllers/gate.h"
+#include "server/controllers/scheduling.h"
+
+enum {
+    RUNS_MAX = 4,          /* evaluations worked on at the same time, apart from overdue ones */
+    PLAN_ATTEMPTS_MAX = 5, /* tries of an evaluation whose placements are refused */
+};
+#define FOLLOW_UP_WAIT (60 * NSEC_SEC) /* before a new evaluation tries again */
+
+/* What one leadership holds; dropped as a whole when it ends. */
+struct lead {
+    uint64_t serial; /* the address may come again, this does not */
+    struct scheduling *owner;
+    struct ledger *ledger; /* the placer thread's */
+    struct placer *placer; /* likewise */
+    struct feed *feed;
+    struct broker *broker;
+    struct blocked *blocked;
+    uint64_t capacity_index; /* last log index at which room appeared anywhere */
+    uint64_t quota_index;    /* likewise in any quota */
+};
+
+struct scheduling {
+    struct server_env *env;
+    struct state *st;
+    struct lead *lead;    /* NULL: not leading */
+    uint64_t last_serial; /* of leaderships */
+    struct store_listener listener;
+    bool paused; /* by the scheduler configuration */
+    struct env_timer *pump_timer, *wake_timer, *rescan_timer;
+    nsec_t wake_at;
+    size_t n_runs, in_flight; /* in flight: every message out to a thread or the log */
+    struct gate workers, placer, dry_runs;
+    struct scheduling_stats stats;
+    void (*freed_cb)(void *);
+    void *freed_ctx;
+};
+
+/* One try of one evaluation, or a dry run. */
+struct eval_run {
+    struct scheduling *s;
+    struct lead *lead; /* only while current */
+    uint64_t lead_serial;
+    struct uuid eval_id;
+    int attempt;
+    struct arena *arena;
+    struct snap *snap;
+    const struct evaluation *eval;
+    struct job *job;
+    const struct allocation **allocs;
+    size_t n_allocs;
+    uint64_t seed[2];
+    nsec_t now;
+    struct reconcile_result *todo;
+    size_t told; /* of todo's stops, in-place updates and unknown ones: they are in a plan entry */
+    struct place_result *placed;
+    struct place_input in;
+    bool last; /* the plan entry on its way ends the evaluation */
+    int code;
+    struct err err;
+    struct gate_ticket ticket; /* For the workers or the placer. */
+    void (*work)(void *ctx), (*done)(void *ctx);
+    scheduling_plan_cb plan_cb; /* dry runs */
+    struct budget_cancel cancel;
+    void *plan_ctx;
+};
+
+static inline bool run_is_current(const struct eval_run *r)
+{
+    return r->s->lead && r->s->lead->serial == r->lead_serial;
+}
+/* Worker and placer halves, shared by real and dry runs. */
+void run_reconcile(void *ctx);
+void run_place_input(struct eval_run *r); /* r->in out of r->todo */
+/* Both wait for the turn of the run's namespace, and call `done` on the loop. They skip the work
+ * and set -ECANCELED if the leadership has ended or nobody waits for the result by then. */
+void run_on_worker(struct eval_run *r, void (*work)(void *ctx), void (*done)(void *ctx));
+void run_on_placer(struct eval_run *r, void (*done)(void *ctx));
+void run_free(struct eval_run *r);
+void scheduling_landed(struct scheduling *s); /* one message less in flight */
+
+/* run.c */
+void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt);
+/* scheduling.c */
+void scheduling_pump_soon(struct scheduling *s);
+/* Claims were given back: somebody else may have been blocked by them. */
+void scheduling_room_again(struct scheduling *s);
+/* plan_command.c: the next plan entry of a run. -ENOMEM. */
+int run_command(struct eval_run *r, struct buf *out);
+/* Placements are left that any room would serve. */
+bool run_waits_for_room(const struct place_result *p);
+/* That entry has no room for placements. */
+bool run_stops_first(const struct eval_run *r);

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/turns.h"
+
+#include <errno.h>
+
+#include "state/by_group.h"
+
+#define USUAL_DEADLINE (5 * NSEC_MIN)
+#define LONGEST (365 * 24 * NSEC_HOUR) /* jobs may say any number */
+
+/* A group of which somebody waits. */
+struct turns {
+    const struct allocation *of; /* one of them */
+    int64_t parallel;            /* 0: any number */
+    nsec_t deadline, now;
+    int64_t busy;  /* have their turn */
+    int64_t fresh; /* others that are about to get well for the first time */
+    struct objs waiting, fresh_waiting;
+    struct uuids go;
+};
+
+static bool waits(const struct allocation *x)
+{
+    return x->turn && x->turn->given != x->turn->asked && !alloc_terminal(x);
+}
+
+/* What has failed keeps its turn until something takes its place: a value that breaks the tasks
+ * does not break all of them at once. */
+static bool has_turn(const struct allocation *x, nsec_t now)
+{
+    return x->turn && x->turn->until > now && x->desired_status == ALLOC_RUN &&
+           x->client_status != ALLOC_COMPLETE && !alloc_is_replaced(x);
+}
+
+/* Until when it counts as one that is about to get well; 0: it does not. */
+static nsec_t new_until(const struct allocation *x, const struct turns *t)
+{
+    const struct alloc_deployment_status *s = x->deployment_status;
+    bool known = (s && s->healthy != TRI_UNSET) ||
+                 (x->job->type != JOB_SERVICE && x->client_status != ALLOC_PENDING);
+    nsec_t until = x->create_time + t->deadline;
+    return !known && !alloc_terminal(x) && until > t->now ? until : 0;
+}
+
+static bool is_same_group(const struct allocation *x, const struct allocation *y)
+{
+    return x->job_create_index == y->job_create_index && streq(x->task_group, y->task_group) &&
+           streq(x->job_id, y->job_id) && streq(x->ns, y->ns);
+}
+
+/* As the job says it now; an allocation of an older version may wait, too. */
+static void find_limits(const struct snap *snap, struct turns *t)
+{
+    const struct job *j = state_get_job(snap, t->of->ns, t->of->job_id);
+    const struct task_group *g = alloc_latest_group(j, t->of);
+    const struct update_strategy *u = g ? g->update : NULL;
+    t->parallel = u ? u->max_parallel : 1;
+    t->deadline = u && u->healthy_deadline > 0 ? MIN(u->healthy_deadline, LONGEST) : USUAL_DEADLINE;
+}
+
+static void look_again(struct duty_result *out, nsec_t at)
+{
+    if (!out->next || at < out->next)
+        out->next = at;
+}
+
+/* Who waits longest is first. */
+static int queue(struct arena *a, struct objs *to, const struct allocation *x)
+{
+    int r = objs_add(a, to, (void *)(uintptr_t)x);
+    for (size_t i = to->n - 1; r == 0 && i > 0; i--) {
+        void **at = &to->items[i];
+        const struct allocation *before = at[-1], *is = at[0];
+        if (before->turn->asked <= is->turn->asked)
+            break;
+        at[0] = at[-1];
+        at[-1] = (void *)(uintptr_t)is;
+    }
+    return r;
+}
+
+static int look_at_alloc(struct arena *a, struct turns *t, const struct allocation *x,
+                         struct duty_result *out)
+{
+    const bool has = has_turn(x, t->now);
+    nsec_t until = has ? x->turn->until : new_until(x, t);
+    t->busy += has;
+    t->fresh += until && !has;
+    if (until)
+        look_again(out, until);
+    if (!waits(x))
+        return 0;
+    return has ? uuids_add(a, &t->go, &x->id)
+               : queue(a, until ? &t->fresh_waiting : &t->waiting, x);
+}
+
+/* Nothing is lost by the restart of one that has not got well yet: these come first, and the others
+ * while there are fewer of them than may restart. */
+static int let_go(struct arena *a, struct turns *t)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < t->fresh_waiting.n + t->waiting.n; i++) {
+        const bool fresh = i < t->fresh_waiting.n;
+        const struct allocation *x =
+            fresh ? t->fresh_waiting.items[i] : t->waiting.items[i - t->fresh_waiting.n];
+        if (t->parallel > 0 && t->busy + (fresh ? 0 : t->fresh) >= t->parallel)
+            continue;
+        t->busy++;
+        t->fresh -= fresh;
+        r = uuids_add(a, &t->go, &x->id);
+    }
+    return r;
+}
+
+static int look_at_group(struct arena *a, const struct snap *snap, struct turns *t,
+                         struct objs allocs, struct duty_result *out)
+{
+    int r = 0;
+    find_limits(snap, t);
+    OBJS_FOR (const struct allocation, x, allocs)
+        if (r == 0 && is_same_group(x, t->of))
+            r = look_at_alloc(a, t, x, out);
+    if (r == 0)
+        r = let_go(a, t);
+    struct command *c = r == 0 && t->go.n ? command_new(a, CMD_ALLOC_TRANSITION) : NULL;
+    if (r < 0 || !t->go.n)
+        return r;
+    if (!c)
+        return -ENOMEM;
+    c->alloc_transition.ids = t->go;
+    c->alloc_transition.turn_until = t->now + t->deadline;
+    return objs_add(a, &out->commands, c);
+}
+
+/* The groups of one job, and the first waiting allocation of those that were looked at. */
+struct job_turns {
+    const struct allocation *of;
+    struct map by_group, seen;
+};
+
+static void job_turns_free(struct job_turns *j)
+{
+    map_free(&j->by_group);
+    map_free(&j->seen);
+}
+
+static int begin_job(struct arena *a, const struct snap *snap, struct job_turns *j,
+                     const struct allocation *x)
+{
+    struct state_iter it;
+    job_turns_free(j);
+    *j = (struct job_turns){.of = x};
+    state_allocs_by_job(&it, snap, x->ns, x->job_id);
+    return allocs_by_group(&it, a, &j->by_group);
+}
+
+static int look_once(struct arena *a, const struct snap *snap, struct job_turns *j, struct turns *t,
+                     struct duty_result *out)
+{
+    const struct allocation *x = t->of;
+    const char *key =
+        arena_printf(a, "%llu/%s", (unsigned long long)x->job_create_index, nonull(x->task_group));
+    if (key && map_get(&j->seen, str_of(key)))
+        return 0;
+    if (!key || map_put(&j->seen, str_of(key), (void *)x, NULL) < 0)
+        return -ENOMEM;
+    return look_at_group(a, snap, t, allocs_of_group(&j->by_group, x->task_group), out);
+}
+
+static int decide(void *ctx unused_arg, struct arena *a, const struct snap *snap, nsec_t now,
+                  uint64_t seed[2] unused_arg, struct duty_result *ret)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    struct job_turns j = {0};
+    int r = 0;
+    state_allocs_in_turns(&it, snap); /* The allocations of one job follow each other. */
+    while (r == 0 && (x = state_next(&it))) {
+        if (!waits(x))
+            continue;
+        ret->busy = true;
+        if (!j.of || !streq(j.of->job_id, x->job_id) || !streq(j.of->ns, x->ns))
+            r = begin_job(a, snap, &j, x);
+        if (r == 0)
+            r = look_once(a, snap, &j, &(struct turns){.of = x, .now = now}, ret);
+    }
+    job_turns_free(&j);
+    return r;
+}
+
+/* Whoever asks; and while somebody waits, what becomes of any allocation. */
+static bool cares(const struct store_change *c, bool busy)
+{
+    const struct allocation *x = c->table == TABLE_ALLOCS ? state_data(c->now) : NULL;
+    return (x && waits(x)) || (busy && (c->table == TABLE_ALLOCS || c->table == TABLE_JOBS));
+}
+
+const struct duty_rules turn_rules = {cares, decide};

@@ -1,0 +1,347 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/events/event_feed.h"
+
+#include <errno.h>
+
+#include "base/list.h"
+
+#define BEAT (10 * NSEC_SEC)
+#define SLICE (5 * NSEC_MSEC)
+/* Beyond this size, the events of one entry continue in the next line. */
+#define LINE_BYTES (8 << 20)
+
+/* Of one entry of the log. */
+struct batch {
+    struct batch *next;
+    uint64_t index;
+    size_t waiting;    /* readers whose next one it is */
+    struct buf *texts; /* of its events, while readers are being served; or NULL */
+    size_t bytes;      /* This is the memory of the objects that the entry has stored. */
+    size_t n;
+    struct event events[];
+};
+
+struct event_reader {
+    struct list link;
+    struct event_feed *feed;
+    struct arena *arena; /* holds this */
+    struct event_filter filter;
+    const char *token;
+    struct rpc_stream *stream;
+    struct batch *next;          /* NULL: it has had all */
+    size_t n_served;             /* of the events of `next` */
+    bool paused, beats, doubted; /* doubted: its rights may have changed */
+};
+
+struct event_feed {
+    struct server_env *env;
+    struct state *state;
+    struct store_listener listener;
+    event_rights_cb rights;
+    void *ctx;
+    struct batch *oldest, *kept, *newest; /* those before `kept` only wait for slow readers */
+    size_t size, n_kept, bytes_kept, events_behind, bytes_behind;
+    struct batch *written; /* the oldest with texts, or NULL */
+    struct list readers;
+    size_t n_readers;
+    struct env_timer *soon, *beat;
+};
+
+/* --- batches --- */
+
+static void forget_texts(struct batch *b)
+{
+    for (size_t i = 0; b->texts && i < b->n; i++)
+        buf_free(&b->texts[i]);
+    free(take_ptr(b->texts));
+}
+
+static void move_to(struct event_reader *r, struct batch *b)
+{
+    if (r->next)
+        r->next->waiting--;
+    r->n_served = 0;
+    if ((r->next = b))
+        b->waiting++;
+}
+
+static void reader_free(struct event_reader *r)
+{
+    move_to(r, NULL);
+    list_del(&r->link);
+    r->feed->n_readers--;
+    acl_unref(r->filter.acl);
+    arena_free(r->arena);
+}
+
+static void reader_end(struct event_reader *r, const char *why)
+{
+    struct rpc_stream *stream = r->stream;
+    struct err err;
+    err_set(&err, 0, "%s", why);
+    reader_free(r);
+    stream->end(stream, &err);
+}
+
+/* Those whose next one it is; NULL: all. */
+static void end_readers(struct event_feed *f, const struct batch *at, const char *why)
+{
+    for (struct list *l = f->readers.next, *next; l != &f->readers; l = next) {
+        struct event_reader *r = list_item(l, struct event_reader, link);
+        next = l->next;
+        if (!at || r->next == at)
+            reader_end(r, why);
+    }
+}
+
+static bool is_too_far_behind(const struct event_feed *f)
+{
+    return f->events_behind > EVENTS_BEHIND_MAX || f->bytes_behind > EVENT_BYTES_MAX;
+}
+
+static void trim(struct event_feed *f, size_t size)
+{
+    for (; f->n_kept > size || (f->n_kept > 1 && f->bytes_kept > EVENT_BYTES_MAX); f->n_kept--) {
+        f->bytes_kept -= f->kept->bytes;
+        f->bytes_behind += f->kept->bytes;
+        f->events_behind += f->kept->n;
+        f->kept = f->kept->next;
+    }
+    while (f->oldest != f->kept && (!f->oldest->waiting || is_too_far_behind(f))) {
+        struct batch *b = f->oldest;
+        if (b->waiting)
+            end_readers(f, b, "event dropped from buffer: the reader is too slow");
+        f->oldest = b->next;
+        f->newest = b->next ? f->newest : NULL;
+        f->written = f->written == b ? b->next : f->written;
+        f->events_behind -= b->n;
+        f->bytes_behind -= b->bytes;
+        forget_texts(b);
+        for (size_t i = 0; i < b->n; i++)
+            state_unref(b->events[i].object);
+        free(b);
+    }
+}
+
+/* What has been lost must not be passed over in silence. */
+static void begin_anew(struct event_feed *f, const char *why)
+{
+    end_readers(f, NULL, why);
+    trim(f, 0);
+}
+
+/* --- writing --- */
+
+static void add_event(struct event_feed *f, struct batch *b, size_t i, struct buf *line)
+{
+    if (!b->texts && !(b->texts = calloc(b->n, sizeof(*b->texts)))) {
+        line->failed = true;
+        return;
+    }
+    if (!f->written || b->index < f->written->index)
+        f->written = b;
+    if (!b->texts[i].n)
+        event_json(&b->events[i], b->index, &b->texts[i]);
+    if (line->n)
+        buf_addc(line, ',');
+    else
+        buf_printf(line, "{\"Index\":%llu,\"Events\":[", (unsigned long long)b->index);
+    buf_add(line, b->texts[i].p, b->texts[i].n);
+    line->failed |= b->texts[i].failed;
+}
+
+static bool may_go_on(struct event_reader *r)
+{
+    if (!r->doubted || !r->filter.acl)
+        return true;
+    r->doubted = false;
+    acl_unref(r->filter.acl);
+    r->filter.acl = r->feed->rights(r->feed->ctx, r->token);
+    return r->filter.acl && event_filter_lacks(&r->filter) == CAP_NONE;
+}
+
+/* One line at most. */
+static void serve(struct event_reader *r)
+{
+    cleanup_buf struct buf line = {0};
+    if (!may_go_on(r)) {
+        reader_end(r, "Permission denied");
+        return;
+    }
+    if (r->beats) {
+        buf_addz(&line, "{}\n");
+        r->beats = false;
+    } else {
+        cleanup_snap struct snap *snap = state_pin(r->feed->state);
+        for (; r->n_served < r->next->n && line.n < LINE_BYTES; r->n_served++) {
+            const struct event *e = &r->next->events[r->n_served];
+            if (event_passes(&r->filter, e) &&
+                !event_predates_namespace(&r->filter, e, r->next->index, snap))
+                add_event(r->feed, r->next, r->n_served, &line);
+        }
+        if (line.n)
+            buf_addz(&line, "]}\n");
+        if (r->n_served == r->next->n)
+            move_to(r, r->next->next);
+    }
+    if (line.failed)
+        reader_end(r, "out of memory");
+    else if (line.n)
+        r->paused = r->stream->write(r->stream, line.p, line.n) <= 0;
+}
+
+static void pump(void *ctx);
+
+static void pump_soon(struct event_feed *f)
+{
+    if (!f->soon && f->n_readers)
+        f->soon = f->env->timer(f->env, 0, pump, f);
+}
+
+/* In turns, and in slices that leave the loop to others. */
+static void pump(void *ctx)
+{
+    struct event_feed *f = ctx;
+    nsec_t end = f->env->mono(f->env) + SLICE;
+    f->soon = NULL;
+    for (size_t idle = 0; idle < f->n_readers;) {
+        struct event_reader *r = list_item(f->readers.next, struct event_reader, link);
+        list_del(&r->link);
+        list_add_tail(&f->readers, &r->link);
+        idle = r->paused || (!r->next && !r->beats) ? idle + 1 : 0;
+        if (idle)
+            continue;
+        serve(r);
+        if (f->env->mono(f->env) >= end && f->n_readers) {
+            pump_soon(f);
+            return;
+        }
+    }
+    for (; f->written; f->written = f->written->next)
+        forget_texts(f->written);
+    trim(f, f->size);
+}
+
+/* Tokens expire, too. */
+static void on_beat(void *ctx)
+{
+    struct event_feed *f = ctx;
+    list_for_each (l, &f->readers) {
+        struct event_reader *r = list_item(l, struct event_reader, link);
+        r->beats = r->doubted = true;
+    }
+    f->beat = f->n_readers ? f->env->timer(f->env, BEAT, on_beat, f) : NULL;
+    pump_soon(f);
+}
+
+/* --- changes --- */
+
+static void append(struct event_feed *f, struct batch *b, bool of_rights)
+{
+    *(f->newest ? &f->newest->next : &f->oldest) = b;
+    f->newest = b;
+    f->kept = f->kept ? f->kept : b;
+    f->n_kept++;
+    f->bytes_kept += b->bytes;
+    list_for_each (l, &f->readers) {
+        struct event_reader *r = list_item(l, struct event_reader, link);
+        r->doubted |= of_rights;
+        if (!r->next)
+            move_to(r, b);
+    }
+    trim(f, f->size);
+    pump_soon(f);
+}
+
+static void on_changes(struct store_listener *l, const struct store_changes *c)
+{
+    struct event_feed *f = container_of(l, struct event_feed, listener);
+    struct batch *b =
+        c->cause == STATE_RESTORED ? NULL : malloc(sizeof(*b) + c->n * sizeof(struct event));
+    bool of_rights = false;
+    if (!b) {
+        begin_anew(f, "subscription closed by server, client should resubscribe");
+        return;
+    }
+    *b = (struct batch){.index = c->index};
+    for (size_t i = 0; i < c->n; i++)
+        if (event_of(c, &c->items[i], &b->events[b->n])) {
+            const struct event *e = &b->events[b->n++];
+            of_rights |= e->kind->needs == CAP_MANAGEMENT;
+            /* A deletion adds no memory, and one collection must not cut off every reader. */
+            b->bytes += e->deleted ? 0 : state_object_bytes(e->object);
+            state_ref(e->object);
+        }
+    if (b->n)
+        append(f, b, of_rights);
+    else
+        free(b);
+}
+
+/* --- life --- */
+
+static void on_resume(struct rpc_stream *s)
+{
+    struct event_reader *r = s->producer;
+    r->paused = false;
+    pump_soon(r->feed);
+}
+
+static void on_cancel(struct rpc_stream *s)
+{
+    reader_free(s->producer);
+}
+
+int event_feed_read(struct event_feed *f, struct arena *a, const struct event_filter *filter,
+                    const char *token, uint64_t index, struct rpc_stream *stream)
+{
+    struct event_reader *r = arena_new_of(a, struct event_reader);
+    struct batch *first = f->kept;
+    if (!r)
+        return -ENOMEM;
+    *r = (struct event_reader){
+        .feed = f, .arena = a, .filter = *filter, .token = token, .stream = stream, .beats = true};
+    while (first && first->index < index)
+        first = first->next;
+    move_to(r, first);
+    list_add_tail(&f->readers, &r->link);
+    f->n_readers++;
+    stream->producer = r;
+    stream->resume = on_resume;
+    stream->cancel = on_cancel;
+    if (!f->beat)
+        f->beat = f->env->timer(f->env, BEAT, on_beat, f);
+    pump_soon(f);
+    return 0;
+}
+
+struct event_feed *event_feed_new(struct server_env *env, struct state *st, size_t size,
+                                  event_rights_cb rights, void *ctx)
+{
+    struct event_feed *f = malloc(sizeof(*f));
+    if (!f)
+        return NULL;
+    *f = (struct event_feed){.env = env,
+                             .state = st,
+                             .listener.cb = on_changes,
+                             .rights = rights,
+                             .ctx = ctx,
+                             .size = size};
+    list_init(&f->readers);
+    state_listen(st, &f->listener);
+    return f;
+}
+
+struct event_feed *event_feed_free(struct event_feed *f)
+{
+    if (!f)
+        return NULL;
+    begin_anew(f, "agent is shutting down");
+    store_unlisten(&f->listener);
+    if (f->soon)
+        f->env->cancel(f->env, f->soon);
+    if (f->beat)
+        f->env->cancel(f->env, f->beat);
+    free(f);
+    return NULL;
+}

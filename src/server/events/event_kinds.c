@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/events/event_kinds.h"
+
+#include <stdio.h>
+
+#include "model/json.h"
+#include "server/apply/command.h"
+
+static struct event_kind event_kinds[STATE_TABLE_MAX] = {
+    [TABLE_JOBS] =
+        {"Job", "Job", &job_schema, CAP_READ_JOB, {"ID", "ParentID"}, NULL, "JobDeregistered"},
+    [TABLE_ALLOCS] = {"Allocation",
+                      "Allocation",
+                      &allocation_schema,
+                      CAP_READ_JOB,
+                      {"ID", "JobID", "DeploymentID", "NodeID"}},
+    [TABLE_EVALS] = {"Evaluation",
+                     "Evaluation",
+                     &evaluation_schema,
+                     CAP_READ_JOB,
+                     {"ID", "JobID", "DeploymentID"}},
+    [TABLE_DEPLOYMENTS] =
+        {"Deployment", "Deployment", &deployment_schema, CAP_READ_JOB, {"ID", "JobID"}},
+    [TABLE_NODES] =
+        {"Node", "Node", &node_schema, CAP_NODE_READ, {"ID"}, NULL, "NodeDeregistration"},
+    [TABLE_SERVICES] = {"Service",
+                        "Service",
+                        &service_registration_schema,
+                        CAP_READ_JOB,
+                        {"ID", "JobID", "ServiceName"},
+                        "ServiceRegistration",
+                        "ServiceDeregistration"},
+    [TABLE_VOLUMES] = {"HostVolume",
+                       "Volume",
+                       &volume_schema,
+                       CAP_HOST_VOLUME_READ,
+                       {"ID", "Name", "PluginID"},
+                       "HostVolumeRegistered",
+                       "HostVolumeDeleted"},
+    [TABLE_VARIABLES] = {"Variable",
+                         "Metadata",
+                         &variable_schema,
+                         CAP_LIST_VARIABLE,
+                         {"Path"},
+                         "VariableUpdated",
+                         "VariableUpdated"},
+};
+
+/* Adds the kinds of model/kinds.def. Those without a namespace need a management token. */
+__attribute__((constructor)) static void add_object_events(void)
+{
+    static char types[STATE_TABLE_MAX][2][48];
+    FOR_EACH_KIND (kind) {
+        char *stored = types[kind->table][0], *deleted = types[kind->table][1];
+        snprintf(stored, sizeof(types[0][0]), "%sUpserted", kind->events.topic);
+        snprintf(deleted, sizeof(types[0][0]), "%sDeleted", kind->events.topic);
+        event_kinds[kind->table] = (struct event_kind){
+            kind->events.topic,
+            kind->events.payload,
+            kind->schema,
+            kind->namespace_offset ? kind->methods[OBJECT_GET].capability : CAP_MANAGEMENT,
+            {kind->schema->fields[0].name, kind->events.filter_field},
+            stored,
+            deleted};
+    }
+}
+
+static const char *const entry_types[CMD_TYPE_MAX] = {
+    [CMD_JOB_REGISTER] = "JobRegistered",
+    [CMD_PERIODIC] = "JobRegistered",
+    [CMD_DISPATCH] = "JobRegistered",
+    [CMD_JOB_DEREGISTER] = "JobDeregistered",
+    [CMD_JOB_STABLE] = "JobUpdated",
+    [CMD_JOB_TAG] = "JobUpdated",
+    [CMD_NODE_REGISTER] = "NodeRegistration",
+    [CMD_NODE_STATUS] = "NodeStreamEvent",
+    [CMD_NODE_ELIGIBILITY] = "NodeEligibility",
+    [CMD_NODE_DRAIN] = "NodeDrain",
+    [CMD_NODE_DRAINED] = "NodeDrain",
+    [CMD_NODE_PURGE] = "NodeDeregistration",
+    [CMD_ALLOC_CLIENT] = "AllocationUpdated",
+    [CMD_ALLOC_TRANSITION] = "AllocationUpdateDesiredStatus",
+    [CMD_PLAN] = "PlanResult",
+    [CMD_DEPLOYMENT] = "DeploymentStatusUpdate",
+};
+
+static const char *deployment_type(const struct deployment *old, const struct deployment *now)
+{
+    for (size_t i = 0; old && i < MIN(old->task_groups.n, now->task_groups.n); i++) {
+        const struct deployment_state *a = old->task_groups.items[i].value,
+                                      *b = now->task_groups.items[i].value;
+        if (a->promoted != b->promoted)
+            return "DeploymentPromotion";
+        if (a->healthy != b->healthy || a->unhealthy != b->unhealthy)
+            return "DeploymentAllocHealth";
+    }
+    return entry_types[CMD_DEPLOYMENT];
+}
+
+static const char *type_of(int cause, const struct store_change *c)
+{
+    const struct event_kind *k = &event_kinds[c->table];
+    if (!c->now)
+        return c->table == TABLE_JOBS && cause == CMD_REAP ? "JobBatchDeregistered" : k->deleted;
+    if (k->stored)
+        return cause == CMD_VARIABLES_RESEALED ? NULL : k->stored;
+    if (cause == CMD_DEPLOYMENT && c->table == TABLE_DEPLOYMENTS)
+        return deployment_type(state_data(c->old), state_data(c->now));
+    if (cause >= 0 && cause < CMD_TYPE_MAX && entry_types[cause])
+        return entry_types[cause];
+    return c->table == TABLE_NODES ? "NodeStreamEvent" : "EvaluationUpdated";
+}
+
+bool event_of(const struct store_changes *all, const struct store_change *c, struct event *ret)
+{
+    const char *type =
+        event_kinds[c->table].topic && (c->old || c->now) ? type_of(all->cause, c) : NULL;
+    if (type)
+        *ret = (struct event){&event_kinds[c->table], type, state_data(c->now ? c->now : c->old),
+                              !c->now};
+    return type;
+}
+
+/* --- who gets it --- */
+
+/* "" where there is no such field. */
+static const char *text_in(const struct event *e, const char *name, struct uuid_text *room)
+{
+    const struct field *f = schema_field(e->kind->schema, str_of(name));
+    if (!f || f->type != FT_UUID)
+        return f ? nonull(*(const char *const *)field_ptr(f, e->object)) : "";
+    *room = uuid_text(field_ptr(f, e->object));
+    return room->z;
+}
+
+enum capability event_filter_lacks(const struct event_filter *f)
+{
+    if (!f->acl || acl_is_management(f->acl))
+        return CAP_NONE;
+    if (val_get(f->topics, str_of("*")))
+        return CAP_MANAGEMENT;
+    for (const struct event_kind *k = event_kinds; k < event_kinds + STATE_TABLE_MAX; k++)
+        if (k->topic && val_get(f->topics, str_of(k->topic)) &&
+            cap_about(k->needs) != ABOUT_VARIABLE && /* by each path */
+            !acl_may(f->acl, k->needs, f->ns, NULL))
+            return k->needs;
+    return CAP_NONE;
+}
+
+static bool has_text(const struct val *keys, struct str text)
+{
+    for (size_t i = 0; text.n && i < keys->list.n; i++)
+        if (keys->list.items[i].type == VAL_STR && str_eq(keys->list.items[i].s, text))
+            return true;
+    return false;
+}
+
+static bool is_asked(const struct event_filter *f, const char *topic, const struct event *e)
+{
+    struct uuid_text room;
+    const struct val *keys = val_get(f->topics, str_of(topic));
+    if (!keys || keys->type != VAL_LIST)
+        return false;
+    bool found = has_text(keys, str_of("*"));
+    for (size_t i = 0; !found && i < ARRAY_LEN(e->kind->keys) && e->kind->keys[i]; i++)
+        found = has_text(keys, str_of(text_in(e, e->kind->keys[i], &room)));
+    return found;
+}
+
+bool event_passes(const struct event_filter *f, const struct event *e)
+{
+    struct uuid_text room;
+    const char *ns = text_in(e, "Namespace", &room);
+    return (!*ns || streq(f->ns, "*") || streq(f->ns, ns)) &&
+           (is_asked(f, e->kind->topic, e) || is_asked(f, "*", e)) &&
+           (!f->acl || acl_may(f->acl, e->kind->needs, ns, text_in(e, e->kind->keys[0], &room)));
+}
+
+bool event_predates_namespace(const struct event_filter *f, const struct event *e, uint64_t index,
+                              const struct snap *snap)
+{
+    struct uuid_text room;
+    if (!f->acl || acl_is_management(f->acl))
+        return false;
+    const struct namespace *ns =
+        state_get_named(snap, TABLE_NAMESPACES, text_in(e, "Namespace", &room));
+    /* The default namespace is never deleted, but its first change counts as its creation. */
+    return ns && index < ns->create_index && !streq(ns->name, "default");
+}
+
+/* --- what it says --- */
+
+static void write_text(struct json_writer *w, const char *key, const char *text)
+{
+    jw_key(w, key);
+    jw_val(w, val_str(str_of(text)));
+}
+
+/* Without what opens doors, and an allocation with its job's version instead of the job. */
+static void write_payload(struct json_writer *w, const struct event *e)
+{
+    const struct schema *s = e->kind->schema;
+    jw_key(w, e->kind->payload);
+    if (s == &allocation_schema) {
+        struct allocation a = *(const struct allocation *)e->object;
+        a.job = NULL;
+        jw_obj(w, s, &a);
+        jw_key(w, "JobVersion");
+        jw_uint(w, a.job_version);
+    } else if (s == &acl_token_schema) {
+        struct acl_token t = *(const struct acl_token *)e->object;
+        t.secret_id = (struct uuid){{0}};
+        jw_obj(w, s, &t);
+    } else if (s == &node_schema) {
+        jw_obj(w, s, e->object);
+        jw_obj_reopen(w);
+        jw_key(w, "Drain");
+        jw_bool(w, ((const struct node *)e->object)->drain);
+        jw_obj_end(w);
+    } else if (s == &variable_schema) {
+        struct variable v = *(const struct variable *)e->object;
+        v.lock = NULL;
+        jw_obj(w, s, &v);
+    } else {
+        jw_obj(w, s, e->object);
+    }
+    if (e->deleted) {
+        jw_key(w, "Deleted");
+        jw_bool(w, true);
+    }
+}
+
+void event_json(const struct event *e, uint64_t index, struct buf *out)
+{
+    struct json_writer w = json_writer(out, JSONF_AGENT);
+    struct uuid_text room;
+    jw_obj_begin(&w);
+    write_text(&w, "Topic", e->kind->topic);
+    write_text(&w, "Type", e->type);
+    write_text(&w, "Key", text_in(e, e->kind->keys[0], &room));
+    write_text(&w, "Namespace", text_in(e, "Namespace", &room));
+    jw_key(&w, "FilterKeys");
+    jw_arr_begin(&w);
+    for (size_t i = 1; i < ARRAY_LEN(e->kind->keys) && e->kind->keys[i]; i++)
+        jw_val(&w, val_str(str_of(text_in(e, e->kind->keys[i], &room))));
+    jw_arr_end(&w);
+    jw_key(&w, "Index");
+    jw_uint(&w, index);
+    jw_key(&w, "Payload");
+    jw_obj_begin(&w);
+    write_payload(&w, e);
+    jw_obj_end(&w);
+    jw_obj_end(&w);
+}

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The region's outer key among its servers. Who has it hands it to those of the log's configuration
+ * that do not: the leader to all, and to a leader without it whoever can. It is asked for by
+ * nobody, so no stranger can. */
+#include <errno.h>
+#include <openssl/crypto.h>
+
+#include "server/keys/kek_store.h"
+#include "server/server_internal.h"
+
+#define HEARD_LATELY (5 * NSEC_SEC)
+
+/* What the state says of outer keys. */
+struct need {
+    struct uuid active; /* the one that its active root key is sealed with; zero: there is none */
+    struct uuid stray;  /* another one that some are sealed with, and this server has; or zero */
+    bool here;          /* `active` is here, or none is needed yet */
+};
+
+static struct need find_need(struct server *s)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct root_key *active = state_active_root_key(snap),
+                          *stray = keyring_stray(s->keys, snap);
+    (void)keyring_region_outer(s->keys, snap, &s->outer_key);
+    struct need need = {
+        .here = !active || keyring_get_outer(s->keys, &active->outer_id, NULL),
+    };
+    if (active)
+        need.active = active->outer_id;
+    if (stray)
+        need.stray = stray->outer_id;
+    return need;
+}
+
+/* --- handing it on --- */
+
+static void on_taken(void *ctx, int r unused_arg)
+{
+    struct rpc_call *call = ctx;
+    struct server *s = call->ctx;
+    struct outer_key_args *args = call->args;
+    if (!call->code && uuid_eq(&s->key_given, &s->outer_key))
+        peers_note_key(s->cluster.peers, &s->key_taker, &s->outer_key);
+    else if (call->code)
+        log_warn("server", "another server did not take the region's outer key: %s",
+                 call->err.text);
+    OPENSSL_cleanse((void *)(uintptr_t)args->key.p, args->key.n);
+    s->key_ask = NULL;
+    s->key_call = rpc_call_free(call);
+}
+
+static void offer(struct server *s, const struct server_intro *to, const struct uuid *key)
+{
+    uint8_t secret[KEY_SIZE];
+    if (s->key_ask)
+        return;
+    if (!rpc_wire_proves_server(s->o.wire, rpc_wire_peer_at(s->o.wire, to->rpc_addr),
+                                s->o.region)) {
+        if (!uuid_eq(&s->key_refused, &to->id))
+            log_warn("server",
+                     "%s has no certificate for server.%s.nomad: until it shows one, it does not "
+                     "get the region's outer key and can read no variables",
+                     to->name, s->o.region);
+        s->key_refused = to->id;
+        return;
+    }
+    struct rpc_call *call = rpc_call_new(s->rpc, "Server.TakeKey");
+    struct outer_key_args *args = call ? call->args : NULL;
+    if (args && keyring_get_outer(s->keys, key, secret))
+        args->key = str_n(arena_memdup(call->arena, secret, KEY_SIZE), KEY_SIZE);
+    OPENSSL_cleanse(secret, sizeof(secret));
+    if (!args || !args->key.p) {
+        rpc_call_free(call);
+        return;
+    }
+    args->c.allow_stale = true; /* whoever is there answers for itself */
+    call->ctx = s;
+    s->key_taker = to->id;
+    s->key_given = *key;
+    s->key_ask = rpc_wire_ask(s->o.wire, to->rpc_addr, s->o.region, call, on_taken, call);
+    s->key_call = s->key_ask ? call : rpc_call_free(call);
+}
+
+static const struct server_intro *heard(const struct peer *seen, size_t n, const struct uuid *id,
+                                        nsec_t now)
+{
+    for (size_t i = 0; i < n; i++)
+        if (uuid_eq(&seen[i].said->id, id) && now - seen[i].heard < HEARD_LATELY)
+            return seen[i].said;
+    return NULL;
+}
+
+/* The leader gives the region's to all; others give it to a leader that lacks it, and what else is
+ * lost to it. */
+static void share_with(struct server *s, const struct server_intro *to, bool leads,
+                       const struct need *need)
+{
+    bool same = uuid_eq(&to->outer_key, &s->outer_key);
+    if (to->command_version < 5 || !need->here)
+        return;
+    if (!same && (s->leader || (leads && !uuid_is_zero(&need->active))))
+        offer(s, to, &s->outer_key);
+    else if (same && leads && !uuid_is_zero(&need->stray))
+        offer(s, to, &need->stray);
+}
+
+void server_share_keys(struct server *s, const char *leader, const struct peer *seen, size_t n)
+{
+    const struct raft_config *c = raft_host_configuration(s->raft);
+    const struct need need = find_need(s);
+    size_t voters = 0, have = 1;
+    for (size_t i = 0; i < c->n; i++) {
+        const struct server_intro *said = heard(seen, n, &c->servers[i].id, s->env->mono(s->env));
+        voters += c->servers[i].voter;
+        if (!said || uuid_is_zero(&s->outer_key))
+            continue;
+        have += c->servers[i].voter && uuid_eq(&said->outer_key, &s->outer_key);
+        share_with(s, said, streq(said->rpc_addr, leader), &need);
+    }
+    s->key_care.may_publish_rsa_only = s->env->command_version >= 6;
+    s->key_care.ready = s->env->command_version >= 5 && have * 2 > voters;
+}
+
+void server_end_sharing(struct server *s)
+{
+    if (s->key_ask)
+        rpc_ask_cancel(take_ptr(s->key_ask));
+    s->key_call = rpc_call_free(s->key_call);
+}
+
+/* --- taking it --- */
+
+struct taking {
+    struct server *s;
+    struct rpc_call *call;
+    uint8_t secret[KEY_SIZE];
+    int r;
+    struct err err;
+};
+
+static void keep(void *ctx)
+{
+    struct taking *t = ctx;
+    t->r = t->s->key_care.dir ? outer_key_store(t->s->key_care.dir, t->secret, &t->err) : 0;
+}
+
+/* What was lost with this key is sealed with the region's before the call ends: whoever saves and
+ * exports then has all of it. */
+static void unite(struct server *s, struct rpc_call *call)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct command *c = NULL;
+    struct objs strays = {0};
+    if (keyring_unite(s->keys, snap, call->arena, &strays) < 0) {
+        rpc_fail(call, 503, "out of memory");
+    } else if (!strays.n) {
+        rpc_finish(call);
+    } else if ((c = server_command(s, call, CMD_ROOT_KEYS))) {
+        c->root_keys.stored = strays;
+        server_write_derived(s, call, c, NULL);
+    }
+}
+
+/* Before there are root keys, the leader's outer key is the one that all have. */
+static void follow(struct server *s, struct rpc_call *call, const uint8_t secret[KEY_SIZE])
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct uuid id = outer_key_id(secret);
+    if (!state_active_root_key(snap))
+        keyring_adopt(s->keys, &id);
+    rpc_finish(call);
+}
+
+static void kept(void *ctx)
+{
+    struct taking *t = ctx;
+    if (t->r == 0 && (t->r = keyring_add_outer(t->s->keys, t->secret)) < 0)
+        err_set(&t->err, t->r, "out of memory");
+    if (t->r < 0)
+        rpc_fail(t->call, 500, "%s", t->err.text);
+    else if (t->s->leader)
+        unite(t->s, t->call);
+    else
+        follow(t->s, t->call, t->secret);
+    OPENSSL_cleanse(t, sizeof(*t));
+    free(t);
+}
+
+void server_keep_outer(struct server *s, struct rpc_call *call, const uint8_t secret[KEY_SIZE])
+{
+    struct taking *t = calloc(1, sizeof(*t));
+    if (!t || !rpc_reply(call)) {
+        free(t);
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    t->s = s;
+    t->call = call;
+    memcpy(t->secret, secret, KEY_SIZE);
+    s->env->blocking_work(s->env, keep, kept, t);
+}
+
+/* Some root key is sealed with it, or there is none yet and the leader is about to make one. */
+static bool is_wanted(struct server *s, const struct uuid *id)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct state_iter it;
+    const struct root_key *k;
+    size_t n = 0;
+    state_iter_all(&it, snap, TABLE_ROOT_KEYS);
+    for (; (k = state_next(&it)); n++)
+        if (uuid_eq(&k->outer_id, id))
+            return true;
+    return n == 0 && !s->leader;
+}
+
+void server_take_key(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct outer_key_args *args = call->args;
+    uint8_t secret[KEY_SIZE];
+    if (!call->from || !rpc_wire_proves_server(s->o.wire, rpc_peer_net(call->from), s->o.region)) {
+        rpc_fail(call, 403, "Permission denied");
+        return;
+    }
+    if (args->key.n != KEY_SIZE) {
+        rpc_fail(call, 400, "no key");
+        return;
+    }
+    memcpy(secret, args->key.p, KEY_SIZE);
+    struct uuid id = outer_key_id(secret);
+    if (is_wanted(s, &id))
+        server_keep_outer(s, call, secret);
+    else
+        rpc_fail(call, 400, "nothing here is sealed with outer key %s", UUID_Z(&id));
+    OPENSSL_cleanse(secret, sizeof(secret));
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/keys/kek_store.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <openssl/crypto.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "base/base64.h"
+#include "base/child.h"
+#include "base/log.h"
+#include "server/keys/seal.h"
+
+#define SEALED ".cred"
+#define CLEAR ".key"
+#define CREDS_TIMEOUT (30 * NSEC_SEC) /* A TPM may take seconds. */
+
+enum { FILE_MAX = 64 << 10 };
+
+/* --- as text --- */
+
+void outer_key_text(const uint8_t secret[KEY_SIZE], struct buf *out)
+{
+    base64_encode(out, str_n((const char *)secret, KEY_SIZE));
+}
+
+int outer_key_parse(struct str text, uint8_t ret[KEY_SIZE], struct err *err)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct str bytes;
+    while (text.n && strchr(" \t\r\n", text.p[text.n - 1]))
+        text.n--;
+    if (!a)
+        return err_set(err, -ENOMEM, "out of memory");
+    if (base64_decode(a, text, &bytes) < 0 || bytes.n != KEY_SIZE)
+        return err_set(err, -EINVAL, "an outer key is 32 bytes in base64, 44 characters");
+    memcpy(ret, bytes.p, KEY_SIZE);
+    OPENSSL_cleanse((void *)(uintptr_t)bytes.p, bytes.n);
+    return 0;
+}
+
+/* --- systemd-creds --- */
+
+/* Through `systemd-creds encrypt`, or with NULL `decrypt`. */
+static int convert(const char *with_key, struct str input, struct buf *out)
+{
+    /* Bound to no PCRs: an update of the firmware must not cost the region its secrets. */
+    const char *const encrypts[] = {"systemd-creds",
+                                    "encrypt",
+                                    "--name=nomad-outer-key",
+                                    with_key,
+                                    "--tpm2-pcrs=",
+                                    "-",
+                                    "-",
+                                    NULL};
+    static const char *const decrypts[] = {
+        "systemd-creds", "decrypt", "--name=nomad-outer-key", "-", "-", NULL};
+    const struct child_spec spec = {.argv = with_key ? encrypts : decrypts,
+                                    .input = input,
+                                    .output_max = FILE_MAX,
+                                    .timeout = CREDS_TIMEOUT};
+    return child_run(&spec, out, NULL, NULL);
+}
+
+/* Only what opens again counts as sealed. */
+static bool seal_with(const char *key, struct str text, struct buf *out)
+{
+    cleanup_secret struct buf again = {0};
+    out->n = 0;
+    return convert(key, text, out) == 0 && convert(NULL, buf_str(out), &again) == 0 &&
+           str_eq(buf_str(&again), text);
+}
+
+/* systemd 252 does not open what it has sealed with a TPM but without PCRs: then by its key of the
+ * host alone. Without systemd, as in a container, that may be gone before the data is. */
+static bool seal_text(struct str text, struct buf *out)
+{
+    return access("/run/systemd/system", F_OK) == 0 &&
+           (seal_with("--with-key=auto", text, out) || seal_with("--with-key=host", text, out));
+}
+
+/* --- files --- */
+
+static int write_file(const char *dir, const char *path, struct str bytes)
+{
+    char tmp[4300];
+    snprintf(tmp, sizeof(tmp), "%s.tmp", path);
+    cleanup_fd int fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    cleanup_fd int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 || dir_fd < 0)
+        return -errno;
+    errno = EIO; /* of a short write */
+    if (write(fd, bytes.p, bytes.n) != (ssize_t)bytes.n || fsync(fd) < 0 || rename(tmp, path) < 0 ||
+        fsync(dir_fd) < 0)
+        return -errno;
+    return 0;
+}
+
+int outer_key_store(const char *dir, const uint8_t secret[KEY_SIZE], struct err *err)
+{
+    char path[4200];
+    struct uuid id = outer_key_id(secret);
+    cleanup_secret struct buf text = {0};
+    cleanup_buf struct buf sealed = {0};
+    outer_key_text(secret, &text);
+    if (text.failed)
+        return err_set(err, -ENOMEM, "out of memory");
+    if (mkdir(dir, 0700) < 0 && errno != EEXIST)
+        return err_errno(err, -errno, "%s", dir);
+    bool safe = seal_text(buf_str(&text), &sealed);
+    snprintf(path, sizeof(path), "%s/%s%s", dir, UUID_Z(&id), safe ? SEALED : CLEAR);
+    int r = write_file(dir, path, buf_str(safe ? &sealed : &text));
+    if (r < 0)
+        return err_errno(err, r, "%s", path);
+    log_info("server", "outer key %s is kept in %s, %s", UUID_Z(&id), path,
+             safe ? "sealed by systemd-creds" : "in clear for root alone");
+    return 0;
+}
+
+static int load_one(const char *dir, const char *name, struct region_keys *r, struct err *err)
+{
+    char path[4200];
+    uint8_t secret[KEY_SIZE];
+    cleanup_secret struct buf text = {0}, clear = {0};
+    bool sealed = has_suffix(name, SEALED);
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    int q = fd < 0 ? -errno : read_whole_fd(fd, FILE_MAX, &text);
+    if (q < 0)
+        return err_errno(err, q, "%s", path);
+    if (sealed && convert(NULL, buf_str(&text), &clear) < 0)
+        return err_set(err, -ENOKEY, "%s was sealed by systemd-creds, which does not open it here",
+                       path);
+    if (outer_key_parse(buf_str(sealed ? &clear : &text), secret, err) < 0)
+        return err_wrap(err, -EINVAL, "%s", path);
+    q = keyring_add_outer(r, secret);
+    OPENSSL_cleanse(secret, sizeof(secret));
+    return q;
+}
+
+int outer_keys_load(const char *dir, struct region_keys *r, struct err *err)
+{
+    DIR *d = opendir(dir);
+    struct dirent *e;
+    int q = 0;
+    if (!d)
+        return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", dir);
+    while (q != -ENOMEM && (e = readdir(d))) {
+        struct err why = {{0}};
+        if (!has_suffix(e->d_name, SEALED) && !has_suffix(e->d_name, CLEAR))
+            continue;
+        if ((q = load_one(dir, e->d_name, r, &why)) < 0)
+            log_error("server", "an outer key is missing: %s", why.text);
+    }
+    closedir(d);
+    return q == -ENOMEM ? err_set(err, q, "out of memory") : 0;
+}

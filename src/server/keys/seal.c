@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/keys/seal.h"
+
+#include <errno.h>
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+
+void buf_wipe(struct buf *b)
+{
+    if (b->p)
+        OPENSSL_cleanse(b->p, b->cap);
+    buf_free(b);
+}
+
+static unsigned char *bytes(const char *p)
+{
+    return (unsigned char *)(uintptr_t)p;
+}
+
+int seal(const uint8_t key[32], struct str about, struct str text, struct buf *out)
+{
+    unsigned char *p = (unsigned char *)buf_reserve(out, SEAL_NONCE + text.n + SEAL_TAG);
+    EVP_CIPHER_CTX *c = EVP_CIPHER_CTX_new();
+    int n;
+    bool ok = p && c && RAND_bytes(p, SEAL_NONCE) == 1 &&
+              EVP_EncryptInit_ex(c, EVP_aes_256_gcm(), NULL, key, p) == 1 &&
+              EVP_EncryptUpdate(c, NULL, &n, bytes(about.p), (int)about.n) == 1 &&
+              EVP_EncryptUpdate(c, p + SEAL_NONCE, &n, bytes(text.p), (int)text.n) == 1 &&
+              EVP_EncryptFinal_ex(c, p + SEAL_NONCE + text.n, &n) == 1 &&
+              EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_GET_TAG, SEAL_TAG, p + SEAL_NONCE + text.n) == 1;
+    EVP_CIPHER_CTX_free(c);
+    if (ok)
+        out->n += SEAL_NONCE + text.n + SEAL_TAG;
+    return ok ? 0 : -ENOMEM;
+}
+
+int seal_open(const uint8_t key[32], struct str about, struct str sealed, struct buf *out)
+{
+    if (sealed.n < SEAL_NONCE + SEAL_TAG)
+        return -EBADMSG;
+    size_t size = sealed.n - SEAL_NONCE - SEAL_TAG;
+    const unsigned char *from = bytes(sealed.p);
+    unsigned char *p = (unsigned char *)buf_reserve(out, size);
+    EVP_CIPHER_CTX *c = EVP_CIPHER_CTX_new();
+    int n;
+    bool ready = p && c && EVP_DecryptInit_ex(c, EVP_aes_256_gcm(), NULL, key, from) == 1;
+    bool ok = ready && EVP_DecryptUpdate(c, NULL, &n, bytes(about.p), (int)about.n) == 1 &&
+              EVP_DecryptUpdate(c, p, &n, from + SEAL_NONCE, (int)size) == 1 &&
+              EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_SET_TAG, SEAL_TAG,
+                                  bytes(sealed.p) + SEAL_NONCE + size) == 1 &&
+              EVP_DecryptFinal_ex(c, p + size, &n) == 1;
+    EVP_CIPHER_CTX_free(c);
+    if (ok)
+        out->n += size;
+    return ok ? 0 : ready ? -EBADMSG : -ENOMEM;
+}

@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/keys/signing.h"
+
+#include <errno.h>
+#include <jansson.h>
+
+#include "server/keys/keyring.h"
+#include "server/server_internal.h"
+
+/* Maps the ID of a root key to that of its Ed25519 key, and back. */
+static struct uuid twin_id(struct uuid id)
+{
+    for (size_t i = 0; i < 4; i++)
+        id.b[i] ^= 0xed;
+    return id;
+}
+
+struct uuid signing_key_id(const struct ring_key *ring, bool ed25519)
+{
+    return ed25519 && ring->rsa ? twin_id(ring->id) : ring->id;
+}
+
+int signing_root_of(const struct snap *snap, struct arena *a, struct str token, struct uuid *ret)
+{
+    const char *name = jwt_peek_key_id(a, token);
+    struct uuid id;
+    if (!name || uuid_parse(str_of(name), &id) < 0)
+        return -EINVAL;
+    const struct uuid twin = twin_id(id);
+    *ret = state_get_root_key(snap, &twin) ? twin : id;
+    return 0;
+}
+
+/* A region's own tokens are checked by its servers alone, and Ed25519 costs them least. For others
+ * there may be an RSA key: some clouds know nothing else. Earlier releases gave both keys the root
+ * key's ID (`shared_id`), and their servers accept no other. */
+static int key_of(const struct ring_key *ring, bool own, bool shared_id, struct jwt_key **ret,
+                  struct err *err)
+{
+    bool rsa = !own && ring->rsa;
+    const struct uuid id = signing_key_id(ring, !rsa && !shared_id);
+    return jwt_key_wrap(rsa ? ring->rsa : ring->ed25519, true, rsa ? "RS256" : "EdDSA", UUID_Z(&id),
+                        ret, err);
+}
+
+/* Takes the claims. own: for this API. */
+static int sign_claims(struct server *s, const struct snap *snap, struct arena *a, json_t *claims,
+                       bool own, const char **ret, struct err *err)
+{
+    cleanup_ring_key struct ring_key *ring = NULL;
+    cleanup_buf struct buf b = {0};
+    struct jwt_key *key = NULL;
+    int r = claims ? keyring_active(s->keys, snap, &ring, err) : -ENOMEM;
+    if (r == 0)
+        r = key_of(ring, own, __atomic_load_n(&s->shares_key_id, __ATOMIC_RELAXED), &key, err);
+    if (r == 0)
+        r = jwt_sign(key, NULL, claims, &b);
+    const char *jwt = r == 0 ? arena_str(a, buf_str(&b)) : NULL;
+    json_decref(claims);
+    jwt_key_unref(key);
+    if (jwt)
+        *ret = jwt;
+    return r == 0 && !jwt ? -ENOMEM : r;
+}
+
+static bool publishes_own_key(const struct snap *snap)
+{
+    const struct root_key *root = state_active_root_key(snap);
+    return !root || !root->publishes_rsa_only;
+}
+
+static bool uses_own_key(const struct snap *snap, const struct allocation *al,
+                         const struct identity_handle *of)
+{
+    return streq(of->identity, IDENTITY_DEFAULT) &&
+           (publishes_own_key(snap) || !identity_is_exposed(al, of));
+}
+
+int server_sign(struct server *s, const struct snap *snap, struct arena *a,
+                const struct allocation *al, const struct identity_handle *of,
+                struct signed_token *ret, struct err *err)
+{
+    json_t *claims = NULL;
+    nsec_t end = 0;
+    const char *jwt;
+    const struct identity_place at = {
+        .issuer = s->o.oidc_issuer,
+        .ns = state_get_named(snap, TABLE_NAMESPACES, al->ns),
+        .node = state_get_node(snap, &al->node_id),
+    };
+    int r = identity_claims(al, of, &at, s->env->now(s->env), &claims, &end, err);
+    if (r == 0)
+        r = sign_claims(s, snap, a, claims, uses_own_key(snap, al, of), &jwt, err);
+    if (r == 0 && strlen(jwt) > JWT_MAX)
+        r = -E2BIG;
+    if (r == 0)
+        *ret = (struct signed_token){jwt, end};
+    return r;
+}
+
+int server_sign_node(struct server *s, const struct snap *snap, struct arena *a,
+                     const struct node *n, nsec_t ttl, const char **ret, struct err *err)
+{
+    json_t *claims = node_identity_claims(n, s->o.region, s->env->now(s->env), ttl);
+    return sign_claims(s, snap, a, claims, true, ret, err);
+}
+
+int server_sign_introduction(struct server *s, const struct snap *snap, struct arena *a,
+                             const char *name, const char *pool, nsec_t ttl, const char **ret,
+                             struct err *err)
+{
+    json_t *claims = node_introduction_claims(name, pool, s->o.region, s->env->now(s->env), ttl);
+    return sign_claims(s, snap, a, claims, publishes_own_key(snap), ret, err);
+}
+
+/* The RSA key, and the Ed25519 key under both of its IDs: the token says which has signed it. */
+static int keys_of(const struct ring_key *ring, struct jwt_keys *ret, struct err *err)
+{
+    int r = 0;
+    for (int i = 0; r == 0 && i < 3; i++) {
+        struct jwt_key *k = NULL;
+        r = key_of(ring, i > 0, i > 1, &k, err);
+        if (r == 0 && vec_push(ret, k) < 0) {
+            jwt_key_unref(k);
+            r = -ENOMEM;
+        }
+    }
+    return r;
+}
+
+static int copy_texts(struct arena *a, struct workload *w)
+{
+    w->ns = arena_strdup(a, nonull(w->ns));
+    w->job = arena_strdup(a, w->job);
+    w->group = arena_strdup(a, nonull(w->group));
+    w->task = w->task ? arena_strdup(a, w->task) : "";
+    return w->ns && w->job && w->group && w->task ? 0 : -ENOMEM;
+}
+
+/* *ret: for json_decref(). -EACCES. */
+static int check_token(struct server *s, const struct snap *snap, struct arena *a, struct str token,
+                       json_t **ret, struct err *err)
+{
+    static const char *const audience[] = {IDENTITY_AUDIENCE};
+    const struct jwt_rules rules = {.now = s->env->now(s->env),
+                                    .leeway = NSEC_MIN, /* another server may have signed it */
+                                    .allow_future = true,
+                                    .audiences = audience,
+                                    .n_audiences = 1};
+    cleanup_ring_key struct ring_key *ring = NULL;
+    cleanup_jwt_keys struct jwt_keys keys = {0};
+    struct uuid id;
+    if (signing_root_of(snap, a, token, &id) < 0)
+        return err_set(err, -EACCES, "the token is not of this region");
+    int r = keyring_find(s->keys, snap, &id, &ring, err);
+    if (r == 0)
+        r = keys_of(ring, &keys, err);
+    if (r == 0 && (r = jwt_verify(&keys, token, &rules, ret, err)) < 0 && r != -ENOMEM)
+        r = -EACCES;
+    return r;
+}
+
+static int take_workload(const struct snap *snap, struct arena *a, const json_t *claims,
+                         struct workload *ret, struct err *err)
+{
+    int r = workload_of_claims(snap, claims, ret, err);
+    return r < 0 ? r : copy_texts(a, ret);
+}
+
+int server_find_workload(struct server *s, const struct snap *snap, struct arena *a,
+                         struct str token, struct workload *ret, struct err *err)
+{
+    json_t *claims = NULL;
+    int r = check_token(s, snap, a, token, &claims, err);
+    if (r == 0)
+        r = take_workload(snap, a, claims, ret, err);
+    json_decref(claims);
+    return r;
+}
+
+int server_find_bearer(struct server *s, const struct snap *snap, struct arena *a, struct str token,
+                       struct workload *ret, struct uuid *ret_node, struct err *err)
+{
+    json_t *claims = NULL;
+    struct node_claims c;
+    int r = check_token(s, snap, a, token, &claims, err);
+    const struct node *n =
+        r == 0 && node_claims_read(claims, &c, NULL) == 0 ? state_get_node(snap, &c.node_id) : NULL;
+    bool is_node = n && node_claims_identify(&c, n);
+    *ret_node = is_node ? c.node_id : (struct uuid){{0}};
+    if (r == 0 && !is_node)
+        r = take_workload(snap, a, claims, ret, err);
+    json_decref(claims);
+    return r;
+}
+
+int server_find_node_claims(struct server *s, const struct snap *snap, struct arena *a,
+                            struct str token, struct node_claims *ret, struct err *err)
+{
+    json_t *claims = NULL;
+    struct node_claims c = {0};
+    int r = check_token(s, snap, a, token, &claims, err);
+    if (r == 0)
+        r = node_claims_read(claims, &c, err);
+    const char **texts[] = {&c.pool, &c.name, &c.secret_digest};
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(texts); i++)
+        if (!(*texts[i] = arena_strdup(a, *texts[i])))
+            r = -ENOMEM;
+    json_decref(claims);
+    if (r == 0)
+        *ret = c;
+    return r;
+}

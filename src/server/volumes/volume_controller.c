@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The leader's controller for volumes. It resumes the operations that the log shows as unfinished,
+ * takes back moves that cannot succeed, deletes the copies that moves have left, and carries out
+ * what volume_recovery.h decides after a restore. */
+#include <errno.h>
+
+#include "model/moving.h"
+#include "server/apply/volume_rules.h"
+#include "server/controllers/drain_volumes.h"
+#include "server/volumes/volume_recovery.h"
+#include "server/volumes/volume_work_internal.h"
+
+#define RETRY_AFTER (15 * NSEC_SEC) /* what a node has not finished */
+#define ADOPT_AGAIN_AFTER NSEC_MIN
+#define OTHER_NODE_TIMEOUT (5 * NSEC_MIN) /* for the source of a move, or a node with a copy */
+
+struct unfinished {
+    struct server *s;
+    size_t n;
+    struct uuid ids[];
+};
+
+static struct volume_order order_of(const struct volume *v)
+{
+    if (has_prefix(v->unfinished, VOLUME_RESTORE))
+        return (struct volume_order){.job = VOLUME_ROLLBACK,
+                                     .method = "Restore",
+                                     .snapshot = v->unfinished + strlen(VOLUME_RESTORE)};
+    if (streq(v->unfinished, VOLUME_MOVE))
+        return (struct volume_order){
+            .job = VOLUME_TAKE, .method = "Create", .fill = volume_take_answer};
+    if (streq(v->unfinished, VOLUME_REGISTER))
+        return (struct volume_order){.job = VOLUME_CHANGE, .method = "Register"};
+    return (struct volume_order){
+        .job = VOLUME_CHANGE, .method = "Create", .fill = volume_take_answer};
+}
+
+static bool target_is_lost(const struct snap *snap, const struct volume *v)
+{
+    const struct node *to = state_get_node(snap, &v->node_id);
+    return !to || to->status == NODE_DOWN;
+}
+
+/* Who was to have its data is gone or cannot have them, or they may stay where they are after all:
+ * the drain was canceled. *ret_vain: the second of these. */
+static bool returns(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now,
+                    bool *ret_vain)
+{
+    const struct node *from = state_get_node(snap, &v->from_node);
+    *ret_vain = false;
+    if (!streq(v->unfinished, VOLUME_MOVE) || !from)
+        return false;
+    bool anyhow =
+        target_is_lost(snap, v) || (node_is_ready(from) && !drain_must_finish_move(a, snap, v));
+    *ret_vain = !anyhow && drain_gives_up(a, snap, v, now);
+    return anyhow || *ret_vain;
+}
+
+/* What the other node has of it is to go. */
+static void take_back(struct server *s, const struct volume *v, bool vain)
+{
+    struct volume old = *v;
+    old.node_id = v->from_node;
+    old.unfinished = NULL;
+    old.failed_node = vain ? v->node_id : (struct uuid){0};
+    if (!vain) {
+        old.failure = NULL;
+        old.failing_since = 0;
+    }
+    struct work *w = volume_work_new(s, &old, &(struct volume_order){.job = VOLUME_CHANGE});
+    if (!w)
+        return;
+    if (vain)
+        log_warn("server", "volume %s (%s): its data could not go from node %s to node %s: %s",
+                 v->name, UUID_Z(&v->id), UUID_Z(&v->from_node), UUID_Z(&v->node_id),
+                 nonull(v->failure));
+    w->copy_on = v->node_id;
+    w->step = STEP_BACK;
+    volume_work_continue(w);
+}
+
+static void go_on(struct server *s, const struct volume *v)
+{
+    struct volume_order o = order_of(v);
+    struct work *w = volume_work_new(s, v, &o);
+    if (!w)
+        return;
+    w->step = streq(v->unfinished, VOLUME_DELETE) ? STEP_DELETE : STEP_ASK;
+    volume_work_continue(w);
+}
+
+/* A copy that can go now. One whose node is forgotten is gone, as far as anybody can tell. */
+static const struct uuid *old_copy_of(const struct snap *snap, const struct volume *v)
+{
+    for (size_t i = 0; i < v->copies.n; i++) {
+        const struct node *n = state_get_node(snap, &v->copies.items[i]);
+        if (!n || (!node_is_away(n) && volume_copy_is_obsolete(snap, v, n)))
+            return &v->copies.items[i];
+    }
+    return NULL;
+}
+
+static void drop_copy(struct server *s, const struct snap *snap, const struct volume *v,
+                      const struct uuid *node)
+{
+    struct work *w = volume_work_new(s, v, &(struct volume_order){.job = VOLUME_CHANGE});
+    if (!w)
+        return;
+    w->copy_on = *node;
+    w->step = state_get_node(snap, node) ? STEP_VERIFY : STEP_LEFT;
+    volume_work_continue(w);
+}
+
+/* Who is to do something for it. */
+static const struct node *worker_of(const struct snap *snap, const struct volume *v)
+{
+    const struct node *n = isempty(v->unfinished) ? NULL : state_get_node(snap, &v->node_id);
+    return n && !node_is_away(n) ? n : NULL;
+}
+
+/* A node can keep its connection open and never answer, even after it has left the cluster. */
+static bool waits_in_vain(const struct work *w, const struct snap *snap, const struct volume *v)
+{
+    const struct node_volume_args *args = w->asked->args;
+    if (streq(v->unfinished, VOLUME_MOVE) && target_is_lost(snap, v))
+        return true;
+    if (uuid_eq(&args->node_id, &v->node_id))
+        return false;
+    return !state_get_node(snap, &args->node_id) ||
+           w->s->env->mono(w->s->env) > w->asked_at + OTHER_NODE_TIMEOUT;
+}
+
+static void finish(struct server *s, struct arena *a, const struct snap *snap,
+                   const struct volume *v)
+{
+    const struct uuid *copy = old_copy_of(snap, v);
+    const struct work *w = volume_work_find(s, &v->id);
+    bool vain;
+    if (w && w->asked && waits_in_vain(w, snap, v))
+        rpc_cancel(w->asked);
+    if (w || v->unconfirmed)
+        return;
+    if (returns(a, snap, v, s->env->now(s->env), &vain))
+        take_back(s, v, vain);
+    else if (worker_of(snap, v))
+        go_on(s, v);
+    else if (copy)
+        drop_copy(s, snap, v, copy);
+}
+
+static void finish_all(void *arg)
+{
+    struct unfinished *u = arg;
+    struct server *s = u->s;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    cleanup_arena struct arena *a = arena_new(0);
+    for (size_t i = 0; a && s->leader && !s->closing && i < u->n; i++) {
+        const struct volume *v = state_get_volume(snap, &u->ids[i]);
+        if (v)
+            finish(s, a, snap, v);
+    }
+    free(u);
+}
+
+struct adoptions {
+    struct server *s;
+    struct arena *arena; /* holds this */
+    struct objs volumes;
+};
+
+static void adopt_all(void *arg)
+{
+    static const struct volume_order order = {.job = VOLUME_ADOPT, .method = "Usage"};
+    struct adoptions *all = arg;
+    struct server *s = all->s;
+    for (size_t i = 0; s->leader && !s->closing && i < all->volumes.n; i++) {
+        const struct volume *v = all->volumes.items[i];
+        struct work *w = volume_work_find(s, &v->id) ? NULL : volume_work_new(s, v, &order);
+        if (!w)
+            continue;
+        w->step = STEP_ASK;
+        volume_work_continue(w);
+    }
+    arena_free(all->arena);
+}
+
+static int post_adoptions(struct server *s, const struct objs *volumes)
+{
+    struct arena *a = arena_new(0);
+    struct adoptions *all = a ? arena_memdup(a, &(struct adoptions){s, a}, sizeof(*all)) : NULL;
+    int r = all ? 0 : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < volumes->n; i++) {
+        struct volume *v = model_copy(&volume_schema, a, volumes->items[i]);
+        r = v ? objs_add(a, &all->volumes, v) : -ENOMEM;
+    }
+    if (r == 0)
+        r = rpc_post(s->rpc, adopt_all, all);
+    if (r < 0)
+        arena_free(a);
+    return r;
+}
+
+static int recover(struct server *s, struct arena *a, const struct snap *snap, nsec_t now,
+                   uint64_t seed[2], struct duty_result *ret)
+{
+    struct volume_recovery found;
+    int r = volume_recovery_decide(a, snap, now, seed, &found);
+    if (r < 0)
+        return r;
+    ret->commands = found.commands;
+    ret->next = found.adoptions.n ? now + ADOPT_AGAIN_AFTER : found.next;
+    return found.adoptions.n ? post_adoptions(s, &found.adoptions) : 0;
+}
+
+static bool is_unfinished(const struct volume *v)
+{
+    return !isempty(v->unfinished) || v->copies.n;
+}
+
+static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
+                  struct duty_result *ret)
+{
+    struct server *s = ctx;
+    struct state_iter it;
+    const struct volume *v;
+    struct uuids ids = {0};
+    int r = recover(s, a, snap, now, seed, ret);
+    if (r < 0)
+        return r;
+    state_iter_all(&it, snap, TABLE_VOLUMES);
+    while ((v = state_next(&it))) {
+        bool vain;
+        ret->busy |= is_unfinished(v);
+        if (is_unfinished(v) &&
+            (worker_of(snap, v) || v->copies.n || returns(a, snap, v, now, &vain)) &&
+            uuids_add(a, &ids, &v->id) < 0)
+            return -ENOMEM;
+    }
+    if (!ids.n)
+        return 0;
+    struct unfinished *u = malloc(sizeof(*u) + ids.n * sizeof(*u->ids));
+    if (!u)
+        return -ENOMEM;
+    u->s = s;
+    u->n = ids.n;
+    memcpy(u->ids, ids.items, ids.n * sizeof(*u->ids));
+    ret->next = MIN(ret->next ? ret->next : INT64_MAX, now + RETRY_AFTER);
+    r = rpc_post(s->rpc, finish_all, u);
+    if (r < 0)
+        free(u);
+    return r;
+}
+
+/* Nodes matter once one has something to finish. What failed is tried again in its time. */
+static bool cares(const struct store_change *c, bool busy)
+{
+    const struct volume *v = c->table == TABLE_VOLUMES ? state_data(c->now) : NULL,
+                        *before = v ? state_data(c->old) : NULL;
+    const struct node *old = c->table == TABLE_NODES ? state_data(c->old) : NULL,
+                      *now = c->table == TABLE_NODES ? state_data(c->now) : NULL;
+    if (volume_recovery_cares(c))
+        return true;
+    if (busy && c->table == TABLE_NODES)
+        return !now || !old || node_is_away(now) != node_is_away(old) ||
+               node_is_ready(now) != node_is_ready(old);
+    bool failed = before && v->failing_since && !streq(v->failure, before->failure);
+    return v && is_unfinished(v) && !failed;
+}
+
+const struct duty_rules volume_rules = {cares, decide};

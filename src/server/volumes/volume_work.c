@@ -1,0 +1,736 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/volumes/volume_work.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+
+#include "model/moving.h"
+#include "server/apply/volume_rules.h"
+#include "server/controllers/drain_volumes.h"
+#include "server/controllers/controller.h"
+#include "server/volumes/volume_move.h"
+#include "server/volumes/volume_recovery.h"
+#include "server/volumes/volume_work_internal.h"
+
+enum { VOLUME_KIB = 256 };
+
+static void note(struct work *w, int code, const char *text)
+{
+    if (w->code)
+        return;
+    w->code = code;
+    err_set(&w->err, 0, "%s", text);
+}
+
+static bool removes_copy(const struct work *w)
+{
+    return w->step == STEP_VERIFY || w->step == STEP_MATCH || w->step == STEP_LEAVE;
+}
+
+static void end(struct work *w)
+{
+    struct rpc_call *call = w->call;
+    list_del(&w->link);
+    if (call && w->code) {
+        rpc_fail(call, w->code, "%s", w->err.text);
+    } else if (call) {
+        if (w->done)
+            w->done(call, w->v);
+        rpc_finish(call);
+    } else if (w->code && removes_copy(w)) {
+        log_warn("server", "volume %s (%s): its old copy on node %s is not deleted yet: %s",
+                 w->v->name, UUID_Z(&w->v->id), UUID_Z(&w->copy_on), w->err.text);
+    } else if (w->o.job == VOLUME_ADOPT && w->code) {
+        if (w->code != 404) /* The node has deleted it since its report. */
+            log_warn("server", "volume %s (%s) of node %s is not adopted yet: %s", w->v->name,
+                     UUID_Z(&w->v->id), UUID_Z(&w->v->node_id), w->err.text);
+    } else if (w->o.job == VOLUME_ADOPT) {
+        log_warn("server", "volume %s (%s) of node %s was not in the snapshot and is adopted",
+                 w->v->name, UUID_Z(&w->v->id), UUID_Z(&w->v->node_id));
+    } else if (w->noted) { /* a reason that is new */
+        log_warn("server", "volume %s (%s) on node %s is not finished yet: %s", w->v->name,
+                 UUID_Z(&w->v->id), UUID_Z(&w->v->node_id), w->err.text);
+    }
+    arena_free(w->arena);
+}
+
+/* --- the log --- */
+
+/* Nobody may repeat a call whose volume is being made. */
+static const char *refusal(int r)
+{
+    return r == -ENOTCONN || r == -ECANCELED
+               ? "leadership lost while its node was at work: `nomad volume status` shows what "
+                 "became of it"
+               : "the log did not take it";
+}
+
+static enum step step_after(const struct work *w)
+{
+    switch (w->step) {
+    case STEP_STORE:
+    case STEP_RESERVE:
+        return STEP_ASK;
+    case STEP_DOOM:
+        return w->o.job == VOLUME_ROLLBACK ? STEP_ASK : STEP_DELETE;
+    case STEP_SETTLE:
+    case STEP_BACK:
+        return uuid_is_zero(&w->copy_on) ? STEP_END : STEP_VERIFY;
+    default:
+        return STEP_END;
+    }
+}
+
+static bool is_first_entry(const struct work *w)
+{
+    return w->step == STEP_STORE || w->step == STEP_RESERVE;
+}
+
+static void on_applied(void *ctx, int r, const struct fsm_result *res)
+{
+    struct work *w = ctx;
+    bool first = is_first_entry(w);
+    if (r == -ENOTCONN && first && w->call) {
+        struct rpc_call *call = take_ptr(w->call);
+        struct server *s = w->s;
+        end(w);
+        rpc_invoke(s->rpc, call); /* to whoever leads now */
+        return;
+    }
+    if (r < 0) {
+        note(w, 500, refusal(r));
+        w->step = STEP_END;
+    } else if (res->code) {
+        note(w, res->code, res->err.text);
+        w->step = STEP_END;
+    } else {
+        if (w->call)
+            rpc_meta_of(w->call)->index = res->index;
+        w->step = step_after(w);
+    }
+    volume_work_continue(w);
+}
+
+static bool has_volumes(const struct job *j)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        if (g->volumes.n)
+            return true;
+    return false;
+}
+
+/* A system job leaves no blocked evaluation for a node that it cannot use yet, so the end of a move
+ * has to bring one. */
+static int add_evals_for_arrival(struct arena *a, const struct snap *snap, uint64_t seed[2],
+                                 struct command *c)
+{
+    const struct volume *v = c->volume.object, *old = state_get_volume(snap, &v->id);
+    struct state_iter it;
+    if (!old || !streq(old->unfinished, VOLUME_MOVE) || !isempty(v->unfinished))
+        return 0;
+    state_jobs_everywhere(&it, snap);
+    for (const struct job *j; (j = state_next(&it));) {
+        if (j->type != JOB_SYSTEM || !streq(j->ns, v->ns) || !has_volumes(j))
+            continue;
+        struct evaluation *e = duty_eval(a, seed, j, TRIGGER_NODE_UPDATE);
+        if (!e || objs_add(a, &c->evals, e) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+static int add_evals(struct work *w, struct command *c)
+{
+    struct server_env *env = w->s->env;
+    uint64_t seed[2] = {env->random(env), env->random(env)};
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    int r = c->volume.op == VOLUME_OP_FOUND ? volume_recovery_add_evals(w->arena, snap, seed, c)
+                                            : add_evals_for_arrival(w->arena, snap, seed, c);
+    for (size_t i = 0; r == 0 && i < c->evals.n; i++) /* They borrow from the snapshot. */
+        if (!(c->evals.items[i] = model_copy(&evaluation_schema, w->arena, c->evals.items[i])))
+            r = -ENOMEM;
+    return r;
+}
+
+static int send_command(struct work *w, enum volume_op op, struct volume *v, env_proposed_cb cb)
+{
+    struct server *s = w->s;
+    struct command *c = command_new(w->arena, CMD_VOLUME);
+    cleanup_buf struct buf b = {0};
+    int r = -ENOMEM;
+    if (c) {
+        c->now = server_stamp(s);
+        c->volume.op = (int32_t)op;
+        c->volume.object = v;
+        c->volume.region = s->o.region;
+        c->volume.force = w->o.force || w->code; /* nobody uses what was never made */
+        const bool may_arrive = op == VOLUME_OP_SET && s->env->command_version >= 6;
+        if ((op == VOLUME_OP_FOUND || may_arrive) && add_evals(w, c) < 0)
+            return -ENOMEM;
+        command_encode(c, s->env->command_version, &b);
+        r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, cb, w);
+    }
+    return r;
+}
+
+static void propose(struct work *w, enum volume_op op, struct volume *v)
+{
+    const int r = send_command(w, op, v, on_applied);
+    if (r == 0)
+        return;
+    if (is_first_entry(w) && w->call) { /* nothing has happened yet */
+        struct rpc_call *call = take_ptr(w->call);
+        end(w);
+        server_refuse(call, r);
+        return;
+    }
+    note(w, 500, refusal(r));
+    w->step = STEP_END;
+    volume_work_continue(w);
+}
+
+static void tell_log(struct work *w, enum volume_op op)
+{
+    propose(w, op, w->v);
+}
+
+/* A volume cannot shrink, so the quota has to count its growth before the node acts. */
+static void reserve(struct work *w)
+{
+    struct volume grown = *w->before;
+    *(grown.capacity ? &grown.capacity : &grown.capacity_max) =
+        w->v->capacity > grown.capacity ? w->v->capacity
+                                        : MAX(w->v->capacity_min, w->v->capacity_max);
+    propose(w, VOLUME_OP_SET, &grown);
+}
+
+/* --- the node --- */
+
+/* Snapshots share what is the same as in the one before: so each is made of the volume itself, in
+ * their order, which knows no limit meanwhile. */
+static enum step take_next(struct work *w)
+{
+    const struct objs *all = &w->v->snapshots;
+    w->o.snapshot = w->snapshot < all->n
+                        ? ((const struct volume_snapshot *)all->items[w->snapshot])->name
+                        : NULL;
+    return STEP_FILL;
+}
+
+static enum step step_after_data(struct work *w)
+{
+    if (w->step != STEP_SIZE && w->v->snapshots.n)
+        return STEP_SIZE;
+    w->copy_on = w->v->from_node;
+    return STEP_SETTLE;
+}
+
+static enum step step_after_fill(struct work *w)
+{
+    if (w->step == STEP_FILL && w->o.snapshot)
+        return STEP_KEEP;
+    if (w->step == STEP_KEEP) {
+        w->snapshot++;
+        return take_next(w);
+    }
+    return step_after_data(w);
+}
+
+/* Quotas add these up, so a node's number is kept within the range. */
+static int64_t reported_capacity(const struct node_volume_reply *reply)
+{
+    return MIN(MAX(reply->capacity, (int64_t)0), VOLUME_CAPACITY_MAX);
+}
+
+/* NFS reports the inode numbers of its server, but often no birth time. */
+static bool is_same_directory(const struct work *w, const struct node_volume_reply *copy)
+{
+    return w->inode == copy->inode &&
+           (!w->birth_time || !copy->birth_time || w->birth_time == copy->birth_time);
+}
+
+/* Equal inode numbers are reason enough to keep a copy, but not to skip the transfer: clones of one
+ * disk image have them too. */
+static enum step step_after_marker(struct work *w, const struct node_volume_reply *reply)
+{
+    if (w->step == STEP_MARK) {
+        w->inode = reply->inode;
+        w->birth_time = reply->birth_time;
+        w->marked = reply->marker_done;
+        return w->inode ? STEP_SEEK : take_next(w);
+    }
+    w->keep_data = w->marked && reply->marker_done;
+    if (w->keep_data)
+        return step_after_data(w);
+    if (w->marked || !is_same_directory(w, reply))
+        return take_next(w);
+    note(w, 500,
+         "both nodes seem to share its directory, but the new node's agent cannot create a file "
+         "there to confirm that");
+    return STEP_END;
+}
+
+static enum step step_after_description(struct work *w, const struct node_volume_reply *reply)
+{
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    struct err err;
+    int r =
+        volume_recovery_complete(w->arena, snap, w->v, reply->described, server_stamp(w->s), &err);
+    if (r == 0 && model_encoded_size(&volume_schema, w->v) > VOLUME_KIB << 10)
+        r = err_set(&err, -EINVAL, "its definition is too large (the limit is %d KiB)", VOLUME_KIB);
+    if (r < 0)
+        note(w, r == -EINVAL ? 400 : 503, err.text);
+    return r < 0 ? STEP_END : STEP_FOUND;
+}
+
+static void on_answered(struct rpc_call *call)
+{
+    struct work *w = call->ctx;
+    const struct node_volume_reply *reply = call->reply;
+    bool deletes = w->step == STEP_DELETE;
+    w->asked = NULL;
+    if (!w->s) {
+        rpc_call_free(call);
+        arena_free(w->arena);
+        return;
+    }
+    if (!call->code && w->step == STEP_ASK && strlen(nonull(reply->host_path)) >= PATH_MAX)
+        call->code = err_set(&call->err, 500, "the node's path is too long (the limit is %d bytes)",
+                             PATH_MAX - 1);
+    /* Without a record or a directory there is no copy, and a plugin could only delete shared data.
+     */
+    const bool has_no_copy =
+        w->step == STEP_MATCH && call->code == 404 && strstr(call->err.text, "unknown volume");
+    if (call->code && !has_no_copy && !(deletes && w->o.force))
+        note(w, call->code, call->err.text);
+    if (removes_copy(w) && call->code && !has_no_copy) {
+        end(w);
+        rpc_call_free(call);
+        return;
+    }
+    if (w->o.job == VOLUME_ADOPT) {
+        w->step = call->code ? STEP_END : step_after_description(w, reply);
+    } else if (w->step == STEP_VERIFY) {
+        w->inode = reply->inode;
+        w->birth_time = reply->birth_time;
+        w->step = w->inode ? STEP_MATCH : STEP_LEAVE;
+    } else if (w->step == STEP_MATCH) {
+        w->keep_data |= has_no_copy || is_same_directory(w, reply);
+        w->step = STEP_LEAVE;
+    } else if (w->step == STEP_CLEAR) {
+        w->step = call->code ? STEP_END : STEP_ASK;
+    } else if (w->step == STEP_LEAVE) {
+        w->step = STEP_LEFT;
+    } else if (w->step == STEP_MARK || w->step == STEP_SEEK) {
+        w->step = call->code ? STEP_END : step_after_marker(w, reply);
+    } else if (w->step == STEP_FILL || w->step == STEP_KEEP || w->step == STEP_SIZE) {
+        if (w->step == STEP_SIZE && !call->code)
+            w->v->capacity = reported_capacity(reply);
+        w->step = call->code ? STEP_END : step_after_fill(w);
+    } else if (deletes && w->before && call->code == 409) {
+        w->step = STEP_RELEASE; /* It is in use there, and the node has changed nothing. */
+    } else if (deletes) {
+        w->step = call->code && !w->o.force ? STEP_END : STEP_FORGET;
+    } else if (!w->call && rpc_failed_with(call, "No path to node")) {
+        w->step = STEP_END; /* The node has not connected to a new leader yet. */
+    } else if (call->code) {
+        w->step = w->o.job == VOLUME_MAKE       ? STEP_DOOM
+                  : w->o.job == VOLUME_ROLLBACK ? STEP_SETTLE /* it may be used as it is */
+                  : w->before                   ? STEP_RELEASE
+                                                : STEP_END;
+    } else if (w->o.fill && w->o.fill(w->arena, w->v, &w->o, reply, server_stamp(w->s)) < 0) {
+        note(w, 503, "out of memory");
+        w->step = STEP_END;
+    } else {
+        w->step = w->o.job == VOLUME_TAKE ? STEP_MARK : STEP_SETTLE;
+    }
+    rpc_call_free(call);
+    volume_work_continue(w);
+}
+
+/* Where its data are. */
+static int add_origin(struct server *s, const struct volume *v, struct arena *arena,
+                      struct node_volume_args *a)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct node *n = state_get_node(snap, &v->from_node);
+    if (!n)
+        return 0; /* the node says that nobody answers */
+    a->from_node = n->id;
+    a->from_tls = n->tls_enabled;
+    a->from_address = arena_strdup(arena, nonull(n->http_addr));
+    a->from_token = volume_move_token(arena, v, n);
+    return a->from_address && a->from_token ? 0 : -ENOMEM;
+}
+
+struct rpc_call *volume_question(struct server *s, const struct volume *v, const char *name,
+                                 const char *snapshot)
+{
+    char method[64];
+    snprintf(method, sizeof(method), "ClientHostVolume.%s", name);
+    struct rpc_call *call = rpc_call_new(s->rpc, method);
+    if (!call)
+        return NULL;
+    struct node_volume_args *a = call->args;
+    a->id = v->id;
+    a->node_id = v->node_id;
+    a->name = arena_strdup(call->arena, v->name);
+    a->plugin_id = arena_strdup(call->arena, v->plugin_id);
+    a->host_path = arena_strdup(call->arena, v->host_path);
+    a->snapshot = arena_strdup(call->arena, snapshot);
+    a->capacity_min = v->capacity_min;
+    a->capacity_max = v->capacity_max;
+    a->capacity = v->capacity;
+    a->c.ns = arena_strdup(call->arena, v->ns);
+    a->c.region = s->o.region;
+    call->own = true;
+    for (size_t i = 0; i < v->parameters.n; i++)
+        if (smap_set(call->arena, &a->parameters, v->parameters.items[i].key,
+                     v->parameters.items[i].value) < 0)
+            return rpc_call_free(call);
+    return call;
+}
+
+static int64_t marker_of(const struct work *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    return volume_move_marker(w->v, state_get_node(snap, &w->v->from_node));
+}
+
+/* The node keeps this for servers that restore an older snapshot. */
+static int add_definition(const struct work *w, struct arena *arena, struct node_volume_args *a)
+{
+    const struct volume *v = model_copy(&volume_schema, arena, w->v);
+    if (!v)
+        return -ENOMEM;
+    a->order_time = server_stamp(w->s);
+    a->create_time = v->create_time ? v->create_time : a->order_time;
+    a->capabilities = v->capabilities;
+    a->constraints = v->constraints;
+    a->arriving = streq(v->unfinished, VOLUME_MOVE);
+    return 0;
+}
+
+static int add_step_arguments(const struct work *w, struct arena *arena, struct node_volume_args *a)
+{
+    switch (w->step) {
+    case STEP_VERIFY: /* The target of a move learns of its success before the source is deleted. */
+        return add_definition(w, arena, a);
+    case STEP_ASK:
+        a->describe = w->o.job == VOLUME_ADOPT;
+        a->must_exist = isempty(w->v->unfinished) && !isempty(w->v->plugin_id);
+        if (w->o.job == VOLUME_TAKE && w->v->snapshots.n)
+            a->capacity_min = a->capacity_max = a->capacity = 0;
+        return a->describe ? 0 : add_definition(w, arena, a);
+    case STEP_MARK:
+        a->create_marker = marker_of(w);
+        return 0;
+    case STEP_SEEK:
+        a->node_id = w->v->from_node;
+        a->remove_marker = marker_of(w);
+        return 0;
+    case STEP_FILL:
+        return add_origin(w->s, w->v, arena, a);
+    case STEP_MATCH:
+    case STEP_LEAVE:
+        a->node_id = w->copy_on;
+        a->keep_data = w->keep_data;
+        return 0;
+    default:
+        return 0;
+    }
+}
+
+static void on_confirmed(void *ctx, int r)
+{
+    struct work *w = ctx;
+    w->deposed |= r < 0;
+    if (w->deposed) {
+        volume_work_continue(w);
+        return;
+    }
+    struct rpc_call *call = volume_question(w->s, w->v, w->method, w->o.snapshot);
+    if (call && add_step_arguments(w, call->arena, call->args) < 0)
+        call = rpc_call_free(call);
+    if (!call) {
+        note(w, 503, "out of memory");
+        w->step = STEP_END;
+        volume_work_continue(w);
+        return;
+    }
+    call->done = on_answered;
+    call->ctx = w;
+    w->asked = call;
+    w->asked_at = w->s->env->mono(w->s->env);
+    rpc_invoke(w->s->rpc, call);
+}
+
+/* Nodes obey every server, and one that was frozen does not know yet that another one leads. */
+static void ask_node(struct work *w, const char *method)
+{
+    struct server_env *env = w->s->env;
+    w->method = method;
+    const int r = env->confirm ? env->confirm(env, on_confirmed, w) : 0;
+    if (r < 0 || !env->confirm)
+        on_confirmed(w, r);
+}
+
+/* People hear of it from the call; the duty's is for `volume status`, once for each reason. */
+static bool is_to_be_noted(const struct work *w)
+{
+    return w->code && !w->call && !w->noted && !isempty(w->v->unfinished) &&
+           !streq(w->err.text, w->v->failure);
+}
+
+void volume_work_continue(struct work *w)
+{
+    if (w->deposed) {
+        if (w->step != STEP_END)
+            note(w, 500, refusal(-ECANCELED));
+        end(w);
+        return;
+    }
+    switch (w->step) {
+    case STEP_STORE:
+        tell_log(w, VOLUME_OP_NEW);
+        break;
+    case STEP_RESERVE:
+        reserve(w);
+        break;
+    case STEP_RELEASE:
+        propose(w, VOLUME_OP_SET, w->before);
+        break;
+    case STEP_CLEAR:
+        ask_node(w, "SnapshotDelete");
+        break;
+    case STEP_ASK:
+        ask_node(w, w->o.method);
+        break;
+    case STEP_FILL:
+        ask_node(w, "Fill");
+        break;
+    case STEP_KEEP:
+        ask_node(w, "Snapshot");
+        break;
+    case STEP_SIZE:
+        ask_node(w, "Create");
+        break;
+    case STEP_MARK:
+    case STEP_SEEK:
+    case STEP_VERIFY:
+    case STEP_MATCH:
+        ask_node(w, "Usage");
+        break;
+    case STEP_LEAVE:
+        ask_node(w, "Delete");
+        break;
+    case STEP_SETTLE:
+        w->v->unfinished = w->v->failure = NULL;
+        w->v->failing_since = 0;
+        w->v->from_node = w->v->failed_node = (struct uuid){0};
+        tell_log(w, VOLUME_OP_SET);
+        break;
+    case STEP_BACK:
+        tell_log(w, VOLUME_OP_SET);
+        break;
+    case STEP_LEFT:
+        w->v->from_node = w->copy_on;
+        tell_log(w, VOLUME_OP_LEFT);
+        break;
+    case STEP_FOUND:
+        tell_log(w, VOLUME_OP_FOUND);
+        break;
+    case STEP_NOTE:
+        w->noted = true;
+        w->v->failure = w->err.text;
+        tell_log(w, VOLUME_OP_FAILED);
+        break;
+    case STEP_DOOM:
+        w->v->unfinished = w->o.job == VOLUME_ROLLBACK
+                               ? arena_printf(w->arena, VOLUME_RESTORE "%s", w->o.snapshot)
+                               : VOLUME_DELETE;
+        tell_log(w, VOLUME_OP_DOOM);
+        break;
+    case STEP_DELETE:
+        ask_node(w, "Delete");
+        break;
+    case STEP_FORGET:
+        tell_log(w, VOLUME_OP_FORGET);
+        break;
+    case STEP_END:
+        if (is_to_be_noted(w)) {
+            w->step = STEP_NOTE;
+            volume_work_continue(w);
+        } else {
+            end(w);
+        }
+        break;
+    }
+}
+
+/* --- begin --- */
+
+struct work *volume_work_find(struct server *s, const struct uuid *id)
+{
+    list_for_each_safe (it, &s->volume_works)
+        if (uuid_eq(&list_item(it, struct work, link)->v->id, id))
+            return list_item(it, struct work, link);
+    return NULL;
+}
+
+struct work *volume_work_new(struct server *s, const struct volume *v, const struct volume_order *o)
+{
+    struct arena *a = arena_new(0);
+    struct work *w = a ? arena_new_of(a, struct work) : NULL;
+    if (w)
+        *w = (struct work){.s = s, .arena = a, .v = model_copy(&volume_schema, a, v), .o = *o};
+    if (w && w->v && (!o->snapshot || (w->o.snapshot = arena_strdup(a, o->snapshot)))) {
+        list_add_tail(&s->volume_works, &w->link);
+        return w;
+    }
+    arena_free(a);
+    return NULL;
+}
+
+static bool grows_under_quota(const struct server *s, const struct snap *snap,
+                              const struct volume *old, const struct volume *v)
+{
+    const struct quota *q = state_quota_of(snap, v->ns);
+    return old && q && quota_volumes_max(q, s->o.region) < INT64_MAX &&
+           (v->capacity_min > old->capacity_min || v->capacity_max > old->capacity_max ||
+            v->capacity > old->capacity) &&
+           MAX(v->capacity, MAX(v->capacity_min, v->capacity_max)) > volume_quota_bytes(old);
+}
+
+/* Every entry about a volume contains all of it, and none may fail after the node has acted. */
+static int check_limits(struct server *s, const struct snap *snap, const struct volume *v,
+                        const struct volume_order *o, struct err *err)
+{
+    const bool adds =
+        o->job == VOLUME_MAKE || (o->job == VOLUME_CHANGE && !streq(o->method, "SnapshotDelete"));
+    if (adds && model_encoded_size(&volume_schema, v) + strlen(nonull(o->snapshot)) > VOLUME_KIB
+                                                                                          << 10)
+        return err_set(
+            err, -E2BIG,
+            "the volume's definition and list of snapshots are too large (the limit is %d KiB)",
+            VOLUME_KIB);
+    if (o->job != VOLUME_MAKE)
+        return 0;
+    size_t pending = 0;
+    list_for_each (it, &s->volume_works) {
+        const struct work *other = list_item(it, struct work, link);
+        pending += other->step == STEP_STORE && uuid_eq(&other->v->node_id, &v->node_id);
+    }
+    return volume_check_count(snap, &v->node_id, v->ns, pending, err);
+}
+
+/* A move waits for changes, so one after another could prolong a drain for ever. */
+static bool drain_is_overdue(struct server *s, const struct snap *snap, const struct volume *v)
+{
+    const struct node *n = state_get_node(snap, &v->node_id);
+    return n && n->drain && !drain_has_time(n, s->env->now(s->env));
+}
+
+void volume_work(struct server *s, struct rpc_call *call, const struct volume *v,
+                 const struct volume_order *o,
+                 void (*done)(struct rpc_call *call, const struct volume *v))
+{
+    static const enum step first[] = {
+        [VOLUME_MAKE] = STEP_STORE,    [VOLUME_CHANGE] = STEP_ASK, [VOLUME_REMOVE] = STEP_DOOM,
+        [VOLUME_ROLLBACK] = STEP_DOOM, [VOLUME_ADOPT] = STEP_ASK,  [VOLUME_CHOOSE] = STEP_FOUND};
+    struct work *w = NULL;
+    struct snap *snap = state_pin(s->state);
+    const struct volume *old = state_get_volume(snap, &v->id);
+    const bool reserves = o->job == VOLUME_CHANGE && grows_under_quota(s, snap, old, v);
+    const bool may_withdraw = o->job == VOLUME_REMOVE && !o->force && old;
+    struct err err;
+    if (volume_work_find(s, &v->id))
+        rpc_fail(call, 409, "volume %s is being changed: try again", UUID_Z(&v->id));
+    else if (o->job == VOLUME_REMOVE && !o->force && old && !isempty(old->conflict) &&
+             !old->unconfirmed)
+        rpc_fail(call, 409, "volume %s: %s", UUID_Z(&v->id), old->conflict);
+    else if (o->job == VOLUME_CHANGE && drain_is_overdue(s, snap, v))
+        rpc_fail(call, 409, "the node of volume %s is finishing a drain: try again",
+                 UUID_Z(&v->id));
+    else if (check_limits(s, snap, v, o, &err) < 0)
+        rpc_fail(call, 400, "%s", err.text);
+    else if (!(w = volume_work_new(s, v, o)))
+        rpc_fail(call, 503, "out of memory");
+    else if ((reserves || may_withdraw) && !(w->before = model_copy(&volume_schema, w->arena, old)))
+        note(w, 503, "out of memory");
+    state_unpin(snap);
+    if (!w)
+        return;
+    w->call = call;
+    w->done = done;
+    w->step = w->code ? STEP_END : reserves ? STEP_RESERVE : first[o->job];
+    if (streq(o->method, "Snapshot"))
+        w->step = STEP_CLEAR;
+    volume_work_continue(w);
+}
+
+static void on_move_applied(void *ctx, int r, const struct fsm_result *res)
+{
+    const struct work w = *(struct work *)ctx;
+    end(ctx);
+    w.move_cb(w.move_ctx, r, res);
+}
+
+int volume_propose_move(void *ctx, const struct command *c, env_proposed_cb cb, void *cb_ctx)
+{
+    struct server *s = ctx;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct volume *v = c->volume.object, *stored = state_get_volume(snap, &v->id);
+    if (!stored || stored->modify_index != v->modify_index || stored->unconfirmed ||
+        volume_work_find(s, &v->id))
+        return -EAGAIN;
+    /* The work keeps other changes away until the command is applied. */
+    struct work *w = volume_work_new(s, v, &(struct volume_order){.job = VOLUME_TAKE});
+    if (!w)
+        return -ENOMEM;
+    w->step = STEP_END;
+    w->move_cb = cb;
+    w->move_ctx = cb_ctx;
+    const int r = send_command(w, VOLUME_OP_SET, w->v, on_move_applied);
+    if (r < 0)
+        end(w);
+    return r;
+}
+
+void volume_works_depose(struct server *s)
+{
+    list_for_each_safe (it, &s->volume_works) {
+        struct work *w = list_item(it, struct work, link);
+        w->deposed = true;
+        if (!w->asked)
+            continue;
+        note(w, 500, refusal(-ECANCELED));
+        rpc_cancel(w->asked);
+    }
+}
+
+void server_end_volumes(struct server *s)
+{
+    list_for_each_safe (it, &s->volume_works) {
+        struct work *w = list_item(it, struct work, link);
+        w->deposed = true;
+        if (!w->asked)
+            continue;
+        list_del(&w->link);
+        w->s = NULL;
+        if (w->call)
+            rpc_fail(take_ptr(w->call), 503, "agent is shutting down");
+        rpc_cancel(w->asked);
+    }
+}
+
+int volume_take_answer(struct arena *a, struct volume *v, const struct volume_order *o,
+                       const struct node_volume_reply *reply, nsec_t now unused_arg)
+{
+    if (streq(o->method, "Register"))
+        return 0;
+    v->host_path = arena_strdup(a, nonull(reply->host_path));
+    v->capacity = reported_capacity(reply);
+    return v->host_path ? 0 : -ENOMEM;
+}

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The template function timestamp, and the methods of time values. */
+#include "template/functions/time.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <time.h>
+
+static void month_text(struct buf *b, struct any v)
+{
+    buf_addz(b, v.i >= 1 && v.i <= 12 ? time_months[v.i - 1] : "%!Month");
+}
+
+static void weekday_text(struct buf *b, struct any v)
+{
+    buf_addz(b, v.i >= 0 && v.i <= 6 ? time_days[v.i] : "%!Weekday");
+}
+
+static const struct any_type type_month = {.name = "time.Month",
+                                           .kind = ANY_INT,
+                                           .text = month_text},
+                             type_weekday = {
+                                 .name = "time.Weekday", .kind = ANY_INT, .text = weekday_text};
+
+/* ---- methods ---- */
+
+static struct tm clock_of(const struct call *c)
+{
+    time_t s = (time_t)(c->args[0].time->s + c->args[0].time->offset);
+    struct tm tm = {0};
+    gmtime_r(&s, &tm);
+    return tm;
+}
+
+static int add_time(const struct call *c, nsec_t d, struct any *ret)
+{
+    struct any_time t = *c->args[0].time;
+    int64_t ns = t.ns + d % NSEC_SEC;
+    t.s += d / NSEC_SEC + (ns < 0 ? -1 : ns >= NSEC_SEC);
+    t.ns = (int32_t)((ns + NSEC_SEC) % NSEC_SEC);
+    *ret = time_value(c->arena, t);
+    return ret->type ? 0 : -ENOMEM;
+}
+
+static int fn_add(const struct call *c, struct any *ret)
+{
+    return add_time(c, c->args[1].i, ret);
+}
+
+static int fn_date_part(const struct call *c, struct any *ret)
+{
+    struct tm tm = clock_of(c);
+    const struct {
+        const char *name;
+        int value;
+    } parts[] = {{"Day", tm.tm_mday},
+                 {"Hour", tm.tm_hour},
+                 {"Minute", tm.tm_min},
+                 {"Second", tm.tm_sec},
+                 {"Year", tm.tm_year + 1900},
+                 {"YearDay", tm.tm_yday + 1},
+                 {"Nanosecond", c->args[0].time->ns}};
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+        if (streq(c->name, parts[i].name))
+            *ret = any_int(parts[i].value);
+    return 0;
+}
+
+static int fn_format(const struct call *c, struct any *ret)
+{
+    cleanup_buf struct buf b = {0};
+    time_format_layout(&b, *c->args[0].time, c->args[1].s);
+    return call_text(c, &b, ret);
+}
+
+static int fn_is_zero(const struct call *c, struct any *ret)
+{
+    *ret = any_bool(c->args[0].time->s == ANY_TIME_ZERO && !c->args[0].time->ns);
+    return 0;
+}
+
+static int fn_month(const struct call *c, struct any *ret)
+{
+    *ret = (struct any){.type = &type_month, .i = clock_of(c).tm_mon + 1};
+    return 0;
+}
+
+static int fn_string(const struct call *c, struct any *ret)
+{
+    cleanup_buf struct buf b = {0};
+    any_print(&b, c->args[0]);
+    return call_text(c, &b, ret);
+}
+
+static int fn_utc(const struct call *c, struct any *ret)
+{
+    struct any_time t = *c->args[0].time;
+    t.offset = 0;
+    t.zone = "UTC";
+    *ret = time_value(c->arena, t);
+    return ret->type ? 0 : -ENOMEM;
+}
+
+static int fn_unix(const struct call *c, struct any *ret)
+{
+    *ret = any_int64(c->args[0].time->s);
+    return 0;
+}
+
+static int fn_unix_milli(const struct call *c, struct any *ret)
+{
+    *ret = any_int64(c->args[0].time->s * 1000 + c->args[0].time->ns / 1000000);
+    return 0;
+}
+
+static int fn_unix_nano(const struct call *c, struct any *ret)
+{
+    uint64_t ns = (uint64_t)c->args[0].time->s * (uint64_t)NSEC_SEC + (uint64_t)c->args[0].time->ns;
+    *ret = any_int64((int64_t)ns);
+    return 0;
+}
+
+static int fn_weekday(const struct call *c, struct any *ret)
+{
+    *ret = (struct any){.type = &type_weekday, .i = clock_of(c).tm_wday};
+    return 0;
+}
+
+static const struct function methods[] = {
+    {"Add", "d", fn_add},
+    {"Day", "", fn_date_part},
+    {"Format", "s", fn_format},
+    {"Hour", "", fn_date_part},
+    {"IsZero", "", fn_is_zero},
+    {"Minute", "", fn_date_part},
+    {"Month", "", fn_month},
+    {"Nanosecond", "", fn_date_part},
+    {"Second", "", fn_date_part},
+    {"String", "", fn_string},
+    {"UTC", "", fn_utc},
+    {"Unix", "", fn_unix},
+    {"UnixMilli", "", fn_unix_milli},
+    {"UnixNano", "", fn_unix_nano},
+    {"Weekday", "", fn_weekday},
+    {"Year", "", fn_date_part},
+    {"YearDay", "", fn_date_part},
+    {0},
+};
+
+static void print_time(struct buf *b, struct any v)
+{
+    any_type_time.text(b, v);
+}
+
+static const struct any_type type = {
+    .name = "time.Time", .kind = ANY_TIME, .text = print_time, .methods = methods};
+
+struct any time_value(struct arena *a, struct any_time t)
+{
+    struct any v = any_time_of(a, t);
+    if (v.type)
+        v.type = &type;
+    return v;
+}
+
+/* ---- timestamp ---- */
+
+static int fn_timestamp(const struct call *c, struct any *ret)
+{
+    cleanup_buf struct buf b = {0};
+    nsec_t now = call_now(c);
+    struct any_time t = {.s = now / NSEC_SEC, .ns = (int32_t)(now % NSEC_SEC), .zone = "UTC"};
+    if (c->n > 1)
+        return call_fail(c, "timestamp: wrong number of arguments, expected 0 or 1, but got %zu",
+                         c->n);
+    if (c->n && str_eqz(c->args[0].s, "unix"))
+        buf_printf(&b, "%" PRId64, t.s);
+    else
+        time_format_layout(&b, t, c->n ? c->args[0].s : str_of(TIME_RFC3339));
+    return call_text(c, &b, ret);
+}
+
+const struct function fn_time[] = {{"timestamp", "s*", fn_timestamp}, {0}};
