@@ -346,7 +346,9 @@ static void fill_scheduler(const struct agent_config *c, struct scheduler_config
 static int start_server(struct agent *a, struct err *err)
 {
     const struct agent_config *c = a->config;
-    struct server_options so = {
+    struct server_options *so = &a->server_options;
+    *so = (struct server_options){
+        .settings = &c->server,
         .region = c->region,
         .datacenter = c->datacenter,
         .name = c->name,
@@ -356,36 +358,12 @@ static int start_server(struct agent *a, struct err *err)
         .rpc_addr = a->rpc_addr,
         .net = a->net,
         .wire = a->wire,
-        .raft_multiplier = c->server.raft_multiplier,
         .autopilot = {.cleanup_dead_servers = c->autopilot.cleanup_dead_servers,
                       .last_contact_threshold = c->autopilot.last_contact_threshold,
                       .max_trailing_logs = (uint64_t)c->autopilot.max_trailing_logs,
                       .min_quorum = (uint64_t)c->autopilot.min_quorum,
                       .server_stabilization_time = c->autopilot.server_stabilization_time},
-        .heartbeat_ttl = c->server.min_heartbeat_ttl,
-        .heartbeat_grace = c->server.heartbeat_grace,
-        .failover_heartbeat_ttl = c->server.failover_heartbeat_ttl,
-        .max_heartbeats_per_second = c->server.max_heartbeats_per_second,
-        .mass_loss_share = c->server.mass_loss_share,
-        .mass_loss_window = c->server.mass_loss_window,
-        .eval_gc_threshold = c->server.eval_gc_threshold,
-        .batch_eval_gc_threshold = c->server.batch_eval_gc_threshold,
-        .job_gc_threshold = c->server.job_gc_threshold,
-        .job_gc_interval = c->server.job_gc_interval,
-        .deployment_gc_threshold = c->server.deployment_gc_threshold,
-        .node_gc_threshold = c->server.node_gc_threshold,
-        .token_gc_threshold = c->server.acl_token_gc_threshold,
-        .root_key_rotation_threshold = c->server.root_key_rotation_threshold,
-        .root_key_gc_threshold = c->server.root_key_gc_threshold,
-        .gc_max_ended = c->server.gc_max_ended,
-        .snapshot = {.directory = c->server.snapshot.directory,
-                     .interval = c->server.snapshot.interval,
-                     .retain = c->server.snapshot.retain},
-        .job_max_count = c->server.job_max_count,
         .job_max_source_size = size_of(c->server.job_max_source_size),
-        .job_default_priority = c->server.job_default_priority,
-        .job_max_priority = c->server.job_max_priority,
-        .job_tracked_versions = c->server.job_tracked_versions,
         .check_job = job_check_tasks,
         .acl = c->acl.enabled,
         .token_min_ttl = c->acl.token_min_expiration_ttl,
@@ -395,34 +373,26 @@ static int start_server(struct agent *a, struct err *err)
             isempty(c->server.authoritative_region) ? c->region : c->server.authoritative_region,
         .version = NOMAD_COMPATIBLE,
         .release = NOMAD_RELEASE,
-        .events = c->server.enable_event_broker,
-        .event_buffer_size = c->server.event_buffer_size,
-        .legacy_clients = c->server.legacy_clients,
-        .services_without_consul = c->server.services_without_consul,
         .consul_identity = agent_consul_identity(a->arena, c),
-        .oidc_issuer = c->server.oidc_issuer,
-        .introduction = {.ttl = c->server.client_introduction.default_identity_ttl,
-                         .max_ttl = c->server.client_introduction.max_identity_ttl},
     };
-    fill_scheduler(c, &so.scheduler);
+    fill_scheduler(c, &so->scheduler);
     (void)enum_parse(&introduction_texts, /* checked with the configuration */
-                     str_of(c->server.client_introduction.enforcement),
-                     &so.introduction.enforcement);
-    if (fill_gossip(a, &so) < 0 || agent_vault_identities(a->arena, c, &so.vault_identities) < 0 ||
-        add_all(a->arena, &so.join, &c->server.server_join.start_join) < 0 ||
-        add_all(a->arena, &so.join, &c->server.start_join) < 0 ||
-        add_all(a->arena, &so.join, &c->server.server_join.retry_join) < 0 ||
-        add_all(a->arena, &so.join, &c->server.retry_join) < 0)
+                     str_of(c->server.client_introduction.enforcement), &so->introduction);
+    if (fill_gossip(a, so) < 0 || agent_vault_identities(a->arena, c, &so->vault_identities) < 0 ||
+        add_all(a->arena, &so->join, &c->server.server_join.start_join) < 0 ||
+        add_all(a->arena, &so->join, &c->server.start_join) < 0 ||
+        add_all(a->arena, &so->join, &c->server.server_join.retry_join) < 0 ||
+        add_all(a->arena, &so->join, &c->server.retry_join) < 0)
         return -ENOMEM;
     /* Told of nobody, it is the cluster; told that it is to expect nobody, it waits to be joined.
      */
-    so.bootstrap_expect = c->server.bootstrap_expect;
-    if (!so.bootstrap_expect && !agent_config_names(c, "server.bootstrap_expect"))
-        so.bootstrap_expect = !so.join.n;
-    int r = so.data_dir ? mkdir_parents(so.data_dir, 0700) : 0;
+    so->bootstrap_expect = c->server.bootstrap_expect;
+    if (!so->bootstrap_expect && !agent_config_names(c, "server.bootstrap_expect"))
+        so->bootstrap_expect = !so->join.n;
+    int r = so->data_dir ? mkdir_parents(so->data_dir, 0700) : 0;
     if (r < 0)
-        return err_errno(err, r, "%s", so.data_dir);
-    if ((r = server_new(a->loop, a->rpc, &so, &a->server, err)) < 0)
+        return err_errno(err, r, "%s", so->data_dir);
+    if ((r = server_new(a->loop, a->rpc, so, &a->server, err)) < 0)
         return r;
     server_route(a->server, a->wire);
     return 0;

@@ -4,18 +4,12 @@
 #pragma once
 #include "base/err.h"
 #include "model/schema.h"
+#include "server/settings.h"
 
 /* Of -dev where nothing else is said; removed at the end. */
 #define DEV_DATA_DIR "/var/lib/nomad-dev"
 
 struct config_place;
-
-/* How other servers are looked for. */
-struct joining {
-    struct strs retry_join, start_join;
-    int64_t retry_max; /* 0: for ever */
-    nsec_t retry_interval;
-};
 
 /* A cluster of Vault's or OpenBao's. */
 struct vault_settings {
@@ -58,38 +52,7 @@ struct agent_config {
             tls_prefer_server_cipher_suites;
         const char *ca_file, *cert_file, *key_file, *tls_min_version, *tls_cipher_suites;
     } tls;
-    struct {
-        bool enabled, legacy_clients, services_without_consul, enable_event_broker;
-        int64_t event_buffer_size;
-        const char *data_dir, *encrypt, *authoritative_region;
-        int64_t bootstrap_expect, max_heartbeats_per_second; /* bootstrap_expect 0: not given */
-        nsec_t heartbeat_grace, min_heartbeat_ttl, failover_heartbeat_ttl, mass_loss_window;
-        int64_t mass_loss_share;
-        nsec_t eval_gc_threshold, batch_eval_gc_threshold, job_gc_threshold, job_gc_interval,
-            deployment_gc_threshold, node_gc_threshold, acl_token_gc_threshold,
-            root_key_rotation_threshold, root_key_gc_threshold;
-        int64_t gc_max_ended, job_max_count, raft_multiplier;
-        const char *job_max_source_size; /* parse_size() */
-        const char *oidc_issuer;
-        struct {
-            const char *directory;
-            nsec_t interval;
-            int64_t retain;
-        } snapshot;
-        struct {
-            const char *enforcement;
-            nsec_t default_identity_ttl, max_identity_ttl;
-        } client_introduction;
-        int64_t job_default_priority, job_max_priority, job_tracked_versions;
-        struct strs retry_join, start_join;
-        int64_t retry_max;
-        nsec_t retry_interval;
-        struct joining server_join;
-        struct {
-            const char *scheduler_algorithm;
-            bool reject_job_registration, pause_eval_broker;
-        } default_scheduler_config;
-    } server;
+    struct server_settings server;
     struct {
         bool enabled;
         nsec_t token_ttl, policy_ttl, role_ttl;
@@ -108,7 +71,7 @@ struct agent_config {
         int64_t network_speed, cpu_total_compute, memory_total_mb, disk_total_mb;
         int64_t min_dynamic_port, max_dynamic_port;
         struct strs servers;
-        struct joining server_join;
+        struct join_settings server_join;
         const char *state_dir;
         int64_t disk_free_mb, node_max_allocs;
         const char *names_domain, *names_address;

@@ -12,7 +12,8 @@ struct patience {
 
 static struct patience patience_of(const struct agent_config *c)
 {
-    const struct joining *j = c->server.enabled ? &c->server.server_join : &c->client.server_join;
+    const struct join_settings *j =
+        c->server.enabled ? &c->server.server_join : &c->client.server_join;
     return (struct patience){j->retry_max, j->retry_interval};
 }
 

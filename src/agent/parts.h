@@ -28,6 +28,7 @@ struct agent {
     struct rpc_table *rpc;
     struct net *net;
     struct agent_metrics *metrics;
+    struct server_options server_options;
     struct tls_config *tls; /* for RPC, HTTP and the servers' log alike; NULL: none */
     struct rpc_wire *wire;  /* to other agents */
     struct net_dispatcher *dispatcher;

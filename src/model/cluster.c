@@ -120,3 +120,11 @@ static const struct field periodic_launch_fields[] = {
 };
 SCHEMA(periodic_launch_schema, "PeriodicLaunch", periodic_launch_fields);
 #undef S
+
+const char *scheduler_config_unsupported(const struct scheduler_config *c)
+{
+    const struct preemption_config *p = c->preemption;
+    if (p && (p->sysbatch || p->batch || p->service))
+        return "preemption";
+    return NULL;
+}

@@ -67,3 +67,14 @@ extern const struct enum_def scheduler_algorithm_texts;
 extern const struct schema scheduler_config_schema, autopilot_config_schema, restore_part_schema,
     preemption_config_schema, namespace_schema, namespace_capabilities_schema,
     namespace_pools_schema, node_pool_schema, periodic_launch_schema;
+
+/* A `server_join` block, which servers and clients both have. */
+struct join_settings {
+    struct strs retry_join, start_join;
+    int64_t retry_max; /* Zero means that there is no limit. */
+    nsec_t retry_interval;
+};
+
+/* Returns the name of a feature that the configuration enables and that is not supported, or NULL.
+ */
+const char *scheduler_config_unsupported(const struct scheduler_config *c);

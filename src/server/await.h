@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Holds a write on the event loop until a condition that is about to change has done so. */
 #pragma once
+#include "server/query.h"
 #include "server/server_internal.h"
 
 /* Holds a call while `is_blocked` returns 1, but no longer than `timeout`, and then passes it to

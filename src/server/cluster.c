@@ -4,8 +4,37 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "server/keys/kek_sharing.h"
+#include "server/keys/signing.h"
 #include "server/regions/regions.h"
 #include "server/server_internal.h"
+#include "server/write.h"
+
+/* What the leader has seen of a server. */
+struct cluster_track {
+    struct uuid id;
+    nsec_t alive, healthy_since; /* monotonic; healthy_since 0: it is not */
+};
+struct cluster {
+    struct founding founding;
+    struct uuid named;
+    struct cluster_track tracks[RAFT_SERVERS_MAX];
+    size_t n_tracks;
+    nsec_t leads_since;
+    bool changing; /* a change of servers is under way */
+    bool leaving;
+    struct uuid strangers[CLUSTER_SEEN_MAX]; /* These servers of other clusters were logged. */
+    size_t n_strangers;
+    char warning[512];            /* It is empty while no server of another cluster answers. */
+    _Atomic bool is_transferring; /* A transfer of leadership is in progress. */
+    raft_done_cb transfer_cb;
+    void *transfer_ctx;
+};
+
+struct cluster *cluster_new(struct arena *a)
+{
+    return arena_new_of(a, struct cluster);
+}
 
 #define HEARD_LATELY (5 * NSEC_SEC)
 #define DEAD_AFTER (30 * NSEC_SEC)
@@ -19,19 +48,19 @@ struct server_intro *cluster_introduce(const struct server *s, struct arena *a)
     if (!i)
         return NULL;
     i->id = raft_host_id(s->raft);
-    i->name = s->o.name;
-    i->region = s->o.region;
-    i->datacenter = s->o.datacenter;
-    i->build = s->o.version;
-    i->release = s->o.release;
-    i->rpc_addr = s->o.rpc_addr;
+    i->name = s->o->name;
+    i->region = s->o->region;
+    i->datacenter = s->o->datacenter;
+    i->build = s->o->version;
+    i->release = s->o->release;
+    i->rpc_addr = s->o->rpc_addr;
     i->gossip_addr = regions_address(s);
-    i->expect = s->o.bootstrap_expect;
-    i->founder = s->cluster.named;
-    i->leaving = s->cluster.leaving;
+    i->expect = s->o->bootstrap_expect;
+    i->founder = s->cluster->named;
+    i->leaving = s->cluster->leaving;
     i->full = raft_host_is_full(s->raft);
     i->command_version = COMMAND_VERSION;
-    i->outer_key = s->outer_key;
+    i->outer_key = server_kek_id(s);
     i->distinct_key_ids = true;
     for (size_t k = 0; k < c->n; k++)
         if (uuids_add(a, &i->cluster, &c->servers[k].id) < 0)
@@ -47,20 +76,19 @@ static struct server_intro *introduce(void *ctx, struct arena *a)
 const char *cluster_address(const struct server *s, const struct raft_server *r)
 {
     struct uuid self = raft_host_id(s->raft);
-    return uuid_eq(&r->id, &self) || !r->address[0] ? s->o.rpc_addr : r->address;
+    return uuid_eq(&r->id, &self) || !r->address[0] ? s->o->rpc_addr : r->address;
 }
 
 const char *cluster_leader(const struct server *s)
 {
     const struct raft_server *r = s->raft ? raft_host_leader(s->raft) : NULL;
-    return s->leader ? s->o.rpc_addr : r ? cluster_address(s, r) : NULL;
+    return s->leader ? s->o->rpc_addr : r ? cluster_address(s, r) : NULL;
 }
 
 const char *cluster_member(const struct server *s)
 {
     struct peer seen[CLUSTER_SEEN_MAX];
-    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, CLUSTER_SEEN_MAX) : 0,
-           found = 0;
+    size_t n = s->peers ? peers_all(s->peers, seen, CLUSTER_SEEN_MAX) : 0, found = 0;
     nsec_t now = s->env->mono(s->env);
     const char *chosen = NULL;
     if (!s->raft || raft_host_configuration(s->raft)->n)
@@ -84,11 +112,11 @@ const char *cluster_find(const struct server *s, const char *name)
 {
     struct peer seen[CLUSTER_SEEN_MAX];
     struct uuid self = s->raft ? raft_host_id(s->raft) : (struct uuid){0};
-    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, CLUSTER_SEEN_MAX) : 0;
+    size_t n = s->peers ? peers_all(s->peers, seen, CLUSTER_SEEN_MAX) : 0;
     if (streq(name, "leader"))
         return cluster_leader(s);
-    if (is_named(name, &self, s->o.name, s->o.region))
-        return s->o.rpc_addr;
+    if (is_named(name, &self, s->o->name, s->o->region))
+        return s->o->rpc_addr;
     for (size_t i = 0; i < n; i++)
         if (is_named(name, &seen[i].said->id, seen[i].said->name, seen[i].said->region))
             return seen[i].said->rpc_addr;
@@ -101,7 +129,7 @@ static void found(struct server *s, const struct server_intro *const *others, si
 {
     struct raft_config c = {.n = 1};
     c.servers[0] = (struct raft_server){.id = raft_host_id(s->raft), .voter = true};
-    snprintf(c.servers[0].address, sizeof(c.servers[0].address), "%s", s->o.rpc_addr);
+    snprintf(c.servers[0].address, sizeof(c.servers[0].address), "%s", s->o->rpc_addr);
     for (size_t i = 0; i < n && c.n < RAFT_SERVERS_MAX; i++) {
         struct raft_server *r = &c.servers[c.n++];
         *r = (struct raft_server){.id = others[i]->id, .voter = true};
@@ -114,7 +142,7 @@ static void found(struct server *s, const struct server_intro *const *others, si
 
 static void consider_founding(struct server *s, const struct peer *seen, size_t n, nsec_t now)
 {
-    struct cluster *cl = &s->cluster;
+    struct cluster *cl = s->cluster;
     const struct server_intro *others[CLUSTER_SEEN_MAX];
     cleanup_arena struct arena *a = arena_new(0);
     const struct server_intro *self = a ? cluster_introduce(s, a) : NULL;
@@ -150,7 +178,7 @@ int64_t cluster_command_version(const struct raft_config *c, const struct uuid *
 static void choose_command_version(struct server *s)
 {
     struct peer seen[CLUSTER_SEEN_MAX];
-    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, CLUSTER_SEEN_MAX) : 0;
+    size_t n = s->peers ? peers_all(s->peers, seen, CLUSTER_SEEN_MAX) : 0;
     struct uuid self = raft_host_id(s->raft);
     cleanup_snap struct snap *snap = state_pin(s->state);
     const int64_t written = (int64_t)snap_entry_version(snap);
@@ -162,7 +190,7 @@ static void choose_command_version(struct server *s)
     bool shares_key_id = false;
     for (size_t i = 0; i < n; i++)
         shares_key_id |= !seen[i].said->distinct_key_ids && !seen[i].said->leaving;
-    __atomic_store_n(&s->shares_key_id, shares_key_id, __ATOMIC_RELAXED);
+    signer_share_key_id(s->signer, shares_key_id);
 }
 
 static struct cluster_track *track_of(struct cluster *cl, const struct uuid *id, nsec_t now)
@@ -199,7 +227,7 @@ static void watch_health(struct server *s, const struct autopilot_config *c, nse
     struct raft_host_stats stats;
     raft_host_stats(s->raft, &stats);
     for (size_t i = 0; i < n; i++) {
-        struct cluster_track *t = track_of(&s->cluster, &peers[i].id, now);
+        struct cluster_track *t = track_of(s->cluster, &peers[i].id, now);
         if (!t)
             continue;
         t->alive = MAX(t->alive, peers[i].last_contact);
@@ -248,12 +276,12 @@ static size_t make_rows(struct server *s, const struct peer *seen, size_t n, nse
     struct uuid self = raft_host_id(s->raft);
     size_t k = 0;
     for (; k < c->n; k++) {
-        const struct cluster_track *t = track_of(&s->cluster, &c->servers[k].id, now);
+        const struct cluster_track *t = track_of(s->cluster, &c->servers[k].id, now);
         bool is_self = uuid_eq(&c->servers[k].id, &self);
         rows[k] = (struct autopilot_row){
             .server = c->servers[k],
             .member = true,
-            .reached_at = is_self ? s->o.rpc_addr : NULL,
+            .reached_at = is_self ? s->o->rpc_addr : NULL,
             .dead = !is_self && t && now - t->alive > DEAD_AFTER,
             .healthy_since = t ? t->healthy_since : 0,
         };
@@ -278,7 +306,7 @@ static size_t make_rows(struct server *s, const struct peer *seen, size_t n, nse
 static void on_changed(void *ctx, int r, uint64_t index, void *result)
 {
     struct server *s = ctx;
-    s->cluster.changing = false;
+    s->cluster->changing = false;
 }
 
 static const char *const step_texts[] = {[AUTOPILOT_ADD] = "adding server",
@@ -291,17 +319,17 @@ static void look_after(struct server *s, const struct peer *seen, size_t n, nsec
     struct autopilot_row rows[RAFT_SERVERS_MAX + CLUSTER_SEEN_MAX];
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct autopilot_config *c = state_autopilot_config(snap);
-    drop_tracks(&s->cluster, raft_host_configuration(s->raft));
+    drop_tracks(s->cluster, raft_host_configuration(s->raft));
     watch_health(s, c, now);
-    if (s->cluster.changing)
+    if (s->cluster->changing)
         return;
     struct autopilot_step step = autopilot_next(c, rows, make_rows(s, seen, n, now, rows), now);
     if (!step.what)
         return;
-    s->cluster.changing = true;
+    s->cluster->changing = true;
     int r = raft_host_change_server(s->raft, &step.server, step.what == AUTOPILOT_REMOVE,
                                     on_changed, s);
-    s->cluster.changing = r >= 0;
+    s->cluster->changing = r >= 0;
     if (r >= 0)
         log_info("server", "%s %s at %s: %s", step_texts[step.what], UUID_Z(&step.server.id),
                  step.server.address, step.why);
@@ -322,7 +350,7 @@ static bool is_newcomer(const struct server *s, const struct raft_config *c,
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     return c->n == 1 && s->leader && cluster_is_unused(snap) &&
-           (other->cluster.n > 1 || s->o.bootstrap_expect != 1);
+           (other->cluster.n > 1 || s->o->bootstrap_expect != 1);
 }
 
 static void describe_stranger(const struct server *s, const struct raft_config *c,
@@ -335,7 +363,7 @@ static void describe_stranger(const struct server *s, const struct raft_config *
             "this machine has begun a cluster of its own, without jobs, variables or volumes, "
             "and cannot join that of %.64s at %.128s. To join it, stop the agent, remove %s on "
             "this machine and start the agent again",
-            nonull(other->name), other->rpc_addr, s->o.data_dir);
+            nonull(other->name), other->rpc_addr, s->o->data_dir);
     else
         snprintf(ret, size,
                  "%.64s at %.128s is in another cluster, of %zu server(s), and is not taken into "
@@ -356,7 +384,7 @@ static bool note_stranger(struct cluster *cl, const struct uuid *id)
 void cluster_warn_of_strangers(struct server *s, const struct raft_config *c,
                                const struct peer *seen, size_t n)
 {
-    struct cluster *cl = &s->cluster;
+    struct cluster *cl = s->cluster;
     const nsec_t now = s->env->mono(s->env);
     bool advised = false;
     cl->warning[0] = '\0';
@@ -379,18 +407,18 @@ void cluster_warn_of_strangers(struct server *s, const struct raft_config *c,
 
 const char *server_cluster_warning(const struct server *s)
 {
-    return s->cluster.warning[0] ? s->cluster.warning : NULL;
+    return s->cluster->warning[0] ? s->cluster->warning : NULL;
 }
 
 static void on_looked(void *ctx)
 {
     struct server *s = ctx;
     struct peer seen[CLUSTER_SEEN_MAX];
-    size_t n = peers_all(s->cluster.peers, seen, CLUSTER_SEEN_MAX);
+    size_t n = peers_all(s->peers, seen, CLUSTER_SEEN_MAX);
     const struct raft_config *c = raft_host_configuration(s->raft);
     nsec_t now = s->env->mono(s->env);
     for (size_t i = 0; i < c->n; i++)
-        peers_hint(s->cluster.peers, c->servers[i].address);
+        peers_hint(s->peers, c->servers[i].address);
     if (c->n == 0)
         consider_founding(s, seen, n, now);
     else if (s->leader)
@@ -403,17 +431,17 @@ static void on_looked(void *ctx)
 static void keep_autopilot(struct server *s, const struct snap *snap, struct command *c)
 {
     const struct autopilot_config *now = state_autopilot_config(snap);
-    if (now->modify_index || !s->o.autopilot.last_contact_threshold ||
-        model_equal(&autopilot_config_schema, now, &s->o.autopilot, false))
+    if (now->modify_index || !s->o->autopilot.last_contact_threshold ||
+        model_equal(&autopilot_config_schema, now, &s->o->autopilot, false))
         return;
-    c->autopilot_config.config = &s->o.autopilot;
+    c->autopilot_config.config = (struct autopilot_config *)&s->o->autopilot;
     (void)server_write_own(s, c); /* has said why not; the next leader tries again */
 }
 
 static void keep_scheduler(struct server *s, const struct snap *snap, struct command *c)
 {
-    const struct scheduler_config *o = &s->o.scheduler;
-    const char *lacks = server_lacks_for(o);
+    const struct scheduler_config *o = (struct scheduler_config *)&s->o->scheduler;
+    const char *lacks = scheduler_config_unsupported(o);
     if (state_scheduler_config(snap)->modify_index ||
         (!o->algorithm && !o->reject_job_registration && !o->pause_eval_broker))
         return;
@@ -421,7 +449,7 @@ static void keep_scheduler(struct server *s, const struct snap *snap, struct com
         log_warn("server", "default_scheduler_config is not used: not supported yet: %s", lacks);
         return;
     }
-    c->scheduler_config.config = &s->o.scheduler;
+    c->scheduler_config.config = (struct scheduler_config *)&s->o->scheduler;
     (void)server_write_own(s, c);
 }
 
@@ -445,27 +473,26 @@ void cluster_reset(struct server *s)
     server_share_keys(s, cluster_leader(s), NULL, 0);
     if (s->leader)
         keep_settings(s);
-    s->cluster.n_tracks = 0;
-    s->cluster.changing = false;
-    s->cluster.leads_since = s->env->mono(s->env);
+    s->cluster->n_tracks = 0;
+    s->cluster->changing = false;
+    s->cluster->leads_since = s->env->mono(s->env);
 }
 
 int cluster_start(struct server *s, struct err *err)
 {
     const struct peers_options o = {.env = s->env,
-                                    .net = s->o.net,
-                                    .wire = s->o.wire,
+                                    .net = s->o->net,
+                                    .wire = s->o->wire,
                                     .rpc = s->rpc,
-                                    .region = s->o.region,
+                                    .region = s->o->region,
                                     .self = introduce,
                                     .looked = on_looked,
                                     .ctx = s};
-    founding_start(&s->cluster.founding, s->env->mono(s->env));
-    if (!(s->cluster.peers = peers_new(&o)))
+    founding_start(&s->cluster->founding, s->env->mono(s->env));
+    if (!(s->peers = peers_new(&o)))
         return err_set(err, -ENOMEM, "out of memory");
-    for (size_t i = 0; i < s->o.join.n; i++)
-        if (!regions_first(s, s->o.join.items[i]) &&
-            peers_add(s->cluster.peers, s->o.join.items[i]) < 0)
+    for (size_t i = 0; i < s->o->join.n; i++)
+        if (!regions_first(s, s->o->join.items[i]) && peers_add(s->peers, s->o->join.items[i]) < 0)
             return err_set(err, -ENOMEM, "out of memory");
     return 0;
 }
@@ -473,10 +500,62 @@ int cluster_start(struct server *s, struct err *err)
 bool server_has_met_others(const struct server *s)
 {
     struct peer one;
-    return s->cluster.peers && peers_all(s->cluster.peers, &one, 1) > 0;
+    return s->peers && peers_all(s->peers, &one, 1) > 0;
 }
 
 void cluster_stop(struct server *s)
 {
-    s->cluster.peers = peers_free(s->cluster.peers);
+    s->peers = peers_free(s->peers);
+}
+
+static void on_transferred(void *ctx, int r)
+{
+    struct cluster *c = ctx;
+    c->is_transferring = false;
+    c->transfer_cb(c->transfer_ctx, r);
+}
+
+int server_transfer(struct server *s, const struct uuid *to, raft_done_cb done_cb, void *ctx)
+{
+    if (s->cluster->is_transferring)
+        return -EBUSY;
+    s->cluster->transfer_cb = done_cb;
+    s->cluster->transfer_ctx = ctx;
+    int r = raft_host_transfer(s->raft, to, on_transferred, s->cluster);
+    s->cluster->is_transferring = r >= 0;
+    return r;
+}
+
+bool cluster_is_transferring(const struct cluster *c)
+{
+    return c->is_transferring;
+}
+
+void cluster_set_leaving(struct cluster *c, bool leaving)
+{
+    c->leaving = leaving;
+}
+
+bool cluster_is_leaving(const struct cluster *c)
+{
+    return c->leaving;
+}
+
+nsec_t cluster_leading_since(const struct cluster *c)
+{
+    return c->leads_since;
+}
+
+nsec_t server_heartbeat(const struct server *s)
+{
+    return 100 * NSEC_MSEC * MAX(s->settings->raft_multiplier, 1);
+}
+
+int server_addresses(const struct server *s, struct arena *a, struct strs *ret)
+{
+    const struct raft_config *c = s->raft ? raft_host_configuration(s->raft) : NULL;
+    int r = 0;
+    for (size_t i = 0; r == 0 && c && i < c->n; i++)
+        r = strs_add(a, ret, arena_strdup(a, cluster_address(s, &c->servers[i])));
+    return r < 0 || ret->n ? r : strs_add(a, ret, s->o->rpc_addr);
 }

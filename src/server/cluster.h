@@ -2,34 +2,16 @@
 /* This server among the others: what it says of itself, the beginning of a new cluster, and, on the
  * leader, who belongs to it. */
 #pragma once
-#include "raft/raft.h"
+#include "raft-io/raft_host.h"
 #include "server/membership/autopilot.h"
 #include "server/membership/founding.h"
 #include "server/membership/peers.h"
 
+struct cluster;
 struct server;
 struct snap;
 
 enum { CLUSTER_SEEN_MAX = 64 };
-
-/* What the leader has seen of a server. */
-struct cluster_track {
-    struct uuid id;
-    nsec_t alive, healthy_since; /* monotonic; healthy_since 0: it is not */
-};
-struct cluster {
-    struct peers *peers; /* NULL: this server is alone for good */
-    struct founding founding;
-    struct uuid named;
-    struct cluster_track tracks[RAFT_SERVERS_MAX];
-    size_t n_tracks;
-    nsec_t leads_since;
-    bool changing; /* a change of servers is under way */
-    bool leaving;
-    struct uuid strangers[CLUSTER_SEEN_MAX]; /* These servers of other clusters were logged. */
-    size_t n_strangers;
-    char warning[512]; /* It is empty while no server of another cluster answers. */
-};
 
 int cluster_start(struct server *s, struct err *err);
 void cluster_stop(struct server *s);
@@ -68,3 +50,17 @@ const char *cluster_member(const struct server *s);
 const char *cluster_find(const struct server *s, const char *name);
 /* Where another server of the log's configuration is; NULL: this one. */
 const char *cluster_address(const struct server *s, const struct raft_server *r);
+
+/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+struct cluster *cluster_new(struct arena *a);
+
+/* Transfers leadership with raft_host_transfer(). Calls wait for the new leader meanwhile. */
+int server_transfer(struct server *s, const struct uuid *to, raft_done_cb done_cb, void *ctx);
+bool cluster_is_transferring(const struct cluster *c); /* Any thread may call this. */
+/* A server that is leaving permanently reports that to its peers, and joins no others. */
+void cluster_set_leaving(struct cluster *c, bool leaving);
+bool cluster_is_leaving(const struct cluster *c);
+nsec_t cluster_leading_since(const struct cluster *c); /* The time is monotonic. */
+/* Returns the interval of the leader's Raft heartbeats. */
+nsec_t server_heartbeat(const struct server *s);
+void server_take_leave(void *impl, struct rpc_call *call); /* Handles Server.Leave, in leave.c. */

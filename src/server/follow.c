@@ -3,9 +3,11 @@
  * registered, and a new version of the job when it changes. */
 #include <errno.h>
 
+#include "base/hash.h"
 #include "jobspec/follow.h"
 #include "raft/types.h"
 #include "rpc/gate.h"
+#include "server/follow.h"
 #include "server/keys/keyring.h"
 #include "server/server_internal.h"
 
@@ -170,7 +172,7 @@ int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j
 static bool is_sound(const struct server *s, struct arena *a, const struct job *j)
 {
     struct strs errors = {0}, warnings = {0};
-    if (s->o.check_job && s->o.check_job(a, j, &errors, &warnings) < 0)
+    if (s->o->check_job && s->o->check_job(a, j, &errors, &warnings) < 0)
         return false;
     if (errors.n)
         log_warn("server", "job %s of namespace %s does not follow its variables: %s", j->id, j->ns,
@@ -187,7 +189,7 @@ static int propose(struct server *s, struct arena *a, const struct snap *snap, s
     if (!c || !e || objs_add(a, &c->evals, e) < 0)
         return -ENOMEM;
     c->job_register.job_modify_index = j->job_modify_index;
-    c->job_register.versions_kept = (uint64_t)s->o.job_tracked_versions;
+    c->job_register.versions_kept = (uint64_t)s->settings->job_tracked_versions;
     c->job_register.submission = source ? model_copy(&job_submission_schema, a, source) : NULL;
     c->job_register.job = j;
     j->stable = false;

@@ -3,36 +3,13 @@
  * member any more. */
 #include <errno.h>
 
+#include "server/cluster.h"
 #include "server/regions/regions.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 #define TRIES 25
 #define PAUSE (NSEC_SEC / 5)
-
-/* ---- the lead ---- */
-
-static void set_handing_over(struct server *s, bool is)
-{
-    __atomic_store_n(&s->handing_over, is, __ATOMIC_RELEASE);
-}
-
-static void on_transferred(void *ctx, int r)
-{
-    struct server *s = ctx;
-    set_handing_over(s, false);
-    s->handed_over(s->handed_over_ctx, r);
-}
-
-int server_transfer(struct server *s, const struct uuid *to, raft_done_cb done_cb, void *ctx)
-{
-    if (s->handing_over)
-        return -EBUSY;
-    s->handed_over = done_cb;
-    s->handed_over_ctx = ctx;
-    int r = raft_host_transfer(s->raft, to, on_transferred, s);
-    set_handing_over(s, r >= 0);
-    return r;
-}
 
 /* ---- the membership ---- */
 
@@ -113,7 +90,7 @@ void server_leave(struct server *s, bool for_good, void (*done_cb)(void *ctx), v
         return;
     }
     *l = (struct leaving){.s = s, .for_good = for_good, .done_cb = done_cb, .ctx = ctx};
-    s->cluster.leaving = for_good;
+    cluster_set_leaving(s->cluster, for_good);
     int r = others && s->leader ? server_transfer(s, &best, on_led, l) : 1;
     if (!others)
         done(l);
@@ -136,7 +113,7 @@ void server_take_leave(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct server_intro *who = ((struct server_hello_args *)call->args)->self;
-    if (call->from && !rpc_wire_is_server(s->o.wire, rpc_peer_net(call->from), s->o.region)) {
+    if (call->from && !rpc_wire_is_server(s->o->wire, rpc_peer_net(call->from), s->o->region)) {
         rpc_fail(call, 403, "Permission denied");
         return;
     }
@@ -145,7 +122,7 @@ void server_take_leave(void *impl, struct rpc_call *call)
         return;
     }
     const struct raft_server gone = {.id = who->id};
-    peers_note_leaving(s->cluster.peers, &who->id); /* it is not to be taken in again */
+    peers_note_leaving(s->peers, &who->id); /* it is not to be taken in again */
     int r = raft_host_change_server(s->raft, &gone, true, on_removed, call);
     if (r == -EALREADY)
         rpc_finish(call);

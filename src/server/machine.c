@@ -2,8 +2,21 @@
 /* The log's side of a server: entries into the state, the state into snapshots and back. */
 #include <errno.h>
 
+#include "server/machine.h"
+#include "server/access/access.h"
+#include "server/leader.h"
 #include "server/regions/replicate.h"
 #include "server/server_internal.h"
+
+struct machine {
+    struct restoring restoring;
+    uint64_t state_index;
+};
+
+struct machine *machine_new(struct arena *a)
+{
+    return arena_new_of(a, struct machine);
+}
 
 /* Only what changes the state has an index of it: a server that begins with a snapshot knows of
  * nothing else. */
@@ -14,14 +27,14 @@ static struct fsm_result *apply_restore(struct server *s, uint64_t index, const 
         abort();
     res->index = index;
     replication_mark_outdated(s);
-    if (!restore_apply(&s->restoring, s->state, index, c, res, &s->state_index))
+    if (!restore_apply(&s->machine->restoring, s->state, index, c, res, &s->machine->state_index))
         return res;
     log_info("server", "the state was restored from a snapshot");
     if (s->leader) { /* they know of what is no more */
         server_stop_duties(s);
         server_start_duties(s);
-        replication_stop(s->replication);
-        s->replication = replication_start(s);
+        replication_stop(s);
+        replication_start(s);
     }
     return res;
 }
@@ -29,12 +42,12 @@ static struct fsm_result *apply_restore(struct server *s, uint64_t index, const 
 /* A state that skips an entry by itself would be another state. */
 static _Noreturn void refuse_entry(const struct server *s, uint64_t index, int r)
 {
-    if (r == -EBADMSG && s->o.data_dir)
+    if (r == -EBADMSG && s->o->data_dir)
         log_error(
             "server",
             "log entry %llu cannot be applied: %s. \"nomad operator raft repair %s\" shows how "
             "to go on without it",
-            (unsigned long long)index, strerror(-r), s->o.data_dir);
+            (unsigned long long)index, strerror(-r), s->o->data_dir);
     else
         log_error("server", "log entry %llu cannot be applied: %s", (unsigned long long)index,
                   r == -EPROTONOSUPPORT ? "written by a newer version" : strerror(-r));
@@ -45,7 +58,7 @@ static _Noreturn void refuse_entry(const struct server *s, uint64_t index, int r
 static bool has_changed_access(const struct server *s, const struct command *c)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    return c->type == CMD_RESTORE || server_access_index(snap) == s->state_index;
+    return c->type == CMD_RESTORE || server_access_index(snap) == s->machine->state_index;
 }
 
 static void on_apply(void *ctx, uint64_t index, uint64_t term, const void *entry, size_t n,
@@ -60,15 +73,15 @@ static void on_apply(void *ctx, uint64_t index, uint64_t term, const void *entry
         refuse_entry(s, index, r);
     s->env->latest = MAX(s->env->latest, c->now);
     /* A restored state may know of later changes than the log it came to. */
-    uint64_t next = MAX(index, s->state_index + 1);
+    uint64_t next = MAX(index, s->machine->state_index + 1);
     if (c->type == CMD_RESTORE) {
         res = apply_restore(s, next, c);
     } else {
-        restore_lapse(&s->restoring, c);
+        restore_lapse(&s->machine->restoring, c);
         fsm_apply(s->state, next, c, &res);
-        s->state_index = next;
+        s->machine->state_index = next;
     }
-    if (s->o.acl && s->raft && has_changed_access(s, c))
+    if (s->o->acl && s->raft && has_changed_access(s, c))
         raft_host_keep_applied(s->raft);
     *result = res;
     arena_free(a);
@@ -83,7 +96,7 @@ static void *on_snapshot_pin(void *ctx, uint64_t index, uint64_t term)
 {
     struct server *s = ctx;
     /* Half a restore is in no snapshot: the log has to keep its parts. */
-    return s->restoring.reader ? NULL : state_pin(s->state);
+    return s->machine->restoring.reader ? NULL : state_pin(s->state);
 }
 
 static int to_sink(void *arg, const void *p, size_t n)
@@ -117,9 +130,9 @@ static void on_image_install(void *ctx, uint64_t index, uint64_t term, void *ima
     struct server *s = ctx;
     state_install(s->state, image);
     state_reader_free(image);
-    restore_forget(&s->restoring);
+    restore_forget(&s->machine->restoring);
     cleanup_snap struct snap *snap = state_pin(s->state);
-    s->state_index = state_index(snap);
+    s->machine->state_index = state_index(snap);
 }
 
 const struct raft_host_callbacks server_machine = {
@@ -132,3 +145,13 @@ const struct raft_host_callbacks server_machine = {
     .image_install = on_image_install,
     .image_free = on_image_free,
 };
+
+uint64_t machine_state_index(const struct machine *m)
+{
+    return m->state_index;
+}
+
+struct restoring *machine_restore(struct machine *m)
+{
+    return &m->restoring;
+}

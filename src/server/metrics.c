@@ -1,22 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Figures for /v1/metrics, named as Nomad's. What the loop counts is copied a few times a second;
  * the rest is counted from the state on the caller's thread. */
+#include "server/cluster.h"
+#include "server/metrics.h"
+#include "server/controllers/heartbeat.h"
+#include "server/controllers/scheduling.h"
+#include "server/query.h"
+#include "server/regions/replicate.h"
 #include "server/server_internal.h"
 #include "server/snapshot_schedule.h"
+
+/* What only the loop can count. */
+struct server_figures {
+    struct scheduling_stats scheduling;
+    struct raft_host_stats raft;
+    struct replication_stats replication[OBJECT_KINDS_MAX];
+    size_t nodes;
+    bool leader;
+};
+
+struct metrics_copy {
+    pthread_mutex_t lock;
+    struct server_figures figures;
+};
+
+struct metrics_copy *metrics_copy_new(struct arena *a)
+{
+    struct metrics_copy *self = arena_new_of(a, struct metrics_copy);
+    if (self)
+        pthread_mutex_init(&self->lock, NULL);
+    return self;
+}
 
 void server_publish_figures(struct server *s)
 {
     struct server_figures f = {.nodes = heartbeat_active(s->heartbeat), .leader = s->leader};
     scheduling_stats(s->scheduling, &f.scheduling);
     raft_host_stats(s->raft, &f.raft);
-    replication_stats(s->replication, f.replication);
-    pthread_mutex_lock(&s->figures_lock);
-    s->figures = f;
-    pthread_mutex_unlock(&s->figures_lock);
+    replication_stats(s->replicator, f.replication);
+    pthread_mutex_lock(&s->metrics->lock);
+    s->metrics->figures = f;
+    pthread_mutex_unlock(&s->metrics->lock);
     nsec_t heard = s->leader            ? INT64_MAX
                    : !cluster_leader(s) ? 0
                                         : s->env->mono(s->env) - MAX(f.raft.last_contact, 0);
-    __atomic_store_n(&s->leader_heard, heard, __ATOMIC_RELAXED);
+    queries_set_leader_contact(s->queries, heard);
 }
 
 struct out {
@@ -57,9 +85,9 @@ static void replication_figures(const struct replication_stats *r, const struct 
 
 static void loop_figures(struct server *s, const struct out *o)
 {
-    pthread_mutex_lock(&s->figures_lock);
-    struct server_figures f = s->figures;
-    pthread_mutex_unlock(&s->figures_lock);
+    pthread_mutex_lock(&s->metrics->lock);
+    struct server_figures f = s->metrics->figures;
+    pthread_mutex_unlock(&s->metrics->lock);
     gauge(o, "nomad.nomad.broker.total_ready", (double)f.scheduling.ready);
     gauge(o, "nomad.nomad.broker.total_waiting", (double)f.scheduling.waiting);
     gauge(o, "nomad.nomad.broker.total_unacked", (double)f.scheduling.outstanding);

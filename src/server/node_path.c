@@ -4,7 +4,20 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "server/cluster.h"
 #include "server/server_internal.h"
+
+struct node_paths {
+    struct list searches;
+};
+
+struct node_paths *node_paths_new(struct arena *a)
+{
+    struct node_paths *self = arena_new_of(a, struct node_paths);
+    if (self)
+        list_init(&self->searches);
+    return self;
+}
 
 #define VALID NSEC_SEC /* agents move: what was found is for the call that waits */
 
@@ -53,11 +66,11 @@ static void ask(struct search *q, const char *address)
     if (!call)
         return;
     ((struct node_args *)call->args)->node_id = q->node;
-    rpc_common_of(call)->region = s->o.region;
+    rpc_common_of(call)->region = s->o->region;
     rpc_common_of(call)->allow_stale = true;
     *one = (struct question){.search = q, .call = call};
     snprintf(one->address, sizeof(one->address), "%s", address);
-    one->ask = rpc_wire_ask(s->o.wire, address, s->o.region, call, on_answered, one);
+    one->ask = rpc_wire_ask(s->o->wire, address, s->o->region, call, on_answered, one);
     if (!one->ask) {
         rpc_call_free(call);
         return;
@@ -75,10 +88,10 @@ static struct search *begin(struct server *s, const struct uuid *node)
     q->s = s;
     q->node = *node;
     q->begun = s->env->mono(s->env);
-    list_add_tail(&s->searches, &q->link);
+    list_add_tail(&s->node_paths->searches, &q->link);
     for (size_t i = 0; i < c->n; i++) {
         const char *address = cluster_address(s, &c->servers[i]);
-        if (!streq(address, s->o.rpc_addr))
+        if (!streq(address, s->o->rpc_addr))
             ask(q, address);
     }
     return q;
@@ -88,7 +101,7 @@ static struct search *current(struct server *s, const struct uuid *node)
 {
     struct search *found = NULL;
     nsec_t now = s->env->mono(s->env);
-    list_for_each_safe (it, &s->searches) {
+    list_for_each_safe (it, &s->node_paths->searches) {
         struct search *q = list_item(it, struct search, link);
         bool over = !q->open || q->address[0];
         if (now - q->begun > (over ? VALID : 10 * VALID))
@@ -112,6 +125,6 @@ int node_path(struct server *s, const struct uuid *node, const char **ret)
 
 void node_paths_free(struct server *s)
 {
-    while (!list_empty(&s->searches))
-        search_free(list_item(s->searches.next, struct search, link));
+    while (!list_empty(&s->node_paths->searches))
+        search_free(list_item(s->node_paths->searches.next, struct search, link));
 }

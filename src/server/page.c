@@ -6,6 +6,8 @@
 
 #include "base/name.h"
 #include "filter/filter.h"
+#include "server/access/access.h"
+#include "server/query.h"
 #include "server/server_internal.h"
 
 /* Rows are ordered by index, then namespace, then ID. A token is the position of a row. */

@@ -7,6 +7,20 @@
 
 #include "rpc/gate.h"
 #include "server/await.h"
+#include "server/write.h"
+
+struct queries {
+    struct list waiting;
+    nsec_t leader_heard; /* Access is atomic. */
+};
+
+struct queries *queries_new(struct arena *a)
+{
+    struct queries *self = arena_new_of(a, struct queries);
+    if (self)
+        list_init(&self->waiting);
+    return self;
+}
 
 enum { WAIT_MAX_S = 300, KEY_WAIT_S = 10 };
 
@@ -36,7 +50,7 @@ int read_error(struct rpc_call *call, int code, const char *fmt, ...)
 /* How old the answer may be. */
 static void fill_contact(const struct server *s, struct rpc_meta *m)
 {
-    nsec_t heard = __atomic_load_n(&s->leader_heard, __ATOMIC_RELAXED);
+    nsec_t heard = __atomic_load_n(&s->queries->leader_heard, __ATOMIC_RELAXED);
     bool leads = __atomic_load_n(&s->leader, __ATOMIC_ACQUIRE);
     m->known_leader = leads || heard;
     m->last_contact = leads || !heard ? 0 : MAX(s->env->mono(s->env) - heard, 0);
@@ -203,8 +217,8 @@ static void on_deadline(void *ctx)
 
 void server_end_waiting(struct server *s)
 {
-    while (!list_empty(&s->waiting))
-        give_up(list_item(s->waiting.next, struct waiting, link)->call);
+    while (!list_empty(&s->queries->waiting))
+        give_up(list_item(s->queries->waiting.next, struct waiting, link)->call);
 }
 
 static nsec_t wait_time(struct server *s, const struct rpc_common *c)
@@ -227,7 +241,7 @@ static void start_waiting(void *arg)
         return;
     }
     int r = state_watch(s->state, &w->watch, &w->key, min);
-    list_add_tail(&s->waiting, &w->link);
+    list_add_tail(&s->queries->waiting, &w->link);
     if (r == 0) {
         w->call->waiter = w;
         w->call->cancel = give_up;
@@ -257,7 +271,7 @@ static void hold(struct waiting how, nsec_t timeout, void (*timeout_cb)(void *ct
     }
     *w = how;
     w->watch.cb = on_change;
-    list_add_tail(&s->waiting, &w->link);
+    list_add_tail(&s->queries->waiting, &w->link);
     w->call->waiter = w;
     w->call->cancel = give_up;
     w->timer = s->env->timer(s->env, timeout, timeout_cb, w);
@@ -376,4 +390,9 @@ void server_read_news(struct server *s, struct rpc_call *call, server_read_cb re
 void server_read(struct server *s, struct rpc_call *call, server_read_cb read)
 {
     server_read_news(s, call, read, NULL);
+}
+
+void queries_set_leader_contact(struct queries *q, nsec_t when)
+{
+    __atomic_store_n(&q->leader_heard, when, __ATOMIC_RELAXED);
 }

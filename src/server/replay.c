@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "raft-io/snapshot.h"
+#include "server/machine.h"
 #include "server/server_internal.h"
 
 static int replay_snapshot(struct server *s, const char *dir, const struct raft_boot *boot,
@@ -44,6 +45,8 @@ static int replay_entry(struct server *s, const struct raft_entry *e, struct err
 int server_replay(const char *dir, const struct raft_boot *boot, uint64_t last_index,
                   struct state *state, struct err *err)
 {
+    static const struct server_options options;
+    cleanup_arena struct arena *a = arena_new(0);
     struct server_env env = {0};
     struct server s = {.state = state, .env = &env};
     const uint64_t end = boot->snap_index + boot->n_entries;
@@ -52,9 +55,11 @@ int server_replay(const char *dir, const struct raft_boot *boot, uint64_t last_i
                        "index %" PRIu64 " is not between the newest snapshot (%" PRIu64
                        ") and the end of the log (%" PRIu64 ")",
                        last_index, boot->snap_index, end);
+    if (!a || server_components_new(&s, a, &options) < 0)
+        return err_set(err, -ENOMEM, "out of memory");
     int r = boot->snap_index ? replay_snapshot(&s, dir, boot, err) : 0;
     for (size_t i = 0; r == 0 && i < last_index - boot->snap_index; i++)
         r = replay_entry(&s, boot->entries[i], err);
-    restore_forget(&s.restoring);
+    server_components_free(&s);
     return r;
 }

@@ -3,15 +3,30 @@
  * agent that a call is about, over the connection that agent keeps open. */
 #include <errno.h>
 
+#include "base/hash.h"
 #include "rpc/messages_access.h"
 #include "rpc/route.h"
 #include "server/access/login.h"
+#include "server/cluster.h"
+#include "server/methods/variable_sent.h"
 #include "server/node_path.h"
 #include "server/access/node_auth.h"
 #include "server/access/proxy_token.h"
 #include "server/regions/regions.h"
 #include "server/regions/replicate.h"
+#include "server/route.h"
 #include "server/server_internal.h"
+
+struct routing {
+    struct rpc_router router;
+    struct map node_conns;  /* A struct node_conn for each node ID. */
+    struct uuid local_node; /* The client in this process, or zero. */
+};
+
+struct routing *routing_new(struct arena *a)
+{
+    return arena_new_of(a, struct routing);
+}
 
 /* ---- which connection leads to which client agent ---- */
 
@@ -23,7 +38,7 @@ struct node_conn {
 
 static void conn_free(struct server *s, struct node_conn *c)
 {
-    map_del(&s->node_conns, uuid_key(&c->id));
+    map_del(&s->routing->node_conns, uuid_key(&c->id));
     rpc_peer_unref(c->peer);
     free(c);
 }
@@ -31,12 +46,12 @@ static void conn_free(struct server *s, struct node_conn *c)
 /* The newest connection wins. */
 static void remember(struct server *s, const struct node *n, struct rpc_peer *peer)
 {
-    struct node_conn *c = map_get(&s->node_conns, uuid_key(&n->id));
+    struct node_conn *c = map_get(&s->routing->node_conns, uuid_key(&n->id));
     if (!c) {
         if (!(c = calloc(1, sizeof(*c))))
             return;
         c->id = n->id;
-        if (map_put(&s->node_conns, uuid_key(&c->id), c, NULL) < 0) {
+        if (map_put(&s->routing->node_conns, uuid_key(&c->id), c, NULL) < 0) {
             free(c);
             return;
         }
@@ -50,7 +65,7 @@ static void remember(struct server *s, const struct node *n, struct rpc_peer *pe
 
 static struct rpc_peer *conn_of(struct server *s, const struct uuid *id)
 {
-    struct node_conn *c = map_get(&s->node_conns, uuid_key(id));
+    struct node_conn *c = map_get(&s->routing->node_conns, uuid_key(id));
     if (!c)
         return NULL;
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -63,7 +78,7 @@ static struct rpc_peer *conn_of(struct server *s, const struct uuid *id)
 
 bool server_has_node(struct server *s, const struct uuid *id)
 {
-    return uuid_eq(id, &s->local_node) || conn_of(s, id);
+    return uuid_eq(id, &s->routing->local_node) || conn_of(s, id);
 }
 
 bool server_is_proxy_check(struct server *s, struct rpc_call *call)
@@ -77,12 +92,12 @@ void server_forget_nodes(struct server *s)
 {
     size_t i = 0;
     struct map_slot *slot;
-    while ((slot = map_next(&s->node_conns, &i))) {
+    while ((slot = map_next(&s->routing->node_conns, &i))) {
         struct node_conn *c = slot->value;
         rpc_peer_unref(c->peer);
         free(c);
     }
-    map_free(&s->node_conns);
+    map_free(&s->routing->node_conns);
 }
 
 /* ---- what a call is about ---- */
@@ -103,7 +118,7 @@ static int node_meant(struct server *s, const struct rpc_call *call, struct uuid
         err_set(err, 0, "Unknown node \"%s\"", UUID_Z(node_id));
         return 404;
     }
-    *ret = a ? a->node_id : node_id ? *node_id : s->local_node;
+    *ret = a ? a->node_id : node_id ? *node_id : s->routing->local_node;
     return 0;
 }
 
@@ -138,14 +153,14 @@ static const char *region_of(const struct server *s, const struct rpc_call *call
 {
     const char *asked = ((const struct rpc_common *)call->args)->region;
     bool global = call->method->flags & RPC_GLOBAL || login_is_global(s, call);
-    if (!isempty(s->o.authoritative_region) && (global || is_of_global_tokens(s, call)))
-        return s->o.authoritative_region;
-    return isempty(asked) ? s->o.region : asked;
+    if (!isempty(s->o->authoritative_region) && (global || is_of_global_tokens(s, call)))
+        return s->o->authoritative_region;
+    return isempty(asked) ? s->o->region : asked;
 }
 
 static bool is_ours(const struct server *s, const struct rpc_call *call)
 {
-    return streq(region_of(s, call), s->o.region);
+    return streq(region_of(s, call), s->o->region);
 }
 
 /* ---- the router ---- */
@@ -159,7 +174,7 @@ static bool tokens_are_outdated(const struct server *s, const struct rpc_call *c
     const bool ignores_tokens =
         m->capability == CAP_SERVER ||
         (m->capability == CAP_NONE && m->flags & (RPC_AGENT | RPC_SELF | RPC_CLIENT));
-    if (!s->o.acl || ignores_tokens)
+    if (!s->o->acl || ignores_tokens)
         return false;
     if (__atomic_load_n(&s->leader, __ATOMIC_ACQUIRE))
         return m->capability != CAP_NODE_SELF && replication_is_outdated(s);
@@ -184,11 +199,11 @@ static bool here(void *ctx, const struct rpc_call *call)
     if (!isempty(server_meant(call)))
         return false;
     if (call->method->flags & RPC_CLIENT)
-        return !uuid_is_zero(&s->local_node) && node_meant(s, call, &node, &err) == 0 &&
-               uuid_eq(&node, &s->local_node);
+        return !uuid_is_zero(&s->routing->local_node) && node_meant(s, call, &node, &err) == 0 &&
+               uuid_eq(&node, &s->routing->local_node);
     bool any_server = !(call->method->flags & RPC_WRITE) && c->allow_stale;
-    return any_server || (__atomic_load_n(&s->leader, __ATOMIC_ACQUIRE) &&
-                          !__atomic_load_n(&s->handing_over, __ATOMIC_ACQUIRE));
+    return any_server ||
+           (__atomic_load_n(&s->leader, __ATOMIC_ACQUIRE) && !cluster_is_transferring(s->cluster));
 }
 
 static enum rpc_where nowhere(struct rpc_call *call, int code, const char *text)
@@ -207,7 +222,7 @@ static enum rpc_where to_leader(struct server *s, struct rpc_call *call, struct 
     ret->address = cluster_leader(s);
     if (!ret->address) /* a member may lead; one that does not says so at once */
         ret->address = cluster_member(s);
-    return ret->address && !streq(ret->address, s->o.rpc_addr) ? RPC_SERVER : RPC_WAIT;
+    return ret->address && !streq(ret->address, s->o->rpc_addr) ? RPC_SERVER : RPC_WAIT;
 }
 
 /* The agent keeps its connection to another server. */
@@ -231,7 +246,7 @@ static enum rpc_where to_region(struct server *s, struct rpc_call *call, const c
     ret->is_redirected = !streq(rpc_common_of(call)->region, region);
     rpc_common_of(call)->region = region;
     /* Certificates ignore case, so gossip could lead such a call back here again and again. */
-    ret->address = strcasecmp(region, s->o.region) ? regions_server(s->regions, region) : NULL;
+    ret->address = strcasecmp(region, s->o->region) ? regions_server(s->regions, region) : NULL;
     ret->region = region;
     ret->abroad = true;
     return ret->address ? RPC_SERVER : nowhere(call, 500, "No path to region");
@@ -253,12 +268,12 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
         nowhere(call, 503, "this server is still catching up: try again");
         return RPC_WAIT;
     }
-    ret->region = s->o.region;
+    ret->region = s->o->region;
     if (!isempty(server_meant(call))) {
         ret->address = cluster_find(s, server_meant(call));
         if (!ret->address)
             return nowhere(call, 404, "unknown Nomad server");
-        return streq(ret->address, s->o.rpc_addr) ? RPC_HERE : RPC_SERVER;
+        return streq(ret->address, s->o->rpc_addr) ? RPC_HERE : RPC_SERVER;
     }
     if (!(flags & RPC_CLIENT))
         return to_leader(s, call, ret);
@@ -300,18 +315,18 @@ static void served(void *ctx, struct rpc_call *call)
 
 void server_route(struct server *s, struct rpc_wire *wire)
 {
-    s->router = (struct rpc_router){.wire = wire,
-                                    .forwards = true,
-                                    .ctx = s,
-                                    .here = here,
-                                    .find = find,
-                                    .leaves = server_seal_call,
-                                    .answered = server_open_answer,
-                                    .served = served};
-    rpc_table_route(s->rpc, &s->router);
+    s->routing->router = (struct rpc_router){.wire = wire,
+                                             .forwards = true,
+                                             .ctx = s,
+                                             .here = here,
+                                             .find = find,
+                                             .leaves = server_seal_call,
+                                             .answered = server_open_answer,
+                                             .served = served};
+    rpc_table_route(s->rpc, &s->routing->router);
 }
 
 void server_set_local_node(struct server *s, const struct uuid *id)
 {
-    s->local_node = *id;
+    s->routing->local_node = *id;
 }

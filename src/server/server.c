@@ -7,18 +7,49 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "raft-io/raft_net.h"
 #include "sched/sched.h"
+#include "server/cluster.h"
+#include "server/endpoints.h"
 #include "server/events/event_feed.h"
 #include "server/access/login.h"
+#include "server/keys/kek_sharing.h"
+#include "server/keys/rotation.h"
+#include "server/leader.h"
+#include "server/machine.h"
+#include "server/methods/event_endpoint.h"
+#include "server/methods/report_endpoint.h"
+#include "server/metrics.h"
 #include "server/node_path.h"
 #include "server/keys/kek_store.h"
+#include "server/query.h"
 #include "server/regions/region_round.h"
 #include "server/regions/regions.h"
 #include "server/regions/replicate.h"
+#include "server/route.h"
 #include "server/server_internal.h"
 #include "server/keys/signing.h"
 #include "server/snapshot_schedule.h"
+#include "server/uv_env.h"
 #include "server/volumes/volume_work.h"
+
+/* A server together with the state that only its creation and shutdown need. */
+struct hosted_server {
+    struct server server;
+    struct arena *arena; /* This holds the struct itself and the components. */
+    struct uv_env *uv_env;
+    struct env_timer *reclaim_timer;
+    uint64_t seen_index, trimmed_index; /* when the heap was trimmed last */
+    nsec_t quiet_since;                 /* monotonic */
+    struct env_timer *close_timer;      /* keeps the loop running until the threads have answered */
+    void (*closed_cb)(void *ctx);
+    void *closed_ctx;
+};
+
+static struct hosted_server *host_of(struct server *s)
+{
+    return container_of(s, struct hosted_server, server);
+}
 
 /* --- the log's side --- */
 
@@ -30,10 +61,10 @@ static void on_leader_changed(void *ctx, bool is_leader, uint64_t term)
     __atomic_store_n(&s->leader, is_leader, __ATOMIC_RELEASE);
     cluster_reset(s);
     log_info("server", is_leader ? "cluster leadership acquired" : "cluster leadership lost");
-    s->replication = replication_stop(s->replication);
+    replication_stop(s);
     if (is_leader) {
         server_start_duties(s);
-        s->replication = replication_start(s);
+        replication_start(s);
     } else {
         server_stop_duties(s);
     }
@@ -79,11 +110,12 @@ static void tidy_when_quiet(struct server *s)
 {
     uint64_t applied = raft_host_applied(s->raft);
     nsec_t now = s->env->mono(s->env);
-    if (applied != s->seen_index) {
-        s->seen_index = applied;
-        s->quiet_since = now;
-    } else if (s->trimmed_index != applied && now - s->quiet_since > 2 * NSEC_SEC) {
-        s->trimmed_index = applied;
+    if (applied != host_of(s)->seen_index) {
+        host_of(s)->seen_index = applied;
+        host_of(s)->quiet_since = now;
+    } else if (host_of(s)->trimmed_index != applied &&
+               now - host_of(s)->quiet_since > 2 * NSEC_SEC) {
+        host_of(s)->trimmed_index = applied;
         malloc_trim(0);
         raft_host_rest(s->raft);
     }
@@ -96,7 +128,7 @@ static void reclaim(void *ctx)
     server_publish_figures(s);
     if (!more)
         tidy_when_quiet(s);
-    s->reclaim_timer = s->env->timer(s->env, more ? 0 : NSEC_SEC / 10, reclaim, s);
+    host_of(s)->reclaim_timer = s->env->timer(s->env, more ? 0 : NSEC_SEC / 10, reclaim, s);
 }
 
 /* --- life --- */
@@ -104,24 +136,19 @@ static void reclaim(void *ctx)
 static struct net_stream *dial_raft(void *ctx, const char *address)
 {
     struct server *s = ctx;
-    return rpc_wire_dial(s->o.wire, address, s->o.region, NET_RAFT);
+    return rpc_wire_dial(s->o->wire, address, s->o->region, NET_RAFT);
 }
 
 void server_take_raft(void *server, struct net_stream *stream, const void *p, size_t n)
 {
     struct server *s = server;
-    if (s->raft_net && rpc_wire_is_server(s->o.wire, stream->peer, s->o.region)) {
+    if (s->raft_net && rpc_wire_is_server(s->o->wire, stream->peer, s->o->region)) {
         raft_net_take(s->raft_net, stream, p, n);
         return;
     }
     log_warn("server", "%s wants to share the log and %s", stream->peer->text,
              s->raft_net ? "has no certificate of a server" : "this server keeps none");
     net_reset(stream);
-}
-
-nsec_t server_heartbeat(const struct server *s)
-{
-    return 100 * NSEC_MSEC * MAX(s->o.raft_multiplier, 1);
 }
 
 static int open_raft(struct server *s, struct err *err)
@@ -132,26 +159,26 @@ static int open_raft(struct server *s, struct err *err)
     struct raft_transport transport;
     struct raft_host_callbacks cb = server_machine;
     cb.leader_changed = on_leader_changed;
-    if (s->o.data_dir) {
-        snprintf(dir, sizeof(dir), "%s/raft/peers.json", s->o.data_dir);
+    if (s->o->data_dir) {
+        snprintf(dir, sizeof(dir), "%s/raft/peers.json", s->o->data_dir);
         if (access(dir, F_OK) == 0)
             return err_set(err, -EINVAL,
                            "%s is not read here: use `nomad operator raft recover`, then remove it",
                            dir);
-        snprintf(dir, sizeof(dir), "%s/raft", s->o.data_dir);
+        snprintf(dir, sizeof(dir), "%s/raft", s->o->data_dir);
         ro.dir = dir;
         const struct raft_net_options no = {
-            .net = s->o.net, .address = s->o.rpc_addr, .dial = dial_raft, .ctx = s};
+            .net = s->o->net, .address = s->o->rpc_addr, .dial = dial_raft, .ctx = s};
         if (!(s->raft_net = raft_net_new(&no)))
             return err_set(err, -ENOMEM, "out of memory");
         transport = raft_net_transport(s->raft_net);
         ro.transport = &transport;
     }
-    if (!s->o.data_dir || s->o.bootstrap_expect == 1) {
+    if (!s->o->data_dir || s->o->bootstrap_expect == 1) {
         ro.bootstrap.n = 1;
         ro.bootstrap.servers[0] = (struct raft_server){.voter = true};
         snprintf(ro.bootstrap.servers[0].address, sizeof(ro.bootstrap.servers[0].address), "%s",
-                 s->o.rpc_addr);
+                 s->o->rpc_addr);
     }
     int r = raft_host_open(s->loop, &ro, &cb, s, &s->raft, err);
     if (r < 0 || !s->raft_net)
@@ -178,31 +205,28 @@ void server_declare_methods(struct rpc_table *rpc)
 static void closing_took_an_hour(void *ctx)
 {
     struct server *s = ctx;
-    s->close_timer = s->env->timer(s->env, NSEC_HOUR, closing_took_an_hour, s);
+    host_of(s)->close_timer = s->env->timer(s->env, NSEC_HOUR, closing_took_an_hour, s);
 }
 
 static void duties_freed(void *ctx)
 {
     struct server *s = ctx;
-    if (s->signing || snapshot_schedule_is_busy(s->snapshots)) {
+    if (signer_add_pending(s->signer, 0) || snapshot_schedule_is_busy(s->snapshots)) {
         s->env->timer(s->env, 10 * NSEC_MSEC, duties_freed, s);
         return;
     }
-    s->env->cancel(s->env, s->close_timer);
-    void (*cb)(void *) = s->closed_cb;
-    void *cb_ctx = s->closed_ctx;
+    s->env->cancel(s->env, host_of(s)->close_timer);
+    void (*cb)(void *) = host_of(s)->closed_cb;
+    void *cb_ctx = host_of(s)->closed_ctx;
     server_forget_nodes(s);
     snapshot_schedule_free(s->snapshots);
-    uv_env_free(s->uv_env);
+    uv_env_free(host_of(s)->uv_env);
     while (state_reclaim(s->state))
         ;
-    restore_forget(&s->restoring);
+    server_components_free(s);
     state_free(s->state);
     keyring_free(s->keys);
-    free((void *)(uintptr_t)s->key_care.dir);
-    pthread_mutex_destroy(&s->figures_lock);
-    access_cache_free(&s->access);
-    free(s);
+    arena_free(host_of(s)->arena);
     cb(cb_ctx);
 }
 
@@ -215,11 +239,11 @@ static void raft_closed(void *ctx)
 void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx)
 {
     s->closing = true;
-    s->closed_cb = closed_cb;
-    s->closed_ctx = ctx;
-    if (s->reclaim_timer)
-        s->env->cancel(s->env, s->reclaim_timer);
-    s->close_timer = s->env->timer(s->env, NSEC_HOUR, closing_took_an_hour, s);
+    host_of(s)->closed_cb = closed_cb;
+    host_of(s)->closed_ctx = ctx;
+    if (host_of(s)->reclaim_timer)
+        s->env->cancel(s->env, host_of(s)->reclaim_timer);
+    host_of(s)->close_timer = s->env->timer(s->env, NSEC_HOUR, closing_took_an_hour, s);
     snapshot_schedule_stop(s->snapshots);
     server_end_waiting(s);
     server_end_reports(s);
@@ -234,7 +258,7 @@ void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx)
     if (s->leader) {
         s->leader = false;
         server_stop_duties(s);
-        s->replication = replication_stop(s->replication);
+        replication_stop(s);
     }
     if (!s->raft) { /* half-built */
         s->raft_net = raft_net_free(s->raft_net);
@@ -250,17 +274,17 @@ static int open_keys(struct server *s, struct err *err)
     char dir[4096];
     if (!(s->keys = keyring_new(true)))
         return err_set(err, -ENOMEM, "out of memory");
-    if (!s->o.data_dir)
+    if (!s->o->data_dir)
         return 0;
-    snprintf(dir, sizeof(dir), "%s/keys", s->o.data_dir);
-    s->key_care.dir = strdup(dir);
-    return s->key_care.dir ? outer_keys_load(dir, s->keys, err)
-                           : err_set(err, -ENOMEM, "out of memory");
+    snprintf(dir, sizeof(dir), "%s/keys", s->o->data_dir);
+    s->key_care->dir = arena_strdup(host_of(s)->arena, dir);
+    return s->key_care->dir ? outer_keys_load(dir, s->keys, err)
+                            : err_set(err, -ENOMEM, "out of memory");
 }
 
 static int make_parts(struct server *s, struct err *err)
 {
-    s->env = uv_env_get(s->uv_env);
+    s->env = uv_env_get(host_of(s)->uv_env);
     s->env->propose = env_propose;
     s->env->confirm = env_confirm;
     s->env->owner = s;
@@ -279,21 +303,16 @@ static void nobody_waits(void *ctx unused_arg)
 int server_new(uv_loop_t *loop, struct rpc_table *rpc, const struct server_options *o,
                struct server **ret, struct err *err)
 {
-    struct server *s = calloc(1, sizeof(*s));
-    if (!s || !(s->state = state_new()) || !(s->uv_env = uv_env_new(loop, rpc))) {
-        if (s)
-            state_free(s->state);
-        free(s);
+    struct arena *a = arena_new(0);
+    struct hosted_server *host = a ? arena_new_of(a, struct hosted_server) : NULL;
+    struct server *s = host ? &host->server : NULL;
+    if (!s || server_components_new(s, a, o) < 0 || !(s->state = state_new()) ||
+        !(host->uv_env = uv_env_new(loop, rpc))) {
+        state_free(s ? s->state : NULL);
+        arena_free(a);
         return err_set(err, -ENOMEM, "starting the server: out of memory");
     }
-    s->o = *o;
-    list_init(&s->waiting);
-    list_init(&s->reports);
-    list_init(&s->searches);
-    list_init(&s->volume_works);
-    list_init(&s->rounds);
-    pthread_mutex_init(&s->figures_lock, NULL);
-    access_cache_init(&s->access);
+    host->arena = a;
     replication_mark_outdated(s);
     s->loop = loop;
     s->rpc = rpc;
@@ -303,7 +322,7 @@ int server_new(uv_loop_t *loop, struct rpc_table *rpc, const struct server_optio
         return err_wrap(err, r, "starting the server");
     }
     register_methods(rpc, s);
-    s->reclaim_timer = s->env->timer(s->env, NSEC_SEC / 10, reclaim, s);
+    host_of(s)->reclaim_timer = s->env->timer(s->env, NSEC_SEC / 10, reclaim, s);
     *ret = s;
     return 0;
 }
@@ -316,13 +335,4 @@ bool server_is_leader(const struct server *s)
 bool server_knows_leader(const struct server *s)
 {
     return cluster_leader(s);
-}
-
-int server_addresses(const struct server *s, struct arena *a, struct strs *ret)
-{
-    const struct raft_config *c = s->raft ? raft_host_configuration(s->raft) : NULL;
-    int r = 0;
-    for (size_t i = 0; r == 0 && c && i < c->n; i++)
-        r = strs_add(a, ret, arena_strdup(a, cluster_address(s, &c->servers[i])));
-    return r < 0 || ret->n ? r : strs_add(a, ret, s->o.rpc_addr);
 }

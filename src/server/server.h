@@ -7,6 +7,7 @@
 #include "base/metric.h"
 #include "model/cluster.h"
 #include "rpc/wire.h"
+#include "server/settings.h"
 
 struct job;
 struct server;
@@ -16,14 +17,9 @@ struct server;
 enum introduction { INTRODUCTION_NONE, INTRODUCTION_WARN, INTRODUCTION_STRICT };
 extern const struct enum_def introduction_texts;
 
-/* The leader saves a snapshot to `directory` every `interval`, and keeps `retain` of them. */
-struct snapshot_options {
-    const char *directory; /* NULL or "": none are saved */
-    nsec_t interval;
-    int64_t retain;
-};
-
+/* The server borrows this struct and everything that it points to. */
 struct server_options {
+    const struct server_settings *settings; /* NULL selects the defaults. */
     const char *region, *datacenter, *name; /* borrowed for the server's lifetime */
     const char *data_dir; /* raft's files live below; NULL: memory only, and no other server */
     const char *rpc_addr; /* "ip:port", told to clients and other servers */
@@ -39,46 +35,21 @@ struct server_options {
         uint16_t port;         /* 0: gossip is kept out */
         const char *encrypt;   /* base64; the first key of a new keyring; NULL: none */
     } gossip;
-    struct autopilot_config autopilot;     /* of a new cluster; all zero: the defaults */
-    struct scheduler_config scheduler;     /* likewise */
-    int64_t raft_multiplier;               /* of the times by which servers miss each other; 0: 1 */
-    nsec_t heartbeat_ttl, heartbeat_grace; /* 0: 10 s */
-    int64_t max_heartbeats_per_second;     /* 0: 50 */
-    nsec_t failover_heartbeat_ttl;         /* 0: 5 min */
-    int64_t mass_loss_share; /* percent of the nodes; 0: work is always moved (heartbeat.h) */
-    nsec_t mass_loss_window;
-    /* When what has ended is forgotten (server/controllers/garbage.h). 0: Nomad's 1 h, 24 h, 5 min,
-     * 4 h, 1 h, 24 h, 1 h; and 50000 objects. */
-    nsec_t eval_gc_threshold, batch_eval_gc_threshold, job_gc_interval, job_gc_threshold,
-        deployment_gc_threshold, node_gc_threshold, token_gc_threshold;
-    int64_t gc_max_ended;
-    nsec_t root_key_rotation_threshold, root_key_gc_threshold; /* 0: 720 h, 1 h */
-    struct snapshot_options snapshot;
+    struct autopilot_config autopilot; /* of a new cluster; all zero: the defaults */
+    struct scheduler_config scheduler; /* likewise */
     int64_t job_max_source_size;
-    int64_t job_max_count;                          /* allocations a job may ask for; 0: no limit */
-    int64_t job_default_priority, job_max_priority; /* 0: 50, 100 */
-    int64_t job_tracked_versions;                   /* 0: 6 */
     /* Adds what clients would refuse of a job and what they lack for it. Any thread, -ENOMEM. NULL:
      * jobs are judged by their own rules alone. */
     int (*check_job)(struct arena *a, const struct job *j, struct strs *errors,
                      struct strs *warnings);
     const char *version, *release; /* agent/version.h */
-    const char *oidc_issuer;       /* URL by which others reach /.well-known; NULL: they do not */
     bool acl;                      /* who calls needs a token */
     nsec_t token_min_ttl, token_max_ttl;
     const char *replication_token;    /* of that region, to copy them; or NULL */
     const char *authoritative_region; /* where policies and global tokens are made; NULL: here */
-    bool services_without_consul;     /* those that mean it are kept here */
-    struct {
-        int32_t enforcement; /* of introductions, when a node comes that is not known */
-        nsec_t ttl, max_ttl; /* of their tokens */
-    } introduction;
+    int32_t introduction;             /* enum introduction, for nodes that are not known yet */
     const struct identity *consul_identity; /* of tasks with a consul block; NULL: none is given */
     struct objs vault_identities; /* identity: "vault_<cluster>" of each Vault that jobs may use */
-    bool events;                  /* there is an event stream, */
-    int64_t event_buffer_size;    /* with so many changes for who comes later */
-    bool legacy_clients; /* client agents that do not send their secret (Nomad before 1.6) may stay
-                          */
 };
 
 /* Opens log and state and registers the methods in `rpc`. */

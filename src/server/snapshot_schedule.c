@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "server/cluster.h"
 #include "server/server_internal.h"
 #include "server/snapshot_files.h"
 
@@ -119,7 +120,7 @@ static void on_tick(void *ctx)
 
 int snapshot_schedule_start(struct server *s)
 {
-    const struct snapshot_options *o = &s->o.snapshot;
+    const struct snapshot_options *o = &s->settings->snapshot;
     if (isempty(o->directory))
         return 0;
     struct snapshot_schedule *x = calloc(1, sizeof(*x));
@@ -128,9 +129,9 @@ int snapshot_schedule_start(struct server *s)
     x->s = s;
     x->dir = (struct snapshot_dir){.fs = &raft_fs_real,
                                    .path = o->directory,
-                                   .region = s->o.region,
+                                   .region = s->o->region,
                                    .retain = (size_t)o->retain,
-                                   .data_dir = s->o.data_dir};
+                                   .data_dir = s->o->data_dir};
     x->interval = o->interval;
     x->started = s->env->now(s->env);
     x->timer = s->env->timer(s->env, TICK, on_tick, x);

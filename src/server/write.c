@@ -2,8 +2,20 @@
 /* Commands through the log, for calls and for the server's own duties. */
 #include <errno.h>
 
+#include "base/hash.h"
 #include "server/apply/command_cost.h"
 #include "server/server_internal.h"
+#include "server/write.h"
+
+struct writes {
+    struct map loads;          /* A struct write_load for each namespace. */
+    struct map incoming_nodes; /* A struct incoming_node for each node ID. */
+};
+
+struct writes *writes_new(struct arena *a)
+{
+    return arena_new_of(a, struct writes);
+}
 
 /* Entries are applied in order, so those of one namespace that wait delay all later ones. */
 enum { LOAD_MAX_MIB = 64, JOB_BUCKETS = 64 };
@@ -39,7 +51,7 @@ struct writing {
 static int reserve_node(struct writing *w, const struct node *n)
 {
     struct incoming_node *in =
-        map_get_or_create(&w->s->incoming_nodes, UUID_Z(&n->id), sizeof(*in));
+        map_get_or_create(&w->s->writes->incoming_nodes, UUID_Z(&n->id), sizeof(*in));
     if (!in)
         return -ENOMEM;
     if (in->count && !uuid_eq(&in->secret, &n->secret_id))
@@ -51,7 +63,7 @@ static int reserve_node(struct writing *w, const struct node *n)
 
 static void release_node(const struct writing *w)
 {
-    struct map *all = &w->s->incoming_nodes;
+    struct map *all = &w->s->writes->incoming_nodes;
     const struct uuid_text id = uuid_text(&w->node);
     struct incoming_node *in = map_get(all, str_of(id.z));
     if (--in->count == 0)
@@ -68,7 +80,8 @@ static int add_load(struct writing *w, const struct command *c)
     if (!cost.ns)
         return 0;
     const size_t size = strlen(cost.ns) + 1;
-    struct write_load *load = map_get_or_create(&w->s->write_loads, cost.ns, sizeof(*load) + size);
+    struct write_load *load =
+        map_get_or_create(&w->s->writes->loads, cost.ns, sizeof(*load) + size);
     if (!load)
         return -ENOMEM;
     const struct str id = str_of(nonull(cost.job_id));
@@ -97,9 +110,9 @@ static void remove_load(const struct writing *w)
         w->incoming->largest = 0;
     if (!w->load || (w->load->bytes -= w->cost) > 0)
         return;
-    free(map_del(&w->s->write_loads, str_of(w->load->ns)));
-    if (!w->s->write_loads.n)
-        map_free(&w->s->write_loads);
+    free(map_del(&w->s->writes->loads, str_of(w->load->ns)));
+    if (!w->s->writes->loads.n)
+        map_free(&w->s->writes->loads);
 }
 
 nsec_t server_stamp(struct server *s)
@@ -149,7 +162,7 @@ static void refuse(const struct server *s, struct rpc_call *call, int r)
         rpc_fail(call, 503,
                  "the disk of server %s is full: make room on the file system of %s, then try "
                  "again. Until then nothing can be changed; what runs goes on",
-                 nonull(s->o.name), nonull(s->o.data_dir));
+                 nonull(s->o->name), nonull(s->o->data_dir));
     else
         server_refuse(call, r);
 }

@@ -264,12 +264,13 @@ int main(int argc, char **argv)
     struct err err = {0};
     struct server *server;
     const char *address = "127.0.0.1";
-    const struct server_options o = {.region = "global",
-                                     .datacenter = "dc1",
-                                     .name = "bench",
-                                     .rpc_addr = "127.0.0.1:4647",
-                                     .heartbeat_ttl = NSEC_HOUR,
-                                     .version = "0"};
+    static const struct server_settings settings = {.min_heartbeat_ttl = NSEC_HOUR};
+    static const struct server_options o = {.region = "global",
+                                            .datacenter = "dc1",
+                                            .name = "bench",
+                                            .rpc_addr = "127.0.0.1:4647",
+                                            .settings = &settings,
+                                            .version = "0"};
     if (argc > 1)
         allocs = strtoul(argv[1], NULL, 10);
     if (argc > 2)

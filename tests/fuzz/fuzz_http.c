@@ -128,12 +128,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct err err;
     struct server *server;
     bool closed = false;
-    const struct server_options o = {.region = "global",
-                                     .datacenter = "dc1",
-                                     .name = "fuzz",
-                                     .rpc_addr = "127.0.0.1:4647",
-                                     .heartbeat_ttl = NSEC_HOUR,
-                                     .version = "0"};
+    static const struct server_settings settings = {.min_heartbeat_ttl = NSEC_HOUR};
+    static const struct server_options o = {.region = "global",
+                                            .datacenter = "dc1",
+                                            .name = "fuzz",
+                                            .rpc_addr = "127.0.0.1:4647",
+                                            .settings = &settings,
+                                            .version = "0"};
     uv_loop_init(&loop);
     struct rpc_table *rpc = rpc_table_new(&loop);
     if (server_new(&loop, rpc, &o, &server, &err) < 0)

@@ -5,9 +5,25 @@
 #include <stdio.h>
 
 #include "rpc/gate.h"
+#include "server/access/node_auth.h"
 #include "server/server_internal.h"
 #include "server/keys/signing.h"
 #include "server/access/subject.h"
+
+struct access_cache {
+    pthread_mutex_t lock;
+    struct map known;     /* A struct known for each accessor ID. */
+    struct map nodes;     /* A struct known_node for each node secret. */
+    uint64_t rules_index; /* The index of the policies and roles that `known` was built from. */
+};
+
+struct access_cache *access_cache_new(struct arena *a)
+{
+    struct access_cache *self = arena_new_of(a, struct access_cache);
+    if (self)
+        pthread_mutex_init(&self->lock, NULL);
+    return self;
+}
 
 enum { KNOWN_MAX = 10000 };
 
@@ -22,12 +38,6 @@ struct known_node {
 
 /* --- what was decided before --- */
 
-void access_cache_init(struct access_cache *c)
-{
-    *c = (struct access_cache){0};
-    pthread_mutex_init(&c->lock, NULL);
-}
-
 static void forget(struct access_cache *c)
 {
     size_t i = 0;
@@ -41,19 +51,10 @@ static void forget(struct access_cache *c)
     c->known = (struct map){0};
 }
 
-void access_cache_free(struct access_cache *c)
+void access_cache_clear(struct access_cache *c)
 {
-    size_t i = 0;
-    struct map_slot *slot;
-    while ((slot = map_next(&c->nodes, &i)))
-        free(slot->value);
-    map_free(&c->nodes);
-    i = 0;
-    while ((slot = map_next(&c->proofs, &i)))
-        free(slot->value);
-    map_free(&c->proofs);
+    map_free_with_values(&c->nodes);
     forget(c);
-    pthread_mutex_destroy(&c->lock);
 }
 
 static uint64_t rules_index(const struct snap *snap)
@@ -148,14 +149,14 @@ struct acl *server_acl_of(struct server *s, const struct snap *snap, const struc
     struct strs names = {0};
     if (streq(t->type, "management"))
         return &acl_management;
-    struct acl *acl = look_up(&s->access, rules, t);
+    struct acl *acl = look_up(s->access, rules, t);
     if (acl)
         return acl;
     cleanup_arena struct arena *a = arena_new(0);
     if (!a || server_policies_of(snap, a, t, &names) < 0 ||
         !(acl = compile(snap, a, &names, !uuid_is_zero(&t->accessor_id))))
         return NULL;
-    keep(&s->access, rules, t, acl);
+    keep(s->access, rules, t, acl);
     return acl;
 }
 
@@ -283,7 +284,7 @@ static int identify(struct server *s, const struct snap *snap, struct rpc_call *
         if (uuid_parse(str_of(text), &secret) < 0)
             return refuse(call, "Permission denied: ACL token is invalid");
         if (!(t = state_get_token_by_secret(snap, &secret))) {
-            const struct node *n = node_of_secret(&s->access, snap, &secret);
+            const struct node *n = node_of_secret(s->access, snap, &secret);
             return n ? take_node(call, &n->id)
                      : refuse(call, "Permission denied: ACL token not found");
         }
@@ -308,7 +309,7 @@ static struct uuid calling_node(struct server *s, const struct snap *snap, struc
     if (jwt_is_token(token))
         (void)server_find_bearer(s, snap, call->arena, token, &w, &id, NULL);
     else if (uuid_parse(token, &secret) == 0 && !uuid_is_zero(&secret) &&
-             (n = node_of_secret(&s->access, snap, &secret)))
+             (n = node_of_secret(s->access, snap, &secret)))
         id = n->id;
     return id;
 }
@@ -333,7 +334,7 @@ static int admit_server(const struct server *s, struct rpc_call *call)
 {
     const struct net_peer *peer = call->from ? rpc_peer_net(call->from) : NULL;
     call->acl = acl_unref(call->acl);
-    return peer && rpc_wire_is_server(s->o.wire, peer, s->o.region)
+    return peer && rpc_wire_is_server(s->o->wire, peer, s->o->region)
                ? 0
                : refuse(call, "Permission denied: it needs a server's certificate");
 }
@@ -344,7 +345,7 @@ static int admit_node(struct server *s, struct rpc_call *call)
 {
     const enum rpc_subject_kind kind = call->method->subject.kind;
     if (kind == SUBJECT_NODE_SESSION ||
-        (s->o.legacy_clients && isempty(rpc_common_of(call)->auth_token)))
+        (s->settings->legacy_clients && isempty(rpc_common_of(call)->auth_token)))
         return 0;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct allocation *a =
@@ -374,7 +375,7 @@ int server_admit(struct server *s, struct rpc_call *call)
     call->subject_missing = false;
     if (c == CAP_NODE_SELF)
         return admit_node(s, call);
-    if (!s->o.acl)
+    if (!s->o->acl)
         return admit_all(s, call);
     if (c == CAP_SERVER)
         return admit_server(s, call);
@@ -409,7 +410,7 @@ uint64_t server_access_epoch(struct server *s)
 
 bool access_is_on(const struct server *s, struct rpc_call *call)
 {
-    if (!s->o.acl)
+    if (!s->o->acl)
         rpc_fail(call, 400, "ACL support disabled");
     else
         return true;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Who calls this server, by the state's tokens, policies and roles; and whether they may. */
 #pragma once
-#include <pthread.h>
-
 #include "acl/acl.h"
 #include "base/hash.h"
 #include "state/state.h"
@@ -10,16 +8,7 @@
 struct rpc_call;
 struct server;
 
-/* Decisions made from policies, for as long as these stay. Any thread. */
-struct access_cache {
-    pthread_mutex_t lock;
-    struct map known;     /* accessor -> struct known */
-    struct map nodes;     /* secret -> struct known_node */
-    struct map proofs;    /* node id -> struct proof (node_auth.c) */
-    uint64_t rules_index; /* of the policies and roles that they were made from */
-};
-void access_cache_init(struct access_cache *c);
-void access_cache_free(struct access_cache *c);
+struct access_cache;
 
 /* For a rpc_gate of an agent that is a server: see `admit` there. */
 int server_admit(struct server *s, struct rpc_call *call);
@@ -48,3 +37,10 @@ struct token_name {
 void server_name_token(struct server *s, struct rpc_call *call, struct token_name *ret);
 /* `object` is of the schema and belongs to a list that the call asks for: the caller may see it. */
 bool server_may_see(const struct rpc_call *call, const struct schema *s, const void *object);
+/* There is access control; else the call has failed. */
+bool access_is_on(const struct server *s, struct rpc_call *call);
+
+/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+struct access_cache *access_cache_new(struct arena *a);
+/* Frees the cached ACLs. The cache itself belongs to the arena. */
+void access_cache_clear(struct access_cache *c);

@@ -7,7 +7,9 @@
 #include "login/login.h"
 #include "model/json.h"
 #include "rpc/messages_login.h"
+#include "server/query.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 static void show_token(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {

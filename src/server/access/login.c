@@ -7,6 +7,7 @@
 #include "login/oidc.h"
 #include "net/remote.h"
 #include "rpc/messages_login.h"
+#include "server/access/access.h"
 #include "server/access/provider_cache.h"
 #include "server/access/grant.h"
 #include "server/access/login_secrets.h"

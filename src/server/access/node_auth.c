@@ -3,10 +3,29 @@
 
 #include <openssl/evp.h>
 
+#include "base/hash.h"
 #include "rpc/gate.h"
 #include "server/keys/signing.h"
 
+struct node_auth_cache {
+    pthread_mutex_t lock;
+    struct map proofs; /* A struct proof for each node ID. */
+};
+
+struct node_auth_cache *node_auth_cache_new(struct arena *a)
+{
+    struct node_auth_cache *self = arena_new_of(a, struct node_auth_cache);
+    if (self)
+        pthread_mutex_init(&self->lock, NULL);
+    return self;
+}
+
 const struct enum_def introduction_texts = {(const char *const[]){"none", "warn", "strict"}, 3};
+
+void node_auth_cache_clear(struct node_auth_cache *c)
+{
+    map_free_with_values(&c->proofs);
+}
 
 /* The identity that a node has shown last: a signature is checked once. */
 struct proof {
@@ -27,7 +46,7 @@ bool node_shows_identity(const struct rpc_call *call)
 }
 
 /* Fills in the rest of what was kept of that node and token. */
-static bool was_seen(struct access_cache *c, struct proof *p)
+static bool was_seen(struct node_auth_cache *c, struct proof *p)
 {
     pthread_mutex_lock(&c->lock);
     const struct proof *k = map_get(&c->proofs, uuid_key(&p->node_id));
@@ -39,7 +58,7 @@ static bool was_seen(struct access_cache *c, struct proof *p)
     return same;
 }
 
-static void keep(struct access_cache *c, const struct proof *p)
+static void keep(struct node_auth_cache *c, const struct proof *p)
 {
     pthread_mutex_lock(&c->lock);
     struct proof *k = map_get(&c->proofs, uuid_key(&p->node_id));
@@ -63,13 +82,13 @@ static bool has_identity(struct server *s, struct rpc_call *call, const struct s
     struct err err;
     if (EVP_Digest(token.p, token.n, p.digest, NULL, EVP_sha256(), NULL) != 1)
         return false;
-    if (!was_seen(&s->access, &p)) {
+    if (!was_seen(s->node_auth, &p)) {
         if (server_find_node_claims(s, snap, call->arena, token, &c, &err) < 0 ||
             !node_claims_identify(&c, n) ||
             signing_root_of(snap, call->arena, token, &p.key_id) < 0)
             return false;
         p.end = c.end;
-        keep(&s->access, &p);
+        keep(s->node_auth, &p);
     }
     *ret_end = p.end;
     return p.end > s->env->now(s->env) && state_get_root_key(snap, &p.key_id);
@@ -81,7 +100,7 @@ bool server_is_node(struct server *s, struct rpc_call *call, const struct node *
     unsigned differs = 0;
     nsec_t end;
     if (isempty(token))
-        return s->o.legacy_clients;
+        return s->settings->legacy_clients;
     if (node_shows_identity(call)) {
         cleanup_snap struct snap *snap = state_pin(s->state);
         return has_identity(s, call, snap, n, &end);
@@ -112,7 +131,7 @@ bool server_welcomes_node(struct server *s, struct rpc_call *call, const struct 
                           const struct node *n)
 {
     const struct node *old = state_get_node(snap, &n->id);
-    int32_t rule = s->o.introduction.enforcement;
+    int32_t rule = s->o->introduction;
     struct err why = {{0}};
     if (rule == INTRODUCTION_NONE ||
         (old && streq(old->name, n->name) && streq(node_pool_of(old), node_pool_of(n))) ||

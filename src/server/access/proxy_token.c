@@ -31,12 +31,12 @@ const char *proxy_token_for(struct server *s, struct rpc_call *call, const struc
 {
     const char *token = nonull(rpc_common_of(call)->auth_token);
     struct uuid secret;
-    if (s->o.legacy_clients) /* They do not know ACL.WhoAmI. */
+    if (s->settings->legacy_clients) /* They do not know ACL.WhoAmI. */
         return token;
     if (call->method->capability == CAP_NONE) /* The node itself checks a migration's token. */
         return jwt_is_token(str_of(token)) || uuid_parse(str_of(token), &secret) == 0 ? NULL
                                                                                       : token;
-    return s->o.acl ? derive_token(s, call->arena, node_id) : NULL;
+    return s->o->acl ? derive_token(s, call->arena, node_id) : NULL;
 }
 
 bool proxy_token_verify(struct server *s, struct rpc_call *call, struct uuid *ret_node_id)

@@ -5,8 +5,26 @@
 #include <errno.h>
 #include <openssl/crypto.h>
 
+#include "server/keys/kek_sharing.h"
+#include "raft-io/raft_host.h"
 #include "server/keys/kek_store.h"
+#include "server/keys/rotation.h"
 #include "server/server_internal.h"
+#include "server/write.h"
+
+struct kek_sharing {
+    struct uuid kek_id;
+    struct uuid refused; /* The last server that was logged for lacking a certificate. */
+    /* The request in flight, the server that it goes to, and the key that it carries. */
+    struct rpc_ask *ask;
+    struct rpc_call *call;
+    struct uuid recipient, sent_id;
+};
+
+struct kek_sharing *kek_sharing_new(struct arena *a)
+{
+    return arena_new_of(a, struct kek_sharing);
+}
 
 #define HEARD_LATELY (5 * NSEC_SEC)
 
@@ -22,7 +40,7 @@ static struct need find_need(struct server *s)
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct root_key *active = state_active_root_key(snap),
                           *stray = keyring_stray(s->keys, snap);
-    (void)keyring_region_outer(s->keys, snap, &s->outer_key);
+    (void)keyring_region_outer(s->keys, snap, &s->kek_sharing->kek_id);
     struct need need = {
         .here = !active || keyring_get_outer(s->keys, &active->outer_id, NULL),
     };
@@ -40,29 +58,29 @@ static void on_taken(void *ctx, int r unused_arg)
     struct rpc_call *call = ctx;
     struct server *s = call->ctx;
     struct outer_key_args *args = call->args;
-    if (!call->code && uuid_eq(&s->key_given, &s->outer_key))
-        peers_note_key(s->cluster.peers, &s->key_taker, &s->outer_key);
+    if (!call->code && uuid_eq(&s->kek_sharing->sent_id, &s->kek_sharing->kek_id))
+        peers_note_key(s->peers, &s->kek_sharing->recipient, &s->kek_sharing->kek_id);
     else if (call->code)
         log_warn("server", "another server did not take the region's outer key: %s",
                  call->err.text);
     OPENSSL_cleanse((void *)(uintptr_t)args->key.p, args->key.n);
-    s->key_ask = NULL;
-    s->key_call = rpc_call_free(call);
+    s->kek_sharing->ask = NULL;
+    s->kek_sharing->call = rpc_call_free(call);
 }
 
 static void offer(struct server *s, const struct server_intro *to, const struct uuid *key)
 {
     uint8_t secret[KEY_SIZE];
-    if (s->key_ask)
+    if (s->kek_sharing->ask)
         return;
-    if (!rpc_wire_proves_server(s->o.wire, rpc_wire_peer_at(s->o.wire, to->rpc_addr),
-                                s->o.region)) {
-        if (!uuid_eq(&s->key_refused, &to->id))
+    if (!rpc_wire_proves_server(s->o->wire, rpc_wire_peer_at(s->o->wire, to->rpc_addr),
+                                s->o->region)) {
+        if (!uuid_eq(&s->kek_sharing->refused, &to->id))
             log_warn("server",
                      "%s has no certificate for server.%s.nomad: until it shows one, it does not "
                      "get the region's outer key and can read no variables",
-                     to->name, s->o.region);
-        s->key_refused = to->id;
+                     to->name, s->o->region);
+        s->kek_sharing->refused = to->id;
         return;
     }
     struct rpc_call *call = rpc_call_new(s->rpc, "Server.TakeKey");
@@ -76,10 +94,11 @@ static void offer(struct server *s, const struct server_intro *to, const struct 
     }
     args->c.allow_stale = true; /* whoever is there answers for itself */
     call->ctx = s;
-    s->key_taker = to->id;
-    s->key_given = *key;
-    s->key_ask = rpc_wire_ask(s->o.wire, to->rpc_addr, s->o.region, call, on_taken, call);
-    s->key_call = s->key_ask ? call : rpc_call_free(call);
+    s->kek_sharing->recipient = to->id;
+    s->kek_sharing->sent_id = *key;
+    s->kek_sharing->ask =
+        rpc_wire_ask(s->o->wire, to->rpc_addr, s->o->region, call, on_taken, call);
+    s->kek_sharing->call = s->kek_sharing->ask ? call : rpc_call_free(call);
 }
 
 static const struct server_intro *heard(const struct peer *seen, size_t n, const struct uuid *id,
@@ -96,11 +115,11 @@ static const struct server_intro *heard(const struct peer *seen, size_t n, const
 static void share_with(struct server *s, const struct server_intro *to, bool leads,
                        const struct need *need)
 {
-    bool same = uuid_eq(&to->outer_key, &s->outer_key);
+    bool same = uuid_eq(&to->outer_key, &s->kek_sharing->kek_id);
     if (to->command_version < 5 || !need->here)
         return;
     if (!same && (s->leader || (leads && !uuid_is_zero(&need->active))))
-        offer(s, to, &s->outer_key);
+        offer(s, to, &s->kek_sharing->kek_id);
     else if (same && leads && !uuid_is_zero(&need->stray))
         offer(s, to, &need->stray);
 }
@@ -113,20 +132,20 @@ void server_share_keys(struct server *s, const char *leader, const struct peer *
     for (size_t i = 0; i < c->n; i++) {
         const struct server_intro *said = heard(seen, n, &c->servers[i].id, s->env->mono(s->env));
         voters += c->servers[i].voter;
-        if (!said || uuid_is_zero(&s->outer_key))
+        if (!said || uuid_is_zero(&s->kek_sharing->kek_id))
             continue;
-        have += c->servers[i].voter && uuid_eq(&said->outer_key, &s->outer_key);
+        have += c->servers[i].voter && uuid_eq(&said->outer_key, &s->kek_sharing->kek_id);
         share_with(s, said, streq(said->rpc_addr, leader), &need);
     }
-    s->key_care.may_publish_rsa_only = s->env->command_version >= 6;
-    s->key_care.ready = s->env->command_version >= 5 && have * 2 > voters;
+    s->key_care->may_publish_rsa_only = s->env->command_version >= 6;
+    s->key_care->ready = s->env->command_version >= 5 && have * 2 > voters;
 }
 
 void server_end_sharing(struct server *s)
 {
-    if (s->key_ask)
-        rpc_ask_cancel(take_ptr(s->key_ask));
-    s->key_call = rpc_call_free(s->key_call);
+    if (s->kek_sharing->ask)
+        rpc_ask_cancel(take_ptr(s->kek_sharing->ask));
+    s->kek_sharing->call = rpc_call_free(s->kek_sharing->call);
 }
 
 /* --- taking it --- */
@@ -142,7 +161,7 @@ struct taking {
 static void keep(void *ctx)
 {
     struct taking *t = ctx;
-    t->r = t->s->key_care.dir ? outer_key_store(t->s->key_care.dir, t->secret, &t->err) : 0;
+    t->r = t->s->key_care->dir ? outer_key_store(t->s->key_care->dir, t->secret, &t->err) : 0;
 }
 
 /* What was lost with this key is sealed with the region's before the call ends: whoever saves and
@@ -220,7 +239,8 @@ void server_take_key(void *impl, struct rpc_call *call)
     struct server *s = impl;
     const struct outer_key_args *args = call->args;
     uint8_t secret[KEY_SIZE];
-    if (!call->from || !rpc_wire_proves_server(s->o.wire, rpc_peer_net(call->from), s->o.region)) {
+    if (!call->from ||
+        !rpc_wire_proves_server(s->o->wire, rpc_peer_net(call->from), s->o->region)) {
         rpc_fail(call, 403, "Permission denied");
         return;
     }
@@ -235,4 +255,9 @@ void server_take_key(void *impl, struct rpc_call *call)
     else
         rpc_fail(call, 400, "nothing here is sealed with outer key %s", UUID_Z(&id));
     OPENSSL_cleanse(secret, sizeof(secret));
+}
+
+struct uuid server_kek_id(const struct server *s)
+{
+    return s->kek_sharing->kek_id;
 }

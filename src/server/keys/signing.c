@@ -7,6 +7,16 @@
 #include "server/keys/keyring.h"
 #include "server/server_internal.h"
 
+struct signer {
+    _Atomic bool shares_key_id;
+    size_t pending;
+};
+
+struct signer *signer_new(struct arena *a)
+{
+    return arena_new_of(a, struct signer);
+}
+
 /* Maps the ID of a root key to that of its Ed25519 key, and back. */
 static struct uuid twin_id(struct uuid id)
 {
@@ -52,7 +62,7 @@ static int sign_claims(struct server *s, const struct snap *snap, struct arena *
     struct jwt_key *key = NULL;
     int r = claims ? keyring_active(s->keys, snap, &ring, err) : -ENOMEM;
     if (r == 0)
-        r = key_of(ring, own, __atomic_load_n(&s->shares_key_id, __ATOMIC_RELAXED), &key, err);
+        r = key_of(ring, own, s->signer->shares_key_id, &key, err);
     if (r == 0)
         r = jwt_sign(key, NULL, claims, &b);
     const char *jwt = r == 0 ? arena_str(a, buf_str(&b)) : NULL;
@@ -84,7 +94,7 @@ int server_sign(struct server *s, const struct snap *snap, struct arena *a,
     nsec_t end = 0;
     const char *jwt;
     const struct identity_place at = {
-        .issuer = s->o.oidc_issuer,
+        .issuer = s->settings->oidc_issuer,
         .ns = state_get_named(snap, TABLE_NAMESPACES, al->ns),
         .node = state_get_node(snap, &al->node_id),
     };
@@ -101,7 +111,7 @@ int server_sign(struct server *s, const struct snap *snap, struct arena *a,
 int server_sign_node(struct server *s, const struct snap *snap, struct arena *a,
                      const struct node *n, nsec_t ttl, const char **ret, struct err *err)
 {
-    json_t *claims = node_identity_claims(n, s->o.region, s->env->now(s->env), ttl);
+    json_t *claims = node_identity_claims(n, s->o->region, s->env->now(s->env), ttl);
     return sign_claims(s, snap, a, claims, true, ret, err);
 }
 
@@ -109,7 +119,7 @@ int server_sign_introduction(struct server *s, const struct snap *snap, struct a
                              const char *name, const char *pool, nsec_t ttl, const char **ret,
                              struct err *err)
 {
-    json_t *claims = node_introduction_claims(name, pool, s->o.region, s->env->now(s->env), ttl);
+    json_t *claims = node_introduction_claims(name, pool, s->o->region, s->env->now(s->env), ttl);
     return sign_claims(s, snap, a, claims, publishes_own_key(snap), ret, err);
 }
 
@@ -210,4 +220,14 @@ int server_find_node_claims(struct server *s, const struct snap *snap, struct ar
     if (r == 0)
         *ret = c;
     return r;
+}
+
+void signer_share_key_id(struct signer *signer, bool shares)
+{
+    signer->shares_key_id = shares;
+}
+
+size_t signer_add_pending(struct signer *signer, int change)
+{
+    return signer->pending += change;
 }

@@ -44,3 +44,11 @@ struct ring_key;
 struct uuid signing_key_id(const struct ring_key *ring, bool ed25519);
 /* Finds the ID of the root key that the token names. Returns -EINVAL if it names no key. */
 int signing_root_of(const struct snap *snap, struct arena *a, struct str token, struct uuid *ret);
+
+/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+struct signer *signer_new(struct arena *a);
+/* Makes Ed25519 tokens carry the root key's ID, while an older server knows no other. */
+void signer_share_key_id(struct signer *signer, bool shares);
+/* Adjusts and returns the number of requests that pool threads are signing. The server is not freed
+ * until it is zero. Call this on the event loop. */
+size_t signer_add_pending(struct signer *signer, int change);

@@ -3,8 +3,11 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "server/methods/alloc_endpoint.h"
+#include "base/hash.h"
 #include "server/server_internal.h"
 #include "server/keys/signing.h"
+#include "server/write.h"
 
 struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x)
 {

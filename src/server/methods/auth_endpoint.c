@@ -89,7 +89,7 @@ static void *prepare_method(const struct object_upsert *u)
         rpc_fail(call, 500, "%s. Give them again to replace them", closed.text);
         return NULL;
     }
-    if (login_check_method(m, s->o.token_min_ttl, s->o.token_max_ttl, &err) < 0) {
+    if (login_check_method(m, s->o->token_min_ttl, s->o->token_max_ttl, &err) < 0) {
         rpc_fail(call, 400, "auth method %zu invalid: %s", u->index, err.text);
         return NULL;
     }

@@ -4,7 +4,9 @@
 #include <errno.h>
 
 #include "model/deployment.h"
+#include "server/controllers/deployments.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 static void applied(struct server *s unused_arg, struct rpc_call *call,
                     const struct fsm_result *res)
@@ -69,7 +71,7 @@ static struct command *begin(struct server *s, struct rpc_call *call, enum deplo
         return NULL;
     c->deployment.id = args->deployment_id;
     c->deployment.event = event;
-    c->deployment.versions_kept = (uint64_t)s->o.job_tracked_versions;
+    c->deployment.versions_kept = (uint64_t)s->settings->job_tracked_versions;
     if (event == DEPLOYMENT_FAIL)
         deployment_set_failure(call->arena, snap, d, c, DEPLOYMENT_FAILED_BY_USER,
                                job_auto_reverts(state_get_job(snap, d->ns, d->job_id), NULL));

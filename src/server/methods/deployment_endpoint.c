@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Deployment.*, and lists of what this server has none of: others ask for them by the way. */
+#include "server/methods/alloc_endpoint.h"
 #include "server/server_internal.h"
 
 static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,

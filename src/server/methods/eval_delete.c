@@ -4,7 +4,10 @@
 #include <errno.h>
 
 #include "filter/filter.h"
+#include "server/methods/eval_delete.h"
+#include "server/query.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 enum { IDS_MAX = 7281 /* in an entry, as in Nomad */ };
 

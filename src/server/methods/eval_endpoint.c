@@ -2,6 +2,8 @@
 /* Eval.* */
 #include <errno.h>
 
+#include "server/methods/alloc_endpoint.h"
+#include "server/methods/eval_delete.h"
 #include "server/server_internal.h"
 
 static int add_once(struct arena *a, struct objs *l, const struct snap *snap, const struct uuid *id)

@@ -2,7 +2,9 @@
 /* Event.Stream. Every server has the events of what it applies. */
 #include <errno.h>
 
+#include "server/access/access.h"
 #include "server/events/event_feed.h"
+#include "server/methods/event_endpoint.h"
 #include "server/server_internal.h"
 
 #define METHOD "Event.Stream"
@@ -21,8 +23,9 @@ static struct acl *rights_of(void *ctx, const char *token)
 
 int server_new_events(struct server *s)
 {
-    if (s->o.events && !(s->events = event_feed_new(s->env, s->state,
-                                                    (size_t)s->o.event_buffer_size, rights_of, s)))
+    if (s->settings->enable_event_broker &&
+        !(s->events = event_feed_new(s->env, s->state, (size_t)s->settings->event_buffer_size,
+                                     rights_of, s)))
         return -ENOMEM;
     return 0;
 }

@@ -61,7 +61,7 @@ static bool is_called(const struct server_intro *i, const char *node)
 static bool find_peer(const struct server *s, const struct rpc_call *call, struct peer *ret)
 {
     struct peer seen[SEEN_MAX];
-    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, SEEN_MAX) : 0;
+    size_t n = s->peers ? peers_all(s->peers, seen, SEEN_MAX) : 0;
     for (size_t i = 0; i < n; i++)
         if (is_called(seen[i].said, ((const struct force_leave_args *)call->args)->node)) {
             *ret = seen[i];
@@ -84,7 +84,7 @@ static void force_leave(void *impl, struct rpc_call *call)
         return;
     }
     if (args->prune)
-        peers_note_pruned(s->cluster.peers, &peer.said->id);
+        peers_note_pruned(s->peers, &peer.said->id);
     remove_from_log(s, call, &peer.said->id);
 }
 

@@ -4,7 +4,9 @@
 
 #include "base/budget.h"
 #include "rpc/messages_access.h"
+#include "server/access/access.h"
 #include "server/await.h"
+#include "server/route.h"
 #include "server/server_internal.h"
 #include "server/keys/signing.h"
 #include "server/access/token_links.h"
@@ -85,7 +87,7 @@ static void sign(void *ctx)
 static void signed_all(void *ctx)
 {
     struct signing *t = ctx;
-    t->s->signing--;
+    signer_add_pending(t->s->signer, -1);
     free(t);
 }
 
@@ -99,7 +101,7 @@ static void handle_sign(void *impl, struct rpc_call *call)
         return;
     }
     *t = (struct signing){s, call};
-    s->signing++;
+    signer_add_pending(s->signer, 1);
     s->env->work(s->env, sign, signed_all, t);
 }
 
@@ -110,7 +112,8 @@ static int read_introduction(struct server *s, struct rpc_call *call, const stru
     const struct introduction_args *args = call->args;
     struct introduction_reply *reply = call->reply;
     const char *pool = isempty(args->node_pool) ? "default" : args->node_pool;
-    nsec_t ttl = MIN(args->ttl ? args->ttl : s->o.introduction.ttl, s->o.introduction.max_ttl);
+    nsec_t ttl = MIN(args->ttl ? args->ttl : s->settings->client_introduction.default_identity_ttl,
+                     s->settings->client_introduction.max_identity_ttl);
     struct err err = {{0}};
     *ret_key = state_key_table(TABLE_ROOT_KEYS);
     if (ttl <= 0)
@@ -202,13 +205,13 @@ static int read_caller(struct server *s, struct rpc_call *call, const struct sna
     if (who && jwt_is_token(str_of(token))) {
         r = server_find_workload(s, snap, call->arena, str_of(token), &w, &err);
         r = r == 0 ? fill_claims(call->arena, &w, who) : r;
-    } else if (who && s->o.acl && server_is_proxy_check(s, call)) {
+    } else if (who && s->o->acl && server_is_proxy_check(s, call)) {
         r = fill_proxy(call->arena, who);
-    } else if (who && s->o.acl && *token) {
+    } else if (who && s->o->acl && *token) {
         who->token = token_with_current_roles(call->arena, snap, server_token_of(s, snap, call));
         r = who->token ? 0 : -EACCES;
     } else if (who) {
-        r = fill_unknown(call->arena, s->o.acl, who);
+        r = fill_unknown(call->arena, s->o->acl, who);
     }
     return r == 0         ? 0
            : r == -ENOMEM ? read_error(call, 503, "out of memory")
@@ -243,11 +246,12 @@ static void handle_config(void *impl, struct rpc_call *call)
 {
     const struct server *s = impl;
     struct keyring_config_reply *reply = rpc_reply(call);
-    bool wanted = !isempty(s->o.oidc_issuer);
+    bool wanted = !isempty(s->settings->oidc_issuer);
     if (reply && wanted)
         reply->discovery = model_new(&oidc_discovery_schema, call->arena);
-    if (!reply || (wanted && (!reply->discovery ||
-                              fill_discovery(call->arena, s->o.oidc_issuer, reply->discovery) < 0)))
+    if (!reply ||
+        (wanted && (!reply->discovery ||
+                    fill_discovery(call->arena, s->settings->oidc_issuer, reply->discovery) < 0)))
         rpc_fail(call, 503, "out of memory");
     else
         rpc_finish(call);

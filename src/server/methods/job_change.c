@@ -4,8 +4,12 @@
 
 #include "model/deployment.h"
 #include "server/apply/fsm_home.h"
+#include "server/follow.h"
+#include "server/methods/job_endpoint.h"
 #include "server/methods/job_submitted.h"
+#include "server/query.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 static void no_memory(struct rpc_call *call)
 {

@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 
+#include "server/methods/job_endpoint.h"
 #include "server/server_internal.h"
 
 static bool has_identity(const struct task *t, const char *name)
@@ -16,7 +17,7 @@ static bool has_identity(const struct task *t, const char *name)
 
 int server_settle_consul(const struct server *s, struct arena *a, struct job *j)
 {
-    const struct identity *preset = s->o.consul_identity;
+    const struct identity *preset = s->o->consul_identity;
     OBJS_FOR (const struct task_group, g, j->task_groups)
         OBJS_FOR (struct task, t, g->tasks) {
             if (!preset || !task_consul(g, t) || has_identity(t, preset->name))

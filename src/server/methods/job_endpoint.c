@@ -5,12 +5,16 @@
 #include "jobspec/jobspec.h"
 #include "model/diff.h"
 #include "server/apply/fsm_home.h"
+#include "server/follow.h"
+#include "server/methods/alloc_endpoint.h"
+#include "server/methods/job_endpoint.h"
 #include "server/methods/job_regions.h"
 #include "server/methods/job_submitted.h"
 #include "server/methods/job_view.h"
 #include "server/methods/plan_endpoint.h"
 #include "rpc/gate.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 /* --- writes --- */
 
@@ -50,7 +54,7 @@ static int check_regions(const struct server *s, struct arena *a, const struct j
 {
     if (j->multiregion && s->env->command_version < 5)
         return strs_add(a, errors, "multiregion needs all servers to be upgraded");
-    if (job_spans_regions(j) && s->o.acl && isempty(s->o.replication_token))
+    if (job_spans_regions(j) && s->o->acl && isempty(s->o->replication_token))
         return strs_add(a, errors,
                         "multiregion needs acl.replication_token on the servers of each region: "
                         "they read each other's deployments with it");
@@ -141,20 +145,22 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
                      struct strs *ret_errors, struct strs *ret_warnings)
 {
     struct arena *a = call->arena;
-    int64_t count = 0, max = s->o.job_max_count;
+    int64_t count = 0, max = s->settings->job_max_count;
     struct strs missing = {0}; /* job_validate() begins the list of errors */
     if (!j->priority)
-        j->priority = s->o.job_default_priority ? s->o.job_default_priority : JOB_PRIORITY;
+        j->priority =
+            s->settings->job_default_priority ? s->settings->job_default_priority : JOB_PRIORITY;
     if (server_settle_follows(s, call, j, &missing) < 0 || choose_pool(s, a, j) < 0 ||
         job_canonicalize(a, j) < 0 || job_validate(a, j, ret_errors) < 0 ||
-        job_check_priority(a, j, s->o.job_max_priority ? s->o.job_max_priority : JOB_PRIORITY_MAX,
-                           ret_errors) < 0 ||
+        job_check_priority(
+            a, j, s->settings->job_max_priority ? s->settings->job_max_priority : JOB_PRIORITY_MAX,
+            ret_errors) < 0 ||
         job_warnings(a, j, ret_warnings) < 0 || server_settle_services(s, a, j, ret_warnings) < 0 ||
         server_settle_consul(s, a, j) < 0 || server_settle_vault(s, a, j, ret_errors) < 0 ||
         server_settle_secrets(a, j) < 0 || check_type(s, a, j, ret_errors) < 0 ||
         check_regions(s, a, j, ret_errors) < 0 || check_launches(s, a, j, ret_errors) < 0 ||
         check_updates(s, a, j, ret_errors, ret_warnings) < 0 ||
-        (s->o.check_job && s->o.check_job(a, j, ret_errors, ret_warnings) < 0))
+        (s->o->check_job && s->o->check_job(a, j, ret_errors, ret_warnings) < 0))
         return -ENOMEM;
     cleanup_snap struct snap *snap = state_pin(s->state);
     if (fsm_check_leader_rules(snap, a, j, ret_errors) < 0 || check_cost(a, j, ret_errors) < 0 ||
@@ -265,7 +271,7 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
         reply->eval_id = e->id;
     c->now = j->submit_time;
     c->job_register.job = j;
-    c->job_register.versions_kept = (uint64_t)s->o.job_tracked_versions;
+    c->job_register.versions_kept = (uint64_t)s->settings->job_tracked_versions;
     c->job_register.job_modify_index = bound.job_modify_index;
     if (how->joint && j->multiregion && !j->stop &&
         (j->type == JOB_SERVICE || j->type == JOB_SYSTEM))
@@ -329,16 +335,16 @@ static const char *decimal_size(struct arena *a, double bytes)
 static void drop_large_source(struct server *s, struct rpc_call *call, struct registration *how)
 {
     size_t n = how->submission ? source_size(how->submission) : 0;
-    if ((int64_t)n <= s->o.job_max_source_size)
+    if ((int64_t)n <= s->o->job_max_source_size)
         return;
     how->submission = NULL;
-    if (s->o.job_max_source_size > 0)
+    if (s->o->job_max_source_size > 0)
         how->warning =
             arena_printf(call->arena,
                          "job source size of %s exceeds maximum of %s and will be discarded: the "
                          "job file is not kept (server.job_max_source_size)",
                          decimal_size(call->arena, (double)n),
-                         decimal_size(call->arena, (double)s->o.job_max_source_size));
+                         decimal_size(call->arena, (double)s->o->job_max_source_size));
 }
 
 static void handle_register(void *impl, struct rpc_call *call)
@@ -360,8 +366,9 @@ static void handle_register(void *impl, struct rpc_call *call)
         rpc_fail(call, 400, "another region reports an impossible version of the job");
         return;
     }
-    if (job_spans_regions(j) && multiregion_find(j->multiregion, s->o.region) < 0) {
-        rpc_fail(call, 400, "the job's multiregion block does not list region \"%s\"", s->o.region);
+    if (job_spans_regions(j) && multiregion_find(j->multiregion, s->o->region) < 0) {
+        rpc_fail(call, 400, "the job's multiregion block does not list region \"%s\"",
+                 s->o->region);
         return;
     }
     struct registration how = {
@@ -372,7 +379,7 @@ static void handle_register(void *impl, struct rpc_call *call)
         .joint = args->joint && args->this_region,
     };
     drop_large_source(impl, call, &how);
-    if (job_settle_region(call->arena, j, s->o.region) < 0 ||
+    if (job_settle_region(call->arena, j, s->o->region) < 0 ||
         ((args->preserve_counts || args->preserve_resources) && preserve(s, call, j, &how) < 0))
         rpc_fail(call, 503, "out of memory");
     else
@@ -428,7 +435,7 @@ static void handle_deregister(void *impl, struct rpc_call *call)
     c->job_deregister.job_id = args->job_id;
     c->job_deregister.purge = args->purge;
     c->job_deregister.no_shutdown_delay = args->no_shutdown_delay;
-    c->job_deregister.versions_kept = (uint64_t)s->o.job_tracked_versions;
+    c->job_deregister.versions_kept = (uint64_t)s->settings->job_tracked_versions;
     reply->eval_id = e->id;
     server_write(s, call, c, deregistered);
 }

@@ -47,7 +47,7 @@ static bool has_failed(struct rpc_call *call, struct region_round *r, const char
 static size_t home_of(const struct region_round *r)
 {
     size_t i = r->n - 1;
-    while (i && !streq(rpc_common_of(r->calls[i])->region, r->s->o.region))
+    while (i && !streq(rpc_common_of(r->calls[i])->region, r->s->o->region))
         i--;
     return i;
 }

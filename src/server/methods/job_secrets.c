@@ -2,7 +2,9 @@
 /* A `secret` block whose provider is a program goes to nodes that have the program. */
 #include <errno.h>
 
+#include "base/hash.h"
 #include "model/provider.h"
+#include "server/methods/job_endpoint.h"
 #include "server/server_internal.h"
 
 /* `constrained` has the attributes that the group's constraints name. */

@@ -4,6 +4,7 @@
 
 #include "model/job_services.h"
 #include "sched/feasible.h"
+#include "server/methods/job_endpoint.h"
 #include "server/server_internal.h"
 
 static bool means_consul(const struct service *s)
@@ -91,11 +92,11 @@ int server_settle_services(struct server *s, struct arena *a, struct job *j, str
     OBJS_FOR (struct task_group, g, j->task_groups) {
         is_constrained &= !group_has_services(g) || requires_consul(&g->constraints) ||
                           requires_consul(&j->constraints);
-        if (s->o.services_without_consul)
+        if (s->settings->services_without_consul)
             keep_here(&g->services);
         int r = name_them(a, &g->services, &names, &has_checks);
         OBJS_FOR (struct task, t, g->tasks) {
-            if (s->o.services_without_consul)
+            if (s->settings->services_without_consul)
                 keep_here(&t->services);
             r = r < 0 ? r : name_them(a, &t->services, &names, &has_checks);
         }

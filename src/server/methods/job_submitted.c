@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/methods/job_submitted.h"
 
+#include "base/hash.h"
 #include "jobspec/jobspec.h"
 #include "model/multiregion.h"
 #include "server/server_internal.h"
@@ -32,7 +33,7 @@ struct job *job_take_submitted(struct server *s, struct rpc_call *call)
     }
     const bool is_copy = j->multiregion && !job_spans_regions(j);
     if (!job_spans_regions(j)) /* It is the first part of the subject of the tasks' identities. */
-        j->region = s->o.region;
+        j->region = s->o->region;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct job *stored = state_get_job(snap, j->ns, nonull(j->id));
     job_fill_blanks(j, stored);

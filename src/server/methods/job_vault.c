@@ -3,6 +3,7 @@
  * reach it. */
 #include <errno.h>
 
+#include "server/methods/job_endpoint.h"
 #include "server/server_internal.h"
 
 static const struct identity *find_identity(const struct objs *all, const char *name)
@@ -33,7 +34,7 @@ static int settle_task(struct server *s, struct arena *a, struct task_group *g, 
                        struct strs *errors)
 {
     const char *name = arena_printf(a, IDENTITY_VAULT "%s", t->vault->cluster);
-    const struct identity *preset = name ? find_identity(&s->o.vault_identities, name) : NULL;
+    const struct identity *preset = name ? find_identity(&s->o->vault_identities, name) : NULL;
     if (name && !preset) {
         const char *text = arena_printf(a,
                                         "Vault \"%s\" not enabled but used in the job: the "

@@ -5,8 +5,12 @@
 #include <openssl/x509.h>
 
 #include "server/apply/references.h"
+#include "server/keys/kek_sharing.h"
+#include "server/keys/rotation.h"
+#include "server/query.h"
 #include "server/server_internal.h"
 #include "server/keys/signing.h"
+#include "server/write.h"
 
 /* --- the public halves of what identities are signed with --- */
 
@@ -48,7 +52,7 @@ static int read_public(struct server *s, struct rpc_call *call, const struct sna
     struct state_iter it;
     const struct root_key *root;
     *ret_key = state_key_table(TABLE_ROOT_KEYS);
-    reply->rotation_threshold = s->key_care.rotate_after;
+    reply->rotation_threshold = s->key_care->rotate_after;
     state_iter_all(&it, snap, TABLE_ROOT_KEYS);
     while ((root = state_next(&it))) {
         cleanup_ring_key struct ring_key *k = NULL;

@@ -5,7 +5,10 @@
 #include "jobspec/jobspec.h"
 #include "rpc/messages_launch.h"
 #include "server/controllers/periodic.h"
+#include "server/methods/job_endpoint.h"
+#include "server/query.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 enum { PREFIX_MAX = 128, ARRAY_MAX = 1000000 };
 
@@ -60,9 +63,9 @@ static void handle_force(void *impl, struct rpc_call *call)
 static int check_limits(const struct server *s, const struct job *j,
                         const struct dispatch_args *args, struct err *err)
 {
-    int64_t top = s->o.job_max_priority ? s->o.job_max_priority : JOB_PRIORITY_MAX,
-            most =
-                (s->o.job_max_count ? s->o.job_max_count : ARRAY_MAX) / (int64_t)j->task_groups.n;
+    int64_t top = s->settings->job_max_priority ? s->settings->job_max_priority : JOB_PRIORITY_MAX,
+            most = (s->settings->job_max_count ? s->settings->job_max_count : ARRAY_MAX) /
+                   (int64_t)j->task_groups.n;
     const char *prefix = nonull(args->id_prefix);
     if (args->with.priority < 0 || args->with.priority > top)
         return err_set(err, -EINVAL, "dispatch job priority must be between [1, %lld]",

@@ -2,6 +2,8 @@
 /* Status.Members and Server.*: the servers as they know each other. */
 #include <errno.h>
 
+#include "server/cluster.h"
+#include "server/keys/kek_sharing.h"
 #include "server/regions/regions.h"
 #include "server/server_internal.h"
 
@@ -79,7 +81,7 @@ static int list_members(struct server *s, struct rpc_call *call)
     const struct server_intro *self = cluster_introduce(s, call->arena);
     const struct pool *heard = regions_pool(s);
     struct peer asked[SEEN_MAX];
-    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, asked, SEEN_MAX) : 0;
+    size_t n = s->peers ? peers_all(s->peers, asked, SEEN_MAX) : 0;
     int r = self ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && heard && i < pool_size(heard); i++)
         r = add_heard(call, pool_member(heard, i));
@@ -99,17 +101,17 @@ static void handle_members(void *impl, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    reply->server_name = s->o.name;
-    reply->server_region = s->o.region;
-    reply->server_dc = s->o.datacenter;
+    reply->server_name = s->o->name;
+    reply->server_region = s->o->region;
+    reply->server_dc = s->o->datacenter;
     rpc_finish(call);
 }
 
 static void handle_hello(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
-    if (s->cluster.peers)
-        peers_take_hello(s->cluster.peers, call);
+    if (s->peers)
+        peers_take_hello(s->peers, call);
     else
         rpc_fail(call, 500, "this server keeps its state in memory and takes no others in");
 }
@@ -142,11 +144,11 @@ static void handle_join(void *impl, struct rpc_call *call)
     struct server *s = impl;
     const struct join_args *args = call->args;
     struct joining *j = malloc(sizeof(*j));
-    if (!s->cluster.peers || !args->addresses.n || !j || !rpc_reply(call)) {
+    if (!s->peers || !args->addresses.n || !j || !rpc_reply(call)) {
         free(j);
-        rpc_fail(call, s->cluster.peers ? 400 : 500,
-                 s->cluster.peers ? "missing address to join"
-                                  : "this server keeps its state in memory and joins no others");
+        rpc_fail(call, s->peers ? 400 : 500,
+                 s->peers ? "missing address to join"
+                          : "this server keeps its state in memory and joins no others");
         return;
     }
     *j = (struct joining){.call = call, .open = args->addresses.n};

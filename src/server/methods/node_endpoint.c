@@ -3,16 +3,21 @@
 #include <errno.h>
 
 #include "base/address.h"
+#include "base/hash.h"
 #include "base/name.h"
 #include "model/moving.h"
 #include "rpc/gate.h"
 #include "rpc/move_token.h"
+#include "server/controllers/heartbeat.h"
 #include "server/methods/plan_endpoint.h"
+#include "server/methods/report_endpoint.h"
+#include "server/query.h"
 #include "server/server_internal.h"
 #include "server/node_limits.h"
 #include "server/access/node_auth.h"
 #include "server/access/subject.h"
 #include "server/volumes/volume_move.h"
+#include "server/write.h"
 
 static bool node_error(struct rpc_call *call, int code, const char *text)
 {
@@ -30,10 +35,10 @@ static int fill_servers(struct server *s, struct rpc_call *call, struct node_upd
         if (!one || objs_add(call->arena, &reply->servers, one) < 0)
             return -ENOMEM;
         one->rpc_addr = all.items[i];
-        one->datacenter = s->o.datacenter;
+        one->datacenter = s->o->datacenter;
         one->rpc_major = one->rpc_minor = 1;
     }
-    reply->leader_rpc_addr = s->o.rpc_addr;
+    reply->leader_rpc_addr = s->o->rpc_addr;
     reply->num_nodes = (int64_t)heartbeat_active(s->heartbeat);
     return r;
 }

@@ -7,6 +7,7 @@
  * Most kinds need nothing here. A kind whose methods depend on the caller or on the server's keys
  * defines a struct object_hooks and is added to the table in object_endpoint.c. */
 #pragma once
+#include "server/query.h"
 #include "server/server_internal.h"
 
 /* One object of an upsert request. */

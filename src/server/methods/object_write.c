@@ -7,6 +7,7 @@
 #include "server/methods/object_endpoint.h"
 #include "server/methods/region_check.h"
 #include "server/regions/regions.h"
+#include "server/write.h"
 
 enum { DESCRIPTION_MAX = 256 };
 

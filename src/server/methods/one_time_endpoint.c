@@ -2,9 +2,12 @@
 /* ACL.*OneTimeToken*: a secret that can be passed on in an address, because it counts once and not
  * for long. */
 #include "rpc/messages_access.h"
+#include "server/access/access.h"
 #include "server/controllers/garbage.h"
+#include "server/query.h"
 #include "server/server_internal.h"
 #include "server/access/token_links.h"
+#include "server/write.h"
 
 #define LIFE (10 * NSEC_MIN)
 

@@ -2,7 +2,9 @@
 /* Operator.*: how the cluster schedules and looks after its servers. */
 #include <errno.h>
 
+#include "server/query.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 static int read_scheduler_config(struct server *s, struct rpc_call *call, const struct snap *snap,
                                  struct state_key *ret_key)
@@ -31,14 +33,6 @@ static void handle_get_config(void *impl, struct rpc_call *call)
 
 /* What nothing acts upon yet is refused, not stored in silence. Nomad's defaults, which tools send
  * along, are answered with a warning: system jobs preempt, and memory is not oversubscribed. */
-const char *server_lacks_for(const struct scheduler_config *c)
-{
-    const struct preemption_config *p = c->preemption;
-    if (p && (p->sysbatch || p->batch || p->service))
-        return "preemption";
-    return NULL;
-}
-
 static const char *warnings_of(const struct scheduler_config *c)
 {
     bool preempts = c->preemption && c->preemption->system;
@@ -61,7 +55,7 @@ static void handle_set_config(void *impl, struct rpc_call *call)
     struct command *c = server_command(impl, call, CMD_SCHEDULER_CONFIG);
     if (!c)
         return;
-    const char *what = args->config ? server_lacks_for(args->config) : NULL;
+    const char *what = args->config ? scheduler_config_unsupported(args->config) : NULL;
     if (!args->config || what) {
         rpc_fail(call, 400, what ? "not supported yet: %s" : "%s",
                  what ? what : "a scheduler configuration must be given");

@@ -3,8 +3,11 @@
 
 #include "jobspec/jobspec.h"
 #include "model/multiregion.h"
+#include "server/controllers/scheduling.h"
 #include "server/methods/drain_plan.h"
+#include "server/methods/job_endpoint.h"
 #include "server/methods/job_submitted.h"
+#include "server/query.h"
 #include "server/server_internal.h"
 
 static void planned(void *ctx, const struct plan_answer *answer)
@@ -42,7 +45,7 @@ void handle_plan(void *impl, struct rpc_call *call)
     struct job *j = job_take_submitted(s, call);
     if (!j)
         return;
-    if (!reply || job_settle_region(call->arena, j, s->o.region) < 0 ||
+    if (!reply || job_settle_region(call->arena, j, s->o->region) < 0 ||
         server_check_job(s, call, j, &errors, &warnings) < 0) {
         rpc_fail(call, 503, "out of memory");
         return;

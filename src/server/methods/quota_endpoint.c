@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "base/base64.h"
+#include "server/query.h"
 #include "server/server_internal.h"
 
 /* Each limit of devices, with the number of those that are held in its stead. */
@@ -51,7 +52,7 @@ static struct quota_usage *usage_of(struct server *s, struct arena *a, const str
     u->create_index = q->create_index;
     u->modify_index = q->modify_index;
     OBJS_FOR (const struct quota_limit, l, q->limits)
-        if (streq(l->region, s->o.region) && add_used(a, snap, l, q->name, &u->used) < 0)
+        if (streq(l->region, s->o->region) && add_used(a, snap, l, q->name, &u->used) < 0)
             return NULL;
     return u;
 }

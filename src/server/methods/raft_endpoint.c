@@ -2,8 +2,10 @@
 /* Operator.*: who shares the log, how healthy they are, and what people change about it. */
 #include <errno.h>
 
+#include "server/cluster.h"
 #include "server/membership/peers.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 enum { SEEN_MAX = 64 };
 
@@ -11,7 +13,7 @@ enum { SEEN_MAX = 64 };
 static struct peer seen_of(struct server *s, const struct uuid *id)
 {
     struct peer seen[SEEN_MAX];
-    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, SEEN_MAX) : 0;
+    size_t n = s->peers ? peers_all(s->peers, seen, SEEN_MAX) : 0;
     for (size_t i = 0; i < n; i++)
         if (uuid_eq(&seen[i].said->id, id))
             return seen[i];
@@ -28,8 +30,8 @@ static bool is_self(const struct server *s, const struct uuid *id)
 static const char *node_name(struct server *s, struct arena *a, const struct uuid *id)
 {
     const struct server_intro *said = seen_of(s, id).said;
-    const char *name = is_self(s, id) ? s->o.name : said ? nonull(said->name) : NULL;
-    return name ? arena_printf(a, "%s.%s", name, s->o.region) : "(unknown)";
+    const char *name = is_self(s, id) ? s->o->name : said ? nonull(said->name) : NULL;
+    return name ? arena_printf(a, "%s.%s", name, s->o->region) : "(unknown)";
 }
 
 static bool leads(const struct server *s, const struct uuid *id)
@@ -166,15 +168,15 @@ static int add_health(struct server *s, struct rpc_call *call, const struct raft
     struct arena *a = call->arena;
     struct server_health *h = model_new(&server_health_schema, a);
     const struct server_intro *said = seen_of(s, &r->id).said;
-    nsec_t since =
-        is_self(s, &r->id) ? s->cluster.leads_since : cluster_healthy_since(&s->cluster, &r->id);
+    nsec_t since = is_self(s, &r->id) ? cluster_leading_since(s->cluster)
+                                      : cluster_healthy_since(s->cluster, &r->id);
     if (!h || objs_add(a, &reply->servers, h) < 0)
         return -ENOMEM;
     h->id = arena_strdup(a, UUID_Z(&r->id));
     h->name = node_name(s, a, &r->id);
     h->address = arena_strdup(a, cluster_address(s, r));
-    h->version = is_self(s, &r->id) ? s->o.version : said ? arena_strdup(a, said->build) : "";
-    h->release = is_self(s, &r->id) ? s->o.release
+    h->version = is_self(s, &r->id) ? s->o->version : said ? arena_strdup(a, said->build) : "";
+    h->release = is_self(s, &r->id) ? s->o->release
                  : said             ? arena_strdup(a, nonull(said->release))
                                     : "";
     h->leader = is_self(s, &r->id);

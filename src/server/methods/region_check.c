@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/methods/region_check.h"
 
+#include "server/access/access.h"
 #include "server/regions/region_round.h"
 
 #define TIMEOUT (10 * NSEC_SEC)
@@ -37,8 +38,8 @@ static const char *token_for_regions(struct server *s, struct rpc_call *call)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct acl_token *t = server_token_of(s, snap, call);
-    return (t && t->global) || isempty(s->o.replication_token) ? rpc_common_of(call)->auth_token
-                                                               : s->o.replication_token;
+    return (t && t->global) || isempty(s->o->replication_token) ? rpc_common_of(call)->auth_token
+                                                                : s->o->replication_token;
 }
 
 static bool is_unknown_method(const struct rpc_call *answer)

@@ -4,10 +4,28 @@
  * first after a quiet time does not wait for others. */
 #include <errno.h>
 
+#include "base/hash.h"
+#include "base/pace.h"
 #include "model/deployment.h"
 #include "model/moving.h"
 #include "sched/availability.h"
+#include "server/methods/report_endpoint.h"
 #include "server/server_internal.h"
+#include "server/write.h"
+
+struct alloc_reports {
+    struct list queue; /* The reports for the next log entry. */
+    struct env_timer *timer;
+    struct pace pace;
+};
+
+struct alloc_reports *alloc_reports_new(struct arena *a)
+{
+    struct alloc_reports *self = arena_new_of(a, struct alloc_reports);
+    if (self)
+        list_init(&self->queue);
+    return self;
+}
 
 enum { ALLOCS_MAX = 1000 }; /* of one entry */
 #define MOMENT (50 * NSEC_MSEC)
@@ -244,7 +262,7 @@ static void take_back(struct server *s, struct batch *b)
     while (!list_empty(&b->reports)) {
         struct list *last = b->reports.prev;
         list_del(last);
-        list_add_head(&s->reports, last);
+        list_add_head(&s->reports->queue, last);
     }
     batch_free(b);
 }
@@ -263,11 +281,11 @@ static bool send_some(struct server *s, size_t most, size_t *ret_n)
     b->command->now = server_stamp(s);
     int r = 0;
     do {
-        struct report *x = list_item(s->reports.next, struct report, link);
+        struct report *x = list_item(s->reports->queue.next, struct report, link);
         list_del(&x->link);
         list_add_tail(&b->reports, &x->link);
         r = add(s, b, snap, x);
-    } while (++n < most && r == 0 && !list_empty(&s->reports) &&
+    } while (++n < most && r == 0 && !list_empty(&s->reports->queue) &&
              b->command->alloc_client.allocs.n < ALLOCS_MAX);
     if (r == 0)
         r = propose(s, b);
@@ -287,21 +305,21 @@ static void on_moment(void *ctx)
 {
     struct server *s = ctx;
     size_t n, one;
-    s->report_timer = NULL;
-    pace_done(&s->report_pace, s->env->mono(s->env), MOMENT);
+    s->reports->timer = NULL;
+    pace_done(&s->reports->pace, s->env->mono(s->env), MOMENT);
     if (!send_some(s, SIZE_MAX, &n))
         while (n-- > 0) /* only who sent it is refused */
             send_some(s, 1, &one);
-    if (!list_empty(&s->reports))
-        s->report_timer = s->env->timer(s->env, 0, on_moment, s);
+    if (!list_empty(&s->reports->queue))
+        s->reports->timer = s->env->timer(s->env, 0, on_moment, s);
 }
 
 void server_end_reports(struct server *s)
 {
-    if (s->report_timer)
-        s->env->cancel(s->env, take_ptr(s->report_timer));
-    while (!list_empty(&s->reports)) {
-        struct report *x = list_item(s->reports.next, struct report, link);
+    if (s->reports->timer)
+        s->env->cancel(s->env, take_ptr(s->reports->timer));
+    while (!list_empty(&s->reports->queue)) {
+        struct report *x = list_item(s->reports->queue.next, struct report, link);
         list_del(&x->link);
         rpc_fail(x->call, 503, "agent is shutting down");
     }
@@ -338,8 +356,8 @@ void server_take_report(void *impl, struct rpc_call *call)
     if (!check_repeats(call))
         return;
     x->call = call;
-    list_add_tail(&s->reports, &x->link);
-    if (!s->report_timer)
-        s->report_timer =
-            s->env->timer(s->env, pace_wait(&s->report_pace, s->env->mono(s->env)), on_moment, s);
+    list_add_tail(&s->reports->queue, &x->link);
+    if (!s->reports->timer)
+        s->reports->timer =
+            s->env->timer(s->env, pace_wait(&s->reports->pace, s->env->mono(s->env)), on_moment, s);
 }

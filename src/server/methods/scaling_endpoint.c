@@ -3,6 +3,7 @@
  * here by IDs that follow from what each is for. */
 #include "rpc/gate.h"
 #include "server/methods/job_view.h"
+#include "server/query.h"
 #include "server/server_internal.h"
 
 static struct scaling_view *view_of(struct arena *a, const struct job *j,

@@ -4,8 +4,11 @@
 #include <errno.h>
 
 #include "base/budget.h"
+#include "base/hash.h"
 #include "rpc/gate.h"
+#include "server/query.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 /* --- what client agents say --- */
 

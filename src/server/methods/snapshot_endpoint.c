@@ -5,8 +5,10 @@
 #include <unistd.h>
 
 #include "raft-io/snapshot.h"
+#include "server/apply/restore.h"
 #include "server/regions/regions.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 #include "state/offline.h"
 
 enum { CHUNK = 64 * 1024, BURST = 16, PART = 256 * 1024 };
@@ -179,7 +181,7 @@ static bool is_of_neighbour(const struct upload *u)
 {
     struct strs known = {0};
     bool is_known = false;
-    if (!u->region || streq(u->region, u->s->o.region) ||
+    if (!u->region || streq(u->region, u->s->o->region) ||
         regions_all(u->s, u->call->arena, &known) < 0)
         return false;
     for (size_t i = 0; i < known.n; i++)
@@ -301,7 +303,7 @@ static void on_verified(void *ctx)
         err_set(&u->err, 0,
                 "the snapshot is of region \"%s\", and this is region \"%s\": choose the region "
                 "with -region",
-                u->region, u->s->o.region);
+                u->region, u->s->o->region);
         end_upload(u, 400, u->err.text);
         return;
     }

@@ -2,7 +2,10 @@
 /* Status.*, and the sections of agent-info a server knows. */
 #include <errno.h>
 
+#include "server/cluster.h"
+#include "server/controllers/scheduling.h"
 #include "server/regions/regions.h"
+#include "server/route.h"
 #include "server/server_internal.h"
 
 static void handle_ping(void *impl, struct rpc_call *call)
@@ -23,7 +26,7 @@ static void handle_leader(void *impl, struct rpc_call *call)
         return;
     }
     struct text_reply *reply = rpc_reply(call);
-    const char *leader = leads ? s->o.rpc_addr : cluster_leader(s);
+    const char *leader = leads ? s->o->rpc_addr : cluster_leader(s);
     if (!reply || !(reply->text = arena_strdup(call->arena, nonull(leader))))
         rpc_fail(call, 503, "out of memory");
     else
@@ -110,7 +113,7 @@ int server_info(struct server *s, struct arena *a, struct val *ret)
     pair(&nomad, "server", "true");
     pair(&nomad, "leader", "%s", s->leader ? "true" : "false");
     pair(&nomad, "leader_addr", "%s", nonull(cluster_leader(s)));
-    pair(&nomad, "bootstrap", s->o.bootstrap_expect == 1 ? "true" : "false");
+    pair(&nomad, "bootstrap", s->o->bootstrap_expect == 1 ? "true" : "false");
     pair(&nomad, "known_regions", "%zu", regions.n);
     pair(&nomad, "evaluations_ready", "%zu", ss.ready);
     pair(&nomad, "evaluations_waiting", "%zu", ss.waiting);

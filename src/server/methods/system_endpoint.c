@@ -2,7 +2,9 @@
 /* System.* */
 #include <errno.h>
 
+#include "server/controllers/collector.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 static void collected(void *ctx, int r)
 {

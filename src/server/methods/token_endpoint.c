@@ -5,9 +5,11 @@
 
 #include "rpc/gate.h"
 #include "rpc/messages_access.h"
+#include "server/access/access.h"
 #include "server/access/grant.h"
 #include "server/methods/object_endpoint.h"
 #include "server/access/token_links.h"
+#include "server/write.h"
 
 /* --- the first token --- */
 
@@ -16,9 +18,9 @@ static uint64_t reset_index(const struct server *s)
 {
     char path[4096];
     unsigned long long index = 0;
-    if (!s->o.data_dir)
+    if (!s->o->data_dir)
         return 0;
-    snprintf(path, sizeof(path), "%s/acl-bootstrap-reset", s->o.data_dir);
+    snprintf(path, sizeof(path), "%s/acl-bootstrap-reset", s->o->data_dir);
     FILE *f = fopen(path, "re");
     if (!f)
         return 0;
@@ -91,10 +93,10 @@ static const char *refusal(const struct server *s, const struct acl_token *t,
         return NULL;
     if (t->expiration_ttl < 0)
         return "token expiration TTL should not be negative";
-    if (t->expiration_time && (life < s->o.token_min_ttl || life > s->o.token_max_ttl)) {
-        const bool is_short = life < s->o.token_min_ttl;
+    if (t->expiration_time && (life < s->o->token_min_ttl || life > s->o->token_max_ttl)) {
+        const bool is_short = life < s->o->token_min_ttl;
         cleanup_buf struct buf limit = {0};
-        duration_format(&limit, is_short ? s->o.token_min_ttl : s->o.token_max_ttl);
+        duration_format(&limit, is_short ? s->o->token_min_ttl : s->o->token_max_ttl);
         err_set(err, 0,
                 "expiration time cannot be %s than %s in the future (acl.token_%s_expiration_ttl)",
                 is_short ? "less" : "more", nonull(limit.p), is_short ? "min" : "max");

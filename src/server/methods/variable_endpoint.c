@@ -4,8 +4,11 @@
 
 #include "rpc/gate.h"
 #include "server/await.h"
+#include "server/controllers/locks.h"
+#include "server/keys/keyring.h"
 #include "server/methods/variable_sent.h"
 #include "server/variable_rules.h"
+#include "server/write.h"
 
 /* A copy for an answer. Who knows the ID of a lock could end it. */
 static struct variable *copy_of(struct rpc_call *call, const struct variable *stored)
@@ -163,7 +166,7 @@ static void handle_apply(void *impl, struct rpc_call *call)
         return;
     c->variable.op = op;
     c->variable.object = v;
-    c->variable.region = s->o.region;
+    c->variable.region = s->o->region;
     ((struct variable_apply_reply *)call->reply)->output = v;
     server_write_derived(s, call, c, on_applied); /* its root key may be gone by then */
 }

@@ -3,6 +3,7 @@
  * and names the key that the answer is to be sealed with. One that has no key yet sends it as it
  * came. */
 #include "server/methods/variable_sent.h"
+#include "server/keys/keyring.h"
 
 void variable_forget_seal(struct variable *v)
 {

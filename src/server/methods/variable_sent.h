@@ -10,3 +10,9 @@ void variable_forget_seal(struct variable *v);
  * it says nothing secret. */
 int variable_close(struct server *s, struct rpc_call *call, const struct snap *snap,
                    struct variable *v, struct err *err);
+
+/* Variables travel sealed to the leader and back; see rpc_router. */
+void server_seal_call(void *s, struct rpc_call *call);
+void server_open_answer(void *s, struct rpc_call *call);
+/* One that was sealed to be sent on is answered here after all. */
+void server_open_call(struct server *s, struct rpc_call *call);

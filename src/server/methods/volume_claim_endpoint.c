@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* TaskGroupHostVolumeClaim.*: which volumes belong to whom. */
 #include "rpc/messages_volume.h"
+#include "server/query.h"
 #include "server/server_internal.h"
+#include "server/write.h"
 
 static bool is_meant(const struct volume_claims_args *args, const struct volume_claim *c)
 {

@@ -8,10 +8,12 @@
 #include "server/apply/references.h"
 #include "server/apply/volume_rules.h"
 #include "server/await.h"
+#include "server/methods/alloc_endpoint.h"
 #include "server/methods/job_submitted.h"
 #include "server/volumes/volume_move.h"
 #include "server/volumes/volume_recovery.h"
 #include "server/volumes/volume_work.h"
+#include "server/write.h"
 
 /* --- reads --- */
 

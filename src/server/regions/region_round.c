@@ -1,6 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/regions/region_round.h"
 
+struct region_rounds {
+    struct list active;
+};
+
+struct region_rounds *region_rounds_new(struct arena *a)
+{
+    struct region_rounds *self = arena_new_of(a, struct region_rounds);
+    if (self)
+        list_init(&self->active);
+    return self;
+}
+
 void round_free(struct region_round *r)
 {
     for (size_t i = 0; r && i < r->n; i++)
@@ -96,7 +108,7 @@ void round_ask(struct region_round *r, nsec_t patience,
     r->ctx = ctx;
     r->open = r->n + 1;
     if (!s->closing && (r->timer = s->env->timer(s->env, patience, on_timer, r)))
-        list_add_tail(&s->rounds, &r->link);
+        list_add_tail(&s->rounds->active, &r->link);
     for (size_t i = 0; i < r->n; i++) {
         r->calls[i]->done = on_answer;
         r->calls[i]->ctx = r;
@@ -110,8 +122,8 @@ void round_ask(struct region_round *r, nsec_t patience,
 
 void rounds_end(struct server *s)
 {
-    while (!list_empty(&s->rounds)) {
-        struct region_round *r = list_item(s->rounds.next, struct region_round, link);
+    while (!list_empty(&s->rounds->active)) {
+        struct region_round *r = list_item(s->rounds->active.next, struct region_round, link);
         stop_timer(r);
         give_up(r);
     }

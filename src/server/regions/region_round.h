@@ -29,3 +29,6 @@ void round_ask(struct region_round *r, nsec_t patience,
 void round_free(struct region_round *r);
 /* The server closes: other regions are not waited for. */
 void rounds_end(struct server *s);
+
+/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+struct region_rounds *region_rounds_new(struct arena *a);

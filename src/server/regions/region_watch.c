@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/regions/region_watch.h"
 
+#include "base/hash.h"
+#include "server/controllers/deployments.h"
 #include "server/regions/region_round.h"
+#include "server/write.h"
 
 #define PAUSE NSEC_SEC
 #define PATIENCE (10 * NSEC_SEC)
@@ -48,7 +51,7 @@ static void move(struct region_watch *w, const struct uuid *id, struct region_ro
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct deployment *d = state_get_deployment(snap, id);
     const struct job *j = job_of(snap, d);
-    int own = j ? multiregion_find(j->multiregion, s->o.region) : -1;
+    int own = j ? multiregion_find(j->multiregion, s->o->region) : -1;
     int32_t *statuses = arena_array(a, int32_t, r->n);
     if (own < 0 || !statuses)
         return;
@@ -56,9 +59,11 @@ static void move(struct region_watch *w, const struct uuid *id, struct region_ro
         statuses[i] = i == (size_t)own ? d->status : status_in(w, r->calls[i], d);
     int e = multiregion_next(j->multiregion, statuses, (size_t)own);
     uint64_t seed[2] = {s->env->random(s->env), s->env->random(s->env)};
-    struct command *c =
-        e < 0 ? NULL
-              : deployment_command(a, seed, &s->deployment_options, d, j, (enum deployment_event)e);
+    struct command *c = e < 0 ? NULL
+                              : deployment_command(a, seed,
+                                                   &(struct deployment_options){
+                                                       (uint64_t)s->settings->job_tracked_versions},
+                                                   d, j, (enum deployment_event)e);
     if (!c)
         return;
     c->now = server_stamp(s);
@@ -87,7 +92,7 @@ static void on_answers(void *ctx, struct region_round *r)
 static void ask(struct region_watch *w, const struct deployment *d, const struct job *j)
 {
     struct region_round *r =
-        round_new(w->s, j->multiregion, "Job.Deployments", j->ns, w->s->o.replication_token);
+        round_new(w->s, j->multiregion, "Job.Deployments", j->ns, w->s->o->replication_token);
     struct question *q = r ? malloc(sizeof(*q)) : NULL;
     if (q)
         *q = (struct question){w, d->id};

@@ -7,6 +7,7 @@
 
 #include "base/address.h"
 #include "gossip/text_list.h"
+#include "server/cluster.h"
 #include "server/server_internal.h"
 
 #define LOOK (5 * NSEC_SEC)
@@ -86,10 +87,10 @@ static enum port_kind port_kind(const struct server *s, const char *address)
     uint64_t port = 0, own = 0;
     if (!whole || parse_u64(address_split(whole).port, &port) < 0 || !port)
         return PORT_NONE;
-    if (port == s->o.gossip.port)
+    if (port == s->o->gossip.port)
         return PORT_GOSSIP;
     bool rpc = port == USUAL_RPC ||
-               (parse_u64(address_split(s->o.rpc_addr).port, &own) == 0 && port == own);
+               (parse_u64(address_split(s->o->rpc_addr).port, &own) == 0 && port == own);
     return rpc ? PORT_RPC : PORT_STRANGE;
 }
 
@@ -97,7 +98,7 @@ static enum port_kind port_kind(const struct server *s, const char *address)
 static bool gossip_address(const struct server *s, const char *address, char ret[256])
 {
     cleanup_arena struct arena *a = arena_new(0);
-    const char *whole = a ? net_with_port(a, address, s->o.gossip.port) : NULL;
+    const char *whole = a ? net_with_port(a, address, s->o->gossip.port) : NULL;
     if (!whole || strlen(whole) >= 256 || port_kind(s, address) == PORT_RPC)
         return false;
     memcpy(ret, whole, strlen(whole) + 1);
@@ -114,7 +115,7 @@ static bool admit(void *ctx, const struct gossip_member *m, struct err *err)
         err_set(err, -EPERM, "member '%s' is not a server", m->name);
         return false;
     }
-    if (!streq(region, r->s->o.region) || !isempty(tag(m, LOG_TAG)))
+    if (!streq(region, r->s->o->region) || !isempty(tag(m, LOG_TAG)))
         return true;
     err_set(err, -EPERM,
             "member '%s' of region '%s' keeps another kind of log: it can only be a server of "
@@ -161,9 +162,9 @@ static void hint(struct server *s, const struct gossip_member *m)
 {
     char address[GOSSIP_ADDR_TEXT];
     server_address(m, address);
-    if (s->cluster.peers && !s->cluster.leaving && m->status == MEMBER_ALIVE &&
-        streq(tag(m, "region"), s->o.region))
-        peers_hint(s->cluster.peers, address);
+    if (s->peers && !cluster_is_leaving(s->cluster) && m->status == MEMBER_ALIVE &&
+        streq(tag(m, "region"), s->o->region))
+        peers_hint(s->peers, address);
 }
 
 static void on_member(void *ctx, const struct gossip_member *m)
@@ -195,7 +196,7 @@ static void on_wanted(void *ctx, const struct err *why)
     w->asking = false;
     w->joined = !why;
     if (w->either)
-        peers_guess(w->r->s->cluster.peers, w->address, why);
+        peers_guess(w->r->s->peers, w->address, why);
     /* Once is nothing: servers that start together wait for each other. */
     if (why && ++w->refused == 2 && !w->remembered)
         log_warn("server", "no gossip with %s: %s", w->address, why->text);
@@ -224,9 +225,9 @@ static void look(void *ctx)
     struct server *s = r->s;
     const struct pool *p = gossip_pool(r->g);
     struct peer seen[SEEN_MAX];
-    size_t n = peers_all(s->cluster.peers, seen, SEEN_MAX);
+    size_t n = peers_all(s->peers, seen, SEEN_MAX);
     r->timer = s->env->timer(s->env, LOOK, look, r);
-    if (s->cluster.leaving)
+    if (cluster_is_leaving(s->cluster))
         return;
     for (size_t i = 0; i < pool_size(p); i++)
         hint(s, pool_member(p, i));
@@ -237,7 +238,7 @@ static void look(void *ctx)
     for (size_t i = 0; i < r->n_wanted; i++) {
         struct wanted *w = &r->wanted[i];
         if (!w->joined && !w->asking && !(w->remembered && w->refused > REMEMBERED_TRIES) &&
-            !(w->either && peers_answers(s->cluster.peers, w->address)))
+            !(w->either && peers_answers(s->peers, w->address)))
             w->asking = gossip_join(r->g, w->address, on_wanted, w) == 0;
     }
 }
@@ -245,7 +246,7 @@ static void look(void *ctx)
 bool regions_first(const struct server *s, const char *address)
 {
     enum port_kind kind = port_kind(s, address);
-    return s->o.gossip.port && (kind == PORT_GOSSIP || kind == PORT_STRANGE);
+    return s->o->gossip.port && (kind == PORT_GOSSIP || kind == PORT_STRANGE);
 }
 
 struct joining {
@@ -272,7 +273,7 @@ static void on_joined(void *ctx, const struct err *why)
     struct joining *j = ctx;
     bool ask = why && port_kind(j->s, j->address) != PORT_GOSSIP && !j->s->closing;
     snprintf(j->refusal, sizeof(j->refusal), "%s", why ? why->text : "");
-    if (!ask || peers_join(j->s->cluster.peers, j->address, on_asked, j) < 0) {
+    if (!ask || peers_join(j->s->peers, j->address, on_asked, j) < 0) {
         j->cb(j->ctx, j->address, why ? why->text : NULL);
         free(j);
     }
@@ -282,7 +283,7 @@ int regions_join(struct server *s, const char *address, peers_joined_cb cb, void
 {
     char whole[256];
     if (!s->regions || !gossip_address(s, address, whole))
-        return peers_join(s->cluster.peers, address, cb, ctx);
+        return peers_join(s->peers, address, cb, ctx);
     struct joining *j = malloc(sizeof(*j));
     if (!j)
         return -ENOMEM;
@@ -321,7 +322,7 @@ static int by_text(const void *a, const void *b)
 int regions_all(const struct server *s, struct arena *a, struct strs *ret)
 {
     const struct pool *p = regions_pool(s);
-    int r = strs_add(a, ret, s->o.region);
+    int r = strs_add(a, ret, s->o->region);
     for (size_t i = 0; r == 0 && p && i < pool_size(p); i++) {
         const struct gossip_member *m = pool_member(p, i);
         if (m->status != MEMBER_LEFT && !strs_has(ret, tag(m, "region")))
@@ -338,8 +339,8 @@ int regions_copying(const struct server *s, struct arena *a, struct strs *ret)
     for (size_t i = 0; p && i < pool_size(p); i++) {
         const struct gossip_member *m = pool_member(p, i);
         const char *region = tag(m, "region"), *source = tag(m, AUTHORITY_TAG);
-        if (m->status == MEMBER_LEFT || streq(region, s->o.region) || strs_has(ret, region) ||
-            (!isempty(source) && !streq(source, s->o.region)))
+        if (m->status == MEMBER_LEFT || streq(region, s->o->region) || strs_has(ret, region) ||
+            (!isempty(source) && !streq(source, s->o->region)))
             continue;
         if (!(region = arena_strdup(a, region)) || strs_add(a, ret, region) < 0)
             return -ENOMEM;
@@ -367,8 +368,8 @@ const char *regions_address(const struct server *s)
 /* A keyring that has been changed since counts more than the configuration. */
 static int load_keys(struct regions *r, struct keyring *ret, struct err *err)
 {
-    const char *first = r->s->o.gossip.encrypt;
-    snprintf(r->keyring, sizeof(r->keyring), "%s/serf.keyring", r->s->o.data_dir);
+    const char *first = r->s->o->gossip.encrypt;
+    snprintf(r->keyring, sizeof(r->keyring), "%s/serf.keyring", r->s->o->data_dir);
     int e = keyring_load(ret, r->keyring, err);
     if (e != -ENOENT || isempty(first))
         return e == -ENOENT ? 0 : e;
@@ -382,13 +383,13 @@ static int open_gossip(struct regions *r, struct err *err)
     const struct server *s = r->s;
     cleanup_arena struct arena *a = arena_new(0);
     const struct server_intro *self = a ? cluster_introduce(s, a) : NULL;
-    const struct address told = address_split(s->o.gossip.advertise);
+    const struct address told = address_split(s->o->gossip.advertise);
     uint64_t port = 0;
     struct gossip_options o = {
-        .net = s->o.net,
+        .net = s->o->net,
         .loop = s->loop,
-        .bind = s->o.gossip.bind,
-        .port = s->o.gossip.port,
+        .bind = s->o->gossip.bind,
+        .port = s->o->gossip.port,
         .timing = &pool_timing_wan,
         .admit = admit,
         .member_changed = on_member,
@@ -396,8 +397,8 @@ static int open_gossip(struct regions *r, struct err *err)
         .ctx = r,
     };
     if (!self || regions_tags(a, self, &o.tags) < 0 ||
-        smap_set(a, &o.tags, AUTHORITY_TAG, s->o.authoritative_region ?: s->o.region) < 0 ||
-        !(o.name = arena_printf(a, "%s.%s", s->o.name, s->o.region)))
+        smap_set(a, &o.tags, AUTHORITY_TAG, s->o->authoritative_region ?: s->o->region) < 0 ||
+        !(o.name = arena_printf(a, "%s.%s", s->o->name, s->o->region)))
         return err_set(err, -ENOMEM, "out of memory");
     o.advertise = arena_strndup(a, told.host.p, told.host.n);
     if (parse_u64(told.port, &port) < 0 || port > UINT16_MAX)
@@ -415,7 +416,7 @@ static int open_gossip(struct regions *r, struct err *err)
 
 static int list_wanted(struct regions *r, struct err *err)
 {
-    const struct strs *join = &r->s->o.join;
+    const struct strs *join = &r->s->o->join;
     cleanup_arena struct arena *a = arena_new(0);
     struct strs members = {0};
     struct err why;
@@ -437,15 +438,15 @@ static int list_wanted(struct regions *r, struct err *err)
 
 int regions_start(struct server *s, struct err *err)
 {
-    if (!s->o.gossip.port || !s->cluster.peers)
+    if (!s->o->gossip.port || !s->peers)
         return 0;
     struct regions *r = calloc(1, sizeof(*r));
     if (!r)
         return err_set(err, -ENOMEM, "out of memory");
     r->s = s;
     s->regions = r;
-    snprintf(r->members, sizeof(r->members), "%s/serf.members", s->o.data_dir);
-    snprintf(r->address, sizeof(r->address), "%s", s->o.gossip.advertise);
+    snprintf(r->members, sizeof(r->members), "%s/serf.members", s->o->data_dir);
+    snprintf(r->address, sizeof(r->address), "%s", s->o->gossip.advertise);
     int e = list_wanted(r, err);
     if (e < 0 || (e = open_gossip(r, err)) < 0)
         return e;

@@ -3,10 +3,22 @@
 
 #include <errno.h>
 
+#include "base/hash.h"
 #include "server/apply/object_rules.h"
 #include "server/apply/references.h"
 #include "server/access/login_secrets.h"
 #include "server/server_internal.h"
+#include "server/write.h"
+
+struct replicator {
+    struct replication *running; /* NULL while this server copies nothing. */
+    nsec_t outdated_until;       /* This is atomic and monotonic; see replication_is_outdated(). */
+};
+
+struct replicator *replicator_new(struct arena *a)
+{
+    return arena_new_of(a, struct replicator);
+}
 
 /* A blocking query waits at most this long, because a postponed change may have become possible. */
 #define WAIT_MIN NSEC_SEC
@@ -55,23 +67,23 @@ struct replication {
 
 static bool copies_from_elsewhere(const struct server *s)
 {
-    return !isempty(s->o.authoritative_region) && !streq(s->o.authoritative_region, s->o.region);
+    return !isempty(s->o->authoritative_region) && !streq(s->o->authoritative_region, s->o->region);
 }
 
 static void set_outdated_until(struct server *s, nsec_t until)
 {
-    __atomic_store_n(&s->copies_outdated_until, until, __ATOMIC_RELEASE);
+    __atomic_store_n(&s->replicator->outdated_until, until, __ATOMIC_RELEASE);
 }
 
 void replication_mark_outdated(struct server *s)
 {
-    if (s->o.acl && copies_from_elsewhere(s))
+    if (s->o->acl && copies_from_elsewhere(s))
         set_outdated_until(s, s->leader ? now_mono() + CATCH_UP_TIMEOUT : INT64_MAX);
 }
 
 bool replication_is_outdated(const struct server *s)
 {
-    const nsec_t until = __atomic_load_n(&s->copies_outdated_until, __ATOMIC_ACQUIRE);
+    const nsec_t until = __atomic_load_n(&s->replicator->outdated_until, __ATOMIC_ACQUIRE);
     return until && now_mono() < until;
 }
 
@@ -217,7 +229,7 @@ static const struct acl_token *find_replication_token(const struct server *s,
                                                       const struct snap *snap)
 {
     struct uuid secret;
-    return uuid_parse(str_of(nonull(s->o.replication_token)), &secret) == 0
+    return uuid_parse(str_of(nonull(s->o->replication_token)), &secret) == 0
                ? state_get_token_by_secret(snap, &secret)
                : NULL;
 }
@@ -379,7 +391,7 @@ static void fail(struct copier *c, const char *why)
     const uint64_t failure = hash_bytes(why, strlen(why), 0) | 1;
     if (c->failure != failure)
         log_warn("server", "the %s of region %s cannot be copied: %s", c->kind->replication.text,
-                 c->r->s->o.authoritative_region, why);
+                 c->r->s->o->authoritative_region, why);
     c->failure = failure;
     c->stats.is_healthy = false;
     c->seen = 0; /* The other region may come back with lower indexes. */
@@ -389,8 +401,8 @@ static void fail(struct copier *c, const char *why)
 static void ask(struct copier *c, struct rpc_call *call, void (*done)(struct rpc_call *call))
 {
     struct rpc_common *common = rpc_common_of(call);
-    common->region = c->r->s->o.authoritative_region;
-    common->auth_token = c->r->s->o.replication_token;
+    common->region = c->r->s->o->authoritative_region;
+    common->auth_token = c->r->s->o->replication_token;
     common->ns = "*";
     call->own = true;
     call->ctx = c;
@@ -415,7 +427,7 @@ static void report_success(struct copier *c)
 {
     struct server *s = c->r->s;
     const struct postponed *p = &c->pass.postponed;
-    const char *kind = c->kind->replication.text, *region = s->o.authoritative_region;
+    const char *kind = c->kind->replication.text, *region = s->o->authoritative_region;
     const bool has_changed = p->digest != c->logged_digest;
     if (c->failure)
         log_info("server", "the %s of region %s are copied again", kind, region);
@@ -560,29 +572,29 @@ static void ask_list(void *ctx)
 
 /* --- life --- */
 
-struct replication *replication_start(struct server *s)
+void replication_start(struct server *s)
 {
-    if (!copies_from_elsewhere(s))
-        return NULL;
+    if (!copies_from_elsewhere(s) || s->replicator->running)
+        return;
     if (replication_is_outdated(s))
         set_outdated_until(s, now_mono() + CATCH_UP_TIMEOUT);
-    struct replication *r = calloc(1, sizeof(*r));
+    struct replication *r = s->replicator->running = calloc(1, sizeof(*r));
     for (size_t i = 0; r && object_kinds[i]; i++) {
         struct copier *c = &r->copiers[i];
         *c = (struct copier){.r = r, .kind = object_kinds[i], .wait = WAIT_MAX};
         r->s = s;
-        if (!c->kind->replication.text || (c->kind->needs_acls && !s->o.acl))
+        if (!c->kind->replication.text || (c->kind->needs_acls && !s->o->acl))
             continue;
         c->stats.kind = c->kind->replication.label;
         look_later(c, 0);
     }
-    return r;
 }
 
-struct replication *replication_stop(struct replication *r)
+void replication_stop(struct server *s)
 {
+    struct replication *r = take_ptr(s->replicator->running);
     if (!r)
-        return NULL;
+        return;
     r->stopped = true;
     r->calls++; /* the last answer frees it, but not before this loop has ended */
     for (size_t i = 0; i < ARRAY_LEN(r->copiers); i++) {
@@ -595,11 +607,12 @@ struct replication *replication_stop(struct replication *r)
     }
     if (--r->calls == 0)
         free(r);
-    return NULL;
 }
 
-void replication_stats(const struct replication *r, struct replication_stats ret[OBJECT_KINDS_MAX])
+void replication_stats(const struct replicator *replicator,
+                       struct replication_stats ret[OBJECT_KINDS_MAX])
 {
+    const struct replication *r = replicator->running;
     for (size_t i = 0; r && i < OBJECT_KINDS_MAX; i++)
         ret[i] = r->copiers[i].stats;
 }

@@ -6,6 +6,7 @@
 
 #include "rpc/messages_volume.h"
 #include "rpc/move_token.h"
+#include "server/query.h"
 #include "server/server_internal.h"
 
 /* Agents of earlier releases check the token themselves, against the volume's ID alone. */

@@ -12,6 +12,19 @@
 #include "server/volumes/volume_move.h"
 #include "server/volumes/volume_recovery.h"
 #include "server/volumes/volume_work_internal.h"
+#include "server/write.h"
+
+struct volume_works {
+    struct list active;
+};
+
+struct volume_works *volume_works_new(struct arena *a)
+{
+    struct volume_works *self = arena_new_of(a, struct volume_works);
+    if (self)
+        list_init(&self->active);
+    return self;
+}
 
 enum { VOLUME_KIB = 256 };
 
@@ -163,7 +176,7 @@ static int send_command(struct work *w, enum volume_op op, struct volume *v, env
         c->now = server_stamp(s);
         c->volume.op = (int32_t)op;
         c->volume.object = v;
-        c->volume.region = s->o.region;
+        c->volume.region = s->o->region;
         c->volume.force = w->o.force || w->code; /* nobody uses what was never made */
         const bool may_arrive = op == VOLUME_OP_SET && s->env->command_version >= 6;
         if ((op == VOLUME_OP_FOUND || may_arrive) && add_evals(w, c) < 0)
@@ -383,7 +396,7 @@ struct rpc_call *volume_question(struct server *s, const struct volume *v, const
     a->capacity_max = v->capacity_max;
     a->capacity = v->capacity;
     a->c.ns = arena_strdup(call->arena, v->ns);
-    a->c.region = s->o.region;
+    a->c.region = s->o->region;
     call->own = true;
     for (size_t i = 0; i < v->parameters.n; i++)
         if (smap_set(call->arena, &a->parameters, v->parameters.items[i].key,
@@ -573,7 +586,7 @@ void volume_work_continue(struct work *w)
 
 struct work *volume_work_find(struct server *s, const struct uuid *id)
 {
-    list_for_each_safe (it, &s->volume_works)
+    list_for_each_safe (it, &s->volume_works->active)
         if (uuid_eq(&list_item(it, struct work, link)->v->id, id))
             return list_item(it, struct work, link);
     return NULL;
@@ -586,7 +599,7 @@ struct work *volume_work_new(struct server *s, const struct volume *v, const str
     if (w)
         *w = (struct work){.s = s, .arena = a, .v = model_copy(&volume_schema, a, v), .o = *o};
     if (w && w->v && (!o->snapshot || (w->o.snapshot = arena_strdup(a, o->snapshot)))) {
-        list_add_tail(&s->volume_works, &w->link);
+        list_add_tail(&s->volume_works->active, &w->link);
         return w;
     }
     arena_free(a);
@@ -597,7 +610,7 @@ static bool grows_under_quota(const struct server *s, const struct snap *snap,
                               const struct volume *old, const struct volume *v)
 {
     const struct quota *q = state_quota_of(snap, v->ns);
-    return old && q && quota_volumes_max(q, s->o.region) < INT64_MAX &&
+    return old && q && quota_volumes_max(q, s->o->region) < INT64_MAX &&
            (v->capacity_min > old->capacity_min || v->capacity_max > old->capacity_max ||
             v->capacity > old->capacity) &&
            MAX(v->capacity, MAX(v->capacity_min, v->capacity_max)) > volume_quota_bytes(old);
@@ -618,7 +631,7 @@ static int check_limits(struct server *s, const struct snap *snap, const struct 
     if (o->job != VOLUME_MAKE)
         return 0;
     size_t pending = 0;
-    list_for_each (it, &s->volume_works) {
+    list_for_each (it, &s->volume_works->active) {
         const struct work *other = list_item(it, struct work, link);
         pending += other->step == STEP_STORE && uuid_eq(&other->v->node_id, &v->node_id);
     }
@@ -700,7 +713,7 @@ int volume_propose_move(void *ctx, const struct command *c, env_proposed_cb cb, 
 
 void volume_works_depose(struct server *s)
 {
-    list_for_each_safe (it, &s->volume_works) {
+    list_for_each_safe (it, &s->volume_works->active) {
         struct work *w = list_item(it, struct work, link);
         w->deposed = true;
         if (!w->asked)
@@ -712,7 +725,7 @@ void volume_works_depose(struct server *s)
 
 void server_end_volumes(struct server *s)
 {
-    list_for_each_safe (it, &s->volume_works) {
+    list_for_each_safe (it, &s->volume_works->active) {
         struct work *w = list_item(it, struct work, link);
         w->deposed = true;
         if (!w->asked)

@@ -5,6 +5,7 @@
  * the loop. */
 #pragma once
 #include "rpc/messages_volume.h"
+#include "server/controllers/controller.h"
 #include "server/server_internal.h"
 
 enum volume_job {
@@ -47,3 +48,6 @@ void volume_works_depose(struct server *s);
 void server_end_volumes(struct server *s);
 
 extern const struct duty_rules volume_rules; /* ctx: the server */
+
+/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+struct volume_works *volume_works_new(struct arena *a);

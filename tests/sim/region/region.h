@@ -34,6 +34,7 @@ struct voter { /* a server */
     struct replica r; /* its part in the log, and its disk */
     struct venv v;    /* its loop, threads and clocks */
     struct server s;
+    struct arena *components;
     bool up, turning, writing;
     struct env_timer *tick;
     nsec_t tick_at;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What must hold for all servers together. What must hold for the state, whoever applies an entry
  * first checks (tests/sim/server/check.c). */
+#include "server/machine.h"
 #include "state/image.h"
 #include "tests/sim/region/region.h"
 
@@ -94,7 +95,7 @@ void rules_after(struct voter *m, const struct raft_entry *e, const struct fsm_r
 {
     struct region *g = m->g;
     struct applied *a = applied_at(g, e->index);
-    g->w.v.index = m->s.state_index;
+    g->w.v.index = machine_state_index(m->s.machine);
     if (fresh.arena) {
         check_entry(&g->w, fresh.c, r);
         check_ends(g, fresh.c);
@@ -150,7 +151,7 @@ void rules_end(struct region *g)
     }
     for (size_t i = 0; i < g->n; i++) {
         struct voter *m = &g->voters[i];
-        if (m->s.state_index < g->acked)
+        if (machine_state_index(m->s.machine) < g->acked)
             world_fail(&g->w, "at rest: server %zu lacks the acknowledged change %llu", i,
                        (unsigned long long)g->acked);
         else if (m->r.applied == leader->r.applied && hash_now(m) != hash_now(leader))

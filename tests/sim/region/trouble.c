@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What happens to a region. */
+#include "server/write.h"
 #include "state/image.h"
 #include "tests/sim/region/region.h"
 

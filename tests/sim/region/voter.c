@@ -4,6 +4,10 @@
 #include <errno.h>
 
 #include "raft-io/raft_host.h"
+#include "server/leader.h"
+#include "server/machine.h"
+#include "server/methods/report_endpoint.h"
+#include "server/query.h"
 #include "tests/sim/region/region.h"
 
 enum { PIECE = 1 << 16 };
@@ -304,7 +308,7 @@ static void turn(void *ctx)
         after(m, r < 0 ? r : replica_loaded(&m->r, m->v.now));
     }
     /* Half a restore is in no snapshot. */
-    m->r.snapshot_every = m->s.restoring.reader ? UINT64_MAX : m->snapshot_every;
+    m->r.snapshot_every = machine_restore(m->s.machine)->reader ? UINT64_MAX : m->snapshot_every;
     after(m, replica_apply(&m->r, m->v.now, &err));
     state_reclaim(m->v.state);
 }
@@ -364,7 +368,7 @@ void voter_start(struct voter *m)
     m->v.ahead = m->ahead;
     m->v.env.propose = env_propose;
     m->v.env.confirm = env_confirm;
-    world_server_init(&m->s, &m->v);
+    m->components = world_server_init(&m->s, &m->v);
     m->up = true;
     m->paused_until = 0;
     m->turning = m->writing = false;
@@ -404,9 +408,9 @@ void voter_kill(struct voter *m, bool power)
         ;
     if (!done)
         abort(); /* something is in flight for ever */
-    access_cache_free(&m->s.access);
     post_drop(m);
-    restore_forget(&m->s.restoring);
+    server_components_free(&m->s);
+    arena_free(m->components);
     while (state_reclaim(m->v.state))
         ;
     if (m->g->w.v.state == m->v.state)

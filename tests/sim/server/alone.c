@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The world's one server, which leads whenever it is told to. */
+#include "server/leader.h"
 #include "tests/sim/server/world.h"
 
 static struct server the_server;
+static struct arena *components;
 
 void world_init(struct world *w, uint64_t seed, nsec_t now, struct state *state, uint64_t index)
 {
@@ -18,7 +20,7 @@ void world_init(struct world *w, uint64_t seed, nsec_t now, struct state *state,
     w->v.ctx = w;
     w->propose = w->v.env.propose;
     w->v.env.propose = people_propose;
-    world_server_init(s, &w->v);
+    components = world_server_init(s, &w->v);
     volumes_register(w);
     w->whole = index == 0;
     check_start(w);
@@ -63,7 +65,8 @@ void world_free(struct world *w)
         world_turn();
     if (!done)
         abort(); /* something is in flight for ever */
-    access_cache_free(&the_server.access);
+    server_components_free(&the_server);
+    arena_free(components);
     check_versions(w);
     while (state_reclaim(w->v.state))
         ;

@@ -10,6 +10,8 @@
 #include "http/router.h"
 #include "jobspec/jobspec.h"
 #include "model/msgpack.h"
+#include "server/endpoints.h"
+#include "server/query.h"
 #include "tests/sim/seed_range.h"
 #include "tests/sim/server/sparse.h"
 #include "tests/sim/server/world.h"

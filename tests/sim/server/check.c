@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "model/moving.h"
 #include "sched/sched.h"
+#include "state/image.h"
 #include "tests/sim/server/world.h"
 
 /* --- finished work --- */

@@ -2,6 +2,7 @@
 /* What users and operators do, by chance. */
 #include <stdio.h>
 
+#include "server/write.h"
 #include "tests/sim/server/world.h"
 
 /* Names begin like others: none may be taken for another. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* People who keep variables, lock them and rotate keys; and what has to be true of those. */
 #include "rpc/messages_access.h"
+#include "server/keys/keyring.h"
 #include "tests/sim/server/world.h"
 
 static const char *const paths[] = {"a", "a/b", "nomad/jobs/web", "z"};

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "server/controllers/scheduling.h"
 #include "state/image.h"
 #include "tests/sim/seed_range.h"
 #include "tests/sim/server/world.h"

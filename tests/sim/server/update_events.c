@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The events of updates.h. */
+#include "server/leader.h"
 #include "tests/sim/server/updates.h"
 
 /* --- choosing an allocation --- */

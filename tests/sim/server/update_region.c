@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The nodes and the job of updates.h. */
+#include "server/controllers/deployments.h"
+#include "server/leader.h"
 #include "tests/sim/server/updates.h"
 
 #include "server/server_internal.h"
@@ -207,8 +209,8 @@ void update_lead(struct world *w, nsec_t now, struct state *st, uint64_t index)
     hosts_start(w, 0);
     world_lead(w);
     /* The new leader only stands for the last one. An outage would restart the deadlines. */
-    assert(world_server()->deployment_options.leading_since);
-    world_server()->deployment_options.leading_since = 0;
+    assert(server_deployment_options(world_server())->leading_since);
+    server_deployment_options(world_server())->leading_since = 0;
 }
 
 void update_begin(struct world *w, const struct setting *set)

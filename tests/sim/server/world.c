@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "server/access/access.h"
+#include "server/endpoints.h"
+#include "server/keys/keyring.h"
+#include "server/keys/rotation.h"
+#include "server/leader.h"
 #include "tests/sim/server/world.h"
 
 #include <stdio.h>
@@ -102,43 +107,45 @@ struct region_keys *world_keys(void)
     return the_keys;
 }
 
-void world_server_init(struct server *s, struct venv *v)
+struct arena *world_server_init(struct server *s, struct venv *v)
 {
+    static const struct server_settings settings = {
+        .min_heartbeat_ttl = 5 * NSEC_SEC,
+        .heartbeat_grace = 3 * NSEC_SEC,
+        .failover_heartbeat_ttl = 20 * NSEC_SEC, /* longer than what any leader promised */
+        .mass_loss_share = 60,
+        .mass_loss_window = 10 * NSEC_SEC,
+        .eval_gc_threshold = 10 * NSEC_SEC,
+        .batch_eval_gc_threshold = 30 * NSEC_SEC,
+        .job_gc_interval = 5 * NSEC_SEC,
+        .job_gc_threshold = 20 * NSEC_SEC,
+        .node_gc_threshold = 30 * NSEC_SEC,
+        .gc_max_ended = 40,
+        .root_key_rotation_threshold = 10 * NSEC_MIN,
+        .root_key_gc_threshold = 5 * NSEC_SEC,
+        .job_max_count = 1000,
+    };
+    static const struct server_options options = {
+        .settings = &settings,
+        .region = "global",
+        .datacenter = "dc1",
+        .name = "s1",
+        .rpc_addr = "127.0.0.1:4647",
+        .job_max_source_size = 1000,
+        .acl = true,
+    };
+    struct arena *a = arena_new(0);
     *s = (struct server){
-        .o = {.region = "global",
-              .datacenter = "dc1",
-              .name = "s1",
-              .rpc_addr = "127.0.0.1:4647",
-              .heartbeat_ttl = 5 * NSEC_SEC,
-              .heartbeat_grace = 3 * NSEC_SEC,
-              .failover_heartbeat_ttl = 20 * NSEC_SEC, /* longer than what any leader promised */
-              .mass_loss_share = 60,
-              .mass_loss_window = 10 * NSEC_SEC,
-              .eval_gc_threshold = 10 * NSEC_SEC,
-              .batch_eval_gc_threshold = 30 * NSEC_SEC,
-              .job_gc_interval = 5 * NSEC_SEC,
-              .job_gc_threshold = 20 * NSEC_SEC,
-              .node_gc_threshold = 30 * NSEC_SEC,
-              .gc_max_ended = 40,
-              .root_key_rotation_threshold = 10 * NSEC_MIN,
-              .root_key_gc_threshold = 5 * NSEC_SEC,
-              .job_max_count = 1000,
-              .job_max_source_size = 1000,
-              .acl = true},
         .loop = &the_loop,
         .rpc = world_table(),
         .env = &v->env,
         .state = v->state,
         .keys = world_keys(),
-        .key_care.ready = true,
     };
-    access_cache_init(&s->access);
-    list_init(&s->waiting);
-    list_init(&s->reports);
-    list_init(&s->rounds);
-    list_init(&s->volume_works);
-    if (server_new_duties(s) < 0)
+    if (server_components_new(s, a, &options) < 0 || server_new_duties(s) < 0)
         abort();
+    s->key_care->ready = true;
+    return a;
 }
 
 static void free_call(struct rpc_call *call)

@@ -90,7 +90,8 @@ void world_turn(void);
 /* Of all servers. */
 struct region_keys *world_keys(void);
 /* With duties that take seconds instead of minutes; the state is the world's. */
-void world_server_init(struct server *s, struct venv *v);
+/* Returns the arena of the server's components. */
+struct arena *world_server_init(struct server *s, struct venv *v);
 
 /* A call of a method: the caller fills in the arguments; `done` frees the call, also by default. */
 struct rpc_call *world_call(const char *method);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "server/endpoints.h"
 #include "server/keys/signing.h"
 #include "tests/sim/seed_range.h"
 #include "tests/sim/tasks/tasks.h"
@@ -231,7 +232,10 @@ static bool run_seed(struct seed seed, void *ctx)
     struct identity identity = {.name = "vault_default", .audience = {&audience, 1}};
     void *identities[] = {&identity};
     begin(seed, &identity);
-    world_server()->o.vault_identities = (struct objs){identities, 1};
+    static struct server_options options;
+    options = *world_server()->o;
+    world_server()->o = &options;
+    options.vault_identities = (struct objs){identities, 1};
     jobs_register();
     pass(30 * NSEC_MIN);
     const nsec_t until = START + (nsec_t)seed_range_number(hours) * NSEC_HOUR;

@@ -796,7 +796,7 @@ static void both_forms_of_the_join_settings_are_merged(void **state)
         "server { retry_interval = \"5s\" server_join { retry_max = 3 } }"};
     cleanup_arena struct arena *a = arena_new(0);
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-        const struct joining *j = &finished_server(a, texts[i])->server.server_join;
+        const struct join_settings *j = &finished_server(a, texts[i])->server.server_join;
         assert_int_equal(j->retry_max, 3);
         assert_int_equal(j->retry_interval, 5 * NSEC_SEC);
     }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "server/access/access.h"
 #include "tests/unit/server/fixture.h"
 
 #include "server/server_internal.h"
@@ -176,9 +177,16 @@ static uint64_t epoch(void *server)
     return server_access_epoch(server);
 }
 
+void fx_server(struct arena *a, struct server *s)
+{
+    struct server_options *o = arena_new_of(a, struct server_options);
+    o->settings = arena_new_of(a, struct server_settings);
+    if (server_components_new(s, a, o) < 0)
+        abort();
+}
+
 void fx_guard(struct server *s, struct rpc_gate *gate)
 {
-    access_cache_init(&s->access);
     *gate = (struct rpc_gate){.ctx = s, .admit = admit, .epoch = epoch};
     rpc_table_guard(s->rpc, gate);
 }

@@ -15,6 +15,10 @@ struct fx {
     struct fsm_result *r; /* of the last fx_apply() */
 };
 struct server;
+/* Gives the server its components, and options and settings that the test can change. */
+void fx_server(struct arena *a, struct server *s);
+#define OPTIONS(server) ((struct server_options *)(server).o)
+#define SETTINGS(server) ((struct server_settings *)(server).settings)
 /* Puts the server's gate before the methods of s->rpc, as the agent does. */
 void fx_guard(struct server *s, struct rpc_gate *gate);
 

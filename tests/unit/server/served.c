@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "server/query.h"
 #include "tests/unit/server/served.h"
 
 #include "tests/unit/cmocka_all.h"
@@ -13,8 +14,7 @@ struct srv *srv_open(void)
     x->rpc = rpc_table_new(&x->loop);
     venv_init(&x->v, 1, NOW, x->f->st, 0);
     x->s = (struct server){.env = &x->v.env, .state = x->f->st, .rpc = x->rpc, .leader = true};
-    list_init(&x->s.waiting);
-    list_init(&x->s.reports);
+    fx_server(x->f->a, &x->s);
     return x;
 }
 

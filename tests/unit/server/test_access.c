@@ -2,6 +2,7 @@
 /* Who may call what: every method of the table, asked by callers of each kind. access.txt holds
  * what comes out, for people to read and for this test to compare. */
 #include "jwt/jwt.h"
+#include "server/access/access.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <stdio.h>
@@ -89,8 +90,8 @@ static int open_srv(void **state)
     x->rpc = rpc_table_new(&x->loop);
     venv_init(&x->v, 1, NOW, x->f->st, 0);
     x->s = (struct server){.env = &x->v.env, .state = x->f->st, .rpc = x->rpc, .leader = true};
-    x->s.o.acl = true;
-    access_cache_init(&x->s.access);
+    fx_server(x->f->a, &x->s);
+    OPTIONS(x->s)->acl = true;
     server_declare_methods(x->rpc);
     client_declare_methods(x->rpc);
     fx_add_node(x->f, node_with_own_secret(x->f, 1));
@@ -113,7 +114,7 @@ static int close_srv(void **state)
 {
     struct srv *x = *state;
     void *f = x->f;
-    access_cache_free(&x->s.access);
+    server_components_free(&x->s);
     venv_free(&x->v);
     rpc_table_free(x->rpc);
     uv_run(&x->loop, UV_RUN_DEFAULT);
@@ -298,7 +299,7 @@ static void take_out(void *ctx, const struct rpc_method *m)
 static void without_access_control_only_nodes_prove_themselves(void **state)
 {
     struct srv *x = *state;
-    x->s.o.acl = false;
+    OPTIONS(x->s)->acl = false;
     rpc_each(x->rpc, take_out, x);
 }
 
@@ -382,7 +383,7 @@ static void a_token_says_at_once_whose_it_is(void **state)
     assert_int_equal(call->code, 403);
     assert_string_equal(call->err.text, "Permission denied"); /* they look for these words */
     rpc_call_free(call);
-    x->s.o.acl = false;
+    OPTIONS(x->s)->acl = false;
     call = who_am_i(x, UUID_Z(&other));
     r = call->reply;
     assert_non_null(r->identity->token);
@@ -439,7 +440,7 @@ static void add_root_key(struct srv *x)
     struct root_key *k = model_new(&root_key_schema, x->f->a);
     struct uuid id = fx_id('k', 1), outer_id = outer_key_id(outer);
     struct err err;
-    x->s.o.region = "eu";
+    OPTIONS(x->s)->region = "eu";
     assert_int_equal(keyring_add_outer(x->s.keys, outer), 0);
     assert_int_equal(keyring_make(x->s.keys, x->f->a, &id, &outer_id, k, &err), 0);
     k->state = ROOT_KEY_ACTIVE;
@@ -512,7 +513,7 @@ static void who_lets_new_nodes_in_is_a_setting(void **state)
         struct rpc_call *call = rpc_call_new(x->rpc, "Node.Register");
         rpc_common_of(call)->auth_token = cases[i].token;
         call->done = answered;
-        x->s.o.introduction.enforcement = cases[i].rule;
+        OPTIONS(x->s)->introduction = cases[i].rule;
         assert_int_equal(server_welcomes_node(&x->s, call, fx_snap(x->f), n), cases[i].welcome);
         if (!cases[i].welcome)
             assert_non_null(strstr(call->err.text, "nomad node intro create"));
@@ -538,7 +539,7 @@ static void an_introduction_binds_later_registrations_too(void **state)
     struct node *n = fx_node(x->f, 1), *purged = fx_node(x->f, 3);
     const char *identity, *old_identity, *for_prod;
     struct err err;
-    x->s.o.introduction.enforcement = INTRODUCTION_STRICT;
+    OPTIONS(x->s)->introduction = INTRODUCTION_STRICT;
     assert_int_equal(server_sign_node(&x->s, fx_snap(x->f), x->f->a, n, NSEC_MIN, &identity, &err),
                      0);
     assert_int_equal(
@@ -589,11 +590,11 @@ static void the_ed25519_key_has_its_own_id_and_old_tokens_stay_valid(void **stat
     add_root_key(x);
     for (int upgraded = 0; upgraded < 2; upgraded++) {
         const char *token;
-        x->s.shares_key_id = !upgraded;
+        signer_share_key_id(x->s.signer, !upgraded);
         assert_int_equal(server_sign_node(&x->s, fx_snap(x->f), x->f->a, n, NSEC_MIN, &token, &err),
                          0);
         assert_int_equal(streq(jwt_peek_key_id(x->f->a, str_of(token)), UUID_Z(&root)), !upgraded);
-        x->s.shares_key_id = false;
+        signer_share_key_id(x->s.signer, false);
         assert_int_equal(
             server_find_node_claims(&x->s, fx_snap(x->f), x->f->a, str_of(token), &claims, &err),
             0);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "server/cluster.h"
 #include "server/server_internal.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
@@ -49,7 +50,9 @@ static const char *meet(struct fx *f, size_t own, size_t theirs, int64_t expect)
     struct uuid ids[3];
     struct server_intro said[3];
     struct peer seen[3];
-    s.o = (struct server_options){.data_dir = "/var/lib/nomad/server", .bootstrap_expect = expect};
+    fx_server(f->a, &s);
+    *OPTIONS(s) =
+        (struct server_options){.data_dir = "/var/lib/nomad/server", .bootstrap_expect = expect};
     for (unsigned i = 0; i < 3; i++) {
         c.servers[i].id = fx_id('s', i);
         ids[i] = fx_id('t', i);

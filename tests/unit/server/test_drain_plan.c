@@ -2,6 +2,8 @@
 /* Node.PlanDrain, the dry run of a drain. Node 1 is the one to be drained. Each node has room for
  * two allocations. */
 #include "rpc/messages_drain.h"
+#include "server/controllers/scheduling.h"
+#include "server/endpoints.h"
 #include "state/image.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/volume_mock.h"

@@ -3,6 +3,7 @@
  */
 #include "http/router.h"
 #include "model/table.h"
+#include "server/endpoints.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/extra_kind/memo.h"
 #include "tests/unit/server/served.h"
@@ -84,7 +85,7 @@ static void a_token_reaches_only_the_objects_of_its_namespace(void **state)
 {
     static struct rpc_gate gate;
     struct srv *x = *state;
-    x->s.o.acl = true;
+    OPTIONS(x->s)->acl = true;
     EXPECT(200, "", WRITE, "/v1/acl/policy/p",
            "{\"Name\":\"p\",\"Rules\":\"namespace \\\"default\\\" { policy = \\\"write\\\" }\"}");
     EXPECT(200, "", WRITE, "/v1/acl/token",
@@ -99,7 +100,7 @@ static void a_token_reaches_only_the_objects_of_its_namespace(void **state)
     EXPECT(400, "request's namespace", WRITE, "/v1/memo/a",
            "{\"Name\":\"a\",\"Namespace\":\"team\"}");
     EXPECT(200, "", WRITE, "/v1/memo/a", "{\"Name\":\"a\"}");
-    access_cache_free(&x->s.access);
+    server_components_free(&x->s);
 }
 
 int main(void)

@@ -83,6 +83,7 @@ static void what_goes_to_the_leader_and_back_is_sealed(void **state)
     struct rpc_table *rpc = rpc_table_new(&loop);
     server_declare_methods(rpc);
     struct server s = {.state = f->st, .keys = ring_with(one)};
+    fx_server(f->a, &s);
     struct rpc_call *call = rpc_call_new(rpc, "Variables.Apply");
     struct variable_apply_args *args = call->args;
     args->var = new_variable(f, "a/b", "correct horse");

@@ -3,6 +3,7 @@
 #include "rpc/messages_login.h"
 #include "server/access/provider_cache.h"
 #include "server/access/pending_logins.h"
+#include "server/endpoints.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/served.h"
 
@@ -95,7 +96,7 @@ static void a_copied_method_without_a_configuration_refuses_logins(void **state)
 {
     struct srv *x = *state = srv_open();
     struct err err = {0};
-    x->s.o.acl = true;
+    OPTIONS(x->s)->acl = true;
     rpc_register_endpoint(x->rpc, &auth_endpoint, &x->s);
     assert_int_equal(put_method(x->f, "bare", false), 0);
     struct rpc_call *call = rpc_call_new(x->rpc, "ACL.Login");

@@ -2,6 +2,7 @@
 /* Namespaces and node pools through the method table. */
 #include "model/multiregion.h"
 #include "server/apply/fsm_home.h"
+#include "server/endpoints.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -101,7 +102,7 @@ static int run_job(struct srv *x, const char *ns, const char *pool, const char *
 static void a_relayed_job_needs_this_region_and_a_plausible_version(void **state)
 {
     struct srv *x = *state;
-    x->s.o.region = "global";
+    OPTIONS(x->s)->region = "global";
     static const struct {
         const char *region;
         uint64_t version;

@@ -4,6 +4,7 @@
 #include <ctype.h>
 
 #include "model/quota.h"
+#include "server/endpoints.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -89,8 +90,8 @@ static struct sample open_sample(uint64_t seed)
     REGISTER(job), REGISTER(eval), REGISTER(alloc), REGISTER(node), REGISTER(object);
     REGISTER(deployment), REGISTER(variable), REGISTER(service), REGISTER(volume);
     REGISTER(volume_claim), REGISTER(token), REGISTER(role), REGISTER(auth), REGISTER(quota);
-    x->s.o.acl = true;
-    x->s.o.region = "global";
+    OPTIONS(x->s)->acl = true;
+    OPTIONS(x->s)->region = "global";
     for (uint64_t i = 0; i < seed * 1000; i++) /* Each sample draws different names. */
         venv_roll(&x->v, 2);
     s.owner = new_id(&s);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "server/cluster.h"
 #include "server/server_internal.h"
 #include "server/membership/peers.h"
 #include "server/uv_env.h"
@@ -236,11 +237,11 @@ static void addresses_beyond_the_table_are_reported_once(void **state)
 static void every_known_server_is_found_by_its_id(void **state)
 {
     struct world *w = *state;
-    const struct server s = {.cluster.peers = w->sides[0].peers};
+    const struct server s = {.o = &(struct server_options){0}, .peers = w->sides[0].peers};
     for (unsigned i = SIDES; i < SIDES_MAX; i++)
         start(w, i);
     for (unsigned i = 1; i < SIDES_MAX; i++)
-        peers_add(s.cluster.peers, w->sides[i].address);
+        peers_add(s.peers, w->sides[i].address);
     for (unsigned i = 1; i < SIDES_MAX; i++) {
         rig_wait(&w->rig, knows(w, 0, i));
         assert_non_null(cluster_find(&s, UUID_Z(&w->sides[i].id)));

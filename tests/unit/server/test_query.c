@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reads that wait, and writes the log refuses, through the method table. */
 #include "rpc/gate.h"
+#include "server/apply/restore.h"
+#include "server/endpoints.h"
+#include "server/leader.h"
+#include "server/query.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -170,7 +174,7 @@ static void close_to_most(struct srv *x)
         objs_add(x->f->a, &c->access.tokens, t);
     }
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    x->s.o.acl = true;
+    OPTIONS(x->s)->acl = true;
 }
 
 static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
@@ -210,7 +214,7 @@ static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
     fx_add_job(x->f, fx_job(x->f, "web", 3), 3);
     srv_run_loop(x);
     assert_int_equal(a[2].code, 403);
-    access_cache_free(&x->s.access);
+    server_components_free(&x->s);
     rpc_table_guard(x->rpc, NULL);
     reader = NULL;
 }
@@ -387,7 +391,7 @@ static void a_job_asks_for_no_more_allocations_than_the_limit(void **state)
 {
     struct srv *x = *state;
     static const char *const methods[] = {"Job.Register", "Job.Plan"};
-    x->s.o.job_max_count = 5;
+    SETTINGS(x->s)->job_max_count = 5;
     for (size_t i = 0; i < ARRAY_LEN(methods); i++) {
         struct answer a = {0};
         struct rpc_call *call = rpc_call_new(x->rpc, methods[i]);
@@ -534,7 +538,7 @@ static void scale_web(struct srv *x, int64_t count, const char *message, struct 
 static void a_file_that_is_too_large_is_not_kept(void **state)
 {
     struct srv *x = *state;
-    x->s.o.job_max_source_size = 6;
+    OPTIONS(x->s)->job_max_source_size = 6;
     for (uint64_t i = 0; i < 2; i++) {
         struct rpc_call *call = rpc_call_new(x->rpc, "Job.Register");
         struct job_register_args *args = call->args;

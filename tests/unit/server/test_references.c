@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Deletion and garbage collection respect what refers to an object. */
 #include "rpc/messages_access.h"
+#include "server/controllers/garbage.h"
+#include "server/endpoints.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -9,8 +11,8 @@ static int open_srv(void **state)
     struct srv *x = *state = srv_open();
 #define REGISTER(subject) rpc_register_endpoint(x->rpc, &subject##_endpoint, &x->s)
     REGISTER(object), REGISTER(job), REGISTER(token), REGISTER(role), REGISTER(keyring);
-    x->s.o.acl = true;
-    x->s.o.region = "eu";
+    OPTIONS(x->s)->acl = true;
+    OPTIONS(x->s)->region = "eu";
     return 0;
 }
 

@@ -3,6 +3,7 @@
  * method table, and a router hands each call to the server of its region. */
 #include "model/multiregion.h"
 #include "rpc/route.h"
+#include "server/endpoints.h"
 #include "server/methods/region_check.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
@@ -40,10 +41,9 @@ static int open_regions(void **state)
     struct two_regions *r = *state = calloc(1, sizeof(*r));
     struct srv *x = r->eu = srv_open();
     r->us = srv_open();
-    r->us->s.o.region = "us";
+    OPTIONS(r->us->s)->region = "us";
     r->us->s.rpc = x->rpc;
-    x->s.o.region = "eu";
-    list_init(&x->s.rounds);
+    OPTIONS(x->s)->region = "eu";
 #define REGISTER(subject) rpc_register_endpoint(x->rpc, &subject##_endpoint, &x->s)
     REGISTER(object), REGISTER(job), REGISTER(alloc), REGISTER(node), REGISTER(volume);
     REGISTER(variable), REGISTER(token);
@@ -56,7 +56,7 @@ static int open_regions(void **state)
 static int close_regions(void **state)
 {
     struct two_regions *r = *state;
-    access_cache_free(&r->us->s.access);
+    server_components_free(&r->us->s);
     srv_close((void **)&r->eu);
     srv_close((void **)&r->us);
     free(r);
@@ -161,7 +161,7 @@ static void a_token_that_sees_only_a_part_proves_nothing(void **state)
 {
     struct two_regions *r = *state;
     const struct uuid secret = fx_id('s', 1);
-    r->us->s.o.acl = true;
+    OPTIONS(r->us->s)->acl = true;
     CHANGE(r->us, state_upsert_object, TABLE_ACL_POLICIES,
            &(struct acl_policy){.name = "anonymous",
                                 .rules = "namespace \"*\" { policy = \"read\" }\n"
@@ -173,7 +173,7 @@ static void a_token_that_sees_only_a_part_proves_nothing(void **state)
     expect(r, TABLE_NAMESPACES, 500, "Use a global token");
     r->is_older = true; /* Its list of jobs would be filtered. */
     assert_int_equal(check(r, TABLE_NODE_POOLS), 500);
-    r->eu->s.o.replication_token = arena_strdup(r->eu->f->a, UUID_Z(&secret));
+    OPTIONS(r->eu->s)->replication_token = arena_strdup(r->eu->f->a, UUID_Z(&secret));
     expect(r, TABLE_NAMESPACES, 0, NULL);
 }
 

@@ -3,6 +3,8 @@
  * table of the other one, so calls need no network. */
 #include "model/quota.h"
 #include "rpc/route.h"
+#include "server/endpoints.h"
+#include "server/keys/keyring.h"
 #include "server/regions/replicate.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
@@ -68,10 +70,11 @@ static int open_regions(void **state)
     struct server *home = &r->home->s, *copy = &r->copy->s;
     r->secret = fx_id('s', 1);
     r->home->v.index = 10;
-    home->o = (struct server_options){.region = "eu", .authoritative_region = "eu", .acl = true};
-    copy->o = home->o;
-    copy->o.region = "us";
-    copy->o.replication_token = arena_strdup(r->copy->f->a, UUID_Z(&r->secret));
+    *OPTIONS(*home) =
+        (struct server_options){.region = "eu", .authoritative_region = "eu", .acl = true};
+    *OPTIONS(*copy) = *OPTIONS(*home);
+    OPTIONS(*copy)->region = "us";
+    OPTIONS(*copy)->replication_token = arena_strdup(r->copy->f->a, UUID_Z(&r->secret));
     home->rpc = copy->rpc;
     home->env = copy->env;
     home->keys = keyring_new(false);
@@ -98,9 +101,9 @@ static void run_for(struct regions_fixture *r, int seconds)
 static int close_regions(void **state)
 {
     struct regions_fixture *r = *state;
-    replication_stop(r->copy->s.replication);
+    replication_stop(&r->copy->s);
     run_for(r, 1);
-    access_cache_free(&r->home->s.access);
+    server_components_free(&r->home->s);
     keyring_free(r->home->s.keys);
     keyring_free(r->copy->s.keys);
     srv_close((void **)&r->copy);
@@ -111,8 +114,7 @@ static int close_regions(void **state)
 
 static void replicate_for(struct regions_fixture *r, int seconds)
 {
-    if (!r->copy->s.replication)
-        r->copy->s.replication = replication_start(&r->copy->s);
+    replication_start(&r->copy->s);
     run_for(r, seconds);
 }
 
@@ -125,7 +127,7 @@ static struct replication_stats stats_of(struct regions_fixture *r, const char *
 {
     struct replication_stats all[OBJECT_KINDS_MAX];
     size_t i = 0;
-    replication_stats(r->copy->s.replication, all);
+    replication_stats(r->copy->s.replicator, all);
     while (!streq(all[i].kind, kind))
         i++;
     return all[i];
@@ -173,13 +175,13 @@ static void a_filtered_list_deletes_nothing(void **state)
     struct regions_fixture *r = *state;
     put_one_of_each_named_kind(r->home, "kept");
     put_one_of_each_named_kind(r->copy, "kept");
-    r->copy->s.o.replication_token = NULL;
+    OPTIONS(r->copy->s)->replication_token = NULL;
     const uint64_t before = r->copy->v.index;
     replicate_for(r, 25);
     assert_int_equal(r->copy->v.index, before);
     assert_false(stats_of(r, "namespaces").is_healthy);
     assert_int_equal(log_lines, REPLICATED_KINDS);
-    r->copy->s.o.replication_token = arena_strdup(r->copy->f->a, UUID_Z(&r->secret));
+    OPTIONS(r->copy->s)->replication_token = arena_strdup(r->copy->f->a, UUID_Z(&r->secret));
     replicate_for(r, 11);
     assert_true(stats_of(r, "namespaces").is_healthy);
     assert_int_equal(log_lines, 2 * REPLICATED_KINDS);
@@ -189,7 +191,7 @@ static void a_filtered_list_deletes_nothing(void **state)
 static void an_authoritative_region_that_has_no_state_deletes_nothing(void **state)
 {
     struct regions_fixture *r = *state;
-    r->home->s.o.acl = r->copy->s.o.acl = false;
+    OPTIONS(r->home->s)->acl = OPTIONS(r->copy->s)->acl = false;
     put_one_of_each_named_kind(r->copy, "kept");
     const uint64_t before = r->copy->v.index;
     replicate_for(r, 2);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What client agents report, on its way into the log. */
+#include "server/endpoints.h"
+#include "server/methods/report_endpoint.h"
 #include "server/server_internal.h"
 #include "tests/support/server/venv.h"
 #include "tests/unit/cmocka_all.h"
@@ -34,7 +36,7 @@ static int set_up(void **state)
     venv_init(&w->v, 1, NSEC_HOUR, w->f->st, w->f->index);
     w->v.leading = true;
     w->s = (struct server){.rpc = w->rpc, .env = &w->v.env, .state = w->v.state};
-    list_init(&w->s.reports);
+    fx_server(w->f->a, &w->s);
     *state = w;
     return 0;
 }

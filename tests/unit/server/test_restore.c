@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "raft-io/snapshot.h"
+#include "server/machine.h"
 #include "server/server_internal.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
@@ -179,13 +180,15 @@ static void a_refused_restore_uses_up_no_index(void **state)
 {
     struct fx *f = *state;
     struct server_env env = {0};
-    struct server s = {.state = f->st, .env = &env, .state_index = 1000}; /* restored before */
+    struct server s = {.state = f->st, .env = &env};
+    fx_server(f->a, &s);
     struct restore_part p = {.id = fx_id('r', 1), .last = true, .data = str_of("no state")};
     struct command eval = {.type = CMD_EVAL_UPDATE},
                    restore = {.type = CMD_RESTORE, .restore.part = &p};
+    apply_entry(&s, 1000, &eval); /* The state is ahead of the log, as after a restore. */
     apply_entry(&s, 5, &eval);
     apply_entry(&s, 6, &restore);
-    assert_int_equal(s.state_index, 1001);
+    assert_int_equal(machine_state_index(s.machine), 1001);
     assert_int_equal(state_index(fx_snap(f)), 1001);
 }
 

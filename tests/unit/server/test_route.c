@@ -3,6 +3,11 @@
 #include <stdio.h>
 
 #include "rpc/messages_access.h"
+#include "rpc/table.h"
+#include "server/endpoints.h"
+#include "server/leader.h"
+#include "server/query.h"
+#include "server/route.h"
 #include "server/server_internal.h"
 #include "tests/support/net/rig.h"
 #include "tests/unit/server/fixture.h"
@@ -61,13 +66,10 @@ static void start_server(struct world *w)
     struct err err;
     w->table = rpc_table_new(&w->rig.loop);
     venv_init(&w->v, 1, NOW, w->f->st, 0);
-    w->s = (struct server){.env = &w->v.env,
-                           .state = w->f->st,
-                           .rpc = w->table,
-                           .leader = true,
-                           .o = {.region = "global", .rpc_addr = "10.0.0.1:4647"}};
-    list_init(&w->s.waiting);
-    list_init(&w->s.reports);
+    w->s = (struct server){.env = &w->v.env, .state = w->f->st, .rpc = w->table, .leader = true};
+    fx_server(w->f->a, &w->s);
+    OPTIONS(w->s)->region = "global";
+    OPTIONS(w->s)->rpc_addr = "10.0.0.1:4647";
     fx_guard(&w->s, &w->gate);
     w->s.heartbeat = heartbeat_new(w->s.env, &ho, server_node_expired, &w->s);
     rpc_register_endpoint(w->table, &node_endpoint, &w->s);
@@ -127,7 +129,7 @@ static int close_world(void **state)
     server_forget_nodes(&w->s);
     server_end_waiting(&w->s);
     heartbeat_free(w->s.heartbeat);
-    access_cache_free(&w->s.access);
+    server_components_free(&w->s);
     venv_free(&w->v);
     rpc_table_free(w->client);
     rpc_table_free(w->table);
@@ -274,7 +276,7 @@ static void a_client_of_the_first_release_gets_no_exposed_checks(void **state)
 static void agents_that_send_no_secret_are_let_in_only_when_told_so(void **state)
 {
     struct world *w = *state;
-    w->s.o.legacy_clients = true;
+    SETTINGS(w->s)->legacy_clients = true;
     assert_int_equal(beat(w, 1, "").code, 0);
     assert_int_equal(report(w, 1, "").code, 0);
     assert_int_equal(beat(w, 1, secret(w, 2)).code, 403);
@@ -473,10 +475,11 @@ static void a_poll_without_the_secret_makes_no_route(void **state)
     struct world *w = *state;
     struct rpc_call *call = rpc_call_new(w->client, "Node.GetClientAllocs");
     ((struct node_args *)call->args)->node_id = fx_id('n', 9);
-    real_served = w->s.router.served;
-    w->s.router.served = serve_with_other_state;
+    struct rpc_router *router = (struct rpc_router *)w->table->router;
+    real_served = router->served;
+    router->served = serve_with_other_state;
     assert_int_equal(ask(w, call, "").code, 0);
-    w->s.router.served = real_served;
+    router->served = real_served;
     assert_string_equal(list_files(w, 1, "global").text, "No path to node");
 }
 
@@ -528,8 +531,8 @@ static void a_token_of_all_regions_is_deleted_where_it_was_made(void **state)
     }
     assert_int_equal(fx_apply(w->f, c)->code, 0);
     w->v.index = w->f->index;
-    w->s.o.acl = true;
-    w->s.o.authoritative_region = "eu";
+    OPTIONS(w->s)->acl = true;
+    OPTIONS(w->s)->authoritative_region = "eu";
     rpc_register_endpoint(w->table, &object_endpoint, &w->s);
     assert_string_equal(delete_token(w, 1).text,
                         "No path to region (the request went to the authoritative region \"eu\")");

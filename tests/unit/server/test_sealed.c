@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What is secret of auth methods: sealed in the log and in the state, and never lost. */
+#include "server/endpoints.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>
@@ -15,8 +16,8 @@ static const uint8_t outer[KEY_SIZE] = {1, 2, 3};
 static int open_srv(void **state)
 {
     struct srv *x = srv_open();
-    x->s.o.acl = true;
-    x->s.o.token_max_ttl = NSEC_HOUR;
+    OPTIONS(x->s)->acl = true;
+    OPTIONS(x->s)->token_max_ttl = NSEC_HOUR;
     x->s.keys = keyring_new(false);
     assert_int_equal(keyring_add_outer(x->s.keys, outer), 0);
     rpc_register_endpoint(x->rpc, &object_endpoint, &x->s);
@@ -324,7 +325,7 @@ static void an_identity_counts_where_the_clock_is_behind_its_signers(void **stat
     const char *token;
     struct node_claims c;
     struct err err;
-    x->s.o.region = "global";
+    OPTIONS(x->s)->region = "global";
     add_root(x, 1, false);
     const struct snap *snap = fx_snap(x->f);
     assert_int_equal(

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Instances of services: as long as their allocation and its node, and how they are asked for. */
+#include "server/endpoints.h"
+#include "server/methods/job_endpoint.h"
+#include "server/query.h"
 #include "server/server_internal.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
@@ -43,7 +46,7 @@ static int set_up(void **state)
     venv_init(&w->v, 1, NOW, w->f->st, w->f->index);
     w->v.leading = true;
     w->s = (struct server){.env = &w->v.env, .state = w->f->st, .rpc = w->rpc, .leader = true};
-    list_init(&w->s.waiting);
+    fx_server(w->f->a, &w->s);
     fx_guard(&w->s, &w->gate);
     rpc_register_endpoint(w->rpc, &service_endpoint, &w->s);
     *state = w;
@@ -55,7 +58,7 @@ static int tear_down(void **state)
     struct world *w = *state;
     void *f = w->f;
     server_end_waiting(&w->s);
-    access_cache_free(&w->s.access);
+    server_components_free(&w->s);
     venv_free(&w->v);
     rpc_table_free(w->rpc);
     uv_run(&w->loop, UV_RUN_DEFAULT);
@@ -354,7 +357,7 @@ static void a_cluster_without_consul_says_so_or_keeps_its_services(void **state)
     warnings.n = 0;
     assert_int_equal(server_settle_services(&w->s, a, j, &warnings), 0);
     assert_int_equal(warnings.n, 0);
-    w->s.o.services_without_consul = true;
+    SETTINGS(w->s)->services_without_consul = true;
     assert_int_equal(server_settle_services(&w->s, a, j, &warnings), 0);
     assert_string_equal(one.provider, "nomad");
     assert_string_equal(two.provider, "nomad");

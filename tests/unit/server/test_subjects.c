@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Properties that hold for every row of the method table, so that a new method is covered without a
  * new test: its declaration, its capabilities, the fields that callers cannot set, and secrets. */
+#include "server/access/access.h"
 #include "tests/unit/cmocka_all.h"
 
 #include "agent/parts.h"
@@ -18,7 +19,7 @@ static struct agent agent;
 static int open_srv(void **state)
 {
     struct srv *x = srv_open();
-    x->s.o.acl = true;
+    OPTIONS(x->s)->acl = true;
     fx_guard(&x->s, &gate);
     server_declare_methods(x->rpc);
     client_declare_methods(x->rpc);
@@ -35,7 +36,7 @@ static int open_srv(void **state)
 
 static int close_srv(void **state)
 {
-    access_cache_free(&((struct srv *)*state)->s.access);
+    server_components_free(&((struct srv *)*state)->s);
     return srv_close(state);
 }
 
@@ -71,7 +72,7 @@ static void an_incomplete_row_is_refused_to_everybody(void **state)
         {"T.AnyNode", &node_args_schema, .capability = CAP_NODE_SELF, ON(NODE, "NodeID")},
     };
     rpc_register(x->rpc, rows, ARRAY_LEN(rows), NULL);
-    x->s.o.acl = false;
+    OPTIONS(x->s)->acl = false;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct rpc_call *call = rpc_call_new(x->rpc, rows[i].name);
         assert_false(rpc_may(x->rpc, call));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What servers add to jobs with `vault` and `secret` blocks. */
+#include "server/methods/job_endpoint.h"
 #include "server/server_internal.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/fixture.h"
@@ -8,11 +9,12 @@ static struct server server_with(struct arena *a)
 {
     static const char *const names[] = {"vault_default", "vault_infra"};
     struct server s = {0};
+    fx_server(a, &s);
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         struct identity *id = model_new(&identity_schema, a);
         id->name = names[i];
         id->ttl = NSEC_HOUR;
-        objs_add(a, &s.o.vault_identities, id);
+        objs_add(a, &OPTIONS(s)->vault_identities, id);
     }
     return s;
 }

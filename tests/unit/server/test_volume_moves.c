@@ -5,6 +5,7 @@
 #include "model/moving.h"
 #include "server/controllers/drain.h"
 #include "server/controllers/drain_volumes.h"
+#include "server/endpoints.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/volume_mock.h"
 

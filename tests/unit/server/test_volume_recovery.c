@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Volumes after a snapshot of the servers was restored. The nodes are a mock. */
 #include "server/apply/fsm_volumes.h"
+#include "server/apply/restore.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/volume_mock.h"
 

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rpc/messages_volume.h"
+#include "server/endpoints.h"
+#include "server/methods/job_endpoint.h"
+#include "server/methods/report_endpoint.h"
+#include "server/write.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/served.h"
 

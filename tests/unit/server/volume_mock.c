@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "server/endpoints.h"
 #include "tests/unit/server/volume_mock.h"
 
 #include "tests/unit/cmocka_all.h"
@@ -71,9 +72,8 @@ int open_srv(void **state)
     struct srv *x = srv_open();
     memset(&node, 0, sizeof(node));
     x->v.leading = true;
-    x->s.o.region = "global";
+    OPTIONS(x->s)->region = "global";
     x->v.env.command_version = COMMAND_VERSION;
-    list_init(&x->s.volume_works);
     rpc_register_endpoint(x->rpc, &volume_endpoint, &x->s);
     rpc_register_endpoint(x->rpc, &volume_claim_endpoint, &x->s);
     rpc_register(x->rpc, of_node, ARRAY_LEN(of_node), x);

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Jobs whose version comes from a variable (jobspec/follow.h). These functions insert the value
+ * when a job is submitted, and the controller submits the job again when the variable changes. */
+#pragma once
+#include "server/controllers/controller.h"
+#include "server/server_internal.h"
+
+/* follow.c: puts in what comes from variables, as far as the caller may read them. -ENOMEM. */
+int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j,
+                          struct strs *errors);
+/* Checks that the caller may read each variable which `j` follows, unless the running job follows
+ * it already. Returns 0, -EPERM with the reason, or -ENOMEM. */
+int server_check_follower(const struct snap *snap, struct rpc_call *call, const struct job *j,
+                          struct err *err);
+extern const struct duty_rules follow_rules; /* ctx: the server */

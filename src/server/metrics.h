@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Collects the server's metrics. HTTP threads read them with server_metrics() (server.h), so the
+ * values that only the event loop may access are copied for them a few times a second. */
+#pragma once
+#include "server/server_internal.h"
+
+/* Takes that copy. It runs on the event loop. */
+void server_publish_figures(struct server *s);
+
+/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+struct metrics_copy *metrics_copy_new(struct arena *a);
