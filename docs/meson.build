@@ -26,13 +26,13 @@ if lowdown.found()
   )
 endif
 install_data(
-  'access.md', 'artifacts.md', 'batch.md', 'deletion.md', 'drains.md', 'from-cron.md', 'namespaces.md', 'web.md',
-  'architecture.md', 'certificates.md', 'configuration.md', 'deploying.md', 'differences.md', 'docker.md',
-  'exec.md', 'getting-started.md', 'identity.md', 'interoperability.md', 'java.md', 'job-files.md', 'login.md', 'metrics.md', 'networking.md',
-  'limits.md', 'qemu.md',
-  'raft.md', 'raw_exec.md', 'security.md', 'servers.md', 'services.md', 'templates.md', 'troubleshooting.md', 'updates.md', 'variables.md',
-  'volumes.md',
-  '../README.md', '../CHANGELOG.md',
+  'README.md', 'access.md', 'architecture.md', 'artifacts.md', 'batch.md', 'certificates.md',
+  'configuration.md', 'deletion.md', 'deploying.md', 'differences.md', 'disconnect.md', 'docker.md',
+  'drains.md', 'exec.md', 'from-cron.md', 'getting-started.md', 'identity.md',
+  'interoperability.md', 'java.md', 'job-files.md', 'limits.md', 'login.md', 'metrics.md',
+  'migrating.md', 'namespaces.md', 'networking.md', 'qemu.md', 'raft.md', 'raw_exec.md',
+  'security.md', 'servers.md', 'services.md', 'templates.md', 'troubleshooting.md', 'updates.md',
+  'variables.md', 'volumes.md', 'web.md', 'web-ui.png', '../CHANGELOG.md',
   install_dir: get_option('datadir') / 'doc' / 'nomad',
 )
 install_data(

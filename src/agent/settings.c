@@ -34,21 +34,20 @@
 #define SECONDS(N) ((N)*NSEC_SEC)
 
 static const char same_as_join[] = "The same as `retry_join`";
-static const char retry_max[] =
-    "The agent gives up and ends if no server has answered after so many times `retry_interval`; 0 "
-    "is never";
+static const char retry_max[] = "Exit if no server has responded within this many times "
+                                "`retry_interval`; 0 retries indefinitely";
 static const char retry_interval[] =
-    "See `retry_max`. Servers are asked more often than that, at least every 15 seconds";
+    "Used only to compute the timeout of `retry_max`. The agent retries at least every 15 seconds";
 static const char by_size[] = "the size of the log decides when a snapshot is taken";
-static const char one_placer[] = "one placer makes all plans, so they never conflict";
-static const char no_links[] = "the page has no label and no links to other products yet";
+static const char one_placer[] = "a single thread creates all plans, so they never conflict";
+static const char no_links[] = "the web UI has no label and no links to other products yet";
 static const char no_service_identities[] =
     "services are registered with the token of `consul.token`";
 static const char enterprise[] = "Nomad Enterprise";
 static const char monitor_export[] = "`monitor export` reads the top-level `log_file`";
 static const char no_such_metrics[] = "there are no such metrics";
 static const char asked_forever[] =
-    "sources are asked until they answer, at most every half a minute";
+    "requests are retried indefinitely, with a backoff of up to 30 seconds";
 static const char no_connect[] = "Consul Connect";
 
 static const struct setting own[] = {
@@ -65,29 +64,28 @@ static const struct setting own[] = {
             "IP address to listen on, unless `addresses` names another. Nomad listens on every "
             "address by default; without access control that would be open to everybody",
             FLAG("bind", "<addr>")),
-    SETTING(
-        local_operators, "LocalOperators", FT_STR, NULL, USE_START,
-        "Group whose members, like root, may change things through this agent when they call from "
-        "its own machine. Other users, tasks and containers there may only look. `*` stands for "
-        "everybody but tasks, which is the default of -dev; empty: everybody. Counts while there "
-        "is no access control; see `access.md`. Nomad has no such setting"),
+    SETTING(local_operators, "LocalOperators", FT_STR, NULL, USE_START,
+            "Group whose members, like root, have write access to the API from the agent's own "
+            "machine while ACLs are disabled. Other local users, tasks and containers have "
+            "read-only access. `*`, the default with -dev, means everybody except tasks; empty "
+            "means everybody (docs/access.md). Nomad has no such setting"),
     SETTING(log_level, "LogLevel", FT_STR, "INFO", USE_LIVE,
             "Lowest severity that is logged: TRACE, DEBUG, INFO, WARN, ERROR or OFF",
             FLAG("log-level", "<level>")),
-    SETTING(log_json, "LogJson", FT_BOOL, NULL, USE_START, "Log one JSON object a line",
+    SETTING(log_json, "LogJson", FT_BOOL, NULL, USE_START, "Log one JSON object per line",
             FLAG("log-json", NULL)),
     SETTING(log_file, "LogFile", FT_STR, NULL, USE_START,
             "File for the log, in addition to standard error and under systemd the journal. A path "
             "that ends in `/` stands for `nomad.log` there. A reload opens it again"),
     SETTING(log_rotate_bytes, "LogRotateBytes", FT_INT, NULL, USE_START,
-            "Size at which that file is put aside, under a name with the time; 0 is no limit"),
+            "Size at which `log_file` is rotated to a name with a timestamp; 0 is no limit"),
     SETTING(log_rotate_duration, "LogRotateDuration", FT_DUR, "24h", USE_START,
-            "Age at which it is put aside", .min = SECONDS(1)),
+            "Age at which `log_file` is rotated", .min = SECONDS(1)),
     SETTING(log_rotate_max_files, "LogRotateMaxFiles", FT_INT, NULL, USE_START,
-            "Number of files put aside that are kept; 0 keeps all"),
+            "Number of rotated log files to keep; 0 keeps all"),
     SETTING(enable_syslog, "EnableSyslog", FT_BOOL, NULL, USE_START, "Log to syslog too"),
     SETTING(syslog_facility, "SyslogFacility", FT_STR, "LOCAL0", USE_START,
-            "Facility of those messages"),
+            "Facility of syslog messages"),
     SETTING(enable_debug, "EnableDebug", FT_BOOL, NULL, USE_LIVE,
             "Serve `/v1/agent/host`, which shows the agent's network and environment"),
     SETTING(http_api_response_headers, "HTTPAPIResponseHeaders", FT_SMAP, NULL, USE_LIVE,
@@ -106,9 +104,10 @@ static const struct setting own[] = {
             "Where the HTTP API listens: IP addresses and Unix sockets (`unix:///run/nomad.sock`), "
             "separated by spaces; `bind_addr` if empty"),
     SETTING(addresses.http_socket_mode, "Addresses.HTTPSocketMode", FT_STR, "0660", USE_START,
-            "Mode of those sockets, in octal. Whoever may write to one can run programs as root"),
+            "Mode of the HTTP API's Unix sockets, in octal. A user who may write to one can run "
+            "programs as root"),
     SETTING(addresses.http_socket_group, "Addresses.HTTPSocketGroup", FT_STR, NULL, USE_START,
-            "Group of those sockets; the agent's own group if empty"),
+            "Group of the HTTP API's Unix sockets; the agent's own group if empty"),
     SETTING(addresses.rpc, "Addresses.RPC", FT_STR, NULL, USE_START,
             "IP address for RPC; `bind_addr` if empty"),
     SETTING(addresses.serf, "Addresses.Serf", FT_STR, NULL, USE_START,
@@ -140,7 +139,7 @@ static const struct setting own[] = {
     SETTING(tls.http, "TLSConfig.EnableHTTP", FT_BOOL, NULL, USE_START,
             "Serve the HTTP API over TLS only. Unix sockets do not use TLS"),
     SETTING(tls.rpc, "TLSConfig.EnableRPC", FT_BOOL, NULL, USE_START,
-            "Use TLS between agents. Each shows a certificate of the same CA"),
+            "Use mutual TLS between agents, with certificates from the same CA"),
     SETTING(tls.ca_file, "TLSConfig.CAFile", FT_STR, NULL, USE_LIVE,
             "Certificate of the CA that signs the certificates of all agents"),
     SETTING(tls.cert_file, "TLSConfig.CertFile", FT_STR, NULL, USE_LIVE,
@@ -186,17 +185,18 @@ static const struct setting own[] = {
             "Time that clients have to send a new leader their first heartbeat", .min = SECONDS(1),
             .max = NSEC_HOUR),
     SETTING(server.mass_loss_share, "Server.MassLossShare", FT_INT, "50", USE_START,
-            "Percentage of nodes. When more than this share, and at least three nodes, fall silent "
-            "within `mass_loss_window`, their work stays on them until they return or are drained. "
-            "0 always moves it. Nomad has no such setting",
+            "Percentage of nodes. If more than this share, and at least three nodes, miss their "
+            "heartbeats within `mass_loss_window`, their allocations are not replaced until the "
+            "nodes return or are drained. 0 always replaces them. Nomad has no such setting",
             .max = 100),
     SETTING(server.mass_loss_window, "Server.MassLossWindow", FT_DUR, "1m", USE_START,
-            "See `mass_loss_share`", .min = SECONDS(1), .max = NSEC_HOUR),
+            "Period in which node failures count toward `mass_loss_share`", .min = SECONDS(1),
+            .max = NSEC_HOUR),
     SETTING(server.eval_gc_threshold, "Server.EvalGCThreshold", FT_DUR, "1h", USE_START,
             "How long an evaluation is kept after its end, together with its allocations",
             .min = SECONDS(1)),
     SETTING(server.batch_eval_gc_threshold, "Server.BatchEvalGCThreshold", FT_DUR, "24h", USE_START,
-            "The same for evaluations of batch jobs", .min = SECONDS(1)),
+            "How long an evaluation of a batch job is kept after its end", .min = SECONDS(1)),
     SETTING(server.job_gc_threshold, "Server.JobGCThreshold", FT_DUR, "4h", USE_START,
             "How long a dead job is kept", .min = SECONDS(1)),
     SETTING(server.job_gc_interval, "Server.JobGCInterval", FT_DUR, "5m", USE_START,
@@ -218,20 +218,20 @@ static const struct setting own[] = {
             "Absolute path of the directory to which the leader saves snapshots (`servers.md`); "
             "none are saved if it is empty. Nomad has no such setting"),
     SETTING(server.snapshot.interval, "Server.Snapshot.Interval", FT_DUR, "1h", USE_START,
-            "Time between two of those snapshots", .min = SECONDS(1), .max = 8760 * NSEC_HOUR),
+            "Interval between scheduled snapshots", .min = SECONDS(1), .max = 8760 * NSEC_HOUR),
     SETTING(server.snapshot.retain, "Server.Snapshot.Retain", FT_INT, "24", USE_START,
-            "Number of its own snapshots that a server keeps there", .min = 1),
+            "Number of scheduled snapshots that each server keeps", .min = 1),
     SETTING(server.legacy_clients, "Server.LegacyClients", FT_BOOL, NULL, USE_START,
-            "Accept client agents that do not prove which node they are (Nomad before 1.6). "
-            "Whoever reaches the port can then act for them. Nomad has no such setting"),
+            "Accept client agents that do not authenticate (Nomad before 1.6). Anybody who can "
+            "reach the RPC port can then impersonate them. Nomad has no such setting"),
     SETTING(server.services_without_consul, "Server.ServicesWithoutConsul", FT_BOOL, NULL,
             USE_START,
-            "Keep the services of jobs that mean Consul, which is the default of `provider`, as if "
-            "they said `provider = \"nomad\"`. Counts when a job is registered; the same on all "
-            "servers. Nomad has no such setting"),
+            "Register services with the default provider, Consul, as if they had `provider = "
+            "\"nomad\"`. Applies when a job is registered; set it on all servers. Nomad has no "
+            "such setting"),
     SETTING(server.server_join.retry_join, "Server.ServerJoin.RetryJoin", FT_STRS, NULL, USE_START,
-            "Addresses of other servers, as `host:port`. The default port is 4647. A name stands "
-            "for all its addresses. One server that answers is enough: it names the others"),
+            "Addresses of other servers, as `host:port`. The default port is 4647. A host name "
+            "expands to all its addresses. One reachable server is enough to discover the others"),
     SETTING(server.retry_join, "Server.RetryJoin", FT_STRS, NULL, USE_START,
             "Addresses of other servers, as `host:port`: the older form of `server_join`",
             FLAG("retry-join", "<addr>")),
@@ -248,16 +248,17 @@ static const struct setting own[] = {
     SETTING(server.retry_interval, "Server.RetryInterval", FT_DUR, "30s", USE_START,
             "The older form of `server_join.retry_interval`", .min = SECONDS(1),
             FLAG("retry-interval", "<time>")),
-    FIXED("server.rejoin_after_leave", "true", "the log remembers the other servers",
-          FLAG("rejoin", NULL)),
-    FIXED("server.start_timeout", NULL, "nothing keeps a server from starting"),
+    FIXED("server.rejoin_after_leave", "true",
+          "the Raft log stores the addresses of the other servers", FLAG("rejoin", NULL)),
+    FIXED("server.start_timeout", NULL, "a server's startup does not block"),
     SETTING(server.encrypt, "Server.EncryptKey", FT_STR, NULL, USE_START,
-            "Gossip key, the same on all servers (`nomad operator gossip keyring generate`). It "
-            "starts a keyring in the data directory; after that only the keyring counts",
+            "Gossip encryption key, the same on all servers (`nomad operator gossip keyring "
+            "generate`). It initializes the keyring in the data directory, and is ignored once "
+            "that exists",
             .f.flags = FF_SECRET, FLAG("encrypt", "<key>")),
     SETTING(server.authoritative_region, "Server.AuthoritativeRegion", FT_STR, NULL, USE_START,
-            "Region where policies, roles, global tokens and namespaces are made; this one if "
-            "empty"),
+            "Region from which policies, roles, global tokens and namespaces are replicated; this "
+            "region if empty"),
     KNOWN("server.raft_protocol", USE_MOOT, "servers use a Raft protocol of their own",
           FLAG("raft-protocol", "<n>")),
     KNOWN("server.protocol_version", USE_MOOT, "servers use a Raft protocol of their own"),
@@ -277,59 +278,58 @@ static const struct setting own[] = {
     FIXED("server.plan_rejection_tracker", NULL, one_placer),
     SETTING(server.default_scheduler_config.scheduler_algorithm,
             "Server.DefaultSchedulerConfig.SchedulerAlgorithm", FT_STR, "binpack", USE_START,
-            "Scheduler algorithm of a new cluster. The settings of this block are only a new "
-            "cluster's; later use `nomad operator scheduler set-config`"),
+            "Scheduler algorithm. This block only initializes a new cluster; later use `nomad "
+            "operator scheduler set-config`"),
     SETTING(server.default_scheduler_config.reject_job_registration,
             "Server.DefaultSchedulerConfig.RejectJobRegistration", FT_BOOL, NULL, USE_START,
             "Refuse new jobs and changes of jobs"),
     SETTING(server.default_scheduler_config.pause_eval_broker,
             "Server.DefaultSchedulerConfig.PauseEvalBroker", FT_BOOL, NULL, USE_START,
-            "Work on no evaluations"),
+            "Pause the processing of evaluations"),
     KNOWN("server.default_scheduler_config.preemption_config", USE_LATER, "no preemption yet"),
     FIXED("server.default_scheduler_config.memory_oversubscription_enabled", "true",
-          "`memory_max` of tasks always holds"),
+          "`memory_max` of tasks always applies"),
     FIXED("server.default_scheduler_config.node_limit_for_feasibility_checks", NULL,
-          "all nodes are looked at"),
+          "all nodes are evaluated"),
     KNOWN("server.csi_volume_claim_gc_interval", USE_NEVER, "CSI volumes"),
     KNOWN("server.csi_volume_claim_gc_threshold", USE_NEVER, "CSI volumes"),
     KNOWN("server.csi_plugin_gc_threshold", USE_NEVER, "CSI volumes"),
     SETTING(server.acl_token_gc_threshold, "Server.ACLTokenGCThreshold", FT_DUR, "1h", USE_START,
-            "Expired tokens are forgotten after so long"),
+            "How long an expired ACL token is kept"),
     SETTING(server.root_key_rotation_threshold, "Server.RootKeyRotationThreshold", FT_DUR, "720h",
             USE_START,
-            "Age at which the key that seals variables and signs identities is replaced; the next "
-            "one is published after half of it",
+            "Age at which the root key, which encrypts variables and signs identities, is rotated. "
+            "The next key is published after half of this time",
             .min = SECONDS(1)),
     SETTING(server.root_key_gc_threshold, "Server.RootKeyGCThreshold", FT_DUR, "1h", USE_START,
-            "How long beyond that a key is kept that nothing needs any more", .min = SECONDS(1)),
-    FIXED("server.root_key_gc_interval", NULL, "keys are looked at when they are due"),
+            "How long an unused root key is kept beyond `root_key_rotation_threshold`",
+            .min = SECONDS(1)),
+    FIXED("server.root_key_gc_interval", NULL, "root keys are collected when they are due"),
     SETTING(server.enable_event_broker, "Server.EnableEventBroker", FT_BOOL, "true", USE_START,
             "Serve the event stream, which also keeps the web interface up to date"),
     SETTING(server.event_buffer_size, "Server.EventBufferSize", FT_INT, "100", USE_START,
-            "How many changes of the state a reader of the event stream can go back"),
+            "Number of state changes that the event stream keeps for readers that resume"),
     KNOWN("server.search", USE_LATER, "the limits of a search are fixed"),
-    FIXED("server.deploy_query_rate_limit", NULL, "deployments are looked at when they change"),
+    FIXED("server.deploy_query_rate_limit", NULL, "deployments are reconciled when they change"),
     SETTING(server.job_default_priority, "Server.JobDefaultPriority", FT_INT, "50", USE_START,
-            "Priority of jobs that come without one. The command line sends 50", .min = 50,
+            "Priority of jobs that are submitted without one. The command line sends 50", .min = 50,
             .max = 32765),
     SETTING(server.job_max_priority, "Server.JobMaxPriority", FT_INT, "100", USE_START,
             "Highest priority that a job may have", .min = 100, .max = 32766),
     SETTING(server.job_tracked_versions, "Server.JobTrackedVersions", FT_INT, "6", USE_START,
-            "Number of versions that are kept of a job", .min = 1, .max = 1000),
-    SETTING(
-        server.oidc_issuer, "Server.OIDCIssuer", FT_STR, NULL, USE_START,
-        "URL by which others, such as Vault or a cloud, reach this agent's /.well-known to check "
-        "identities of tasks; it is their issuer"),
+            "Number of versions to keep for each job", .min = 1, .max = 1000),
+    SETTING(server.oidc_issuer, "Server.OIDCIssuer", FT_STR, NULL, USE_START,
+            "Issuer of workload identities: the URL at which verifiers, such as Vault or a cloud "
+            "provider, reach this agent's /.well-known"),
     SETTING(server.client_introduction.enforcement, "Server.ClientIntroduction.Enforcement", FT_STR,
             "warn", USE_START,
-            "What becomes of a node that is new to the servers and shows no introduction token: "
-            "`none` and `warn` let it in, `strict` refuses it. Tokens come from `nomad node intro "
-            "create`"),
+            "Policy for a new node without an introduction token: `none` and `warn` admit it, "
+            "`strict` rejects it. `nomad node intro create` creates the tokens"),
     SETTING(server.client_introduction.default_identity_ttl,
             "Server.ClientIntroduction.DefaultIdentityTTL", FT_DUR, "5m", USE_START,
-            "How long an introduction token is good if its maker does not say", .min = SECONDS(1)),
+            "Default TTL of an introduction token", .min = SECONDS(1)),
     SETTING(server.client_introduction.max_identity_ttl, "Server.ClientIntroduction.MaxIdentityTTL",
-            FT_DUR, "30m", USE_START, "... and at most", .min = SECONDS(1)),
+            FT_DUR, "30m", USE_START, "Maximum TTL of an introduction token", .min = SECONDS(1)),
     KNOWN("server.log_file", USE_MOOT, monitor_export),
     KNOWN("server.non_production", USE_MOOT, enterprise),
     KNOWN("server.license_path", USE_NEVER, enterprise),
@@ -347,9 +347,9 @@ static const struct setting own[] = {
     SETTING(client.node_pool, "Client.NodePool", FT_STR, "default", USE_START, "Pool of the node",
             FLAG("node-pool", "<pool>")),
     SETTING(client.intro_token, "Client.IntroToken", FT_STR, NULL, USE_START,
-            "Introduces a new node to servers that ask for it, made there by `nomad node intro "
-            "create`. The environment variable `NOMAD_CLIENT_INTRO_TOKEN` comes before it, the "
-            "file `<data_dir>/client/intro_token.jwt` after it",
+            "Introduction token from `nomad node intro create`, for servers that require one. "
+            "`NOMAD_CLIENT_INTRO_TOKEN` overrides it, and the file "
+            "`<data_dir>/client/intro_token.jwt` is the fallback",
             .f.flags = FF_SECRET, FLAG("client-intro-token", "<token>")),
     SETTING(client.meta, "Client.Meta", FT_SMAP, NULL, USE_START,
             "Metadata of the node, for constraints on `${meta.<key>}`, as a map or a block",
@@ -368,7 +368,7 @@ static const struct setting own[] = {
             "Interface whose address tasks get; that of the default route if empty",
             FLAG("network-interface", "<name>")),
     SETTING(client.network_speed, "Client.NetworkSpeed", FT_INT, NULL, USE_START,
-            "Speed of that interface in Mbit/s; detected if 0", FLAG("network-speed", "<n>")),
+            "Speed of `network_interface` in Mbit/s; detected if 0", FLAG("network-speed", "<n>")),
     SETTING(client.cpu_total_compute, "Client.CpuCompute", FT_INT, NULL, USE_START,
             "Total CPU capacity of the machine in MHz; detected if 0"),
     SETTING(client.memory_total_mb, "Client.MemoryMB", FT_INT, NULL, USE_START,
@@ -388,11 +388,11 @@ static const struct setting own[] = {
         client.reservable_cores, "Client.ReservableCores", FT_STR, NULL, USE_START,
         "CPU cores that tasks can use, such as `2-7`; all but `client.reserved.cores` if empty"),
     SETTING(client.servers, "Client.Servers", FT_STRS, NULL, USE_START,
-            "Servers to register with, as `host:port`. The default port is 4647. One server that "
-            "answers is enough: it names the others",
+            "Servers to register with, as `host:port`. The default port is 4647. One reachable "
+            "server is enough to discover the others",
             FLAG("servers", "<addr>")),
     SETTING(client.server_join.retry_join, "Client.ServerJoin.RetryJoin", FT_STRS, NULL, USE_START,
-            "The same, in Nomad's newer form"),
+            "The newer form of `client.servers`"),
     SETTING(client.server_join.start_join, "Client.ServerJoin.StartJoin", FT_STRS, NULL, USE_START,
             same_as_join),
     SETTING(client.server_join.retry_max, "Client.ServerJoin.RetryMaxAttempts", FT_INT, NULL,
@@ -401,33 +401,28 @@ static const struct setting own[] = {
             USE_START, retry_interval, .min = SECONDS(1)),
     KNOWN("client.stats", USE_MOOT, "Nomad ignores this block, too"),
     SETTING(client.state_dir, "Client.StateDir", FT_STR, NULL, USE_START,
-            "Absolute path of the client's own records; `<data_dir>/client` if empty",
+            "Absolute path for the client's state; `<data_dir>/client` if empty",
             FLAG("state-dir", "<path>")),
     FIXED("client.alloc_mounts_dir", NULL, "allocations are only in `client.alloc_dir`"),
-    SETTING(
-        client.host_volume, "Client.HostVolumes", FT_OMAP, NULL, USE_LIVE,
-        "A directory of this machine that jobs can mount by its name: a block with `path` and "
-        "`read_only`. With `create = true` the directory is made if it is missing; `owner` "
-        "(`user` or `user:group`) and `mode` (`0750`) are what it gets then. Nomad has only the "
-        "first two (docs/volumes.md)",
-        .f.sub = &volume_config_schema),
+    SETTING(client.host_volume, "Client.HostVolumes", FT_OMAP, NULL, USE_LIVE,
+            "A static host volume, with `path` and `read_only`. With `create = true`, a missing "
+            "directory is created with `owner` (`user` or `user:group`) and `mode` (such as "
+            "`0750`). Nomad has only the first two options (docs/volumes.md)",
+            .f.sub = &volume_config_schema),
     SETTING(client.host_volumes_dir, "Client.HostVolumesDir", FT_STR, NULL, USE_START,
-            "Absolute path of the directory for volumes that `nomad volume create` makes on this "
-            "node; `<data_dir>/host_volumes` if empty",
+            "Absolute path of the directory for dynamic host volumes; `<data_dir>/host_volumes` if "
+            "empty",
             FLAG("host-volumes-dir", "<path>")),
     SETTING(client.host_volume_plugin_dir, "Client.HostVolumePluginDir", FT_STR, NULL, USE_START,
-            "Absolute path of the directory with programs that make volumes; "
-            "`<data_dir>/host_volume_plugins` if empty. They run as root. A reload looks there "
-            "again",
+            "Absolute path of the directory for host volume plugins, which run as root; "
+            "`<data_dir>/host_volume_plugins` if empty. A reload scans it again",
             FLAG("host-volume-plugin-dir", "<path>")),
-    SETTING(
-        client.host_volume_thin_pool, "Client.HostVolumeThinPool", FT_STR, NULL, USE_START,
-        "Thin pool of LVM, `volume-group/pool`, in which `nomad volume create` may make volumes "
-        "with `plugin_id = \"lvm\"`; without one there are none. Nomad has no such setting "
-        "(docs/volumes.md)"),
+    SETTING(client.host_volume_thin_pool, "Client.HostVolumeThinPool", FT_STR, NULL, USE_START,
+            "LVM thin pool, as `volume-group/pool`, for volumes with `plugin_id = \"lvm\"`; that "
+            "plugin is disabled if empty. Nomad has no such setting (docs/volumes.md)"),
     SETTING(client.common_plugin_dir, "Client.CommonPluginDir", FT_STR, NULL, USE_START,
-            "Absolute path of a directory whose `secrets` has programs that are providers of "
-            "`secret` blocks; `<data_dir>/common_plugins` if empty"),
+            "Absolute path of the directory whose subdirectory `secrets` holds secret provider "
+            "plugins; `<data_dir>/common_plugins` if empty"),
     BLOCKS(client.host_network, "Client.HostNetworks", host_network_schema,
            "A network that ports can select by `host_network`: a block with its name. It has the "
            "addresses in `cidr` (separated by commas) and those of `interface`, without the ports "
@@ -455,7 +450,7 @@ static const struct setting own[] = {
     SETTING(client.min_dynamic_port, "Client.MinDynamicPort", FT_INT, "20000", USE_START,
             "Lowest port that a job gets for a `port` without `static`", .max = 65535),
     SETTING(client.max_dynamic_port, "Client.MaxDynamicPort", FT_INT, "32000", USE_START,
-            "Highest port of that range", .max = 65535),
+            "Highest port that a job gets for a `port` without `static`", .max = 65535),
     SETTING(client.gc_interval, "Client.GCInterval", FT_DUR, "1m", USE_START,
             "How often the client checks whether to remove ended allocations", .min = SECONDS(1)),
     SETTING(client.gc_max_allocs, "Client.GCMaxAllocs", FT_INT, "50", USE_START,
@@ -464,23 +459,26 @@ static const struct setting own[] = {
     SETTING(client.gc_disk_usage_threshold, "Client.GCDiskUsageThreshold", FT_INT, "80", USE_START,
             "Remove ended allocations when more than this percentage of their disk is in use",
             .max = 100),
-    SETTING(client.gc_inode_usage_threshold, "Client.GCInodeUsageThreshold", FT_INT, "70",
-            USE_START, "The same for its inodes", .max = 100),
+    SETTING(
+        client.gc_inode_usage_threshold, "Client.GCInodeUsageThreshold", FT_INT, "70", USE_START,
+        "Remove ended allocations when more than this percentage of their disk's inodes is in use",
+        .max = 100),
     SETTING(client.gc_parallel_destroys, "Client.GCParallelDestroys", FT_INT, "2", USE_START,
             "Number of allocations that are removed at the same time", .min = 1),
     SETTING(client.gc_volumes_on_node_gc, "Client.GCVolumesOnNodeGC", FT_BOOL, NULL, USE_START,
-            "Volumes that were made on this node are forgotten when the servers forget the node"),
+            "Remove the records of this node's dynamic host volumes when the node is garbage "
+            "collected"),
     SETTING(client.orphan_timeout, "Client.OrphanTimeout", FT_DUR, NULL, USE_START,
             "How long allocations keep running when the servers have lost their state, such as "
             "`5m`; 0 is until a snapshot is restored or an operator decides (`servers.md`). Nomad "
             "has no such setting",
             .max = 8760 * NSEC_HOUR),
     SETTING(client.node_max_allocs, "Client.NodeMaxAllocs", FT_INT, NULL, USE_START,
-            "Number of allocations that the node gets at most; 0: as many as it has room for"),
+            "Maximum number of allocations on the node; 0 is no limit"),
     SETTING(client.names_domain, "Client.NamesDomain", FT_STR, "nomad", USE_START,
-            "Domain of services' names: `api.service.nomad` (docs/services.md)"),
+            "DNS domain of services, as in `api.service.nomad` (docs/services.md)"),
     SETTING(client.names_address, "Client.NamesAddress", FT_STR, "127.0.0.46", USE_START,
-            "Address at whose port 53 the node answers DNS for them; empty: none"),
+            "Address of the node's DNS responder, on port 53; empty disables it"),
     FIXED("client.no_host_uuid", "true", "a node's ID is always random"),
     SETTING(client.drain_on_shutdown.deadline, "Client.DrainOnShutdown.Deadline", FT_DUR, NULL,
             USE_START,
@@ -489,30 +487,30 @@ static const struct setting own[] = {
             "when the agent is back. Without a deadline or `force` there is no drain",
             .max = 24 * NSEC_HOUR),
     SETTING(client.drain_on_shutdown.force, "Client.DrainOnShutdown.Force", FT_BOOL, NULL,
-            USE_START, "Stop all allocations at once instead"),
+            USE_START, "Make the shutdown drain stop all allocations immediately"),
     SETTING(client.drain_on_shutdown.ignore_system_jobs, "Client.DrainOnShutdown.IgnoreSystemJobs",
-            FT_BOOL, NULL, USE_START, "Leave system jobs running during that drain"),
+            FT_BOOL, NULL, USE_START, "Leave system jobs running during the shutdown drain"),
     SETTING(client.disable_remote_exec, "Client.DisableRemoteExec", FT_BOOL, NULL, USE_START,
             "Refuse `nomad alloc exec` on this node"),
     SETTING(client.template.function_denylist, "Client.TemplateConfig.FunctionDenylist", FT_STRS,
-            NULL, USE_START,
-            "Functions that `template` blocks may not use; `*` stands for any letters"),
+            NULL, USE_START, "Functions that `template` blocks may not use; `*` matches any text"),
     SETTING(client.template.disable_file_sandbox, "Client.TemplateConfig.DisableSandbox", FT_BOOL,
             NULL, USE_START,
             "Let `source` and the function `file` of `template` blocks read all files of the "
             "machine, not only the task's"),
     SETTING(client.template.wait.min, "Client.TemplateConfig.Wait.Min", FT_DUR, NULL, USE_START,
-            "How long values must stay as they are before a template that runs is rendered again, "
-            "unless the job says it; 0 is 200 ms"),
+            "How long values must be stable before a template is rendered again, unless the job "
+            "sets `wait`; 0 is 200 ms"),
     SETTING(client.template.wait.max, "Client.TemplateConfig.Wait.Max", FT_DUR, NULL, USE_START,
-            "After this time it is rendered all the same; 0 is four times the minimum, or 1 s"),
+            "Maximum delay of a rendering while values keep changing; 0 is four times the minimum, "
+            "or 1 s"),
     SETTING(client.template.wait_bounds.min, "Client.TemplateConfig.WaitBounds.Min", FT_DUR, NULL,
-            USE_START, "The least that a job may say for the first; 0 is no limit"),
+            USE_START, "Lower bound for `wait.min` in a job's templates; 0 is no limit"),
     SETTING(client.template.wait_bounds.max, "Client.TemplateConfig.WaitBounds.Max", FT_DUR, NULL,
-            USE_START, "The most that a job may say for the second; 0 is no limit"),
-    KNOWN("client.template.function_blacklist", USE_NEVER, "it is `function_denylist`"),
-    KNOWN("client.template.max_stale", USE_LATER, "any server answers, however far behind it is"),
-    FIXED("client.template.block_query_wait", NULL, "changes are told when they happen"),
+            USE_START, "Upper bound for `wait.max` in a job's templates; 0 is no limit"),
+    KNOWN("client.template.function_blacklist", USE_NEVER, "use `function_denylist`"),
+    KNOWN("client.template.max_stale", USE_LATER, "stale reads are always allowed"),
+    FIXED("client.template.block_query_wait", NULL, "changes are reported immediately"),
     FIXED("client.template.consul_retry.attempts", "0", asked_forever),
     FIXED("client.template.consul_retry", NULL, asked_forever),
     FIXED("client.template.nomad_retry.attempts", "0", asked_forever),
@@ -521,10 +519,9 @@ static const struct setting own[] = {
     FIXED("client.template.vault_retry", NULL, asked_forever),
     KNOWN("client.template.vault_default_lease_duration", USE_LATER,
           "secrets without a lease are read every five minutes"),
-    SETTING(
-        client.template.use_client_consul_token, "Client.TemplateConfig.UseClientConsulToken",
-        FT_BOOL, NULL, USE_START,
-        "Templates of tasks without a token of their own ask Consul with that of `consul.token`"),
+    SETTING(client.template.use_client_consul_token, "Client.TemplateConfig.UseClientConsulToken",
+            FT_BOOL, NULL, USE_START,
+            "Use `consul.token` for the templates of tasks that have no Consul token"),
     SETTING(client.template.max_consul_watches, "Client.TemplateConfig.MaxConsulWatches", FT_INT,
             "150", USE_START,
             "Maximum number of Consul keys and services that templates follow with a connection "
@@ -534,21 +531,21 @@ static const struct setting own[] = {
             "Further paths that tasks of `exec` see, read-only: path on the machine to path in the "
             "task's root"),
     SETTING(client.cni_path, "Client.CNIPath", FT_STR, "/opt/cni/bin:/usr/lib/cni", USE_START,
-            "Directories with CNI plugins, with `:` in between"),
+            "Directories with CNI plugins, separated by `:`"),
     SETTING(client.cni_config_dir, "Client.CNIConfigDir", FT_STR, "/opt/cni/config", USE_START,
             "Directory with the CNI networks that groups select by `mode = \"cni/NAME\"`: "
             "`*.conflist`, `*.conf` and `*.json`"),
     SETTING(client.bridge_network_name, "Client.BridgeNetworkName", FT_STR, "nomad", USE_START,
-            "Bridge of the allocations whose group has `mode = \"bridge\"`; made if it is missing"),
+            "Bridge interface for groups with `mode = \"bridge\"`; created if it is missing"),
     SETTING(client.bridge_network_subnet, "Client.BridgeNetworkAllocSubnet", FT_STR,
-            "172.26.64.0/20", USE_START, "IPv4 addresses of those allocations"),
+            "172.26.64.0/20", USE_START, "IPv4 subnet of the bridge"),
     SETTING(client.bridge_network_subnet_ipv6, "Client.BridgeNetworkAllocSubnetIPv6", FT_STR, NULL,
             USE_START,
-            "IPv6 addresses of those allocations, such as `fd00:a110:c8::/64`; none if empty"),
+            "IPv6 subnet of the bridge, such as `fd00:a110:c8::/64`; IPv6 is disabled if empty"),
     SETTING(client.bridge_network_source_ports, "Client.BridgeNetworkSourcePorts", FT_STR,
             "32768-60999", USE_START,
-            "Ports of the node from which those allocations connect to other machines. No service "
-            "should listen there. Nomad has no such setting"),
+            "Source ports for masqueraded traffic from the bridge. No service should listen on "
+            "them. Nomad has no such setting"),
     SETTING(client.override_host_ports, "Client.OverrideHostPorts", FT_STR, NULL, USE_START,
             "Ports, such as `53,8000-8100`, that may be mapped to an allocation although a program "
             "on the host listens on them. The agent's own ports are never mapped. Nomad has no "
@@ -620,56 +617,58 @@ static const struct setting own[] = {
     KNOWN("plugin_dir", USE_NEVER, "external plugins", FLAG("plugin-dir", "<path>")),
 
     SETTING(acl.enabled, "ACL.Enabled", FT_BOOL, NULL, USE_START,
-            "Who calls needs a token, or does what the policy `anonymous` allows (docs/access.md)",
+            "Enable ACLs. Requests without a token use the policy `anonymous` (docs/access.md)",
             FLAG("acl-enabled", NULL)),
     SETTING(acl.token_ttl, "ACL.TokenTTL", FT_DUR, "30s", USE_START,
-            "So long an agent that is no server remembers what a token allows", .min = SECONDS(0)),
+            "How long a client agent caches the permissions of a token", .min = SECONDS(0)),
     SETTING(acl.policy_ttl, "ACL.PolicyTTL", FT_DUR, "30s", USE_START,
-            "Likewise; the shorter of the two counts", .min = SECONDS(0)),
-    SETTING(acl.role_ttl, "ACL.RoleTTL", FT_DUR, "30s", USE_START, "Likewise", .min = SECONDS(0)),
+            "Another limit on the cache of `token_ttl`; the shortest applies", .min = SECONDS(0)),
+    SETTING(acl.role_ttl, "ACL.RoleTTL", FT_DUR, "30s", USE_START,
+            "Another limit on the cache of `token_ttl`; the shortest applies", .min = SECONDS(0)),
     SETTING(acl.token_min_expiration_ttl, "ACL.TokenMinExpirationTTL", FT_DUR, "1m", USE_START,
-            "Shortest life of a token that expires"),
+            "Minimum TTL of a token that expires"),
     SETTING(acl.token_max_expiration_ttl, "ACL.TokenMaxExpirationTTL", FT_DUR, "24h", USE_START,
-            "Longest life of such a token"),
+            "Maximum TTL of a token that expires"),
     SETTING(acl.replication_token, "ACL.ReplicationToken", FT_STR, NULL, USE_START,
-            "Management token of the authoritative region, with which the servers of this one copy "
-            "policies, roles and global tokens from there",
+            "Management token of the authoritative region, used to replicate policies, roles and "
+            "global tokens from it",
             .f.flags = FF_SECRET, FLAG("acl-replication-token", "<token>")),
     FIXED("rpc", NULL, "connections between agents need no tuning"),
     SETTING(telemetry.publish_allocation_metrics, "Telemetry.PublishAllocationMetrics", FT_BOOL,
-            NULL, USE_START, "Metrics of the resources that each task uses; always with -dev"),
+            NULL, USE_START, "Publish the resource usage of each task; always enabled with -dev"),
     SETTING(telemetry.publish_node_metrics, "Telemetry.PublishNodeMetrics", FT_BOOL, NULL,
-            USE_START, "Metrics of this machine's CPU, memory and disks; always with -dev"),
+            USE_START, "Publish the host's CPU, memory and disk usage; always enabled with -dev"),
     SETTING(telemetry.collection_interval, "Telemetry.CollectionInterval", FT_DUR, "1s", USE_START,
-            "How often metrics are sent to the addresses below", .min = SECONDS(1),
+            "Interval at which metrics are sent to statsd, statsite and Datadog", .min = SECONDS(1),
             .max = NSEC_HOUR),
     SETTING(telemetry.statsd_address, "Telemetry.StatsdAddr", FT_STR, NULL, USE_START,
             "`host:port` of a statsd server that gets all metrics, over UDP"),
     SETTING(telemetry.statsite_address, "Telemetry.StatsiteAddr", FT_STR, NULL, USE_START,
-            "The same for statsite, over TCP"),
-    SETTING(telemetry.datadog_address, "Telemetry.DataDogAddr", FT_STR, NULL, USE_START,
-            "The same for DogStatsD, over UDP, with labels as tags"),
+            "`host:port` of a statsite server that gets all metrics, over TCP"),
+    SETTING(
+        telemetry.datadog_address, "Telemetry.DataDogAddr", FT_STR, NULL, USE_START,
+        "`host:port` of a DogStatsD server that gets all metrics, over UDP, with labels as tags"),
     SETTING(telemetry.datadog_tags, "Telemetry.DataDogTags", FT_STRS, NULL, USE_START,
-            "Tags added to each of those, such as `team:web`"),
+            "Tags added to each DogStatsD metric, such as `team:web`"),
     SETTING(telemetry.disable_hostname, "Telemetry.DisableHostname", FT_BOOL, NULL, USE_START,
             "Leave out the label `host`"),
     SETTING(telemetry.use_node_name, "Telemetry.UseNodeName", FT_BOOL, NULL, USE_START,
-            "`host` is the name of this agent instead of the machine's"),
+            "Use the agent's name instead of the host name for the label `host`"),
     SETTING(telemetry.prefix_filter, "Telemetry.PrefixFilter", FT_STRS, NULL, USE_START,
-            "Metrics to leave out (`-nomad.raft`) or to have all the same (`+nomad.raft.apply`), "
-            "by the beginning of their name; the longest one counts"),
+            "Name prefixes of metrics to exclude (`-nomad.raft`) or include (`+nomad.raft.apply`); "
+            "the longest match applies"),
     SETTING(telemetry.filter_default, "Telemetry.FilterDefault", FT_BOOL, "true", USE_START,
-            "Have the metrics that `prefix_filter` does not name"),
+            "Publish the metrics that `prefix_filter` does not match"),
     SETTING(telemetry.include_alloc_metadata_in_metrics, "Telemetry.IncludeAllocMetadataInMetrics",
-            FT_BOOL, NULL, USE_START, "The `meta` of a task is among the labels of its metrics"),
+            FT_BOOL, NULL, USE_START, "Add a task's `meta` to the labels of its metrics"),
     SETTING(telemetry.allowed_metadata_keys_in_metrics, "Telemetry.AllowedMetadataKeysInMetrics",
-            FT_STRS, NULL, USE_START, "Only these keys of it; all if empty"),
+            FT_STRS, NULL, USE_START, "Keys of `meta` that become labels; all if empty"),
     SETTING(telemetry.disable_dispatched_job_summary_metrics,
             "Telemetry.DisableDispatchedJobSummaryMetrics", FT_BOOL, NULL, USE_START,
-            "Leave out the metrics of jobs that another job has started"),
-    FIXED("telemetry.prometheus_metrics", "true", "they are always there"),
-    FIXED("telemetry.in_memory_collection_interval", "10s", "it is always 10 seconds"),
-    FIXED("telemetry.in_memory_retention_period", "10s", "it is always 10 seconds"),
+            "Omit the summary metrics of child jobs"),
+    FIXED("telemetry.prometheus_metrics", "true", "Prometheus metrics are always enabled"),
+    FIXED("telemetry.in_memory_collection_interval", "10s", "the interval is always 10 seconds"),
+    FIXED("telemetry.in_memory_retention_period", "10s", "the interval is always 10 seconds"),
     KNOWN("telemetry.disable_rpc_rate_metrics_labels", USE_MOOT, no_such_metrics),
     KNOWN("telemetry.disable_allocation_hook_metrics", USE_MOOT, no_such_metrics),
     KNOWN("telemetry.disable_quota_utilization_metrics", USE_MOOT, enterprise),
@@ -692,64 +691,63 @@ static const struct setting own[] = {
     KNOWN("autopilot.disable_upgrade_migration", USE_NEVER, enterprise),
     KNOWN("autopilot.enable_custom_upgrades", USE_NEVER, enterprise),
     KNOWN("keyring", USE_LATER,
-          "no key services: the servers share a key, which systemd-creds keeps"),
+          "no KMS support: the servers share a key that systemd-creds protects"),
     SETTING(ui.enabled, "UI.Enabled", FT_BOOL, NOMAD_UI_DEFAULT, USE_START,
             "Serve the web interface at `/ui`"),
-    FIXED("ui.content_security_policy", NULL, "the page allows nothing but its own agent"),
-    FIXED("ui.show_cli_hints", "false", "commands name the page only with `-ui`"),
+    FIXED("ui.content_security_policy", NULL, "the web UI's policy allows only its own agent"),
+    FIXED("ui.show_cli_hints", "false", "commands print the web UI's URL only with `-ui`"),
     KNOWN("ui.label", USE_LATER, no_links),
     KNOWN("ui.consul", USE_LATER, no_links),
     KNOWN("ui.vault", USE_LATER, no_links),
-    FIXED("log_include_location", "false", "each line names its part of the program",
+    FIXED("log_include_location", "false", "each log line names its component",
           FLAG("log-include-location", NULL)),
     SETTING(leave_on_interrupt, "LeaveOnInt", FT_BOOL, NULL, USE_START,
-            "On SIGINT the agent leaves for good: a server gives up its membership, a client "
-            "drains its node (`drain_on_shutdown`). Without this the agent only stops"),
-    SETTING(leave_on_terminate, "LeaveOnTerm", FT_BOOL, NULL, USE_START,
-            "The same for SIGTERM and for `systemctl stop nomad`, whichever signal that sends"),
+            "Leave the cluster on SIGINT: a server gives up its membership, and a client drains "
+            "its node (`drain_on_shutdown`). Otherwise the agent only stops"),
+    SETTING(
+        leave_on_terminate, "LeaveOnTerm", FT_BOOL, NULL, USE_START,
+        "Leave the cluster on SIGTERM and on `systemctl stop nomad`, whichever signal that sends"),
     KNOWN("disable_update_check", USE_MOOT, "the agent never checks for updates"),
     KNOWN("disable_anonymous_signature", USE_MOOT, "the agent sends no usage data"),
     SETTING(consul.address, "Consul.Addr", FT_STR, "127.0.0.1:8500", USE_START,
-            "Where Consul's agent of this machine answers: `host:port`, a URL or a Unix socket "
-            "(`unix:///run/consul.sock`). Empty: there is none. Where no file sets them, this and "
-            "the settings below follow the variables of Consul's own programs, such as "
-            "`CONSUL_HTTP_ADDR` and `CONSUL_HTTP_TOKEN`",
+            "Address of the local Consul agent: `host:port`, a URL or a Unix socket "
+            "(`unix:///run/consul.sock`); empty disables Consul. The `consul` settings default to "
+            "Consul's environment variables, such as `CONSUL_HTTP_ADDR` and `CONSUL_HTTP_TOKEN`",
             FLAG("consul-address", "<address>")),
     SETTING(consul.token, "Consul.Token", FT_STR, NULL, USE_START, "Token for Consul's agent",
             .f.flags = FF_SECRET, FLAG("consul-token", "<token>")),
     SETTING(consul.auth, "Consul.Auth", FT_STR, NULL, USE_START,
-            "`user:password` for a proxy before Consul's agent", .f.flags = FF_SECRET,
-            FLAG("consul-auth", "<user:password>")),
+            "`user:password` for HTTP basic authentication at a proxy in front of Consul",
+            .f.flags = FF_SECRET, FLAG("consul-auth", "<user:password>")),
     SETTING(consul.namespace, "Consul.Namespace", FT_STR, NULL, USE_START,
-            "Namespace of Consul Enterprise for all that is registered"),
+            "Consul Enterprise namespace for all registrations"),
     SETTING(consul.ssl, "Consul.EnableSSL", FT_BOOL, NULL, USE_START,
             "Talk to Consul's agent over TLS", FLAG("consul-ssl", NULL)),
     SETTING(consul.verify_ssl, "Consul.VerifySSL", FT_BOOL, "true", USE_START,
-            "Refuse a Consul agent whose certificate does not fit",
-            FLAG("consul-verify-ssl", NULL)),
+            "Verify the certificate of the Consul agent", FLAG("consul-verify-ssl", NULL)),
     SETTING(consul.ca_file, "Consul.CAFile", FT_STR, NULL, USE_START,
-            "Certificate of the CA that signs those of Consul's agents; the machine's if empty",
+            "CA certificate for verifying Consul; the system's CAs if empty",
             FLAG("consul-ca-file", "<file>")),
     SETTING(consul.cert_file, "Consul.CertFile", FT_STR, NULL, USE_START,
-            "Certificate that is shown to Consul's agent", FLAG("consul-cert-file", "<file>")),
+            "Client certificate for Consul", FLAG("consul-cert-file", "<file>")),
     SETTING(consul.key_file, "Consul.KeyFile", FT_STR, NULL, USE_START,
             "Private key of `consul.cert_file`", FLAG("consul-key-file", "<file>")),
     SETTING(consul.timeout, "Consul.Timeout", FT_DUR, "5s", USE_START,
-            "Time limit for an answer of Consul's agent", .min = NSEC_MSEC, .max = NSEC_HOUR),
+            "Timeout of a request to Consul", .min = NSEC_MSEC, .max = NSEC_HOUR),
     SETTING(consul.auto_advertise, "Consul.AutoAdvertise", FT_BOOL, "true", USE_START,
             "Register this agent with Consul, as a service with checks",
             FLAG("consul-auto-advertise", NULL)),
     SETTING(consul.server_auto_join, "Consul.ServerAutoJoin", FT_BOOL, "true", USE_START,
-            "A server that knows no other looks for them in Consul",
+            "Discover other servers through Consul if none is known",
             FLAG("consul-server-auto-join", NULL)),
     SETTING(consul.client_auto_join, "Consul.ClientAutoJoin", FT_BOOL, "true", USE_START,
-            "A client that reaches no server looks for them in Consul",
+            "Discover servers through Consul if the client cannot reach any",
             FLAG("consul-client-auto-join", NULL)),
     SETTING(consul.checks_use_advertise, "Consul.ChecksUseAdvertise", FT_BOOL, NULL, USE_START,
             "Consul checks this agent at its advertised address, not where it listens",
             FLAG("consul-checks-use-advertise", NULL)),
     SETTING(consul.tags, "Consul.Tags", FT_STRS, NULL, USE_START,
-            "More tags of the agent's services"),
+            "Additional tags for the agent's services"),
     SETTING(consul.server_service_name, "Consul.ServerServiceName", FT_STR, "nomad", USE_START,
             "Name of the servers' service", FLAG("consul-server-service-name", "<name>")),
     SETTING(consul.server_http_check_name, "Consul.ServerHTTPCheckName", FT_STR,
@@ -765,8 +763,8 @@ static const struct setting own[] = {
             NULL, USE_START, "Failures in a row before a server's check is critical", .max = 1000,
             FLAG("consul-server-failures-before-critical", "<n>")),
     SETTING(consul.server_failures_before_warning, "Consul.ServerFailuresBeforeWarning", FT_INT,
-            NULL, USE_START, "Failures in a row before it is a warning", .max = 1000,
-            FLAG("consul-server-failures-before-warning", "<n>")),
+            NULL, USE_START, "Failures in a row before the check's status is `warning`",
+            .max = 1000, FLAG("consul-server-failures-before-warning", "<n>")),
     SETTING(consul.client_service_name, "Consul.ClientServiceName", FT_STR, "nomad-client",
             USE_START, "Name of the clients' service",
             FLAG("consul-client-service-name", "<name>")),
@@ -777,8 +775,8 @@ static const struct setting own[] = {
             NULL, USE_START, "Failures in a row before a client's check is critical", .max = 1000,
             FLAG("consul-client-failures-before-critical", "<n>")),
     SETTING(consul.client_failures_before_warning, "Consul.ClientFailuresBeforeWarning", FT_INT,
-            NULL, USE_START, "Failures in a row before it is a warning", .max = 1000,
-            FLAG("consul-client-failures-before-warning", "<n>")),
+            NULL, USE_START, "Failures in a row before the check's status is `warning`",
+            .max = 1000, FLAG("consul-client-failures-before-warning", "<n>")),
     SETTING(consul.follow_keys, "Consul.FollowKeys", FT_STR, NULL, USE_START,
             "Servers copy Consul's keys below this path to variables of the same path in the "
             "namespace `default` when they change, so that jobs can follow them (`deploying.md`)"),
@@ -788,90 +786,88 @@ static const struct setting own[] = {
     KNOWN("consul.grpc_address", USE_NEVER, no_connect),
     KNOWN("consul.grpc_ca_file", USE_NEVER, no_connect),
     KNOWN("consul.share_ssl", USE_NEVER, no_connect),
-    FIXED("consul.allow_unauthenticated", "true", "jobs bring no tokens of Consul"),
+    FIXED("consul.allow_unauthenticated", "true", "jobs do not carry Consul tokens"),
     SETTING(consul.task_auth_method, "Consul.TaskIdentityAuthMethod", FT_STR, "nomad-workloads",
             USE_START,
-            "Clients: auth method of Consul's where tasks log in with their identity for Consul"),
+            "Consul auth method at which clients log tasks in with their workload identity"),
     SETTING(consul.task_identity.aud, "Consul.TaskIdentity.Audience", FT_STRS, NULL, USE_START,
-            "Servers: who the identity is for that tasks with a `consul` block get to log in to "
-            "Consul. Empty: they get none"),
+            "Audience of the identity that servers give to tasks with a `consul` block; they get "
+            "none if empty"),
     SETTING(consul.task_identity.ttl, "Consul.TaskIdentity.TTL", FT_DUR, "1h", USE_START,
-            "How long such an identity is valid", .min = NSEC_SEC),
+            "TTL of a task's Consul identity", .min = NSEC_SEC),
     SETTING(consul.task_identity.env, "Consul.TaskIdentity.Env", FT_BOOL, NULL, USE_START,
-            "Tasks see it as `NOMAD_TOKEN_consul_default`"),
+            "Expose the Consul identity as `NOMAD_TOKEN_consul_default`"),
     SETTING(consul.task_identity.file, "Consul.TaskIdentity.File", FT_BOOL, NULL, USE_START,
-            "Tasks find it in `secrets/nomad_consul_default.jwt`"),
+            "Write the Consul identity to `secrets/nomad_consul_default.jwt`"),
     SETTING(consul.task_identity.filepath, "Consul.TaskIdentity.Filepath", FT_STR, NULL, USE_START,
-            "... or there"),
+            "Path of the Consul identity's file, relative to the task directory"),
     KNOWN("consul.task_identity.extra_claims", USE_LATER,
-          "identities have no extra claims of it yet"),
+          "extra claims cannot be configured here yet"),
     KNOWN("consul.service_auth_method", USE_LATER, no_service_identities),
     KNOWN("consul.service_identity", USE_LATER, no_service_identities),
     SETTING(vault.enabled, "Vault.Enabled", FT_BOOL, NULL, USE_START,
-            "Jobs may have a `vault` block: servers sign the identities for it, clients get the "
-            "tokens. A block with a `name` describes a further cluster, which `cluster` in the "
-            "job's block chooses",
+            "Allow `vault` blocks in jobs; set it on servers and clients. A block with a `name` "
+            "configures an additional cluster, which jobs select with `cluster`",
             FLAG("vault-enabled", NULL)),
     SETTING(vault.name, "Vault.Name", FT_STR, "default", USE_START, "Name of the cluster"),
     SETTING(vault.address, "Vault.Addr", FT_STR, "https://vault.service.consul:8200", USE_START,
             "URL of Vault or OpenBao, or a Unix socket (`unix:///run/vault.sock`)",
             FLAG("vault-address", "<url>")),
     SETTING(vault.namespace, "Vault.Namespace", FT_STR, NULL, USE_START,
-            "Namespace there; the variable `VAULT_NAMESPACE` if no file sets it",
+            "Vault namespace; defaults to the variable `VAULT_NAMESPACE`",
             FLAG("vault-namespace", "<name>")),
     SETTING(vault.jwt_auth_backend_path, "Vault.JWTAuthBackendPath", FT_STR, "jwt-nomad", USE_START,
-            "Where its JWT method is mounted, by which tasks sign in with their identity"),
+            "Mount path of the JWT auth method at which tasks log in"),
     SETTING(vault.create_from_role, "Vault.Role", FT_STR, NULL, USE_START,
-            "Role of tasks whose job names none; that method's own default if empty",
+            "Vault role for tasks that name none; the auth method's default if empty",
             FLAG("vault-create-from-role", "<role>")),
     SETTING(vault.default_identity.aud, "Vault.DefaultIdentity.Audience", FT_STRS, NULL, USE_START,
-            "Audience of the identity that tasks show to Vault, where the job gives them none; "
-            "`vault.io` if empty"),
+            "Audience of the Vault identity of tasks that define none; `vault.io` if empty"),
     SETTING(vault.default_identity.ttl, "Vault.DefaultIdentity.TTL", FT_DUR, "1h", USE_START,
-            "How long a signed one is valid; 0 is for ever"),
+            "TTL of a task's Vault identity; 0 is no expiry"),
     SETTING(vault.default_identity.env, "Vault.DefaultIdentity.Env", FT_BOOL, NULL, USE_START,
-            "The task sees it too, as `NOMAD_TOKEN_vault_default`"),
+            "Expose the Vault identity as `NOMAD_TOKEN_vault_default`"),
     SETTING(vault.default_identity.file, "Vault.DefaultIdentity.File", FT_BOOL, NULL, USE_START,
-            "The task has it in a file, too: `secrets/nomad_vault_default.jwt`"),
+            "Write the Vault identity to `secrets/nomad_vault_default.jwt`"),
     SETTING(vault.default_identity.filepath, "Vault.DefaultIdentity.Filepath", FT_STR, NULL,
-            USE_START, "Another place for that file, from the task's directory on"),
+            USE_START, "Path of the Vault identity's file, relative to the task directory"),
     KNOWN("vault.default_identity.extra_claims", USE_LATER,
-          "a namespace's `required_extra_claims` say what identities have"),
+          "use a namespace's `required_extra_claims`"),
     SETTING(vault.token, "Vault.Token", FT_STR, NULL, USE_START,
-            "Token by which a client makes those of tasks, with the `policies` of their block, for "
-            "a Vault without a JWT method. Identities need none",
+            "Token with which a client creates the tokens of tasks, with their `policies`, if "
+            "Vault has no JWT auth method. Not needed with workload identities",
             .f.flags = FF_SECRET, FLAG("vault-token", "<token>")),
     SETTING(vault.ca_file, "Vault.TLSCaFile", FT_STR, NULL, USE_START,
-            "Certificate of the CA that signs Vault's; the machine's if empty",
+            "CA certificate for verifying Vault; the system's CAs if empty",
             FLAG("vault-ca-file", "<path>")),
     SETTING(vault.ca_path, "Vault.TLSCaPath", FT_STR, NULL, USE_START,
-            "Directory with such certificates, in PEM files of any name",
+            "Directory with CA certificates for Vault, in PEM files of any name",
             FLAG("vault-ca-path", "<path>")),
     SETTING(vault.cert_file, "Vault.TLSCertFile", FT_STR, NULL, USE_START,
-            "Certificate that is shown to Vault", FLAG("vault-cert-file", "<path>")),
+            "Client certificate for Vault", FLAG("vault-cert-file", "<path>")),
     SETTING(vault.key_file, "Vault.TLSKeyFile", FT_STR, NULL, USE_START,
             "Private key of `vault.cert_file`", FLAG("vault-key-file", "<path>")),
     SETTING(vault.tls_server_name, "Vault.TLSServerName", FT_STR, NULL, USE_START,
-            "Name that Vault's certificate is for, if not that of its address",
+            "Server name to expect in Vault's certificate; the host of `address` if empty",
             FLAG("vault-tls-server-name", "<name>")),
     SETTING(vault.tls_skip_verify, "Vault.TLSSkipVerify", FT_BOOL, NULL, USE_START,
-            "Take any certificate of Vault's", FLAG("vault-tls-skip-verify", NULL)),
+            "Do not verify Vault's certificate", FLAG("vault-tls-skip-verify", NULL)),
     SETTING(vault.timeout, "Vault.Timeout", FT_DUR, "60s", USE_START,
             "Time limit for a request to Vault", .min = NSEC_MSEC, .max = NSEC_HOUR),
-    FIXED("vault.allow_unauthenticated", "true", "jobs bring no tokens of Vault"),
-    FIXED("vault.task_token_ttl", NULL, "the role says how long a token is valid"),
+    FIXED("vault.allow_unauthenticated", "true", "jobs do not carry Vault tokens"),
+    FIXED("vault.task_token_ttl", NULL, "the Vault role sets the TTL of tokens"),
     SETTING(audit.enabled, "Audit.Enabled", FT_BOOL, NULL, USE_START,
             "Keep an audit log of the requests to the HTTP API of this agent (`access.md`)"),
-    BLOCKS(audit.sink, "Audit.Sinks", audit_sink_schema,
-           "Where it goes: a block with a name. `type` is `file` or `journal`; `path` is "
-           "`<data_dir>/audit/audit.log` if empty; `mode` (`0600`); `rotate_bytes`, "
-           "`rotate_duration` (`24h`) and `rotate_max_files` as for `log_file`. With "
-           "`delivery_guarantee` `enforced` a request that cannot be logged is refused, with "
-           "`best-effort` it is not. Without a sink: one file"),
+    BLOCKS(
+        audit.sink, "Audit.Sinks", audit_sink_schema,
+        "Destination of the audit log; one file by default. `type` is `file` or `journal`. A file "
+        "has `path` (`<data_dir>/audit/audit.log`), `mode` (`0600`), and `rotate_bytes`, "
+        "`rotate_duration` (`24h`) and `rotate_max_files` as for `log_file`. `delivery_guarantee` "
+        "is `enforced`, which rejects requests that cannot be logged, or `best-effort`"),
     BLOCKS(audit.filter, "Audit.Filters", audit_filter_schema,
-           "What is left out: a block with a name, and lists with patterns in it: `endpoints` "
+           "Events to exclude from the audit log, as lists of patterns: `endpoints` "
            "(`/v1/metrics`), `stages` (`OperationReceived`, `OperationComplete`) and `operations` "
-           "(`GET`). An empty list stands for all"),
+           "(`GET`). An empty list matches everything"),
     KNOWN("sentinel", USE_NEVER, enterprise),
     KNOWN("reporting", USE_NEVER, enterprise),
     KNOWN("eventlog", USE_NEVER, "Windows"),

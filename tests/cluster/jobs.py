@@ -4,12 +4,14 @@
 import base64
 import glob
 import json
-import os
 import re
-import textwrap
+import sys
 
 import cluster
 from cluster import wait_until
+
+sys.path.append(f"{cluster.ROOT}/tests")
+from gate.markdown import code_blocks  # noqa: E402
 
 CONFIG = """
 data_dir  = "/var/lib/nomad"
@@ -110,22 +112,33 @@ def job(name, script=SLEEP, count=1, kind="service", cpu=20, memory=16, **inner)
     return JOB % (values | {"cpu": cpu, "memory": memory} | inner)
 
 
-def blocks_of(guide, title):
-    """The indented blocks of a section, as the reader would copy them."""
-    with open(f"{cluster.ROOT}/docs/{guide}", encoding="utf-8") as text:
-        section = text.read().split(f"## {title}\n")[1].split("\n## ")[0]
-    found = re.findall(r"(?:^    .*\n|^\n(?=    ))+", section, re.M)
-    return [textwrap.dedent(block).strip() + "\n" for block in found]
+def read_page(page):
+    with open(f"{cluster.ROOT}/docs/{page}", encoding="utf-8") as text:
+        return text.read()
+
+
+def commands(page, *names):
+    """Returns the page's command blocks that are marked <!-- test: NAME -->, as one script."""
+    blocks = code_blocks(read_page(page))
+    script = ""
+    for name in names:
+        (block,) = [block for block in blocks if block.test == name]
+        script += block.text
+    return script
+
+
+def blocks_of(page, title):
+    """Returns the code blocks of a section, except for command blocks."""
+    section = read_page(page).split(f"## {title}\n")[1].split("\n## ")[0]
+    return [block.text for block in code_blocks(section) if block.language != "sh"]
 
 
 def examples(start):
-    """(page, text) of the blocks of HCL that begin so in the guides."""
-    for path in sorted(glob.glob(f"{cluster.ROOT}/docs/*.md")):
-        with open(path) as page:
-            for block in re.findall(r"(?:^    .*\n|^\n)+", page.read(), re.MULTILINE):
-                if block.strip().startswith(start):
-                    text = textwrap.dedent(block).strip() + "\n"
-                    yield os.path.basename(path), text[: text.index("\n}\n") + 3]
+    """Yields (page, text) for each HCL block of the manual that begins with the given text."""
+    for page in sorted(glob.glob("*.md", root_dir=f"{cluster.ROOT}/docs")):
+        for block in code_blocks(read_page(page)):
+            if block.language == "hcl" and block.text.startswith(start):
+                yield page, block.text
 
 
 def example(page, start, changes):

@@ -14,7 +14,19 @@ import pytest
 import store_stand_in as stand_in
 from cluster import wait_until
 from conftest import need_binary
-from jobs import CONFIG, NO_RETRY, alloc_path, blocks_of, events, job, purge, put, quoted, ready
+from jobs import (
+    CONFIG,
+    NO_RETRY,
+    alloc_path,
+    blocks_of,
+    commands,
+    events,
+    job,
+    purge,
+    put,
+    quoted,
+    ready,
+)
 from minio import KEY_ID, PORT, SECRET, Minio
 from peer_servers import make_certificate
 
@@ -204,7 +216,8 @@ def test_the_manuals_s3_example(agent, store):
 
 
 def test_the_manuals_repository_example_runs_as_printed(agent):
-    *logins, text = blocks_of("artifacts.md", "Artifactory and Nexus")
+    logins = [commands("artifacts.md", "artifactory"), commands("artifacts.md", "nexus")]
+    (text,) = blocks_of("artifacts.md", "Artifactory and Nexus")
     agent.host.write("/tmp/token.txt", stand_in.TOKEN + "\n")
     agent.host.write("/tmp/password.txt", stand_in.PASSWORD + "\n")
     assert len(logins) == 2

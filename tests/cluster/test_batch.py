@@ -43,7 +43,7 @@ def wait_log(agent, name, text):
 
 
 def test_the_guides_backup_runs_by_hand_and_its_log_is_a_step_away(agent):
-    assert "next launch time: 20" in register(agent, blocks_of("batch.md", "By the clock")[0])
+    assert "next launch time: 20" in register(agent, blocks_of("batch.md", "Periodic jobs")[0])
     assert not agent.get("/v1/job/backup/evaluations")
     agent.cli("job", "periodic", "force", "back")
     wait_until(lambda: runs(agent, "backup", "Succeeded"))
@@ -71,7 +71,7 @@ def test_launches_that_are_skipped_or_fail_are_told(agent):
 
 
 def test_a_dispatch_brings_its_payload_and_a_token_counts_once(agent):
-    register(agent, blocks_of("batch.md", "On demand")[0])
+    register(agent, blocks_of("batch.md", "Parameterized jobs")[0])
     agent.host.run("sh", "-c", "head -c 16384 /dev/zero >/tmp/all; head -c 16385 /dev/zero >/tmp/x")
     how = "-meta format=png -wait -idempotency-token a -id-prefix-template p -priority 70".split()
     done, child = dispatch(agent, *how, "convert", "/tmp/all")

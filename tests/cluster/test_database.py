@@ -11,7 +11,7 @@ import fleet
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, example, main_pid, purge, ready, restart_hard
+from jobs import CONFIG, commands, example, main_pid, purge, ready, restart_hard
 
 ROUNDS = int(os.environ.get("NOMAD_TEST_ROUNDS", "1"))
 # Remembers what was acknowledged, and each moment with two servers.
@@ -73,9 +73,10 @@ def reboot(agent, text, i):
 def test_what_a_database_has_acknowledged_stays(agent):
     host = agent.host
     text = example("volumes.md", 'job "db"', {'group "db" {\n': 'group "db" {\n' + AGAIN})
-    agent.run_job(text)
-    table = ["psql", "-h", "/srv/db", "-c", "create table t (i int)", "postgres"]
-    wait_until(lambda: host.run("runuser", "-u", "postgres", "--", *table), what="the database")
+    host.write("/tmp/db.nomad.hcl", text)
+    run, create_table = commands("volumes.md", "database").splitlines()
+    host.run("env", "-C", "/tmp", "sh", "-c", run)
+    wait_until(lambda: host.run("sh", "-c", create_table), what="the database")
     write(host)
     for i in range(ROUNDS):
         for happens in (kill_the_server, kill_the_agent, update_the_job, reboot):

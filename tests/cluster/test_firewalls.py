@@ -1,14 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The bridge beside firewalls: their defaults let it through, and their rules still hold."""
 
-import re
-from pathlib import Path
 
 import dockerd
 import packages
 import pytest
 from cluster import ROOT, wait_until
-from jobs import job, purge, said
+from jobs import blocks_of, commands, job, purge, said
 from test_host_traffic import PURGE, gateway, matrix, run_bridged  # noqa: F401
 
 UFW = """
@@ -81,7 +79,7 @@ for sender, receiver in pairs + [pair[::-1] for pair in pairs]:
 
 def from_manual(word):
     """Returns the example of the manual that contains the word."""
-    blocks = re.findall(r"(?:^    .*\n)+", Path(ROOT, "docs/networking.md").read_text(), re.M)
+    blocks = blocks_of("networking.md", "Forwarding and firewalls")
     (block,) = [block for block in blocks if word in block]
     return block
 
@@ -151,6 +149,8 @@ def test_firewalld_lets_the_bridge_through_until_it_has_a_zone(gateway):  # noqa
     wait_until(lambda: task_resolves(gateway, agent), what="a response")
     gateway.run("sh", "-ec", PURGE)
     assert "nomad" not in gateway.run("nft", "list", "ruleset").stdout
+    gateway.run("sh", "-ec", commands("networking.md", "firewalld"))
+    assert gateway.run("firewall-cmd", "--get-zone-of-interface=nomad").stdout == "trusted\n"
 
 
 def test_the_manuals_rules_let_queries_and_connections_through(gateway):  # noqa: F811

@@ -70,7 +70,7 @@ def test_a_task_can_show_who_it_is_and_others_can_check_it(agent):
 
 
 def test_a_namespace_adds_claims(agent):
-    spec = 'name = "ops"\n' + "".join(blocks_of("identity.md", "Who checks them")[-1:])
+    spec = 'name = "ops"\n' + "".join(blocks_of("identity.md", "Claims")[-1:])
     agent.cli("namespace", "apply", "-", stdin=spec)
     more = 'extra_claims = ["rack"]\n  file = true'
     text = job("claims", in_job='namespace = "ops"\nmeta {\n  rack = "r7"\n}', in_task=SHOWN)

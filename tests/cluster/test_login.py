@@ -12,6 +12,7 @@ import pytest
 from browser import Browser
 from cluster import NOMAD, Agent, wait_until
 from conftest import need_binary
+from jobs import blocks_of, commands
 from oidc_provider import PROGRAM, SECRET
 
 PROVIDER = f"{cluster.ROOT}/tests/cluster/oidc_provider.py"
@@ -206,3 +207,16 @@ def test_the_web_interface_signs_in_by_token_link_and_provider(agent):
         page.open(provider(agent, "sign-in", PORT, page.evaluate("location.href")))
         page.see("web:ann@example.org")
         assert page.evaluate("location.search") == "" and page.complaints() == []
+
+
+def test_the_manuals_auth_methods_let_a_ci_job_log_in(agent):
+    for method in agent.get("/v1/acl/auth-methods"):
+        nomad(agent, "acl", "auth-method", "delete", method["Name"])
+    nomad(agent, "acl", "policy", "apply", "deploy-shop", "-", stdin=READ)
+    (config,) = blocks_of("login.md", "OIDC login for users")
+    agent.host.write("/tmp/corp.json", config.replace("https://idp.example.org/realm", URL))
+    script = commands("login.md", "oidc", "jwt", "ci-login").replace("https://ci.example.org", URL)
+    env = [f"NOMAD_TOKEN={agent.token}", f"CI_TOKEN={signed(agent, aud='nomad', project='shop')}"]
+    secret = agent.host.run("env", "-C", "/tmp", *env, "sh", "-ec", script).stdout.split()[-1]
+    token = agent.get("/v1/acl/token/self", headers={"X-Nomad-Token": secret})
+    assert token["Policies"] == ["deploy-shop"]

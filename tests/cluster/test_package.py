@@ -6,10 +6,11 @@ import glob
 import json
 import os
 import subprocess
+from pathlib import Path
 
 import pytest
 from cluster import DIST_HOST, ROOT, wait_until
-from jobs import blocks_of
+from jobs import blocks_of, commands
 
 TASKS = "nomad-*-*.service"
 JOB = """
@@ -89,6 +90,14 @@ def main_pid(host):
 def agent_is_ready(host):
     """The servers have heard of its node since it started."""
     return host.http("GET", "/v1/agent/self")[2]["stats"]["client"]["heartbeat_ttl"] != "0s"
+
+
+def test_it_ships_the_whole_manual_uncompressed(package, tmp_path):
+    subprocess.run(["dpkg-deb", "--extract", package, tmp_path], check=True)
+    docs = Path(ROOT, "docs")
+    for source in [*docs.rglob("*.md"), *docs.rglob("*.png")]:
+        shipped = tmp_path / "usr/share/doc/nomad" / source.relative_to(docs)
+        assert shipped.read_bytes() == source.read_bytes(), source
 
 
 def test_nothing_starts_by_itself(installed):
@@ -282,12 +291,12 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
 def test_the_guide_makes_a_cluster_with_tls(hosts, package):
     """Three servers and two clients, by the commands and files of docs/servers.md."""
     machines = hosts(5)
-    title = "Three servers and two clients from packages, with TLS"
-    certificates, server, client, start, look = blocks_of("servers.md", title)
+    server, client = blocks_of("servers.md", "Setting up a cluster with TLS")
+    start, look = commands("servers.md", "start"), commands("servers.md", "verify")
     for host in machines:
         host.run("rm", "-f", "/usr/sbin/policy-rc.d")
         install(host, package)
-    make = "\n".join(certificates.splitlines()[1:])  # the package is there
+    make = commands("servers.md", "certificates")
     machines[0].run("sh", "-ec", f"mkdir /root/ca; cd /root/ca; {make}")
     for i, host in enumerate(machines):
         role, text = ("server", server) if i < 3 else ("client", client)

@@ -5,7 +5,7 @@ import fleet
 import pytest
 from cluster import NOMAD, wait_until
 from conftest import need_binary
-from jobs import blocks_of, job
+from jobs import blocks_of, commands, job
 
 TOKEN = "11111111-2222-4333-8444-555555555555"
 SECURE = """
@@ -106,9 +106,9 @@ def status_of(agent):
     return agent.host.unit(agent.unit, "StatusText")["StatusText"]
 
 
-def type_in(agent, commands):
+def type_in(agent, script):
     env = [f"NOMAD_ADDR=http://{agent.host.address}:4646", f"NOMAD_TOKEN={TOKEN}"]
-    return agent.host.run("env", "-C", "/root", *env, "sh", "-ec", commands)
+    return agent.host.run("env", "-C", "/root", *env, "sh", "-ec", script)
 
 
 def wait_rendered(server, allocs, password):
@@ -167,7 +167,7 @@ def test_the_page_recovers_a_cluster_without_restarting_a_task(agents):
     assert server.host.journal().count("no snapshot is saved") == 2
     refused = server.cli("operator", "snapshot", "restore", "/root/backup.snap", check=False)
     assert "nomad acl bootstrap" in refused.stderr
-    type_in(server, blocks_of("servers.md", "When all servers are lost")[0])
+    type_in(server, commands("servers.md", "restore"))
 
     for client in clients:
         wait_until(lambda c=client: "WARNING" not in status_of(c), what="the end of the warning")
@@ -226,6 +226,6 @@ def test_without_a_snapshot_the_operator_registers_volumes_and_stops_orphans(age
     wait_until(lambda: "is in use by allocation" in server.cli(*status).stdout, what="a refusal")
     assert [len(t) for t in tasks([old, new])] == [1, 0]
 
-    type_in(server, blocks_of("servers.md", "When all servers are lost")[1])
+    type_in(server, commands("servers.md", "stop-orphans"))
     wait_until(lambda: tasks([old]) == [[]] and "WARNING" not in status_of(old))
     wait_starts(new, path, 5)

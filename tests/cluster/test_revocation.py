@@ -8,7 +8,7 @@ import fleet
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, blocks_of, job, ready
+from jobs import CONFIG, commands, job, ready
 from test_access import CLOSED, new_token, refused, region
 
 # A server answers these by itself: one from its state, and one about its own process.
@@ -161,8 +161,8 @@ def test_a_region_is_recovered_while_the_authoritative_one_is_away(regions):
     there.cli("var", "put", "kept", "word=one")
     environment = [f"NOMAD_ADDR=http://{there.host.address}:4646", f"NOMAD_TOKEN={there.token}"]
 
-    def type_in(commands):
-        there.host.run("env", "-C", "/root", *environment, "sh", "-ec", commands)
+    def type_in(script):
+        there.host.run("env", "-C", "/root", *environment, "sh", "-ec", script)
 
     def restart(authoritative, *erased):
         there.stop()
@@ -175,7 +175,7 @@ def test_a_region_is_recovered_while_the_authoritative_one_is_away(regions):
     type_in("nomad operator snapshot save backup.snap")
     home.stop()
     restart("us", there.data_dir)
-    type_in(blocks_of("servers.md", "When all servers are lost")[0])
+    type_in(commands("servers.md", "restore"))
     restart("eu")
     assert there.get("/v1/var/kept")["Items"] == {"word": "one"}
     home.start().wait_leader()

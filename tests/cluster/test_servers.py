@@ -10,7 +10,7 @@ import fleet
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import blocks_of
+from jobs import blocks_of, commands
 
 
 @pytest.fixture
@@ -84,7 +84,8 @@ def test_the_guide_begins_a_cluster(hosts):
     """File and commands of docs/servers.md, as they are typed there."""
     need_binary()
     machines = hosts(3)
-    config, start, look = blocks_of("servers.md", "Begin")
+    (config,) = blocks_of("servers.md", "Bootstrapping a cluster")
+    start, look = commands("servers.md", "agent"), commands("servers.md", "status")
     typed = f"export PATH={os.path.dirname(cluster.NOMAD)}:$PATH; "
     for host in machines:
         own = config.replace('"10.0.0.1"\n', f'"{host.address}"\n', 1)
@@ -102,7 +103,8 @@ def test_the_guide_puts_two_clients_behind_a_server(hosts):
     """Files and commands of docs/getting-started.md, over the configuration of the package."""
     need_binary()
     machines = hosts(3)
-    _, server, client, _, look = blocks_of("getting-started.md", "One server and several clients")
+    look = commands("getting-started.md", "nodes")
+    server, client = blocks_of("getting-started.md", "One server and several clients")
     typed = f"export PATH={os.path.dirname(cluster.NOMAD)}:$PATH; "
     with open(f"{cluster.ROOT}/units/nomad.hcl", encoding="utf-8") as text:
         packaged = text.read()

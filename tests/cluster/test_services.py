@@ -13,6 +13,7 @@ from jobs import (
     SLEEP,
     alloc_path,
     blocks_of,
+    commands,
     events,
     example,
     exits,
@@ -439,7 +440,8 @@ def test_haproxy_nginx_and_prometheus_follow_a_service(agent):
     }
     job = example("services.md", 'job "api"', changes)
     agent.run_job(job)
-    haproxy, by_name, upstream, follow = blocks_of("services.md", "Load balancers")
+    follow = commands("services.md", "nginx")
+    haproxy, by_name, upstream = blocks_of("services.md", "Load balancers")
     (prometheus,) = blocks_of("services.md", "Prometheus")
 
     host.write("/etc/haproxy/haproxy.cfg", haproxy)

@@ -9,6 +9,7 @@ from jobs import (
     NO_RETRY,
     alloc_path,
     blocks_of,
+    commands,
     events,
     job,
     outages,
@@ -307,7 +308,8 @@ secret "own" {
 
 def test_a_program_of_the_operators_gives_secrets(agent):
     """That of the guide, which comes after the job that wants it."""
-    program, encrypt, block, _ = blocks_of("templates.md", "Secrets from programs of your own")
+    program, encrypt = commands("templates.md", "creds"), commands("templates.md", "encrypt")
+    (block,) = blocks_of("templates.md", "Secret provider plugins")
     block = block.replace("env {", 'env {\n SAID = "${secret.own.said}"')
     script = "echo $DB_PASSWORD $SAID >$NOMAD_TASK_DIR/seen; exec sleep 100000"
     put(agent, "creds", word="app")

@@ -12,7 +12,7 @@ import pytest
 import rpc
 from cluster import wait_until
 from conftest import need_binary
-from jobs import blocks_of, job, main_pid
+from jobs import commands, job, main_pid
 
 DIR = "/etc/nomad-test/tls"
 MOVES = 'migrate {\n min_healthy_time = "0s"\n}\nephemeral_disk {\n migrate = true\n}'
@@ -192,9 +192,9 @@ def test_a_ca_is_changed_as_the_guide_says(secured):
     """docs/certificates.md: three rounds, in which server and client go on talking to each other."""
     ca = secured.ca.path
     secured.ca.issue("server"), secured.ca.issue("client")
-    (commands,) = blocks_of("certificates.md", "Change the CA")
+    script = commands("certificates.md", "rotate")
     nomad = f'nomad() {{ {cluster.NOMAD} "$@"; }}; '
-    subprocess.run(["sh", "-ec", nomad + commands], cwd=ca, check=True, capture_output=True)
+    subprocess.run(["sh", "-ec", nomad + script], cwd=ca, check=True, capture_output=True)
     agents = {"server": secured.server, "client": secured.far}
 
     def everybody(files):

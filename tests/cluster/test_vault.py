@@ -12,6 +12,7 @@ from jobs import (
     CONFIG,
     alloc_path,
     blocks_of,
+    commands,
     events,
     job,
     metric,
@@ -85,8 +86,8 @@ def agent(host, vault):
     make_certificate(host, "/etc/peers/other")
     agent = ready(Agent(host, args=[], config=ISSUER + VAULT).start())
     wait_until(lambda: agent.get("/.well-known/jwks.json")["keys"], what="a signing key")
-    commands = manual_block("templates.md", "Vault and OpenBao", "vault auth enable")
-    vault.shell(commands.replace("https://nomad.example.com:4646", AGENT_URL))
+    script = commands("templates.md", "vault-setup")
+    vault.shell(script.replace("https://nomad.example.com:4646", AGENT_URL))
     vault.call("POST", "sys/mounts/kv", {"type": "kv", "options": {"version": "2"}})
     vault.enable_pki()
     rules = "".join(f'path "{p}/*" {{ capabilities = ["read"] }}\n' for p in ("kv", "database"))
@@ -450,8 +451,8 @@ def test_the_manuals_task_gets_a_database_user_that_ends_with_it(agent, vault, d
 
 
 def test_the_manuals_role_accepts_the_identity_of_one_job_only(agent, vault):
-    commands = manual_block("identity.md", "Who checks them", "vault ")
-    vault.shell(commands.replace("https://nomad.example.com", AGENT_URL))
+    script = commands("identity.md", "vault-role")
+    vault.shell(script.replace("https://nomad.example.com", AGENT_URL))
     identity = 'identity {\n name = "vault"\n aud = ["vault.io"]\n ttl = "1h"\n file = true\n}'
 
     def log_in(name):

@@ -10,7 +10,7 @@ import pytest
 from agents_call import exchange
 from cluster import Namespace, wait_until
 from conftest import need_binary
-from jobs import CONFIG, NO_RETRY, blocks_of, events, job, purge, ready, task_state
+from jobs import CONFIG, NO_RETRY, blocks_of, commands, events, job, purge, ready, task_state
 
 PLUGINS = "/srv/plugins"
 VOLUMES = "/srv/volumes"
@@ -46,9 +46,9 @@ esac
 """
 
 
-BLOCKS = blocks_of("volumes.md", "Volumes that nomad makes")
+BLOCKS = blocks_of("volumes.md", "Dynamic host volumes")
 (SPEC,) = [block for block in BLOCKS if "plugin_id" in block]
-(OF_THE_GUIDE,) = [block for block in BLOCKS if block.startswith("#!")]
+OF_THE_GUIDE = commands("volumes.md", "plugin")
 
 
 @pytest.fixture(scope="module")
