@@ -13,6 +13,7 @@ import unread_fields
 from gate.builds import Builds
 from gate.changes import Graph, changed_since, git
 from gate.includes import forbidden_includes
+from gate.manual import broken_links, unlisted_pages, untested_commands
 from gate.process import PYTHON, ROOT, run
 from gate.programs import list_programs
 from gate.results import Results, say, say_time
@@ -168,6 +169,9 @@ def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> N
     check("includes", forbidden_includes, code)
     check("shell syntax", shell_syntax_errors, files)
     check("tests/README.md", unknown_guards, files)
+    check("Markdown links", broken_links, ROOT, files)
+    check("index of the manual", unlisted_pages, ROOT)
+    check("commands in the manual", untested_commands, ROOT)
     check("web interface", lint.page_findings)
     check("Python linter", python_findings)
     check("Python types", lint.type_findings)
