@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Commands that Nomad has and this program has not: one line says so, and what to use instead. */
+/* Lists the Nomad commands that this program does not implement, each with a reason or an
+ * alternative. */
 #include "cli/internal.h"
 
 #define ENTERPRISE "it is of Nomad Enterprise"
 
-/* A name stands for all that begin with its words. */
+/* An entry also covers all subcommands of its name. */
 static const struct {
     const char *name, *more;
 } absent[] = {
@@ -22,7 +23,7 @@ static const struct {
     {"windows", "this is for Linux"},
 };
 
-/* How many of the words are the name; 0: not all of it is there. */
+/* Returns the number of words in `name` if `argv` starts with them, and otherwise 0. */
 static int words_of(const char *name, int argc, char **argv)
 {
     int n = 0;

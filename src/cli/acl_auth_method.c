@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* acl auth-method ... */
+/* Implements the `acl auth-method` commands. */
 #include <errno.h>
 
 #include "cli/objects.h"
@@ -79,7 +79,8 @@ static void take_printed_method(struct auth_method *m, struct auth_method *print
     *m = *printed;
 }
 
-/* "@file", "-" for standard input, or the JSON itself. 0; else the exit code. */
+/* Reads -config, which is "@file", "-" for standard input, or literal JSON. Returns the exit
+ * code. */
 static int read_config(struct cli *c, struct auth_method *m)
 {
     const char *given = flag_text(c, "config");
@@ -99,7 +100,7 @@ static int read_config(struct cli *c, struct auth_method *m)
     return 0;
 }
 
-/* What the flags say, over what is there. 0; else the exit code. */
+/* Applies the given flags to `m` and validates the result. Returns the exit code. */
 static int read_flags(struct cli *c, struct auth_method *m)
 {
     const char *type = flag_text(c, "type"), *locality = flag_text(c, "token-locality"),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* acl binding-rule ... */
+/* Implements the `acl binding-rule` commands. */
 #include "cli/objects.h"
 #include "rpc/messages_login.h"
 
@@ -20,7 +20,7 @@ static const struct object_view rule_view = {
     .empty = "No ACL binding rules found",
 };
 
-/* Each flag that is given, over what is there. */
+/* Overwrites each field of `r` whose flag has a non-empty value. */
 static void read_flags(struct cli *c, struct binding_rule *r)
 {
     const struct {
@@ -75,7 +75,7 @@ static int run_update(struct cli *c)
         r = *old;
         read_flags(c, &r);
         if (streq(given.bind_type, "management") && !given.bind_name)
-            r.bind_name = NULL; /* it has none */
+            r.bind_name = NULL; /* Management rules have no bind name. */
     }
     return object_put(c, &rule_view, c->args[0], &r, "updating ACL binding rule");
 }

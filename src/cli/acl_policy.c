@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* acl policy ... */
+/* Implements the `acl policy` commands. */
 #include "cli/objects.h"
 #include "cli/spec.h"
 #include "rpc/messages_access.h"
 
-/* Whose tasks have the policy. 0; else the exit code. */
+/* Reads the flags that attach the policy to workloads. Returns the exit code. */
 static int read_job_acl(struct cli *c, struct job_acl *ret)
 {
     *ret = (struct job_acl){flag_text(c, "namespace"), flag_text(c, "job"), flag_text(c, "group"),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* acl role ... */
+/* Implements the `acl role` commands. */
 #include "cli/objects.h"
 #include "rpc/messages_access.h"
 
@@ -34,7 +34,7 @@ static const struct object_view role_view = {
     .empty = "No ACL roles found",
 };
 
-/* Those of -policy, once each, behind what is there. */
+/* Appends the -policy values that are not yet in the list. */
 static void add_policies(struct cli *c, struct objs *ret)
 {
     for (const char **l = flag_list(c, "policy"); *l; l++) {
@@ -48,7 +48,7 @@ static void add_policies(struct cli *c, struct objs *ret)
     }
 }
 
-/* A whole role from the flags. 0; else the exit code. */
+/* Builds a complete role from the flags. Returns the exit code. */
 static int read_role(struct cli *c, struct acl_role *ret)
 {
     ret->name = flag_text(c, "name");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* acl bootstrap, acl token ... */
+/* Implements `acl bootstrap` and the `acl token` commands. */
 #include "cli/objects.h"
 #include "rpc/messages_access.h"
 
@@ -53,7 +53,7 @@ const struct object_view token_view = {
 
 /* --- bootstrap --- */
 
-/* A file's text without the blanks around it. */
+/* Reads the first word of a file. */
 static int read_secret(struct cli *c, const char *path, const char **ret)
 {
     struct str text;
@@ -112,7 +112,7 @@ static void read_links(struct cli *c, struct acl_token *t)
         t->roles = roles;
 }
 
-/* A token that somebody has saved: both of its IDs. 0; else the exit code. */
+/* Reads the accessor ID and secret ID of a token that is being restored. Returns the exit code. */
 static int read_ids(struct cli *c, struct acl_token *t)
 {
     const char *accessor = flag_text(c, "accessor"), *secret, *wrong = NULL;
@@ -148,7 +148,7 @@ static int run_create(struct cli *c)
     if (!isempty(ttl) && duration_parse(str_of(ttl), &t.expiration_ttl) < 0)
         return fail(c, "Failed to parse TTL as time duration: time: invalid duration \"%s\"", ttl);
     read_links(c, &t);
-    for (size_t i = 0; i < t.policies.n; i++) { /* a policy may be made later */
+    for (size_t i = 0; i < t.policies.n; i++) { /* A missing policy may be created later. */
         const char *name = t.policies.items[i];
         void *p;
         if (api_get(c, &acl_policy_schema, object_path(c, &acl_policy_kind, name), &p))
@@ -178,9 +178,9 @@ static int run_update(struct cli *c)
     return object_put(c, &token_view, c->args[0], t, "updating token");
 }
 
-/* --- the others --- */
+/* --- self --- */
 
-/* What a task has instead of a token: policies. */
+/* Reports whether policies are attached to the caller's workload identity. */
 static int say_identity(struct cli *c)
 {
     struct objs l;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* alloc checks, and what alloc status shows of them. */
+/* Implements `alloc checks` and the health check section of `alloc status`. */
 #include "cli/verbs.h"
 
 static int64_t number_of(struct val check, const char *key)
@@ -8,7 +8,7 @@ static int64_t number_of(struct val check, const char *key)
     return v && val_is_number(*v) ? (int64_t)val_as_double(*v) : 0;
 }
 
-/* Of a group's service: no task. */
+/* The checks of a group service belong to no task. */
 static const char *task_of(struct val check)
 {
     const char *task = val_text_at(check, "Task");
@@ -23,7 +23,7 @@ static int by_name(const void *a, const void *b)
     return r ? r : strcmp(val_text_at(one, "Check"), val_text_at(two, "Check"));
 }
 
-/* Their ids, by which the API has them in order, say nothing to people. */
+/* Fetches the check results. The API orders them by ID, so they are sorted by name for display. */
 static int read_checks(struct cli *c, const struct uuid *id, struct val *ret)
 {
     const char *path = arena_printf(c->arena, "/v1/client/allocation/%s/checks", UUID_Z(id));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A browser that is sent away to sign in, and where it comes back to: a listener for one request on
- * this machine. */
+/* Opens the browser for an OIDC login, and runs the local HTTP listener that receives the
+ * provider's redirect. */
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -80,11 +80,11 @@ bool browser_open(const char *url)
 {
     const struct child_spec spec = {.argv = (const char *[]){"xdg-open", url, NULL},
                                     .stderr_mode = CHILD_STDERR_MERGE};
-    struct child browser; /* It outlives this command, so it is never finished. */
+    struct child browser; /* The browser outlives this command, so it is never reaped. */
     return child_start(&spec, &browser, NULL) == 0;
 }
 
-/* The request's head; "": it is none. */
+/* Returns the request header, or as much of it as arrived before an error or timeout. */
 static const char *read_head(struct cli *c, int fd)
 {
     char *text = arena_alloc(c->arena, REQUEST_MAX);
@@ -112,7 +112,8 @@ static void answer(int fd, const char *status, const char *text)
         shutdown(fd, SHUT_WR);
 }
 
-/* What the provider has put into the address. False: another request, such as for an icon. */
+/* Reads the provider's result from the query string. Returns false for an unrelated request, such
+ * as one for the favicon. */
 static bool take(struct cli *c, int fd, struct login_args *args)
 {
     static const char path[] = "GET /oidc/callback?";

@@ -33,7 +33,7 @@ const char *deployment_table(struct cli *c, const struct objs *deployments)
 
 /* --- groups --- */
 
-/* Columns that say something of one group at least. */
+/* An optional column is shown if it applies to at least one group. */
 struct columns {
     bool reverts, canaries, deadline;
 };
@@ -80,7 +80,7 @@ static const char *groups_text(struct cli *c, const struct deployment *d)
     return table_format(c->arena, &t);
 }
 
-/* --- what went wrong --- */
+/* --- unhealthy allocations --- */
 
 static bool to_buf(void *ctx, const char *p, size_t n)
 {
@@ -88,7 +88,7 @@ static bool to_buf(void *ctx, const char *p, size_t n)
     return true;
 }
 
-/* What it wrote to stderr, else to stdout. */
+/* Appends the last lines of the task's stderr, or of its stdout if stderr is empty. */
 static void add_last_lines(struct cli *c, struct buf *to, const struct alloc_stub *a,
                            const char *task)
 {
@@ -101,14 +101,14 @@ static void add_last_lines(struct cli *c, struct buf *to, const struct alloc_stu
                                     "offset=600&lines=%d",
                                     UUID_Z(&a->id), url_escape(c, task), streams[i], LAST_LINES),
                        to_buf, &text))
-            text.n = 0; /* its node may be gone */
+            text.n = 0; /* The node may be unreachable. */
     for (const char *p = text.n ? text.p : "", *end; *p; p = end + (*end == '\n')) {
         end = strchrnul(p, '\n');
         buf_printf(to, "\n    | %.*s", (int)(end - p), p);
     }
 }
 
-/* How it ended, and what became of that. */
+/* Returns the task's last event message. "Not Restarting" is preceded by its cause. */
 static const char *last_words(struct cli *c, const struct task_state *s)
 {
     const struct task_event *last = s->events.n ? s->events.items[s->events.n - 1] : NULL;
@@ -121,7 +121,7 @@ static const char *last_words(struct cli *c, const struct task_state *s)
                : nonull(last->display_message);
 }
 
-/* The one that failed, else any. */
+/* Returns the name of the first failed task, or else of the first task. */
 static const char *task_of(struct cli *c, const struct alloc_stub *a, const char **ret_event)
 {
     const char *name = NULL;
@@ -138,7 +138,7 @@ static const char *task_of(struct cli *c, const struct alloc_stub *a, const char
     return name;
 }
 
-/* Its allocations that are not well, each with what it wrote last; "" where there are none. */
+/* Lists the unhealthy allocations with their last log lines. Returns "" if there are none. */
 static const char *troubles_text(struct cli *c, const struct deployment *d)
 {
     struct objs allocs;
@@ -207,7 +207,7 @@ static const char *regions_text(struct cli *c, const struct deployment *d)
                         table_format(c->arena, &t));
 }
 
-/* --- all of it --- */
+/* --- complete output --- */
 
 const char *deployment_detail(struct cli *c, const struct deployment *d)
 {

@@ -1,28 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Deployments as the verbs show them, and following one. */
+/* Formats deployments and monitors their progress, for the `deployment` and `job` commands. The
+ * functions may make blocking API requests. Results are allocated from the command's arena. */
 #pragma once
 #include "cli/internal.h"
 
-/* Adds the promotion to a description that only tells of missing capacity. */
+/* Returns the status description. If that mentions only missing capacity while canaries also await
+ * promotion, the result mentions both. */
 const char *deployment_description(const struct deployment *d);
+/* Returns a table with one row for each struct deployment in the list. */
 const char *deployment_table(struct cli *c, const struct objs *deployments);
-/* The groups: what is wanted, placed and healthy; unless it went well also its allocations that are
- * not, each with what it wrote last. */
+/* Returns the desired, placed and healthy counts of each task group. For an active or failed
+ * deployment, the text also lists unhealthy allocations with their last log lines. */
 const char *deployment_detail(struct cli *c, const struct deployment *d);
-/* All of it, as `deployment status` has it. */
+/* Returns the complete output of `deployment status`. */
 const char *deployment_text(struct cli *c, const struct deployment *d);
 
-/* How a deployment of several regions stands in each, in the order of their turns. */
+/* The state of a multiregion deployment in one region. */
 struct region_standing {
     const char *region;
-    const struct deployment *d; /* NULL: not known, */
-    const char *why;            /* and why */
+    const struct deployment *d; /* The region's deployment, or NULL if it is unknown. */
+    const char *why;            /* The reason why `d` is NULL. */
 };
+/* Queries each region of a multiregion deployment, in rollout order. Returns the length of the
+ * array `*ret`, or 0 if the deployment is not multiregion or its job cannot be read. */
 size_t deployment_regions(struct cli *c, const struct deployment *d, struct region_standing **ret);
 
-/* Until it is over: in place in a terminal, else a line for each change. If the job goes back to an
- * older version, that is followed too. 0 only if this one was successful, or only waits for other
- * regions. */
+/* Prints a deployment's progress until it ends, and then that of any automatic revert. A terminal
+ * is redrawn in place; other output gets one line per change. Returns the exit code, which is 0
+ * only if the original deployment succeeded or is just waiting for other regions. */
 int deployment_follow(struct cli *c, const struct uuid *id);
-/* The same, and through all its regions. 0 only if each was successful. */
+/* Calls deployment_follow() for each region of the deployment. Returns 0 only if all succeeded. */
 int deployment_follow_all(struct cli *c, const struct uuid *id);

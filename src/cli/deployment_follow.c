@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Monitors a deployment with blocking queries; see deployment.h. */
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "cli/deployment.h"
 
-/* What stands at the end of the terminal, and is drawn anew with each change. */
+/* The text at the bottom of the terminal, which is redrawn after each change. */
 struct screen {
-    bool live; /* false: lines are only added */
+    bool live; /* If false, text is appended instead of redrawn. */
     size_t rows;
     const char *shown;
 };
@@ -32,7 +33,7 @@ static void show(struct screen *s, const char *text)
 {
     if (streq(s->shown, text))
         return;
-    if (s->live && s->rows && s->rows < size_of_screen().ws_row) /* else its head is gone */
+    if (s->live && s->rows && s->rows < size_of_screen().ws_row) /* Taller text has scrolled. */
         printf("\033[%zuA\033[J", s->rows);
     say("%s", text);
     fflush(stdout);
@@ -40,7 +41,7 @@ static void show(struct screen *s, const char *text)
     s->shown = text;
 }
 
-/* "web 2/3 healthy, 1 unhealthy; db 1/1 healthy" */
+/* Returns a summary such as "<description>: web 2/3 healthy, 1 unhealthy; db 1/1 healthy". */
 static const char *line_text(struct cli *c, const struct deployment *d)
 {
     struct buf b = {0};
@@ -74,7 +75,7 @@ static int read_next(struct cli *c, const char *path, uint64_t *index, struct de
     return 0;
 }
 
-/* The deployment of the version that the job goes back to. NULL: that needs none. */
+/* Returns the deployment of the version that the job reverts to, or NULL if none appears. */
 static struct deployment *find_revert(struct cli *c, const struct deployment *failed)
 {
     const char *path =
@@ -120,7 +121,7 @@ int deployment_follow(struct cli *c, const struct uuid *id)
     return 1;
 }
 
-/* --- several regions --- */
+/* --- multiregion deployments --- */
 
 static int follow_region(struct cli *c, const struct region_standing *s)
 {
@@ -128,7 +129,7 @@ static int follow_region(struct cli *c, const struct region_standing *s)
     return s->d ? deployment_follow(c, &s->d->id) : fail(c, "    %s", s->why);
 }
 
-/* All have done their part, and this one is about to see that. */
+/* Waits for a region's deployment to be unblocked after all regions have rolled out. */
 static int await_region(struct cli *c, const struct region_standing *s)
 {
     struct deployment *d;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* deployment ..., job deployments, job promote. */
+/* Implements the `deployment` commands, `job deployments` and `job promote`. */
 #include "cli/deployment.h"
 #include "cli/verbs.h"
 
@@ -110,7 +110,7 @@ static int find_and_change(struct cli *c, const char *verb, const char *body,
     return r ? r : change(c, *ret, verb, body, ret_reply);
 }
 
-/* The evaluation, and what comes of it; d: NULL: only that. */
+/* Monitors the resulting evaluation, and then the deployment unless `d` is NULL. */
 static int follow_change(struct cli *c, const struct deployment *d,
                          const struct deployment_change_reply *reply)
 {
@@ -255,7 +255,7 @@ const struct cli_command cmd_deployment_unblock = {
     1,
     run_unblock};
 
-/* --- of a job --- */
+/* --- job promote, job deployments --- */
 
 static int latest(struct cli *c, const char *prefix, struct deployment **ret)
 {

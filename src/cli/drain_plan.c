@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node drain -dry-run */
+/* Implements `node drain -dry-run`. */
 #include "cli/drain.h"
 #include "rpc/messages_drain.h"
 

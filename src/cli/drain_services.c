@@ -16,7 +16,7 @@
 /* A client reports a missed healthy_deadline within this time. */
 #define REPORT_TIME (30 * NSEC_SEC)
 
-/* --- which services --- */
+/* --- affected services --- */
 
 static bool is_affected(const struct allocation *a, nsec_t since)
 {
@@ -56,8 +56,8 @@ void drained_services_note(struct drained_services *s, const struct objs *allocs
 
 struct instances {
     int64_t running, canaries;
-    const struct alloc_stub *starting; /* The newest one that may yet run. */
-    const struct alloc_stub *failed;   /* The newest one that will not. */
+    const struct alloc_stub *starting; /* The newest instance that may still start. */
+    const struct alloc_stub *failed;   /* The newest instance that has failed. */
 };
 
 /* An allocation is also "running" while only its prestart tasks are. */
@@ -133,10 +133,10 @@ static int read_instances(struct cli *c, const struct drained_service *s,
     return r;
 }
 
-/* --- what the scheduler does for it --- */
+/* --- scheduler state --- */
 
 struct scheduling {
-    bool is_due; /* An evaluation is waiting for its turn, not for a time or for room. */
+    bool is_due; /* An evaluation is queued, and is neither delayed nor blocked. */
     const struct evaluation *blocked;
 };
 
@@ -180,7 +180,7 @@ static bool volume_is_arriving(struct cli *c, const struct node *drained, const 
     return false;
 }
 
-/* --- the verdict --- */
+/* --- service state --- */
 
 static bool was_found_unhealthy(const struct alloc_stub *a)
 {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Why a node does not get empty: jobs whose allocations have nowhere to go, and data that others
- * still read. */
+/* Explains why a drain has not finished: allocations that cannot be placed elsewhere, and data that
+ * is still migrating. */
 #include "cli/drain.h"
 #include "model/moving.h"
 #include "rpc/messages_volume.h"
 
 static bool wants_away(const struct allocation *a, const struct evaluation *e)
 {
-    /* One that still runs hands over to a replacement, which may have lost its place again. */
+    /* A running allocation counts even with a replacement, which may have been lost since. */
     bool told = alloc_is_told_to_leave(a) && alloc_terminal(a);
     return streq(a->ns, e->ns) && streq(a->job_id, e->job_id) &&
            (told ? uuid_is_zero(&a->next_allocation) : !alloc_client_terminal(a));
@@ -184,7 +184,7 @@ struct strs drain_waits(struct cli *c, const struct objs *allocs,
     return out;
 }
 
-/* The last word of one that takes them. */
+/* Returns the latest task event of the allocation that receives the data. */
 static const char *how_far(const struct allocation *next)
 {
     const struct task_state *t = next->task_states.n ? next->task_states.items[0].value : NULL;
@@ -211,7 +211,7 @@ static void add_volumes(struct cli *c, const char *node_id, struct strs *out)
     }
 }
 
-/* What runs, or is to run, with the data that `a` has left; NULL: nothing, or it wants none. */
+/* Returns the allocation that inherits the ephemeral disk of `a`, or NULL if there is none. */
 static const struct allocation *heir(struct cli *c, const struct allocation *a)
 {
     const struct allocation *last = a;
@@ -273,7 +273,7 @@ static bool went_without(const struct allocation *next, nsec_t since, const char
     return false;
 }
 
-/* Returns whether the job still needs the ephemeral disk of an allocation that has no heir. */
+/* Returns whether the job still needs the ephemeral disk of an allocation without a successor. */
 static bool disk_is_awaited(struct cli *c, const struct allocation *a)
 {
     struct job *j = NULL;

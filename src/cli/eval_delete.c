@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eval delete. */
+/* Implements `eval delete`. */
 #include "cli/verbs.h"
 
-/* How many the filter means. 0; else the exit code, after saying why. */
+/* Counts the evaluations that match -filter. Returns the exit code. */
 static int count(struct cli *c, int64_t *ret)
 {
     struct eval_delete_reply *reply;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eval list. */
+/* Implements `eval list`. */
 #include "cli/verbs.h"
 
 static const char *eval_table(struct cli *c, const struct objs *evals)
@@ -24,7 +24,7 @@ static int run_list(struct cli *c)
                                     url_escape(c, job), url_escape(c, status));
     if (api_get_list(c, &evaluation_schema, list_path(c, path), &evals))
         return fail_api(c, "querying evaluations");
-    newest_first(&evals, struct evaluation); /* each page in itself, as Nomad's command does */
+    newest_first(&evals, struct evaluation); /* As in Nomad, each page is sorted separately. */
     if (flag_on(c, "json")) {
         say("%s", print_json_list(c, &evaluation_schema, &evals));
         return 0;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The common part of `setup vault` and `setup consul`, which create and delete the objects that
- * let workloads log in to those systems. Unless stated otherwise, functions return 0 or a negative
- * errno with the text in the command's `err`. */
+/* The common part of `setup vault` and `setup consul`, which create and delete the objects that let
+ * workloads log in to those systems. Each command describes its system (the "peer") in a struct
+ * integration_peer and calls integration_run(). Unless stated otherwise, functions return 0, or a
+ * negative errno with the message in the command's `err`. */
 #pragma once
 #include "cli/internal.h"
 #include "net/remote.h"
@@ -23,11 +24,11 @@
 
 /* An object in Vault or Consul. Paths are relative to /v1/. */
 struct integration_object {
-    const char *title; /* For example: policy "nomad-workloads". NULL if it does not apply. */
+    const char *title; /* Such as `policy "x"`, or NULL to skip the object. */
     const char *ns;
     const char *create_path, *body; /* The body is JSON. */
-    const char *preview;            /* It is shown instead of the body, unless it is NULL. */
-    const char *delete_path;        /* It is NULL if -destroy does not delete the object. */
+    const char *preview;            /* Optional text to show instead of the body. */
+    const char *delete_path;        /* NULL if -destroy keeps the object. */
     const char *conflict;           /* The input that the existing object contradicts, or NULL. */
     bool exists;
 };
@@ -37,7 +38,7 @@ struct integration;
 typedef int (*integration_lookup_cb)(struct integration *s, struct integration_object *o);
 
 struct integration_peer {
-    const char *name; /* "Vault" */
+    const char *name; /* The display name, such as "Vault". */
     const char *address_variable, *token_header, *namespace_header;
     /* Fills in `config`, `token`, `ns` and `extra_header` from the environment. */
     int (*configure)(struct integration *s);
@@ -45,6 +46,7 @@ struct integration_peer {
     int (*decode)(struct cli *c, int status, struct str body, struct val *ret);
     /* The objects are in the order of their creation, and the list ends with NULL. */
     const integration_lookup_cb *objects;
+    /* Prints the block that the user must add to the agent configuration. */
     void (*print_agent_config)(const struct integration *s);
 };
 
@@ -54,7 +56,7 @@ struct integration {
     struct remote_config config;
     struct remote_header extra_header;
     const char *token;
-    const char *ns;  /* It is NULL if the peer has no namespaces. */
+    const char *ns;  /* The namespace, or NULL if the peer has no namespaces. */
     bool ns_missing; /* The namespace does not exist, so nothing can be looked up in it. */
     const char *jwks_url, *jwks_ca;
     uv_loop_t loop;
@@ -70,5 +72,5 @@ int integration_get(struct integration *s, const char *ns, const char *path, str
 const char *integration_jwks_conflict(const struct integration *s, const char *url, const char *ca);
 /* Returns an environment variable, or `fallback` if it is unset or empty. */
 const char *integration_env(const char *name, const char *fallback);
-/* Leaves `*value` unchanged if the variable is unset or empty. */
+/* Parses a boolean environment variable. Leaves `*value` unchanged if it is unset or empty. */
 int integration_env_bool(struct integration *s, const char *name, bool *value);

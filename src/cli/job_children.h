@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Periodic and parameterized jobs as the verbs show them. */
+/* Displays periodic and parameterized jobs, and the child jobs that they have launched. Results are
+ * allocated from the command's arena. Functions that return an int query the API; they return 0, or
+ * print an error and return the exit code. */
 #pragma once
 #include "cli/internal.h"
 #include "model/launch.h"
 
-/* "2026-12-26T03:00:00Z (23h from now)", or why there is none. */
+/* Returns the next launch time of a periodic job, such as "2026-12-26T03:00:00Z (23h from now)", or
+ * "none" with the reason. */
 const char *next_launch_text(struct cli *c, const struct job *j);
-/* These return 0; else the exit code, after saying why. Stubs, the newest first: */
+/* Fetches the children of a job as a list of struct job_stub, newest first. */
 int children_of(struct cli *c, const char *job_id, struct objs *ret);
+/* Prints the sections of `job status` that summarize and list the job's children. */
 int say_children(struct cli *c, const struct job *j);
-/* Returns the time in the job's time zone, or in the local one if that cannot be loaded. */
+/* Formats a time in a periodic job's time zone, or in the local one if that cannot be loaded. */
 const char *launch_time_text(struct cli *c, const struct job *j, nsec_t t);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* job dispatch, job periodic force. */
+/* Implements `job dispatch` and `job periodic force`. */
 #include "cli/job_children.h"
 #include "cli/verbs.h"
 #include "rpc/messages_launch.h"
 
-enum { EXIT_TIMED_OUT = 124 }; /* as timeout(1) */
+enum { EXIT_TIMED_OUT = 124 }; /* The same exit code as timeout(1). */
 
-/* A prefix also matches all that the job has launched. */
+/* Resolves a prefix to a periodic or parameterized job, ignoring its children, which also match. */
 static int find_parent(struct cli *c, const char *name, const char **ret)
 {
     struct job *j = NULL;
@@ -15,7 +15,7 @@ static int find_parent(struct cli *c, const char *name, const char **ret)
         int r = api_get(c, &job_schema, arena_printf(c->arena, "/v1/job/%s", url_escape(c, name)),
                         (void **)&j);
         *ret = name;
-        if (r != 404) /* who may dispatch it need not be allowed to read it */
+        if (r != 404) /* A token may be allowed to dispatch a job but not to read it. */
             return 0;
     }
     if (api_get_list(c, &job_stub_schema,
@@ -34,9 +34,9 @@ static int find_parent(struct cli *c, const char *name, const char **ret)
     return 0;
 }
 
-/* --- waiting for the end --- */
+/* --- waiting for completion --- */
 
-/* As a shell would have it, of the task that failed; 1 if that never ran. */
+/* Returns the failed task's exit code as a shell reports it, or 1 if the task never ran. */
 static int exit_code_of(const struct alloc_stub *a)
 {
     int64_t code = 0;
@@ -49,7 +49,8 @@ static int exit_code_of(const struct alloc_stub *a)
     return code > 0 && code < 256 ? (int)code : 1;
 }
 
-/* Nomad's servers do not say how it ended: `outcome` is open then. */
+/* Prints the outcome and returns the exit code. Nomad's servers always report RUN_OPEN, so the
+ * outcome is then derived from the allocations. */
 static int tell_end(struct cli *c, const char *id, enum run_outcome outcome,
                     const struct objs *allocs)
 {
@@ -147,7 +148,7 @@ static int run_dispatch(struct cli *c)
         table_row(&t, "Evaluation ID", id_short(c, &reply->eval_id));
     say("%s", kv_format(c->arena, &t));
     web_page(c, "View this job", "/jobs/", reply->job_id, isempty(c->ns) ? "default" : c->ns);
-    /* That an array has to wait for room is no news. */
+    /* Job arrays are expected to queue for capacity, so their placement is not monitored. */
     int code =
         starts && !flag_on(c, "detach") && !args.with.count ? monitor(c, &reply->eval_id) : 0;
     return flag_on(c, "wait") && code != 1 ? wait_for_end(c, nonull(reply->job_id)) : code;

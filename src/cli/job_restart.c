@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* job restart: a few allocations at a time, each in its place or, with -reschedule, by another. */
+/* Implements `job restart`, which restarts allocations in batches, either in place or by
+ * rescheduling them. */
 #include <errno.h>
 #include <time.h>
 #include <unistd.h>
@@ -10,12 +11,12 @@
 
 struct restarting {
     const struct job *job;
-    const char **groups, **tasks; /* none: all */
+    const char **groups, **tasks; /* An empty list selects all. */
     size_t batch;
     nsec_t wait;
     bool reschedule, ask_always, may_ask, stops_on_error;
     size_t n_errors;
-    const char *errors; /* a line each */
+    const char *errors; /* One line per error. */
 };
 
 static bool listed(const char **names, const char *name)
@@ -33,7 +34,7 @@ static void tell(struct cli *c, const char *text)
     fflush(stdout);
 }
 
-/* ---- the allocations of a batch, at the same time ---- */
+/* ---- restarting one batch concurrently ---- */
 
 static bool has_task(const struct restarting *r, const struct alloc_stub *a, const char *task)
 {
@@ -44,8 +45,8 @@ static bool has_task(const struct restarting *r, const struct alloc_stub *a, con
 /* One allocation of a batch. */
 struct turn {
     const struct alloc_stub *alloc;
-    const char *error;   /* NULL: all is well */
-    uint64_t stopped_at; /* index */
+    const char *error;   /* NULL unless the restart has failed. */
+    uint64_t stopped_at; /* The Raft index of the stop request. */
 };
 
 static bool ignore(void *ctx unused_arg, const char *p unused_arg, size_t n unused_arg)
@@ -74,7 +75,7 @@ static struct api_source restart_of(struct cli *c, const struct alloc_stub *a, c
     return q;
 }
 
-/* The same task of all allocations at once, or all of their tasks. */
+/* Restarts a task in all allocations of the batch, or all their tasks if `task` is NULL. */
 static void restart_task(struct cli *c, const struct restarting *r, struct turn *t, size_t n,
                          const char *task)
 {
@@ -101,7 +102,7 @@ static void restart_in_place(struct cli *c, const struct restarting *r, struct t
         restart_task(c, r, t, n, *task);
 }
 
-/* An evaluation since that index found no room for the group. */
+/* Returns whether an evaluation since `index` failed to place the group, and sets c->err if so. */
 static bool has_no_room(struct cli *c, const struct restarting *r, const char *group,
                         uint64_t index)
 {
@@ -173,7 +174,7 @@ static void stop_one(struct cli *c, const struct restarting *r, struct turn *t)
     t->stopped_at = c->last_index;
 }
 
-/* All are told to stop before the first replacement is waited for. */
+/* Stops all allocations of the batch, and then waits for their replacements. */
 static void replace(struct cli *c, const struct restarting *r, struct turn *t, size_t n)
 {
     for (size_t i = 0; i < n; i++)
@@ -200,7 +201,7 @@ static void restart_batch(struct cli *c, struct restarting *r, void *const *allo
     }
 }
 
-/* False: no further batch. */
+/* Prompts or waits between batches. Returns false if the restart must stop. */
 static bool goes_on(struct cli *c, struct restarting *r, bool failed)
 {
     int unused_code;
@@ -249,7 +250,7 @@ static int restart_all(struct cli *c, struct restarting *r, const struct objs *a
     return 0;
 }
 
-/* ---- what is asked for ---- */
+/* ---- options ---- */
 
 static int read_batch(struct cli *c, const char *text, size_t n_allocs, size_t *ret)
 {
@@ -304,7 +305,7 @@ static bool is_wanted(const struct restarting *r, const struct alloc_stub *a)
            !has_failed_task(&a->task_states) && listed(r->groups, a->task_group);
 }
 
-/* A restart would count as bad health, and hide what the new version does. */
+/* Waits for an active deployment, which would count restarted allocations as unhealthy. */
 static int await_deployment(struct cli *c, const struct job *j)
 {
     struct deployment *d = NULL;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* job start: a stopped job once more, as it was. */
+/* Implements `job start`, which resubmits a stopped job unchanged. */
 #include "cli/verbs.h"
 
 static int run_start(struct cli *c)

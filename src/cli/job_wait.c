@@ -13,9 +13,9 @@
 
 struct wait {
     const char *path;
-    struct job *job; /* This version is waited for. */
+    struct job *job; /* The job version to wait for. */
     uint64_t index;
-    int64_t healthy; /* It is the last count that was printed. */
+    int64_t healthy; /* The last count that was printed. */
     nsec_t deadline;
     struct map passed; /* These allocations have passed their checks. */
 };
@@ -31,14 +31,14 @@ static bool is_followed(const struct task_group *g)
     return g && g->count > 0;
 }
 
-/* The servers know nothing of the checks of an allocation that has no verdict. */
+/* Queries the node, because the servers have no check results before health is reported. */
 static bool passes_checks(struct cli *c, struct wait *w, const struct alloc_stub *a)
 {
     if (map_get(&w->passed, uuid_key(&a->id)))
         return true;
     if (!alloc_checks_pass(c, &a->id))
         return false;
-    map_put(&w->passed, uuid_key(&a->id), w, NULL); /* If this fails, the node is asked again. */
+    map_put(&w->passed, uuid_key(&a->id), w, NULL); /* A failure only repeats the query. */
     return true;
 }
 
@@ -55,8 +55,9 @@ static nsec_t last_start(const struct alloc_stub *a, const struct task_group *g)
     return last ? MIN(last, a->modify_time) : a->modify_time;
 }
 
-/* The clients' verdict counts until a task restarts. Without a deployment, a system job gets none,
- * and an older client reports no recovery. Such allocations are judged here. */
+/* Returns 1 (healthy), 0 or TRI_UNSET. The health that a client reported is valid until a task
+ * restarts. It is computed here for system jobs without a deployment, which get no report, and for
+ * older clients, which report no recovery. */
 static int8_t health_of(struct cli *c, struct wait *w, const struct job *j,
                         const struct task_group *g, const struct alloc_stub *a)
 {
@@ -120,7 +121,7 @@ static int has_open_evaluation(struct cli *c, const struct wait *w, bool *ret)
     return 0;
 }
 
-/* Returns the exit code, or -1 to go on waiting. */
+/* Returns the exit code, or -1 to keep waiting. */
 static int poll_once(struct cli *c, struct wait *w)
 {
     struct job *now = NULL;
@@ -156,7 +157,7 @@ static int poll_once(struct cli *c, struct wait *w)
     return now_wall() < w->deadline ? -1 : fail(c, "==> Failed due to progress deadline");
 }
 
-/* Returns whether the version is held back, after saying so. Older servers have no deployments. */
+/* Reports and returns whether a failed deployment holds the version back. */
 static bool report_held_back(struct cli *c, const struct wait *w)
 {
     struct deployment *d = NULL;

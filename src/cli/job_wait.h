@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The result of a change that has started no deployment: the job was as it is before, or servers or
- * clients of an older release have no deployments for it. */
+/* Waits for a job to become healthy when there is no deployment to monitor. Commands such as `job
+ * run` need this if the job was unchanged, or if agents of an older release create no deployment
+ * for it. */
 #pragma once
 #include "cli/internal.h"
 
-/* Waits until the evaluation's job runs in its current version, and returns the exit code. */
+/* Polls the API and prints progress until the current version of the evaluation's job is healthy.
+ * Returns the exit code: 0 on success, or 1 if the job fails, is stopped or changed, or misses its
+ * progress deadline. Returns 0 immediately for batch jobs. */
 int job_wait(struct cli *c, const struct evaluation *e);

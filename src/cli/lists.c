@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tables of jobs and of allocations. */
+/* Formats tables of jobs and allocations. */
 #include "cli/internal.h"
 
 struct places {
-    size_t id, index; /* of an object's members */
+    size_t id, index; /* Offsets of the ID and the create index in an object. */
 };
 
 static int by_index_cb(const void *pa, const void *pb, void *ctx)

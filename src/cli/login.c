@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* login: a token for who can show another party's, or signs in there with a browser. */
+/* Implements `login`, which exchanges a third-party JWT or an OIDC login for an ACL token. */
 #include "cli/objects.h"
 #include "rpc/messages_login.h"
 
-/* 0; else the exit code. */
+/* Finds the auth method named by -method, or the default one. Returns the exit code. */
 static int pick_method(struct cli *c, const struct auth_method **ret)
 {
     const char *name = flag_text(c, "method");
@@ -27,7 +27,7 @@ static int send_args(struct cli *c, const char *path, const struct schema *s,
     jw_obj_begin(&w);
     for (size_t i = 0; i < s->n_fields; i++) {
         const struct field *f = &s->fields[i];
-        if (f->offset < sizeof(struct rpc_common)) /* the address has what all requests have */
+        if (f->offset < sizeof(struct rpc_common)) /* Common fields are sent in the URL. */
             continue;
         jw_key(&w, f->name);
         jw_str(&w, nonull(*(const char *const *)field_ptr(f, args)));
@@ -36,7 +36,7 @@ static int send_args(struct cli *c, const char *path, const struct schema *s,
     return api_send(c, "PUT", path, b.p, reply, ret);
 }
 
-/* xdg-open also starts where there is no screen, so the address is always told. */
+/* The URL is always printed, because xdg-open also starts on machines without a display. */
 static void open_url(struct cli *c, const char *url)
 {
     FILE *to = flag_on(c, "json") ? stderr : stdout;

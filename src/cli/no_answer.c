@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Why an agent gave no answer, and what to do about it. */
+/* Turns connection and TLS errors from libcurl into messages that suggest a fix. */
 #include <curl/curl.h>
 #include <errno.h>
 #include <openssl/x509_vfy.h>
@@ -27,13 +27,13 @@ static const char *no_connection(struct cli *c, CURL *h)
                : "connection refused; is the agent running?";
 }
 
-/* The agent's certificate was refused here. */
+/* Explains why the agent's certificate failed verification. */
 static const char *distrust(struct cli *c, CURL *h)
 {
     long why = X509_V_OK;
     curl_easy_getinfo(h, CURLINFO_SSL_VERIFYRESULT, &why);
     switch (why) {
-    case X509_V_OK: /* curl looks at the names itself, and first */
+    case X509_V_OK: /* libcurl checks the host name itself, before the chain. */
     case X509_V_ERR_UNSPECIFIED:
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
@@ -59,7 +59,7 @@ static const char *distrust(struct cli *c, CURL *h)
     }
 }
 
-/* TLS began and broke off. */
+/* Explains an aborted TLS connection, or returns NULL if the cause is unknown. */
 static const char *broken_tls(struct cli *c, CURLcode r)
 {
     static const char *const plain[] = {"wrong version number", "packet length too long",

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node identity get, node identity renew, node intro create. */
+/* Implements the `node identity` commands and `node intro create`. */
 #include <jansson.h>
 
 #include "cli/verbs.h"
@@ -12,7 +12,7 @@ static const char *of_node(struct cli *c, const char *path, const struct node *n
 
 /* ---- identity ---- */
 
-/* Those that all tokens have come first; numbers among them are times. */
+/* Lists the standard JWT claims before Nomad's. Numeric claims are timestamps. */
 static const char *claims_table(struct cli *c, const struct val *claims)
 {
     struct table t = {{0}};

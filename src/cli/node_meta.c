@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node meta read, node meta apply. */
+/* Implements the `node meta` commands. */
 #include "cli/verbs.h"
 
-/* -node-id, as a query; "" for the node of the agent that is asked. */
+/* Converts -node-id to a query string, which is empty for the agent's own node. */
 static int query_of_node(struct cli *c, const char **ret)
 {
     const char *prefix = flag_text(c, "node-id");

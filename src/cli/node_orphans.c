@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node stop-orphans. */
+/* Implements `node stop-orphans`. */
 #include "cli/verbs.h"
 
 static int stop_on(struct cli *c, const struct uuid *id, const char *name)

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* "2026-12-20 15:03:22.5 +0000 UTC" */
+/* Returns a time such as "2026-12-20 15:03:22.5 +0000 UTC". */
 const char *moment_text(struct cli *c, nsec_t t)
 {
     cleanup_buf struct buf b = {0};

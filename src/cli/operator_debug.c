@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* operator debug: what agents and servers say of themselves for a while, in one archive. */
+/* Implements `operator debug`, which collects logs and cluster state in an archive. */
 #include <archive.h>
 #include <archive_entry.h>
 #include <errno.h>
@@ -13,12 +13,12 @@
 
 struct capture {
     struct cli *c;
-    const char *name; /* "nomad-debug-2026-11-20-120000Z", the first part of all paths */
-    const char *dir;  /* files are written below it; NULL: into `tar` */
+    const char *name; /* The top directory, such as "nomad-debug-2026-11-20-120000Z". */
+    const char *dir;  /* The output directory, or NULL to write to `tar`. */
     struct archive *tar;
-    struct buf index; /* the paths, for index.json */
+    struct buf index; /* The paths written so far, for index.json. */
     nsec_t duration, interval;
-    const char *export_query; /* It selects the past logs to include, or is NULL. */
+    const char *export_query; /* The query that selects past logs, or NULL. */
 };
 
 /* ---- files ---- */
@@ -60,7 +60,7 @@ static void put(struct capture *k, const char *path, struct str text)
         write_entry(k, whole, text);
 }
 
-/* What cannot be had says why in its file. */
+/* Saves the response to a GET request, or the error message if the request fails. */
 static void take(struct capture *k, const char *path, const char *url)
 {
     struct answer a = api_call(k->c, "GET", url, NULL);
@@ -83,16 +83,16 @@ static const struct {
                    {"operator-scheduler.json", "/v1/operator/scheduler/configuration"},
                    {"operator-autopilot-health.json", "/v1/operator/autopilot/health"}};
 
-/* ---- logs, by a thread ---- */
+/* ---- log streaming, on a separate thread ---- */
 
 struct log_source {
-    const char *path; /* in the archive */
+    const char *path; /* The path in the archive. */
     const char *url;
     const char *dir, *target; /* The agent's directory in the archive, and its query parameter. */
     struct buf text;
 };
 struct monitors {
-    struct cli c; /* with an arena of its own */
+    struct cli c; /* The thread's copy, with its own arena. */
     VEC(struct log_source) all;
     pthread_t thread;
 };
@@ -109,7 +109,7 @@ static void *listen_to_all(void *arg)
     struct api_source *from = arena_array(m->c.arena, struct api_source, m->all.n);
     for (size_t i = 0; i < m->all.n; i++)
         from[i] = (struct api_source){m->all.items[i].url, keep, &m->all.items[i].text, NULL};
-    (void)api_each(&m->c, from, m->all.n, NULL); /* ends by its time limit */
+    (void)api_each(&m->c, from, m->all.n, NULL); /* The request timeout ends the streams. */
     return NULL;
 }
 
@@ -126,7 +126,7 @@ static void add_monitor(struct monitors *m, const char *level, const char *kind,
     (void)vec_push(&m->all, s);
 }
 
-/* Is one of the words the beginning of the id? */
+/* Returns whether one of the comma-separated words is a prefix of `id`. "" and "all" match any. */
 static bool is_chosen(const char *words, const char *id)
 {
     if (isempty(words) || streq(words, "all"))
@@ -186,7 +186,7 @@ static int choose_nodes(struct capture *k, struct monitors *m, const char *level
     return 0;
 }
 
-/* ---- the whole ---- */
+/* ---- capture ---- */
 
 static void capture_intervals(struct capture *k)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* operator metrics. */
+/* Implements `operator metrics`. */
 #include "cli/verbs.h"
 
 static int run_metrics(struct cli *c)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Lists with -filter, -per-page and -page-token. */
+/* Implements -filter, -per-page and -page-token for list commands. */
 #include "cli/internal.h"
 
 static const struct {

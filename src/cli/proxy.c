@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which proxy the environment names for an address. The rules are those of Go's programs, which
- * libcurl's are not: HTTP_PROXY counts in capitals too, and loopback is never asked for. */
+/* Selects the HTTP proxy for an address from the environment. It follows Go's rules rather than
+ * libcurl's: uppercase HTTP_PROXY is honored, and loopback addresses are never proxied. */
 #include <arpa/inet.h>
 #include <strings.h>
 
@@ -9,7 +9,7 @@
 struct host {
     struct str name, port;
     unsigned char ip[16];
-    int family; /* AF_UNSPEC: a name */
+    int family; /* AF_UNSPEC for a host name. */
 };
 
 static int read_ip(struct str s, unsigned char ip[16])
@@ -23,7 +23,7 @@ static int read_ip(struct str s, unsigned char ip[16])
                                              : AF_UNSPEC;
 }
 
-/* "name", "name:port", "[::1]:port" or "::1". */
+/* Parses "name", "name:port", "[::1]:port" or "::1". */
 static struct host read_host(struct str s)
 {
     struct host h = {.name = s};
@@ -74,8 +74,8 @@ static bool ends_in(struct str name, struct str domain)
     return name.n >= domain.n && strncasecmp(name.p + name.n - domain.n, domain.p, domain.n) == 0;
 }
 
-/* One word of no_proxy: "*", an IP address or network, "x.org" with all below, ".x.org" without
- * itself; a port may follow. */
+/* Matches one entry of no_proxy: "*", an IP address or network, "x.org" (with its subdomains) or
+ * ".x.org" (subdomains only). A port may follow. */
 static bool is_named(const struct host *h, struct str word)
 {
     if (str_eqz(word, "*"))

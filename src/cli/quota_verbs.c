@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* quota ...: what namespaces may use, by region. */
+/* Implements the `quota` commands. A quota limits the resources of namespaces in each region. */
 #include "base/base64.h"
 #include "cli/objects.h"
 #include "cli/spec.h"
 
-/* NULL, with c->err: that region does not say what is used there. */
+/* Fetches the quota's usage in a region. Returns NULL with c->err set on failure. */
 static struct quota_usage *usage_in(struct cli *c, const struct quota *q, const char *region)
 {
     const char *path = arena_printf(c->arena, "/v1/quota/usage/%s", url_escape(c, q->name));
@@ -16,7 +16,7 @@ static struct quota_usage *usage_in(struct cli *c, const struct quota *q, const 
     return r ? NULL : u;
 }
 
-/* NULL: the region knows another version of the limit. */
+/* Returns the usage of a limit, or NULL if the region has a different version of the limit. */
 static const struct quota_limit *used_of(const struct quota_usage *u, const struct quota_limit *l)
 {
     cleanup_buf struct buf key = {0};
@@ -29,7 +29,7 @@ static const char *limit_text(struct cli *c, int64_t limit)
     return limit == INT_UNSET ? "-" : limit == 0 ? "inf" : number(c, MAX(limit, (int64_t)0));
 }
 
-/* `used`: INT_UNSET: nobody says. */
+/* Formats "used / limit". `used` is INT_UNSET if it is unknown. */
 static const char *share_text(struct cli *c, int64_t used, int64_t limit)
 {
     const char *n = used == INT_UNSET ? "-" : number(c, used);
@@ -60,7 +60,7 @@ static int64_t volumes_mb(const struct quota_limit *l, int64_t none)
     return s ? s->host_volumes_mb : none;
 }
 
-/* Nothing where no region limits them. `used`: beside the quota's limits. */
+/* Prints the host volume limits, if there are any. `used` has one entry for each of q->limits. */
 static void print_volumes(struct cli *c, const struct quota *q, const struct objs *used)
 {
     struct table t = {{0}};
@@ -170,7 +170,7 @@ static void write_usages(struct cli *c, const struct quota *q, struct json_write
     jw_obj_end(w);
 }
 
-/* The quota with what is used of it; with -json or -t alone. */
+/* Prints the quota and its usage. With -json or -t, only the quota is printed. */
 static int run_inspect(struct cli *c)
 {
     struct quota *q;

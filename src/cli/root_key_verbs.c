@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* operator root keyring ... */
+/* Implements the `operator root keyring` commands. */
 #include <ctype.h>
 #include <errno.h>
 #include <sys/stat.h>
@@ -85,7 +85,7 @@ const struct cli_command cmd_operator_root_rotate = {
 
 /* --- remove --- */
 
-/* 0; else the exit code, after saying why. */
+/* Resolves a prefix to a key ID. Returns 0, or prints an error and returns the exit code. */
 static int find_key(struct cli *c, const char *prefix, const char **ret)
 {
     struct objs l, found = {0};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* scaling policy list, info. */
+/* Implements the `scaling policy` commands. */
 #include "cli/verbs.h"
 
 static const char *target_text(struct cli *c, const struct smap *target)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What `job status` and `alloc status` say of services, and of failures outside of tasks. */
+/* Prints the Services and Outages sections of `job status` and `alloc status`. An outage is a
+ * failure of something that a task depends on. */
 #include "cli/verbs.h"
 #include "model/job_services.h"
 
@@ -66,7 +67,7 @@ static bool has_service_outage(const struct omap *task_states, const char *quote
     return false;
 }
 
-/* The servers know nothing of services in Consul but what goes wrong with them. */
+/* Returns the status of a Consul service. The servers know only about its outages. */
 static const char *consul_text(struct cli *c, const char *name, const struct objs *allocs)
 {
     struct objs l;
@@ -90,7 +91,7 @@ static bool is_known(const struct objs *found, const char *name)
     return false;
 }
 
-/* Those of the job that no registration speaks of. */
+/* Adds a row for each service that has no registration in `found`. */
 static void add_others(struct cli *c, struct table *t, const struct objs *services,
                        const struct objs *found, const struct objs *allocs)
 {
@@ -137,7 +138,7 @@ static int by_name(const void *pa, const void *pb)
     return strcmp(nonull(a->name), nonull(b->name));
 }
 
-/* "3", "2 of 3 passing" */
+/* Returns "3" or "2 of 3 passing" for the service at `*i`, and advances `*i` to the next one. */
 static const char *count_text(struct cli *c, const struct objs *found, size_t *i)
 {
     const struct service_registration *first = found->items[*i], *r = first;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* service list|info|delete. */
+/* Implements the `service` commands. */
 #include "cli/verbs.h"
 
 static bool everywhere(const struct cli *c)
@@ -7,7 +7,7 @@ static bool everywhere(const struct cli *c)
     return streq(c->ns, "*");
 }
 
-/* "[a,b]" */
+/* Formats tags as "[a,b]". */
 static const char *tags_text(struct cli *c, const struct strs *tags)
 {
     return arena_printf(c->arena, "[%s]", strs_text(c, tags, ","));
@@ -49,8 +49,7 @@ static int run_list(struct cli *c)
     return 0;
 }
 
-/* The one of that name, else the only one that begins so. 0; else the exit code, after saying why.
- */
+/* Finds a service by its exact name or a unique prefix. Returns the exit code. */
 static int find(struct cli *c, const char *prefix, const char **ret)
 {
     struct objs l;
@@ -97,7 +96,7 @@ static int by_job(const void *pa, const void *pb)
     return order ? order : strcmp(nonull(a->id), nonull(b->id));
 }
 
-/* With a column for what checks say only where there are some: Nomad's table has none. */
+/* The Status column, which Nomad lacks, appears only if an instance has health checks. */
 static const char *info_text(struct cli *c, const struct objs *l)
 {
     struct table t = {{0}};

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Specification files: an object that somebody has written down. */
 #include <errno.h>
 
 #include "base/text.h"

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Reads specification files, which people write or other commands print. */
+/* Reads the specification files of commands such as `namespace apply` and `volume create`. A file
+ * is handwritten HCL or JSON, or the JSON output of another command. Decoded objects are allocated
+ * from the command's arena. */
 #pragma once
 #include "cli/internal.h"
 
+/* Describes one type of specification file. Only `schema` is required. */
 struct spec_format {
     const struct schema *schema;
-    const char *block;    /* In HCL, the settings are in a block of this name instead of the top. */
-    const char *envelope; /* Printed JSON may have the object in this member. */
-    const struct schema *printed; /* Its further fields are status, and cause no warning. */
+    const char *block;    /* The HCL block that encloses the settings. */
+    const char *envelope; /* A JSON member that may enclose the object. */
+    /* The schema of command output, whose extra fields are ignored without a warning. */
+    const struct schema *printed;
     /* Checks the `type` argument of HCL first, because the other names depend on it. */
     int (*check_type)(const char *type, struct err *err);
 };

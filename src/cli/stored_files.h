@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Finds and opens the files that commands read without an agent. */
+/* Finds and opens an agent's files for offline commands, such as `operator raft info`, which read
+ * them directly instead of using the API. */
 #pragma once
 #include "base/err.h"
 #include "base/str.h"
 
 struct cli;
 
-/* Returns the Raft directory in or at the command's first argument, or NULL after printing why. */
+/* Returns the Raft directory for the command's first argument, which is a data directory, its
+ * "server" directory or the Raft directory itself. Prints an error and returns NULL if there is
+ * none. */
 const char *find_raft_directory(struct cli *c);
-/* Maps a regular file that is not empty into memory, until unmap_file(). */
+/* Maps a non-empty regular file read-only. Returns 0, or a negative errno with `err` set. The
+ * caller releases the mapping with unmap_file(). */
 int map_file(const char *path, struct str *ret, struct err *err);
 void unmap_file(struct str bytes);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Lines of output. They contain names, events and log lines that other users have written, so
- * control characters do not reach the terminal. */
+/* Prints lines of output. Control characters are filtered out, because the text contains names,
+ * events and log lines that other users have written. */
 #include <stdarg.h>
 #include <unistd.h>
 

@@ -32,7 +32,7 @@ const char *var_format(struct cli *c, const char *def, const char *allowed)
         fail(c, "Error parsing the template: %s", c->err.text);
         return NULL;
     }
-    c->template = t; /* what is printed as JSON goes through it */
+    c->template = t; /* print_json() applies the template. */
     return out;
 }
 
@@ -101,7 +101,7 @@ int var_show(struct cli *c, const char *format, const struct variable *v)
     return 0;
 }
 
-/* --- asking --- */
+/* --- requests --- */
 
 const char *var_path(struct cli *c, const char *text)
 {
@@ -116,7 +116,7 @@ const char *var_path(struct cli *c, const char *text)
     return arena_strndup(c->arena, text, n);
 }
 
-/* Its slashes stay. */
+/* Slashes in the path are not escaped. */
 const char *var_url(struct cli *c, const char *path, const char *query)
 {
     struct buf b = {0};
@@ -188,7 +188,7 @@ int var_read_spec(struct cli *c, const char *file, const char *path, struct vari
         v->path = path;
     if (!isempty(c->ns))
         v->ns = c->ns;
-    if (moved) /* a copy: it is another variable */
+    if (moved) /* The copy is a new variable. */
         v->create_index = v->modify_index = 0, v->create_time = v->modify_time = 0;
     if (isempty(v->path))
         return fail(c, "Failed to parse variable data: a path is missing");

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the verbs of `nomad var` share. */
+/* Helpers shared by the `nomad var` commands: flag parsing, requests to /v1/var, and output.
+ * Results are allocated from the command's arena. */
 #pragma once
 #include "cli/verbs.h"
 
@@ -8,24 +9,30 @@
         "template", FLAG_TEXT, "<template>", "Go template for -out go-template"                    \
     }
 
-/* "json", "hcl", …: what -out asks for, or `def`. NULL after fail(): it is none of `allowed`
- * ("json, none, table"), or -template does not fit. */
+/* Returns the output format from -out, or `def` if the flag is absent. `allowed` is a list such as
+ * "json, none, table". Prints an error and returns NULL if the format is not allowed, or if
+ * -template is missing, invalid or not applicable. */
 const char *var_format(struct cli *c, const char *def, const char *allowed);
-/* In that format. Returns the exit code. */
+/* Prints a variable in a format from var_format(). Returns the exit code. */
 int var_show(struct cli *c, const char *format, const struct variable *v);
 
-/* Without slashes and blanks at the ends; NULL after fail(): the namespace is `*`. */
+/* Returns a variable path without leading and trailing slashes and whitespace. Prints an error and
+ * returns NULL if the namespace is the wildcard `*`. */
 const char *var_path(struct cli *c, const char *text);
-const char *var_url(struct cli *c, const char *path, const char *query); /* query: "?cas=1" or "" */
-/* A PUT or DELETE. 0, and *ret is the answer, perhaps NULL; 409: *ret is what stands there instead;
- * else the HTTP status or a negative errno, with c->err. */
+/* Returns the API path of a variable, followed by `query`, such as "?cas=1" or "". */
+const char *var_url(struct cli *c, const char *path, const char *query);
+/* Sends a PUT or DELETE request, with `v` as its optional body. On success, returns 0 and sets
+ * `*ret` to the variable in the response, or NULL. On a conflict, returns 409 and sets `*ret` to
+ * the stored variable. Otherwise returns the HTTP status or a negative errno, with c->err set. */
 int var_send(struct cli *c, const char *method, const char *url, const struct variable *v,
              struct variable **ret);
-/* The check index did not fit. Returns 1. */
+/* Reports that `index` did not match the `current` variable, or that it is locked. Returns 1. */
 int var_conflict(struct cli *c, uint64_t index, const struct variable *there);
-/* -check-index. 0; 1 after fail(). *ret_given: there is one. */
+/* Parses -check-index and sets `*ret_given` if it is present. Returns 0, or 1 after printing an
+ * error. */
 int var_check_index(struct cli *c, uint64_t *ret, bool *ret_given);
 
-/* The variable of a file ("-": standard input; NULL: an empty one) for this path and namespace,
- * where they are given. 0; 1 after fail(). */
+/* Reads a variable from `file` ("-" for standard input), or creates an empty one if `file` is NULL.
+ * `path` and the command's namespace override those in the file, if they are set. Returns 0, or 1
+ * after printing an error. */
 int var_read_spec(struct cli *c, const char *file, const char *path, struct variable **ret);

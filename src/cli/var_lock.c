@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* var lock: a command that runs while its lock is held, and ends with it. */
+/* Implements `var lock`, which runs a child process while it holds a variable's lock. */
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -12,7 +12,7 @@
 
 struct holding {
     struct cli *c;
-    struct variable *v; /* with the lock, once it is held */
+    struct variable *v; /* Includes the lock once it is acquired. */
     nsec_t ttl, renewed;
     int64_t failures, max_failures;
 };
@@ -38,7 +38,7 @@ static void pause_for(nsec_t t)
 
 /* --- the lock --- */
 
-/* 0, 409: somebody else holds it; else as var_send(). */
+/* Returns the result of var_send(), which is 409 if another process holds the lock. */
 static int acquire(struct holding *h)
 {
     struct variable *out;
@@ -76,7 +76,8 @@ static int wait_for_lock(struct holding *h)
     return 0;
 }
 
-/* False: it is lost. Without an answer it is held as long as it would be without this call. */
+/* Returns false if the lock is lost. Server errors are tolerated until the TTL or the retries run
+ * out. */
 static bool renew(struct holding *h)
 {
     struct variable *out;
@@ -98,7 +99,7 @@ static int release(struct holding *h)
     return r ? fail(h->c, "Lock error: lock release: %s", h->c->err.text) : 0;
 }
 
-/* --- the command --- */
+/* --- the child process --- */
 
 static pid_t start(struct cli *c, const char **args)
 {
@@ -118,7 +119,7 @@ static pid_t start(struct cli *c, const char **args)
     _exit(127);
 }
 
-/* Until the command ends; it has to when the lock is lost. */
+/* Renews the lock until the child exits, and terminates the child if the lock is lost. */
 static int watch(struct holding *h, pid_t pid)
 {
     cleanup_fd int fd = pidfd_open(pid, 0);
@@ -133,7 +134,7 @@ static int watch(struct holding *h, pid_t pid)
         } else if (!(held = renew(h))) {
             fprintf(stderr, "Lock error: the lock was lost: %s\n", h->c->err.text);
             (void)kill(pid, SIGTERM);
-            h->ttl = h->v->lock->delay; /* by then another holder may begin */
+            h->ttl = h->v->lock->delay; /* After the delay, another process may get the lock. */
         }
     }
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
@@ -147,7 +148,7 @@ static int watch(struct holding *h, pid_t pid)
                : fail(h->c, "Lock error: the command was ended by signal %d", WTERMSIG(status));
 }
 
-/* --- the verb --- */
+/* --- the command line --- */
 
 static int set_duration(struct cli *c, const char *flag, nsec_t *ret)
 {
@@ -157,7 +158,7 @@ static int set_duration(struct cli *c, const char *flag, nsec_t *ret)
                : 0;
 }
 
-/* [path] [@file] command…; *ret is the number of the command's first word. */
+/* Parses "[path] [@file] command...". Sets `*ret` to the index of the command's first word. */
 static int read_args(struct cli *c, struct variable **ret_v, int *ret)
 {
     const char *path = NULL, *file = NULL;

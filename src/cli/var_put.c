@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* var put */
+/* Implements `var put`. */
 #include <ctype.h>
 #include <errno.h>
 
@@ -12,7 +12,8 @@ static void explain(struct cli *c, const char *fmt, const char *what)
         fprintf(stderr, fmt, what);
 }
 
-/* "text", "@file", "\@text", "-" for standard input. NULL after fail(). */
+/* Resolves "text", "@file", "\@text" or "-" (standard input). Returns NULL after printing an
+ * error. */
 static const char *value_of(struct cli *c, const char *text)
 {
     struct str s;
@@ -40,7 +41,7 @@ static void remove_item(struct cli *c, struct variable *v, const char *key)
     explain(c, "Item \"%s\" does not exist, continuing...\n", key);
 }
 
-/* Templates reach such a key by `index` alone. */
+/* Warns about a key that templates can access only with the `index` function. */
 static void warn_of_key(const char *key)
 {
     for (const char *p = key; *p; p++)
@@ -53,7 +54,7 @@ static void warn_of_key(const char *key)
         }
 }
 
-/* "key=value"; without a value the item goes. */
+/* Applies a "key=value" argument. An empty value removes the item. */
 static int set_item(struct cli *c, struct variable *v, const char *arg)
 {
     const char *eq = strchr(arg, '='), *value;
@@ -84,14 +85,14 @@ static bool is_file(const char *arg)
     return streq(arg, "-") || arg[0] == '@';
 }
 
-/* "-" or "@file"; as read_spec() takes it. */
+/* Converts "-" or "@file" to a path for read_spec(). */
 static const char *file_of(struct cli *c, const char *arg)
 {
     explain(c, "Reading the variable's specification from %s\n", arg);
     return arg[0] == '@' ? arg + 1 : arg;
 }
 
-/* [path] [file] [key=value]… */
+/* Parses "[path] [file] [key=value]...". */
 static int read_args(struct cli *c, struct variable **ret)
 {
     const char *path = NULL, *file = NULL;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* var get, list, purge, init */
+/* Implements `var get`, `var list`, `var purge` and `var init`. */
 #include "cli/objects.h"
 #include "cli/var.h"
 
@@ -29,7 +29,7 @@ static int run_get(struct cli *c)
     const char *value = smap_get(&v->items, item);
     if (!value)
         return fail(c, "Variable does not contain \"%s\" item", item);
-    fputs(value, stdout); /* as it is, for other programs */
+    fputs(value, stdout); /* The value is printed verbatim for scripts. */
     return 0;
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* volume claim list|delete: which sticky volume belongs to whom. */
+/* Implements the `volume claim` commands. A claim binds a sticky volume to a task group. */
 #include <unistd.h>
 
 #include "cli/volume.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* volume snapshot create|list|delete|restore: of volumes whose plugin can. */
+/* Implements the `volume snapshot` commands, which need a volume plugin that supports snapshots. */
 #include "cli/volume.h"
 
 static const char *snapshot_table(struct cli *c, const struct objs *volumes)
@@ -32,7 +32,7 @@ static int run_list(struct cli *c)
     return 0;
 }
 
-/* args: volume, snapshot. */
+/* Sends a request for the volume and the snapshot that the command's two arguments name. */
 static int send_about(struct cli *c, const char *method, const char *what, const char *error,
                       const char *done)
 {

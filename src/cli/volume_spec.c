@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Specification files of volumes, in HCL or JSON. */
+/* Reads volume specification files in HCL or JSON. */
 #include <errno.h>
 
 #include "cli/spec.h"
 #include "cli/volume.h"
 #include "model/table.h"
 
-/* As people write it: nodes may be named by the beginning of their ID. */
+/* Unlike struct volume, a specification may identify its node by an ID prefix. */
 struct spec {
     const char *type, *id, *ns, *name, *plugin_id, *node_pool, *node_id, *host_path;
     int64_t capacity_min, capacity_max, capacity;

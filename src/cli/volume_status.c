@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* volume status: which there are, and of one who uses it, where, since when, and how full it is. */
+/* Implements `volume status`. */
 #include "cli/volume.h"
 
 static int list(struct cli *c)
@@ -22,14 +22,14 @@ static int list(struct cli *c)
     }
     say("%s", colorize(c, "[bold]Dynamic Host Volumes[reset]"));
     if (l.n == 0)
-        fprintf(stderr, "No dynamic host volumes\n"); /* no error */
+        fprintf(stderr, "No dynamic host volumes\n"); /* This is not an error. */
     else
         say("%s", volume_table(c, &l));
     say_next_page(c);
     return 0;
 }
 
-/* Its node knows, if it answers. */
+/* Queries the volume's node for its disk usage. */
 static const char *used_text(struct cli *c, const struct volume *v)
 {
     struct node_volume_reply *u;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* volume create|register|init|delete: volumes that nodes make. */
+/* Implements `volume create`, `volume register`, `volume init` and `volume delete`. */
 #include "cli/objects.h"
 #include "cli/volume.h"
 
@@ -81,7 +81,7 @@ static int send_volume(struct cli *c, const char *verb, const struct volume *v,
     return r;
 }
 
-/* Until its node says that it has it. */
+/* Waits until the node reports the volume as ready. */
 static int wait_for(struct cli *c, struct volume *v)
 {
     uint64_t index = 0;

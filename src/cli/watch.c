@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* -watch: a command's output again whenever the event stream tells of a change. */
+/* Implements -watch, which reprints a command's output whenever the event stream reports a
+ * change. */
 #include <curl/curl.h>
 #include <errno.h>
 #include <sys/mman.h>
@@ -15,17 +16,17 @@ struct watching {
     int code;
 };
 
-/* What it prints, into `to`. */
+/* Runs the `show` function and collects its standard output in `to`. */
 static int capture(struct watching *w, struct buf *to)
 {
-    struct cli c = *w->c; /* the stream's call is under way with the other one */
+    struct cli c = *w->c; /* The original is in use by the streaming request. */
     cleanup_fd int file = memfd_create("output", MFD_CLOEXEC), out = dup(1);
     if (file < 0 || out < 0 || dup2(file, 1) < 0)
         return fail(w->c, "-watch: %s", strerror(errno));
     int code = w->show(&c);
     fflush(stdout);
     dup2(out, 1);
-    if (code && c.unavailable && w->shown.n) { /* as during an election */
+    if (code && c.unavailable && w->shown.n) { /* For example, during a leader election. */
         w->listening = false;
         w->c->err = c.err;
         return 0;
@@ -49,8 +50,8 @@ static void show_if_changed(struct watching *w)
     w->shown = text;
 }
 
-/* It is shown once the stream is open, so no change goes unseen. The first one ends the stream:
- * thousands may follow, and none of them is needed. */
+/* Prints the output once the stream is open, so that no change is missed. The first event closes
+ * the stream, because thousands may follow and their content is not needed. */
 static bool on_bytes(void *ctx, const char *p, size_t n)
 {
     struct watching *w = ctx;
@@ -83,7 +84,7 @@ int watch_events(struct cli *c, const char *query, int (*show)(struct cli *c))
             fprintf(stderr, "No connection, trying again: %s\n", round.err.text);
         away = !w.listening;
         if (away)
-            w.shown.n = MIN(w.shown.n, (size_t)1); /* it is shown again, to say that all is well */
+            w.shown.n = MIN(w.shown.n, (size_t)1); /* Forces a redraw after reconnecting. */
         usleep(away && !w.code ? 1000000 : 200000);
     }
     buf_free(&w.shown);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Pages of the web interface: `nomad ui`, and -ui of commands that show what has a page. */
+/* Implements `nomad ui` and the -ui flag, which open pages of the web UI in a browser. */
 #include "base/percent.h"
 #include "cli/verbs.h"
 #include "rpc/messages_access.h"
 
-/* Each part of it; the slashes stay. */
+/* Percent-encodes a path, except for "/" and "@". */
 static const char *path_escape(struct cli *c, const char *path)
 {
     cleanup_buf struct buf b = {0};
@@ -73,8 +73,7 @@ static int several(struct cli *c, const char *id, const struct val *const *lists
     return 1;
 }
 
-/* The page of the one job, allocation or node that the ID or its beginning names. 0; else the exit
- * code. */
+/* Finds the page of the job, allocation or node with this ID or prefix. Returns the exit code. */
 static int find_page(struct cli *c, const char *id, const char **ret)
 {
     struct search_reply *found;
@@ -104,7 +103,7 @@ static int find_page(struct cli *c, const char *id, const char **ret)
     return 0;
 }
 
-/* A secret for the browser that is worth nothing once the page has used it. */
+/* Creates a one-time token, which the web UI exchanges for the caller's ACL token. */
 static int one_time_secret(struct cli *c, const char **ret)
 {
     struct one_time_reply *r;
