@@ -15,7 +15,7 @@ static const char *map_text(struct cli *c, const struct smap *m)
     return text;
 }
 
-static void say_config(struct cli *c, const void *method)
+static void print_config(struct cli *c, const void *method)
 {
     const struct auth_config *g = ((const struct auth_method *)method)->config;
     struct table t = {{0}};
@@ -61,7 +61,7 @@ static const struct object_view method_view = {
     .details =
         "Name|Type|Locality|Max Token TTL|Token Name Format|Default|Create Index|Modify Index",
     .cell = method_cell,
-    .print_more = say_config,
+    .print_more = print_config,
     .listing = "listing ACL auth methods",
     .deleted = "ACL auth method %s successfully deleted",
     .empty = "No ACL auth methods found",
@@ -69,7 +69,7 @@ static const struct object_view method_view = {
 
 /* Takes all but the name from the output of `acl auth-method info -json`. That has no secrets, and
  * the servers keep them only for an existing method. */
-static void take_printed_method(struct auth_method *m, struct auth_method *printed)
+static void copy_printed_method(struct auth_method *m, struct auth_method *printed)
 {
     const struct auth_config *g = printed->config;
     if (!m->config && g && !isempty(g->client_id) && isempty(g->client_secret))
@@ -94,7 +94,7 @@ static int read_config(struct cli *c, struct auth_method *m)
                               &object) < 0)
         return fail(c, "Unable to parse config: %s", c->err.text);
     if (is_whole)
-        take_printed_method(m, object);
+        copy_printed_method(m, object);
     else
         m->config = object;
     return 0;

@@ -86,7 +86,7 @@ static const struct object_view policy_view = {
     .empty = "No policies found",
 };
 
-static const char *given(const char *text)
+static const char *or_unspecified(const char *text)
 {
     return isempty(text) ? "<not specified>" : text;
 }
@@ -114,8 +114,9 @@ static int run_self(struct cli *c)
     table_head(&t, "Name|Job ID|Group Name|Task Name");
     OBJS_FOR (const struct acl_policy, p, l) {
         const struct job_acl *of = p->job_acl;
-        table_row(&t, p->name, of ? given(of->job_id) : "<unavailable>",
-                  of ? given(of->group) : "<unavailable>", of ? given(of->task) : "<unavailable>");
+        table_row(&t, p->name, of ? or_unspecified(of->job_id) : "<unavailable>",
+                  of ? or_unspecified(of->group) : "<unavailable>",
+                  of ? or_unspecified(of->task) : "<unavailable>");
     }
     const char *text = table_format(c->arena, &t);
     say("%s", l.n ? text : "No policies found.");

@@ -39,11 +39,11 @@ static void add_policies(struct cli *c, struct objs *ret)
 {
     for (const char **l = flag_list(c, "policy"); *l; l++) {
         struct acl_link *link = arena_new_of(c->arena, struct acl_link);
-        bool there = false;
+        bool exists = false;
         link->name = *l;
         OBJS_FOR (const struct acl_link, old, *ret)
-            there |= streq(old->name, *l);
-        if (!there)
+            exists |= streq(old->name, *l);
+        if (!exists)
             objs_add(c->arena, ret, link);
     }
 }

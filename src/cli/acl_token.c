@@ -89,11 +89,11 @@ static void add_links(struct cli *c, const char *flag, bool by_id, struct objs *
 {
     for (const char **l = flag_list(c, flag); *l; l++) {
         struct acl_link *link = arena_new_of(c->arena, struct acl_link);
-        bool there = false;
+        bool exists = false;
         OBJS_FOR (const struct acl_link, old, *ret)
-            there |= streq(by_id ? old->id : old->name, *l);
+            exists |= streq(by_id ? old->id : old->name, *l);
         *(by_id ? &link->id : &link->name) = *l;
-        if (!there)
+        if (!exists)
             objs_add(c->arena, ret, link);
     }
 }
@@ -181,7 +181,7 @@ static int run_update(struct cli *c)
 /* --- self --- */
 
 /* Reports whether policies are attached to the caller's workload identity. */
-static int say_identity(struct cli *c)
+static int print_identity(struct cli *c)
 {
     struct objs l;
     if (api_get_list(c, &acl_policy_schema, "/v1/acl/policy/self", &l) || !l.n)
@@ -198,7 +198,7 @@ static int run_self(struct cli *c)
     if (isempty(c->token))
         return fail(c, "No token present in the environment or set via the CLI flag");
     if (uuid_parse(str_of(c->token), &secret) < 0)
-        return say_identity(c);
+        return print_identity(c);
     if (api_get(c, &acl_token_schema, "/v1/acl/token/self", (void **)&t) || !t)
         return fail_api(c, "fetching self token");
     return object_print(c, &token_view, t);

@@ -48,7 +48,7 @@ static int allocs_of(struct cli *c, const char *job_id, struct objs *ret)
 static int allocs_of_last_run(struct cli *c, const char *job_id, struct objs *ret)
 {
     struct objs children;
-    int r = children_of(c, job_id, &children);
+    int r = fetch_children(c, job_id, &children);
     for (size_t i = 0; r == 0 && i < children.n && !ret->n; i++)
         r = allocs_of(c, ((const struct job_stub *)children.items[i])->id, ret);
     newest_first(ret, struct alloc_stub);

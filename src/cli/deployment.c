@@ -4,7 +4,7 @@
 #include "model/multiregion.h"
 
 #define LAST_LINES 5
-#define TROUBLES_MAX 5
+#define UNHEALTHY_MAX 5
 
 const char *deployment_description(const struct deployment *d)
 {
@@ -109,7 +109,7 @@ static void add_last_lines(struct cli *c, struct buf *to, const struct alloc_stu
 }
 
 /* Returns the task's last event message. "Not Restarting" is preceded by its cause. */
-static const char *last_words(struct cli *c, const struct task_state *s)
+static const char *last_event_text(struct cli *c, const struct task_state *s)
 {
     const struct task_event *last = s->events.n ? s->events.items[s->events.n - 1] : NULL;
     const struct task_event *before = s->events.n > 1 ? s->events.items[s->events.n - 2] : NULL;
@@ -122,7 +122,8 @@ static const char *last_words(struct cli *c, const struct task_state *s)
 }
 
 /* Returns the name of the first failed task, or else of the first task. */
-static const char *task_of(struct cli *c, const struct alloc_stub *a, const char **ret_event)
+static const char *find_failed_task(struct cli *c, const struct alloc_stub *a,
+                                    const char **ret_event)
 {
     const char *name = NULL;
     *ret_event = "";
@@ -131,7 +132,7 @@ static const char *task_of(struct cli *c, const struct alloc_stub *a, const char
         if (name && !s->failed)
             continue;
         name = a->task_states.items[i].key;
-        *ret_event = one_line(c->arena, last_words(c, s));
+        *ret_event = one_line(c->arena, last_event_text(c, s));
         if (s->failed)
             break;
     }
@@ -139,7 +140,7 @@ static const char *task_of(struct cli *c, const struct alloc_stub *a, const char
 }
 
 /* Lists the unhealthy allocations with their last log lines. Returns "" if there are none. */
-static const char *troubles_text(struct cli *c, const struct deployment *d)
+static const char *unhealthy_text(struct cli *c, const struct deployment *d)
 {
     struct objs allocs;
     struct buf b = {0};
@@ -148,8 +149,8 @@ static const char *troubles_text(struct cli *c, const struct deployment *d)
     if (api_get_list(c, &alloc_stub_schema, path, &allocs))
         return "";
     OBJS_FOR (const struct alloc_stub, a, allocs) {
-        const char *event, *task = task_of(c, a, &event);
-        if (!a->deployment_status || a->deployment_status->healthy != 0 || n++ >= TROUBLES_MAX)
+        const char *event, *task = find_failed_task(c, a, &event);
+        if (!a->deployment_status || a->deployment_status->healthy != 0 || n++ >= UNHEALTHY_MAX)
             continue;
         buf_printf(&b, "\n%s on %s", id_short(c, &a->id), nonull(a->node_name));
         if (!task)
@@ -157,8 +158,8 @@ static const char *troubles_text(struct cli *c, const struct deployment *d)
         buf_printf(&b, ", task \"%s\": %s", task, event);
         add_last_lines(c, &b, a, task);
     }
-    if (n > TROUBLES_MAX)
-        buf_printf(&b, "\nand %zu more", n - TROUBLES_MAX);
+    if (n > UNHEALTHY_MAX)
+        buf_printf(&b, "\nand %zu more", n - UNHEALTHY_MAX);
     const char *text = b.n ? arena_strdup(c->arena, b.p) : "";
     buf_free(&b);
     return text;
@@ -166,9 +167,9 @@ static const char *troubles_text(struct cli *c, const struct deployment *d)
 
 /* --- other regions --- */
 
-size_t deployment_regions(struct cli *c, const struct deployment *d, struct region_standing **ret)
+size_t deployment_regions(struct cli *c, const struct deployment *d, struct region_status **ret)
 {
-    const char *home = c->region, *id = url_escape(c, d->job_id), *ns = url_escape(c, d->ns);
+    const char *own_region = c->region, *id = url_escape(c, d->job_id), *ns = url_escape(c, d->ns);
     struct job *j;
     size_t n = 0;
     if (!d->multiregion ||
@@ -177,24 +178,24 @@ size_t deployment_regions(struct cli *c, const struct deployment *d, struct regi
         !j || !j->multiregion)
         return 0;
     const char *path = arena_printf(c->arena, "/v1/job/%s/deployments?namespace=%s", id, ns);
-    *ret = arena_array(c->arena, struct region_standing, j->multiregion->regions.n);
+    *ret = arena_array(c->arena, struct region_status, j->multiregion->regions.n);
     OBJS_FOR (const struct job_region, r, j->multiregion->regions) {
-        struct region_standing *s = &(*ret)[n++];
+        struct region_status *s = &(*ret)[n++];
         struct objs theirs;
-        *s = (struct region_standing){r->name, NULL, "lacks this version"};
+        *s = (struct region_status){r->name, NULL, "lacks this version"};
         c->region = r->name;
         if (api_get_list(c, &deployment_schema, path, &theirs))
-            s->why = arena_strdup(c->arena, c->err.text);
+            s->error = arena_strdup(c->arena, c->err.text);
         else
             s->d = multiregion_peer(&theirs, d);
     }
-    c->region = home;
+    c->region = own_region;
     return n;
 }
 
 static const char *regions_text(struct cli *c, const struct deployment *d)
 {
-    struct region_standing *s;
+    struct region_status *s;
     struct table t = {{0}};
     size_t n = deployment_regions(c, d, &s);
     if (!n)
@@ -202,7 +203,7 @@ static const char *regions_text(struct cli *c, const struct deployment *d)
     table_head(&t, "Region|ID|Status");
     for (size_t i = 0; i < n; i++)
         table_row(&t, s[i].region, s[i].d ? id_short(c, &s[i].d->id) : NULL,
-                  s[i].d ? enum_text(&deployment_status_texts, s[i].d->status) : s[i].why);
+                  s[i].d ? enum_text(&deployment_status_texts, s[i].d->status) : s[i].error);
     return arena_printf(c->arena, "%s\n%s\n\n", colorize(c, "[bold]Multiregion Deployment[reset]"),
                         table_format(c->arena, &t));
 }
@@ -211,12 +212,12 @@ static const char *regions_text(struct cli *c, const struct deployment *d)
 
 const char *deployment_detail(struct cli *c, const struct deployment *d)
 {
-    bool went_well = deployment_terminal(d) && d->status != DEPLOYMENT_FAILED;
-    const char *troubles = went_well ? "" : troubles_text(c, d);
+    bool ended_ok = deployment_terminal(d) && d->status != DEPLOYMENT_FAILED;
+    const char *unhealthy = ended_ok ? "" : unhealthy_text(c, d);
     return arena_printf(
         c->arena, "%s%s\n%s%s%s%s", regions_text(c, d), colorize(c, "[bold]Deployed[reset]"),
-        groups_text(c, d), *troubles ? "\n\n" : "",
-        *troubles ? colorize(c, "[bold]Unhealthy Allocations[reset]") : "", troubles);
+        groups_text(c, d), *unhealthy ? "\n\n" : "",
+        *unhealthy ? colorize(c, "[bold]Unhealthy Allocations[reset]") : "", unhealthy);
 }
 
 const char *deployment_text(struct cli *c, const struct deployment *d)

@@ -16,14 +16,14 @@ const char *deployment_detail(struct cli *c, const struct deployment *d);
 const char *deployment_text(struct cli *c, const struct deployment *d);
 
 /* The state of a multiregion deployment in one region. */
-struct region_standing {
+struct region_status {
     const char *region;
     const struct deployment *d; /* The region's deployment, or NULL if it is unknown. */
-    const char *why;            /* The reason why `d` is NULL. */
+    const char *error;          /* The reason why `d` is NULL. */
 };
 /* Queries each region of a multiregion deployment, in rollout order. Returns the length of the
  * array `*ret`, or 0 if the deployment is not multiregion or its job cannot be read. */
-size_t deployment_regions(struct cli *c, const struct deployment *d, struct region_standing **ret);
+size_t deployment_regions(struct cli *c, const struct deployment *d, struct region_status **ret);
 
 /* Prints a deployment's progress until it ends, and then that of any automatic revert. A terminal
  * is redrawn in place; other output gets one line per change. Returns the exit code, which is 0

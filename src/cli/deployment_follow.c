@@ -19,7 +19,7 @@ static struct winsize size_of_screen(void)
     return known ? w : (struct winsize){.ws_row = 24, .ws_col = 80};
 }
 
-static size_t rows_of(const char *text)
+static size_t count_rows(const char *text)
 {
     size_t width = size_of_screen().ws_col, rows = 0;
     for (const char *p = text, *end; *p; p = end + (*end == '\n')) {
@@ -29,7 +29,7 @@ static size_t rows_of(const char *text)
     return rows;
 }
 
-static void show(struct screen *s, const char *text)
+static void update_screen(struct screen *s, const char *text)
 {
     if (streq(s->shown, text))
         return;
@@ -37,7 +37,7 @@ static void show(struct screen *s, const char *text)
         printf("\033[%zuA\033[J", s->rows);
     say("%s", text);
     fflush(stdout);
-    s->rows = rows_of(text);
+    s->rows = count_rows(text);
     s->shown = text;
 }
 
@@ -61,7 +61,7 @@ static const char *line_text(struct cli *c, const struct deployment *d)
     return text;
 }
 
-static const char *path_of(struct cli *c, const struct uuid *id)
+static const char *deployment_path(struct cli *c, const struct uuid *id)
 {
     return arena_printf(c->arena, "/v1/deployment/%s", UUID_Z(id));
 }
@@ -88,17 +88,17 @@ static struct deployment *find_revert(struct cli *c, const struct deployment *fa
     return NULL;
 }
 
-static int follow(struct cli *c, const struct uuid *id, struct deployment **ret)
+static int follow_until_done(struct cli *c, const struct uuid *id, struct deployment **ret)
 {
     struct screen s = {.live = isatty(1), .shown = ""};
-    const char *path = path_of(c, id);
+    const char *path = deployment_path(c, id);
     uint64_t index = 0;
     do {
         int r = read_next(c, path, &index, ret);
         if (r)
             return r;
-        show(&s, s.live ? deployment_text(c, *ret)
-                        : arena_printf(c->arena, "    %s", line_text(c, *ret)));
+        update_screen(&s, s.live ? deployment_text(c, *ret)
+                                 : arena_printf(c->arena, "    %s", line_text(c, *ret)));
     } while (!deployment_terminal(*ret) && (*ret)->status != DEPLOYMENT_BLOCKED);
     if (!s.live)
         say("\n%s", deployment_text(c, *ret));
@@ -109,33 +109,33 @@ int deployment_follow(struct cli *c, const struct uuid *id)
 {
     struct deployment *d;
     say("==> Monitoring deployment \"%s\"", id_short(c, id));
-    int r = follow(c, id, &d);
+    int r = follow_until_done(c, id, &d);
     if (r || d->status == DEPLOYMENT_SUCCESSFUL || d->status == DEPLOYMENT_BLOCKED)
         return r;
     bool reverts = strstr(nonull(d->status_description), " - rolling back to job version ");
     struct deployment *next = reverts ? find_revert(c, d) : NULL;
     if (next) {
         say("\n==> The job goes back: monitoring deployment \"%s\"", id_short(c, &next->id));
-        follow(c, &next->id, &next);
+        follow_until_done(c, &next->id, &next);
     }
     return 1;
 }
 
 /* --- multiregion deployments --- */
 
-static int follow_region(struct cli *c, const struct region_standing *s)
+static int follow_region(struct cli *c, const struct region_status *s)
 {
     say("\n==> Region \"%s\"", s->region);
-    return s->d ? deployment_follow(c, &s->d->id) : fail(c, "    %s", s->why);
+    return s->d ? deployment_follow(c, &s->d->id) : fail(c, "    %s", s->error);
 }
 
 /* Waits for a region's deployment to be unblocked after all regions have rolled out. */
-static int await_region(struct cli *c, const struct region_standing *s)
+static int await_region(struct cli *c, const struct region_status *s)
 {
     struct deployment *d;
     uint64_t index = 0;
     do {
-        if (read_next(c, path_of(c, &s->d->id), &index, &d))
+        if (read_next(c, deployment_path(c, &s->d->id), &index, &d))
             return 1;
     } while (!deployment_terminal(d));
     say("==> Region \"%s\": %s", s->region, nonull(d->status_description));
@@ -144,11 +144,11 @@ static int await_region(struct cli *c, const struct region_standing *s)
 
 int deployment_follow_all(struct cli *c, const struct uuid *id)
 {
-    const char *home = c->region;
-    struct region_standing *s;
+    const char *own_region = c->region;
+    struct region_status *s;
     struct deployment *d;
     uint64_t index = 0;
-    int r = read_next(c, path_of(c, id), &index, &d);
+    int r = read_next(c, deployment_path(c, id), &index, &d);
     if (r)
         return r;
     size_t n = deployment_regions(c, d, &s);
@@ -158,6 +158,6 @@ int deployment_follow_all(struct cli *c, const struct uuid *id)
         c->region = s[i % n].region;
         r = (i < n ? follow_region : await_region)(c, &s[i % n]);
     }
-    c->region = home;
+    c->region = own_region;
     return r;
 }

@@ -22,7 +22,7 @@ static int find_deployment(struct cli *c, const char *prefix, struct deployment 
 
 /* --- list, status --- */
 
-static int list_of(struct cli *c, const char *path)
+static int list_deployments(struct cli *c, const char *path)
 {
     struct objs list;
     if (api_get_list(c, &deployment_schema, list_path(c, path), &list))
@@ -36,7 +36,7 @@ static int list_of(struct cli *c, const char *path)
 
 static int run_list(struct cli *c)
 {
-    return list_of(c, "/v1/deployments");
+    return list_deployments(c, "/v1/deployments");
 }
 
 static const struct flag_def list_flags[] = {
@@ -49,7 +49,7 @@ static const struct flag_def list_flags[] = {
 const struct cli_command cmd_deployment_list = {
     "deployment list", "", "List all deployments", NULL, list_flags, 0, 0, run_list};
 
-static int show(struct cli *c, const struct deployment *d)
+static int print_deployment(struct cli *c, const struct deployment *d)
 {
     say("%s", flag_on(c, "json") || c->template ? print_json(c, &deployment_schema, d)
                                                 : deployment_text(c, d));
@@ -65,13 +65,13 @@ static int run_status(struct cli *c)
     flag_warn_ignored(c, "wait", "because changes are shown as they happen");
     if (!c->n_args) {
         flag_warn_ignored(c, "monitor", "without a deployment ID");
-        return list_of(c, "/v1/deployments");
+        return list_deployments(c, "/v1/deployments");
     }
     int r = find_deployment(c, c->args[0], &d);
     if (r)
         return r;
     web_page(c, "View the job and its deployment", "/jobs/", d->job_id, d->ns);
-    return monitors ? deployment_follow(c, &d->id) : show(c, d);
+    return monitors ? deployment_follow(c, &d->id) : print_deployment(c, d);
 }
 
 static const struct flag_def status_flags[] = {
@@ -94,8 +94,8 @@ const struct cli_command cmd_deployment_status = {"deployment status",
 
 /* --- changes --- */
 
-static int change(struct cli *c, const struct deployment *d, const char *verb, const char *body,
-                  struct deployment_change_reply **ret)
+static int send_change(struct cli *c, const struct deployment *d, const char *verb,
+                       const char *body, struct deployment_change_reply **ret)
 {
     const char *path = arena_printf(c->arena, "/v1/deployment/%s/%s", verb, UUID_Z(&d->id));
     if (api_send(c, "PUT", path, body, &deployment_change_reply_schema, (void **)ret) || !*ret)
@@ -107,7 +107,7 @@ static int find_and_change(struct cli *c, const char *verb, const char *body,
                            struct deployment **ret, struct deployment_change_reply **ret_reply)
 {
     int r = find_deployment(c, c->args[0], ret);
-    return r ? r : change(c, *ret, verb, body, ret_reply);
+    return r ? r : send_change(c, *ret, verb, body, ret_reply);
 }
 
 /* Monitors the resulting evaluation, and then the deployment unless `d` is NULL. */
@@ -137,10 +137,10 @@ static const char *groups_json(struct cli *c)
     return arena_strdup(c->arena, b.p);
 }
 
-static int promote(struct cli *c, const struct deployment *d)
+static int promote_canaries(struct cli *c, const struct deployment *d)
 {
     struct deployment_change_reply *reply;
-    int r = change(c, d, "promote", groups_json(c), &reply);
+    int r = send_change(c, d, "promote", groups_json(c), &reply);
     return r ? r : follow_change(c, d, reply);
 }
 
@@ -148,7 +148,7 @@ static int run_promote(struct cli *c)
 {
     struct deployment *d;
     int r = find_deployment(c, c->args[0], &d);
-    return r ? r : promote(c, d);
+    return r ? r : promote_canaries(c, d);
 }
 
 #define DETACH_FLAGS                                                                               \
@@ -257,7 +257,7 @@ const struct cli_command cmd_deployment_unblock = {
 
 /* --- job promote, job deployments --- */
 
-static int latest(struct cli *c, const char *prefix, struct deployment **ret)
+static int find_latest(struct cli *c, const char *prefix, struct deployment **ret)
 {
     struct job *j;
     int r = find_job(c, prefix, &j);
@@ -274,8 +274,8 @@ static int latest(struct cli *c, const char *prefix, struct deployment **ret)
 static int run_job_promote(struct cli *c)
 {
     struct deployment *d;
-    int r = latest(c, c->args[0], &d);
-    return r ? r : promote(c, d);
+    int r = find_latest(c, c->args[0], &d);
+    return r ? r : promote_canaries(c, d);
 }
 
 const struct cli_command cmd_job_promote = {
@@ -298,12 +298,12 @@ static int run_job_deployments(struct cli *c)
     c->ns = j->ns;
     const char *path = arena_printf(c->arena, "/v1/job/%s/deployment", url_escape(c, j->id));
     if (!flag_on(c, "latest"))
-        return list_of(c,
-                       arena_printf(c->arena, "%ss%s", path, flag_on(c, "all") ? "?all=true" : ""));
+        return list_deployments(
+            c, arena_printf(c->arena, "%ss%s", path, flag_on(c, "all") ? "?all=true" : ""));
     if (api_get(c, &deployment_schema, path, (void **)&d))
         return fail_api(c, "retrieving deployment");
     if (d)
-        return show(c, d);
+        return print_deployment(c, d);
     say("%s", flag_on(c, "json") && !c->template ? "null" : "No deployment found");
     return 0;
 }

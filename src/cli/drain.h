@@ -7,7 +7,7 @@
 #include "cli/internal.h"
 
 /* The exit code when a service is down after a drain, or cannot be placed in a dry run. */
-enum { DRAIN_EXIT_NO_PLACE = 2 };
+enum { DRAIN_EXIT_UNPLACED = 2 };
 
 /* --- drain_plan.c --- */
 
@@ -35,13 +35,13 @@ struct omap drain_placement_failures(struct cli *c, const struct evaluation *blo
 /* Returns messages that explain why a drain is still running: one for each job that cannot be
  * placed elsewhere, and one for each service, batch job, volume and ephemeral disk that it waits
  * for. `allocs` are the node's allocations. `strategy` is NULL if it is unknown. */
-struct strs drain_waits(struct cli *c, const struct objs *allocs,
-                        const struct drain_strategy *strategy);
+struct strs drain_wait_reasons(struct cli *c, const struct objs *allocs,
+                               const struct drain_strategy *strategy);
 /* Returns a message for each volume and ephemeral disk that is still migrating from the node. */
-struct strs drain_moves(struct cli *c, const char *node_id);
+struct strs drain_migrations(struct cli *c, const char *node_id);
 /* Returns messages about the data that a completed drain has left on the node. Sets `*ret_failed`
  * if any of it should have migrated. */
-struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed);
+struct strs drain_leftovers(struct cli *c, const struct node *n, bool *ret_failed);
 
 /* --- drain_services.c --- */
 
@@ -59,10 +59,10 @@ struct drained_services {
 
 /* Records the services among a node's allocations that still run, or that were stopped by the drain
  * that began at `since`. Pass 0 while that time is unknown. */
-void drained_services_note(struct drained_services *s, const struct objs *allocs, nsec_t since);
+void drained_services_record(struct drained_services *s, const struct objs *allocs, nsec_t since);
 
 /* Returns whether the group requests the volume with this name. */
-bool drain_group_names_volume(const struct task_group *g, const char *name);
+bool drain_group_uses_volume(const struct task_group *g, const char *name);
 
 /* Appends a message for each service that cannot move because its other instances are down. */
 void drained_services_add_blocked(struct cli *c, const struct objs *allocs, struct strs *out);
@@ -73,7 +73,7 @@ enum service_state {
     SERVICE_STARTING, /* No instance runs yet, but one is being placed or started. */
     SERVICE_DOWN,
 };
-struct service_verdict {
+struct service_report {
     enum service_state state;
     const char *text; /* A message for the operator, or NULL for SERVICE_UP. */
 };
@@ -81,4 +81,4 @@ struct service_verdict {
  * been polling; a service that takes too long to start counts as down. Returns 0, or non-zero with
  * c->err set. */
 int drained_service_check(struct cli *c, const struct node *n, const struct drained_service *s,
-                          nsec_t waited, struct service_verdict *ret);
+                          nsec_t waited, struct service_report *ret);

@@ -104,5 +104,5 @@ int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *st
         say("%s", print_json(c, &drain_plan_reply_schema, plan));
     else
         print_plan(c, n, plan);
-    return plan->unplaced ? DRAIN_EXIT_NO_PLACE : 0;
+    return plan->unplaced ? DRAIN_EXIT_UNPLACED : 0;
 }

@@ -28,7 +28,7 @@ static bool is_affected(const struct allocation *a, nsec_t since)
     return !alloc_terminal(a) || (is_recent && a->client_status == ALLOC_LOST);
 }
 
-static bool is_noted(const struct drained_services *s, const struct allocation *a)
+static bool is_recorded(const struct drained_services *s, const struct allocation *a)
 {
     for (const struct drained_service *x = s->all.items; x && x < s->all.items + s->all.n; x++)
         if (streq(x->job_id, nonull(a->job_id)) && streq(x->group, nonull(a->task_group)) &&
@@ -37,10 +37,10 @@ static bool is_noted(const struct drained_services *s, const struct allocation *
     return false;
 }
 
-void drained_services_note(struct drained_services *s, const struct objs *allocs, nsec_t since)
+void drained_services_record(struct drained_services *s, const struct objs *allocs, nsec_t since)
 {
     OBJS_FOR (const struct allocation, a, *allocs) {
-        if (!is_affected(a, since) || is_noted(s, a))
+        if (!is_affected(a, since) || is_recorded(s, a))
             continue;
         const struct task_group *g = job_find_group(a->job, a->task_group);
         const struct drained_service service = {
@@ -154,7 +154,7 @@ static int read_scheduling(struct cli *c, const struct drained_service *s, struc
     return r;
 }
 
-bool drain_group_names_volume(const struct task_group *g, const char *name)
+bool drain_group_uses_volume(const struct task_group *g, const char *name)
 {
     for (size_t i = 0; i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
@@ -173,7 +173,7 @@ static bool volume_is_arriving(struct cli *c, const struct node *drained, const 
     if (!g->volumes.n || api_get_list(c, &volume_stub_schema, path, &volumes))
         return false;
     OBJS_FOR (const struct volume, v, volumes)
-        if (!uuid_eq(&v->node_id, &drained->id) && drain_group_names_volume(g, nonull(v->name)) &&
+        if (!uuid_eq(&v->node_id, &drained->id) && drain_group_uses_volume(g, nonull(v->name)) &&
             (streq(v->state, VOLUME_PENDING) ||
              (v->modify_time >= since && now_wall() - v->modify_time < VOLUME_ARRIVAL_TIME)))
             return true;
@@ -187,7 +187,8 @@ static bool was_found_unhealthy(const struct alloc_stub *a)
     return a->checks_failing || verdict_is_bad(a->deployment_status);
 }
 
-static const char *describe(struct cli *c, const struct alloc_stub *a, const struct task_group *g)
+static const char *describe_alloc(struct cli *c, const struct alloc_stub *a,
+                                  const struct task_group *g)
 {
     const bool waits = a->client_status == ALLOC_RUNNING && !runs_main_tasks(a, g);
     const struct task_event *last = NULL;
@@ -239,7 +240,7 @@ static void add_if_blocked(struct cli *c, const struct allocation *here,
                  arena_printf(c->arena,
                               "Service cannot move yet: %s has %lld unhealthy instance%s; %s",
                               drain_group_text(c, s->ns, s->job_id, s->group), (long long)down,
-                              down == 1 ? "" : "s", describe(c, newest, s->last_seen)));
+                              down == 1 ? "" : "s", describe_alloc(c, newest, s->last_seen)));
 }
 
 void drained_services_add_blocked(struct cli *c, const struct objs *allocs, struct strs *out)
@@ -248,7 +249,7 @@ void drained_services_add_blocked(struct cli *c, const struct objs *allocs, stru
     OBJS_FOR (struct allocation, a, *allocs) {
         const size_t n = seen.all.n;
         if (!alloc_terminal(a) && verdict_is_good(a->deployment_status))
-            drained_services_note(&seen, &(struct objs){(void *[]){a}, 1}, 0);
+            drained_services_record(&seen, &(struct objs){(void *[]){a}, 1}, 0);
         if (seen.all.n > n)
             add_if_blocked(c, a, &seen.all.items[n], out);
     }
@@ -259,7 +260,7 @@ static const char *why_down(struct cli *c, const struct instances *found,
                             const struct scheduling *scheduling, const struct task_group *g)
 {
     if (found->starting)
-        return describe(c, found->starting, g);
+        return describe_alloc(c, found->starting, g);
     if (scheduling->blocked) {
         const struct omap failures = drain_placement_failures(c, scheduling->blocked);
         const struct alloc_metric *m = omap_get(&failures, g->name);
@@ -268,7 +269,7 @@ static const char *why_down(struct cli *c, const struct instances *found,
                                 m ? alloc_metrics_text(c, m, false, "    ") : "");
     }
     if (found->failed)
-        return describe(c, found->failed, g);
+        return describe_alloc(c, found->failed, g);
     return found->canaries ? "only a canary runs, which has not been promoted"
                            : "no replacement has been placed";
 }
@@ -307,8 +308,8 @@ static bool is_outgoing(struct cli *c, const char *group, const struct instances
 }
 
 /* A blocked evaluation whose failures are not known may be about any group. */
-static bool lacks_a_place(struct cli *c, const struct scheduling *scheduling,
-                          const struct task_group *g)
+static bool has_unplaced(struct cli *c, const struct scheduling *scheduling,
+                         const struct task_group *g)
 {
     if (!scheduling->blocked)
         return false;
@@ -318,12 +319,12 @@ static bool lacks_a_place(struct cli *c, const struct scheduling *scheduling,
 
 /* The reads go from cause to effect, so that no step of a placement falls between two of them. */
 int drained_service_check(struct cli *c, const struct node *n, const struct drained_service *s,
-                          nsec_t waited, struct service_verdict *ret)
+                          nsec_t waited, struct service_report *ret)
 {
     const struct task_group *g;
     struct scheduling scheduling;
     struct instances found;
-    *ret = (struct service_verdict){SERVICE_UP};
+    *ret = (struct service_report){SERVICE_UP};
     int r = read_group(c, s, &g);
     if (r || !g)
         return r;
@@ -335,20 +336,20 @@ int drained_service_check(struct cli *c, const struct node *n, const struct drai
         return 0;
     const char *name = drain_group_text(c, s->ns, s->job_id, s->group);
     const bool is_coming = found.starting || scheduling.is_due || gets_volume;
-    if (found.running && (found.running >= g->count || !lacks_a_place(c, &scheduling, g)))
+    if (found.running && (found.running >= g->count || !has_unplaced(c, &scheduling, g)))
         return 0;
     const bool may_get_place = (scheduling.is_due || gets_volume) && waited < max_start_time(g);
     if (found.running && !may_get_place)
-        *ret = (struct service_verdict){
+        *ret = (struct service_report){
             SERVICE_SHORT,
             arena_printf(c->arena, "Service is short of instances: %s runs %lld of %lld", name,
                          (long long)found.running, (long long)g->count)};
     else if (is_coming && waited < max_start_time(g))
-        *ret = (struct service_verdict){SERVICE_STARTING,
-                                        arena_printf(c->arena, "Waiting for %s to run", name)};
+        *ret = (struct service_report){SERVICE_STARTING,
+                                       arena_printf(c->arena, "Waiting for %s to run", name)};
     else if (!found.starting || !runs_main_tasks(found.starting, g))
-        *ret = (struct service_verdict){SERVICE_DOWN,
-                                        arena_printf(c->arena, "Service is down: %s: %s", name,
-                                                     why_down(c, &found, &scheduling, g))};
+        *ret = (struct service_report){SERVICE_DOWN,
+                                       arena_printf(c->arena, "Service is down: %s: %s", name,
+                                                    why_down(c, &found, &scheduling, g))};
     return 0;
 }

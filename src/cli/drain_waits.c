@@ -5,23 +5,23 @@
 #include "model/moving.h"
 #include "rpc/messages_volume.h"
 
-static bool wants_away(const struct allocation *a, const struct evaluation *e)
+static bool must_move(const struct allocation *a, const struct evaluation *e)
 {
     /* A running allocation counts even with a replacement, which may have been lost since. */
-    bool told = alloc_is_told_to_leave(a) && alloc_terminal(a);
+    bool evicted = alloc_is_told_to_leave(a) && alloc_terminal(a);
     return streq(a->ns, e->ns) && streq(a->job_id, e->job_id) &&
-           (told ? uuid_is_zero(&a->next_allocation) : !alloc_client_terminal(a));
+           (evicted ? uuid_is_zero(&a->next_allocation) : !alloc_client_terminal(a));
 }
 
-static bool concerns(const struct objs *allocs, const struct evaluation *blocked)
+static bool blocks_drain(const struct objs *allocs, const struct evaluation *blocked)
 {
     OBJS_FOR (const struct allocation, a, *allocs)
-        if (wants_away(a, blocked))
+        if (must_move(a, blocked))
             return true;
     return false;
 }
 
-static bool runs_on(const struct allocation *a)
+static bool keeps_running(const struct allocation *a)
 {
     return a->desired_status == ALLOC_RUN && a->client_status == ALLOC_RUNNING;
 }
@@ -33,7 +33,7 @@ static bool is_kept(struct cli *c, const struct allocation *a)
     struct allocation *now = NULL;
     const char *path = arena_printf(c->arena, "/v1/allocation/%s?namespace=%s", UUID_Z(&a->id),
                                     url_escape(c, nonull(a->ns)));
-    return api_get(c, &allocation_schema, path, (void **)&now) == 0 && now && runs_on(now);
+    return api_get(c, &allocation_schema, path, (void **)&now) == 0 && now && keeps_running(now);
 }
 
 static bool is_service_with_volumes(const struct allocation *a)
@@ -51,7 +51,7 @@ static bool has_plugin_volume(struct cli *c, const struct allocation *a)
         return false;
     OBJS_FOR (const struct volume, v, volumes)
         if (!isempty(v->plugin_id) &&
-            drain_group_names_volume(job_find_group(a->job, a->task_group), nonull(v->name)))
+            drain_group_uses_volume(job_find_group(a->job, a->task_group), nonull(v->name)))
             return true;
     return false;
 }
@@ -65,7 +65,7 @@ static bool only_awaits_volumes(struct cli *c, const struct objs *allocs,
         if (((const struct alloc_metric *)failures.items[i].value)->nodes_exhausted)
             return false;
     OBJS_FOR (const struct allocation, a, *allocs) {
-        if (!wants_away(a, blocked) || !omap_get(&failures, nonull(a->task_group)))
+        if (!must_move(a, blocked) || !omap_get(&failures, nonull(a->task_group)))
             continue;
         if (!has_plugin_volume(c, a))
             return false;
@@ -85,7 +85,8 @@ static bool add_held_volumes(struct cli *c, const struct objs *allocs,
     return false;
 }
 
-static const char *reason(struct cli *c, const struct evaluation *blocked, struct omap failures)
+static const char *blocked_text(struct cli *c, const struct evaluation *blocked,
+                                struct omap failures)
 {
     const char *out = arena_printf(c->arena, "Job \"%s\" waits for room on another node",
                                    nonull(blocked->job_id));
@@ -104,7 +105,7 @@ static void add_kept(struct cli *c, const struct objs *allocs, const struct eval
                            time_text(c, d->force_deadline))
             : "until there is room: the drain has no deadline";
     OBJS_FOR (const struct allocation, a, *allocs) {
-        if (!wants_away(a, blocked) || !streq(nonull(a->task_group), group) || !runs_on(a) ||
+        if (!must_move(a, blocked) || !streq(nonull(a->task_group), group) || !keeps_running(a) ||
             !a->job || a->job->type != JOB_SERVICE || !is_kept(c, a))
             continue;
         strs_add(c->arena, out,
@@ -146,8 +147,7 @@ static void add_waiting_disks(struct cli *c, const struct objs *allocs,
                               const struct evaluation *blocked, struct strs *out)
 {
     OBJS_FOR (const struct allocation, a, *allocs)
-        if (wants_away(a, blocked) && alloc_terminal(a) && alloc_wants_data(a) &&
-            alloc_has_begun(a))
+        if (must_move(a, blocked) && alloc_terminal(a) && alloc_wants_data(a) && alloc_has_begun(a))
             strs_add(
                 c->arena, out,
                 arena_printf(c->arena,
@@ -155,8 +155,8 @@ static void add_waiting_disks(struct cli *c, const struct objs *allocs,
                              UUID_Z(&a->id), drain_job_suffix(c, a)));
 }
 
-struct strs drain_waits(struct cli *c, const struct objs *allocs,
-                        const struct drain_strategy *strategy)
+struct strs drain_wait_reasons(struct cli *c, const struct objs *allocs,
+                               const struct drain_strategy *strategy)
 {
     const bool has_time = strategy && strategy->deadline >= 0;
     struct strs out = {0};
@@ -170,12 +170,12 @@ struct strs drain_waits(struct cli *c, const struct objs *allocs,
         api_get_list(c, &evaluation_schema, "/v1/evaluations?namespace=*&status=blocked", &evals))
         return out;
     OBJS_FOR (const struct evaluation, e, evals) {
-        if (e->status != EVAL_BLOCKED || !concerns(allocs, e))
+        if (e->status != EVAL_BLOCKED || !blocks_drain(allocs, e))
             continue;
         const struct omap failures = drain_placement_failures(c, e);
         if (volumes_move && only_awaits_volumes(c, allocs, e, failures))
             continue;
-        strs_add(c->arena, &out, reason(c, e, failures));
+        strs_add(c->arena, &out, blocked_text(c, e, failures));
         if (has_time)
             add_waiting_disks(c, allocs, e, &out);
         for (size_t i = 0; has_time && i < failures.n; i++)
@@ -185,7 +185,7 @@ struct strs drain_waits(struct cli *c, const struct objs *allocs,
 }
 
 /* Returns the latest task event of the allocation that receives the data. */
-static const char *how_far(const struct allocation *next)
+static const char *progress_text(const struct allocation *next)
 {
     const struct task_state *t = next->task_states.n ? next->task_states.items[0].value : NULL;
     const struct task_event *e = t && t->events.n ? t->events.items[t->events.n - 1] : NULL;
@@ -212,7 +212,7 @@ static void add_volumes(struct cli *c, const char *node_id, struct strs *out)
 }
 
 /* Returns the allocation that inherits the ephemeral disk of `a`, or NULL if there is none. */
-static const struct allocation *heir(struct cli *c, const struct allocation *a)
+static const struct allocation *find_successor(struct cli *c, const struct allocation *a)
 {
     const struct allocation *last = a;
     while (last && alloc_wants_data(last) && !uuid_is_zero(&last->next_allocation)) {
@@ -226,7 +226,7 @@ static const struct allocation *heir(struct cli *c, const struct allocation *a)
     return NULL;
 }
 
-struct strs drain_moves(struct cli *c, const char *node_id)
+struct strs drain_migrations(struct cli *c, const char *node_id)
 {
     struct strs out = {0};
     struct objs allocs;
@@ -235,12 +235,12 @@ struct strs drain_moves(struct cli *c, const char *node_id)
     if (api_get_list(c, &allocation_schema, path, &allocs))
         return out;
     OBJS_FOR (const struct allocation, a, allocs) {
-        const struct allocation *next = heir(c, a);
+        const struct allocation *next = find_successor(c, a);
         if (alloc_is_needed_by(a, next))
             strs_add(c->arena, &out,
                      arena_printf(c->arena, "Data of alloc \"%s\" go to node %s: %s%s",
                                   UUID_Z(&a->id), one_line(c->arena, next->node_name),
-                                  one_line(c->arena, how_far(next)), drain_job_suffix(c, a)));
+                                  one_line(c->arena, progress_text(next)), drain_job_suffix(c, a)));
     }
     return out;
 }
@@ -261,7 +261,7 @@ static void add_volumes_left(struct cli *c, const struct node *n, struct strs *o
     *ret_failed = e && smap_get(&e->details, DRAIN_FAILED);
 }
 
-static bool went_without(const struct allocation *next, nsec_t since, const char **ret)
+static bool started_without_data(const struct allocation *next, nsec_t since, const char **ret)
 {
     const struct task_state *t = next->task_states.n ? next->task_states.items[0].value : NULL;
     for (size_t i = 0; t && i < t->events.n; i++) {
@@ -286,7 +286,7 @@ static bool disk_is_awaited(struct cli *c, const struct allocation *a)
            j->type == JOB_SERVICE;
 }
 
-struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed)
+struct strs drain_leftovers(struct cli *c, const struct node *n, bool *ret_failed)
 {
     struct strs out = {0};
     struct objs allocs;
@@ -296,7 +296,7 @@ struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed)
                      arena_printf(c->arena, "/v1/node/%s/allocations", UUID_Z(&n->id)), &allocs))
         return out;
     OBJS_FOR (const struct allocation, a, allocs) {
-        const struct allocation *next = heir(c, a);
+        const struct allocation *next = find_successor(c, a);
         if (!next && disk_is_awaited(c, a))
             strs_add(c->arena, &out,
                      arena_printf(c->arena,
@@ -304,7 +304,7 @@ struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed)
                                   "replacement runs with it yet%s",
                                   UUID_Z(&a->id), drain_job_suffix(c, a)));
         if (!next || uuid_eq(&next->node_id, &a->node_id) ||
-            !went_without(next, n->last_drain ? n->last_drain->started_at : 0, &why))
+            !started_without_data(next, n->last_drain ? n->last_drain->started_at : 0, &why))
             continue;
         strs_add(c->arena, &out,
                  arena_printf(c->arena, "Alloc \"%s\": %s%s", UUID_Z(&next->id),

@@ -3,7 +3,7 @@
 #include "cli/verbs.h"
 
 /* Counts the evaluations that match -filter. Returns the exit code. */
-static int count(struct cli *c, int64_t *ret)
+static int count_matches(struct cli *c, int64_t *ret)
 {
     struct eval_delete_reply *reply;
     if (api_get(c, &eval_delete_reply_schema, list_path(c, "/v1/evaluations/count"),
@@ -14,13 +14,13 @@ static int count(struct cli *c, int64_t *ret)
     return 0;
 }
 
-static int ask(struct cli *c, bool *ret_go_on)
+static int confirm_deletion(struct cli *c, bool *ret_proceed)
 {
     int64_t n = 0;
-    int code = count(c, &n);
+    int code = count_matches(c, &n);
     const char *question =
         arena_printf(c->arena, "Are you sure you want to delete %lld evals? [y/N]", (long long)n);
-    *ret_go_on = code == 0 && confirmed(c, question, "Cancelling eval deletion", &code);
+    *ret_proceed = code == 0 && confirmed(c, question, "Cancelling eval deletion", &code);
     return code;
 }
 
@@ -30,11 +30,12 @@ static int run_delete(struct cli *c)
     struct eval_delete_reply *reply;
     struct evaluation *e = NULL;
     cleanup_buf struct buf body = {0};
-    bool go_on = true;
+    bool proceed = true;
     if ((filter != NULL) == (c->n_args > 0))
         return fail(c, "This command takes an evaluation's ID or -filter");
-    int code = filter ? (flag_on(c, "yes") ? 0 : ask(c, &go_on)) : find_eval(c, c->args[0], &e);
-    if (code || !go_on)
+    int code = filter ? (flag_on(c, "yes") ? 0 : confirm_deletion(c, &proceed))
+                      : find_eval(c, c->args[0], &e);
+    if (code || !proceed)
         return code;
     buf_addz(&body, filter ? "{\"Filter\":" : "{\"EvalIDs\":[");
     val_to_json(val_str(str_of(filter ? filter : arena_strdup(c->arena, UUID_Z(&e->id)))), &body,

@@ -73,8 +73,8 @@ const char *command_unalias(const char *word);
 const char **command_words(struct arena *a, size_t *ret_n); /* all that may follow `nomad` */
 bool command_is_group(const char *words);                   /* "operator", "operator scheduler" */
 
-/* absent.c. Do the words (without the program) name a command that Nomad has and this has not, by
- * more than the `used` first? *ret_more: what to use instead, or why; may be NULL. */
+/* unsupported.c. Do the words (without the program) name a command that Nomad has and this has not,
+ * by more than the `used` first? *ret_more: what to use instead, or why; may be NULL. */
 bool command_is_absent(int argc, char **argv, int used, const char **ret_name,
                        const char **ret_more);
 
@@ -225,7 +225,7 @@ const char *print_text(struct cli *c, struct buf *json); /* is freed */
 const char *print_json(struct cli *c, const struct schema *s, const void *obj);
 const char *print_json_list(struct cli *c, const struct schema *s, const struct objs *l);
 
-/* ---- pages.c: LIST_FLAGS ---- */
+/* ---- pagination.c: LIST_FLAGS ---- */
 const char *list_path(struct cli *c, const char *path); /* with what they ask for */
 void say_next_page(struct cli *c); /* below a table: how to see the rest, if there is one */
 /* Prints the next page's token to stderr if the output was for a program, as with -json. */

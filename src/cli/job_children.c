@@ -35,7 +35,7 @@ static int by_age(const void *pa, const void *pb)
     return (a->create_index < b->create_index) - (a->create_index > b->create_index);
 }
 
-int children_of(struct cli *c, const char *job_id, struct objs *ret)
+int fetch_children(struct cli *c, const char *job_id, struct objs *ret)
 {
     struct objs all;
     if (api_get_list(c, &job_stub_schema,
@@ -50,18 +50,18 @@ int children_of(struct cli *c, const char *job_id, struct objs *ret)
     return 0;
 }
 
-static void say_part(struct cli *c, const char *title, const char *text)
+static void print_section(struct cli *c, const char *title, const char *text)
 {
     say("\n%s\n%s", colorize(c, arena_printf(c->arena, "[bold]%s[reset]", title)), text);
 }
 
-static void say_parameters(struct cli *c, const struct parameterized_config *p)
+static void print_parameters(struct cli *c, const struct parameterized_config *p)
 {
     struct table t = {{0}};
     table_row(&t, "Payload", p->payload);
     table_row(&t, "Required Metadata", strs_text(c, &p->meta_required, ", "));
     table_row(&t, "Optional Metadata", strs_text(c, &p->meta_optional, ", "));
-    say_part(c, "Parameterized Job", kv_format(c->arena, &t));
+    print_section(c, "Parameterized Job", kv_format(c->arena, &t));
 }
 
 static const char *times_text(struct cli *c, int64_t n, const char *why, nsec_t last)
@@ -70,7 +70,7 @@ static const char *times_text(struct cli *c, int64_t n, const char *why, nsec_t 
                         last ? when_text(c, last) : "");
 }
 
-static void say_runs(struct cli *c, const struct run_record *r)
+static void print_runs(struct cli *c, const struct run_record *r)
 {
     struct table t = {{0}};
     table_row(&t, "Succeeded", times_text(c, r->succeeded, "", r->last_success));
@@ -80,7 +80,7 @@ static void say_runs(struct cli *c, const struct run_record *r)
                   times_text(c, r->skipped, " as the run before went on", r->last_skipped));
     if (r->missed)
         table_row(&t, "Missed", times_text(c, r->missed, " while no server led", 0));
-    say_part(c, "Runs", kv_format(c->arena, &t));
+    print_section(c, "Runs", kv_format(c->arena, &t));
     if (r->last_failure > r->last_success)
         say("%s", colorize(c, "[bold][red]The last run did not succeed.[reset]"));
 }
@@ -102,7 +102,7 @@ static void add_child(struct cli *c, struct table *t, const struct job_stub *j)
               number(c, sum.complete), number(c, sum.failed));
 }
 
-static void say_list(struct cli *c, const struct job *j, const struct objs *children)
+static void print_child_table(struct cli *c, const struct job *j, const struct objs *children)
 {
     struct table t = {{0}};
     size_t hidden = 0;
@@ -114,14 +114,14 @@ static void say_list(struct cli *c, const struct job *j, const struct objs *chil
         else
             hidden++;
     }
-    say_part(c, job_awaits_dispatch(j) ? "Dispatched Jobs" : "Previously Launched Jobs",
-             table_format(c->arena, &t));
+    print_section(c, job_awaits_dispatch(j) ? "Dispatched Jobs" : "Previously Launched Jobs",
+                  table_format(c->arena, &t));
     if (hidden)
         say("and %zu older ones, which -verbose shows", hidden);
     say("\nWhat the last run wrote: nomad alloc logs -job %s", j->id);
 }
 
-int say_children(struct cli *c, const struct job *j)
+int print_children(struct cli *c, const struct job *j)
 {
     struct job_summary *s;
     struct objs children;
@@ -130,21 +130,21 @@ int say_children(struct cli *c, const struct job *j)
     if (api_get(c, &job_summary_schema,
                 arena_printf(c->arena, "/v1/job/%s/summary", url_escape(c, j->id)), (void **)&s))
         return fail_api(c, "querying job summary");
-    if (children_of(c, j->id, &children))
+    if (fetch_children(c, j->id, &children))
         return 1;
     if (dispatches)
-        say_parameters(c, j->parameterized);
+        print_parameters(c, j->parameterized);
     if (s && s->children) {
         table_head(&t, "Pending|Running|Dead");
         table_row(&t, number(c, s->children->pending), number(c, s->children->running),
                   number(c, s->children->dead));
-        say_part(c, dispatches ? "Parameterized Job Summary" : "Children Job Summary",
-                 table_format(c->arena, &t));
+        print_section(c, dispatches ? "Parameterized Job Summary" : "Children Job Summary",
+                      table_format(c->arena, &t));
     }
     if (s && s->runs)
-        say_runs(c, s->runs);
+        print_runs(c, s->runs);
     if (children.n)
-        say_list(c, j, &children);
+        print_child_table(c, j, &children);
     else
         say("\nNo %s job found",
             dispatches ? "dispatched instances of parameterized" : "instances of periodic");

@@ -10,8 +10,8 @@
  * "none" with the reason. */
 const char *next_launch_text(struct cli *c, const struct job *j);
 /* Fetches the children of a job as a list of struct job_stub, newest first. */
-int children_of(struct cli *c, const char *job_id, struct objs *ret);
+int fetch_children(struct cli *c, const char *job_id, struct objs *ret);
 /* Prints the sections of `job status` that summarize and list the job's children. */
-int say_children(struct cli *c, const struct job *j);
+int print_children(struct cli *c, const struct job *j);
 /* Formats a time in a periodic job's time zone, or in the local one if that cannot be loaded. */
 const char *launch_time_text(struct cli *c, const struct job *j, nsec_t t);

@@ -51,8 +51,8 @@ static int exit_code_of(const struct alloc_stub *a)
 
 /* Prints the outcome and returns the exit code. Nomad's servers always report RUN_OPEN, so the
  * outcome is then derived from the allocations. */
-static int tell_end(struct cli *c, const char *id, enum run_outcome outcome,
-                    const struct objs *allocs)
+static int report_outcome(struct cli *c, const char *id, enum run_outcome outcome,
+                          const struct objs *allocs)
 {
     const struct alloc_stub *blamed = NULL;
     enum run_outcome worst = RUN_COMPLETE;
@@ -97,7 +97,7 @@ static int wait_for_end(struct cli *c, const char *id)
          api_get_list(c, &alloc_stub_schema, arena_printf(c->arena, "%s/allocations", path),
                       &allocs)))
         return fail_api(c, "reading how the job ended");
-    return tell_end(c, id, (enum run_outcome)s->outcome, &allocs);
+    return report_outcome(c, id, (enum run_outcome)s->outcome, &allocs);
 }
 
 /* --- dispatch --- */

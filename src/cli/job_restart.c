@@ -9,7 +9,7 @@
 #include "model/deployment.h"
 #include "sched/availability.h"
 
-struct restarting {
+struct restart {
     const struct job *job;
     const char **groups, **tasks; /* An empty list selects all. */
     size_t batch;
@@ -19,7 +19,7 @@ struct restarting {
     const char *errors; /* One line per error. */
 };
 
-static bool listed(const char **names, const char *name)
+static bool is_selected(const char **names, const char *name)
 {
     for (const char **p = names; *p; p++)
         if (streq(*p, name))
@@ -27,7 +27,7 @@ static bool listed(const char **names, const char *name)
     return !*names;
 }
 
-static void tell(struct cli *c, const char *text)
+static void print_step(struct cli *c, const char *text)
 {
     say("%s", colorize(c, arena_printf(c->arena, "[bold]==> %s: %s[reset]",
                                        time_text(c, now_wall()), text)));
@@ -36,26 +36,26 @@ static void tell(struct cli *c, const char *text)
 
 /* ---- restarting one batch concurrently ---- */
 
-static bool has_task(const struct restarting *r, const struct alloc_stub *a, const char *task)
+static bool has_task(const struct restart *r, const struct alloc_stub *a, const char *task)
 {
     const struct task_group *g = job_find_group(r->job, a->task_group);
     return omap_get(&a->task_states, task) || (g && group_find_task(g, task));
 }
 
 /* One allocation of a batch. */
-struct turn {
+struct slot {
     const struct alloc_stub *alloc;
     const char *error;   /* NULL unless the restart has failed. */
     uint64_t stopped_at; /* The Raft index of the stop request. */
 };
 
-static bool ignore(void *ctx unused_arg, const char *p unused_arg, size_t n unused_arg)
+static bool discard_cb(void *ctx unused_arg, const char *p unused_arg, size_t n unused_arg)
 {
     return true;
 }
 
-static struct api_source restart_of(struct cli *c, const struct alloc_stub *a, const char *task,
-                                    bool all)
+static struct api_source restart_request(struct cli *c, const struct alloc_stub *a,
+                                         const char *task, bool all)
 {
     struct buf body = {0};
     buf_addz(&body, "{\"TaskName\":");
@@ -68,7 +68,7 @@ static struct api_source restart_of(struct cli *c, const struct alloc_stub *a, c
         nonull(task), task ? "\"" : "", id_short(c, &a->id), a->task_group);
     struct api_source q = {
         .path = arena_printf(c->arena, "/v1/client/allocation/%s/restart", UUID_Z(&a->id)),
-        .cb = ignore,
+        .cb = discard_cb,
         .put = arena_strdup(c->arena, body.p),
     };
     buf_free(&body);
@@ -76,17 +76,17 @@ static struct api_source restart_of(struct cli *c, const struct alloc_stub *a, c
 }
 
 /* Restarts a task in all allocations of the batch, or all their tasks if `task` is NULL. */
-static void restart_task(struct cli *c, const struct restarting *r, struct turn *t, size_t n,
+static void restart_task(struct cli *c, const struct restart *r, struct slot *t, size_t n,
                          const char *task)
 {
     struct api_source *q = arena_array(c->arena, struct api_source, n);
-    struct turn **of = arena_array(c->arena, struct turn *, n);
+    struct slot **of = arena_array(c->arena, struct slot *, n);
     const char **errors = arena_array(c->arena, const char *, n);
     size_t k = 0;
     for (size_t i = 0; i < n; i++)
         if (!t[i].error && (!task || has_task(r, t[i].alloc, task))) {
             of[k] = &t[i];
-            q[k++] = restart_of(c, t[i].alloc, task, !task && flag_on(c, "all-tasks"));
+            q[k++] = restart_request(c, t[i].alloc, task, !task && flag_on(c, "all-tasks"));
         }
     fflush(stdout);
     (void)api_each(c, q, k, errors);
@@ -94,7 +94,7 @@ static void restart_task(struct cli *c, const struct restarting *r, struct turn 
         of[i]->error = errors[i];
 }
 
-static void restart_in_place(struct cli *c, const struct restarting *r, struct turn *t, size_t n)
+static void restart_in_place(struct cli *c, const struct restart *r, struct slot *t, size_t n)
 {
     if (!*r->tasks)
         restart_task(c, r, t, n, NULL);
@@ -103,8 +103,8 @@ static void restart_in_place(struct cli *c, const struct restarting *r, struct t
 }
 
 /* Returns whether an evaluation since `index` failed to place the group, and sets c->err if so. */
-static bool has_no_room(struct cli *c, const struct restarting *r, const char *group,
-                        uint64_t index)
+static bool placement_failed(struct cli *c, const struct restart *r, const char *group,
+                             uint64_t index)
 {
     struct objs evals;
     const char *path = arena_printf(c->arena, "/v1/job/%s/evaluations", url_escape(c, r->job->id));
@@ -122,8 +122,8 @@ static bool has_no_room(struct cli *c, const struct restarting *r, const char *g
 }
 
 /* Follows the replacements until one runs. */
-static int await_replacement(struct cli *c, const struct restarting *r,
-                             const struct alloc_stub *old, uint64_t stopped_at)
+static int await_replacement(struct cli *c, const struct restart *r, const struct alloc_stub *old,
+                             uint64_t stopped_at)
 {
     struct uuid id = old->id;
     uint64_t index = 0;
@@ -152,14 +152,14 @@ static int await_replacement(struct cli *c, const struct restarting *r,
             say("    %s: Allocation \"%s\" is \"complete\"", time_text(c, now_wall()),
                 id_short(c, &id));
             return 0;
-        } else if (has_no_room(c, r, old->task_group, stopped_at)) {
+        } else if (placement_failed(c, r, old->task_group, stopped_at)) {
             return -ENOSPC;
         }
         fflush(stdout);
     }
 }
 
-static void stop_one(struct cli *c, const struct restarting *r, struct turn *t)
+static void stop_alloc(struct cli *c, const struct restart *r, struct slot *t)
 {
     const struct alloc_stub *a = t->alloc;
     const char *path =
@@ -175,10 +175,10 @@ static void stop_one(struct cli *c, const struct restarting *r, struct turn *t)
 }
 
 /* Stops all allocations of the batch, and then waits for their replacements. */
-static void replace(struct cli *c, const struct restarting *r, struct turn *t, size_t n)
+static void reschedule_batch(struct cli *c, const struct restart *r, struct slot *t, size_t n)
 {
     for (size_t i = 0; i < n; i++)
-        stop_one(c, r, &t[i]);
+        stop_alloc(c, r, &t[i]);
     for (size_t i = 0; i < n; i++)
         if (!t[i].error && await_replacement(c, r, t[i].alloc, t[i].stopped_at))
             t[i].error = arena_strdup(c->arena, c->err.text);
@@ -186,12 +186,12 @@ static void replace(struct cli *c, const struct restarting *r, struct turn *t, s
 
 /* ---- batches ---- */
 
-static void restart_batch(struct cli *c, struct restarting *r, void *const *allocs, size_t n)
+static void restart_batch(struct cli *c, struct restart *r, void *const *allocs, size_t n)
 {
-    struct turn *t = arena_array(c->arena, struct turn, n);
+    struct slot *t = arena_array(c->arena, struct slot, n);
     for (size_t i = 0; i < n; i++)
         t[i].alloc = allocs[i];
-    (r->reschedule ? replace : restart_in_place)(c, r, t, n);
+    (r->reschedule ? reschedule_batch : restart_in_place)(c, r, t, n);
     for (size_t i = 0; i < n; i++) {
         if (!t[i].error)
             continue;
@@ -202,11 +202,11 @@ static void restart_batch(struct cli *c, struct restarting *r, void *const *allo
 }
 
 /* Prompts or waits between batches. Returns false if the restart must stop. */
-static bool goes_on(struct cli *c, struct restarting *r, bool failed)
+static bool should_continue(struct cli *c, struct restart *r, bool failed)
 {
     int unused_code;
     if (failed && r->stops_on_error) {
-        tell(c, "Stopping job restart due to error");
+        print_step(c, "Stopping job restart due to error");
         return false;
     }
     if (r->may_ask && (failed || r->ask_always)) {
@@ -220,32 +220,32 @@ static bool goes_on(struct cli *c, struct restarting *r, bool failed)
     }
     if (r->wait > 0) {
         struct timespec t = {r->wait / NSEC_SEC, r->wait % NSEC_SEC};
-        tell(c, arena_printf(c->arena, "Waiting %s before restarting the next batch",
-                             flag_text(c, "batch-wait")));
+        print_step(c, arena_printf(c->arena, "Waiting %s before restarting the next batch",
+                                   flag_text(c, "batch-wait")));
         nanosleep(&t, NULL);
     }
     return true;
 }
 
-static int restart_all(struct cli *c, struct restarting *r, const struct objs *allocs)
+static int restart_all(struct cli *c, struct restart *r, const struct objs *allocs)
 {
-    tell(c, arena_printf(c->arena, "Restarting %zu allocation%s", allocs->n,
-                         allocs->n == 1 ? "" : "s"));
+    print_step(c, arena_printf(c->arena, "Restarting %zu allocation%s", allocs->n,
+                               allocs->n == 1 ? "" : "s"));
     for (size_t i = 0; i < allocs->n;) {
         size_t errors = r->n_errors, end = MIN(allocs->n, i + r->batch);
         if (r->batch > 1)
-            tell(c, arena_printf(c->arena, "Restarting batch %zu of %zu allocations",
-                                 i / r->batch + 1, end - i));
+            print_step(c, arena_printf(c->arena, "Restarting batch %zu of %zu allocations",
+                                       i / r->batch + 1, end - i));
         restart_batch(c, r, allocs->items + i, end - i);
         i = end;
-        if (i < allocs->n && !goes_on(c, r, r->n_errors > errors))
+        if (i < allocs->n && !should_continue(c, r, r->n_errors > errors))
             return r->n_errors ? fail(c, "%s", r->errors + 1) : 0;
     }
     if (r->n_errors) {
-        tell(c, "Job restart finished with errors");
+        print_step(c, "Job restart finished with errors");
         return fail(c, "%s", r->errors + 1);
     }
-    tell(c, "Job restart finished");
+    print_step(c, "Job restart finished");
     say("\nJob restarted successfully!");
     return 0;
 }
@@ -265,10 +265,10 @@ static int read_batch(struct cli *c, const char *text, size_t n_allocs, size_t *
     return 0;
 }
 
-static int read_options(struct cli *c, struct restarting *r)
+static int read_options(struct cli *c, struct restart *r)
 {
     const char *wait = flag_text(c, "batch-wait"), *on_error = flag_text(c, "on-error");
-    *r = (struct restarting){
+    *r = (struct restart){
         .groups = flag_list(c, "group"),
         .tasks = flag_list(c, "task"),
         .reschedule = flag_on(c, "reschedule"),
@@ -296,13 +296,13 @@ static int read_options(struct cli *c, struct restarting *r)
     return 0;
 }
 
-static bool is_wanted(const struct restarting *r, const struct alloc_stub *a)
+static bool is_wanted(const struct restart *r, const struct alloc_stub *a)
 {
     bool has = !*r->tasks;
     for (const char **t = r->tasks; *t; t++)
         has |= has_task(r, a, *t);
     return has && a->client_status == ALLOC_RUNNING && a->desired_status == ALLOC_RUN &&
-           !has_failed_task(&a->task_states) && listed(r->groups, a->task_group);
+           !has_failed_task(&a->task_states) && is_selected(r->groups, a->task_group);
 }
 
 /* Waits for an active deployment, which would count restarted allocations as unhealthy. */
@@ -323,14 +323,14 @@ static int await_deployment(struct cli *c, const struct job *j)
             return fail(c, "Deployment \"%s\" is under way: %s", id_short(c, &d->id),
                         nonull(d->status_description));
         if (!index)
-            tell(c, arena_printf(c->arena, "Waiting for the end of deployment \"%s\"",
-                                 id_short(c, &d->id)));
+            print_step(c, arena_printf(c->arena, "Waiting for the end of deployment \"%s\"",
+                                       id_short(c, &d->id)));
     }
 }
 
 static int run_restart(struct cli *c)
 {
-    struct restarting r;
+    struct restart r;
     struct job *j;
     struct objs all, wanted = {0};
     const char *batch = flag_text(c, "batch-size");

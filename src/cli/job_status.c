@@ -238,7 +238,7 @@ int job_detail(struct cli *c, const char *prefix)
         return 0;
     flag_accept(c, "all-allocs"); /* A job that launches others has no allocations. */
     if (job_is_template(j))
-        return say_children(c, j);
+        return print_children(c, j);
     const char *path = arena_printf(c->arena, "/v1/job/%s", url_escape(c, j->id));
     if ((r = print_summary(c, path)))
         return r;

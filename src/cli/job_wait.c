@@ -83,8 +83,8 @@ static int8_t health_of(struct cli *c, struct wait *w, const struct job *j,
     return verdict_is_bad(verdict) ? 0 : TRI_UNSET;
 }
 
-static struct tally count(struct cli *c, struct wait *w, const struct job *j, struct objs allocs,
-                          bool has_next_step)
+static struct tally count_healthy(struct cli *c, struct wait *w, const struct job *j,
+                                  struct objs allocs, bool has_next_step)
 {
     struct tally t = {.is_open = has_next_step};
     OBJS_FOR (const struct task_group, g, j->task_groups) {
@@ -143,7 +143,7 @@ static int poll_once(struct cli *c, struct wait *w)
         return fail(c, "==> Cancelled because job is stopped");
     if (now->version != w->job->version || now->create_index != w->job->create_index)
         return fail(c, "==> Cancelled due to newer version of job");
-    const struct tally t = count(c, w, now, allocs, has_next_step);
+    const struct tally t = count_healthy(c, w, now, allocs, has_next_step);
     if (t.healthy != w->healthy) {
         say("    %lld/%lld healthy", (long long)t.healthy, (long long)t.wanted);
         fflush(stdout);

@@ -2,13 +2,13 @@
 /* Formats tables of jobs and allocations. */
 #include "cli/internal.h"
 
-struct places {
+struct sort_offsets {
     size_t id, index; /* Offsets of the ID and the create index in an object. */
 };
 
 static int by_index_cb(const void *pa, const void *pb, void *ctx)
 {
-    const struct places *at = ctx;
+    const struct sort_offsets *at = ctx;
     const char *a = *(const char *const *)pa, *b = *(const char *const *)pb;
     uint64_t ia, ib;
     memcpy(&ia, a + at->index, sizeof(ia));
@@ -20,7 +20,7 @@ static int by_index_cb(const void *pa, const void *pb, void *ctx)
 
 void sort_newest_first(struct objs *l, size_t id, size_t index)
 {
-    struct places at = {id, index};
+    struct sort_offsets at = {id, index};
     if (l->n > 1)
         qsort_r(l->items, l->n, sizeof(*l->items), by_index_cb, &at);
 }

@@ -51,7 +51,7 @@ static void open_url(struct cli *c, const char *url)
     fflush(to);
 }
 
-static int with_browser(struct cli *c, struct login_args *args, struct acl_token **ret)
+static int login_oidc(struct cli *c, struct login_args *args, struct acl_token **ret)
 {
     const char *address = flag_text(c, "oidc-callback-addr");
     struct auth_url_reply *where;
@@ -88,7 +88,7 @@ static int run_login(struct cli *c)
         return fail(c, "You need to provide a login token.");
     if (browser)
         flag_warn_ignored(c, "login-token", "with an OIDC auth method");
-    r = browser ? with_browser(c, &args, &t)
+    r = browser ? login_oidc(c, &args, &t)
                 : send_args(c, "/v1/acl/login", &login_args_schema, &args, &acl_token_schema,
                             (void **)&t);
     if (r || !t)

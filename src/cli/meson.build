@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 cli_lib = static_library(
   'cli',
-  'absent.c', 'acl_auth_method.c', 'acl_binding_rule.c', 'acl_policy.c', 'acl_role.c', 'acl_token.c', 'alloc_checks.c', 'alloc_exec.c', 'alloc_fs.c', 'alloc_status.c', 'alloc_verbs.c', 'callback.c', 'commands.c',
+  'unsupported.c', 'acl_auth_method.c', 'acl_binding_rule.c', 'acl_policy.c', 'acl_role.c', 'acl_token.c', 'alloc_checks.c', 'alloc_exec.c', 'alloc_fs.c', 'alloc_status.c', 'alloc_verbs.c', 'oidc_callback.c', 'commands.c',
   'complete.c', 'config_verbs.c', 'deployment.c', 'deployment_follow.c', 'deployment_verbs.c', 'drain_plan.c', 'drain_services.c', 'drain_text.c', 'drain_waits.c', 'eval_delete.c', 'eval_list.c', 'find.c', 'flags.c', 'fmt.c', 'gossip_verbs.c',
   'http.c', 'job_change.c', 'job_children.c', 'job_launch.c', 'job_plan.c', 'scaling_verbs.c',
   'job_restart.c', 'job_run.c', 'job_start.c', 'job_status.c', 'job_versions.c', 'job_wait.c', 'jobfile.c', 'lists.c', 'login.c',
-  'lookup.c', 'main.c', 'metrics.c', 'monitor.c', 'objects.c', 'named_verbs.c', 'no_answer.c', 'node_drain.c',
+  'lookup.c', 'main.c', 'metrics.c', 'monitor.c', 'objects.c', 'named_verbs.c', 'connection_error.c', 'node_drain.c',
   'node_identity.c', 'node_meta.c', 'node_orphans.c', 'node_status.c', 'node_verbs.c', 'operator_debug.c', 'service_status.c', 'service_verbs.c', 'operator_metrics.c',
-  'operator_verbs.c', 'other_verbs.c', 'out.c', 'terminal.c', 'pages.c', 'plan_diff.c', 'proxy.c', 'quota_verbs.c', 'raft_verbs.c',
+  'operator_verbs.c', 'other_verbs.c', 'out.c', 'terminal.c', 'pagination.c', 'plan_diff.c', 'proxy.c', 'quota_verbs.c', 'raft_verbs.c',
   'root_key_verbs.c', 'snapshot_verbs.c', 'spec.c', 'system_verbs.c', 'tls_verbs.c', 'var.c', 'var_lock.c', 'var_put.c', 'var_verbs.c', 'volume_claim.c', 'volume_snapshot.c', 'volume_spec.c', 'volume_status.c', 'volume_verbs.c', 'watch.c', 'web.c', 'websocket.c',
   'client_state.c', 'dump.c', 'monitor_export.c', 'raft_dump.c', 'stored_files.c',
   'integration.c', 'setup_consul.c', 'setup_vault.c', 'setup_vault_check.c',

@@ -98,8 +98,8 @@ static int follow_allocs(struct following *f)
         report_alloc(f, a);
         left += !stays && !alloc_client_terminal(a);
     }
-    drained_services_note(&f->services, &allocs, f->last.started_at);
-    tell_waits(f, drain_waits(c, &allocs, f->last.started_at ? &f->last : NULL));
+    drained_services_record(&f->services, &allocs, f->last.started_at);
+    tell_waits(f, drain_wait_reasons(c, &allocs, f->last.started_at ? &f->last : NULL));
     f->stopped = left == 0;
     return f->stopped
                ? tell(f, "[green]",
@@ -126,12 +126,12 @@ static bool has_drained(const struct following *f, const struct node *n)
 /* Checks the services whose verdict is still open. The texts of the final verdicts are allocated in
  * f->services.arena. */
 static int check_services(struct following *f, const struct node *n, nsec_t waited,
-                          struct service_verdict *verdicts, bool *ret_is_final)
+                          struct service_report *verdicts, bool *ret_is_final)
 {
     *ret_is_final = true;
     for (size_t i = 0; i < f->services.all.n; i++) {
         const struct drained_service *s = &f->services.all.items[i];
-        struct service_verdict *v = &verdicts[i];
+        struct service_report *v = &verdicts[i];
         if (v->state != SERVICE_STARTING)
             continue;
         if (drained_service_check(f->c, n, s, waited, v))
@@ -156,9 +156,9 @@ static int report_services(struct following *f, const struct node *n, size_t *re
     if (api_get_list(c, &allocation_schema,
                      arena_printf(outer, "/v1/node/%s/allocations", UUID_Z(&n->id)), &allocs))
         return fail(c, "Error monitoring allocations: %s", c->err.text);
-    drained_services_note(&f->services, &allocs, n->last_drain ? n->last_drain->started_at : 0);
+    drained_services_record(&f->services, &allocs, n->last_drain ? n->last_drain->started_at : 0);
     const size_t count = f->services.all.n;
-    struct service_verdict *verdicts = arena_array(outer, struct service_verdict, count + 1);
+    struct service_report *verdicts = arena_array(outer, struct service_report, count + 1);
     for (size_t i = 0; i < count; i++)
         verdicts[i].state = SERVICE_STARTING;
     const nsec_t began = now_mono();
@@ -186,7 +186,7 @@ static int tell_end(struct following *f, const struct node *n)
     struct arena *a = f->c->arena;
     size_t down = 0;
     bool failed;
-    tell_waits(f, drain_left(f->c, n, &failed));
+    tell_waits(f, drain_leftovers(f->c, n, &failed));
     if (report_services(f, n, &down))
         return 1;
     const char *text = arena_printf(a, "Drain complete for node %s%s", f->id,
@@ -195,7 +195,7 @@ static int tell_end(struct following *f, const struct node *n)
         text = arena_printf(a, "%s, %s %zu %s down", text, failed ? "and" : "but", down,
                             down == 1 ? "service is" : "services are");
     tell(f, failed || down ? "[red]" : "[green]", text);
-    return failed ? 1 : down ? DRAIN_EXIT_NO_PLACE : 0;
+    return failed ? 1 : down ? DRAIN_EXIT_UNPLACED : 0;
 }
 
 /* *ret_over: the drain is. */
@@ -238,7 +238,7 @@ static int follow_node(struct following *f, bool *ret_over)
     f->has_metadata = n->last_drain;
     f->began = n->last_drain ? n->last_drain->started_at : 0;
     if (f->stopped)
-        tell_waits(f, drain_moves(c, f->id));
+        tell_waits(f, drain_migrations(c, f->id));
     return 0;
 }
 
@@ -284,10 +284,10 @@ static int report_last_drain(struct cli *c, const struct node *n)
         n->eligibility == NODE_ELIGIBLE)
         return 0;
     bool failed;
-    tell_waits(&f, drain_left(c, n, &failed));
+    tell_waits(&f, drain_leftovers(c, n, &failed));
     int r = report_services(&f, n, &down);
     following_clear(&f);
-    return r ? r : failed ? 1 : down ? DRAIN_EXIT_NO_PLACE : 0;
+    return r ? r : failed ? 1 : down ? DRAIN_EXIT_UNPLACED : 0;
 }
 
 /* --- the command --- */

@@ -5,7 +5,7 @@
 #include "cli/verbs.h"
 #include "rpc/messages_access.h"
 
-static const char *of_node(struct cli *c, const char *path, const struct node *n)
+static const char *with_node_id(struct cli *c, const char *path, const struct node *n)
 {
     return arena_printf(c->arena, "%s?node_id=%s", path, UUID_Z(&n->id));
 }
@@ -36,7 +36,7 @@ static int run_get(struct cli *c)
     int r = find_node(c, c->args[0], &n);
     if (r)
         return r;
-    if (api_value(c, of_node(c, "/v1/client/identity", n), &reply))
+    if (api_value(c, with_node_id(c, "/v1/client/identity", n), &reply))
         return fail_api(c, "requesting node identity");
     const struct val *claims = val_get(reply, str_of("Claims"));
     if (!claims || claims->type != VAL_MAP)
@@ -51,7 +51,7 @@ static int run_renew(struct cli *c)
     int r = find_node(c, c->args[0], &n);
     if (r)
         return r;
-    return api_send(c, "POST", of_node(c, "/v1/client/identity/renew", n), NULL, NULL, NULL)
+    return api_send(c, "POST", with_node_id(c, "/v1/client/identity/renew", n), NULL, NULL, NULL)
                ? fail_api(c, "requesting node identity renewal")
                : 0;
 }

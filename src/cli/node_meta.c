@@ -14,7 +14,7 @@ static int query_of_node(struct cli *c, const char **ret)
     return r;
 }
 
-static void show(struct cli *c, const char *title, const struct val *meta)
+static void print_meta(struct cli *c, const char *title, const struct val *meta)
 {
     struct table t = {{0}};
     say("%s", colorize(c, title));
@@ -38,9 +38,9 @@ static int run_read(struct cli *c)
         say("%s", print_val(c, v));
         return 0;
     }
-    show(c, "[bold]All Meta[reset]", val_get(v, str_of("Meta")));
-    show(c, "\n[bold]Dynamic Meta[reset]", val_get(v, str_of("Dynamic")));
-    show(c, "\n[bold]Static Meta[reset]", val_get(v, str_of("Static")));
+    print_meta(c, "[bold]All Meta[reset]", val_get(v, str_of("Meta")));
+    print_meta(c, "\n[bold]Dynamic Meta[reset]", val_get(v, str_of("Dynamic")));
+    print_meta(c, "\n[bold]Static Meta[reset]", val_get(v, str_of("Static")));
     return 0;
 }
 

@@ -2,7 +2,7 @@
 /* Implements `node stop-orphans`. */
 #include "cli/verbs.h"
 
-static int stop_on(struct cli *c, const struct uuid *id, const char *name)
+static int stop_orphans(struct cli *c, const struct uuid *id, const char *name)
 {
     struct orphans_reply *reply;
     const char *path = arena_printf(c->arena, "/v1/client/orphans/stop?node_id=%s", UUID_Z(id));
@@ -13,7 +13,7 @@ static int stop_on(struct cli *c, const struct uuid *id, const char *name)
 }
 
 /* Nomad's agents keep no orphans, and do not know the request. */
-static int stop_on_all(struct cli *c)
+static int stop_all_orphans(struct cli *c)
 {
     struct objs nodes;
     int r = 0;
@@ -23,7 +23,7 @@ static int stop_on_all(struct cli *c)
         return fail(c, "No node has registered with the servers yet");
     OBJS_FOR (const struct node_stub, n, nodes)
         if (!isempty(n->release))
-            r |= stop_on(c, &n->id, n->name);
+            r |= stop_orphans(c, &n->id, n->name);
     return r;
 }
 
@@ -33,9 +33,9 @@ static int run_stop(struct cli *c)
     if (flag_on(c, "all") == (c->n_args > 0))
         return fail(c, "Either a node or -all must be given");
     if (!c->n_args)
-        return stop_on_all(c);
+        return stop_all_orphans(c);
     int r = find_node(c, c->args[0], &n);
-    return r ? r : stop_on(c, &n->id, n->name);
+    return r ? r : stop_orphans(c, &n->id, n->name);
 }
 
 static const struct flag_def stop_flags[] = {

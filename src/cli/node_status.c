@@ -428,7 +428,7 @@ int node_detail(struct cli *c, const char *prefix)
         print_basic(c, n, NULL);
     else
         print_long(c, n, &allocs);
-    struct strs waits = n->drain ? drain_waits(c, &allocs, n->drain) : (struct strs){0};
+    struct strs waits = n->drain ? drain_wait_reasons(c, &allocs, n->drain) : (struct strs){0};
     if (waits.n)
         title(c, "Drain Waits");
     for (size_t i = 0; i < waits.n; i++)

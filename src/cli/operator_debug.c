@@ -50,7 +50,7 @@ static void write_entry(const struct capture *k, const char *path, struct str te
     archive_entry_free(e);
 }
 
-static void put(struct capture *k, const char *path, struct str text)
+static void save_file(struct capture *k, const char *path, struct str text)
 {
     const char *whole = arena_printf(k->c->arena, "%s/%s", k->name, path);
     buf_printf(&k->index, "%s\"%s\"", k->index.n ? "," : "", path);
@@ -61,27 +61,27 @@ static void put(struct capture *k, const char *path, struct str text)
 }
 
 /* Saves the response to a GET request, or the error message if the request fails. */
-static void take(struct capture *k, const char *path, const char *url)
+static void save_url(struct capture *k, const char *path, const char *url)
 {
     struct answer a = api_call(k->c, "GET", url, NULL);
-    put(k, path, a.status == 200 ? buf_str(&a.body) : str_of(k->c->err.text));
+    save_file(k, path, a.status == 200 ? buf_str(&a.body) : str_of(k->c->err.text));
     buf_free(&a.body);
 }
 
 static const struct {
     const char *file, *url;
-} of_cluster[] = {{"members.json", "/v1/agent/members"}, {"leader.json", "/v1/status/leader"},
-                  {"agent-self.json", "/v1/agent/self"}, {"agent-host.json", "/v1/agent/host"},
-                  {"namespaces.json", "/v1/namespaces"}, {"regions.json", "/v1/regions"}},
-  of_interval[] = {{"jobs.json", "/v1/jobs?namespace=*"},
-                   {"deployments.json", "/v1/deployments?namespace=*"},
-                   {"evaluations.json", "/v1/evaluations?namespace=*"},
-                   {"allocations.json", "/v1/allocations?namespace=*"},
-                   {"nodes.json", "/v1/nodes"},
-                   {"metrics.json", "/v1/metrics"},
-                   {"operator-raft.json", "/v1/operator/raft/configuration"},
-                   {"operator-scheduler.json", "/v1/operator/scheduler/configuration"},
-                   {"operator-autopilot-health.json", "/v1/operator/autopilot/health"}};
+} cluster_files[] = {{"members.json", "/v1/agent/members"}, {"leader.json", "/v1/status/leader"},
+                     {"agent-self.json", "/v1/agent/self"}, {"agent-host.json", "/v1/agent/host"},
+                     {"namespaces.json", "/v1/namespaces"}, {"regions.json", "/v1/regions"}},
+  interval_files[] = {{"jobs.json", "/v1/jobs?namespace=*"},
+                      {"deployments.json", "/v1/deployments?namespace=*"},
+                      {"evaluations.json", "/v1/evaluations?namespace=*"},
+                      {"allocations.json", "/v1/allocations?namespace=*"},
+                      {"nodes.json", "/v1/nodes"},
+                      {"metrics.json", "/v1/metrics"},
+                      {"operator-raft.json", "/v1/operator/raft/configuration"},
+                      {"operator-scheduler.json", "/v1/operator/scheduler/configuration"},
+                      {"operator-autopilot-health.json", "/v1/operator/autopilot/health"}};
 
 /* ---- log streaming, on a separate thread ---- */
 
@@ -103,7 +103,7 @@ static bool keep(void *ctx, const char *p, size_t n)
     return true;
 }
 
-static void *listen_to_all(void *arg)
+static void *stream_logs(void *arg)
 {
     struct monitors *m = arg;
     struct api_source *from = arena_array(m->c.arena, struct api_source, m->all.n);
@@ -179,8 +179,8 @@ static int choose_nodes(struct capture *k, struct monitors *m, const char *level
             (class && !streq(class, n->node_class)) || n->status != NODE_READY)
             continue;
         add_monitor(m, level, "client", id);
-        take(k, arena_printf(k->c->arena, "client/%s/stats.json", id),
-             arena_printf(k->c->arena, "/v1/client/stats?node_id=%s", id));
+        save_url(k, arena_printf(k->c->arena, "client/%s/stats.json", id),
+                 arena_printf(k->c->arena, "/v1/client/stats?node_id=%s", id));
         left--;
     }
     return 0;
@@ -194,9 +194,9 @@ static void capture_intervals(struct capture *k)
     for (unsigned n = 0; n == 0 || now_mono() < end; n++) {
         nsec_t next = MIN(now_mono() + k->interval, end);
         say("    Capture interval %04u", n);
-        for (size_t i = 0; i < ARRAY_LEN(of_interval); i++)
-            take(k, arena_printf(k->c->arena, "nomad/%04u/%s", n, of_interval[i].file),
-                 of_interval[i].url);
+        for (size_t i = 0; i < ARRAY_LEN(interval_files); i++)
+            save_url(k, arena_printf(k->c->arena, "nomad/%04u/%s", n, interval_files[i].file),
+                     interval_files[i].url);
         nsec_t left = next - now_mono();
         if (left > 0)
             nanosleep(&(struct timespec){left / NSEC_SEC, left % NSEC_SEC}, NULL);
@@ -215,10 +215,10 @@ static void capture_past_log(struct capture *k, const struct log_source *s)
         fail(c, "Warning: %s is incomplete: %s", path, why);
         buf_printf(&text, "\nThe export failed: %s\n", why);
     }
-    put(k, path, buf_str(&text));
+    save_file(k, path, buf_str(&text));
 }
 
-static int capture(struct capture *k)
+static int capture_all(struct capture *k)
 {
     const char *level = flag_text(k->c, "log-level");
     struct monitors m = {.c = *k->c};
@@ -229,12 +229,13 @@ static int capture(struct capture *k)
     int r = choose_servers(k, &m, level);
     if (r == 0)
         r = choose_nodes(k, &m, level);
-    if (r == 0 && pthread_create(&m.thread, NULL, listen_to_all, &m) != 0)
+    if (r == 0 && pthread_create(&m.thread, NULL, stream_logs, &m) != 0)
         r = fail(k->c, "out of memory");
     if (r == 0) {
         say("Capturing cluster data...");
-        for (size_t i = 0; i < ARRAY_LEN(of_cluster); i++)
-            take(k, arena_printf(k->c->arena, "cluster/%s", of_cluster[i].file), of_cluster[i].url);
+        for (size_t i = 0; i < ARRAY_LEN(cluster_files); i++)
+            save_url(k, arena_printf(k->c->arena, "cluster/%s", cluster_files[i].file),
+                     cluster_files[i].url);
         for (size_t i = 0; k->export_query && i < m.all.n; i++)
             capture_past_log(k, &m.all.items[i]);
         capture_intervals(k);
@@ -242,7 +243,7 @@ static int capture(struct capture *k)
     }
     for (size_t i = 0; i < m.all.n; i++) {
         if (r == 0)
-            put(k, m.all.items[i].path, buf_str(&m.all.items[i].text));
+            save_file(k, m.all.items[i].path, buf_str(&m.all.items[i].text));
         buf_free(&m.all.items[i].text);
     }
     vec_free(&m.all);
@@ -304,10 +305,10 @@ static int run_debug(struct cli *c)
     if (r == 0 && !k.dir)
         r = open_archive(&k, file);
     if (r == 0)
-        r = capture(&k);
+        r = capture_all(&k);
     if (r == 0) {
         const char *index = arena_printf(c->arena, "[%s]\n", nonull(k.index.p));
-        put(&k, "index.json", str_of(index));
+        save_file(&k, "index.json", str_of(index));
     }
     if (k.tar && archive_write_free(k.tar) != ARCHIVE_OK && r == 0)
         r = fail(c, "Error creating archive: %s", file);

@@ -76,7 +76,7 @@ static bool ends_in(struct str name, struct str domain)
 
 /* Matches one entry of no_proxy: "*", an IP address or network, "x.org" (with its subdomains) or
  * ".x.org" (subdomains only). A port may follow. */
-static bool is_named(const struct host *h, struct str word)
+static bool matches_no_proxy(const struct host *h, struct str word)
 {
     if (str_eqz(word, "*"))
         return true;
@@ -94,7 +94,7 @@ static bool is_named(const struct host *h, struct str word)
     return *w.name.p == '.' || h->name.n == w.name.n || h->name.p[h->name.n - w.name.n - 1] == '.';
 }
 
-static const char *either(proxy_env_fn env, const char *upper, const char *lower)
+static const char *read_env(proxy_env_fn env, const char *upper, const char *lower)
 {
     const char *v = env(upper);
     return isempty(v) ? nonull(env(lower)) : v;
@@ -111,15 +111,15 @@ const char *proxy_for(const char *address, proxy_env_fn env)
         h.port = str_of(tls ? "443" : "80");
     if (is_loopback(&h))
         return "";
-    for (const char *p = either(env, "NO_PROXY", "no_proxy"); *p; p += *p == ',') {
+    for (const char *p = read_env(env, "NO_PROXY", "no_proxy"); *p; p += *p == ',') {
         p += strspn(p, " ");
         size_t n = strcspn(p, ","), end = n;
         while (end && p[end - 1] == ' ')
             end--;
-        if (end && is_named(&h, str_n(p, end)))
+        if (end && matches_no_proxy(&h, str_n(p, end)))
             return "";
         p += n;
     }
-    return tls ? either(env, "HTTPS_PROXY", "https_proxy")
-               : either(env, "HTTP_PROXY", "http_proxy");
+    return tls ? read_env(env, "HTTPS_PROXY", "https_proxy")
+               : read_env(env, "HTTP_PROXY", "http_proxy");
 }

@@ -5,19 +5,20 @@
 #include "cli/spec.h"
 
 /* Fetches the quota's usage in a region. Returns NULL with c->err set on failure. */
-static struct quota_usage *usage_in(struct cli *c, const struct quota *q, const char *region)
+static struct quota_usage *fetch_usage(struct cli *c, const struct quota *q, const char *region)
 {
     const char *path = arena_printf(c->arena, "/v1/quota/usage/%s", url_escape(c, q->name));
-    const char *home = c->region;
+    const char *own_region = c->region;
     struct quota_usage *u = NULL;
     c->region = region;
     int r = api_get(c, &quota_usage_schema, path, (void **)&u);
-    c->region = home;
+    c->region = own_region;
     return r ? NULL : u;
 }
 
 /* Returns the usage of a limit, or NULL if the region has a different version of the limit. */
-static const struct quota_limit *used_of(const struct quota_usage *u, const struct quota_limit *l)
+static const struct quota_limit *find_usage(const struct quota_usage *u,
+                                            const struct quota_limit *l)
 {
     cleanup_buf struct buf key = {0};
     base64_encode(&key, l->hash);
@@ -30,17 +31,17 @@ static const char *limit_text(struct cli *c, int64_t limit)
 }
 
 /* Formats "used / limit". `used` is INT_UNSET if it is unknown. */
-static const char *share_text(struct cli *c, int64_t used, int64_t limit)
+static const char *usage_text(struct cli *c, int64_t used, int64_t limit)
 {
     const char *n = used == INT_UNSET ? "-" : number(c, used);
     return arena_printf(c->arena, "%s / %s", n, limit_text(c, limit));
 }
 
-static const char *share(struct cli *c, const struct quota_limit *used,
-                         const struct quota_resources *limits, enum quota_dimension i)
+static const char *usage_cell(struct cli *c, const struct quota_limit *used,
+                              const struct quota_resources *limits, enum quota_dimension i)
 {
     int64_t n = used && used->region_limit ? used->region_limit->limit.of[i] : INT_UNSET;
-    return share_text(c, n, limits->limit.of[i]);
+    return usage_text(c, n, limits->limit.of[i]);
 }
 
 static void add_device_rows(struct cli *c, struct table *t, const struct quota_limit *l,
@@ -50,7 +51,7 @@ static void add_device_rows(struct cli *c, struct table *t, const struct quota_l
     for (size_t i = 0; r && i < r->devices.n; i++) {
         const struct requested_device *d = r->devices.items[i];
         const struct requested_device *n = u && i < u->devices.n ? u->devices.items[i] : NULL;
-        table_row(t, l->region, nonull(d->name), share_text(c, n ? n->count : INT_UNSET, d->count));
+        table_row(t, l->region, nonull(d->name), usage_text(c, n ? n->count : INT_UNSET, d->count));
     }
 }
 
@@ -70,7 +71,7 @@ static void print_volumes(struct cli *c, const struct quota *q, const struct obj
         const struct quota_limit *l = q->limits.items[i];
         int64_t limit = volumes_mb(l, 0);
         limited |= limit != 0 && limit != INT_UNSET;
-        table_row(&t, l->region, share_text(c, volumes_mb(used->items[i], INT_UNSET), limit));
+        table_row(&t, l->region, usage_text(c, volumes_mb(used->items[i], INT_UNSET), limit));
     }
     const char *text = table_format(c->arena, &t);
     if (limited)
@@ -95,18 +96,19 @@ static int print_limits(struct cli *c, const struct quota *q)
     table_head(&disk, "Region|Disk Usage");
     OBJS_FOR (const struct quota_limit, l, q->limits) {
         const struct quota_resources *r = l->region_limit ? l->region_limit : none;
-        const struct quota_usage *u = usage_in(c, q, l->region);
-        const struct quota_limit *used = used_of(u, l);
+        const struct quota_usage *u = fetch_usage(c, q, l->region);
+        const struct quota_limit *used = find_usage(u, l);
         if (!u)
             failures = arena_printf(c->arena, "%s\nRegion \"%s\" does not say what is used: %s",
                                     failures, l->region, c->err.text);
-        table_row(&t, l->region, share(c, used, r, QUOTA_CPU), share(c, used, r, QUOTA_CORES),
-                  share(c, used, r, QUOTA_MEMORY), share(c, used, r, QUOTA_MEMORY_MAX),
-                  share_text(c, used ? used->variables_limit : INT_UNSET, quota_variables_mb(l)));
+        table_row(&t, l->region, usage_cell(c, used, r, QUOTA_CPU),
+                  usage_cell(c, used, r, QUOTA_CORES), usage_cell(c, used, r, QUOTA_MEMORY),
+                  usage_cell(c, used, r, QUOTA_MEMORY_MAX),
+                  usage_text(c, used ? used->variables_limit : INT_UNSET, quota_variables_mb(l)));
         add_device_rows(c, &devices, l, used);
         if (objs_add(c->arena, &all_used, (void *)used) < 0)
             abort();
-        table_row(&disk, l->region, share(c, used, r, QUOTA_DISK));
+        table_row(&disk, l->region, usage_cell(c, used, r, QUOTA_DISK));
         limits_disk |= r->limit.of[QUOTA_DISK] != INT_UNSET && r->limit.of[QUOTA_DISK] != 0;
     }
     say("%s", table_format(c->arena, &t));
@@ -152,7 +154,7 @@ static void write_usages(struct cli *c, const struct quota *q, struct json_write
     jw_key(w, "Usages");
     jw_obj_begin(w);
     OBJS_FOR (const struct quota_limit, l, q->limits) {
-        const struct quota_usage *u = usage_in(c, q, l->region);
+        const struct quota_usage *u = fetch_usage(c, q, l->region);
         if (u) {
             jw_key(w, l->region);
             jw_obj(w, &quota_usage_schema, u);

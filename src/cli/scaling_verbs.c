@@ -55,7 +55,7 @@ const struct cli_command cmd_scaling_policy_list = {"scaling policy list",
                                                     0,
                                                     run_list};
 
-static void say_policy(struct cli *c, const struct scaling_view *p)
+static void print_policy(struct cli *c, const struct scaling_view *p)
 {
     struct table t = {{0}};
     table_row(&t, "ID", id_short(c, &p->id));
@@ -89,7 +89,7 @@ static int run_info(struct cli *c)
     if (flag_on(c, "json"))
         say("%s", print_json(c, &scaling_view_schema, p));
     else
-        say_policy(c, p);
+        print_policy(c, p);
     return 0;
 }
 

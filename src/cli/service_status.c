@@ -29,7 +29,7 @@ static bool add_outage(struct cli *c, struct objs *rows, struct outage_row row)
 }
 
 /* Allocations with the same outage share a row. */
-static void say_outages(struct cli *c, const struct objs *allocs)
+static void print_outages(struct cli *c, const struct objs *allocs)
 {
     struct objs rows = {0};
     size_t omitted = 0;
@@ -92,8 +92,8 @@ static bool is_known(const struct objs *found, const char *name)
 }
 
 /* Adds a row for each service that has no registration in `found`. */
-static void add_others(struct cli *c, struct table *t, const struct objs *services,
-                       const struct objs *found, const struct objs *allocs)
+static void add_unregistered(struct cli *c, struct table *t, const struct objs *services,
+                             const struct objs *found, const struct objs *allocs)
 {
     OBJS_FOR (const struct service, s, *services) {
         bool ours = streq(s->provider, "nomad");
@@ -103,12 +103,12 @@ static void add_others(struct cli *c, struct table *t, const struct objs *servic
     }
 }
 
-static void add_others_of(struct cli *c, struct table *t, const struct task_group *g,
-                          const struct objs *found, const struct objs *allocs)
+static void add_group_unregistered(struct cli *c, struct table *t, const struct task_group *g,
+                                   const struct objs *found, const struct objs *allocs)
 {
-    add_others(c, t, &g->services, found, allocs);
+    add_unregistered(c, t, &g->services, found, allocs);
     OBJS_FOR (const struct task, one, g->tasks)
-        add_others(c, t, &one->services, found, allocs);
+        add_unregistered(c, t, &one->services, found, allocs);
 }
 
 void say_alloc_services(struct cli *c, const struct allocation *a)
@@ -120,7 +120,7 @@ void say_alloc_services(struct cli *c, const struct allocation *a)
     struct alloc_stub stub = {
         .id = a->id, .client_status = a->client_status, .task_states = a->task_states};
     const struct objs allocs = {(void *[]){&stub}, 1};
-    say_outages(c, &allocs);
+    print_outages(c, &allocs);
     if (!g || !group_has_services(g) || alloc_client_terminal(a) ||
         api_get_list(c, &service_registration_schema, path, &found))
         return;
@@ -128,7 +128,7 @@ void say_alloc_services(struct cli *c, const struct allocation *a)
     OBJS_FOR (const struct service_registration, r, found)
         table_row(&t, r->name, service_address_text(c, r),
                   isempty(r->status) ? "registered" : r->status);
-    add_others_of(c, &t, g, &found, &allocs);
+    add_group_unregistered(c, &t, g, &found, &allocs);
     say("%s\n%s", colorize(c, "\n[bold]Services[reset]"), table_format(c->arena, &t));
 }
 
@@ -161,7 +161,7 @@ void say_job_services(struct cli *c, const struct job *j, const struct objs *all
     const char *path = arena_printf(c->arena, "/v1/job/%s/services", url_escape(c, j->id));
     OBJS_FOR (const struct task_group, g, j->task_groups)
         any |= group_has_services(g);
-    say_outages(c, allocs);
+    print_outages(c, allocs);
     if (!any || j->stop || api_get_list(c, &service_registration_schema, path, &found))
         return;
     if (found.n)
@@ -172,6 +172,6 @@ void say_job_services(struct cli *c, const struct job *j, const struct objs *all
         table_row(&t, r->name, count_text(c, &found, &i));
     }
     OBJS_FOR (const struct task_group, g, j->task_groups)
-        add_others_of(c, &t, g, &found, allocs);
+        add_group_unregistered(c, &t, g, &found, allocs);
     say("%s\n%s", colorize(c, "\n[bold]Services[reset]"), table_format(c->arena, &t));
 }

@@ -2,7 +2,7 @@
 /* Implements the `service` commands. */
 #include "cli/verbs.h"
 
-static bool everywhere(const struct cli *c)
+static bool all_namespaces(const struct cli *c)
 {
     return streq(c->ns, "*");
 }
@@ -21,11 +21,11 @@ static int by_text(const void *a, const void *b)
 static const char *list_text(struct cli *c, const struct objs *list)
 {
     struct table t = {{0}};
-    table_head(&t, everywhere(c) ? "Service Name|Namespace|Tags" : "Service Name|Tags");
+    table_head(&t, all_namespaces(c) ? "Service Name|Namespace|Tags" : "Service Name|Tags");
     OBJS_FOR (const struct namespace_services, of, *list)
         OBJS_FOR (const struct service_stub, s, of->services) {
             table_cells(&t, s->name);
-            if (everywhere(c))
+            if (all_namespaces(c))
                 table_cells(&t, of->ns);
             if (s->tags.n)
                 qsort(s->tags.items, s->tags.n, sizeof(*s->tags.items), by_text);
@@ -50,7 +50,7 @@ static int run_list(struct cli *c)
 }
 
 /* Finds a service by its exact name or a unique prefix. Returns the exit code. */
-static int find(struct cli *c, const char *prefix, const char **ret)
+static int find_service(struct cli *c, const char *prefix, const char **ret)
 {
     struct objs l;
     size_t begin = 0, same = 0;
@@ -115,7 +115,7 @@ static const char *info_text(struct cli *c, const struct objs *l)
     return table_format(c->arena, &t);
 }
 
-static void say_map(struct table *t, const char *name, const struct smap *m)
+static void add_map_rows(struct table *t, const char *name, const struct smap *m)
 {
     for (size_t i = 0; i < m->n; i++) {
         cleanup_buf struct buf key = {0};
@@ -124,7 +124,7 @@ static void say_map(struct table *t, const char *name, const struct smap *m)
     }
 }
 
-static void say_all(struct cli *c, const struct service_registration *r)
+static void print_registration(struct cli *c, const struct service_registration *r)
 {
     struct table t = {{0}};
     table_row(&t, "ID", r->id);
@@ -138,8 +138,8 @@ static void say_all(struct cli *c, const struct service_registration *r)
     table_row(&t, "Tags", tags_text(c, &r->tags));
     if (!isempty(r->status))
         table_row(&t, "Status", r->status);
-    say_map(&t, "Meta", &r->meta);
-    say_map(&t, "Address", &r->tagged_addresses);
+    add_map_rows(&t, "Meta", &r->meta);
+    add_map_rows(&t, "Address", &r->tagged_addresses);
     say("%s\n", kv_format(c->arena, &t));
 }
 
@@ -147,7 +147,7 @@ static int run_info(struct cli *c)
 {
     const char *name = NULL;
     struct objs l;
-    int r = find(c, c->args[0], &name);
+    int r = find_service(c, c->args[0], &name);
     if (r)
         return r;
     const char *path = arena_printf(c->arena, "/v1/service/%s", url_escape(c, name));
@@ -166,7 +166,7 @@ static int run_info(struct cli *c)
         say("%s", info_text(c, &l));
     else
         OBJS_FOR (const struct service_registration, one, l)
-            say_all(c, one);
+            print_registration(c, one);
     say_next_page(c);
     return 0;
 }

@@ -30,10 +30,10 @@ static int vault_configure(struct integration *s)
 
 static int vault_decode(struct cli *c, int status, struct str body, struct val *ret)
 {
-    struct vault_response answer;
-    int r = vault_response_parse(c->arena, status, body, &answer, &c->err);
+    struct vault_response response;
+    int r = vault_response_parse(c->arena, status, body, &response, &c->err);
     if (r == 0)
-        *ret = answer.data.type == VAL_NULL ? answer.all : answer.data;
+        *ret = response.data.type == VAL_NULL ? response.all : response.data;
     else if (r == -EACCES)
         err_wrap(&c->err, r, "VAULT_TOKEN was refused");
     else if (strstr(c->err.text, "error checking jwks URL"))

@@ -149,16 +149,16 @@ int var_send(struct cli *c, const char *method, const char *url, const struct va
     return r;
 }
 
-int var_conflict(struct cli *c, uint64_t index, const struct variable *there)
+int var_conflict(struct cli *c, uint64_t index, const struct variable *current)
 {
-    unsigned long long stored = there ? there->modify_index : 0;
-    if (there && !stored && there->lock)
-        return fail(c, "Variable \"%s\" is locked by somebody else", there->path);
+    unsigned long long stored = current ? current->modify_index : 0;
+    if (current && !stored && current->lock)
+        return fail(c, "Variable \"%s\" is locked by somebody else", current->path);
     fail(c, "%s", colorize(c, "\n[bold]Check-and-Set conflict[reset]\n"));
     fail(c, "    The check-index %llu does not match the server's, which is %llu.",
          (unsigned long long)index, stored);
     if (stored)
-        fail(c, "    The variable was last changed on %s.", time_text(c, there->modify_time));
+        fail(c, "    The variable was last changed on %s.", time_text(c, current->modify_time));
     return fail(c, "    To do it all the same, add -force or -check-index=%llu.\n", stored);
 }
 

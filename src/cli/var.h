@@ -27,7 +27,7 @@ const char *var_url(struct cli *c, const char *path, const char *query);
 int var_send(struct cli *c, const char *method, const char *url, const struct variable *v,
              struct variable **ret);
 /* Reports that `index` did not match the `current` variable, or that it is locked. Returns 1. */
-int var_conflict(struct cli *c, uint64_t index, const struct variable *there);
+int var_conflict(struct cli *c, uint64_t index, const struct variable *current);
 /* Parses -check-index and sets `*ret_given` if it is present. Returns 0, or 1 after printing an
  * error. */
 int var_check_index(struct cli *c, uint64_t *ret, bool *ret_given);

@@ -8,9 +8,9 @@
 
 #include "cli/var.h"
 
-#define NO_ANSWER_WAIT NSEC_SEC
+#define RETRY_DELAY NSEC_SEC
 
-struct holding {
+struct lock_state {
     struct cli *c;
     struct variable *v; /* Includes the lock once it is acquired. */
     nsec_t ttl, renewed;
@@ -19,13 +19,13 @@ struct holding {
 
 static volatile sig_atomic_t child;
 
-static void pass_on(int signal)
+static void forward_signal(int signal)
 {
     if (child > 0)
         (void)kill(child, signal);
 }
 
-static void explain(struct cli *c, const char *what)
+static void log_verbose(struct cli *c, const char *what)
 {
     if (flag_on(c, "verbose"))
         fprintf(stderr, "%s\n", what);
@@ -39,7 +39,7 @@ static void pause_for(nsec_t t)
 /* --- the lock --- */
 
 /* Returns the result of var_send(), which is 409 if another process holds the lock. */
-static int acquire(struct holding *h)
+static int acquire_lock(struct lock_state *h)
 {
     struct variable *out;
     int r = var_send(h->c, "PUT", var_url(h->c, h->v->path, "?lock-acquire"), h->v, &out);
@@ -53,24 +53,24 @@ static int acquire(struct holding *h)
     return 0;
 }
 
-static int wait_for_lock(struct holding *h)
+static int wait_for_lock(struct lock_state *h)
 {
     struct cli *c = h->c;
     nsec_t wait = h->v->lock->ttl / 10 * 11;
     const char *backoff = flag_text(c, "backoff");
     if (!isempty(backoff) && (duration_parse(str_of(backoff), &wait) < 0 || wait <= 0))
         return fail(c, "-backoff wants a duration such as 10s, found \"%s\"", backoff);
-    explain(c, "Attempting to acquire lock");
-    for (int r; (r = acquire(h));) {
+    log_verbose(c, "Attempting to acquire lock");
+    for (int r; (r = acquire_lock(h));) {
         if (r != 409 && (r >= 0 && r < 500))
             return fail(c, "Lock error: %s", c->err.text);
         if (r != 409 && h->failures++ >= h->max_failures)
             return fail(c, "Lock error: %s", c->err.text);
         if (r == 409 && flag_on(c, "early-return")) {
-            explain(c, "The lock is held by somebody else");
+            log_verbose(c, "The lock is held by somebody else");
             return -1;
         }
-        pause_for(r == 409 ? wait : NO_ANSWER_WAIT);
+        pause_for(r == 409 ? wait : RETRY_DELAY);
     }
     h->failures = 0;
     return 0;
@@ -78,7 +78,7 @@ static int wait_for_lock(struct holding *h)
 
 /* Returns false if the lock is lost. Server errors are tolerated until the TTL or the retries run
  * out. */
-static bool renew(struct holding *h)
+static bool renew_lock(struct lock_state *h)
 {
     struct variable *out;
     int r = var_send(h->c, "PUT", var_url(h->c, h->v->path, "?lock-renew"), h->v, &out);
@@ -91,17 +91,17 @@ static bool renew(struct holding *h)
            now_mono() - h->renewed < h->ttl;
 }
 
-static int release(struct holding *h)
+static int release_lock(struct lock_state *h)
 {
     struct variable *out, bare = {.path = h->v->path, .ns = h->v->ns, .lock = h->v->lock};
-    explain(h->c, "Releasing the lock");
+    log_verbose(h->c, "Releasing the lock");
     int r = var_send(h->c, "PUT", var_url(h->c, h->v->path, "?lock-release"), &bare, &out);
     return r ? fail(h->c, "Lock error: lock release: %s", h->c->err.text) : 0;
 }
 
 /* --- the child process --- */
 
-static pid_t start(struct cli *c, const char **args)
+static pid_t start_child(struct cli *c, const char **args)
 {
     const char *text = args[0], *shell = getenv("SHELL");
     bool with_shell = !flag_text(c, "shell") || flag_on(c, "shell");
@@ -120,18 +120,18 @@ static pid_t start(struct cli *c, const char **args)
 }
 
 /* Renews the lock until the child exits, and terminates the child if the lock is lost. */
-static int watch(struct holding *h, pid_t pid)
+static int supervise_child(struct lock_state *h, pid_t pid)
 {
     cleanup_fd int fd = pidfd_open(pid, 0);
     struct pollfd end = {.fd = fd, .events = POLLIN};
     bool held = true;
     int status = 0;
-    while (poll(&end, 1, (int)((h->failures ? NO_ANSWER_WAIT : h->ttl / 2) / NSEC_MSEC)) <= 0) {
+    while (poll(&end, 1, (int)((h->failures ? RETRY_DELAY : h->ttl / 2) / NSEC_MSEC)) <= 0) {
         if (errno == EINTR && held && now_mono() - h->renewed < h->ttl / 2)
             continue;
         if (!held) {
             (void)kill(pid, SIGKILL);
-        } else if (!(held = renew(h))) {
+        } else if (!(held = renew_lock(h))) {
             fprintf(stderr, "Lock error: the lock was lost: %s\n", h->c->err.text);
             (void)kill(pid, SIGTERM);
             h->ttl = h->v->lock->delay; /* After the delay, another process may get the lock. */
@@ -139,7 +139,7 @@ static int watch(struct holding *h, pid_t pid)
     }
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
         ;
-    if (held && release(h))
+    if (held && release_lock(h))
         return 1;
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
         return held ? 0 : 1;
@@ -175,7 +175,7 @@ static int read_args(struct cli *c, struct variable **ret_v, int *ret)
 
 static int run_lock(struct cli *c)
 {
-    struct holding h = {.c = c, .max_failures = 5};
+    struct lock_state h = {.c = c, .max_failures = 5};
     const char *retries = flag_text(c, "max-retry");
     int first = 0;
     if (!isempty(retries) && parse_i64(str_of(retries), &h.max_failures) < 0)
@@ -191,15 +191,15 @@ static int run_lock(struct cli *c)
     int r = wait_for_lock(&h);
     if (r)
         return r < 0 ? 0 : r;
-    explain(c, "Variable locked");
-    signal(SIGINT, pass_on);
-    signal(SIGTERM, pass_on);
-    child = start(c, c->args + first);
+    log_verbose(c, "Variable locked");
+    signal(SIGINT, forward_signal);
+    signal(SIGTERM, forward_signal);
+    child = start_child(c, c->args + first);
     if (child < 0) {
-        (void)release(&h);
+        (void)release_lock(&h);
         return fail(c, "Lock error: %s", strerror(errno));
     }
-    return watch(&h, child);
+    return supervise_child(&h, child);
 }
 
 static const struct flag_def lock_flags[] = {

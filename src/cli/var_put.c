@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "cli/var.h"
 
-static void explain(struct cli *c, const char *fmt, const char *what)
+static void log_verbose(struct cli *c, const char *fmt, const char *what)
 {
     if (flag_on(c, "verbose"))
         fprintf(stderr, fmt, what);
@@ -14,7 +14,7 @@ static void explain(struct cli *c, const char *fmt, const char *what)
 
 /* Resolves "text", "@file", "\@text" or "-" (standard input). Returns NULL after printing an
  * error. */
-static const char *value_of(struct cli *c, const char *text)
+static const char *read_value(struct cli *c, const char *text)
 {
     struct str s;
     if (text[0] == '\\' && text[1] == '@')
@@ -32,13 +32,13 @@ static void remove_item(struct cli *c, struct variable *v, const char *key)
 {
     for (size_t i = 0; i < v->items.n; i++)
         if (streq(v->items.items[i].key, key)) {
-            explain(c, "Removed item \"%s\"\n", key);
+            log_verbose(c, "Removed item \"%s\"\n", key);
             v->items.n--;
             memmove(&v->items.items[i], &v->items.items[i + 1],
                     (v->items.n - i) * sizeof(*v->items.items));
             return;
         }
-    explain(c, "Item \"%s\" does not exist, continuing...\n", key);
+    log_verbose(c, "Item \"%s\" does not exist, continuing...\n", key);
 }
 
 /* Warns about a key that templates can access only with the `index` function. */
@@ -64,7 +64,7 @@ static int set_item(struct cli *c, struct variable *v, const char *arg)
                     "key=value",
                     arg);
     const char *key = arena_strndup(c->arena, arg, (size_t)(eq - arg));
-    if (!(value = value_of(c, eq + 1)))
+    if (!(value = read_value(c, eq + 1)))
         return 1;
     if (!*value) {
         remove_item(c, v, key);
@@ -86,9 +86,9 @@ static bool is_file(const char *arg)
 }
 
 /* Converts "-" or "@file" to a path for read_spec(). */
-static const char *file_of(struct cli *c, const char *arg)
+static const char *spec_path(struct cli *c, const char *arg)
 {
-    explain(c, "Reading the variable's specification from %s\n", arg);
+    log_verbose(c, "Reading the variable's specification from %s\n", arg);
     return arg[0] == '@' ? arg + 1 : arg;
 }
 
@@ -100,7 +100,7 @@ static int read_args(struct cli *c, struct variable **ret)
     if (!is_file(c->args[i]) && !(path = var_path(c, c->args[i++])))
         return 1;
     if (i < c->n_args && is_file(c->args[i]))
-        file = file_of(c, c->args[i++]);
+        file = spec_path(c, c->args[i++]);
     if (var_read_spec(c, file, path, ret))
         return 1;
     for (; i < c->n_args; i++)
@@ -109,14 +109,14 @@ static int read_args(struct cli *c, struct variable **ret)
     return 0;
 }
 
-static int say_created(struct cli *c, const char *format, const struct variable *v)
+static int print_created(struct cli *c, const char *format, const struct variable *v)
 {
     const char *text = arena_printf(c->arena, "Created variable \"%s\" with modify index %llu",
                                     v->path, (unsigned long long)v->modify_index);
     if (streq(format, "none"))
         say("%s", text);
     else
-        explain(c, "%s\n", text);
+        log_verbose(c, "%s\n", text);
     return var_show(c, format, v);
 }
 
@@ -146,7 +146,7 @@ static int run_put(struct cli *c)
     if (r || !out)
         return fail(c, "Error creating variable: %s", c->err.text);
     web_page(c, "View variable details", "/variables/var/", out->path, out->ns);
-    return say_created(c, format, out);
+    return print_created(c, format, out);
 }
 
 static const struct flag_def put_flags[] = {

@@ -111,15 +111,15 @@ static int run_purge(struct cli *c)
 {
     uint64_t index = 0;
     bool checks;
-    struct variable *there;
+    struct variable *current;
     const char *path = var_check_index(c, &index, &checks) ? NULL : var_path(c, c->args[0]);
     if (!path)
         return 1;
     const char *query =
         checks ? arena_printf(c->arena, "?cas=%llu", (unsigned long long)index) : "";
-    int r = var_send(c, "DELETE", var_url(c, path, query), NULL, &there);
-    if (r == 409 && there)
-        return var_conflict(c, index, there);
+    int r = var_send(c, "DELETE", var_url(c, path, query), NULL, &current);
+    if (r == 409 && current)
+        return var_conflict(c, index, current);
     if (r)
         return fail(c, "Error purging variable: %s", c->err.text);
     say("Successfully purged variable \"%s\"!", path);

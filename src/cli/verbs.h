@@ -31,7 +31,7 @@ extern const struct cli_command cmd_acl_auth_method_create, cmd_acl_auth_method_
     cmd_acl_auth_method_info, cmd_acl_auth_method_list, cmd_acl_auth_method_update,
     cmd_acl_binding_rule_create, cmd_acl_binding_rule_delete, cmd_acl_binding_rule_info,
     cmd_acl_binding_rule_list, cmd_acl_binding_rule_update, cmd_login;
-/* callback.c: for a browser that comes back to this machine. */
+/* oidc_callback.c: for a browser that comes back to this machine. */
 struct callback;
 struct login_args;
 int callback_listen(struct cli *c, const char *address, struct callback **ret); /* -errno, c->err */

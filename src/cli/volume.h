@@ -7,9 +7,9 @@
 #include "rpc/messages_volume.h"
 
 /* Checks that `type` is empty or "host", the only supported volume type. */
-int volume_type(struct cli *c, const char *type);
+int volume_check_type(struct cli *c, const char *type);
 /* Returns the API path of a volume, followed by `suffix`, such as "/usage" or "". */
-const char *volume_path(struct cli *c, const struct uuid *id, const char *more);
+const char *volume_path(struct cli *c, const struct uuid *id, const char *suffix);
 /* Finds a volume by its ID, its name or a unique prefix, and sets c->ns to its namespace. */
 int volume_find(struct cli *c, const char *prefix, struct volume **ret);
 /* Returns a table with one row for each struct volume in the list. */

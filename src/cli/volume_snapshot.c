@@ -33,8 +33,8 @@ static int run_list(struct cli *c)
 }
 
 /* Sends a request for the volume and the snapshot that the command's two arguments name. */
-static int send_about(struct cli *c, const char *method, const char *what, const char *error,
-                      const char *done)
+static int snapshot_request(struct cli *c, const char *method, const char *what, const char *error,
+                            const char *done)
 {
     struct volume *v;
     int r = volume_find(c, c->args[0], &v);
@@ -49,17 +49,17 @@ static int send_about(struct cli *c, const char *method, const char *what, const
 
 static int run_create(struct cli *c)
 {
-    return send_about(c, "PUT", "snapshot", "snapshotting volume", "Created");
+    return snapshot_request(c, "PUT", "snapshot", "snapshotting volume", "Created");
 }
 
 static int run_delete(struct cli *c)
 {
-    return send_about(c, "DELETE", "snapshot", "deleting snapshot", "Deleted");
+    return snapshot_request(c, "DELETE", "snapshot", "deleting snapshot", "Deleted");
 }
 
 static int run_restore(struct cli *c)
 {
-    return send_about(c, "PUT", "restore", "restoring volume", "Restored");
+    return snapshot_request(c, "PUT", "restore", "restoring volume", "Restored");
 }
 
 static const struct flag_def flags[] = {

@@ -37,7 +37,7 @@ static const struct field spec_fields[] = {
 static SCHEMA(spec_schema, "HostVolume", spec_fields);
 #undef S
 
-static int find_place(struct cli *c, const struct spec *s, struct uuid *ret)
+static int resolve_node(struct cli *c, const struct spec *s, struct uuid *ret)
 {
     struct node *n;
     if (isempty(s->node_id) || uuid_parse(str_of(s->node_id), ret) == 0)
@@ -68,7 +68,7 @@ int volume_read_spec(struct cli *c, const char *path, struct volume **ret)
         return fail(c, "%s", c->err.text);
     if (r < 0)
         return fail(c, "Error decoding the volume definition: %s", c->err.text);
-    if (!isempty(s->type) && (r = volume_type(c, s->type)))
+    if (!isempty(s->type) && (r = volume_check_type(c, s->type)))
         return r;
     if (!isempty(s->id) && uuid_parse(str_of(s->id), &v->id) < 0)
         return fail(c,
@@ -87,7 +87,7 @@ int volume_read_spec(struct cli *c, const char *path, struct volume **ret)
     v->constraints = s->constraints;
     v->parameters = s->parameters;
     *ret = v;
-    return find_place(c, s, &v->node_id);
+    return resolve_node(c, s, &v->node_id);
 }
 
 const char volume_example_hcl[] =
@@ -141,7 +141,7 @@ const char volume_example_json[] = "{\n"
                                    "  ]\n"
                                    "}\n";
 
-int volume_type(struct cli *c, const char *type)
+int volume_check_type(struct cli *c, const char *type)
 {
     return check_type(type, &c->err) < 0 ? fail(c, "%s", c->err.text) : 0;
 }

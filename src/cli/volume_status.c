@@ -2,7 +2,7 @@
 /* Implements `volume status`. */
 #include "cli/volume.h"
 
-static int list(struct cli *c)
+static int list_volumes(struct cli *c)
 {
     struct objs l;
     const char *node = flag_text(c, "node"), *pool = flag_text(c, "node-pool");
@@ -71,7 +71,7 @@ static void add_basics(struct cli *c, struct table *t, const struct volume *v)
     table_row(t, "Host Path", v->host_path);
 }
 
-static void say_more(struct cli *c, struct volume_view *view)
+static void print_sections(struct cli *c, struct volume_view *view)
 {
     struct table caps = {{0}}, snaps = {{0}};
     table_head(&caps, "Access Mode|Attachment Mode");
@@ -88,7 +88,7 @@ static void say_more(struct cli *c, struct volume_view *view)
     say("%s\n%s", colorize(c, "\n[bold]Allocations[reset]"), alloc_table(c, &view->allocations));
 }
 
-static int detail(struct cli *c)
+static int print_volume(struct cli *c)
 {
     struct volume *v;
     struct volume_view *view;
@@ -109,14 +109,14 @@ static int detail(struct cli *c)
     add_basics(c, &t, &view->v);
     say("%s", kv_format(c->arena, &t));
     if (!flag_on(c, "short"))
-        say_more(c, view);
+        print_sections(c, view);
     return 0;
 }
 
 static int run_status(struct cli *c)
 {
-    int r = volume_type(c, flag_text(c, "type"));
-    return r ? r : c->n_args ? detail(c) : list(c);
+    int r = volume_check_type(c, flag_text(c, "type"));
+    return r ? r : c->n_args ? print_volume(c) : list_volumes(c);
 }
 
 static const struct flag_def status_flags[] = {

@@ -3,9 +3,9 @@
 #include "cli/objects.h"
 #include "cli/volume.h"
 
-const char *volume_path(struct cli *c, const struct uuid *id, const char *more)
+const char *volume_path(struct cli *c, const struct uuid *id, const char *suffix)
 {
-    return arena_printf(c->arena, "/v1/volume/host/%s%s", UUID_Z(id), more);
+    return arena_printf(c->arena, "/v1/volume/host/%s%s", UUID_Z(id), suffix);
 }
 
 const char *volume_table(struct cli *c, const struct objs *l)
@@ -47,16 +47,16 @@ int volume_find(struct cli *c, const char *prefix, struct volume **ret)
 static int read_volume(struct cli *c, struct volume **ret)
 {
     const char *id = flag_text(c, "id");
-    struct volume *there;
+    struct volume *existing;
     int r = volume_read_spec(c, c->args[0], ret);
     if (r)
         return r;
     c->ns = (*ret)->ns;
     if (isempty(id))
         return 0;
-    r = volume_find(c, id, &there);
+    r = volume_find(c, id, &existing);
     if (r == 0)
-        (*ret)->id = there->id;
+        (*ret)->id = existing->id;
     return r;
 }
 
@@ -82,14 +82,15 @@ static int send_volume(struct cli *c, const char *verb, const struct volume *v,
 }
 
 /* Waits until the node reports the volume as ready. */
-static int wait_for(struct cli *c, struct volume *v)
+static int wait_until_ready(struct cli *c, struct volume *v)
 {
     uint64_t index = 0;
     struct volume_view *now;
     say("==> %s: Monitoring volume \"%s\"...", time_text(c, now_wall()), id_short(c, &v->id));
     while (!streq(v->state, VOLUME_READY)) {
-        const char *more = arena_printf(c->arena, "?index=%llu&wait=5s", (unsigned long long)index);
-        if (api_get(c, &volume_view_schema, volume_path(c, &v->id, more), (void **)&now))
+        const char *suffix =
+            arena_printf(c->arena, "?index=%llu&wait=5s", (unsigned long long)index);
+        if (api_get(c, &volume_view_schema, volume_path(c, &v->id, suffix), (void **)&now))
             return fail_api(c, "querying host volume");
         if (!now || streq(now->v.state, VOLUME_UNAVAILABLE))
             return fail(c, "==> %s: Volume \"%s\" %s", time_text(c, now_wall()), v->name,
@@ -113,7 +114,7 @@ static int run_create(struct cli *c)
     v = reply->volume;
     bool waits = !flag_on(c, "detach") && !streq(v->state, VOLUME_READY);
     say("%sCreated host volume %s with ID %s", waits ? "==> " : "", v->name, UUID_Z(&v->id));
-    return waits ? wait_for(c, v) : 0;
+    return waits ? wait_until_ready(c, v) : 0;
 }
 
 static int run_register(struct cli *c)
@@ -169,7 +170,7 @@ static int run_init(struct cli *c)
 {
     bool json = flag_on(c, "json");
     const char *path = c->n_args ? c->args[0] : json ? "volume.json" : "volume.hcl";
-    int r = volume_type(c, flag_text(c, "type"));
+    int r = volume_check_type(c, flag_text(c, "type"));
     if (r == 0)
         r = write_example_file(c, path, json ? volume_example_json : volume_example_hcl, 0660);
     if (r == 0)
@@ -200,13 +201,13 @@ const struct cli_command cmd_volume_init = {"volume init",
 static int run_delete(struct cli *c)
 {
     struct volume *v;
-    int r = volume_type(c, flag_text(c, "type"));
+    int r = volume_check_type(c, flag_text(c, "type"));
     if (r == 0)
         r = volume_find(c, c->args[0], &v);
     if (r)
         return r;
-    const char *more = flag_on(c, "force") ? "?force=true" : "";
-    if (api_send(c, "DELETE", volume_path(c, &v->id, more), NULL, NULL, NULL))
+    const char *suffix = flag_on(c, "force") ? "?force=true" : "";
+    if (api_send(c, "DELETE", volume_path(c, &v->id, suffix), NULL, NULL, NULL))
         return fail_api(c, "deleting volume");
     say("Successfully deleted volume \"%s\"!", UUID_Z(&v->id));
     return 0;

@@ -8,7 +8,7 @@
 
 #include "cli/internal.h"
 
-struct watching {
+struct watch {
     struct cli *c;
     int (*show)(struct cli *c);
     struct buf shown;
@@ -17,7 +17,7 @@ struct watching {
 };
 
 /* Runs the `show` function and collects its standard output in `to`. */
-static int capture(struct watching *w, struct buf *to)
+static int capture_output(struct watch *w, struct buf *to)
 {
     struct cli c = *w->c; /* The original is in use by the streaming request. */
     cleanup_fd int file = memfd_create("output", MFD_CLOEXEC), out = dup(1);
@@ -37,10 +37,10 @@ static int capture(struct watching *w, struct buf *to)
     return code;
 }
 
-static void show_if_changed(struct watching *w)
+static void show_if_changed(struct watch *w)
 {
     struct buf text = {0};
-    w->code = capture(w, &text);
+    w->code = capture_output(w, &text);
     if (!w->listening)
         return;
     if (text.n && !str_eq(buf_str(&text), buf_str(&w->shown)))
@@ -52,9 +52,9 @@ static void show_if_changed(struct watching *w)
 
 /* Prints the output once the stream is open, so that no change is missed. The first event closes
  * the stream, because thousands may follow and their content is not needed. */
-static bool on_bytes(void *ctx, const char *p, size_t n)
+static bool stream_data_cb(void *ctx, const char *p, size_t n)
 {
-    struct watching *w = ctx;
+    struct watch *w = ctx;
     if (!w->listening) {
         w->listening = true;
         show_if_changed(w);
@@ -66,8 +66,8 @@ int watch_events(struct cli *c, const char *query, int (*show)(struct cli *c))
 {
     const char *path =
         arena_printf(c->arena, "/v1/event/stream?index=%lld&%s", (long long)INT64_MAX, query);
-    struct watching w = {.show = show};
-    bool away = false;
+    struct watch w = {.show = show};
+    bool offline = false;
     while (w.code == 0) {
         cleanup_arena struct arena *a = arena_new(0);
         struct cli round = *c;
@@ -75,17 +75,17 @@ int watch_events(struct cli *c, const char *query, int (*show)(struct cli *c))
         round.connect_to = NULL;
         w.c = &round;
         w.listening = false;
-        int r = api_stream(&round, path, on_bytes, &w);
+        int r = api_stream(&round, path, stream_data_cb, &w);
         w.c = NULL;
         curl_slist_free_all(round.connect_to);
         if (!w.listening && (!w.shown.n || r == 403))
             w.code = fail_api(&round, "following events");
-        else if (!w.listening && !away)
+        else if (!w.listening && !offline)
             fprintf(stderr, "No connection, trying again: %s\n", round.err.text);
-        away = !w.listening;
-        if (away)
+        offline = !w.listening;
+        if (offline)
             w.shown.n = MIN(w.shown.n, (size_t)1); /* Forces a redraw after reconnecting. */
-        usleep(away && !w.code ? 1000000 : 200000);
+        usleep(offline && !w.code ? 1000000 : 200000);
     }
     buf_free(&w.shown);
     return w.code;

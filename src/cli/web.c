@@ -19,7 +19,7 @@ static const char *path_escape(struct cli *c, const char *path)
     return arena_strndup(c->arena, b.n ? b.p : "", b.n);
 }
 
-static const char *below_address(struct cli *c, const char *path)
+static const char *agent_url(struct cli *c, const char *path)
 {
     size_t n = strlen(c->address);
     while (n > 0 && c->address[n - 1] == '/')
@@ -41,7 +41,7 @@ void web_show(struct cli *c)
 {
     if (!c->page)
         return;
-    const char *url = below_address(c, arena_printf(c->arena, "/ui%s", c->page));
+    const char *url = agent_url(c, arena_printf(c->arena, "/ui%s", c->page));
     c->page = NULL;
     if (!browser_open(url))
         fprintf(stderr, "Failed to open browser: xdg-open is not there\n");
@@ -59,7 +59,7 @@ static const struct {
     {"nodes", "Nodes", "/ui/clients/"},
 };
 
-static int several(struct cli *c, const char *id, const struct val *const *lists)
+static int fail_ambiguous(struct cli *c, const char *id, const struct val *const *lists)
 {
     fail(c, "Multiple matches found for id \"%s\"", id);
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
@@ -95,7 +95,7 @@ static int find_page(struct cli *c, const char *id, const char **ret)
     if (hits == 0)
         return fail(c, "Unable to resolve ID: \"%s\"", id);
     if (hits > 1)
-        return several(c, id, lists);
+        return fail_ambiguous(c, id, lists);
     bool with_ns = which == 0 && !isempty(c->ns);
     const char *full = lists[which]->list.items[0].s.p;
     *ret = path_escape(c, arena_printf(c->arena, "%s%s%s%s", kinds[which].path, full,
@@ -134,7 +134,7 @@ static int run_ui(struct cli *c)
         return 1;
     if (c->n_args && find_page(c, c->args[0], &path))
         return 1;
-    const char *page = below_address(c, path), *url = with_query(c, page, secret);
+    const char *page = agent_url(c, path), *url = with_query(c, page, secret);
     if (flag_on(c, "show-url")) {
         say("URL for web UI: %s", url);
         return 0;

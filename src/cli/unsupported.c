@@ -8,7 +8,7 @@
 /* An entry also covers all subcommands of its name. */
 static const struct {
     const char *name, *more;
-} absent[] = {
+} unsupported[] = {
     {"-autocomplete-install", "the package brings it; elsewhere: complete -C nomad nomad"},
     {"-autocomplete-uninstall", "complete -r nomad"},
     {"keyring", "it is `nomad operator gossip keyring`"},
@@ -24,7 +24,7 @@ static const struct {
 };
 
 /* Returns the number of words in `name` if `argv` starts with them, and otherwise 0. */
-static int words_of(const char *name, int argc, char **argv)
+static int match_words(const char *name, int argc, char **argv)
 {
     int n = 0;
     while (*name) {
@@ -40,10 +40,10 @@ static int words_of(const char *name, int argc, char **argv)
 bool command_is_absent(int argc, char **argv, int used, const char **ret_name,
                        const char **ret_more)
 {
-    for (size_t i = 0; i < ARRAY_LEN(absent); i++)
-        if (words_of(absent[i].name, argc, argv) > used) {
-            *ret_name = absent[i].name;
-            *ret_more = absent[i].more;
+    for (size_t i = 0; i < ARRAY_LEN(unsupported); i++)
+        if (match_words(unsupported[i].name, argc, argv) > used) {
+            *ret_name = unsupported[i].name;
+            *ret_more = unsupported[i].more;
             return true;
         }
     return false;

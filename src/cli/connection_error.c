@@ -7,7 +7,7 @@
 
 #include "cli/internal.h"
 
-static const char *no_connection(struct cli *c, CURL *h)
+static const char *explain_connect(struct cli *c, CURL *h)
 {
     long e = 0;
     curl_easy_getinfo(h, CURLINFO_OS_ERRNO, &e);
@@ -28,7 +28,7 @@ static const char *no_connection(struct cli *c, CURL *h)
 }
 
 /* Explains why the agent's certificate failed verification. */
-static const char *distrust(struct cli *c, CURL *h)
+static const char *explain_certificate(struct cli *c, CURL *h)
 {
     long why = X509_V_OK;
     curl_easy_getinfo(h, CURLINFO_SSL_VERIFYRESULT, &why);
@@ -60,7 +60,7 @@ static const char *distrust(struct cli *c, CURL *h)
 }
 
 /* Explains an aborted TLS connection, or returns NULL if the cause is unknown. */
-static const char *broken_tls(struct cli *c, CURLcode r)
+static const char *explain_tls(struct cli *c, CURLcode r)
 {
     static const char *const plain[] = {"wrong version number", "packet length too long",
                                         "record layer failure", "http request"};
@@ -77,21 +77,21 @@ static const char *broken_tls(struct cli *c, CURLcode r)
                : arena_printf(c->arena, "the agent refuses the certificate %s", c->tls.client_cert);
 }
 
-static const char *reason(struct cli *c, CURL *h, CURLcode r)
+static const char *explain_error(struct cli *c, CURL *h, CURLcode r)
 {
     bool tls = has_prefix(c->address, "https://");
     switch (r) {
     case CURLE_COULDNT_CONNECT:
-        return no_connection(c, h);
+        return explain_connect(c, h);
     case CURLE_PEER_FAILED_VERIFICATION:
-        return distrust(c, h);
+        return explain_certificate(c, h);
     case CURLE_SSL_CACERT_BADFILE:
         return arena_printf(c->arena, "cannot read the CA %s", nonull(c->tls.ca_cert));
     case CURLE_SSL_CONNECT_ERROR:
     case CURLE_GOT_NOTHING:
     case CURLE_RECV_ERROR:
     case CURLE_SEND_ERROR:
-        return tls ? broken_tls(c, r) : "the agent hung up; does it want https:// (NOMAD_ADDR)?";
+        return tls ? explain_tls(c, r) : "the agent hung up; does it want https:// (NOMAD_ADDR)?";
     default:
         return NULL;
     }
@@ -99,7 +99,7 @@ static const char *reason(struct cli *c, CURL *h, CURLcode r)
 
 int api_no_answer(struct cli *c, void *h, int r, const char *method, const char *path)
 {
-    const char *why = reason(c, h, (CURLcode)r);
+    const char *why = explain_error(c, h, (CURLcode)r);
     const char *curls = c->curl_error[0] ? c->curl_error : curl_easy_strerror((CURLcode)r);
     if (!why)
         return err_set(&c->err, -EIO, "%s \"%s%s\": %s", method, c->address, path, curls);

@@ -14,7 +14,7 @@
 #include "http/uri.h"
 #include "rpc/messages_login.h"
 
-enum { REQUEST_MAX = 16384, CLIENT_PATIENCE_MS = 5000 };
+enum { REQUEST_MAX = 16384, READ_TIMEOUT_MS = 5000 };
 
 struct callback {
     int fd;
@@ -91,7 +91,7 @@ static const char *read_head(struct cli *c, int fd)
     size_t n = 0;
     while (n < REQUEST_MAX - 1 && !strstr(text, "\r\n\r\n")) {
         struct pollfd p = {.fd = fd, .events = POLLIN};
-        if (poll(&p, 1, CLIENT_PATIENCE_MS) <= 0)
+        if (poll(&p, 1, READ_TIMEOUT_MS) <= 0)
             break;
         ssize_t got = read(fd, text + n, REQUEST_MAX - 1 - n);
         if (got <= 0)
@@ -101,7 +101,7 @@ static const char *read_head(struct cli *c, int fd)
     return text;
 }
 
-static void answer(int fd, const char *status, const char *text)
+static void send_response(int fd, const char *status, const char *text)
 {
     char all[1024];
     int n = snprintf(all, sizeof(all),
@@ -114,14 +114,14 @@ static void answer(int fd, const char *status, const char *text)
 
 /* Reads the provider's result from the query string. Returns false for an unrelated request, such
  * as one for the favicon. */
-static bool take(struct cli *c, int fd, struct login_args *args)
+static bool handle_redirect(struct cli *c, int fd, struct login_args *args)
 {
     static const char path[] = "GET /oidc/callback?";
     const char *head = read_head(c, fd);
     struct uri uri;
     if (!has_prefix(head, path) ||
         uri_parse(c->arena, str_n(head + 4, strcspn(head + 4, " \r\n")), &uri) < 0) {
-        answer(fd, "404 Not Found", "Not found");
+        send_response(fd, "404 Not Found", "Not found");
         return false;
     }
     args->state = uri_param(&uri, "state");
@@ -129,15 +129,17 @@ static bool take(struct cli *c, int fd, struct login_args *args)
     args->iss = uri_param(&uri, "iss");
     const char *error = uri_param(&uri, "error"), *more = uri_param(&uri, "error_description");
     if (!isempty(args->code)) {
-        answer(fd, "200 OK",
-               "<!doctype html><title>Nomad</title><p>You are signed in at your provider. Go on in "
-               "the terminal; this page may be closed.");
+        send_response(
+            fd, "200 OK",
+            "<!doctype html><title>Nomad</title><p>You are signed in at your provider. Go on in "
+            "the terminal; this page may be closed.");
         return true;
     }
     err_set(&c->err, -EACCES, "the provider says: %.200s%s%.500s",
             isempty(error) ? "nothing" : error, isempty(more) ? "" : ", ", nonull(more));
-    answer(fd, "200 OK",
-           "<!doctype html><title>Nomad</title><p>You are not signed in. The terminal says why.");
+    send_response(
+        fd, "200 OK",
+        "<!doctype html><title>Nomad</title><p>You are not signed in. The terminal says why.");
     return true;
 }
 
@@ -149,9 +151,9 @@ int callback_wait(struct cli *c, struct callback *cb, struct login_args *args)
             return err_errno(&c->err, -errno, "waiting for the browser");
         if (fd < 0)
             continue;
-        bool taken = take(c, fd, args);
+        bool handled = handle_redirect(c, fd, args);
         close(fd);
-        if (taken)
+        if (handled)
             return isempty(args->code) ? -EACCES : 0;
     }
 }
