@@ -16,13 +16,15 @@ static void put(FILE *f, const char *text)
 {
     bool start = true, bold = false;
     for (const char *p = nonull(text); *p; p++) {
-        if (start && (*p == '.' || *p == '\''))
+        if (start && *p == '.')
             fputs("\\&", f);
         start = *p == '\n';
         if (*p == '`')
             fputs((bold = !bold) ? "\\fB" : "\\fR", f);
         else if (*p == '\\')
             fputs("\\e", f);
+        else if (*p == '\'')
+            fputs("\\(aq", f);
         else if (*p == '-')
             fputs("\\-", f);
         else
@@ -30,28 +32,11 @@ static void put(FILE *f, const char *text)
     }
 }
 
-/* A command's own help: paragraphs at its margin of two blanks, what is indented further is shown
- * as it stands. */
-static void put_help(FILE *f, const char *text)
+static void put_example(FILE *f, const char *line)
 {
-    bool literal = false;
-    for (const char *p = text; *p;) {
-        size_t n = strcspn(p, "\n");
-        char line[512];
-        snprintf(line, sizeof(line), "%.*s", (int)n, p);
-        bool deep = has_prefix(line, "    ");
-        if (deep != literal && *line)
-            fputs((literal = deep) ? ".nf\n" : ".fi\n", f);
-        if (!*line)
-            fputs(literal ? "\n" : ".PP\n", f);
-        else {
-            put(f, line + (literal ? 0 : strspn(line, " ")));
-            fputc('\n', f);
-        }
-        p += n + (p[n] == '\n');
-    }
-    if (literal)
-        fputs(".fi\n", f);
+    fputs(".SH EXAMPLES\n.EX\n", f);
+    put(f, line);
+    fputs("\n.EE\n", f);
 }
 
 static FILE *page(const char *name, int section, const char *what)
@@ -126,28 +111,24 @@ static void command_page(const struct cli_command *c)
     fputs("\\fR [options] ", f);
     put(f, c->args);
     fputs("\n.SH DESCRIPTION\n", f);
-    if (isempty(c->help)) {
-        put(f, c->synopsis);
-        fputs(".\n", f);
-    } else {
-        put_help(f, c->help);
-    }
+    put(f, c->help);
+    fputc('\n', f);
     put_flags(f, "OPTIONS", c->flags);
+    put_example(f, c->example);
     put_flags(f, "GENERAL OPTIONS", global_flags);
     page_end(f, ".BR nomad (1),\n.BR nomad\\-job (5)");
 }
 
 static void agent_page(void)
 {
-    FILE *f = page("nomad-agent", 1, "Runs a Nomad agent");
-    fputs(".SH SYNOPSIS\n\\fBnomad agent\\fR [options]\n.SH DESCRIPTION\n"
-          "Runs a server, a client or both until it is stopped. Tasks are systemd units and keep "
-          "running\nwithout the agent, except with \\fB\\-dev\\fR. SIGHUP reloads the "
-          "configuration.\n.SH OPTIONS\n",
-          f);
+    FILE *f = page("nomad-agent", 1, "Run a server or client agent");
+    fputs(".SH SYNOPSIS\n\\fBnomad agent\\fR [options]\n.SH DESCRIPTION\n", f);
+    put(f, AGENT_HELP);
+    fputs("\n.SH OPTIONS\n", f);
     struct agent_flag flag;
     for (size_t i = 0; agent_flag_next(&i, &flag);)
         put_flag(f, flag.name, flag.arg, flag.text, flag.def);
+    put_example(f, AGENT_EXAMPLE);
     page_end(f, ".BR nomad (1),\n.BR nomad.hcl (5),\n.BR nomad\\-relay (8)");
 }
 
@@ -187,15 +168,15 @@ static void top_page(void)
     char name[128];
     FILE *f = page("nomad", 1, "cluster orchestrator for bare metal");
     fputs(".SH SYNOPSIS\n\\fBnomad\\fR \\fIcommand\\fR [options] [arguments]\n.SH DESCRIPTION\n"
-          "A job file describes what should run. Servers place it on nodes with enough room. The "
+          "A job file describes what should run. Servers place it on nodes with free capacity. The "
           "agents there\ndownload the programs and run them as systemd units.\n.SH COMMANDS\n",
           f);
-    fputs(".TP\n.BR nomad\\-agent (1)\nRuns a Nomad agent\n", f);
-    for (size_t i = 0; commands[i]; i++) {
+    fputs(".TP\n.BR nomad\\-agent (1)\nRun a server or client agent\n", f);
+    for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++) {
         fputs(".TP\n.BR ", f);
-        put(f, page_name(commands[i]->name, name));
+        put(f, page_name((*cmd)->name, name));
         fputs(" (1)\n", f);
-        put(f, commands[i]->synopsis);
+        put(f, (*cmd)->synopsis);
         fputc('\n', f);
     }
     put_flags(f, "GENERAL OPTIONS", global_flags);
@@ -216,8 +197,8 @@ int main(int argc, char **argv)
     date = argv[2];
     version = argv[3];
     mkdir(directory, 0755);
-    for (size_t i = 0; commands[i]; i++)
-        command_page(commands[i]);
+    for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++)
+        command_page(*cmd);
     top_page();
     agent_page();
     settings_page();

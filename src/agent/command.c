@@ -15,13 +15,11 @@
 static void print_usage(void)
 {
     cleanup_buf struct buf b = {0};
-    buf_addz(&b, "Usage: nomad agent [options]\n"
-                 "\n"
-                 "  Starts the Nomad agent and runs until an interrupt is received. The agent\n"
-                 "  may be a client, a server, or both. SIGHUP reads the configuration again.\n"
-                 "\n"
-                 "Options:\n\n");
+    buf_addz(&b, "Usage: nomad agent [options]\n\n  ");
+    usage_add_wrapped(&b, AGENT_HELP, 2);
+    buf_addz(&b, "\nOptions:\n");
     settings_usage(&b);
+    buf_addz(&b, "\nExample:\n  " AGENT_EXAMPLE "\n");
     fputs(nonull(b.p), stdout);
 }
 

@@ -110,23 +110,30 @@ static const char *type_name(const struct setting *s)
     }
 }
 
-static void add_wrapped(struct buf *out, const char *text, size_t indent, size_t width)
+void usage_add_wrapped(struct buf *out, const char *text, int indent)
 {
-    size_t col = 0;
+    int col = indent;
     for (const char *p = text; *p;) {
-        size_t n = strcspn(p, " ");
-        if (col + n + 1 > width || col == 0) {
-            buf_printf(out, "%s%*s", col ? "\n" : "", (int)indent, "");
-            col = 0;
-        } else {
-            buf_addc(out, ' ');
-            col++;
+        int n = (int)strcspn(p, " ");
+        if (col > indent && col + n >= USAGE_WIDTH) {
+            buf_printf(out, "\n%*s", indent, "");
+            col = indent;
         }
-        buf_add(out, p, n);
-        col += n;
+        buf_printf(out, "%s%.*s", col > indent ? " " : "", n, p);
+        col += n + (col > indent);
         p += n + strspn(p + n, " ");
     }
     buf_addc(out, '\n');
+}
+
+void usage_add_option(struct buf *out, const char *name, const char *arg, const char *text)
+{
+    enum { TEXT_COLUMN = 27 };
+    const size_t start = out->n;
+    buf_printf(out, "  -%s%s%s", name, arg ? "=" : "", nonull(arg));
+    const int gap = TEXT_COLUMN - (int)(out->n - start);
+    buf_printf(out, "%s%*s", gap < 2 ? "\n" : "", gap < 2 ? TEXT_COLUMN : gap, "");
+    usage_add_wrapped(out, text, TEXT_COLUMN);
 }
 
 bool agent_flag_next(size_t *i, struct agent_flag *ret)
@@ -134,7 +141,7 @@ bool agent_flag_next(size_t *i, struct agent_flag *ret)
     static const struct agent_flag no_settings[] = {
         {"dev", NULL,
          "Run a server and a client in one agent, with the state in memory and " DRIVERS_OF_DEV
-         " allowed. At the end everything it started is stopped and removed",
+         " allowed. On exit, all of its tasks are stopped and removed",
          ""},
         {"config", "<path>",
          "Configuration file, or directory whose *.hcl and *.json are read in lexical order. May "
@@ -158,11 +165,9 @@ void settings_usage(struct buf *out)
 {
     struct agent_flag f;
     for (size_t i = 0; agent_flag_next(&i, &f);) {
-        buf_printf(out, "  -%s%s%s\n", f.name, f.arg ? "=" : "", nonull(f.arg));
         cleanup_buf struct buf text = {0};
-        buf_printf(&text, *f.def ? "%s (default %s)." : "%s.", f.text, f.def);
-        add_wrapped(out, nonull(text.p), 4, 74);
-        buf_addc(out, '\n');
+        buf_printf(&text, *f.def ? "%s (default %s)" : "%s", f.text, f.def);
+        usage_add_option(out, f.name, f.arg, nonull(text.p));
     }
 }
 

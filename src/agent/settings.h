@@ -24,3 +24,15 @@ const struct setting *setting_by_flag(struct str flag); /* NULL: none has it */
 void settings_reference(struct buf *out);
 /* The options of `nomad agent -h`. */
 void settings_usage(struct buf *out);
+
+/* The following definitions format help text for `nomad agent` and for the other commands. */
+enum { USAGE_WIDTH = 79 };
+/* Appends a wrapped paragraph. The caller has already filled the first line up to `indent`. */
+void usage_add_wrapped(struct buf *out, const char *text, int indent);
+/* Appends an option and its description in two columns. `arg` is NULL for a boolean option. */
+void usage_add_option(struct buf *out, const char *name, const char *arg, const char *text);
+
+#define AGENT_HELP                                                                                 \
+    "Runs a server, a client or both until it is stopped. Tasks are systemd units and keep "       \
+    "running without the agent, except with -dev. SIGHUP reloads the configuration."
+#define AGENT_EXAMPLE "nomad agent -config=/etc/nomad.d"

@@ -160,70 +160,46 @@ static int run_update(struct cli *c)
 }
 
 #define CONTENT_FLAGS                                                                              \
-    {"type", FLAG_TEXT, "<type>", "\"OIDC\" (through a browser) or \"JWT\""},                      \
-        {"max-token-ttl", FLAG_TEXT, "<duration>", "How long its tokens are valid"},               \
-        {"token-locality", FLAG_TEXT, "<where>",                                                   \
-         "Its tokens are for this region (\"local\") or for all (\"global\")"},                    \
+    {"type", FLAG_TEXT, "<type>", "Type of the auth method: \"OIDC\" or \"JWT\""},                 \
+        {"max-token-ttl", FLAG_TEXT, "<duration>", "Lifetime of the tokens that it issues"},       \
+        {"token-locality", FLAG_TEXT, "<scope>",                                                   \
+         "Scope of the tokens: \"local\" (this region) or \"global\""},                            \
         {"token-name-format", FLAG_TEXT, "<format>",                                               \
-         "Names of its tokens; default \"${auth_method_type}-${auth_method_name}\""},              \
-        {"default", FLAG_BOOL, NULL, "`nomad login` takes it where no method is named"},           \
+         "Format of token names (default \"${auth_method_type}-${auth_method_name}\")"},           \
+        {"default", FLAG_BOOL, NULL, "Make this the default method of `nomad login`"},             \
         {"config", FLAG_TEXT, "<json>",                                                            \
-         "Its settings as JSON, or \"@\" and a file, or \"-\" for standard input"},                \
-        {"json", FLAG_BOOL, NULL, "As JSON"}, TEMPLATE_FLAG
+         "Configuration as JSON, @<file>, or \"-\" for standard input"},                           \
+        JSON_FLAGS
 
 static const struct flag_def create_flags[] = {
-    {"name", FLAG_TEXT, "<name>", "Its name, of at most 128 characters"}, CONTENT_FLAGS, {NULL}};
+    {"name", FLAG_TEXT, "<name>", "Unique name of at most 128 characters"}, CONTENT_FLAGS, {NULL}};
 static const struct flag_def update_flags[] = {CONTENT_FLAGS, {NULL}};
-static const struct flag_def list_flags[] = {
-    LIST_FLAGS,
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def json_flag[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def no_flags[] = {{NULL}};
 
-const struct cli_command cmd_acl_auth_method_create = {"acl auth-method create",
-                                                       "",
-                                                       "Create a new ACL auth method",
-                                                       NULL,
-                                                       create_flags,
-                                                       0,
-                                                       0,
-                                                       run_create};
-const struct cli_command cmd_acl_auth_method_delete = {
-    "acl auth-method delete",
-    "<name>",
-    "Delete an existing ACL auth method",
-    "Delete an auth method and its binding rules. Tokens that it has given stay valid.",
-    no_flags,
-    1,
-    1,
-    object_delete,
-    .view = &method_view};
-const struct cli_command cmd_acl_auth_method_info = {
-    "acl auth-method info",
-    "<name>",
-    "Fetch information on an existing ACL auth method",
-    NULL,
-    json_flag,
-    1,
-    1,
-    object_info,
-    .view = &method_view};
-const struct cli_command cmd_acl_auth_method_list = {
-    "acl auth-method list", "", "List ACL auth methods", NULL, list_flags, 0, 0, object_list,
-    .view = &method_view};
-const struct cli_command cmd_acl_auth_method_update = {
-    "acl auth-method update",
-    "<name>",
-    "Update an existing ACL auth method",
-    "Update an existing ACL auth method. A client secret that -config leaves out stays as it is.",
-    update_flags,
-    1,
-    1,
-    run_update};
+const struct cli_command acl_auth_method_commands[] = {
+    {"acl auth-method create", "", 0, 0, create_flags, run_create,
+     .synopsis = "Create an auth method",
+     .help = "Creates an auth method, which lets users log in with OIDC or a JWT. -name, -type, "
+             "-max-token-ttl, -token-locality and -config are required. Binding rules decide "
+             "which permissions its users get.",
+     .example = "nomad acl auth-method create -name=sso -type=OIDC -max-token-ttl=8h "
+                "-token-locality=local -config=@sso.json"},
+    {"acl auth-method delete", "<name>", 1, 1, NULL, object_delete, .view = &method_view,
+     .synopsis = "Delete an auth method",
+     .help = "Deletes an auth method and its binding rules. Tokens that it has issued remain "
+             "valid.",
+     .example = "nomad acl auth-method delete sso"},
+    {"acl auth-method info", "<name>", 1, 1, json_flags, object_info, .view = &method_view,
+     .synopsis = "Show an auth method",
+     .help = "Shows an auth method and its configuration, without secrets.",
+     .example = "nomad acl auth-method info sso"},
+    {"acl auth-method list", "", 0, 0, paged_json_flags, object_list, .view = &method_view,
+     .synopsis = "List auth methods",
+     .help = "Lists the auth methods with their types, and marks the default for `nomad login`.",
+     .example = "nomad acl auth-method list"},
+    {"acl auth-method update", "<name>", 1, 1, update_flags, run_update,
+     .synopsis = "Change an auth method",
+     .help = "Changes the given settings of an auth method. If -config omits the client secret, "
+             "the stored secret is kept.",
+     .example = "nomad acl auth-method update -max-token-ttl=1h sso"},
+    {NULL},
+};

@@ -81,70 +81,47 @@ static int run_update(struct cli *c)
 }
 
 #define CONTENT_FLAGS                                                                              \
-    {"description", FLAG_TEXT, "<text>", "What the rule is for"},                                  \
+    {"description", FLAG_TEXT, "<text>", "Description of the rule"},                               \
         {"selector", FLAG_TEXT, "<expression>",                                                    \
-         "Whom it is for, such as '\"ops\" in list.groups'; default everybody"},                   \
+         "Match only some users, such as '\"ops\" in list.groups' (default all)"},                 \
         {"bind-type", FLAG_TEXT, "<type>",                                                         \
-         "They get a \"role\", a \"policy\" or \"management\", which is everything"},              \
-        {"bind-name", FLAG_TEXT, "<name>", "Its name, such as \"team-${value.team}\""},            \
-        {"json", FLAG_BOOL, NULL, "As JSON"}, TEMPLATE_FLAG
+         "Type of grant: \"role\", \"policy\" or \"management\""},                                 \
+        {"bind-name", FLAG_TEXT, "<name>",                                                         \
+         "Role or policy to grant, such as \"team-${value.team}\""},                               \
+        JSON_FLAGS
 
 static const struct flag_def create_flags[] = {
-    {"auth-method", FLAG_TEXT, "<name>", "The auth method that they sign in with"},
+    {"auth-method", FLAG_TEXT, "<name>", "Auth method that the rule applies to"},
     CONTENT_FLAGS,
     {NULL}};
 static const struct flag_def update_flags[] = {
-    {"no-merge", FLAG_BOOL, NULL, "Replace all of it but its ID and auth method"},
+    {"no-merge", FLAG_BOOL, NULL, "Replace all fields except the ID and the auth method"},
     CONTENT_FLAGS,
     {NULL}};
-static const struct flag_def list_flags[] = {
-    LIST_FLAGS,
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def json_flag[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def no_flags[] = {{NULL}};
 
-const struct cli_command cmd_acl_binding_rule_create = {"acl binding-rule create",
-                                                        "",
-                                                        "Create a new ACL binding rule",
-                                                        NULL,
-                                                        create_flags,
-                                                        0,
-                                                        0,
-                                                        run_create};
-const struct cli_command cmd_acl_binding_rule_delete = {"acl binding-rule delete",
-                                                        "<rule_id>",
-                                                        "Delete an existing ACL binding rule",
-                                                        NULL,
-                                                        no_flags,
-                                                        1,
-                                                        1,
-                                                        object_delete,
-                                                        .view = &rule_view};
-const struct cli_command cmd_acl_binding_rule_info = {
-    "acl binding-rule info",
-    "<rule_id>",
-    "Fetch information on an existing ACL binding rule",
-    NULL,
-    json_flag,
-    1,
-    1,
-    object_info,
-    .view = &rule_view};
-const struct cli_command cmd_acl_binding_rule_list = {
-    "acl binding-rule list", "", "List ACL binding rules", NULL, list_flags, 0, 0, object_list,
-    .view = &rule_view};
-const struct cli_command cmd_acl_binding_rule_update = {"acl binding-rule update",
-                                                        "<rule_id>",
-                                                        "Update an existing ACL binding rule",
-                                                        NULL,
-                                                        update_flags,
-                                                        1,
-                                                        1,
-                                                        run_update};
+const struct cli_command acl_binding_rule_commands[] = {
+    {"acl binding-rule create", "", 0, 0, create_flags, run_create,
+     .synopsis = "Create a binding rule",
+     .help = "Creates a rule that grants a role, a policy or management access to users who log "
+             "in with an auth method. -auth-method and -bind-type are required.",
+     .example = "nomad acl binding-rule create -auth-method=sso -bind-type=role -bind-name=ops"},
+    {"acl binding-rule delete", "<rule_id>", 1, 1, NULL, object_delete, .view = &rule_view,
+     .synopsis = "Delete a binding rule",
+     .help = "Deletes a binding rule, so that it no longer applies to new logins.",
+     .example = "nomad acl binding-rule delete 5f3a9c1e-7b2d-4e86-a0c4-19d8e6b7f253"},
+    {"acl binding-rule info", "<rule_id>", 1, 1, json_flags, object_info, .view = &rule_view,
+     .synopsis = "Show a binding rule",
+     .help = "Shows the selector of a binding rule and the role or policy that it grants.",
+     .example = "nomad acl binding-rule info 5f3a9c1e-7b2d-4e86-a0c4-19d8e6b7f253"},
+    {"acl binding-rule list", "", 0, 0, paged_json_flags, object_list, .view = &rule_view,
+     .synopsis = "List binding rules",
+     .help = "Lists the binding rules of all auth methods with their IDs.",
+     .example = "nomad acl binding-rule list"},
+    {"acl binding-rule update", "<rule_id>", 1, 1, update_flags, run_update,
+     .synopsis = "Change a binding rule",
+     .help = "Changes the given fields of a binding rule. To clear a field, use -no-merge and "
+             "give all the fields that you want to keep.",
+     .example = "nomad acl binding-rule update -bind-name=dev "
+                "5f3a9c1e-7b2d-4e86-a0c4-19d8e6b7f253"},
+    {NULL},
+};

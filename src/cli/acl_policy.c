@@ -124,64 +124,36 @@ static int run_self(struct cli *c)
 }
 
 static const struct flag_def apply_flags[] = {
-    {"description", FLAG_TEXT, "<text>", "What the policy is for"},
-    {"job", FLAG_TEXT, "<job>", "With -namespace: tasks of this job have the policy"},
-    {"group", FLAG_TEXT, "<group>", "With -job: only those of this group"},
-    {"task", FLAG_TEXT, "<task>", "With -group: only this task"},
+    {"description", FLAG_TEXT, "<text>", "Description of the policy"},
+    {"job", FLAG_TEXT, "<job>", "Attach the policy to this job; requires -namespace"},
+    {"group", FLAG_TEXT, "<group>", "Attach the policy to this group; requires -job"},
+    {"task", FLAG_TEXT, "<task>", "Attach the policy to this task; requires -group"},
     {NULL},
 };
-static const struct flag_def list_flags[] = {
-    LIST_FLAGS,
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def json_flag[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def no_flags[] = {{NULL}};
 
-const struct cli_command cmd_acl_policy_apply = {
-    "acl policy apply",
-    "<name> <path>",
-    "Create or update an ACL policy",
-    "Create or update an ACL policy from the rules in "
-    "the file <path> (\"-\": standard input). With "
-    "-namespace, all tasks there have the policy. The file may also be the output of `acl policy "
-    "info -json`.",
-    apply_flags,
-    2,
-    2,
-    run_apply};
-const struct cli_command cmd_acl_policy_delete = {"acl policy delete",
-                                                  "<name>",
-                                                  "Delete an existing ACL policy",
-                                                  NULL,
-                                                  no_flags,
-                                                  1,
-                                                  1,
-                                                  object_delete,
-                                                  .view = &policy_view};
-const struct cli_command cmd_acl_policy_info = {"acl policy info",
-                                                "<name>",
-                                                "Fetch info on an existing ACL policy",
-                                                NULL,
-                                                json_flag,
-                                                1,
-                                                1,
-                                                object_info,
-                                                .view = &policy_view};
-const struct cli_command cmd_acl_policy_list = {
-    "acl policy list",   "", "List ACL policies", NULL, list_flags, 0, 0, object_list,
-    .view = &policy_view};
-const struct cli_command cmd_acl_policy_self = {
-    "acl policy self",
-    "",
-    "Lookup self ACL policy assigned to the workload identity or ACL token",
-    NULL,
-    json_flag,
-    0,
-    0,
-    run_self};
+const struct cli_command acl_policy_commands[] = {
+    {"acl policy apply", "<name> <path>", 2, 2, apply_flags, run_apply,
+     .synopsis = "Create or replace an ACL policy",
+     .help = "Creates or replaces a policy from the file <path>, or from standard input for "
+             "\"-\". The file contains rules, or the output of `nomad acl policy info -json`. "
+             "With -namespace, the policy is attached to the tasks in that namespace; -job, "
+             "-group and -task narrow this down.",
+     .example = "nomad acl policy apply readonly readonly.hcl"},
+    {"acl policy delete", "<name>", 1, 1, NULL, object_delete, .view = &policy_view,
+     .synopsis = "Delete an ACL policy",
+     .help = "Deletes a policy. Tokens and roles that refer to it lose its permissions.",
+     .example = "nomad acl policy delete readonly"},
+    {"acl policy info", "<name>", 1, 1, json_flags, object_info, .view = &policy_view,
+     .synopsis = "Show an ACL policy",
+     .help = "Shows the rules of a policy and the workloads that it is attached to.",
+     .example = "nomad acl policy info readonly"},
+    {"acl policy list", "", 0, 0, paged_json_flags, object_list, .view = &policy_view,
+     .synopsis = "List ACL policies",
+     .help = "Lists the names and descriptions of the policies that your token may read.",
+     .example = "nomad acl policy list"},
+    {"acl policy self", "", 0, 0, json_flags, run_self,
+     .synopsis = "List the policies of the current token",
+     .help = "Lists the policies of the ACL token or workload identity in -token or NOMAD_TOKEN.",
+     .example = "nomad acl policy self"},
+    {NULL},
+};

@@ -3,18 +3,12 @@
 #include "cli/objects.h"
 #include "rpc/messages_access.h"
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static const char *policies_text(struct cli *c, const struct objs *policies)
 {
     struct strs names = {0};
     OBJS_FOR (const struct acl_link, l, *policies)
         strs_add(c->arena, &names, nonull(l->name));
-    if (names.n)
-        qsort(names.items, names.n, sizeof(*names.items), by_text);
+    sort_texts(&names);
     return strs_text(c, &names, ",");
 }
 
@@ -111,47 +105,42 @@ static int run_info(struct cli *c)
 }
 
 #define CONTENT_FLAGS                                                                              \
-    {"name", FLAG_TEXT, "<name>", "Its name, of at most 128 characters"},                          \
-        {"description", FLAG_TEXT, "<text>", "What the role is for"},                              \
-        {"policy", FLAG_LIST, "<name>", "A policy of it; may be repeated"},                        \
-        {"json", FLAG_BOOL, NULL, "As JSON"}, TEMPLATE_FLAG
+    {"name", FLAG_TEXT, "<name>", "Unique name of at most 128 characters"},                        \
+        {"description", FLAG_TEXT, "<text>", "Description of the role"},                           \
+        {"policy", FLAG_LIST, "<name>", "Policy to grant; may be repeated"}, JSON_FLAGS
 
 static const struct flag_def create_flags[] = {CONTENT_FLAGS, {NULL}};
 static const struct flag_def update_flags[] = {
-    {"no-merge", FLAG_BOOL, NULL, "Replace all of it instead of adding to it"},
+    {"no-merge", FLAG_BOOL, NULL, "Replace all fields instead of merging the changes"},
     CONTENT_FLAGS,
     {NULL},
 };
 static const struct flag_def info_flags[] = {
-    {"by-name", FLAG_BOOL, NULL, "The argument is the role's name"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"by-name", FLAG_BOOL, NULL, "Look up the role by name instead of by ID"},
+    JSON_FLAGS,
     {NULL},
 };
-static const struct flag_def list_flags[] = {
-    LIST_FLAGS,
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def no_flags[] = {{NULL}};
 
-const struct cli_command cmd_acl_role_create = {
-    "acl role create", "", "Create a new ACL role", NULL, create_flags, 0, 0, run_create};
-const struct cli_command cmd_acl_role_delete = {
-    "acl role delete", "<acl_role_id>",   "Delete an existing ACL role", NULL, no_flags, 1, 1,
-    object_delete,     .view = &role_view};
-const struct cli_command cmd_acl_role_info = {"acl role info",
-                                              "<acl_role_id>",
-                                              "Fetch information on an existing ACL role",
-                                              NULL,
-                                              info_flags,
-                                              1,
-                                              1,
-                                              run_info,
-                                              .view = &role_view};
-const struct cli_command cmd_acl_role_list = {
-    "acl role list", "", "List ACL roles", NULL, list_flags, 0, 0, object_list, .view = &role_view};
-const struct cli_command cmd_acl_role_update = {
-    "acl role update", "<acl_role_id>", "Update an existing ACL role", NULL, update_flags, 1, 1,
-    run_update};
+const struct cli_command acl_role_commands[] = {
+    {"acl role create", "", 0, 0, create_flags, run_create, .synopsis = "Create an ACL role",
+     .help = "Creates a role, which is a named set of policies that tokens can refer to. -name "
+             "and at least one -policy are required.",
+     .example = "nomad acl role create -name=ops -policy=readonly -policy=deploy"},
+    {"acl role delete", "<acl_role_id>", 1, 1, NULL, object_delete, .view = &role_view,
+     .synopsis = "Delete an ACL role",
+     .help = "Deletes a role. Tokens that refer to it lose its permissions.",
+     .example = "nomad acl role delete 5f3a9c1e-7b2d-4e86-a0c4-19d8e6b7f253"},
+    {"acl role info", "<acl_role_id>", 1, 1, info_flags, run_info, .view = &role_view,
+     .synopsis = "Show an ACL role",
+     .help = "Shows a role and its policies. The argument is an ID unless -by-name is given.",
+     .example = "nomad acl role info -by-name ops"},
+    {"acl role list", "", 0, 0, paged_json_flags, object_list, .view = &role_view,
+     .synopsis = "List ACL roles", .help = "Lists the roles with their IDs and policies.",
+     .example = "nomad acl role list"},
+    {"acl role update", "<acl_role_id>", 1, 1, update_flags, run_update,
+     .synopsis = "Change an ACL role",
+     .help = "Changes the given fields of a role. Policies are added to the existing ones unless "
+             "-no-merge is given.",
+     .example = "nomad acl role update -policy=deploy 5f3a9c1e-7b2d-4e86-a0c4-19d8e6b7f253"},
+    {NULL},
+};

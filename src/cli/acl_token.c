@@ -205,73 +205,56 @@ static int run_self(struct cli *c)
 }
 
 #define CONTENT_FLAGS                                                                              \
-    {"policy", FLAG_LIST, "<name>", "A policy of it; may be repeated"},                            \
-        {"role-id", FLAG_LIST, "<id>", "A role of it; may be repeated"},                           \
-        {"role-name", FLAG_LIST, "<name>", "The same, by name; may be repeated"},                  \
-        {"json", FLAG_BOOL, NULL, "As JSON"}, TEMPLATE_FLAG
+    {"policy", FLAG_LIST, "<name>", "Policy to grant; may be repeated"},                           \
+        {"role-id", FLAG_LIST, "<id>", "ID of a role to grant; may be repeated"},                  \
+        {"role-name", FLAG_LIST, "<name>", "Name of a role to grant; may be repeated"}, JSON_FLAGS
 
 static const struct flag_def create_flags[] = {
-    {"name", FLAG_TEXT, "<text>", "Its name, for people"},
-    {"type", FLAG_TEXT, "<type>", "\"client\" (default) or \"management\", which may everything"},
-    {"global", FLAG_BOOL, NULL, "For all regions"},
-    {"ttl", FLAG_TEXT, "<duration>", "How long it is valid, such as \"8h\"; default for ever"},
-    {"accessor", FLAG_TEXT, "<id>", "Put a saved token back; <path> has its secret"},
+    {"name", FLAG_TEXT, "<text>", "Descriptive name of the token"},
+    {"type", FLAG_TEXT, "<type>", "Token type: \"client\" (default) or \"management\""},
+    {"global", FLAG_BOOL, NULL, "Make the token valid in all regions"},
+    {"ttl", FLAG_TEXT, "<duration>", "Lifetime of the token, such as 8h (default unlimited)"},
+    {"accessor", FLAG_TEXT, "<id>", "Restore a token with this ID and the secret in <path>"},
     CONTENT_FLAGS,
     {NULL},
 };
 static const struct flag_def update_flags[] = {
-    {"name", FLAG_TEXT, "<text>", "Its name, for people"},
-    {"type", FLAG_TEXT, "<type>", "\"client\" or \"management\""},
+    {"name", FLAG_TEXT, "<text>", "Descriptive name of the token"},
+    {"type", FLAG_TEXT, "<type>", "Token type: \"client\" or \"management\""},
     CONTENT_FLAGS,
     {NULL},
 };
-static const struct flag_def list_flags[] = {
-    LIST_FLAGS,
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def json_flag[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def no_flags[] = {{NULL}};
 
-const struct cli_command cmd_acl_bootstrap = {
-    "acl bootstrap",
-    "[<path>]",
-    "Bootstrap the ACL system for initial token",
-    "Make the first token, which may everything. Its secret is made by the server, or is the UUID "
-    "in the file <path> (\"-\": standard input).",
-    json_flag,
-    0,
-    1,
-    run_bootstrap};
-const struct cli_command cmd_acl_token_create = {
-    "acl token create", "[<path>]", "Create a new ACL token", NULL, create_flags, 0, 1, run_create};
-const struct cli_command cmd_acl_token_delete = {
-    "acl token delete", "<token_accessor_id>", "Delete an existing ACL token", NULL, no_flags, 1, 1,
-    object_delete,      .view = &token_view};
-const struct cli_command cmd_acl_token_info = {"acl token info",
-                                               "<token_accessor_id>",
-                                               "Fetch information on an existing ACL token",
-                                               NULL,
-                                               json_flag,
-                                               1,
-                                               1,
-                                               object_info,
-                                               .view = &token_view};
-const struct cli_command cmd_acl_token_list = {
-    "acl token list",   "", "List ACL tokens", NULL, list_flags, 0, 0, object_list,
-    .view = &token_view};
-const struct cli_command cmd_acl_token_self = {
-    "acl token self", "", "Lookup self ACL token", NULL, json_flag, 0, 0, run_self};
-const struct cli_command cmd_acl_token_update = {"acl token update",
-                                                 "<token_accessor_id>",
-                                                 "Update an existing ACL token",
-                                                 NULL,
-                                                 update_flags,
-                                                 1,
-                                                 1,
-                                                 run_update};
+const struct cli_command acl_token_commands[] = {
+    {"acl bootstrap", "[<path>]", 0, 1, json_flags, run_bootstrap,
+     .synopsis = "Create the first management token",
+     .help = "Creates the first management token after ACLs have been enabled. The server "
+             "generates its secret, unless you supply a UUID in the file <path> (\"-\" for "
+             "standard input). Store the secret safely, because a second bootstrap is refused.",
+     .example = "nomad acl bootstrap"},
+    {"acl token create", "[<path>]", 0, 1, create_flags, run_create,
+     .synopsis = "Create an ACL token",
+     .help = "Creates a token and prints its accessor ID and secret. A client token needs at "
+             "least one policy or role.",
+     .example = "nomad acl token create -name=ci -policy=deploy -ttl=8h"},
+    {"acl token delete", "<token_accessor_id>", 1, 1, NULL, object_delete, .view = &token_view,
+     .synopsis = "Delete an ACL token", .help = "Revokes the token with this accessor ID.",
+     .example = "nomad acl token delete 5f3a9c1e-7b2d-4e86-a0c4-19d8e6b7f253"},
+    {"acl token info", "<token_accessor_id>", 1, 1, json_flags, object_info, .view = &token_view,
+     .synopsis = "Show an ACL token",
+     .help = "Shows the token with this accessor ID, including its secret.",
+     .example = "nomad acl token info 5f3a9c1e-7b2d-4e86-a0c4-19d8e6b7f253"},
+    {"acl token list", "", 0, 0, paged_json_flags, object_list, .view = &token_view,
+     .synopsis = "List ACL tokens",
+     .help = "Lists tokens with their accessor IDs and whether they have expired.",
+     .example = "nomad acl token list"},
+    {"acl token self", "", 0, 0, json_flags, run_self, .synopsis = "Show the current ACL token",
+     .help = "Shows the token in -token or NOMAD_TOKEN, with its policies, roles and expiry time.",
+     .example = "nomad acl token self"},
+    {"acl token update", "<token_accessor_id>", 1, 1, update_flags, run_update,
+     .synopsis = "Change an ACL token",
+     .help = "Changes the given fields of a token. -policy replaces all of its policies, and the "
+             "role options replace all of its roles.",
+     .example = "nomad acl token update -policy=readonly 5f3a9c1e-7b2d-4e86-a0c4-19d8e6b7f253"},
+    {NULL},
+};

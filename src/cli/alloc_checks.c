@@ -100,17 +100,10 @@ static int run_checks(struct cli *c)
     return 0;
 }
 
-static const struct flag_def checks_flags[] = {
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+const struct cli_command alloc_checks_commands[] = {
+    {"alloc checks", "<allocation>", 1, 1, verbose_json_flags, run_checks,
+     .synopsis = "Show the health checks of an allocation",
+     .help = "Shows the latest result of each health check of an allocation's Nomad services.",
+     .example = "nomad alloc checks 5f3a9c1e"},
     {NULL},
 };
-const struct cli_command cmd_alloc_checks = {"alloc checks",
-                                             "<allocation>",
-                                             "Results of the health checks of its services",
-                                             NULL,
-                                             checks_flags,
-                                             1,
-                                             1,
-                                             run_checks};

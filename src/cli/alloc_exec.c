@@ -251,28 +251,16 @@ static int run_exec(struct cli *c)
 
 static const struct flag_def exec_flags[] = {
     {"task", FLAG_TEXT, "<task>", "Name of the task, if there are several"},
-    {"job", FLAG_BOOL, NULL, "The argument is a job; use one of its allocations"},
+    {"job", FLAG_BOOL, NULL, "Treat the argument as a job and use one of its allocations"},
     GROUP_FLAG,
     {"i", FLAG_BOOL, NULL, "Pass standard input to the command (default true)"},
-    {"t", FLAG_BOOL, NULL, "Allocate a terminal (default: true if there is one here)"},
-    {"it", FLAG_BOOL, NULL, "The same as -i -t"},
-    {"ti", FLAG_BOOL, NULL, "The same as -i -t"},
+    {"t", FLAG_BOOL, NULL, "Allocate a pseudo-terminal (default true in a terminal)"},
+    {"it", FLAG_BOOL, NULL, "Equivalent to -i -t"},
+    {"ti", FLAG_BOOL, NULL, "Equivalent to -i -t"},
     {"e", FLAG_TEXT, "<char>",
-     "Escape character at the start of a line (~ by default, none turns it off); ~. ends the "
-     "session"},
+     "Escape character, or \"none\" (default ~); ~. at the start of a line ends the session"},
     {NULL},
 };
-const struct cli_command cmd_alloc_exec = {
-    "alloc exec",
-    "<allocation> <command> [<argument>...]",
-    "Execute commands in task",
-    "Runs a command with the user, environment and sandbox of a "
-    "task, and exits with its exit code.",
-    exec_flags,
-    2,
-    -1,
-    run_exec,
-    .flags_first = true};
 
 /* --- actions: commands that the job names --- */
 
@@ -332,21 +320,26 @@ static int run_action(struct cli *c)
 }
 
 static const struct flag_def action_flags[] = {
-    {"job", FLAG_TEXT, "<job>", "The job that has the action"},
-    {"alloc", FLAG_TEXT, "<allocation>", "In this allocation instead of any that runs"},
+    {"job", FLAG_TEXT, "<job>", "Job that defines the action"},
+    {"alloc", FLAG_TEXT, "<allocation>", "Allocation to use (default any running one)"},
     GROUP_FLAG,
     {"task", FLAG_TEXT, "<task>", "Name of the task, if several have the action"},
     {"i", FLAG_BOOL, NULL, "Pass standard input to the command (default true)"},
-    {"t", FLAG_BOOL, NULL, "Allocate a terminal (default: true if there is one here)"},
-    {"e", FLAG_TEXT, "<char>", "Escape character, as of alloc exec"},
+    {"t", FLAG_BOOL, NULL, "Allocate a pseudo-terminal (default true in a terminal)"},
+    {"e", FLAG_TEXT, "<char>", "Escape character, or \"none\" (default ~)"},
     {NULL},
 };
-const struct cli_command cmd_job_action = {
-    "job action",
-    "<action>",
-    "Run a command that a task's action block names",
-    "As `nomad alloc exec` does, and exits with its exit code.",
-    action_flags,
-    1,
-    1,
-    run_action};
+
+const struct cli_command alloc_exec_commands[] = {
+    {"alloc exec", "<allocation> <command> [<argument>...]", 2, -1, exec_flags, run_exec,
+     .flags_first = true, .synopsis = "Run a command inside a task",
+     .help = "Runs a command with the user, environment and sandbox of a task, and exits with the "
+             "command's exit code. Options must come before the allocation.",
+     .example = "nomad alloc exec -task=server 5f3a9c1e /bin/sh"},
+    {"job action", "<action>", 1, 1, action_flags, run_action,
+     .synopsis = "Run a predefined action in a task",
+     .help = "Runs the command of a task's action block in the same way as `nomad alloc exec`, "
+             "and exits with the command's exit code.",
+     .example = "nomad job action -job=web -group=app -task=server flush-cache"},
+    {NULL},
+};

@@ -49,12 +49,6 @@ static int list_dir(struct cli *c, const struct file *dir)
     return 0;
 }
 
-static bool to_buf(void *ctx, const char *p, size_t n)
-{
-    buf_add(ctx, p, n);
-    return true;
-}
-
 /* Where the last `lines` lines begin, looked for from the end. */
 static int find_lines(struct cli *c, const struct file *f, int64_t lines, int64_t *ret)
 {
@@ -129,22 +123,23 @@ static int run_fs(struct cli *c)
 }
 
 static const struct flag_def fs_flags[] = {
-    {"H", FLAG_BOOL, NULL, "Sizes in bytes, for machines"},
-    {"stat", FLAG_BOOL, NULL, "Show the path itself instead of what is in it"},
+    {"H", FLAG_BOOL, NULL, "Show sizes in bytes"},
+    {"stat", FLAG_BOOL, NULL, "Show the metadata of the path instead of its contents"},
     {"f", FLAG_BOOL, NULL, "Follow the file as it grows"},
-    {"tail", FLAG_BOOL, NULL, "Show only the end"},
-    {"n", FLAG_TEXT, "<lines>", "Number of lines of -tail (default 10)"},
-    {"c", FLAG_TEXT, "<bytes>", "Number of bytes of -tail"},
-    {"job", FLAG_BOOL, NULL, "The argument is a job; use one of its allocations"},
+    {"tail", FLAG_BOOL, NULL, "Start near the end instead of at the beginning"},
+    {"n", FLAG_TEXT, "<lines>", "Number of lines for -tail (default 10)"},
+    {"c", FLAG_TEXT, "<bytes>", "Number of bytes for -tail"},
+    {"job", FLAG_BOOL, NULL, "Treat the argument as a job and use one of its allocations"},
     GROUP_FLAG,
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_alloc_fs = {"alloc fs",
-                                         "<allocation> [<path>]",
-                                         "Inspect the contents of an allocation directory",
-                                         NULL,
-                                         fs_flags,
-                                         1,
-                                         2,
-                                         run_fs};
+
+const struct cli_command alloc_fs_commands[] = {
+    {"alloc fs", "<allocation> [<path>]", 1, 2, fs_flags, run_fs,
+     .synopsis = "List or print the files of an allocation",
+     .help = "Lists a directory or prints a file. The path is relative to the allocation "
+             "directory, which is listed by default.",
+     .example = "nomad alloc fs 5f3a9c1e alloc/logs"},
+    {NULL},
+};

@@ -279,20 +279,19 @@ static int run_status(struct cli *c)
 }
 
 static const struct flag_def status_flags[] = {
-    {"short", FLAG_BOOL, NULL, "Only the most recent event of each task"},
-    {"stats", FLAG_BOOL, NULL, "Detailed resource usage"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs, exact times, placement metrics"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"short", FLAG_BOOL, NULL, "Show only the most recent event of each task"},
+    {"stats", FLAG_BOOL, NULL, "Show detailed resource usage"},
+    {"verbose", FLAG_BOOL, NULL, "Show full IDs, exact times and placement metrics"},
+    JSON_FLAGS,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_alloc_status = {
-    "alloc status",
-    "<allocation>",
-    "Display allocation status information and metadata",
-    "With -json or -t and no argument, it lists all allocations.",
-    status_flags,
-    0,
-    1,
-    run_status};
+
+const struct cli_command alloc_status_commands[] = {
+    {"alloc status", "<allocation>", 0, 1, status_flags, run_status,
+     .synopsis = "Show the status of an allocation",
+     .help = "Shows an allocation with the state, resources and recent events of its tasks. With "
+             "-json or -t and no argument, lists all allocations.",
+     .example = "nomad alloc status 5f3a9c1e"},
+    {NULL},
+};

@@ -12,6 +12,12 @@ bool to_stdout(void *ctx, const char *p, size_t n)
     return fwrite(p, 1, n, to) == n && fflush(to) == 0;
 }
 
+bool to_buf(void *ctx, const char *p, size_t n)
+{
+    buf_add(ctx, p, n);
+    return true;
+}
+
 int pick_task(struct cli *c, const struct allocation *a, const char *name, const char **ret)
 {
     const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
@@ -145,22 +151,19 @@ static int run_logs(struct cli *c)
 }
 
 static const struct flag_def logs_flags[] = {
-    {"stderr", FLAG_BOOL, NULL, "Standard error instead of standard output"},
-    {"stdout", FLAG_BOOL, NULL, "Standard output, the default"},
+    {"stderr", FLAG_BOOL, NULL, "Print standard error instead of standard output"},
+    {"stdout", FLAG_BOOL, NULL, "Print standard output (default)"},
     {"f", FLAG_BOOL, NULL,
-     "Follow the log as it grows; both streams, unless -stdout, -stderr or -tail is given"},
-    {"tail", FLAG_BOOL, NULL, "Show only the end"},
-    {"n", FLAG_TEXT, "<lines>", "Number of lines of -tail (default 10)"},
-    {"c", FLAG_TEXT, "<bytes>", "Number of bytes of -tail"},
-    {"job", FLAG_BOOL, NULL, "The argument is a job; use one of its allocations"},
+     "Follow the log; prints both streams unless -stdout, -stderr or -tail is given"},
+    {"tail", FLAG_BOOL, NULL, "Start near the end instead of at the beginning"},
+    {"n", FLAG_TEXT, "<lines>", "Number of lines for -tail (default 10)"},
+    {"c", FLAG_TEXT, "<bytes>", "Number of bytes for -tail"},
+    {"job", FLAG_BOOL, NULL, "Treat the argument as a job and use one of its allocations"},
     GROUP_FLAG,
     {"task", FLAG_TEXT, "<task>", "Name of the task, if there are several"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_alloc_logs = {
-    "alloc logs", "<allocation> [<task>]", "Streams the logs of a task", NULL, logs_flags, 1, 2,
-    run_logs};
 
 /* ---- stop ---- */
 
@@ -184,19 +187,11 @@ static int run_stop(struct cli *c)
 }
 
 static const struct flag_def stop_flags[] = {
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
+    DETACH_FLAG,
     {"no-shutdown-delay", FLAG_BOOL, NULL, "Ignore the group's shutdown_delay"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_alloc_stop = {"alloc stop",
-                                           "<allocation>",
-                                           "Stop and reschedule a running allocation",
-                                           NULL,
-                                           stop_flags,
-                                           1,
-                                           1,
-                                           run_stop};
 
 /* ---- restart, signal ---- */
 
@@ -236,19 +231,11 @@ static int run_restart(struct cli *c)
 }
 
 static const struct flag_def restart_flags[] = {
-    {"task", FLAG_TEXT, "<task>", "Only this task"},
-    {"all-tasks", FLAG_BOOL, NULL, "All tasks from the beginning, also those that have ended"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {"task", FLAG_TEXT, "<task>", "Name of the task"},
+    {"all-tasks", FLAG_BOOL, NULL, "Restart all tasks in lifecycle order, even finished ones"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_alloc_restart = {"alloc restart",
-                                              "<allocation> [<task>]",
-                                              "Restart a running allocation",
-                                              NULL,
-                                              restart_flags,
-                                              1,
-                                              2,
-                                              run_restart};
 
 static int run_pause(struct cli *c)
 {
@@ -274,20 +261,12 @@ static int run_pause(struct cli *c)
 
 static const struct flag_def pause_flags[] = {
     {"state", FLAG_TEXT, "<state>",
-     "One of pause (default), run, or scheduled: as its schedule block says"},
-    {"status", FLAG_BOOL, NULL, "Only show the state"},
+     "New state: pause (default), run, or scheduled to follow the task's schedule block"},
+    {"status", FLAG_BOOL, NULL, "Show the pause state without changing it"},
     {"task", FLAG_TEXT, "<task>", "Name of the task, if there are several"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_alloc_pause = {"alloc pause",
-                                            "<allocation> [<task>]",
-                                            "Stop a task for a while, or let it run again",
-                                            "A paused task keeps its place and its files.",
-                                            pause_flags,
-                                            1,
-                                            2,
-                                            run_pause};
 
 static int run_signal(struct cli *c)
 {
@@ -300,16 +279,36 @@ static int run_signal(struct cli *c)
 }
 
 static const struct flag_def signal_flags[] = {
-    {"s", FLAG_TEXT, "<signal>", "The signal (default SIGKILL)"},
-    {"task", FLAG_TEXT, "<task>", "Only this task"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {"s", FLAG_TEXT, "<signal>", "Signal to send (default SIGKILL)"},
+    {"task", FLAG_TEXT, "<task>", "Name of the task"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_alloc_signal = {"alloc signal",
-                                             "<allocation> [<task>]",
-                                             "Signal a running allocation",
-                                             NULL,
-                                             signal_flags,
-                                             1,
-                                             2,
-                                             run_signal};
+
+const struct cli_command alloc_commands[] = {
+    {"alloc logs", "<allocation> [<task>]", 1, 2, logs_flags, run_logs,
+     .synopsis = "Print the log of a task",
+     .help = "Prints the standard output or standard error of a task. The task name is optional "
+             "if the allocation has only one task.",
+     .example = "nomad alloc logs -stderr -tail -n=50 5f3a9c1e server"},
+    {"alloc stop", "<allocation>", 1, 1, stop_flags, run_stop,
+     .synopsis = "Stop and replace an allocation",
+     .help = "Stops an allocation and monitors the evaluation that places its replacement.",
+     .example = "nomad alloc stop 5f3a9c1e"},
+    {"alloc restart", "<allocation> [<task>]", 1, 2, restart_flags, run_restart,
+     .synopsis = "Restart the tasks of an allocation",
+     .help = "Restarts one task, or all running tasks, on the same node and in the same "
+             "allocation.",
+     .example = "nomad alloc restart 5f3a9c1e server"},
+    {"alloc pause", "<allocation> [<task>]", 1, 2, pause_flags, run_pause,
+     .synopsis = "Pause or resume a task",
+     .help = "Stops a task until it is resumed with -state=run. A paused task keeps its "
+             "allocation and its files.",
+     .example = "nomad alloc pause -state=pause 5f3a9c1e server"},
+    {"alloc signal", "<allocation> [<task>]", 1, 2, signal_flags, run_signal,
+     .synopsis = "Send a signal to tasks",
+     .help = "Sends a signal to one task, or to all tasks of an allocation. The default is "
+             "SIGKILL.",
+     .example = "nomad alloc signal -s=SIGHUP 5f3a9c1e server"},
+    {NULL},
+};

@@ -133,15 +133,12 @@ static int run_client_state(struct cli *c)
     return dump_finish(c, &w) < 0 ? fail_api(c, "printing the client state") : code;
 }
 
-static const struct flag_def no_flags[] = {{NULL}};
-const struct cli_command cmd_operator_client_state = {
-    .name = "operator client-state",
-    .args = "<data_dir>",
-    .synopsis = "Print the stored state of a client as JSON",
-    .help = "Accepts the agent's data_dir or client.state_dir. The output contains secrets, such\n"
-            "  as the identities of the node and its tasks.",
-    .flags = no_flags,
-    .min_args = 1,
-    .max_args = 1,
-    .run = run_client_state,
+const struct cli_command client_state_commands[] = {
+    {"operator client-state", "<data_dir>", 1, 1, NULL, run_client_state,
+     .synopsis = "Print the stored state of a client",
+     .help = "Prints a client's allocation records as JSON, whether or not the agent is running. "
+             "The argument is its data_dir or client.state_dir. The output contains secrets, such "
+             "as the identities of the node and its tasks.",
+     .example = "nomad operator client-state /var/lib/nomad"},
+    {NULL},
 };

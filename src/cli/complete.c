@@ -59,8 +59,8 @@ static const char *context_of(const char *args, int n)
 static int next_words(struct arena *a, const char *group, struct strs *ret)
 {
     size_t n = strlen(group);
-    for (size_t i = 0; commands[i]; i++) {
-        const char *name = commands[i]->name;
+    for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++) {
+        const char *name = (*cmd)->name;
         if (!has_prefix(name, group) || name[n] != ' ')
             continue;
         const char *word = arena_strndup(a, name + n + 1, strcspn(name + n + 1, " "));

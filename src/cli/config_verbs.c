@@ -22,19 +22,6 @@ static int run_validate(struct cli *c)
     return 0;
 }
 
-static const struct flag_def no_flags[] = {{NULL}};
-const struct cli_command cmd_config_validate = {
-    "config validate",
-    "<path>...",
-    "Validate config files/directories",
-    "Reads files and directories as `nomad agent -config` does and checks the result, "
-    "certificates\n  included. Later files override earlier ones. Exit code 0: valid; 1: an agent "
-    "would not start with\n  it, or other agents would refuse it.",
-    no_flags,
-    1,
-    -1,
-    run_validate};
-
 static int run_reference(struct cli *c)
 {
     struct buf b = {0};
@@ -44,6 +31,16 @@ static int run_reference(struct cli *c)
     return 0;
 }
 
-const struct cli_command cmd_config_reference = {
-    "config reference", "", "Print every setting of the agent as Markdown", NULL, no_flags, 0, 0,
-    run_reference};
+const struct cli_command config_commands[] = {
+    {"config validate", "<path>...", 1, -1, NULL, run_validate,
+     .synopsis = "Check agent configuration files",
+     .help = "Reads files and directories as `nomad agent -config` does and checks the result, "
+             "including certificates. Later files override earlier ones. Exits with 1 if an agent "
+             "would not start with the configuration, or if other agents would reject it.",
+     .example = "nomad config validate /etc/nomad.d"},
+    {"config reference", "", 0, 0, NULL, run_reference,
+     .synopsis = "Print a reference of all agent settings",
+     .help = "Prints every agent setting with its type, default and description as Markdown.",
+     .example = "nomad config reference"},
+    {NULL},
+};

@@ -82,12 +82,6 @@ static const char *groups_text(struct cli *c, const struct deployment *d)
 
 /* --- unhealthy allocations --- */
 
-static bool to_buf(void *ctx, const char *p, size_t n)
-{
-    buf_add(ctx, p, n);
-    return true;
-}
-
 /* Appends the last lines of the task's stderr, or of its stdout if stderr is empty. */
 static void add_last_lines(struct cli *c, struct buf *to, const struct alloc_stub *a,
                            const char *task)

@@ -39,15 +39,7 @@ static int run_list(struct cli *c)
     return list_deployments(c, "/v1/deployments");
 }
 
-static const struct flag_def list_flags[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    LIST_FLAGS,
-    TEMPLATE_FLAG,
-    {NULL},
-};
-const struct cli_command cmd_deployment_list = {
-    "deployment list", "", "List all deployments", NULL, list_flags, 0, 0, run_list};
+static const struct flag_def list_flags[] = {JSON_FLAGS, VERBOSE_FLAG, LIST_FLAGS, {NULL}};
 
 static int print_deployment(struct cli *c, const struct deployment *d)
 {
@@ -75,22 +67,13 @@ static int run_status(struct cli *c)
 }
 
 static const struct flag_def status_flags[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    {"monitor", FLAG_BOOL, NULL, "Follow it to its end; exits with 0 if that is a good one"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    {"wait", FLAG_TEXT, "<time>", "Accepted for compatibility: changes are shown as they come"},
-    TEMPLATE_FLAG,
+    JSON_FLAGS,
+    {"monitor", FLAG_BOOL, NULL, "Monitor the deployment until it ends; exit with 1 if it fails"},
+    VERBOSE_FLAG,
+    {"wait", FLAG_TEXT, "<time>", "Ignored; accepted for compatibility"},
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_deployment_status = {"deployment status",
-                                                  "[<deployment>]",
-                                                  "Display the status of a deployment",
-                                                  NULL,
-                                                  status_flags,
-                                                  0,
-                                                  1,
-                                                  run_status};
 
 /* --- changes --- */
 
@@ -151,26 +134,12 @@ static int run_promote(struct cli *c)
     return r ? r : promote_canaries(c, d);
 }
 
-#define DETACH_FLAGS                                                                               \
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following what comes of it"},           \
-    {                                                                                              \
-        "verbose", FLAG_BOOL, NULL, "Full IDs"                                                     \
-    }
-
 static const struct flag_def promote_flags[] = {
-    {"group", FLAG_LIST, "<group>", "Only the canaries of this group; may be repeated"},
-    DETACH_FLAGS,
+    {"group", FLAG_LIST, "<group>", "Promote only this task group; may be repeated"},
+    DETACH_FLAG,
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_deployment_promote = {
-    "deployment promote",
-    "<deployment>",
-    "Promote the canaries of a deployment",
-    "The new version takes the place of the old one, as the `update` block says.",
-    promote_flags,
-    1,
-    1,
-    run_promote};
 
 static int run_fail(struct cli *c)
 {
@@ -187,17 +156,6 @@ static int run_fail(struct cli *c)
     return follow_change(c, NULL, reply);
 }
 
-static const struct flag_def detach_flags[] = {DETACH_FLAGS, {NULL}};
-const struct cli_command cmd_deployment_fail = {
-    "deployment fail",
-    "<deployment>",
-    "Manually fail a deployment",
-    "Where a group has auto_revert, the job goes back to its last stable version.",
-    detach_flags,
-    1,
-    1,
-    run_fail};
-
 static int run_pause(struct cli *c)
 {
     struct deployment *d;
@@ -207,17 +165,6 @@ static int run_pause(struct cli *c)
         say("Deployment \"%s\" paused", UUID_Z(&d->id));
     return r;
 }
-
-static const struct flag_def verbose_flags[] = {{"verbose", FLAG_BOOL, NULL, "Full IDs"}, {NULL}};
-const struct cli_command cmd_deployment_pause = {
-    "deployment pause",
-    "<deployment>",
-    "Pause a deployment",
-    "Nothing is placed for it and its deadlines stand still until `deployment resume`.",
-    verbose_flags,
-    1,
-    1,
-    run_pause};
 
 static int run_resume(struct cli *c)
 {
@@ -230,10 +177,6 @@ static int run_resume(struct cli *c)
     return follow_change(c, d, reply);
 }
 
-const struct cli_command cmd_deployment_resume = {
-    "deployment resume", "<deployment>", "Resume a paused deployment", NULL, detach_flags, 1, 1,
-    run_resume};
-
 static int run_unblock(struct cli *c)
 {
     struct deployment *d;
@@ -244,16 +187,6 @@ static int run_unblock(struct cli *c)
     say("Deployment \"%s\" unblocked", UUID_Z(&d->id));
     return follow_change(c, NULL, reply);
 }
-
-const struct cli_command cmd_deployment_unblock = {
-    "deployment unblock",
-    "<deployment>",
-    "End a deployment that only waits for other regions",
-    "It is successful in this region, whatever becomes of the others.",
-    detach_flags,
-    1,
-    1,
-    run_unblock};
 
 /* --- job promote, job deployments --- */
 
@@ -278,16 +211,6 @@ static int run_job_promote(struct cli *c)
     return r ? r : promote_canaries(c, d);
 }
 
-const struct cli_command cmd_job_promote = {
-    "job promote",
-    "<job>",
-    "Promote a job's canaries",
-    "The same as `nomad deployment promote` for the job's latest deployment.",
-    promote_flags,
-    1,
-    1,
-    run_job_promote};
-
 static int run_job_deployments(struct cli *c)
 {
     struct job *j;
@@ -309,13 +232,52 @@ static int run_job_deployments(struct cli *c)
 }
 
 static const struct flag_def job_deployments_flags[] = {
-    {"latest", FLAG_BOOL, NULL, "Only the last one, in detail"},
-    {"all", FLAG_BOOL, NULL, "Also those of a purged job of the same name"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    TEMPLATE_FLAG,
+    {"latest", FLAG_BOOL, NULL, "Show only the latest deployment, in detail"},
+    {"all", FLAG_BOOL, NULL, "Include deployments of a purged job with the same ID"},
+    JSON_FLAGS,
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_deployments = {
-    "job deployments",  "<job>", "List deployments for a job", NULL, job_deployments_flags, 1, 1,
-    run_job_deployments};
+
+const struct cli_command deployment_commands[] = {
+    {"deployment list", "", 0, 0, list_flags, run_list, .synopsis = "List deployments",
+     .help = "Lists the deployments in the namespace with their job versions and status.",
+     .example = "nomad deployment list"},
+    {"deployment status", "[<deployment>]", 0, 1, status_flags, run_status,
+     .synopsis = "Show the status of a deployment",
+     .help = "Shows the progress of each task group, and the last log lines of unhealthy "
+             "allocations. Without an argument, lists deployments.",
+     .example = "nomad deployment status -monitor 5f3a9c1e"},
+    {"deployment promote", "<deployment>", 1, 1, promote_flags, run_promote,
+     .synopsis = "Promote the canaries of a deployment",
+     .help = "Accepts healthy canaries, so that the new version replaces the remaining "
+             "allocations according to the update block. The command then monitors the deployment.",
+     .example = "nomad deployment promote 5f3a9c1e"},
+    {"deployment fail", "<deployment>", 1, 1, detach_flags, run_fail,
+     .synopsis = "Mark a deployment as failed",
+     .help = "Ends a deployment as failed. If a group sets auto_revert, the job reverts to its "
+             "last stable version.",
+     .example = "nomad deployment fail 5f3a9c1e"},
+    {"deployment pause", "<deployment>", 1, 1, verbose_flags, run_pause,
+     .synopsis = "Suspend a deployment",
+     .help = "Suspends a deployment's placements and deadlines until `nomad deployment resume`.",
+     .example = "nomad deployment pause 5f3a9c1e"},
+    {"deployment resume", "<deployment>", 1, 1, detach_flags, run_resume,
+     .synopsis = "Continue a paused deployment",
+     .help = "Continues a paused deployment and monitors it until it ends.",
+     .example = "nomad deployment resume 5f3a9c1e"},
+    {"deployment unblock", "<deployment>", 1, 1, detach_flags, run_unblock,
+     .synopsis = "Complete a deployment that waits for other regions",
+     .help = "Marks a blocked multiregion deployment as successful in this region, regardless of "
+             "the outcome in the others.",
+     .example = "nomad deployment unblock 5f3a9c1e"},
+    {"job promote", "<job>", 1, 1, promote_flags, run_job_promote,
+     .synopsis = "Promote the canaries of a job",
+     .help = "Runs `nomad deployment promote` for the job's latest deployment.",
+     .example = "nomad job promote web"},
+    {"job deployments", "<job>", 1, 1, job_deployments_flags, run_job_deployments,
+     .synopsis = "List the deployments of a job",
+     .help = "Lists a job's deployments with their job versions and status.",
+     .example = "nomad job deployments -latest web"},
+    {NULL},
+};

@@ -54,18 +54,17 @@ static int run_delete(struct cli *c)
 }
 
 static const struct flag_def delete_flags[] = {
-    {"filter", FLAG_TEXT, "<expression>", "All that it is true of: 'Status == \"pending\"'"},
-    {"yes", FLAG_BOOL, NULL, "Do not ask"},
+    {"filter", FLAG_TEXT, "<expression>", "Delete all evaluations that match the expression"},
+    {"yes", FLAG_BOOL, NULL, "Do not ask for confirmation"},
     {NULL},
 };
-const struct cli_command cmd_eval_delete = {
-    "eval delete",
-    "[<evaluation>]",
-    "Delete evaluations by ID or using a filter",
-    "For a flood of evaluations that the scheduler cannot cope with. Pause it first:\n"
-    "  nomad operator scheduler set-config -pause-eval-broker=true\n"
-    "  Evaluations that allocations came from stay.",
-    delete_flags,
-    0,
-    1,
-    run_delete};
+
+const struct cli_command eval_delete_commands[] = {
+    {"eval delete", "[<evaluation>]", 0, 1, delete_flags, run_delete,
+     .synopsis = "Delete evaluations",
+     .help = "Deletes one evaluation, or all that match -filter, to clear a backlog that "
+             "overloads the scheduler. Evaluations that allocations refer to are kept. First "
+             "pause scheduling with `nomad operator scheduler set-config -pause-eval-broker=true`.",
+     .example = "nomad eval delete -filter='Status == \"pending\"'"},
+    {NULL},
+};

@@ -37,15 +37,18 @@ static int run_list(struct cli *c)
 }
 
 static const struct flag_def list_flags[] = {
-    {"job", FLAG_TEXT, "<job>", "Only those of this job"},
-    {"status", FLAG_TEXT, "<status>",
-     "Only those that are blocked, pending, complete, failed or canceled"},
+    {"job", FLAG_TEXT, "<job>", "Filter by job"},
+    {"status", FLAG_TEXT, "<status>", "Filter by blocked, pending, complete, failed or canceled"},
     LIST_FLAGS,
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    VERBOSE_FLAG,
+    JSON_FLAGS,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_eval_list = {
-    "eval list", "", "List evaluations", NULL, list_flags, 0, 0, run_list};
+
+const struct cli_command eval_list_commands[] = {
+    {"eval list", "", 0, 0, list_flags, run_list, .synopsis = "List evaluations",
+     .help = "Lists evaluations with their triggers and whether any placement failed.",
+     .example = "nomad eval list -job=web -status=blocked"},
+    {NULL},
+};

@@ -2,25 +2,30 @@
 /* Go-style flags: -name, --name, -name=value, -name value; flags and arguments in any order. */
 #include <errno.h>
 
+#include "agent/settings.h"
 #include "cli/internal.h"
 
 const struct flag_def global_flags[] = {
-    {"address", FLAG_TEXT, "<addr>", "Address of the Nomad server; also NOMAD_ADDR"},
-    {"region", FLAG_TEXT, "<region>", "Region to forward the command to; also NOMAD_REGION"},
-    {"namespace", FLAG_TEXT, "<namespace>", "Namespace of the objects; also NOMAD_NAMESPACE"},
-    {"token", FLAG_TEXT, "<token>", "ACL token; also NOMAD_TOKEN"},
-    {"ca-cert", FLAG_TEXT, "<path>", "CA that signed the server's certificate; also NOMAD_CACERT"},
-    {"ca-path", FLAG_TEXT, "<path>", "Directory of such CAs; also NOMAD_CAPATH"},
-    {"client-cert", FLAG_TEXT, "<path>", "Certificate to show the server; also NOMAD_CLIENT_CERT"},
-    {"client-key", FLAG_TEXT, "<path>", "Its key; also NOMAD_CLIENT_KEY"},
-    {"tls-server-name", FLAG_TEXT, "<name>",
-     "Name the server's certificate has to have; also NOMAD_TLS_SERVER_NAME"},
-    {"tls-skip-verify", FLAG_BOOL, NULL,
-     "Do not look at the server's certificate; also NOMAD_SKIP_VERIFY"},
-    {"no-color", FLAG_BOOL, NULL, "Plain output; also NOMAD_CLI_NO_COLOR"},
-    {"force-color", FLAG_BOOL, NULL, "Coloured output even without a terminal"},
+    {"address", FLAG_TEXT, "<addr>", "Address of the agent (NOMAD_ADDR)"},
+    {"region", FLAG_TEXT, "<region>", "Target region (NOMAD_REGION)"},
+    {"namespace", FLAG_TEXT, "<namespace>", "Target namespace (NOMAD_NAMESPACE)"},
+    {"token", FLAG_TEXT, "<token>", "Secret ID of an ACL token (NOMAD_TOKEN)"},
+    {"ca-cert", FLAG_TEXT, "<path>", "CA certificate to trust (NOMAD_CACERT)"},
+    {"ca-path", FLAG_TEXT, "<path>", "Directory of CA certificates (NOMAD_CAPATH)"},
+    {"client-cert", FLAG_TEXT, "<path>", "TLS client certificate (NOMAD_CLIENT_CERT)"},
+    {"client-key", FLAG_TEXT, "<path>", "Key of the client certificate (NOMAD_CLIENT_KEY)"},
+    {"tls-server-name", FLAG_TEXT, "<name>", "Expected certificate name (NOMAD_TLS_SERVER_NAME)"},
+    {"tls-skip-verify", FLAG_BOOL, NULL, "Skip certificate verification (NOMAD_SKIP_VERIFY)"},
+    {"no-color", FLAG_BOOL, NULL, "Disable colors (NOMAD_CLI_NO_COLOR)"},
+    {"force-color", FLAG_BOOL, NULL, "Use colors even without a terminal"},
     {NULL},
 };
+
+const struct flag_def json_flags[] = {JSON_FLAGS, {NULL}};
+const struct flag_def paged_json_flags[] = {JSON_FLAGS, LIST_FLAGS, {NULL}};
+const struct flag_def verbose_flags[] = {VERBOSE_FLAG, {NULL}};
+const struct flag_def verbose_json_flags[] = {JSON_FLAGS, VERBOSE_FLAG, {NULL}};
+const struct flag_def detach_flags[] = {DETACH_FLAG, VERBOSE_FLAG, {NULL}};
 
 static const struct flag_def *find_in(const struct flag_def *list, struct str name)
 {
@@ -157,24 +162,40 @@ void flags_warn_unread(const struct cli *c)
     }
 }
 
-static void print_flags(const struct flag_def *d, FILE *to)
+static void add_flags(struct buf *out, const char *title, const struct flag_def *d)
 {
-    for (; d && d->name; d++) {
-        fprintf(to, "  -%s%s%s\n", d->name, d->arg ? "=" : "", nonull(d->arg));
-        fprintf(to, "    %s.\n\n", d->help);
-    }
+    if (d)
+        buf_printf(out, "\n%s:\n", title);
+    for (; d && d->name; d++)
+        usage_add_option(out, d->name, d->arg, d->help);
 }
 
-void usage_print(const struct cli_command *cmd, FILE *to)
+/* Breaks a long example between unquoted words, so that it can be pasted into a shell. */
+static void add_example(struct buf *out, const char *text)
 {
-    fprintf(to, "Usage: nomad %s [options]%s%s\n\n  %s\n", cmd->name, isempty(cmd->args) ? "" : " ",
-            nonull(cmd->args), isempty(cmd->help) ? cmd->synopsis : cmd->help);
-    fprintf(to, "\nGeneral Options:\n\n");
-    print_flags(global_flags, to);
-    if (cmd->flags && cmd->flags->name) {
-        fprintf(to, "Options:\n\n");
-        print_flags(cmd->flags, to);
+    enum { WIDTH = 73 };
+    buf_addz(out, "\nExample:\n  ");
+    while (strlen(text) > WIDTH) {
+        const char *end = memrchr(text, ' ', MIN(strcspn(text, "'\""), (size_t)WIDTH));
+        if (!end)
+            break;
+        buf_printf(out, "%.*s \\\n    ", (int)(end - text), text);
+        text = end + 1;
     }
+    buf_printf(out, "%s\n", text);
+}
+
+void usage_format(const struct cli_command *cmd, struct buf *out)
+{
+    const size_t start = out->n;
+    buf_printf(out, "Usage: nomad %s [options]", cmd->name);
+    if (!isempty(cmd->args))
+        buf_addz(out, out->n - start + strlen(cmd->args) < USAGE_WIDTH ? " " : "\n         ");
+    buf_printf(out, "%s\n\n  ", cmd->args);
+    usage_add_wrapped(out, cmd->help, 2);
+    add_flags(out, "Options", cmd->flags);
+    add_example(out, cmd->example);
+    add_flags(out, "General Options", global_flags);
 }
 
 static const char *setting(const struct cli *c, const char *flag, const char *env, const char *def)

@@ -105,19 +105,19 @@ static int run_fmt(struct cli *c)
 }
 
 static const struct flag_def fmt_flags[] = {
-    {"check", FLAG_BOOL, NULL, "Change nothing; exit code 1 if something would change"},
-    {"write", FLAG_BOOL, NULL, "Write the files (true)"},
-    {"list", FLAG_BOOL, NULL, "Name the files that differ (true)"},
-    {"recursive", FLAG_BOOL, NULL, "Directories below, too"},
+    {"check", FLAG_BOOL, NULL, "Change nothing, and exit with 1 if a file needs formatting"},
+    {"write", FLAG_BOOL, NULL, "Overwrite the files (default true)"},
+    {"list", FLAG_BOOL, NULL, "List the files that need formatting (default true)"},
+    {"recursive", FLAG_BOOL, NULL, "Include subdirectories"},
     {NULL},
 };
-const struct cli_command cmd_fmt = {
-    "fmt",
-    "[<path>...]",
-    "Rewrites Nomad config and job files to canonical format",
-    "Indents by two spaces and aligns \"=\" and comments. A path is a file, a directory (of "
-    "*.nomad\n  and *.hcl) or - for standard input. The default is the working directory.",
-    fmt_flags,
-    0,
-    -1,
-    run_fmt};
+
+const struct cli_command fmt_commands[] = {
+    {"fmt", "[<path>...]", 0, -1, fmt_flags, run_fmt,
+     .synopsis = "Format job and configuration files",
+     .help = "Rewrites HCL files with two-space indentation and aligned \"=\" signs and comments. "
+             "A path is a file, a directory of *.nomad and *.hcl files, or \"-\" for standard "
+             "input. The default is the working directory.",
+     .example = "nomad fmt -check -recursive jobs"},
+    {NULL},
+};

@@ -6,8 +6,6 @@
 #include "base/base64.h"
 #include "cli/verbs.h"
 
-static const struct flag_def no_flags[] = {{NULL}};
-
 /* ---- server members ---- */
 
 static const char *tag(const struct member *m, const char *key)
@@ -112,21 +110,12 @@ static int run_members(struct cli *c)
 }
 
 static const struct flag_def members_flags[] = {
-    {"detailed", FLAG_BOOL, NULL, "All tags"},
-    {"verbose", FLAG_BOOL, NULL, "Everything, with all tags"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"detailed", FLAG_BOOL, NULL, "Show all gossip tags"},
+    {"verbose", FLAG_BOOL, NULL, "Show all columns and gossip tags"},
+    JSON_FLAGS,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_server_members = {"server members",
-                                               "",
-                                               "Display a list of known servers and their status",
-                                               NULL,
-                                               members_flags,
-                                               0,
-                                               0,
-                                               run_members};
 
 /* ---- server force-leave ---- */
 
@@ -158,19 +147,9 @@ static int run_force_leave(struct cli *c)
 }
 
 static const struct flag_def force_leave_flags[] = {
-    {"prune", FLAG_BOOL, NULL, "Forget the server at once instead of after a day"},
+    {"prune", FLAG_BOOL, NULL, "Remove the server from the list now instead of after a day"},
     {NULL},
 };
-const struct cli_command cmd_server_force_leave = {
-    "server force-leave",
-    "<node>",
-    "Force a server into the 'left' state",
-    "Removes a failed server that will not come back, by its name in `nomad server members`. A "
-    "server\n  that is alive joins again by itself.",
-    force_leave_flags,
-    1,
-    1,
-    run_force_leave};
 
 /* ---- keys ---- */
 
@@ -230,24 +209,39 @@ static int run_list(struct cli *c)
     return 0;
 }
 
-#define KEYRING(VAR, NAME, ARGS, SYNOPSIS, HELP, N, RUN)                                           \
-    const struct cli_command VAR = {NAME, ARGS, SYNOPSIS, HELP, no_flags, N, N, RUN}
-
-KEYRING(cmd_operator_gossip_generate, "operator gossip keyring generate", "",
-        "Generates a new encryption key", "Prints a key for `server { encrypt = \"...\" }`.", 0,
-        run_generate);
-KEYRING(cmd_operator_keygen, "operator keygen", "", "Generates a new encryption key",
-        "The same as `operator gossip keyring generate`.", 0, run_generate);
-KEYRING(cmd_operator_gossip_install, "operator gossip keyring install", "<key>",
-        "Install a gossip encryption key",
-        "Installs the key on all servers, which then accept messages encrypted with it. `keyring "
-        "use` makes\n  it the key that they encrypt with.",
-        1, run_install);
-KEYRING(cmd_operator_gossip_use, "operator gossip keyring use", "<key>",
-        "Change the gossip encryption key",
-        "Makes all servers encrypt with this key. Install it first.", 1, run_use);
-KEYRING(cmd_operator_gossip_remove, "operator gossip keyring remove", "<key>",
-        "Remove a gossip encryption key",
-        "Removes the key from all servers. The key in use cannot be removed.", 1, run_remove);
-KEYRING(cmd_operator_gossip_list, "operator gossip keyring list", "", "List gossip encryption keys",
-        NULL, 0, run_list);
+const struct cli_command gossip_commands[] = {
+    {"server members", "", 0, 0, members_flags, run_members, .synopsis = "List the servers",
+     .help = "Lists the servers in the gossip pool with their status, and marks the leaders.",
+     .example = "nomad server members"},
+    {"server force-leave", "<node>", 1, 1, force_leave_flags, run_force_leave,
+     .synopsis = "Remove a failed server from the gossip pool",
+     .help = "Removes a failed server that will not return. Use the name that `nomad server "
+             "members` shows. A server that is still running rejoins automatically.",
+     .example = "nomad server force-leave server3.global"},
+    {"operator gossip keyring generate", "", 0, 0, NULL, run_generate,
+     .synopsis = "Generate a gossip encryption key",
+     .help = "Prints a random key for the server.encrypt setting. No agent is needed.",
+     .example = "nomad operator gossip keyring generate"},
+    {"operator keygen", "", 0, 0, NULL, run_generate,
+     .synopsis = "Generate a gossip encryption key",
+     .help = "Prints a random gossip key, as `nomad operator gossip keyring generate` does.",
+     .example = "nomad operator keygen"},
+    {"operator gossip keyring install", "<key>", 1, 1, NULL, run_install,
+     .synopsis = "Add a gossip key to all servers",
+     .help = "Installs a key on all servers, which then accept messages encrypted with it. "
+             "Activate it with `nomad operator gossip keyring use`.",
+     .example = "nomad operator gossip keyring install \"$NEW_KEY\""},
+    {"operator gossip keyring use", "<key>", 1, 1, NULL, run_use,
+     .synopsis = "Activate a gossip key",
+     .help = "Makes all servers encrypt gossip with this key, which must already be installed.",
+     .example = "nomad operator gossip keyring use \"$NEW_KEY\""},
+    {"operator gossip keyring remove", "<key>", 1, 1, NULL, run_remove,
+     .synopsis = "Remove a gossip key from all servers",
+     .help = "Removes a key from all servers. The active key cannot be removed.",
+     .example = "nomad operator gossip keyring remove \"$OLD_KEY\""},
+    {"operator gossip keyring list", "", 0, 0, NULL, run_list,
+     .synopsis = "List the installed gossip keys",
+     .help = "Prints the gossip encryption keys that are installed on the servers.",
+     .example = "nomad operator gossip keyring list"},
+    {NULL},
+};

@@ -20,47 +20,67 @@ struct flag_def {
     enum flag_kind kind;
     const char *arg, *help; /* "<path>"; one line */
 };
+/* One row of a command table. Rows give the members up to `run` in order, and the rest by name.
+ * The texts appear in -help and in the man pages, which wrap them. */
 struct cli_command {
-    const char *name; /* "job run" */
-    const char *args; /* "<path>", shown in the usage line */
-    const char *synopsis, *help;
-    const struct flag_def *flags; /* ended by a NULL name; global ones are added */
-    int min_args, max_args;       /* -1: any */
-    int (*run)(struct cli *c);
-    bool flags_first;               /* what follows the first argument belongs to somebody else */
+    const char *name;               /* Such as "job run". NULL ends a table. */
+    const char *args;               /* The arguments in the usage line, such as "<path>". */
+    int min_args, max_args;         /* A maximum of -1 means no limit. */
+    const struct flag_def *flags;   /* The command's own flags, or NULL. */
+    int (*run)(struct cli *c);      /* Returns the exit code. */
     const struct object_view *view; /* For the commands of cli/objects.h. */
+    bool flags_first;               /* Flag parsing stops at the first argument. */
+    const char *synopsis;           /* A short phrase for lists of commands. */
+    const char *help;               /* One paragraph of whole sentences. */
+    const char *example;            /* A complete shell command line. */
 };
-extern const struct cli_command *const commands[]; /* sorted by name, NULL-terminated */
-extern const struct flag_def global_flags[];       /* of every command, ended by a NULL name */
+/* Returns a static NULL-terminated list of all commands, sorted by name. Not thread-safe. */
+const struct cli_command *const *all_commands(void);
+
+/* A list of flags ends with a NULL name. Every command accepts global_flags; the other lists are
+ * common combinations of the macros below. */
+extern const struct flag_def global_flags[], json_flags[], paged_json_flags[], verbose_flags[],
+    verbose_json_flags[], detach_flags[];
 
 #define GROUP_FLAG                                                                                 \
     {                                                                                              \
         "group", FLAG_TEXT, "<group>", "With -job: use an allocation of this group"                \
     }
 #define LIST_FLAGS                                                                                 \
-    {"filter", FLAG_TEXT, "<expression>", "Only those that it is true of: 'Status == \"down\"'"},  \
-        {"per-page", FLAG_TEXT, "<number>", "How many to show at once; default all"},              \
+    {"filter", FLAG_TEXT, "<expression>", "Filter expression, such as 'Status == \"down\"'"},      \
+        {"per-page", FLAG_TEXT, "<number>", "Number of results per page (default all)"},           \
     {                                                                                              \
-        "page-token", FLAG_TEXT, "<token>", "Where to go on, as the page before says"              \
+        "page-token", FLAG_TEXT, "<token>", "Continue at the token from the previous page"         \
     }
 #define TEMPLATE_FLAG                                                                              \
     {                                                                                              \
-        "t", FLAG_TEMPLATE, "<template>", "Format what -json shows with a Go template"             \
+        "t", FLAG_TEMPLATE, "<template>", "Format the JSON output with a Go template"              \
+    }
+
+#define JSON_FLAGS {"json", FLAG_BOOL, NULL, "Output as JSON"}, TEMPLATE_FLAG
+#define VERBOSE_FLAG                                                                               \
+    {                                                                                              \
+        "verbose", FLAG_BOOL, NULL, "Show full IDs"                                                \
+    }
+#define DETACH_FLAG                                                                                \
+    {                                                                                              \
+        "detach", FLAG_BOOL, NULL, "Return immediately instead of monitoring progress"             \
     }
 
 #define WATCH_FLAG                                                                                 \
     {                                                                                              \
-        "watch", FLAG_BOOL, NULL, "Show it again whenever it changes, until Ctrl-C"                \
+        "watch", FLAG_BOOL, NULL, "Refresh the output on every change, until Ctrl-C"               \
     }
 
 #define WEB_FLAG                                                                                   \
     {                                                                                              \
-        "ui", FLAG_BOOL, NULL, "Open its page of the web interface, too, and print the address"    \
+        "ui", FLAG_BOOL, NULL, "Also open the matching page of the web UI and print its URL"       \
     }
 
 /* lookup.c. argv[0] is the program. As many words as name a command are taken; `nomad run job FILE`
  * is accepted too: people type it. NULL: none. */
 const struct cli_command *find_command(struct arena *a, int argc, char **argv, int *ret_used);
+const struct cli_command *command_named(const char *name); /* Returns NULL if there is none. */
 struct command_alias {
     const char *alias, *name;
 };
@@ -126,7 +146,7 @@ void argument_warn_ignored(const char *argument, const char *reason);
 void flag_accept(const struct cli *c, const char *name);
 /* Consumes argv after the command's words. -EINVAL with text. */
 int flags_parse(struct cli *c, int argc, char **argv);
-void usage_print(const struct cli_command *cmd, FILE *to);
+void usage_format(const struct cli_command *cmd, struct buf *out); /* Appends the -help text. */
 int misused(const struct cli_command *cmd); /* says where help is; returns the exit code */
 /* Prints which arguments the command takes, and returns the exit code. */
 int wrong_arguments(const struct cli_command *cmd);
@@ -175,6 +195,7 @@ typedef char *(*proxy_env_fn)(const char *name);
 const char *proxy_for(const char *address, proxy_env_fn env);
 /* For api_stream. ctx: NULL, or the file to write to. */
 bool to_stdout(void *ctx, const char *p, size_t n);
+bool to_buf(void *ctx, const char *p, size_t n); /* Appends to the struct buf in `ctx`. */
 const char *url_escape(struct cli *c, const char *text);
 
 /* ---- output ---- */
@@ -203,6 +224,7 @@ void table_end(struct table *t);
 #define table_row(t, ...) (table_cells(t, __VA_ARGS__), table_end(t))
 void table_head(struct table *t, const char *names);                          /* "ID|Name|Status" */
 const char *strs_text(struct cli *c, const struct strs *l, const char *glue); /* "a,b" */
+void sort_texts(const struct strs *l);                    /* Sorts the items in place. */
 const char *shell_quote(struct cli *c, const char *text); /* It quotes only if necessary. */
 const char *shell_quote_always(struct cli *c, const char *text);
 const char *number(struct cli *c, int64_t n);
@@ -272,13 +294,12 @@ int read_bytes(struct cli *c, const char *path, struct str *ret);
 int read_text(struct cli *c, const char *path, struct str *ret); /* and it is text */
 /* read_job() reads these flags. */
 #define JOB_FILE_FLAGS                                                                             \
-    {"json", FLAG_BOOL, NULL, "The file is JSON (detected if not given)"},                         \
-        {"var", FLAG_LIST, "<key=value>", "Value of a variable; may be repeated"},                 \
+    {"json", FLAG_BOOL, NULL, "Parse the file as JSON (detected by default)"},                     \
+        {"var", FLAG_LIST, "<key=value>", "Set an HCL variable; may be repeated"},                 \
         {"vault-namespace", FLAG_TEXT, "<namespace>", "Namespace for vault blocks without one"},   \
-        {"var-file", FLAG_LIST, "<path>", "File of variables; may be repeated"},                   \
+        {"var-file", FLAG_LIST, "<path>", "File of HCL variables; may be repeated"},               \
     {                                                                                              \
-        "hcl2-strict", FLAG_BOOL, NULL,                                                            \
-            "A value for a variable that the file does not declare is an error (true)"             \
+        "hcl2-strict", FLAG_BOOL, NULL, "Reject values for undeclared variables (default true)"    \
     }
 /* The job of a file, "-" for standard input, HCL or JSON. 0 or -errno with c->err. Its region and
  * namespace become those of what is asked next. */

@@ -82,19 +82,11 @@ static int run_scale(struct cli *c)
 }
 
 static const struct flag_def follow_flags[] = {
-    {"check-index", FLAG_TEXT, "<n>", "Scale only if the job's modify index is this one"},
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {"check-index", FLAG_TEXT, "<n>", "Scale only if the job's modify index matches"},
+    DETACH_FLAG,
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_scale = {"job scale",
-                                          "<job> [<group>] <count>",
-                                          "Change the count of a Nomad job group",
-                                          NULL,
-                                          follow_flags,
-                                          2,
-                                          3,
-                                          run_scale};
 
 /* --- scaling-events --- */
 
@@ -142,18 +134,9 @@ static int run_scaling_events(struct cli *c)
 }
 
 static const struct flag_def scaling_flags[] = {
-    {"verbose", FLAG_BOOL, NULL, "With messages, errors and evaluations"},
+    {"verbose", FLAG_BOOL, NULL, "Also show messages, errors and evaluations"},
     {NULL},
 };
-const struct cli_command cmd_job_scaling_events = {
-    "job scaling-events",
-    "<job>",
-    "Display the most recent scaling events for a job",
-    NULL,
-    scaling_flags,
-    1,
-    1,
-    run_scaling_events};
 
 /* --- eval --- */
 
@@ -180,13 +163,11 @@ static int run_eval(struct cli *c)
 
 static const struct flag_def eval_flags[] = {
     {"force-reschedule", FLAG_BOOL, NULL,
-     "Replace failed allocations now, whatever their policy says"},
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+     "Replace failed allocations now, regardless of their reschedule policy"},
+    DETACH_FLAG,
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_eval = {
-    "job eval", "<job>", "Force an evaluation for the job", NULL, eval_flags, 1, 1, run_eval};
 
 /* --- allocs --- */
 
@@ -211,11 +192,28 @@ static int run_allocs(struct cli *c)
 }
 
 static const struct flag_def allocs_flags[] = {
-    {"all", FLAG_BOOL, NULL, "Also those of a purged job of the same name"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    TEMPLATE_FLAG,
+    {"all", FLAG_BOOL, NULL, "Include deployments of a purged job with the same ID"},
+    JSON_FLAGS,
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_allocs = {
-    "job allocs", "<job>", "List allocations for a job", NULL, allocs_flags, 1, 1, run_allocs};
+
+const struct cli_command job_change_commands[] = {
+    {"job scale", "<job> [<group>] <count>", 2, 3, follow_flags, run_scale,
+     .synopsis = "Set the count of a task group",
+     .help = "Sets the number of allocations of a task group and monitors the change. The group "
+             "is optional if the job has only one.",
+     .example = "nomad job scale web app 5"},
+    {"job scaling-events", "<job>", 1, 1, scaling_flags, run_scaling_events,
+     .synopsis = "List the scaling events of a job",
+     .help = "Lists the recent scaling events of a job's task groups.",
+     .example = "nomad job scaling-events web"},
+    {"job eval", "<job>", 1, 1, eval_flags, run_eval, .synopsis = "Run the scheduler for a job",
+     .help = "Creates and monitors an evaluation for a job, without changing the job.",
+     .example = "nomad job eval -force-reschedule web"},
+    {"job allocs", "<job>", 1, 1, allocs_flags, run_allocs,
+     .synopsis = "List the allocations of a job",
+     .help = "Lists a job's allocations with their nodes, versions and status, newest first.",
+     .example = "nomad job allocs web"},
+    {NULL},
+};

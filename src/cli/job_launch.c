@@ -155,26 +155,18 @@ static int run_dispatch(struct cli *c)
 }
 
 static const struct flag_def dispatch_flags[] = {
-    {"meta", FLAG_LIST, "<key=value>", "Metadata that the job allows; may be repeated"},
-    {"count", FLAG_TEXT, "<n>", "An array: so many of each group, told apart by NOMAD_ALLOC_INDEX"},
-    {"wait", FLAG_BOOL, NULL, "Wait for the end of the run, and exit with its code"},
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
-    {"idempotency-token", FLAG_TEXT, "<token>", "Start nothing if a job with this token is known"},
-    {"id-prefix-template", FLAG_TEXT, "<text>", "Becomes part of the new job's ID"},
-    {"priority", FLAG_TEXT, "<n>", "Instead of the job's"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {"meta", FLAG_LIST, "<key=value>", "Set a metadata key that the job allows; may be repeated"},
+    {"count", FLAG_TEXT, "<n>",
+     "Run an array of n allocations per group, numbered by NOMAD_ALLOC_INDEX"},
+    {"wait", FLAG_BOOL, NULL, "Wait for the run to finish, and exit with its exit code"},
+    DETACH_FLAG,
+    {"idempotency-token", FLAG_TEXT, "<token>", "Do not dispatch if a job with this token exists"},
+    {"id-prefix-template", FLAG_TEXT, "<text>", "Text to include in the new job's ID"},
+    {"priority", FLAG_TEXT, "<n>", "Override the job's priority"},
+    VERBOSE_FLAG,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_dispatch = {
-    "job dispatch",
-    "<job> [<payload file>]",
-    "Dispatch an instance of a parameterized job",
-    "The payload has at most 16 KiB; - reads it from standard input.",
-    dispatch_flags,
-    1,
-    2,
-    run_dispatch};
 
 /* --- force --- */
 
@@ -193,17 +185,16 @@ static int run_force(struct cli *c)
     return 0;
 }
 
-static const struct flag_def force_flags[] = {
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+const struct cli_command job_launch_commands[] = {
+    {"job dispatch", "<job> [<payload file>]", 1, 2, dispatch_flags, run_dispatch,
+     .synopsis = "Start a run of a parameterized job",
+     .help = "Creates a child job of a parameterized job. The optional payload is a file of at "
+             "most 16 KiB, or \"-\" for standard input.",
+     .example = "nomad job dispatch -meta=month=2026-11 -wait report"},
+    {"job periodic force", "<job>", 1, 1, detach_flags, run_force,
+     .synopsis = "Launch a periodic job now",
+     .help = "Launches a periodic job outside its schedule, even if a previous run is still "
+             "active and prohibit_overlap is set.",
+     .example = "nomad job periodic force backup"},
     {NULL},
 };
-const struct cli_command cmd_job_periodic_force = {
-    "job periodic force",
-    "<job>",
-    "Launch a periodic job at once",
-    "Also while its last run goes on, whatever prohibit_overlap says.",
-    force_flags,
-    1,
-    1,
-    run_force};

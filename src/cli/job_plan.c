@@ -111,14 +111,21 @@ static int run_plan(struct cli *c)
 }
 
 static const struct flag_def plan_flags[] = {
-    {"diff", FLAG_BOOL, NULL, "Show the difference to the running job (default true)"},
-    {"json-output", FLAG_BOOL, NULL, "The plan as JSON"},
+    {"diff", FLAG_BOOL, NULL, "Show the differences from the registered job (default true)"},
+    {"json-output", FLAG_BOOL, NULL, "Output the plan as JSON"},
     TEMPLATE_FLAG,
-    {"verbose", FLAG_BOOL, NULL, "Show all fields of what is added or removed"},
+    {"verbose", FLAG_BOOL, NULL, "Show all fields of added and removed blocks"},
     JOB_FILE_FLAGS,
-    {"policy-override", FLAG_BOOL, NULL, "Accepted for compatibility"},
+    {"policy-override", FLAG_BOOL, NULL, "Ignored; accepted for compatibility"},
     {NULL},
 };
-const struct cli_command cmd_job_plan = {
-    "job plan", "<path>", "Dry-run a job update to determine its effects", NULL, plan_flags, 1,
-    1,          run_plan};
+
+const struct cli_command job_plan_commands[] = {
+    {"job plan", "<path>", 1, 1, plan_flags, run_plan,
+     .synopsis = "Preview the effects of a job file",
+     .help = "Shows how a job file differs from the registered job and what the scheduler would "
+             "do, without changing anything. Exits with 0 if no allocations would be created or "
+             "stopped, with 1 if some would, and with 255 on errors.",
+     .example = "nomad job plan web.nomad.hcl"},
+    {NULL},
+};

@@ -359,23 +359,27 @@ static int run_restart(struct cli *c)
 }
 
 static const struct flag_def restart_flags[] = {
-    {"all-tasks", FLAG_BOOL, NULL, "All tasks from the beginning, also those that have ended"},
-    {"batch-size", FLAG_TEXT, "<n|n%>", "Allocations, or their share, between waits (default 1)"},
-    {"batch-wait", FLAG_TEXT, "<time|ask>", "Wait so long between batches, or for an answer"},
-    {"group", FLAG_LIST, "<group>", "Only allocations of this group; may be repeated"},
+    {"all-tasks", FLAG_BOOL, NULL, "Restart all tasks in lifecycle order, even finished ones"},
+    {"batch-size", FLAG_TEXT, "<n|n%>",
+     "Number or percentage of allocations per batch (default 1)"},
+    {"batch-wait", FLAG_TEXT, "<time|ask>", "Delay between batches, or \"ask\" to prompt"},
+    {"group", FLAG_LIST, "<group>", "Restart only this task group; may be repeated"},
     {"no-shutdown-delay", FLAG_BOOL, NULL, "With -reschedule: ignore shutdown_delay"},
-    {"on-error", FLAG_TEXT, "<ask|fail>", "After a batch with errors; without a terminal: fail"},
-    {"reschedule", FLAG_BOOL, NULL, "Stop the allocations and wait for what replaces them"},
-    {"task", FLAG_LIST, "<task>", "Only this task; may be repeated"},
-    {"yes", FLAG_BOOL, NULL, "Do not ask, and go on after errors unless -on-error=fail is given"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {"on-error", FLAG_TEXT, "<ask|fail>",
+     "Prompt or stop after a failed batch; stops without a terminal"},
+    {"reschedule", FLAG_BOOL, NULL, "Replace the allocations instead of restarting them in place"},
+    {"task", FLAG_LIST, "<task>", "Restart only this task; may be repeated"},
+    {"yes", FLAG_BOOL, NULL, "Never prompt, and continue after errors unless -on-error=fail"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_restart = {"job restart",
-                                            "<job>",
-                                            "Restart or reschedule allocations for a job",
-                                            NULL,
-                                            restart_flags,
-                                            1,
-                                            1,
-                                            run_restart};
+
+const struct cli_command job_restart_commands[] = {
+    {"job restart", "<job>", 1, 1, restart_flags, run_restart,
+     .synopsis = "Restart the allocations of a job in batches",
+     .help = "Restarts a job's running allocations in place, or replaces them with -reschedule. "
+             "It first waits for a running deployment to finish. The command itself drives the "
+             "batches, so interrupting it skips the remaining ones.",
+     .example = "nomad job restart -batch-size=25% -batch-wait=30s web"},
+    {NULL},
+};

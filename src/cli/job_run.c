@@ -116,21 +116,19 @@ static int run_run(struct cli *c)
 }
 
 static const struct flag_def run_flags[] = {
-    {"check-index", FLAG_TEXT, "<n>", "Register only if the job's modify index is this one"},
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
-    {"output", FLAG_BOOL, NULL, "Print the job as JSON and do nothing else"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    {"preserve-counts", FLAG_BOOL, NULL, "Groups keep the counts they have been scaled to"},
-    {"preserve-resources", FLAG_BOOL, NULL, "Tasks keep the resources they have"},
+    {"check-index", FLAG_TEXT, "<n>", "Submit only if the job's modify index matches"},
+    DETACH_FLAG,
+    {"output", FLAG_BOOL, NULL, "Print the job as JSON instead of submitting it"},
+    VERBOSE_FLAG,
+    {"preserve-counts", FLAG_BOOL, NULL, "Keep the current counts of the task groups"},
+    {"preserve-resources", FLAG_BOOL, NULL, "Keep the current resources of the tasks"},
     {"eval-priority", FLAG_TEXT, "<n>", "Priority of the evaluation"},
-    {"consul-namespace", FLAG_TEXT, "<namespace>", "Accepted for compatibility"},
-    {"policy-override", FLAG_BOOL, NULL, "Accepted for compatibility"},
+    {"consul-namespace", FLAG_TEXT, "<namespace>", "Ignored; accepted for compatibility"},
+    {"policy-override", FLAG_BOOL, NULL, "Ignored; accepted for compatibility"},
     JOB_FILE_FLAGS,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_run = {
-    "job run", "<path>", "Run a new job or update an existing job", NULL, run_flags, 1, 1, run_run};
 
 /* ---- validate ---- */
 
@@ -176,14 +174,6 @@ static int run_validate(struct cli *c)
 }
 
 static const struct flag_def validate_flags[] = {JOB_FILE_FLAGS, {NULL}};
-const struct cli_command cmd_job_validate = {"job validate",
-                                             "<path>",
-                                             "Checks if a given job specification is valid",
-                                             NULL,
-                                             validate_flags,
-                                             1,
-                                             1,
-                                             run_validate};
 
 /* ---- stop ---- */
 
@@ -239,17 +229,15 @@ static int run_stop(struct cli *c)
 }
 
 static const struct flag_def stop_flags[] = {
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
-    {"purge", FLAG_BOOL, NULL, "Forget the job altogether"},
+    DETACH_FLAG,
+    {"purge", FLAG_BOOL, NULL, "Also delete the job and its history"},
     {"no-shutdown-delay", FLAG_BOOL, NULL, "Ignore shutdown_delay of groups and tasks"},
     {"eval-priority", FLAG_TEXT, "<n>", "Priority of the evaluation"},
-    {"yes", FLAG_BOOL, NULL, "Do not ask"},
-    {"global", FLAG_BOOL, NULL, "A job of several regions: in all of them"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {"yes", FLAG_BOOL, NULL, "Do not ask for confirmation"},
+    {"global", FLAG_BOOL, NULL, "Stop a multiregion job in all of its regions"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_stop = {
-    "job stop", "<job>...", "Stop running jobs", NULL, stop_flags, 1, -1, run_stop};
 
 /* ---- init ---- */
 
@@ -330,8 +318,27 @@ static int run_init(struct cli *c)
 }
 
 static const struct flag_def init_flags[] = {
-    {"short", FLAG_BOOL, NULL, "Without comments"},
+    {"short", FLAG_BOOL, NULL, "Omit the comments"},
     {NULL},
 };
-const struct cli_command cmd_job_init = {
-    "job init", "[<file>]", "Create an example job file", NULL, init_flags, 0, 1, run_init};
+
+const struct cli_command job_run_commands[] = {
+    {"job run", "<path>", 1, 1, run_flags, run_run, .synopsis = "Submit a job file",
+     .help = "Creates or updates a job from an HCL or JSON file, or from standard input for "
+             "\"-\". For service and system jobs, it waits until the allocations are healthy. "
+             "Exits with 2 if allocations could not be placed, and with 1 on other failures.",
+     .example = "nomad job run -var=version=1.4.2 web.nomad.hcl"},
+    {"job validate", "<path>", 1, 1, validate_flags, run_validate,
+     .synopsis = "Check a job file for errors",
+     .help = "Checks a job file without submitting it. If no agent is reachable, only local "
+             "checks are run.",
+     .example = "nomad job validate web.nomad.hcl"},
+    {"job stop", "<job>...", 1, -1, stop_flags, run_stop, .synopsis = "Stop jobs",
+     .help = "Stops all allocations of the given jobs. Unless -purge is given, `nomad job start` "
+             "can start a job again until it is garbage collected.",
+     .example = "nomad job stop web"},
+    {"job init", "[<file>]", 0, 1, init_flags, run_init, .synopsis = "Write an example job file",
+     .help = "Writes a commented example job to <file>, which defaults to example.nomad.",
+     .example = "nomad job init web.nomad.hcl"},
+    {NULL},
+};

@@ -29,10 +29,10 @@ static int run_start(struct cli *c)
     return monitor_change(c, &reply->eval_id);
 }
 
-static const struct flag_def start_flags[] = {
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+const struct cli_command job_start_commands[] = {
+    {"job start", "<job>", 1, 1, detach_flags, run_start,
+     .synopsis = "Start a job that was stopped",
+     .help = "Resubmits a stopped job unchanged, and monitors it as `nomad job run` does.",
+     .example = "nomad job start web"},
     {NULL},
 };
-const struct cli_command cmd_job_start = {
-    "job start", "<job>", "Start a stopped job", NULL, start_flags, 1, 1, run_start};

@@ -285,15 +285,20 @@ static int run_status(struct cli *c)
 
 static const struct flag_def status_flags[] = {
     WATCH_FLAG,
-    {"short", FLAG_BOOL, NULL, "Only the basic information"},
-    {"evals", FLAG_BOOL, NULL, "The job's evaluations too"},
-    {"all-allocs", FLAG_BOOL, NULL, "Also those of a purged job of the same name that still run"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs and exact times"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"short", FLAG_BOOL, NULL, "Show only basic information"},
+    {"evals", FLAG_BOOL, NULL, "Also show the job's evaluations"},
+    {"all-allocs", FLAG_BOOL, NULL, "Include allocations of a purged job with the same ID"},
+    {"verbose", FLAG_BOOL, NULL, "Show full IDs and exact times"},
+    JSON_FLAGS,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_status = {
-    "job status", "[<job>]", "Display status information about a job", NULL, status_flags, 0, 1,
-    run_status};
+
+const struct cli_command job_status_commands[] = {
+    {"job status", "[<job>]", 0, 1, status_flags, run_status,
+     .synopsis = "List jobs or show the status of one",
+     .help = "Shows a job with its allocations, latest deployment and placement failures. The "
+             "argument is an ID or a unique prefix. Without an argument, lists jobs.",
+     .example = "nomad job status web"},
+    {NULL},
+};

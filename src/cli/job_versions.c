@@ -98,18 +98,14 @@ static int run_history(struct cli *c)
 }
 
 static const struct flag_def history_flags[] = {
-    {"p", FLAG_BOOL, NULL, "Show the difference of each version to the one before"},
-    {"diff-tag", FLAG_TEXT, "<tag>", "With -p: the difference to the version with this tag"},
-    {"diff-version", FLAG_TEXT, "<n>", "With -p: the difference to this version"},
-    {"full", FLAG_BOOL, NULL, "Show each version's whole job as JSON"},
-    {"version", FLAG_TEXT, "<n>", "Only this version"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"p", FLAG_BOOL, NULL, "Show how each version differs from the previous one"},
+    {"diff-tag", FLAG_TEXT, "<tag>", "With -p: compare with the version that has this tag"},
+    {"diff-version", FLAG_TEXT, "<n>", "With -p: compare with this version"},
+    {"full", FLAG_BOOL, NULL, "Print the full definition of each version as JSON"},
+    {"version", FLAG_TEXT, "<n>", "Show only this version"},
+    JSON_FLAGS,
     {NULL},
 };
-const struct cli_command cmd_job_history = {
-    "job history", "<job>", "Display all tracked versions of a job", NULL, history_flags, 1, 1,
-    run_history};
 
 /* --- revert --- */
 
@@ -143,22 +139,6 @@ static int run_revert(struct cli *c)
     }
     return monitor_change(c, &reply->eval_id);
 }
-
-static const struct flag_def revert_flags[] = {
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    {NULL},
-};
-const struct cli_command cmd_job_revert = {
-    "job revert",
-    "<job> <version|tag>",
-    "Revert to a prior version of the job",
-    "Registers the job again as it was in that version. `nomad "
-    "job history -p <job>` lists the\n  versions.",
-    revert_flags,
-    2,
-    2,
-    run_revert};
 
 /* --- tag --- */
 
@@ -196,18 +176,10 @@ static int run_tag_apply(struct cli *c)
 
 static const struct flag_def tag_apply_flags[] = {
     {"name", FLAG_TEXT, "<name>", "Name of the tag"},
-    {"description", FLAG_TEXT, "<text>", "What is special about the version"},
-    {"version", FLAG_TEXT, "<n>", "This version instead of the current one"},
+    {"description", FLAG_TEXT, "<text>", "Description of the tag"},
+    {"version", FLAG_TEXT, "<n>", "Job version to use (default the current one)"},
     {NULL},
 };
-const struct cli_command cmd_job_tag_apply = {"job tag apply",
-                                              "<job>",
-                                              "Keep a version of a job for good, with a name",
-                                              "`nomad job revert <job> <name>` goes back to it.",
-                                              tag_apply_flags,
-                                              1,
-                                              1,
-                                              run_tag_apply};
 
 static int run_tag_unset(struct cli *c)
 {
@@ -218,9 +190,6 @@ static const struct flag_def tag_unset_flags[] = {
     {"name", FLAG_TEXT, "<name>", "Name of the tag"},
     {NULL},
 };
-const struct cli_command cmd_job_tag_unset = {
-    "job tag unset", "<job>", "Take a tag away from a job's version", NULL, tag_unset_flags, 1, 1,
-    run_tag_unset};
 
 /* --- inspect --- */
 
@@ -274,20 +243,39 @@ static int run_inspect(struct cli *c)
 }
 
 static const struct flag_def inspect_flags[] = {
-    {"version", FLAG_TEXT, "<n>", "This version instead of the current one"},
-    {"json", FLAG_BOOL, NULL, "The job alone, without \"Job\" around it"},
+    {"version", FLAG_TEXT, "<n>", "Job version to use (default the current one)"},
+    {"json", FLAG_BOOL, NULL, "Output the job without the enclosing \"Job\" object"},
     {"hcl", FLAG_BOOL, NULL,
-     "As the job file that was run; if that needed variables or is not known, made from the job"},
+     "Print the submitted job file, or generate one if it is unavailable or needs variables"},
     {"with-vars", FLAG_BOOL, NULL,
-     "With -hcl: the file also where it needed variables, and these on stderr"},
+     "With -hcl: print the submitted file even if it needs variables, and print them to stderr"},
     TEMPLATE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_job_inspect = {"job inspect",
-                                            "<job>",
-                                            "Inspect a submitted job",
-                                            "With -json or -t and no argument, it lists all jobs.",
-                                            inspect_flags,
-                                            0,
-                                            1,
-                                            run_inspect};
+
+const struct cli_command job_versions_commands[] = {
+    {"job history", "<job>", 1, 1, history_flags, run_history,
+     .synopsis = "List the versions of a job",
+     .help = "Lists the stored versions of a job with their submit times and stability.",
+     .example = "nomad job history -p web"},
+    {"job revert", "<job> <version|tag>", 2, 2, detach_flags, run_revert,
+     .synopsis = "Roll a job back to an earlier version",
+     .help = "Submits an earlier version of a job as a new version. `nomad job history -p` lists "
+             "the versions and their differences.",
+     .example = "nomad job revert web 3"},
+    {"job tag apply", "<job>", 1, 1, tag_apply_flags, run_tag_apply,
+     .synopsis = "Tag a job version",
+     .help = "Names a job version and protects it from garbage collection. `nomad job revert` "
+             "accepts the tag in place of a version number.",
+     .example = "nomad job tag apply -name=known-good web"},
+    {"job tag unset", "<job>", 1, 1, tag_unset_flags, run_tag_unset,
+     .synopsis = "Remove a tag from a job version",
+     .help = "Removes the tag given by -name, so that its version can be garbage collected.",
+     .example = "nomad job tag unset -name=known-good web"},
+    {"job inspect", "<job>", 0, 1, inspect_flags, run_inspect,
+     .synopsis = "Print the definition of a job",
+     .help = "Prints a registered job as JSON or HCL. With -json or -t and no argument, lists all "
+             "jobs.",
+     .example = "nomad job inspect -hcl web"},
+    {NULL},
+};

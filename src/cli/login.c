@@ -99,21 +99,20 @@ static int run_login(struct cli *c)
 }
 
 static const struct flag_def login_flags[] = {
-    {"method", FLAG_TEXT, "<name>", "The auth method; default the cluster's"},
-    {"type", FLAG_TEXT, "<type>", "Has no effect: the method knows its type"},
+    {"method", FLAG_TEXT, "<name>", "Name of the auth method, if not the cluster's default"},
+    {"type", FLAG_TEXT, "<type>", "Ignored; accepted for compatibility"},
     {"oidc-callback-addr", FLAG_TEXT, "<host:port>",
-     "Where the browser comes back to; default localhost:4649"},
-    {"login-token", FLAG_TEXT, "<jwt>", "The other party's token, for methods without a browser"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+     "Local address for the OIDC redirect (default localhost:4649)"},
+    {"login-token", FLAG_TEXT, "<jwt>", "Token from the identity provider, for JWT methods"},
+    JSON_FLAGS,
     {NULL},
 };
-const struct cli_command cmd_login = {
-    "login",
-    "",
-    "Login to Nomad using an auth method",
-    "Login to Nomad using an auth method: shows a token of this cluster for an account elsewhere.",
-    login_flags,
-    0,
-    0,
-    run_login};
+
+const struct cli_command login_commands[] = {
+    {"login", "", 0, 0, login_flags, run_login, .synopsis = "Get an ACL token from an auth method",
+     .help = "Logs in through an identity provider and prints a new ACL token. An OIDC method "
+             "opens a browser, and a JWT method needs -login-token. To use the token, set "
+             "NOMAD_TOKEN to its secret ID.",
+     .example = "nomad login -method=sso"},
+    {NULL},
+};

@@ -29,33 +29,33 @@ const struct command_alias command_aliases[] = {
 };
 
 const struct command_group command_groups[] = {
-    {"acl", "Interact with ACL policies and tokens"},
-    {"agent", "Runs a Nomad agent"},
-    {"alloc", "Interact with allocations"},
-    {"config", "Interact with configurations"},
-    {"deployment", "Interact with deployments"},
-    {"eval", "Interact with evaluations"},
-    {"job", "Interact with jobs"},
-    {"namespace", "Interact with namespaces"},
-    {"node", "Interact with nodes"},
-    {"operator", "Provides cluster-level tools for Nomad operators"},
-    {"quota", "Interact with quotas"},
-    {"scaling", "Interact with scaling policies"},
-    {"server", "Interact with servers"},
-    {"service", "Interact with registered services"},
-    {"setup", "Set up Nomad and the systems that it works with"},
-    {"system", "Interact with the system API"},
-    {"tls", "Generate self signed TLS certificates for Nomad"},
-    {"var", "Interact with variables"},
-    {"volume", "Interact with volumes"},
+    {"acl", "Manage ACL policies, roles, tokens and auth methods"},
+    {"agent", "Run a server or client agent"},
+    {"alloc", "Inspect and control allocations"},
+    {"config", "Check and document the agent configuration"},
+    {"deployment", "Monitor and control deployments"},
+    {"eval", "Inspect and delete scheduler evaluations"},
+    {"job", "Submit, inspect and control jobs"},
+    {"namespace", "Manage namespaces"},
+    {"node", "Manage client nodes and node pools"},
+    {"operator", "Maintain, back up and troubleshoot the cluster"},
+    {"quota", "Manage resource quotas"},
+    {"scaling", "Inspect scaling policies"},
+    {"server", "Manage server membership"},
+    {"service", "Inspect and delete service registrations"},
+    {"setup", "Configure Consul and Vault for workload identities"},
+    {"system", "Run garbage collection and other maintenance"},
+    {"tls", "Create and inspect TLS certificates"},
+    {"var", "Manage encrypted variables and locks"},
+    {"volume", "Manage dynamic host volumes"},
     {NULL},
 };
 
-static const struct cli_command *command_named(const char *name)
+const struct cli_command *command_named(const char *name)
 {
-    for (size_t i = 0; commands[i]; i++)
-        if (streq(commands[i]->name, name))
-            return commands[i];
+    for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++)
+        if (streq((*cmd)->name, name))
+            return *cmd;
     return NULL;
 }
 
@@ -89,8 +89,8 @@ const struct cli_command *find_command(struct arena *a, int argc, char **argv, i
 bool command_is_group(const char *word)
 {
     size_t n = strlen(word);
-    for (size_t i = 0; commands[i]; i++)
-        if (has_prefix(commands[i]->name, word) && commands[i]->name[n] == ' ')
+    for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++)
+        if (has_prefix((*cmd)->name, word) && (*cmd)->name[n] == ' ')
             return true;
     return false;
 }
@@ -107,7 +107,7 @@ static size_t add_word(const char **words, size_t n, const char *word)
 const char **command_words(struct arena *a, size_t *ret_n)
 {
     size_t n = ARRAY_LEN(command_aliases) + ARRAY_LEN(command_groups);
-    for (size_t i = 0; commands[i]; i++)
+    for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++)
         n++;
     const char **words = arena_array(a, const char *, n);
     n = 0;
@@ -115,9 +115,9 @@ const char **command_words(struct arena *a, size_t *ret_n)
         n = add_word(words, n, g->name);
     for (const struct command_alias *l = command_aliases; l->alias; l++)
         n = add_word(words, n, l->alias);
-    for (size_t i = 0; commands[i]; i++)
-        if (!strchr(commands[i]->name, ' '))
-            n = add_word(words, n, commands[i]->name);
+    for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++)
+        if (!strchr((*cmd)->name, ' '))
+            n = add_word(words, n, (*cmd)->name);
     *ret_n = n;
     return words;
 }

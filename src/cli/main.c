@@ -16,23 +16,23 @@ static void print_group(const char *word, FILE *to)
 {
     fprintf(to, "Usage: nomad %s <subcommand> [options] [args]\n\nSubcommands:\n", word);
     size_t n = strlen(word);
-    for (size_t i = 0; commands[i]; i++)
-        if (has_prefix(commands[i]->name, word) && commands[i]->name[n] == ' ')
-            fprintf(to, "    %-22s  %s\n", commands[i]->name + n + 1, commands[i]->synopsis);
+    for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++)
+        if (has_prefix((*cmd)->name, word) && (*cmd)->name[n] == ' ')
+            fprintf(to, "    %-24s  %s\n", (*cmd)->name + n + 1, (*cmd)->synopsis);
 }
 
 static const char *nearest_subcommand(struct arena *a, const char *group, const char *word)
 {
     const char **names;
     size_t n = 0, len = strlen(group);
-    while (commands[n])
+    while (all_commands()[n])
         n++;
     names = arena_array(a, const char *, n);
     n = 0;
-    for (size_t i = 0; commands[i]; i++)
-        if (has_prefix(commands[i]->name, group) && commands[i]->name[len] == ' ')
-            names[n++] = arena_strndup(a, commands[i]->name + len + 1,
-                                       strcspn(commands[i]->name + len + 1, " "));
+    for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++)
+        if (has_prefix((*cmd)->name, group) && (*cmd)->name[len] == ' ')
+            names[n++] =
+                arena_strndup(a, (*cmd)->name + len + 1, strcspn((*cmd)->name + len + 1, " "));
     return nearest_name(str_of(word), names, n);
 }
 
@@ -64,24 +64,16 @@ static int show_group(struct arena *a, int argc, char **argv)
 static void print_top(FILE *to)
 {
     fprintf(to, "Usage: nomad [-version] [-help] <command> [args]\n\nCommon commands:\n");
-    static const char *const common[] = {"run", "stop", "status", "alloc", "job", "node", "agent"};
-    static const char *const texts[] = {
-        "Run a new job or update an existing job",
-        "Stop a running job",
-        "Display the status output for a resource",
-        "Interact with allocations",
-        "Interact with jobs",
-        "Interact with nodes",
-        "Runs a Nomad agent",
-    };
+    static const char *const common[] = {"run", "stop", "status"};
     for (size_t i = 0; i < ARRAY_LEN(common); i++)
-        fprintf(to, "    %-12s  %s\n", common[i], texts[i]);
-    fprintf(to, "\nOther commands:\n");
+        fprintf(to, "    %-12s  %s\n", common[i],
+                command_named(command_unalias(common[i]))->synopsis);
+    fprintf(to, "\nAll commands:\n");
     for (const struct command_group *g = command_groups; g->name; g++)
         fprintf(to, "    %-12s  %s\n", g->name, g->synopsis);
-    for (size_t i = 0; commands[i]; i++)
-        if (!strchr(commands[i]->name, ' '))
-            fprintf(to, "    %-12s  %s\n", commands[i]->name, commands[i]->synopsis);
+    for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++)
+        if (!strchr((*cmd)->name, ' '))
+            fprintf(to, "    %-12s  %s\n", (*cmd)->name, (*cmd)->synopsis);
 }
 
 static int unknown_command(struct arena *a, const char *word)
@@ -127,7 +119,9 @@ static int run_command(struct arena *a, const struct cli_command *cmd, int argc,
     struct cli c = {.arena = a, .cmd = cmd};
     int r = flags_parse(&c, argc, argv);
     if (r == 1) {
-        usage_print(cmd, stdout);
+        cleanup_buf struct buf help = {0};
+        usage_format(cmd, &help);
+        fputs(nonull(help.p), stdout);
         return 0;
     }
     if (r < 0) {

@@ -62,11 +62,12 @@ static const struct flag_def export_flags[] = {
      "Export the log of this server: its name, its ID, or \"leader\""},
     {NULL},
 };
-const struct cli_command cmd_monitor_export = {
-    .name = "monitor export",
-    .args = "",
-    .synopsis = "Print the past log of a Nomad agent",
-    .help = "Either -service-name or -on-disk is required. With ACLs, the token needs agent:read.",
-    .flags = export_flags,
-    .run = run_monitor_export,
+
+const struct cli_command monitor_export_commands[] = {
+    {"monitor export", "", 0, 0, export_flags, run_monitor_export,
+     .synopsis = "Print the past log of an agent",
+     .help = "Prints an agent's log from the journal or from its log file. Either -service-name "
+             "or -on-disk is required. With ACLs, the token needs agent:read.",
+     .example = "nomad monitor export -service-name=nomad -logs-since=1h"},
+    {NULL},
 };

@@ -14,18 +14,6 @@ static void print_meta(struct cli *c, const struct smap *meta)
     say("%s", meta->n ? kv_format(c->arena, &t) : "No metadata");
 }
 
-static const struct flag_def json_flag[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def list_flags[] = {
-    LIST_FLAGS,
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-static const struct flag_def no_flags[] = {{NULL}};
 static const struct flag_def inspect_flags[] = {TEMPLATE_FLAG, {NULL}};
 
 static void print_pool_meta(struct cli *c, const void *pool)
@@ -38,33 +26,6 @@ static const struct object_view namespace_view = {&namespace_kind, "Name|Descrip
 static const struct object_view node_pool_view = {&node_pool_kind, "Name|Description",
                                                   "Name|Description", .print_more = print_pool_meta,
                                                   .matches_prefix = true};
-
-const struct cli_command cmd_namespace_list = {
-    "namespace list",       "", "List namespaces", NULL, list_flags, 0, 0, object_list,
-    .view = &namespace_view};
-const struct cli_command cmd_namespace_delete = {
-    "namespace delete", "<namespace>",          "Delete a namespace", NULL, no_flags, 1, 1,
-    object_delete,      .view = &namespace_view};
-const struct cli_command cmd_quota_list = {
-    "quota list", "", "List quotas", NULL, list_flags, 0, 0, object_list, .view = &quota_view};
-const struct cli_command cmd_quota_delete = {
-    "quota delete", "<quota>",          "Delete a quota", NULL, no_flags, 1, 1,
-    object_delete,  .view = &quota_view};
-const struct cli_command cmd_node_pool_list = {
-    "node pool list",       "", "List node pools", NULL, list_flags, 0, 0, object_list,
-    .view = &node_pool_view};
-const struct cli_command cmd_node_pool_delete = {
-    "node pool delete",     "<pool>", "Delete a node pool", NULL, no_flags, 1, 1, object_delete,
-    .view = &node_pool_view};
-const struct cli_command cmd_node_pool_info = {"node pool info",
-                                               "<pool>",
-                                               "Fetch information on an existing node pool",
-                                               NULL,
-                                               json_flag,
-                                               1,
-                                               1,
-                                               object_info,
-                                               .view = &node_pool_view};
 
 /* --- namespace --- */
 
@@ -148,28 +109,11 @@ static int run_ns_apply(struct cli *c)
 }
 
 static const struct flag_def ns_apply_flags[] = {
-    {"description", FLAG_TEXT, "<text>", "What the namespace is for"},
-    {"quota", FLAG_TEXT, "<quota>", "The quota that its jobs share (\"\": none)"},
-    {"json", FLAG_BOOL, NULL, "The file is JSON (also found out by itself)"},
+    {"description", FLAG_TEXT, "<text>", "Description of the namespace"},
+    {"quota", FLAG_TEXT, "<quota>", "Quota to attach, or \"\" to detach the current one"},
+    {"json", FLAG_BOOL, NULL, "Parse the file as JSON (detected by default)"},
     {NULL},
 };
-
-const struct cli_command cmd_namespace_inspect = {
-    "namespace inspect", "<namespace>", "Inspect a namespace", NULL, inspect_flags, 1, 1,
-    run_ns_inspect};
-const struct cli_command cmd_namespace_status = {
-    "namespace status", "<namespace>", "Display a namespace's status", NULL, json_flag, 1, 1,
-    run_ns_status};
-const struct cli_command cmd_namespace_apply = {
-    "namespace apply",
-    "<input>",
-    "Create or update a namespace",
-    "Create or update a namespace: <input> is a specification file, \"-\" for standard input, or "
-    "the namespace's name",
-    ns_apply_flags,
-    1,
-    1,
-    run_ns_apply};
 
 /* --- node pool --- */
 
@@ -232,36 +176,72 @@ static int run_pool_init(struct cli *c)
 }
 
 static const struct flag_def json_in_flag[] = {
-    {"json", FLAG_BOOL, NULL, "The file is JSON (also found out by itself)"},
+    {"json", FLAG_BOOL, NULL, "Parse the file as JSON (detected by default)"},
     {NULL},
 };
-static const struct flag_def nodes_flags[] = {
-    LIST_FLAGS,
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
+static const struct flag_def nodes_flags[] = {LIST_FLAGS, VERBOSE_FLAG, JSON_FLAGS, {NULL}};
 static const struct flag_def init_flags[] = {
-    {"out", FLAG_TEXT, "<format>", "\"hcl\" (default) or \"json\""},
-    {"quiet", FLAG_BOOL, NULL, "Say nothing where all went well"},
+    {"out", FLAG_TEXT, "<format>", "File format: hcl (default) or json"},
+    {"quiet", FLAG_BOOL, NULL, "Print nothing on success"},
     {NULL},
 };
 
-const struct cli_command cmd_node_pool_apply = {
-    "node pool apply", "<input>", "Create or update a node pool", NULL, json_in_flag, 1, 1,
-    run_pool_apply};
-const struct cli_command cmd_node_pool_jobs = {
-    "node pool jobs", "<pool>", "Fetch a list of jobs in a node pool", NULL, list_flags, 1, 1,
-    run_pool_jobs};
-const struct cli_command cmd_node_pool_nodes = {
-    "node pool nodes", "<pool>", "Fetch a list of nodes in a node pool", NULL, nodes_flags, 1, 1,
-    run_pool_nodes};
-const struct cli_command cmd_node_pool_init = {"node pool init",
-                                               "[<file>]",
-                                               "Create an example node pool specification file",
-                                               NULL,
-                                               init_flags,
-                                               0,
-                                               1,
-                                               run_pool_init};
+const struct cli_command named_commands[] = {
+    {"namespace list", "", 0, 0, paged_json_flags, object_list, .view = &namespace_view,
+     .synopsis = "List namespaces",
+     .help = "Lists the names and descriptions of the namespaces that your token may access.",
+     .example = "nomad namespace list"},
+    {"namespace delete", "<namespace>", 1, 1, NULL, object_delete, .view = &namespace_view,
+     .synopsis = "Delete a namespace",
+     .help = "Deletes a namespace. This fails if it has running jobs, tagged job versions, "
+             "volumes or variables in any region.",
+     .example = "nomad namespace delete staging"},
+    {"quota list", "", 0, 0, paged_json_flags, object_list, .view = &quota_view,
+     .synopsis = "List quotas", .help = "Lists the names and descriptions of the resource quotas.",
+     .example = "nomad quota list"},
+    {"quota delete", "<quota>", 1, 1, NULL, object_delete, .view = &quota_view,
+     .synopsis = "Delete a quota", .help = "Deletes a quota. Detach it from all namespaces first.",
+     .example = "nomad quota delete team"},
+    {"node pool list", "", 0, 0, paged_json_flags, object_list, .view = &node_pool_view,
+     .synopsis = "List node pools",
+     .help = "Lists the names and descriptions of the node pools, including the built-in ones.",
+     .example = "nomad node pool list"},
+    {"node pool delete", "<pool>", 1, 1, NULL, object_delete, .view = &node_pool_view,
+     .synopsis = "Delete a node pool",
+     .help = "Deletes a node pool that is no longer in use. Built-in pools cannot be deleted.",
+     .example = "nomad node pool delete gpu"},
+    {"node pool info", "<pool>", 1, 1, json_flags, object_info, .view = &node_pool_view,
+     .synopsis = "Show a node pool",
+     .help = "Shows the description and metadata of the node pool with this name or prefix.",
+     .example = "nomad node pool info gpu"},
+    {"namespace inspect", "<namespace>", 1, 1, inspect_flags, run_ns_inspect,
+     .synopsis = "Print a namespace as JSON",
+     .help = "Prints a namespace as JSON, which `nomad namespace apply` accepts as input.",
+     .example = "nomad namespace inspect staging"},
+    {"namespace status", "<namespace>", 1, 1, json_flags, run_ns_status,
+     .synopsis = "Show a namespace",
+     .help = "Shows the settings of a namespace, and the usage of its quota if it has one.",
+     .example = "nomad namespace status staging"},
+    {"namespace apply", "<input>", 1, 1, ns_apply_flags, run_ns_apply,
+     .synopsis = "Create or change a namespace",
+     .help = "Creates or updates a namespace. <input> is the namespace's name, a specification "
+             "file, or \"-\" for standard input.",
+     .example = "nomad namespace apply -description='Test systems' staging"},
+    {"node pool apply", "<input>", 1, 1, json_in_flag, run_pool_apply,
+     .synopsis = "Create or change a node pool",
+     .help = "Creates or updates a node pool from an HCL or JSON file (\"-\" for standard input).",
+     .example = "nomad node pool apply pool.nomad.hcl"},
+    {"node pool jobs", "<pool>", 1, 1, paged_json_flags, run_pool_jobs,
+     .synopsis = "List the jobs of a node pool",
+     .help = "Lists the jobs that are configured to run in a node pool.",
+     .example = "nomad node pool jobs gpu"},
+    {"node pool nodes", "<pool>", 1, 1, nodes_flags, run_pool_nodes,
+     .synopsis = "List the nodes of a node pool",
+     .help = "Lists the nodes that belong to a node pool, with their status.",
+     .example = "nomad node pool nodes gpu"},
+    {"node pool init", "[<file>]", 0, 1, init_flags, run_pool_init,
+     .synopsis = "Write an example node pool file",
+     .help = "Writes an example for `nomad node pool apply`, by default to pool.nomad.hcl.",
+     .example = "nomad node pool init"},
+    {NULL},
+};

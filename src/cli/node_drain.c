@@ -409,35 +409,33 @@ static int run_drain(struct cli *c)
 }
 
 static const struct flag_def drain_flags[] = {
-    {"enable", FLAG_BOOL, NULL, "Move all work off the node; no new work comes"},
-    {"disable", FLAG_BOOL, NULL, "End the drain; the node may be used again"},
+    {"enable", FLAG_BOOL, NULL, "Start draining the node"},
+    {"disable", FLAG_BOOL, NULL, "Cancel the drain and make the node eligible again"},
     {"deadline", FLAG_TEXT, "<duration>",
-     "Time limit of the drain; what still runs then is stopped (1h)"},
-    {"force", FLAG_BOOL, NULL, "Stop everything at once"},
-    {"no-deadline", FLAG_BOOL, NULL, "Wait as long as it takes"},
-    {"ignore-system", FLAG_BOOL, NULL, "System jobs stay; otherwise they stop last"},
-    {"keep-ineligible", FLAG_BOOL, NULL, "With -disable: leave the node ineligible for new work"},
+     "Stop the remaining allocations after this time (default 1h)"},
+    {"force", FLAG_BOOL, NULL, "Stop all allocations immediately"},
+    {"no-deadline", FLAG_BOOL, NULL, "Drain without a deadline"},
+    {"ignore-system", FLAG_BOOL, NULL, "Keep system jobs running instead of stopping them last"},
+    {"keep-ineligible", FLAG_BOOL, NULL, "With -disable: leave the node ineligible"},
     {"m", FLAG_TEXT, "<message>", "Reason for the drain, shown with the node"},
-    {"meta", FLAG_LIST, "<key>=<value>", "Further information about the drain; may be repeated"},
-    {"self", FLAG_BOOL, NULL, "The node of the agent that this command asks"},
-    {"monitor", FLAG_BOOL, NULL, "Follow a drain without changing it"},
-    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the drain"},
-    {"dry-run", FLAG_BOOL, NULL,
-     "Show what would move where and what has no place; change nothing"},
+    {"meta", FLAG_LIST, "<key>=<value>", "Metadata to store with the drain; may be repeated"},
+    {"self", FLAG_BOOL, NULL, "Use the node of the agent at -address"},
+    {"monitor", FLAG_BOOL, NULL, "Monitor a drain without changing it"},
+    {"detach", FLAG_BOOL, NULL, "Return immediately instead of monitoring the drain"},
+    {"dry-run", FLAG_BOOL, NULL, "Show where allocations and volumes would move; change nothing"},
     {"json", FLAG_BOOL, NULL, "With -dry-run: show the plan as JSON"},
     TEMPLATE_FLAG,
-    {"yes", FLAG_BOOL, NULL, "Do not ask"},
+    {"yes", FLAG_BOOL, NULL, "Do not ask for confirmation"},
     {NULL},
 };
-const struct cli_command cmd_node_drain = {
-    "node drain",
-    "[<node>]",
-    "Toggle drain mode on a given node",
-    "Exits with 0 when the node is empty and every service that left it runs, with 2 when a "
-    "service\n"
-    "is down afterwards, and with 1 on errors, when the drain is canceled, or when data could not\n"
-    "leave. With -dry-run, it exits with 2 when something would have no place.",
-    drain_flags,
-    0,
-    1,
-    run_drain};
+
+const struct cli_command node_drain_commands[] = {
+    {"node drain", "[<node>]", 0, 1, drain_flags, run_drain,
+     .synopsis = "Start, monitor or cancel a node drain",
+     .help = "Migrates the allocations off a node and makes it ineligible for new ones. Exits "
+             "with 0 when the node is empty and every migrated service runs, with 2 if a service "
+             "is down afterwards, and with 1 on errors, if the drain is canceled, or if data "
+             "could not be migrated. With -dry-run, exits with 2 if something could not be placed.",
+     .example = "nomad node drain -enable -deadline=30m 5f3a9c1e"},
+    {NULL},
+};

@@ -56,30 +56,6 @@ static int run_renew(struct cli *c)
                : 0;
 }
 
-static const struct flag_def no_flags[] = {{NULL}};
-static const struct flag_def get_flags[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-const struct cli_command cmd_node_identity_get = {"node identity get",
-                                                  "<node>",
-                                                  "Detail a node's identity claims",
-                                                  NULL,
-                                                  get_flags,
-                                                  1,
-                                                  1,
-                                                  run_get};
-const struct cli_command cmd_node_identity_renew = {
-    "node identity renew",
-    "<node>",
-    "Force a node to renew its identity",
-    "Force a node to renew its identity, with its next heartbeat.",
-    no_flags,
-    1,
-    1,
-    run_renew};
-
 /* ---- introduction ---- */
 
 static int run_intro(struct cli *c)
@@ -111,22 +87,28 @@ static int run_intro(struct cli *c)
 }
 
 static const struct flag_def intro_flags[] = {
-    {"node-name", FLAG_TEXT, "<name>", "Only for the node of this name"},
-    {"node-pool", FLAG_TEXT, "<pool>", "For nodes of this pool; default \"default\""},
-    {"ttl", FLAG_TEXT, "<duration>", "How long it is good; default as the servers are set up"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"node-name", FLAG_TEXT, "<name>", "Restrict the token to the node with this name"},
+    {"node-pool", FLAG_TEXT, "<pool>",
+     "Node pool that the token is valid for (default \"default\")"},
+    {"ttl", FLAG_TEXT, "<duration>", "Lifetime of the token (default set by the servers)"},
+    JSON_FLAGS,
     {NULL},
 };
-const struct cli_command cmd_node_intro_create = {
-    "node intro create",
-    "",
-    "Generate a new node introduction token",
-    "Generate a new node introduction token: an agent that is started with it, by\n"
-    "  -client-intro-token, NOMAD_CLIENT_INTRO_TOKEN or the file client/intro_token.jwt in its "
-    "data\n"
-    "  directory, is let in by servers that do not know its node yet.",
-    intro_flags,
-    0,
-    0,
-    run_intro};
+
+const struct cli_command node_identity_commands[] = {
+    {"node identity get", "<node>", 1, 1, json_flags, run_get,
+     .synopsis = "Show the identity claims of a node",
+     .help = "Shows the claims of the JWT with which a node authenticates to the servers.",
+     .example = "nomad node identity get 5f3a9c1e"},
+    {"node identity renew", "<node>", 1, 1, NULL, run_renew,
+     .synopsis = "Renew the identity of a node",
+     .help = "Makes a node request a new identity with its next heartbeat.",
+     .example = "nomad node identity renew 5f3a9c1e"},
+    {"node intro create", "", 0, 0, intro_flags, run_intro,
+     .synopsis = "Create a token that lets a new node join",
+     .help = "Creates an introduction token, which authorizes the first registration of a node. "
+             "Pass it to the agent with -client-intro-token, NOMAD_CLIENT_INTRO_TOKEN or the file "
+             "client/intro_token.jwt in its data directory.",
+     .example = "nomad node intro create -node-name=worker7 -ttl=10m"},
+    {NULL},
+};

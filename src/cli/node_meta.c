@@ -46,12 +46,9 @@ static int run_read(struct cli *c)
 
 #define NODE_FLAG                                                                                  \
     {                                                                                              \
-        "node-id", FLAG_TEXT, "<node>", "This node instead of the one of the agent that is asked"  \
+        "node-id", FLAG_TEXT, "<node>", "Target node (default the node of the agent at -address)"  \
     }
-static const struct flag_def read_flags[] = {
-    NODE_FLAG, {"json", FLAG_BOOL, NULL, "Print as JSON"}, TEMPLATE_FLAG, {NULL}};
-const struct cli_command cmd_node_meta_read = {
-    "node meta read", "", "Read node metadata", NULL, read_flags, 0, 0, run_read};
+static const struct flag_def read_flags[] = {NODE_FLAG, JSON_FLAGS, {NULL}};
 
 /* ---- apply ---- */
 
@@ -99,13 +96,16 @@ static const struct flag_def apply_flags[] = {
     NODE_FLAG,
     {"unset", FLAG_LIST, "<keys>", "Keys to remove, separated by commas; may be repeated"},
     {NULL}};
-const struct cli_command cmd_node_meta_apply = {
-    "node meta apply",
-    "[<key>=<value>...]",
-    "Modify node metadata",
-    "  Changes last until they are undone, over restarts of the agent too, and count for\n"
-    "  constraints on ${meta.<key>} of jobs placed from then on.\n",
-    apply_flags,
-    0,
-    -1,
-    run_apply};
+
+const struct cli_command node_meta_commands[] = {
+    {"node meta read", "", 0, 0, read_flags, run_read, .synopsis = "Show the metadata of a node",
+     .help = "Shows a node's effective metadata, followed by the dynamic values from `nomad node "
+             "meta apply` and the static values from its configuration.",
+     .example = "nomad node meta read -node-id=5f3a9c1e"},
+    {"node meta apply", "[<key>=<value>...]", 0, -1, apply_flags, run_apply,
+     .synopsis = "Set or remove metadata of a node",
+     .help = "Changes a node's dynamic metadata. The changes persist across agent restarts, and "
+             "apply to constraints on ${meta.<key>} in later placements.",
+     .example = "nomad node meta apply -node-id=5f3a9c1e rack=r12"},
+    {NULL},
+};

@@ -42,15 +42,14 @@ static const struct flag_def stop_flags[] = {
     {"all", FLAG_BOOL, NULL, "Stop the orphans of every node"},
     {NULL},
 };
-const struct cli_command cmd_node_stop_orphans = {
-    "node stop-orphans",
-    "[<node>]",
-    "Stop allocations that servers with a lost state do not know",
-    "A client whose servers have lost their state keeps its allocations running, because a "
-    "snapshot may\n  be restored. This command tells it that none will be: it stops them and "
-    "deletes their directories.\n  Volumes, and allocations that the servers know, are not "
-    "affected.",
-    stop_flags,
-    0,
-    1,
-    run_stop};
+
+const struct cli_command node_orphans_commands[] = {
+    {"node stop-orphans", "[<node>]", 0, 1, stop_flags, run_stop,
+     .synopsis = "Stop allocations that the servers have lost",
+     .help = "Stops orphaned allocations and deletes their directories. When the servers lose "
+             "their state, clients keep these allocations running in case a snapshot is restored; "
+             "use this command if none will be. Volumes and allocations that the servers know are "
+             "not affected.",
+     .example = "nomad node stop-orphans 5f3a9c1e"},
+    {NULL},
+};

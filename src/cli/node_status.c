@@ -463,19 +463,24 @@ static int run_status(struct cli *c)
 
 static const struct flag_def status_flags[] = {
     WATCH_FLAG,
-    {"self", FLAG_BOOL, NULL, "The node of the agent that this command asks"},
-    {"allocs", FLAG_BOOL, NULL, "In the list: how many allocations run on each"},
-    {"os", FLAG_BOOL, NULL, "In the list: the operating systems"},
-    {"short", FLAG_BOOL, NULL, "Without events, resources and usage"},
-    {"quiet", FLAG_BOOL, NULL, "In the list: IDs only"},
+    {"self", FLAG_BOOL, NULL, "Use the node of the agent at -address"},
+    {"allocs", FLAG_BOOL, NULL, "Add the number of running allocations to the list"},
+    {"os", FLAG_BOOL, NULL, "Add the operating system to the list"},
+    {"short", FLAG_BOOL, NULL, "Omit events, resources and usage"},
+    {"quiet", FLAG_BOOL, NULL, "List only the node IDs"},
     LIST_FLAGS,
-    {"verbose", FLAG_BOOL, NULL, "Full IDs, attributes, drivers and networks"},
-    {"stats", FLAG_BOOL, NULL, "Usage of each processor and disk"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"verbose", FLAG_BOOL, NULL, "Show full IDs, attributes, drivers and networks"},
+    {"stats", FLAG_BOOL, NULL, "Show the usage of each CPU and disk"},
+    JSON_FLAGS,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_node_status = {
-    "node status", "[<node>]", "Display status information about nodes", NULL, status_flags, 0, 1,
-    run_status};
+
+const struct cli_command node_status_commands[] = {
+    {"node status", "[<node>]", 0, 1, status_flags, run_status,
+     .synopsis = "List nodes or show the status of one",
+     .help = "Shows a node with its events, resources and allocations. Without an argument or "
+             "-self, lists nodes.",
+     .example = "nomad node status -verbose 5f3a9c1e"},
+    {NULL},
+};

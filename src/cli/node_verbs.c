@@ -45,19 +45,11 @@ static int run_eligibility(struct cli *c)
 }
 
 static const struct flag_def eligibility_flags[] = {
-    {"enable", FLAG_BOOL, NULL, "Allocations may be placed here"},
-    {"disable", FLAG_BOOL, NULL, "No new allocations here"},
-    {"self", FLAG_BOOL, NULL, "The node of the agent that this command asks"},
+    {"enable", FLAG_BOOL, NULL, "Allow new allocations on the node"},
+    {"disable", FLAG_BOOL, NULL, "Prevent new allocations on the node"},
+    {"self", FLAG_BOOL, NULL, "Use the node of the agent at -address"},
     {NULL},
 };
-const struct cli_command cmd_node_eligibility = {"node eligibility",
-                                                 "[<node>]",
-                                                 "Toggle scheduling eligibility for a given node",
-                                                 NULL,
-                                                 eligibility_flags,
-                                                 0,
-                                                 1,
-                                                 run_eligibility};
 
 static int update_servers(struct cli *c)
 {
@@ -92,15 +84,21 @@ static int run_config(struct cli *c)
 }
 
 static const struct flag_def config_flags[] = {
-    {"servers", FLAG_BOOL, NULL, "The servers this client knows"},
-    {"update-servers", FLAG_BOOL, NULL, "Ask these servers from now on, as host:port"},
+    {"servers", FLAG_BOOL, NULL, "List the servers that the client knows"},
+    {"update-servers", FLAG_BOOL, NULL, "Replace the server list with the host:port arguments"},
     {NULL},
 };
-const struct cli_command cmd_node_config = {"node config",
-                                            "[<server>...]",
-                                            "View or modify client configuration details",
-                                            NULL,
-                                            config_flags,
-                                            0,
-                                            -1,
-                                            run_config};
+
+const struct cli_command node_commands[] = {
+    {"node eligibility", "[<node>]", 0, 1, eligibility_flags, run_eligibility,
+     .synopsis = "Allow or prevent placements on a node",
+     .help = "Controls whether new allocations may be placed on a node. Running allocations stay; "
+             "use `nomad node drain` to move them.",
+     .example = "nomad node eligibility -disable 5f3a9c1e"},
+    {"node config", "[<server>...]", 0, -1, config_flags, run_config,
+     .synopsis = "Show or set the server list of a client",
+     .help = "Shows or replaces the server addresses that a client agent uses. Either -servers or "
+             "-update-servers is required.",
+     .example = "nomad node config -update-servers 192.0.2.1:4647 192.0.2.2:4647"},
+    {NULL},
+};

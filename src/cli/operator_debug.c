@@ -97,18 +97,12 @@ struct monitors {
     pthread_t thread;
 };
 
-static bool keep(void *ctx, const char *p, size_t n)
-{
-    buf_add(ctx, p, n);
-    return true;
-}
-
 static void *stream_logs(void *arg)
 {
     struct monitors *m = arg;
     struct api_source *from = arena_array(m->c.arena, struct api_source, m->all.n);
     for (size_t i = 0; i < m->all.n; i++)
-        from[i] = (struct api_source){m->all.items[i].url, keep, &m->all.items[i].text, NULL};
+        from[i] = (struct api_source){m->all.items[i].url, to_buf, &m->all.items[i].text, NULL};
     (void)api_each(&m->c, from, m->all.n, NULL); /* The request timeout ends the streams. */
     return NULL;
 }
@@ -210,7 +204,7 @@ static void capture_past_log(struct capture *k, const struct log_source *s)
     const char *path = arena_printf(c->arena, "%s/monitor_export.log", s->dir);
     const char *url = arena_printf(c->arena, "/v1/agent/monitor/export?plain=true&%s&%s",
                                    k->export_query, s->target);
-    if (api_stream(c, url, keep, &text) || text.failed) {
+    if (api_stream(c, url, to_buf, &text) || text.failed) {
         const char *why = text.failed ? "out of memory" : c->err.text;
         fail(c, "Warning: %s is incomplete: %s", path, why);
         buf_printf(&text, "\nThe export failed: %s\n", why);
@@ -320,27 +314,25 @@ static int run_debug(struct cli *c)
 }
 
 static const struct flag_def debug_flags[] = {
-    {"duration", FLAG_TEXT, "<time>", "How long logs are captured (default 5m)"},
-    {"interval", FLAG_TEXT, "<time>", "Time between two looks at the state (default 30s)"},
-    {"log-level", FLAG_TEXT, "<level>", "Lowest severity of the logs (default TRACE)"},
+    {"duration", FLAG_TEXT, "<time>", "Duration of the capture (default 5m)"},
+    {"interval", FLAG_TEXT, "<time>", "Interval between captures of the state (default 30s)"},
+    {"log-level", FLAG_TEXT, "<level>", "Minimum log level (default TRACE)"},
     {"log-lookback", FLAG_TEXT, "<time>", "Include each agent's journal from this long ago"},
     {"log-file-export", FLAG_BOOL, NULL, "Include each agent's log_file"},
-    {"max-nodes", FLAG_TEXT, "<n>", "At most so many clients; 0 is no limit (default 10)"},
-    {"node-id", FLAG_TEXT, "<nodes>",
-     "Clients, by the beginning of their IDs, separated by commas"},
-    {"node-class", FLAG_TEXT, "<class>", "Only clients of this class"},
-    {"server-id", FLAG_TEXT, "<servers>", "Servers by name, separated by commas"},
-    {"output", FLAG_TEXT, "<path>", "Write a directory there instead of an archive here"},
+    {"max-nodes", FLAG_TEXT, "<n>", "Maximum number of clients, or 0 for no limit (default 10)"},
+    {"node-id", FLAG_TEXT, "<nodes>", "Comma-separated ID prefixes of the clients to capture"},
+    {"node-class", FLAG_TEXT, "<class>", "Capture only clients of this node class"},
+    {"server-id", FLAG_TEXT, "<servers>", "Comma-separated names of the servers to capture"},
+    {"output", FLAG_TEXT, "<path>", "Write the files below this directory instead of an archive"},
     {NULL},
 };
-const struct cli_command cmd_operator_debug = {
-    "operator debug",
-    "",
-    "Build a debug archive",
-    "  The archive holds the logs of servers and clients, the state of jobs, nodes and\n"
-    "  allocations, and metrics. Jobs may have secrets in their environment: look at it\n"
-    "  before you give it away.\n",
-    debug_flags,
-    0,
-    0,
-    run_debug};
+
+const struct cli_command operator_debug_commands[] = {
+    {"operator debug", "", 0, 0, debug_flags, run_debug,
+     .synopsis = "Collect logs and state for troubleshooting",
+     .help = "Collects agent logs, metrics and the state of jobs, nodes and allocations in a "
+             ".tar.gz file in the working directory. The archive may contain secrets, so review "
+             "it before you share it.",
+     .example = "nomad operator debug -duration=2m -log-lookback=1h"},
+    {NULL},
+};

@@ -24,11 +24,16 @@ static int run_metrics(struct cli *c)
 }
 
 static const struct flag_def metrics_flags[] = {
-    {"format", FLAG_TEXT, "<format>", "\"prometheus\"; default JSON as the agent answers it"},
-    {"pretty", FLAG_BOOL, NULL, "Indent the agent's JSON"},
-    {"json", FLAG_BOOL, NULL, "As JSON for people"},
-    TEMPLATE_FLAG,
+    {"format", FLAG_TEXT, "<format>", "Output format: json (default) or prometheus"},
+    {"pretty", FLAG_BOOL, NULL, "Indent the JSON output"},
+    JSON_FLAGS,
     {NULL},
 };
-const struct cli_command cmd_operator_metrics = {
-    "operator metrics", "", "Retrieve Nomad metrics", NULL, metrics_flags, 0, 0, run_metrics};
+
+const struct cli_command operator_metrics_commands[] = {
+    {"operator metrics", "", 0, 0, metrics_flags, run_metrics,
+     .synopsis = "Print the metrics of an agent",
+     .help = "Prints the agent's current metrics as JSON or in the Prometheus text format.",
+     .example = "nomad operator metrics -format=prometheus"},
+    {NULL},
+};

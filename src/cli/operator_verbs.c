@@ -98,22 +98,12 @@ static int run_api(struct cli *c)
 }
 
 static const struct flag_def api_flags[] = {
-    {"X", FLAG_TEXT, "<method>", "HTTP method; GET, or POST when standard input has a body"},
-    {"H", FLAG_LIST, "<name: value>", "Another header; may be repeated"},
+    {"X", FLAG_TEXT, "<method>", "HTTP method (default GET, or POST with a body on stdin)"},
+    {"H", FLAG_LIST, "<name: value>", "Additional request header; may be repeated"},
     {"dryrun", FLAG_BOOL, NULL, "Print the request as a curl command and send nothing"},
     {"filter", FLAG_TEXT, "<expression>", "List only the objects that match"},
     {NULL},
 };
-const struct cli_command cmd_operator_api = {
-    "operator api",
-    "<path>",
-    "Query Nomad's HTTP API",
-    "Sends a request with the address, region, namespace and token of the settings. /v1/ may be\n"
-    "  left out: nomad operator api jobs",
-    api_flags,
-    1,
-    1,
-    run_api};
 
 /* --- scheduler --- */
 
@@ -173,21 +163,6 @@ static int run_get_config(struct cli *c)
     return 0;
 }
 
-static const struct flag_def get_flags[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-const struct cli_command cmd_operator_scheduler_get = {
-    "operator scheduler get-config",
-    "",
-    "Display the current scheduler configuration",
-    NULL,
-    get_flags,
-    0,
-    0,
-    run_get_config};
-
 static int merge_config(struct cli *c, struct scheduler_config *s)
 {
     const struct {
@@ -245,11 +220,11 @@ static int run_set_config(struct cli *c)
 }
 
 static const struct flag_def set_flags[] = {
-    {"check-index", FLAG_TEXT, "<n>", "Only if the modify index is this one"},
+    {"check-index", FLAG_TEXT, "<n>", "Apply only if the modify index matches"},
     {"scheduler-algorithm", FLAG_TEXT, "<name>", "Algorithm: binpack or spread"},
-    {"memory-oversubscription", FLAG_BOOL, NULL, "Tasks may use memory up to their memory_max"},
-    {"reject-job-registration", FLAG_BOOL, NULL, "Take no new jobs and no changes of jobs"},
-    {"pause-eval-broker", FLAG_BOOL, NULL, "Schedule nothing until this is false again"},
+    {"memory-oversubscription", FLAG_BOOL, NULL, "Let tasks use memory up to their memory_max"},
+    {"reject-job-registration", FLAG_BOOL, NULL, "Reject new jobs and job updates"},
+    {"pause-eval-broker", FLAG_BOOL, NULL, "Pause all scheduling"},
     {"preempt-system-scheduler", FLAG_BOOL, NULL, "Not supported yet: preemption for system jobs"},
     {"preempt-service-scheduler", FLAG_BOOL, NULL,
      "Not supported yet: preemption for service jobs"},
@@ -258,15 +233,6 @@ static const struct flag_def set_flags[] = {
      "Not supported yet: preemption for sysbatch jobs"},
     {NULL},
 };
-const struct cli_command cmd_operator_scheduler_set = {
-    "operator scheduler set-config",
-    "",
-    "Modify the current scheduler configuration",
-    "Switches take =true or =false. Settings that are not named keep their value.",
-    set_flags,
-    0,
-    0,
-    run_set_config};
 
 /* --- check: exit codes as monitoring systems know them --- */
 
@@ -318,15 +284,29 @@ static int run_check(struct cli *c)
 }
 
 static const struct flag_def check_flags[] = {
-    {"min-peers", FLAG_TEXT, "<n>", "Other servers that a server must know (0)"},
-    {"min-servers", FLAG_TEXT, "<n>", "Servers that a client must know (1)"},
+    {"min-peers", FLAG_TEXT, "<n>", "Minimum number of peers of a server (default 0)"},
+    {"min-servers", FLAG_TEXT, "<n>", "Minimum number of servers known to a client (default 1)"},
     {NULL},
 };
-const struct cli_command cmd_check = {"check",
-                                      "",
-                                      "Check the health of an agent",
-                                      "Exit code 0: healthy; 2: critical.",
-                                      check_flags,
-                                      0,
-                                      0,
-                                      run_check};
+
+const struct cli_command operator_commands[] = {
+    {"operator api", "<path>", 1, 1, api_flags, run_api,
+     .synopsis = "Send a request to the HTTP API",
+     .help = "Sends an HTTP request with the configured address, region, namespace and token, and "
+             "prints the response. The /v1/ prefix of the path is optional.",
+     .example = "nomad operator api /v1/jobs"},
+    {"operator scheduler get-config", "", 0, 0, json_flags, run_get_config,
+     .synopsis = "Show the scheduler settings",
+     .help = "Shows the region's scheduler settings and their modify index.",
+     .example = "nomad operator scheduler get-config"},
+    {"operator scheduler set-config", "", 0, 0, set_flags, run_set_config,
+     .synopsis = "Change the scheduler settings",
+     .help = "Changes the given scheduler settings of the region and keeps the others. Boolean "
+             "options take =true or =false.",
+     .example = "nomad operator scheduler set-config -scheduler-algorithm=spread"},
+    {"check", "", 0, 0, check_flags, run_check, .synopsis = "Check the health of an agent",
+     .help = "Checks an agent on behalf of a monitoring system. Exits with 0 if the agent is "
+             "healthy, and with 2 if its state is critical.",
+     .example = "nomad check -min-peers=2"},
+    {NULL},
+};

@@ -67,22 +67,12 @@ static int run_eval(struct cli *c)
 }
 
 static const struct flag_def eval_flags[] = {
-    {"monitor", FLAG_BOOL, NULL, "Follow an outstanding evaluation"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs and exact times"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"monitor", FLAG_BOOL, NULL, "Monitor the evaluation until it completes"},
+    {"verbose", FLAG_BOOL, NULL, "Show full IDs and exact times"},
+    JSON_FLAGS,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_eval_status = {
-    "eval status",
-    "<evaluation>",
-    "Display evaluation status and placement failure reasons",
-    NULL,
-    eval_flags,
-    1,
-    1,
-    run_eval};
 
 /* ---- monitor ---- */
 
@@ -103,22 +93,13 @@ static int run_monitor(struct cli *c)
 }
 
 static const struct flag_def monitor_flags[] = {
-    {"log-level", FLAG_TEXT, "<level>", "Lowest level that is shown; default INFO"},
+    {"log-level", FLAG_TEXT, "<level>", "Minimum log level (default INFO)"},
     {"node-id", FLAG_TEXT, "<node>", "Show the log of the agent on this node"},
     {"server-id", FLAG_TEXT, "<server>",
      "Show the log of this server: its name, its ID, or \"leader\""},
-    {"json", FLAG_BOOL, NULL, "A JSON object per line"},
+    {"json", FLAG_BOOL, NULL, "Output one JSON object per line"},
     {NULL},
 };
-const struct cli_command cmd_monitor = {
-    "monitor",
-    "",
-    "Stream logs from a Nomad agent",
-    "`nomad monitor export` prints what the agent has logged in the past.",
-    monitor_flags,
-    0,
-    0,
-    run_monitor};
 
 /* ---- agent-info ---- */
 
@@ -143,16 +124,6 @@ static int run_info(struct cli *c)
     return 0;
 }
 
-static const struct flag_def no_flags[] = {{NULL}};
-static const struct flag_def info_flags[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-const struct cli_command cmd_agent_info = {
-    "agent-info", "", "Display status information about the local agent", NULL, info_flags, 0, 0,
-    run_info};
-
 /* ---- status: whatever the prefix is ---- */
 
 static int run_with_id(struct cli *c, const struct cli_command *cmd, const char *id)
@@ -164,12 +135,12 @@ static int run_with_id(struct cli *c, const struct cli_command *cmd, const char 
 
 static int show_deployment(struct cli *c, const char *prefix)
 {
-    return run_with_id(c, &cmd_deployment_status, prefix);
+    return run_with_id(c, command_named("deployment status"), prefix);
 }
 
 static int show_namespace(struct cli *c, const char *prefix)
 {
-    return run_with_id(c, &cmd_namespace_status, prefix);
+    return run_with_id(c, command_named("namespace status"), prefix);
 }
 
 static const struct {
@@ -234,24 +205,15 @@ static int run_status(struct cli *c)
 }
 
 static const struct flag_def status_flags[] = {
-    {"short", FLAG_BOOL, NULL, "Only the basic information"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs and exact times"},
-    {"evals", FLAG_BOOL, NULL, "A job's evaluations too"},
-    {"all-allocs", FLAG_BOOL, NULL, "Also allocations of a purged job of the same name"},
-    {"stats", FLAG_BOOL, NULL, "Resource usage"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"short", FLAG_BOOL, NULL, "Show only basic information"},
+    {"verbose", FLAG_BOOL, NULL, "Show full IDs and exact times"},
+    {"evals", FLAG_BOOL, NULL, "Also show the job's evaluations"},
+    {"all-allocs", FLAG_BOOL, NULL, "Include allocations of a purged job with the same ID"},
+    {"stats", FLAG_BOOL, NULL, "Show detailed resource usage"},
+    JSON_FLAGS,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_status = {"status",
-                                       "[job|alloc|node|eval] [<identifier>]",
-                                       "Display the status output for a resource",
-                                       NULL,
-                                       status_flags,
-                                       0,
-                                       2,
-                                       run_status};
 
 /* ---- version ---- */
 
@@ -261,5 +223,25 @@ static int run_version(struct cli *c)
     return 0;
 }
 
-const struct cli_command cmd_version = {
-    "version", "", "Prints the Nomad version", NULL, no_flags, 0, 0, run_version};
+const struct cli_command other_commands[] = {
+    {"eval status", "<evaluation>", 1, 1, eval_flags, run_eval,
+     .synopsis = "Show the status of an evaluation",
+     .help = "Shows what triggered an evaluation and why any allocations could not be placed.",
+     .example = "nomad eval status 5f3a9c1e"},
+    {"monitor", "", 0, 0, monitor_flags, run_monitor, .synopsis = "Follow the log of an agent",
+     .help = "Prints an agent's new log messages until interrupted. For past messages, use `nomad "
+             "monitor export`.",
+     .example = "nomad monitor -log-level=DEBUG -server-id=leader"},
+    {"agent-info", "", 0, 0, json_flags, run_info, .synopsis = "Show the statistics of an agent",
+     .help = "Shows the internal statistics of the agent at -address, grouped by subsystem.",
+     .example = "nomad agent-info"},
+    {"status", "[job|alloc|node|eval] [<identifier>]", 0, 2, status_flags, run_status,
+     .synopsis = "Show the status of a job or other object",
+     .help = "Finds the job, allocation, node or other object with this ID or prefix, and shows "
+             "its status. Without an argument, lists jobs.",
+     .example = "nomad status web"},
+    {"version", "", 0, 0, NULL, run_version, .synopsis = "Print the version",
+     .help = "Prints the version of this program, which may differ from that of a running agent.",
+     .example = "nomad version"},
+    {NULL},
+};

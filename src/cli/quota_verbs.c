@@ -250,27 +250,31 @@ static int run_init(struct cli *c)
     return r;
 }
 
-static const struct flag_def json_flags[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
 static const struct flag_def apply_flags[] = {
-    {"json", FLAG_BOOL, NULL, "The file is JSON (also found out by itself)"},
+    {"json", FLAG_BOOL, NULL, "Parse the file as JSON (detected by default)"},
     {NULL},
 };
 static const struct flag_def init_flags[] = {
-    {"json", FLAG_BOOL, NULL, "An example in JSON"},
+    {"json", FLAG_BOOL, NULL, "Write the example in JSON"},
     {NULL},
 };
 
-const struct cli_command cmd_quota_apply = {
-    "quota apply", "<input>", "Create or update a quota", NULL, apply_flags, 1, 1, run_apply};
-const struct cli_command cmd_quota_init = {
-    "quota init", "[<file>]", "Create an example quota specification file", NULL, init_flags, 0, 1,
-    run_init};
-const struct cli_command cmd_quota_inspect = {
-    "quota inspect", "<quota>", "Inspect a quota", NULL, json_flags, 1, 1, run_inspect};
-const struct cli_command cmd_quota_status = {
-    "quota status", "<quota>", "Display a quota and what is used of it", NULL, json_flags, 1, 1,
-    run_status};
+const struct cli_command quota_commands[] = {
+    {"quota apply", "<input>", 1, 1, apply_flags, run_apply, .synopsis = "Create or change a quota",
+     .help = "Creates or updates a quota from an HCL or JSON file (\"-\" for standard input). "
+             "Attach it to a namespace with `nomad namespace apply -quota`.",
+     .example = "nomad quota apply spec.hcl"},
+    {"quota init", "[<file>]", 0, 1, init_flags, run_init,
+     .synopsis = "Write an example quota file",
+     .help = "Writes an example for `nomad quota apply`, by default to spec.hcl.",
+     .example = "nomad quota init"},
+    {"quota inspect", "<quota>", 1, 1, json_flags, run_inspect,
+     .synopsis = "Print a quota and its usage as JSON",
+     .help = "Prints a quota and its usage in each region as JSON. -json and -t omit the usage.",
+     .example = "nomad quota inspect team"},
+    {"quota status", "<quota>", 1, 1, json_flags, run_status,
+     .synopsis = "Show the limits and usage of a quota",
+     .help = "Shows a quota's limits and usage by region. Exits with 1 if a region is unreachable.",
+     .example = "nomad quota status team"},
+    {NULL},
+};

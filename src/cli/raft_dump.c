@@ -61,17 +61,6 @@ static int run_raft_info(struct cli *c)
     return with_stored_log(c, show_info);
 }
 
-static const struct flag_def no_flags[] = {{NULL}};
-const struct cli_command cmd_operator_raft_info = {
-    .name = "operator raft info",
-    .args = "<data_dir>",
-    .synopsis = "Summarize the Raft log of a stopped server",
-    .flags = no_flags,
-    .min_args = 1,
-    .max_args = 1,
-    .run = run_raft_info,
-};
-
 /* ---- logs ---- */
 
 static int write_command(struct json_writer *w, const struct raft_entry *e)
@@ -166,16 +155,6 @@ static const struct flag_def logs_flags[] = {
     {"pretty", FLAG_BOOL, NULL, "Indent each entry instead of printing it on one line"},
     {NULL},
 };
-const struct cli_command cmd_operator_raft_logs = {
-    .name = "operator raft logs",
-    .args = "<data_dir>",
-    .synopsis = "Print the Raft log of a stopped server as JSON",
-    .help = "The output contains secrets, such as ACL tokens.",
-    .flags = logs_flags,
-    .min_args = 1,
-    .max_args = 1,
-    .run = run_raft_logs,
-};
 
 /* ---- state ---- */
 
@@ -211,14 +190,22 @@ static const struct flag_def state_flags[] = {
      "Last entry to apply; zero or a negative number counts back from the end of the log"},
     {NULL},
 };
-const struct cli_command cmd_operator_raft_state = {
-    .name = "operator raft state",
-    .args = "<data_dir>",
-    .synopsis = "Print the state of a stopped server as JSON",
-    .help = "Applies the log to the newest snapshot, including entries that were never committed.\n"
-            "  The output contains secrets, such as ACL tokens.",
-    .flags = state_flags,
-    .min_args = 1,
-    .max_args = 1,
-    .run = run_raft_state,
+
+const struct cli_command raft_dump_commands[] = {
+    {"operator raft info", "<data_dir>", 1, 1, NULL, run_raft_info,
+     .synopsis = "Summarize a stopped server's log",
+     .help = "Prints the index range, term and server ID of a stopped server's Raft log.",
+     .example = "nomad operator raft info /var/lib/nomad"},
+    {"operator raft logs", "<data_dir>", 1, 1, logs_flags, run_raft_logs,
+     .synopsis = "Print a stopped server's log",
+     .help = "Prints each entry of a stopped server's Raft log as JSON. The output contains "
+             "secrets, such as ACL tokens.",
+     .example = "nomad operator raft logs -pretty /var/lib/nomad"},
+    {"operator raft state", "<data_dir>", 1, 1, state_flags, run_raft_state,
+     .synopsis = "Print a stopped server's state",
+     .help = "Replays the Raft log on top of the newest snapshot, including uncommitted entries, "
+             "and prints the state as JSON. No file is changed. The output contains secrets, such "
+             "as ACL tokens.",
+     .example = "nomad operator raft state /var/lib/nomad"},
+    {NULL},
 };

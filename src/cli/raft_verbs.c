@@ -4,8 +4,6 @@
 
 #include "cli/verbs.h"
 
-static const struct flag_def no_flags[] = {{NULL}};
-
 static const char *yes_no(bool b)
 {
     return b ? "true" : "false";
@@ -30,18 +28,9 @@ static int run_list_peers(struct cli *c)
 }
 
 static const struct flag_def peers_flags[] = {
-    {"stale", FLAG_BOOL, NULL, "Accepted for compatibility"},
+    {"stale", FLAG_BOOL, NULL, "Read from any server instead of the leader"},
     {NULL},
 };
-const struct cli_command cmd_operator_raft_list_peers = {
-    "operator raft list-peers",
-    "",
-    "Display the current Raft peer configuration",
-    NULL,
-    peers_flags,
-    0,
-    0,
-    run_list_peers};
 
 static int run_remove_peer(struct cli *c)
 {
@@ -56,18 +45,9 @@ static int run_remove_peer(struct cli *c)
 }
 
 static const struct flag_def remove_flags[] = {
-    {"peer-id", FLAG_TEXT, "<id>", "The server's ID, as list-peers shows it"},
+    {"peer-id", FLAG_TEXT, "<id>", "Raft ID of the server, as shown by list-peers"},
     {NULL},
 };
-const struct cli_command cmd_operator_raft_remove_peer = {
-    "operator raft remove-peer",
-    "",
-    "Remove a Nomad server from the Raft configuration",
-    "Removes a server that never comes back. A server that still runs joins again by itself.",
-    remove_flags,
-    0,
-    0,
-    run_remove_peer};
 
 static int run_transfer(struct cli *c)
 {
@@ -86,19 +66,10 @@ static int run_transfer(struct cli *c)
 }
 
 static const struct flag_def transfer_flags[] = {
-    {"peer-address", FLAG_TEXT, "<ip:port>", "The server's address"},
-    {"peer-id", FLAG_TEXT, "<id>", "... or its ID"},
+    {"peer-address", FLAG_TEXT, "<ip:port>", "Raft address of the server"},
+    {"peer-id", FLAG_TEXT, "<id>", "Raft ID of the server, as shown by list-peers"},
     {NULL},
 };
-const struct cli_command cmd_operator_raft_transfer = {
-    "operator raft transfer-leadership",
-    "",
-    "Transfer leadership to a specified Nomad server",
-    NULL,
-    transfer_flags,
-    0,
-    0,
-    run_transfer};
 
 /* --- autopilot --- */
 
@@ -127,21 +98,6 @@ static int run_get_autopilot(struct cli *c)
     say("ServerStabilizationTime = %s", duration(c, a->server_stabilization_time));
     return 0;
 }
-
-static const struct flag_def get_flags[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
-    {NULL},
-};
-const struct cli_command cmd_operator_autopilot_get = {
-    "operator autopilot get-config",
-    "",
-    "Display the current Autopilot configuration",
-    NULL,
-    get_flags,
-    0,
-    0,
-    run_get_autopilot};
 
 static int merge_autopilot(struct cli *c, struct autopilot_config *a)
 {
@@ -190,24 +146,14 @@ static int run_set_autopilot(struct cli *c)
 static const struct flag_def autopilot_flags[] = {
     {"cleanup-dead-servers", FLAG_BOOL, NULL, "Remove dead servers once others have replaced them"},
     {"last-contact-threshold", FLAG_TEXT, "<time>",
-     "Longest time without contact to the leader for a healthy server (200ms)"},
+     "Maximum time that a healthy server may be out of contact with the leader (initially 200ms)"},
     {"max-trailing-logs", FLAG_TEXT, "<n>",
-     "Number of log entries that a healthy server may lag behind (250)"},
-    {"min-quorum", FLAG_TEXT, "<n>",
-     "Never remove dead servers when fewer voters than this would be left"},
+     "Maximum number of log entries that a healthy server may lag behind (initially 250)"},
+    {"min-quorum", FLAG_TEXT, "<n>", "Minimum number of voters to keep when removing dead servers"},
     {"server-stabilization-time", FLAG_TEXT, "<time>",
-     "How long a new server must be healthy before it gets a vote (10s)"},
+     "Time that a new server must be healthy before it becomes a voter (initially 10s)"},
     {NULL},
 };
-const struct cli_command cmd_operator_autopilot_set = {
-    "operator autopilot set-config",
-    "",
-    "Modify the current Autopilot configuration",
-    "Settings that are not named keep their value.",
-    autopilot_flags,
-    0,
-    0,
-    run_set_autopilot};
 
 static int run_health(struct cli *c)
 {
@@ -240,17 +186,9 @@ static int run_health(struct cli *c)
 }
 
 static const struct flag_def health_flags[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
+    {"json", FLAG_BOOL, NULL, "Output as JSON"},
     {NULL},
 };
-const struct cli_command cmd_operator_autopilot_health = {"operator autopilot health",
-                                                          "",
-                                                          "Display the current Autopilot health",
-                                                          NULL,
-                                                          health_flags,
-                                                          0,
-                                                          0,
-                                                          run_health};
 
 /* --- join --- */
 
@@ -269,13 +207,36 @@ static int run_join(struct cli *c)
     return 0;
 }
 
-const struct cli_command cmd_server_join = {
-    "server join",
-    "<addr> [<addr>...]",
-    "Join server nodes together",
-    "Connects the server that answers to the servers at these "
-    "addresses. It learns the others from them.",
-    no_flags,
-    1,
-    -1,
-    run_join};
+const struct cli_command raft_commands[] = {
+    {"operator raft list-peers", "", 0, 0, peers_flags, run_list_peers,
+     .synopsis = "List the Raft peers",
+     .help = "Lists the servers in the Raft configuration, and marks the leader and the voters.",
+     .example = "nomad operator raft list-peers"},
+    {"operator raft remove-peer", "", 0, 0, remove_flags, run_remove_peer,
+     .synopsis = "Remove a Raft peer",
+     .help = "Removes a permanently lost server from the Raft configuration. A server that is "
+             "still running rejoins automatically.",
+     .example = "nomad operator raft remove-peer -peer-id=5f3a9c1e-7b2d-4e86-a0c4-19d8e6b7f253"},
+    {"operator raft transfer-leadership", "", 0, 0, transfer_flags, run_transfer,
+     .synopsis = "Make another server the leader",
+     .help = "Makes another server the Raft leader. Give either -peer-id or -peer-address.",
+     .example = "nomad operator raft transfer-leadership -peer-address=192.0.2.2:4647"},
+    {"operator autopilot get-config", "", 0, 0, json_flags, run_get_autopilot,
+     .synopsis = "Show the Autopilot settings",
+     .help = "Shows the settings of Autopilot, which promotes new servers and removes dead ones.",
+     .example = "nomad operator autopilot get-config"},
+    {"operator autopilot set-config", "", 0, 0, autopilot_flags, run_set_autopilot,
+     .synopsis = "Change the Autopilot settings",
+     .help = "Changes the given Autopilot settings of the region and keeps the others.",
+     .example = "nomad operator autopilot set-config -min-quorum=3"},
+    {"operator autopilot health", "", 0, 0, health_flags, run_health,
+     .synopsis = "Show the health of the servers",
+     .help = "Shows the health of each server and how many failures the region can tolerate.",
+     .example = "nomad operator autopilot health"},
+    {"server join", "<addr> [<addr>...]", 1, -1, NULL, run_join,
+     .synopsis = "Connect a server to other servers",
+     .help = "Connects the server at -address to the servers at the given gossip addresses. It "
+             "discovers the remaining servers through them.",
+     .example = "nomad server join 192.0.2.2:4648"},
+    {NULL},
+};

@@ -29,19 +29,6 @@ static int run_list(struct cli *c)
     return 0;
 }
 
-static const struct flag_def verbose_flag[] = {
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    {NULL},
-};
-const struct cli_command cmd_operator_root_list = {"operator root keyring list",
-                                                   "",
-                                                   "Lists the root encryption keys",
-                                                   NULL,
-                                                   verbose_flag,
-                                                   0,
-                                                   0,
-                                                   run_list};
-
 /* --- rotate --- */
 
 static int run_rotate(struct cli *c)
@@ -66,22 +53,12 @@ static int run_rotate(struct cli *c)
 }
 
 static const struct flag_def rotate_flags[] = {
-    {"full", FLAG_BOOL, NULL, "Then encrypt all variables with the new key, bit by bit"},
-    {"now", FLAG_BOOL, NULL, "Use the new key at once"},
-    {"prepublish", FLAG_TEXT, "<duration>", "Use it after this time; until then it is published"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {"full", FLAG_BOOL, NULL, "Also re-encrypt all variables in the background"},
+    {"now", FLAG_BOOL, NULL, "Activate the new key immediately"},
+    {"prepublish", FLAG_TEXT, "<duration>", "Publish the key now and activate it after this time"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_operator_root_rotate = {
-    "operator root keyring rotate",
-    "",
-    "Rotates the root encryption key",
-    "Makes a new key to encrypt variables and sign identities with. Older keys stay for what they "
-    "have\n  encrypted and signed.",
-    rotate_flags,
-    0,
-    0,
-    run_rotate};
 
 /* --- remove --- */
 
@@ -119,17 +96,9 @@ static int run_remove(struct cli *c)
 }
 
 static const struct flag_def remove_flags[] = {
-    {"force", FLAG_BOOL, NULL, "Even if variables or identities depend on it: they are lost then"},
+    {"force", FLAG_BOOL, NULL, "Delete a key in use; its variables and identities are lost"},
     {NULL},
 };
-const struct cli_command cmd_operator_root_remove = {"operator root keyring remove",
-                                                     "<key ID>",
-                                                     "Removes a root encryption key",
-                                                     NULL,
-                                                     remove_flags,
-                                                     1,
-                                                     1,
-                                                     run_remove};
 
 /* --- export, import --- */
 
@@ -152,20 +121,6 @@ static int run_export(struct cli *c)
     return 0;
 }
 
-static const struct flag_def no_flags[] = {{NULL}};
-
-const struct cli_command cmd_operator_root_export = {
-    "operator root keyring export",
-    "",
-    "Prints the key that snapshots need",
-    "Variables in a snapshot are encrypted with keys that are in it, and these with one key that "
-    "is not:\n  the region's outer key. Keep it apart from the snapshots. Who has both can read "
-    "all variables.",
-    no_flags,
-    0,
-    0,
-    run_export};
-
 static int run_import(struct cli *c)
 {
     struct str text, key;
@@ -187,13 +142,31 @@ static int run_import(struct cli *c)
     return 0;
 }
 
-const struct cli_command cmd_operator_root_import = {
-    "operator root keyring import",
-    "[<file>]",
-    "Takes the key that a snapshot needs",
-    "Reads an outer key of another region, or of this one in other days, from a file or standard "
-    "input.\n  Then `nomad operator snapshot restore` takes snapshots that need it.",
-    no_flags,
-    0,
-    1,
-    run_import};
+const struct cli_command root_key_commands[] = {
+    {"operator root keyring list", "", 0, 0, verbose_flags, run_list,
+     .synopsis = "List the root keys",
+     .help = "Lists the root keys, which encrypt variables and sign workload identities.",
+     .example = "nomad operator root keyring list"},
+    {"operator root keyring rotate", "", 0, 0, rotate_flags, run_rotate,
+     .synopsis = "Create a new root key",
+     .help = "Creates a new key for encrypting variables and signing identities. Older keys are "
+             "kept for the data that depends on them. Either -now or -prepublish is required.",
+     .example = "nomad operator root keyring rotate -prepublish=1h"},
+    {"operator root keyring remove", "<key ID>", 1, 1, remove_flags, run_remove,
+     .synopsis = "Delete a root key",
+     .help = "Deletes the root key with this ID or prefix. A key that variables or identities "
+             "depend on is deleted only with -force.",
+     .example = "nomad operator root keyring remove 5f3a9c1e"},
+    {"operator root keyring export", "", 0, 0, NULL, run_export,
+     .synopsis = "Print the key-encryption key",
+     .help = "Prints the region's key-encryption key (KEK). It protects the root keys and is not "
+             "part of snapshots, so you need it to restore a snapshot on new servers. Store it "
+             "separately: anyone with both the KEK and a snapshot can read all variables.",
+     .example = "nomad operator root keyring export"},
+    {"operator root keyring import", "[<file>]", 0, 1, NULL, run_import,
+     .synopsis = "Import a key-encryption key",
+     .help = "Imports a key-encryption key (KEK) from a file or from standard input. Run this "
+             "before restoring a snapshot that was taken with a different KEK.",
+     .example = "nomad operator root keyring import kek.txt"},
+    {NULL},
+};

@@ -39,21 +39,12 @@ static int run_list(struct cli *c)
 }
 
 static const struct flag_def list_flags[] = {
-    {"job", FLAG_TEXT, "<job>", "Only those of this job"},
-    {"type", FLAG_TEXT, "<type>", "Only those of this type"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    TEMPLATE_FLAG,
+    {"job", FLAG_TEXT, "<job>", "Filter by job"},
+    {"type", FLAG_TEXT, "<type>", "Filter by policy type"},
+    JSON_FLAGS,
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_scaling_policy_list = {"scaling policy list",
-                                                    "",
-                                                    "List the scaling policies of jobs",
-                                                    NULL,
-                                                    list_flags,
-                                                    0,
-                                                    0,
-                                                    run_list};
 
 static void print_policy(struct cli *c, const struct scaling_view *p)
 {
@@ -93,17 +84,13 @@ static int run_info(struct cli *c)
     return 0;
 }
 
-static const struct flag_def info_flags[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    TEMPLATE_FLAG,
+const struct cli_command scaling_commands[] = {
+    {"scaling policy list", "", 0, 0, list_flags, run_list, .synopsis = "List scaling policies",
+     .help = "Lists the policies that the scaling blocks of jobs define, with their targets.",
+     .example = "nomad scaling policy list -job=web"},
+    {"scaling policy info", "[<policy>]", 0, 1, verbose_json_flags, run_info,
+     .synopsis = "Show a scaling policy",
+     .help = "Shows a scaling policy's target, limits and settings. Without an ID, lists policies.",
+     .example = "nomad scaling policy info 5f3a9c1e"},
     {NULL},
 };
-const struct cli_command cmd_scaling_policy_info = {"scaling policy info",
-                                                    "[<policy>]",
-                                                    "Display a scaling policy",
-                                                    NULL,
-                                                    info_flags,
-                                                    0,
-                                                    1,
-                                                    run_info};

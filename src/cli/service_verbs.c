@@ -13,11 +13,6 @@ static const char *tags_text(struct cli *c, const struct strs *tags)
     return arena_printf(c->arena, "[%s]", strs_text(c, tags, ","));
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static const char *list_text(struct cli *c, const struct objs *list)
 {
     struct table t = {{0}};
@@ -27,8 +22,7 @@ static const char *list_text(struct cli *c, const struct objs *list)
             table_cells(&t, s->name);
             if (all_namespaces(c))
                 table_cells(&t, of->ns);
-            if (s->tags.n)
-                qsort(s->tags.items, s->tags.n, sizeof(*s->tags.items), by_text);
+            sort_texts(&s->tags);
             table_row(&t, tags_text(c, &s->tags));
         }
     return table_format(c->arena, &t);
@@ -182,32 +176,30 @@ static int run_delete(struct cli *c)
 }
 
 static const struct flag_def list_flags[] = {
-    {"name", FLAG_TEXT, "<prefix>", "Only those whose names begin so"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"name", FLAG_TEXT, "<prefix>", "Filter by name prefix"},
+    JSON_FLAGS,
     {NULL},
 };
 static const struct flag_def info_flags[] = {
     LIST_FLAGS,
-    {"verbose", FLAG_BOOL, NULL, "All that is known of each"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"verbose", FLAG_BOOL, NULL, "Show all fields of each instance"},
+    JSON_FLAGS,
     {NULL},
 };
-static const struct flag_def no_flags[] = {{NULL}};
 
-const struct cli_command cmd_service_list = {
-    "service list", "", "List the services that are registered", NULL, list_flags, 0, 0, run_list};
-const struct cli_command cmd_service_info = {
-    "service info", "<service>", "Show the instances of a service", NULL, info_flags, 1, 1,
-    run_info};
-const struct cli_command cmd_service_delete = {
-    "service delete",
-    "<service> <id>",
-    "Remove one instance of a service",
-    "If its allocation still runs, the node may register it again: when the allocation changes, "
-    "and after the agent has restarted or reconnected.",
-    no_flags,
-    2,
-    2,
-    run_delete};
+const struct cli_command service_commands[] = {
+    {"service list", "", 0, 0, list_flags, run_list, .synopsis = "List registered services",
+     .help = "Lists the names and tags of the services that use the \"nomad\" provider.",
+     .example = "nomad service list"},
+    {"service info", "<service>", 1, 1, info_flags, run_info,
+     .synopsis = "List the instances of a service",
+     .help = "Lists the address, tags, node and allocation of each instance of a service.",
+     .example = "nomad service info web"},
+    {"service delete", "<service> <id>", 2, 2, NULL, run_delete,
+     .synopsis = "Deregister a service instance",
+     .help = "Removes one registration, whose ID `nomad service info -verbose` shows. If its "
+             "allocation still runs, the node may register it again when the allocation changes "
+             "or the agent restarts or reconnects.",
+     .example = "nomad service delete web \"$REGISTRATION_ID\""},
+    {NULL},
+};

@@ -243,12 +243,13 @@ static int run_setup_consul(struct cli *c)
 }
 
 static const struct flag_def consul_flags[] = {INTEGRATION_FLAGS, {NULL}};
-const struct cli_command cmd_setup_consul = {
-    .name = "setup consul",
-    .args = "",
-    .synopsis = "Configure Consul to accept workload identities",
-    .help = "Creates a JWT auth method, two binding rules, a policy and a role unless they exist.\n"
-            "  It connects with CONSUL_HTTP_ADDR, CONSUL_HTTP_TOKEN and Consul's other variables.",
-    .flags = consul_flags,
-    .run = run_setup_consul,
+
+const struct cli_command setup_consul_commands[] = {
+    {"setup consul", "", 0, 0, consul_flags, run_setup_consul,
+     .synopsis = "Configure Consul to accept workload identities",
+     .help = "Creates a JWT auth method, two binding rules, a policy and a role in Consul, unless "
+             "they exist. It connects with CONSUL_HTTP_ADDR, CONSUL_HTTP_TOKEN and Consul's other "
+             "environment variables.",
+     .example = "nomad setup consul -jwks-url=https://nomad.example.com/.well-known/jwks.json"},
+    {NULL},
 };

@@ -247,12 +247,12 @@ static const struct flag_def vault_flags[] = {
     TEMPLATE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_setup_vault = {
-    .name = "setup vault",
-    .args = "",
-    .synopsis = "Configure Vault to accept workload identities",
-    .help = "Creates a JWT auth method, a policy and a role unless they exist. It connects with\n"
-            "  VAULT_ADDR, VAULT_TOKEN, VAULT_NAMESPACE and Vault's TLS variables.",
-    .flags = vault_flags,
-    .run = run_setup_vault,
+
+const struct cli_command setup_vault_commands[] = {
+    {"setup vault", "", 0, 0, vault_flags, run_setup_vault,
+     .synopsis = "Configure Vault to accept workload identities",
+     .help = "Creates a JWT auth method, a policy and a role in Vault, unless they exist. It "
+             "connects with VAULT_ADDR, VAULT_TOKEN, VAULT_NAMESPACE and Vault's TLS variables.",
+     .example = "nomad setup vault -jwks-url=https://nomad.example.com/.well-known/jwks.json"},
+    {NULL},
 };

@@ -155,20 +155,9 @@ static int run_save(struct cli *c)
 
 static const struct flag_def save_flags[] = {
     {"redact", FLAG_BOOL, NULL, "Remove the key material, as `operator snapshot redact` does"},
-    {"stale", FLAG_BOOL, NULL,
-     "Save the state of the server that answers, which works without a leader"},
+    {"stale", FLAG_BOOL, NULL, "Save the contacted server's state; works without a leader"},
     {NULL},
 };
-const struct cli_command cmd_operator_snapshot_save = {
-    "operator snapshot save",
-    "[<file>]",
-    "Saves snapshot of Nomad server state",
-    "Saves the whole state of the servers: jobs, nodes, allocations and the rest. The file is "
-    "checked\n  before it gets its final name.",
-    save_flags,
-    0,
-    1,
-    run_save};
 
 /* ---- inspect ---- */
 
@@ -213,19 +202,6 @@ static int run_inspect(struct cli *c)
     return 0;
 }
 
-static const struct flag_def inspect_flags[] = {
-    {"json", FLAG_BOOL, NULL, "As JSON"}, TEMPLATE_FLAG, {NULL}};
-static const struct flag_def no_flags[] = {{NULL}};
-const struct cli_command cmd_operator_snapshot_inspect = {
-    "operator snapshot inspect",
-    "<file>",
-    "Displays information about a Nomad snapshot file",
-    "Checks the whole file and shows what is in it. Works without an agent.",
-    inspect_flags,
-    1,
-    1,
-    run_inspect};
-
 /* ---- state ---- */
 
 static int run_snapshot_state(struct cli *c)
@@ -246,16 +222,6 @@ static const struct flag_def state_flags[] = {
     {"filter", FLAG_TEXT, "<expression>", "Print only the objects that match: 'JobID == \"web\"'"},
     {NULL},
 };
-const struct cli_command cmd_operator_snapshot_state = {
-    .name = "operator snapshot state",
-    .args = "<file>",
-    .synopsis = "Print the state in a snapshot file as JSON",
-    .help = "The output contains secrets, such as ACL tokens.",
-    .flags = state_flags,
-    .min_args = 1,
-    .max_args = 1,
-    .run = run_snapshot_state,
-};
 
 /* ---- redact ---- */
 
@@ -270,17 +236,6 @@ static int run_redact(struct cli *c)
     say("Snapshot redacted");
     return 0;
 }
-
-const struct cli_command cmd_operator_snapshot_redact = {
-    .name = "operator snapshot redact",
-    .args = "<file>",
-    .synopsis = "Remove the key material from a snapshot file",
-    .help = "Overwrites the file. Its variables can never be decrypted again, so redact a copy.",
-    .flags = no_flags,
-    .min_args = 1,
-    .max_args = 1,
-    .run = run_redact,
-};
 
 /* ---- restore ---- */
 
@@ -314,21 +269,10 @@ static int run_restore(struct cli *c)
 
 static const struct flag_def restore_flags[] = {
     {"without-keys", FLAG_BOOL, NULL,
-     "Even if the region lacks the key that the snapshot's variables are sealed with: nobody can "
-     "read them then, nor check identities of that time"},
+     "Restore even without the snapshot's key-encryption key; its variables are then unreadable "
+     "and its identities cannot be verified"},
     {NULL},
 };
-
-const struct cli_command cmd_operator_snapshot_restore = {
-    "operator snapshot restore",
-    "<file>",
-    "Restore snapshot of Nomad server state",
-    "Replaces the state of all servers, ACL tokens included. Clients then stop allocations that "
-    "are not\n  in the snapshot. A damaged or foreign file is refused before anything changes.",
-    restore_flags,
-    1,
-    1,
-    run_restore};
 
 /* ---- recover ---- */
 
@@ -349,20 +293,9 @@ static int run_recover(struct cli *c)
 }
 
 static const struct flag_def recover_flags[] = {
-    {"yes", FLAG_BOOL, NULL, "Do it"},
+    {"yes", FLAG_BOOL, NULL, "Apply the change instead of only describing it"},
     {NULL},
 };
-const struct cli_command cmd_operator_raft_recover = {
-    "operator raft recover",
-    "<data_dir>",
-    "Make a server a cluster of its own after a majority was lost",
-    "Recovers a cluster after most servers are lost for good. Stop the agents of the remaining "
-    "servers\n  and look at each one's log with this command. Then run it with -yes on one server "
-    "only, that with\n  the highest term and index. What only the lost servers had is lost.",
-    recover_flags,
-    1,
-    1,
-    run_recover};
 
 /* ---- repair ---- */
 
@@ -393,14 +326,46 @@ static int run_repair(struct cli *c)
     return 0;
 }
 
-const struct cli_command cmd_operator_raft_repair = {
-    "operator raft repair",
-    "<data_dir>",
-    "Leave out what no server can read from a stopped server's log",
-    "Repairs a log whose server ends with \"log entry ... cannot be applied: Bad message\". Stop "
-    "the\n  agents of all servers, look at each one's log with this command, then run it with -yes "
-    "on every\n  server. Only the changes in the listed entries are lost.",
-    recover_flags,
-    1,
-    1,
-    run_repair};
+const struct cli_command snapshot_commands[] = {
+    {"operator snapshot save", "[<file>]", 0, 1, save_flags, run_save,
+     .synopsis = "Back up the server state to a file",
+     .help = "Saves the complete state of the region's servers, and verifies the file before "
+             "giving it its final name. To restore variables on new servers, you also need the "
+             "key from `nomad operator root keyring export`.",
+     .example = "nomad operator snapshot save backup.snap"},
+    {"operator snapshot inspect", "<file>", 1, 1, json_flags, run_inspect,
+     .synopsis = "Verify and summarize a snapshot",
+     .help = "Verifies a snapshot file and summarizes its contents. No agent is needed.",
+     .example = "nomad operator snapshot inspect backup.snap"},
+    {"operator snapshot state", "<file>", 1, 1, state_flags, run_snapshot_state,
+     .synopsis = "Print the state in a snapshot",
+     .help = "Prints the objects in a snapshot file as JSON. No agent is needed. The output "
+             "contains secrets, such as ACL tokens.",
+     .example = "nomad operator snapshot state -filter='JobID == \"web\"' backup.snap"},
+    {"operator snapshot redact", "<file>", 1, 1, NULL, run_redact,
+     .synopsis = "Remove key material from a snapshot",
+     .help = "Removes the key material from a snapshot file, overwriting the file. Its variables "
+             "can never be decrypted again, so redact a copy.",
+     .example = "nomad operator snapshot redact copy.snap"},
+    {"operator snapshot restore", "<file>", 1, 1, restore_flags, run_restore,
+     .synopsis = "Restore the server state from a file",
+     .help = "Replaces the state of the region's servers, including ACL tokens. Clients then stop "
+             "allocations that are not in the snapshot. A damaged or incompatible file is "
+             "rejected before anything changes.",
+     .example = "nomad operator snapshot restore backup.snap"},
+    {"operator raft recover", "<data_dir>", 1, 1, recover_flags, run_recover,
+     .synopsis = "Recover from a permanent loss of quorum",
+     .help = "Turns one server into a single-server cluster after a majority is permanently lost. "
+             "Stop the remaining servers and run this command on each to inspect its log. Then "
+             "run it with -yes only on the server with the highest term and index. Changes that "
+             "only the lost servers had stored are lost.",
+     .example = "nomad operator raft recover /var/lib/nomad"},
+    {"operator raft repair", "<data_dir>", 1, 1, recover_flags, run_repair,
+     .synopsis = "Discard unreadable Raft log entries",
+     .help = "Repairs the log of a server that exits with \"log entry ... cannot be applied: Bad "
+             "message\". Stop all servers, run this command on each to list the unreadable "
+             "entries, and then run it with -yes on every server. Only the changes in the listed "
+             "entries are lost.",
+     .example = "nomad operator raft repair /var/lib/nomad"},
+    {NULL},
+};

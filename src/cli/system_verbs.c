@@ -16,15 +16,14 @@ static int run_summaries(struct cli *c)
     return 0;
 }
 
-static const struct flag_def no_flags[] = {{NULL}};
-const struct cli_command cmd_system_gc = {
-    "system gc", "", "Run the system garbage collection process", NULL, no_flags, 0, 0, run_gc};
-const struct cli_command cmd_system_reconcile_summaries = {
-    "system reconcile summaries",
-    "",
-    "Reconciles the summaries of all registered jobs",
-    NULL,
-    no_flags,
-    0,
-    0,
-    run_summaries};
+const struct cli_command system_commands[] = {
+    {"system gc", "", 0, 0, NULL, run_gc, .synopsis = "Run garbage collection now",
+     .help = "Removes finished jobs, evaluations, allocations and deployments, and down nodes, "
+             "without waiting for their garbage collection thresholds.",
+     .example = "nomad system gc"},
+    {"system reconcile summaries", "", 0, 0, NULL, run_summaries,
+     .synopsis = "Recompute job summaries",
+     .help = "Recomputes the allocation counts in the summary of every job.",
+     .example = "nomad system reconcile summaries"},
+    {NULL},
+};

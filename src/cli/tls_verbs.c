@@ -92,30 +92,20 @@ static int run_ca_create(struct cli *c)
 
 static const struct flag_def ca_flags[] = {
     {"additional-domain", FLAG_TEXT, "<domain>",
-     "With -name-constraint: a further domain the CA may sign for; may be repeated"},
-    {"common-name", FLAG_TEXT, "<name>", "Common name; \"Nomad Agent CA\" if not given"},
-    {"country", FLAG_TEXT, "<code>", "Country"},
-    {"days", FLAG_TEXT, "<n>", "How long it is valid; 1825"},
-    {"domain", FLAG_TEXT, "<domain>", "With -name-constraint: domain of the cluster; nomad"},
-    {"locality", FLAG_TEXT, "<name>", "Locality"},
-    {"name-constraint", FLAG_BOOL, NULL, "Only certificates for -domain, nomad and localhost"},
-    {"organization", FLAG_TEXT, "<name>", "Organization"},
-    {"organizational-unit", FLAG_TEXT, "<name>", "Organizational unit"},
-    {"postal-code", FLAG_TEXT, "<code>", "Postal code"},
-    {"province", FLAG_TEXT, "<name>", "Province"},
-    {"street-address", FLAG_TEXT, "<text>", "Street address"},
+     "With -name-constraint: another permitted domain; may be repeated"},
+    {"common-name", FLAG_TEXT, "<name>", "Common name (default \"Nomad Agent CA\")"},
+    {"country", FLAG_TEXT, "<code>", "Country of the subject"},
+    {"days", FLAG_TEXT, "<n>", "Validity in days (default 1825)"},
+    {"domain", FLAG_TEXT, "<domain>", "With -name-constraint: cluster domain (default nomad)"},
+    {"locality", FLAG_TEXT, "<name>", "Locality of the subject"},
+    {"name-constraint", FLAG_BOOL, NULL, "Restrict the CA to -domain, nomad and localhost"},
+    {"organization", FLAG_TEXT, "<name>", "Organization of the subject"},
+    {"organizational-unit", FLAG_TEXT, "<name>", "Organizational unit of the subject"},
+    {"postal-code", FLAG_TEXT, "<code>", "Postal code of the subject"},
+    {"province", FLAG_TEXT, "<name>", "Province of the subject"},
+    {"street-address", FLAG_TEXT, "<text>", "Street address of the subject"},
     {NULL},
 };
-const struct cli_command cmd_tls_ca_create = {
-    "tls ca create",
-    "",
-    "Create a certificate authority for Nomad",
-    "Writes <domain>-agent-ca.pem, which every agent needs, and <domain>-agent-ca-key.pem, which\n"
-    "  signs certificates and is best kept away from all of them.",
-    ca_flags,
-    0,
-    0,
-    run_ca_create};
 
 /* ---- certificates ---- */
 
@@ -190,28 +180,18 @@ static int run_cert_create(struct cli *c)
 
 static const struct flag_def cert_flags[] = {
     {"additional-dnsname", FLAG_TEXT, "<name>",
-     "A further DNS name beside <role>.<region>.<domain> and localhost; may be repeated"},
+     "DNS name in addition to <role>.<region>.<domain> and localhost; may be repeated"},
     {"additional-ipaddress", FLAG_TEXT, "<addr>",
-     "A further IP address beside 127.0.0.1; may be repeated"},
-    {"ca", FLAG_TEXT, "<path>", "Certificate of the CA; <domain>-agent-ca.pem"},
-    {"cli", FLAG_BOOL, NULL, "For people and programs that use the HTTP API"},
-    {"client", FLAG_BOOL, NULL, "For a client agent"},
-    {"days", FLAG_TEXT, "<n>", "How long it is valid; 365"},
-    {"domain", FLAG_TEXT, "<domain>", "Domain of the cluster; nomad"},
-    {"key", FLAG_TEXT, "<path>", "Key of the CA; <domain>-agent-ca-key.pem"},
-    {"server", FLAG_BOOL, NULL, "For a server"},
+     "IP address in addition to 127.0.0.1; may be repeated"},
+    {"ca", FLAG_TEXT, "<path>", "CA certificate (default <domain>-agent-ca.pem)"},
+    {"cli", FLAG_BOOL, NULL, "Create a certificate for users of the HTTP API"},
+    {"client", FLAG_BOOL, NULL, "Create a certificate for a client agent"},
+    {"days", FLAG_TEXT, "<n>", "Validity in days (default 365)"},
+    {"domain", FLAG_TEXT, "<domain>", "Cluster domain (default nomad)"},
+    {"key", FLAG_TEXT, "<path>", "CA private key (default <domain>-agent-ca-key.pem)"},
+    {"server", FLAG_BOOL, NULL, "Create a certificate for a server"},
     {NULL},
 };
-const struct cli_command cmd_tls_cert_create = {
-    "tls cert create",
-    "",
-    "Create a new TLS certificate",
-    "Writes <region>-<role>-<domain>.pem and its key, signed by the CA. -region names the region;\n"
-    "  global if not given.",
-    cert_flags,
-    0,
-    0,
-    run_cert_create};
 
 /* ---- looking at them ---- */
 
@@ -233,10 +213,22 @@ static int run_info(struct cli *c)
     return 0;
 }
 
-static const struct flag_def no_flags[] = {{NULL}};
-const struct cli_command cmd_tls_ca_info = {
-    "tls ca info", "<CA file>", "Show certificate authority information", NULL, no_flags, 1, 1,
-    run_info};
-const struct cli_command cmd_tls_cert_info = {
-    "tls cert info", "<certificate file>", "Show certificate information", NULL, no_flags, 1, 1,
-    run_info};
+const struct cli_command tls_commands[] = {
+    {"tls ca create", "", 0, 0, ca_flags, run_ca_create,
+     .synopsis = "Create a certificate authority",
+     .help = "Writes the CA certificate <domain>-agent-ca.pem, which every agent needs, and the "
+             "signing key <domain>-agent-ca-key.pem, which should not be stored on any agent.",
+     .example = "nomad tls ca create"},
+    {"tls cert create", "", 0, 0, cert_flags, run_cert_create,
+     .synopsis = "Create a certificate for an agent or the CLI",
+     .help = "Writes <region>-<role>-<domain>.pem, signed by the CA, and its private key. Select "
+             "the role with -server, -client or -cli. -region defaults to global.",
+     .example = "nomad tls cert create -server -additional-ipaddress=192.0.2.1"},
+    {"tls ca info", "<CA file>", 1, 1, NULL, run_info, .synopsis = "Show a CA certificate",
+     .help = "Shows the details of a CA certificate in a PEM file, including its expiry date.",
+     .example = "nomad tls ca info nomad-agent-ca.pem"},
+    {"tls cert info", "<certificate file>", 1, 1, NULL, run_info, .synopsis = "Show a certificate",
+     .help = "Shows the details of a certificate in a PEM file, including its expiry date.",
+     .example = "nomad tls cert info global-server-nomad.pem"},
+    {NULL},
+};

@@ -203,24 +203,23 @@ static int run_lock(struct cli *c)
 }
 
 static const struct flag_def lock_flags[] = {
-    {"ttl", FLAG_TEXT, "<duration>", "The lock is lost when it is not renewed for so long; 15s"},
-    {"delay", FLAG_TEXT, "<duration>", "How long nobody gets a lock that was lost; 15s"},
-    {"max-retry", FLAG_TEXT, "<number>", "How often servers may fail to answer in a row; 5"},
-    {"early-return", FLAG_BOOL, NULL, "End at once, well, if somebody else holds the lock"},
-    {"backoff", FLAG_TEXT, "<duration>", "Time between two tries; default 1.1 times the TTL"},
-    {"shell", FLAG_BOOL, NULL,
-     "Run the command by $SHELL -c (default) or, with -shell=false, alone"},
-    {"verbose", FLAG_BOOL, NULL, "Say on standard error what is done"},
+    {"ttl", FLAG_TEXT, "<duration>",
+     "Time after which the lock expires unless renewed (default 15s)"},
+    {"delay", FLAG_TEXT, "<duration>", "Time before an expired lock is available (default 15s)"},
+    {"max-retry", FLAG_TEXT, "<number>", "Maximum consecutive retries after errors (default 5)"},
+    {"early-return", FLAG_BOOL, NULL, "Exit with 0 immediately if the lock is already held"},
+    {"backoff", FLAG_TEXT, "<duration>", "Delay between attempts (default 1.1 times the TTL)"},
+    {"shell", FLAG_BOOL, NULL, "Run the command with $SHELL -c (default true)"},
+    {"verbose", FLAG_BOOL, NULL, "Report progress on standard error"},
     {NULL},
 };
-const struct cli_command cmd_var_lock = {
-    .name = "var lock",
-    .args = "<path> | @<file> [@<file>] <command>...",
-    .synopsis = "Put a lock on a variable and run a child command if operation is successful",
-    .help = "Of all that run this with the same path, one at a time runs its command. What the "
-            "variable holds stays.",
-    .flags = lock_flags,
-    .min_args = 2,
-    .max_args = -1,
-    .run = run_lock,
-    .flags_first = true};
+
+const struct cli_command var_lock_commands[] = {
+    {"var lock", "<path> | @<file> [@<file>] <command>...", 2, -1, lock_flags, run_lock,
+     .flags_first = true, .synopsis = "Run a command while holding a lock",
+     .help = "Waits for the lock of a variable, runs a command, and releases the lock when the "
+             "command exits. The command is terminated if the lock is lost. The variable's items "
+             "are kept. Options must come before the path.",
+     .example = "nomad var lock -ttl=30s locks/backup ./backup.sh"},
+    {NULL},
+};

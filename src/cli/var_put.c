@@ -151,27 +151,26 @@ static int run_put(struct cli *c)
 
 static const struct flag_def put_flags[] = {
     {"check-index", FLAG_TEXT, "<index>",
-     "Only if the variable was changed last at this index, or 0: if there is none. Default: the "
-     "specification's modify_index"},
-    {"force", FLAG_BOOL, NULL, "Whatever is there"},
-    {"in", FLAG_TEXT, "<format>",
-     "What the specification is: hcl or json (also found out by itself)"},
+     "Write only if the modify index matches; 0 means that the variable must not exist (default "
+     "the specification's modify_index)"},
+    {"force", FLAG_BOOL, NULL, "Overwrite the variable without checking its modify index"},
+    {"in", FLAG_TEXT, "<format>", "Input format: hcl or json (detected by default)"},
     {"out", FLAG_TEXT, "<format>",
-     "As go-template, hcl, json, none or table; default none on a terminal, else json"},
+     "Output as go-template, hcl, json, none or table (default none in a terminal, else json)"},
     VAR_TEMPLATE_FLAG,
-    {"verbose", FLAG_BOOL, NULL, "Say on standard error what is done"},
+    {"verbose", FLAG_BOOL, NULL, "Report progress on standard error"},
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_var_put = {
-    "var put",
-    "<path> | @<file> | - [@<file> | -] [<key>=<value>...]",
-    "Create or update a variable",
-    "The variable comes from a specification file (see `nomad var init`), from items given as "
-    "<key>=<value>,\n  or both; items win. A value may be \"@<file>\" or \"-\" for standard input, "
-    "and \"\" removes an item.\n  Values on a command line can be seen by others on this machine "
-    "while it runs: files cannot.",
-    put_flags,
-    1,
-    -1,
-    run_put};
+
+const struct cli_command var_put_commands[] = {
+    {"var put", "<path> | @<file> | - [@<file> | -] [<key>=<value>...]", 1, -1, put_flags, run_put,
+     .synopsis = "Write a variable",
+     .help = "Writes a variable from a specification file, from <key>=<value> arguments, or from "
+             "both, in which case arguments take precedence. A value can be @<file> or \"-\" for "
+             "standard input, and an empty value removes the item. Replacing a variable requires "
+             "its current index or -force. Pass secrets in files, because other local users can "
+             "see command lines.",
+     .example = "nomad var put nomad/jobs/web user=app password=@password.txt"},
+    {NULL},
+};

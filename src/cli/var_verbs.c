@@ -34,15 +34,13 @@ static int run_get(struct cli *c)
 }
 
 static const struct flag_def get_flags[] = {
-    {"item", FLAG_TEXT, "<key>", "Only the value of this item, without a line break behind it"},
+    {"item", FLAG_TEXT, "<key>", "Print only this item's value, without a trailing newline"},
     {"out", FLAG_TEXT, "<format>",
-     "As go-template, hcl, json, none or table; default table on a terminal, else json"},
+     "Output as go-template, hcl, json, none or table (default table in a terminal, else json)"},
     VAR_TEMPLATE_FLAG,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_var_get = {
-    "var get", "<variable path>", "Read a variable", NULL, get_flags, 1, 1, run_get};
 
 /* --- list --- */
 
@@ -97,13 +95,11 @@ static int run_list(struct cli *c)
 static const struct flag_def list_flags[] = {
     LIST_FLAGS,
     {"out", FLAG_TEXT, "<format>",
-     "As go-template, json, table or terse (paths alone); default table on a terminal, else json"},
+     "Output as go-template, json, table or terse (default table in a terminal, else json)"},
     VAR_TEMPLATE_FLAG,
     WEB_FLAG,
     {NULL},
 };
-const struct cli_command cmd_var_list = {
-    "var list", "[<prefix>]", "List variable metadata", NULL, list_flags, 0, 1, run_list};
 
 /* --- purge --- */
 
@@ -127,11 +123,9 @@ static int run_purge(struct cli *c)
 }
 
 static const struct flag_def purge_flags[] = {
-    {"check-index", FLAG_TEXT, "<index>", "Only if the variable was changed last at this index"},
+    {"check-index", FLAG_TEXT, "<index>", "Delete only if the modify index matches"},
     {NULL},
 };
-const struct cli_command cmd_var_purge = {
-    "var purge", "<variable path>", "Purge a variable", NULL, purge_flags, 1, 1, run_purge};
 
 /* --- init --- */
 
@@ -171,10 +165,24 @@ static int run_init(struct cli *c)
 }
 
 static const struct flag_def init_flags[] = {
-    {"out", FLAG_TEXT, "<format>", "As hcl (default) or json"},
-    {"quiet", FLAG_BOOL, NULL, "Say nothing where all went well"},
+    {"out", FLAG_TEXT, "<format>", "File format: hcl (default) or json"},
+    {"quiet", FLAG_BOOL, NULL, "Print nothing on success"},
     {NULL},
 };
-const struct cli_command cmd_var_init = {
-    "var init", "[<file>]", "Create an example variable specification file", NULL, init_flags, 0,
-    1,          run_init};
+
+const struct cli_command var_commands[] = {
+    {"var get", "<variable path>", 1, 1, get_flags, run_get, .synopsis = "Print a variable",
+     .help = "Prints a variable with the decrypted values of its items.",
+     .example = "nomad var get -item=password nomad/jobs/web"},
+    {"var list", "[<prefix>]", 0, 1, list_flags, run_list, .synopsis = "List variables",
+     .help = "Lists the variables whose paths start with the prefix, without their items.",
+     .example = "nomad var list nomad/jobs"},
+    {"var purge", "<variable path>", 1, 1, purge_flags, run_purge, .synopsis = "Delete a variable",
+     .help = "Permanently deletes a variable and all its items, without confirmation.",
+     .example = "nomad var purge nomad/jobs/web"},
+    {"var init", "[<file>]", 0, 1, init_flags, run_init,
+     .synopsis = "Write an example variable file",
+     .help = "Writes an example for `nomad var put`, by default to spec.nv.hcl.",
+     .example = "nomad var init"},
+    {NULL},
+};

@@ -37,22 +37,13 @@ static int run_list(struct cli *c)
 }
 
 static const struct flag_def list_flags[] = {
-    {"job", FLAG_TEXT, "<id>", "Only those of this job"},
-    {"group", FLAG_TEXT, "<name>", "Only those of this task group"},
-    {"volume-name", FLAG_TEXT, "<name>", "Only those on volumes of this name"},
-    {"verbose", FLAG_BOOL, NULL, "Show full IDs"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    TEMPLATE_FLAG,
+    {"job", FLAG_TEXT, "<id>", "Filter by job"},
+    {"group", FLAG_TEXT, "<name>", "Filter by task group"},
+    {"volume-name", FLAG_TEXT, "<name>", "Filter by volume name"},
+    VERBOSE_FLAG,
+    JSON_FLAGS,
     {NULL},
 };
-const struct cli_command cmd_volume_claim_list = {"volume claim list",
-                                                  "[<claim id>]",
-                                                  "List existing volume claims",
-                                                  NULL,
-                                                  list_flags,
-                                                  0,
-                                                  1,
-                                                  run_list};
 
 static int run_delete(struct cli *c)
 {
@@ -86,15 +77,20 @@ static int run_delete(struct cli *c)
 }
 
 static const struct flag_def delete_flags[] = {
-    {"y", FLAG_BOOL, NULL, "Do not ask"},
-    {"verbose", FLAG_BOOL, NULL, "Show full IDs"},
+    {"y", FLAG_BOOL, NULL, "Do not ask for confirmation"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_volume_claim_delete = {"volume claim delete",
-                                                    "<claim id>",
-                                                    "Delete existing volume claim",
-                                                    NULL,
-                                                    delete_flags,
-                                                    1,
-                                                    1,
-                                                    run_delete};
+
+const struct cli_command volume_claim_commands[] = {
+    {"volume claim list", "[<claim id>]", 0, 1, list_flags, run_list,
+     .synopsis = "List claims on sticky volumes",
+     .help = "Lists the claims that bind task groups to their sticky host volumes.",
+     .example = "nomad volume claim list -job=db"},
+    {"volume claim delete", "<claim id>", 1, 1, delete_flags, run_delete,
+     .synopsis = "Release a claim on a sticky volume",
+     .help = "Deletes a claim but not its volume. The next allocation may then get a different "
+             "volume of the same name, without the previous data.",
+     .example = "nomad volume claim delete 5f3a9c1e"},
+    {NULL},
+};

@@ -62,40 +62,22 @@ static int run_restore(struct cli *c)
     return snapshot_request(c, "PUT", "restore", "restoring volume", "Restored");
 }
 
-static const struct flag_def flags[] = {
-    {"verbose", FLAG_BOOL, NULL, "Show full IDs"},
+const struct cli_command volume_snapshot_commands[] = {
+    {"volume snapshot create", "<volume> <snapshot name>", 2, 2, verbose_flags, run_create,
+     .synopsis = "Create a snapshot of a volume",
+     .help = "Creates a named snapshot of a host volume. Its plugin must support snapshots.",
+     .example = "nomad volume snapshot create database before-upgrade"},
+    {"volume snapshot delete", "<volume> <snapshot name>", 2, 2, verbose_flags, run_delete,
+     .synopsis = "Delete a snapshot of a volume",
+     .help = "Deletes a snapshot. The volume's current data is not affected.",
+     .example = "nomad volume snapshot delete database before-upgrade"},
+    {"volume snapshot list", "<volume>", 1, 1, verbose_flags, run_list,
+     .synopsis = "List the snapshots of a volume",
+     .help = "Lists the snapshots of a host volume with their sizes and creation times.",
+     .example = "nomad volume snapshot list database"},
+    {"volume snapshot restore", "<volume> <snapshot name>", 2, 2, verbose_flags, run_restore,
+     .synopsis = "Roll a volume back to a snapshot",
+     .help = "Replaces a volume's data with a snapshot. No allocation may be using the volume.",
+     .example = "nomad volume snapshot restore database before-upgrade"},
     {NULL},
 };
-const struct cli_command cmd_volume_snapshot_create = {"volume snapshot create",
-                                                       "<volume> <snapshot name>",
-                                                       "Snapshot a volume",
-                                                       NULL,
-                                                       flags,
-                                                       2,
-                                                       2,
-                                                       run_create};
-const struct cli_command cmd_volume_snapshot_delete = {"volume snapshot delete",
-                                                       "<volume> <snapshot name>",
-                                                       "Delete a snapshot",
-                                                       NULL,
-                                                       flags,
-                                                       2,
-                                                       2,
-                                                       run_delete};
-const struct cli_command cmd_volume_snapshot_list = {"volume snapshot list",
-                                                     "<volume>",
-                                                     "Display the snapshots of a volume",
-                                                     NULL,
-                                                     flags,
-                                                     1,
-                                                     1,
-                                                     run_list};
-const struct cli_command cmd_volume_snapshot_restore = {
-    "volume snapshot restore",
-    "<volume> <snapshot name>",
-    "Put a volume back to a snapshot while nobody uses it",
-    NULL,
-    flags,
-    2,
-    2,
-    run_restore};

@@ -120,21 +120,21 @@ static int run_status(struct cli *c)
 }
 
 static const struct flag_def status_flags[] = {
-    {"type", FLAG_TEXT, "<type>", "\"host\", the only one"},
-    {"short", FLAG_BOOL, NULL, "Without capabilities, snapshots and allocations"},
-    {"verbose", FLAG_BOOL, NULL, "Show full IDs"},
-    {"json", FLAG_BOOL, NULL, "As JSON"},
-    {"node", FLAG_TEXT, "<node>", "Only those on this node"},
-    {"node-pool", FLAG_TEXT, "<pool>", "Only those in this node pool"},
+    {"type", FLAG_TEXT, "<type>", "Volume type; only \"host\" is supported"},
+    {"short", FLAG_BOOL, NULL, "Omit capabilities, snapshots and allocations"},
+    VERBOSE_FLAG,
+    JSON_FLAGS,
+    {"node", FLAG_TEXT, "<node>", "Filter by node"},
+    {"node-pool", FLAG_TEXT, "<pool>", "Filter by node pool"},
     LIST_FLAGS,
-    TEMPLATE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_volume_status = {"volume status",
-                                              "[<id>]",
-                                              "Display volumes, or who uses one and how full it is",
-                                              NULL,
-                                              status_flags,
-                                              0,
-                                              1,
-                                              run_status};
+
+const struct cli_command volume_status_commands[] = {
+    {"volume status", "[<id>]", 0, 1, status_flags, run_status,
+     .synopsis = "List volumes or show the status of one",
+     .help = "Shows a dynamic host volume with its disk usage, snapshots and allocations. The "
+             "argument is an ID, a name or a prefix. Without an argument, lists volumes.",
+     .example = "nomad volume status database"},
+    {NULL},
+};

@@ -133,36 +133,20 @@ static int run_register(struct cli *c)
 }
 
 #define SPEC_FLAGS                                                                                 \
-    {"id", FLAG_TEXT, "<id>", "Change the volume whose ID or name begins so"},                     \
-        {"json", FLAG_BOOL, NULL, "The file is JSON (also found out by itself)"},                  \
+    {"id", FLAG_TEXT, "<id>", "Update the existing volume with this ID, name or prefix"},          \
+        {"json", FLAG_BOOL, NULL, "Parse the file as JSON (detected by default)"},                 \
     {                                                                                              \
-        "policy-override", FLAG_BOOL, NULL, "Of Nomad Enterprise: has no effect"                   \
+        "policy-override", FLAG_BOOL, NULL, "Ignored; accepted for compatibility"                  \
     }
 
 static const struct flag_def create_flags[] = {
     SPEC_FLAGS,
     {"detach", FLAG_BOOL, NULL, "Do not wait until the volume is ready"},
-    {"verbose", FLAG_BOOL, NULL, "Show full IDs"},
+    VERBOSE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_volume_create = {"volume create",
-                                              "<input>",
-                                              "Create a volume on a node, or let one grow",
-                                              NULL,
-                                              create_flags,
-                                              1,
-                                              1,
-                                              run_create};
 
 static const struct flag_def register_flags[] = {SPEC_FLAGS, {NULL}};
-const struct cli_command cmd_volume_register = {"volume register",
-                                                "<input>",
-                                                "Take over a directory of a node as a volume",
-                                                NULL,
-                                                register_flags,
-                                                1,
-                                                1,
-                                                run_register};
 
 /* --- init --- */
 
@@ -180,21 +164,13 @@ static int run_init(struct cli *c)
 
 #define TYPE_FLAG                                                                                  \
     {                                                                                              \
-        "type", FLAG_TEXT, "<type>", "\"host\", the only one"                                      \
+        "type", FLAG_TEXT, "<type>", "Volume type; only \"host\" is supported"                     \
     }
 static const struct flag_def init_flags[] = {
-    {"json", FLAG_BOOL, NULL, "An example in JSON"},
+    {"json", FLAG_BOOL, NULL, "Write the example in JSON"},
     TYPE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_volume_init = {"volume init",
-                                            "[<file>]",
-                                            "Create an example volume specification file",
-                                            NULL,
-                                            init_flags,
-                                            0,
-                                            1,
-                                            run_init};
 
 /* --- delete --- */
 
@@ -214,10 +190,31 @@ static int run_delete(struct cli *c)
 }
 
 static const struct flag_def delete_flags[] = {
-    {"force", FLAG_BOOL, NULL, "Forget it although its node is gone: only if that never returns"},
+    {"force", FLAG_BOOL, NULL, "Remove the record of a volume whose node is permanently lost"},
     TYPE_FLAG,
     {NULL},
 };
-const struct cli_command cmd_volume_delete = {
-    "volume delete", "<vol id>", "Delete a volume and its data", NULL, delete_flags, 1, 1,
-    run_delete};
+
+const struct cli_command volume_commands[] = {
+    {"volume create", "<input>", 1, 1, create_flags, run_create,
+     .synopsis = "Create or expand a host volume",
+     .help = "Creates a host volume from an HCL or JSON file (\"-\" for standard input), and "
+             "waits until it is ready. To expand a volume, raise the capacity in the file and "
+             "pass -id.",
+     .example = "nomad volume create volume.hcl"},
+    {"volume register", "<input>", 1, 1, register_flags, run_register,
+     .synopsis = "Register a directory as a host volume",
+     .help = "Registers an existing directory of a node as a host volume. The specification file "
+             "must set node_id and host_path.",
+     .example = "nomad volume register volume.hcl"},
+    {"volume init", "[<file>]", 0, 1, init_flags, run_init,
+     .synopsis = "Write an example volume file",
+     .help = "Writes an example for `nomad volume create`, by default to volume.hcl.",
+     .example = "nomad volume init"},
+    {"volume delete", "<vol id>", 1, 1, delete_flags, run_delete,
+     .synopsis = "Delete a host volume and its data",
+     .help = "Deletes a host volume that no allocation uses. Its data is deleted too, unless the "
+             "volume is a registered directory that no plugin created.",
+     .example = "nomad volume delete database"},
+    {NULL},
+};

@@ -146,17 +146,14 @@ static int run_ui(struct cli *c)
 
 static const struct flag_def ui_flags[] = {
     {"authenticate", FLAG_BOOL, NULL,
-     "Sign the browser in with your token, by a secret that counts once and for ten minutes"},
-    {"show-url", FLAG_BOOL, NULL, "Print the address instead of opening it"},
+     "Sign in with your ACL token, through a one-time token that is valid for ten minutes"},
+    {"show-url", FLAG_BOOL, NULL, "Print the URL instead of opening it"},
     {NULL},
 };
-const struct cli_command cmd_ui = {
-    "ui",
-    "[<identifier>]",
-    "Open the Nomad Web UI",
-    "Open the Nomad Web UI in the browser, at the page of a job, an allocation or a node if one is "
-    "named.\n  Agents of Nomad's have these pages; those of this program have none yet.",
-    ui_flags,
-    0,
-    1,
-    run_ui};
+
+const struct cli_command web_commands[] = {
+    {"ui", "[<identifier>]", 0, 1, ui_flags, run_ui, .synopsis = "Open the web UI",
+     .help = "Opens the web UI in a browser, optionally at the page of a job, allocation or node.",
+     .example = "nomad ui -authenticate web"},
+    {NULL},
+};

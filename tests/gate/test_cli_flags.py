@@ -15,6 +15,8 @@ DEFINITION = re.compile(r"^(?=[A-Za-z#])", re.M)
 NAME = re.compile(r"#define (\w+)|(\w+)(?:\[\w*\])* =|(\w+)\((?!\*)")
 # The dispatcher reads flags of the kind FLAG_TEMPLATE for all commands.
 DECLARATION = re.compile(r'"([\w-]+)",[\s\\]*FLAG_(?:BOOL|TEXT|LIST)\b')
+COMMAND_TABLE = re.compile(r"const struct cli_command \w+\[\] =")
+COMMAND_ROW = re.compile(r'^    \{"([^"]+)",(.*?)\},$', re.M | re.S)
 # Commands accept this flag even if they always print everything.
 ALWAYS_FULFILLED = {"verbose"}
 
@@ -43,13 +45,19 @@ def reachable_texts(index, start):
     return [text for _, text in seen]
 
 
+def pop_commands(index):
+    """Removes the command tables from the index, and maps each command to (file, row)."""
+    tables = [index.pop(key) for key in list(index) if COMMAND_TABLE.match(index[key][1])]
+    rows = {name: (file, row) for file, text in tables for name, row in COMMAND_ROW.findall(text)}
+    assert len(rows) == sum(text.count(".example =") for _, text in tables) > 0
+    return rows
+
+
 def unread_flags(sources):
     index = index_definitions(sources)
     index.pop((None, "global_flags"), None)  # The dispatcher reads these.
     unread = []
-    for (_, name), definition in index.items():
-        if not re.search(r"const struct cli_command cmd_", definition[1]):
-            continue
+    for name, definition in pop_commands(index).items():
         text = "".join(reachable_texts(index, definition))
         code = DECLARATION.sub("", text)
         flags = set(DECLARATION.findall(text)) - ALWAYS_FULFILLED
@@ -68,7 +76,9 @@ def test_a_flag_that_only_another_command_reads_is_found():
 static int run_a(struct cli *c) { return flag_on(c, "stale"); }
 static int run_b(struct cli *c) { return 0; /* "stale" */ }
 static const struct flag_def flags[] = {{"stale", FLAG_BOOL, NULL, ""}, {NULL}};
-const struct cli_command cmd_a = {"a", flags, run_a};
-const struct cli_command cmd_b = {"b", flags, run_b};
+const struct cli_command commands[] = {
+    {"a", flags, run_a, .example = "nomad a"},
+    {"b", flags, run_b, .example = "nomad b"},
+};
 """
-    assert unread_flags({"verbs.c": source}) == ["cmd_b: -stale"]
+    assert unread_flags({"verbs.c": source}) == ["b: -stale"]

@@ -68,7 +68,7 @@ static const struct flag_def flags[] = {
     {"var", FLAG_LIST, "<k=v>", "x"},
     {NULL},
 };
-static const struct cli_command command = {"job test", "<path>", "x", NULL, flags, 0, -1, NULL};
+static const struct cli_command command = {"job test", "<path>", 0, -1, flags};
 
 static int parse(struct cli *c, const char *line)
 {
