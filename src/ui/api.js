@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The agent's HTTP API, with the visitor's token and region.
+// Client for the agent's HTTP API. Requests carry the user's ACL token and selected region.
 
 export class ApiError extends Error {
   /** @param {number} status @param {string} text */
@@ -36,7 +36,7 @@ export const session = {
 };
 
 /**
- * A template whose values are escaped.
+ * Template tag that percent-encodes the interpolated values.
  * @param {TemplateStringsArray} texts @param {(string | number)[]} values
  */
 export const url = (texts, ...values) => String.raw(texts, ...values.map(encodeURIComponent));
@@ -46,7 +46,7 @@ export const jobApi = (job, rest = "") =>
   url`/v1/job/${job.ID}` + rest + url`?namespace=${job.Namespace}`;
 
 /** @param {string} path */
-export function located(path) {
+export function apiUrl(path) {
   const address = new URL(path, location.origin);
   if (session.region) address.searchParams.set("region", session.region);
   return address;
@@ -55,10 +55,10 @@ export function located(path) {
 /** @param {string} path @param {RequestInit} options */
 export async function request(path, options = {}, token = session.token) {
   const headers = { "X-Requested-With": "nomad", ...(token && { "X-Nomad-Token": token }) };
-  const pending = fetch(located(path), { ...options, headers, cache: "no-store" });
-  const answer = await pending.catch(rethrowAsNetworkError);
-  if (!answer.ok) throw new ApiError(answer.status, await answer.text());
-  return answer;
+  const pending = fetch(apiUrl(path), { ...options, headers, cache: "no-store" });
+  const response = await pending.catch(rethrowAsNetworkError);
+  if (!response.ok) throw new ApiError(response.status, await response.text());
+  return response;
 }
 
 /** @param {string} path @param {AbortSignal} [signal] */
@@ -71,7 +71,7 @@ export async function send(path, body = {}, method = "PUT") {
 }
 
 /** @param {string} path @param {AbortSignal} signal */
-export async function* pieces(path, signal) {
+export async function* streamText(path, signal) {
   const reader = (await request(path, { signal })).body
     ?.pipeThrough(new TextDecoderStream())
     .getReader();
@@ -80,14 +80,17 @@ export async function* pieces(path, signal) {
 }
 
 /**
- * The events of each change from now on; none for a heartbeat, which comes first.
+ * Yields the events of each new state change. A heartbeat, which always comes first, yields [].
  * @param {string[]} topics @param {string} namespace @param {AbortSignal} signal
  * @returns {AsyncGenerator<StreamEvent[]>}
  */
-export async function* changes(topics, namespace, signal) {
+export async function* streamEvents(topics, namespace, signal) {
   const path = url`/v1/event/stream?index=${Number.MAX_SAFE_INTEGER}&namespace=${namespace}`;
   let rest = "";
-  for await (const piece of pieces(path + topics.map((t) => url`&topic=${t}`).join(""), signal)) {
+  for await (const piece of streamText(
+    path + topics.map((t) => url`&topic=${t}`).join(""),
+    signal,
+  )) {
     const lines = piece.split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";
@@ -96,7 +99,7 @@ export async function* changes(topics, namespace, signal) {
 }
 
 /** @param {number} ms */
-export const pause = (ms) => new Promise((done) => setTimeout(done, ms));
+export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 
 /** @param {string} text */
 export const base64 = (text) =>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The frame of all pages: menu, region, and links that load no new document.
+// Entry point. Renders the menu and region selector, and handles client-side navigation.
 import { get, session } from "./api.js";
 import { finishSignIn } from "./pages/sign_in.js";
 import { route } from "./routes.js";
 import { Component, h, render } from "./vendor/preact.js";
-import { go, problem, tabs, valueOf } from "./widgets.js";
+import { navigate, errorNote, tabs, valueOf } from "./widgets.js";
 
 const MENU = {
   Jobs: "/ui/jobs",
@@ -22,15 +22,15 @@ function followLink(event) {
   const to = /** @type {Element} */ (event.target).closest("a");
   if (!to || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
-  go(to.href);
+  navigate(to.href);
   scrollTo(0, 0);
 }
 
 /** @param {string[]} regions */
-function regionChoice(regions) {
+function regionSelector(regions) {
   const onChange = (/** @type {Event} */ event) => {
     session.region = valueOf(event);
-    go("/ui/jobs");
+    navigate("/ui/jobs");
   };
   const options = ["", ...regions].map((value) =>
     h("option", { value, selected: value === session.region }, value || "this agent's region"),
@@ -41,7 +41,7 @@ function regionChoice(regions) {
   );
 }
 
-/** @extends {Component<{refusal: unknown}, {visit?: number, regions?: string[]}>} */
+/** @extends {Component<{loginError: unknown}, {visit?: number, regions?: string[]}>} */
 class App extends Component {
   async componentDidMount() {
     addEventListener("popstate", () => {
@@ -62,7 +62,7 @@ class App extends Component {
         null,
         h("strong", null, "nomad"),
         tabs("Menu", MENU, place),
-        regionChoice(regions),
+        regionSelector(regions),
       ),
       h(
         "main",
@@ -70,7 +70,7 @@ class App extends Component {
         h(
           "div",
           { key: visit },
-          !visit && Boolean(this.props.refusal) && problem(this.props.refusal),
+          !visit && Boolean(this.props.loginError) && errorNote(this.props.loginError),
           view,
         ),
       ),
@@ -79,4 +79,4 @@ class App extends Component {
 }
 
 session.region = new URLSearchParams(location.search).get("region") ?? session.region;
-render(h(App, { refusal: await finishSignIn().catch((error) => error) }), document.body);
+render(h(App, { loginError: await finishSignIn().catch((error) => error) }), document.body);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What changes from one version of a job to another.
+// Renders the differences between two versions of a job.
 import { entries } from "./format.js";
 import { h } from "./vendor/preact.js";
 import { code } from "./widgets.js";
@@ -8,7 +8,7 @@ import { code } from "./widgets.js";
 const MARKS = { Added: ["+", "good"], Deleted: ["-", "bad"], Edited: ["~", "busy"] };
 
 /** @param {Diff} d @param {string} indent @returns {View} */
-function linesOf(d, indent) {
+function diffLines(d, indent) {
   /** @param {List<Diff> | undefined} list @param {(one: Diff) => string} text */
   const each = (list, text) =>
     (list ?? [])
@@ -19,7 +19,7 @@ function linesOf(d, indent) {
           { class: `mark ${MARKS[one.Type][1]}` },
           `${indent}${MARKS[one.Type][0]} ${text(one)}\n`,
         ),
-        linesOf(one, `${indent}  `),
+        diffLines(one, `${indent}  `),
       ]);
   return [
     each(
@@ -37,4 +37,4 @@ function linesOf(d, indent) {
 
 /** @param {Diff} d */
 export const diff = (d) =>
-  d.Type === "None" ? h("p", null, "Nothing changes.") : code(linesOf(d, ""));
+  d.Type === "None" ? h("p", null, "No changes.") : code(diffLines(d, ""));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Values in people's words, and the addresses of pages.
+// Formats values for display, and builds the URLs of pages.
 import { url } from "./api.js";
 
 /** @type {[Intl.RelativeTimeFormatUnit, number][]} */
@@ -32,9 +32,9 @@ export const megabytes = (n) => bytes(n * 2 ** 20);
 /** @param {number} n */
 export const megahertz = (n) => `${Math.round(n)} MHz`;
 /** @param {string} id */
-export const short = (id) => id.slice(0, 8);
+export const shortId = (id) => id.slice(0, 8);
 /** @param {number} n @param {string} thing */
-export const some = (n, thing) => `${n} ${thing}${n === 1 ? "" : "s"}`;
+export const pluralize = (n, thing) => `${n} ${thing}${n === 1 ? "" : "s"}`;
 /** @template T @param {Dict<T> | undefined} dict */
 export const entries = (dict) => Object.entries(dict ?? {});
 
@@ -56,11 +56,11 @@ export const jobPage = (id, namespace) => url`/ui/jobs/${id}@${namespace}`;
 export const allocPage = (id) => url`/ui/allocations/${id}`;
 /** @param {string} id */
 export const nodePage = (id) => url`/ui/clients/${id}`;
-/** @param {string} path its slashes stay */
+/** @param {string} path a path whose slashes are not escaped */
 export const escapePath = (path) => path.split("/").map(encodeURIComponent).join("/");
 
 /** @param {string} text "web@default" @returns {Named} */
-export function named(text) {
+export function parseName(text) {
   const at = text.lastIndexOf("@");
   if (at >= 0) return { ID: text.slice(0, at), Namespace: text.slice(at + 1) };
   return {

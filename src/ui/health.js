@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How jobs and allocations are, and why. Pure.
-import { entries, some } from "./format.js";
+// Pure functions that summarize the health of jobs and allocations and explain failures.
+import { entries, pluralize } from "./format.js";
 
 /** @param {{ClientStatus: string}} a */
 export const isAlive = (a) => ["pending", "running", "unknown"].includes(a.ClientStatus);
@@ -10,7 +10,7 @@ export const lastRunFailed = (runs) =>
   new Date(runs.LastFailure ?? 0) > new Date(runs.LastSuccess ?? 0);
 
 /** @param {JobStatus} job */
-export function countsOf(job) {
+export function countAllocs(job) {
   const all = job.Allocs ?? [];
   const current = all.filter((a) => isAlive(a) || a.JobVersion === job.Version);
   /** @param {string} status */
@@ -18,7 +18,7 @@ export function countsOf(job) {
     current.filter((a) => (a.HasPausedTask && isAlive(a) ? "running" : a.ClientStatus) === status)
       .length;
   const good = count("running") + (job.Type.endsWith("batch") ? count("complete") : 0);
-  // A system job does not say on how many nodes it is to run.
+  // A system job has no desired count, so the count is derived from its allocations.
   const places = new Set(
     current.filter((a) => isAlive(a) || a.ClientStatus === "failed").map((a) => a.NodeID + a.Group),
   );
@@ -33,15 +33,16 @@ export function countsOf(job) {
 }
 
 /** @param {JobStatus} job @returns {[Tone, string]} */
-export function verdictOf(job) {
-  const { good, busy, bad, wanted } = countsOf(job);
+export function jobHealth(job) {
+  const { good, busy, bad, wanted } = countAllocs(job);
   const deployment = job.LatestDeployment?.JobVersion === job.Version ? job.LatestDeployment : null;
   if (job.Stop) return ["idle", "stopped"];
   if (job.Runs) return lastRunFailed(job.Runs) ? ["bad", "last run failed"] : ["good", "ready"];
   if (bad || job.Allocs?.some((a) => a.Restarting && isAlive(a))) return ["bad", "failing"];
   if (deployment?.Status === "failed") return ["bad", "update failed"];
   if (job.Status === "dead") return ["idle", "ended"];
-  if (deployment?.RequiresPromotion && !deployment.AllAutoPromote) return ["busy", "to promote"];
+  if (deployment?.RequiresPromotion && !deployment.AllAutoPromote)
+    return ["busy", "needs promotion"];
   if (good + busy < wanted) return [good ? "busy" : "bad", "not placed"];
   if (deployment?.IsActive) return ["busy", "updating"];
   return busy ? ["busy", "starting"] : ["good", "healthy"];
@@ -51,10 +52,10 @@ export function verdictOf(job) {
 const isUnhealthy = (a) => a.DeploymentStatus?.Healthy === false && !a.DeploymentStatus.Recovered;
 
 /**
- * The task that is in trouble, and what its events say; undefined: all is well.
+ * Returns the allocation's failing task and the reason, or undefined if there is none.
  * @param {Alloc} a
  */
-export function troubleOf(a) {
+export function findFailure(a) {
   const tasks = entries(a.TaskStates);
   const late = a.ClientDescription.includes("max_run_duration");
   const found =
@@ -71,13 +72,13 @@ export function troubleOf(a) {
   const why = late
     ? a.ClientDescription
     : state.State === "running"
-      ? "It runs, but did not become healthy in time"
+      ? "The task is running but did not become healthy in time"
       : words;
   return { task, why, restarts: state.Restarts };
 }
 
 /** @param {Metric} m */
-export const reasonsOf = (m) => [
+export const placementReasons = (m) => [
   ...(m.NodesEvaluated
     ? []
     : [
@@ -85,11 +86,11 @@ export const reasonsOf = (m) => [
       ]),
   ...entries(m.ConstraintFiltered).map(
     ([what, n]) =>
-      `${some(n, "node")} ruled out by: ${what}. Change the job, or add a node that fits.`,
+      `${pluralize(n, "node")} excluded by: ${what}. Change the job, or add a node that fits.`,
   ),
   ...entries(m.DimensionExhausted).map(
     ([what, n]) =>
-      `Not enough ${what} on ${some(n, "node")}. Ask for less, stop other work, or add a node.`,
+      `Not enough ${what} on ${pluralize(n, "node")}. Request less, stop other jobs, or add a node.`,
   ),
-  ...(m.QuotaExhausted ?? []).map((what) => `The namespace's quota is used up: ${what}.`),
+  ...(m.QuotaExhausted ?? []).map((what) => `The namespace's quota is exhausted: ${what}.`),
 ];

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// Data that follow the cluster: read once the event stream is open, and again when it has news.
-import { ApiError, changes, get, pause } from "./api.js";
+// Keeps a view up to date. Data is fetched once the event stream opens, and again after events.
+import { ApiError, streamEvents, get, sleep } from "./api.js";
 import { Component, h } from "./vendor/preact.js";
-import { problem } from "./widgets.js";
+import { errorNote } from "./widgets.js";
 
 /**
  * @template T
  * @typedef {object} Source
  * @property {string} path
- * @property {string[]} topics whose events outdate it
- * @property {T} [instead] where it is missing or forbidden; else that is an error
- * @property {(old: T, events: StreamEvent[]) => T} [merge] spares reading it again
+ * @property {string[]} topics the event topics that invalidate the data
+ * @property {T} [fallback] the value to use if the data is missing or forbidden
+ * @property {(old: T, events: StreamEvent[]) => T} [merge] applies events without refetching
  */
 
 /** @param {Alloc[]} old @param {StreamEvent[]} events */
@@ -24,26 +24,26 @@ function mergeAllocs(old, events) {
 }
 
 /** @param {string} path @param {string} key a job, a node or "*" @returns {Source<Alloc[]>} */
-export const allocsAt = (path, key) => ({
+export const allocSource = (path, key) => ({
   path,
   topics: [`Allocation:${key}`],
-  instead: [],
+  fallback: [],
   merge: mergeAllocs,
 });
 
 /**
  * @typedef {Record<string, any>} Data
  * @typedef {{sources: Record<string, Source<any>>, namespace: string, view: (data: any) => View}} Props
- * @extends {Component<Props, {data?: Data, error?: unknown, cut?: unknown}>}
+ * @extends {Component<Props, {data?: Data, error?: unknown, streamError?: unknown}>}
  */
 class Live extends Component {
   stop = new AbortController();
   /** @type {StreamEvent[]} */
-  news = [];
+  pending = [];
   outdated = true;
   reading = false;
 
-  // A browser has six connections to an agent: tabs that nobody looks at give theirs back.
+  // Browsers allow six connections per host, so hidden tabs close their event streams.
   restart = () => {
     this.stop.abort();
     this.stop = new AbortController();
@@ -67,68 +67,72 @@ class Live extends Component {
     for (let wait = 1000; !signal.aborted; wait = Math.min(2 * wait, 15000)) {
       let first = true;
       try {
-        for await (const events of changes(topics, this.props.namespace, signal)) {
-          if (first) this.setState({ cut: null });
-          this.news.push(...events);
+        for await (const events of streamEvents(topics, this.props.namespace, signal)) {
+          if (first) this.setState({ streamError: null });
+          this.pending.push(...events);
           this.update(first);
           [first, wait] = [false, 1000];
         }
-      } catch (cut) {
+      } catch (streamError) {
         if (signal.aborted) return;
-        this.setState({ cut });
+        this.setState({ streamError });
         this.update(true);
       }
-      await pause(wait);
+      await sleep(wait);
     }
   }
 
-  /** @param {string} name @param {Source<unknown>} source @param {StreamEvent[] | null} news null: anything */
-  async read(name, source, news) {
+  /** @param {string} name @param {Source<unknown>} source @param {StreamEvent[] | null} pending null forces a fetch */
+  async read(name, source, pending) {
     const old = this.state.data?.[name];
-    const own = news?.filter((e) => source.topics.some((t) => t.split(":")[0] === e.Topic));
+    const own = pending?.filter((e) => source.topics.some((t) => t.split(":")[0] === e.Topic));
     if (own && !own.length) return [name, old];
     if (own && source.merge) return [name, source.merge(old, own)];
     try {
-      return [name, (await get(source.path)) ?? source.instead];
+      return [name, (await get(source.path)) ?? source.fallback];
     } catch (error) {
-      if ("instead" in source && error instanceof ApiError && error.status < 500)
-        return [name, source.instead];
+      if ("fallback" in source && error instanceof ApiError && error.status < 500)
+        return [name, source.fallback];
       throw error;
     }
   }
 
-  /** One round at a time, and the longer it takes, the rarer. @param {boolean} all */
+  /** Runs one refresh at a time, and backs off when refreshes are slow. @param {boolean} all */
   async update(all) {
     this.outdated ||= all || Boolean(this.state.error);
     if (this.reading) return;
     this.reading = true;
     do {
       const began = performance.now();
-      const news = this.outdated || this.state.error ? null : this.news;
-      [this.outdated, this.news] = [false, []];
+      const pending = this.outdated || this.state.error ? null : this.pending;
+      [this.outdated, this.pending] = [false, []];
       try {
         const read = Object.entries(this.props.sources).map(([name, s]) =>
-          this.read(name, s, news),
+          this.read(name, s, pending),
         );
         this.setState({ data: Object.fromEntries(await Promise.all(read)), error: null });
       } catch (error) {
         this.setState({ error });
       }
-      await pause(Math.min(200 + 4 * (performance.now() - began), 5000));
-    } while ((this.outdated || this.news.length) && !this.stop.signal.aborted);
+      await sleep(Math.min(200 + 4 * (performance.now() - began), 5000));
+    } while ((this.outdated || this.pending.length) && !this.stop.signal.aborted);
     this.reading = false;
   }
 
   render() {
-    const { data, error, cut } = this.state;
+    const { data, error, streamError } = this.state;
     const stale =
-      cut instanceof Error &&
+      streamError instanceof Error &&
       !error &&
-      h("p", { class: "note busy", role: "status" }, `Changes show late: ${cut.message}`);
+      h(
+        "p",
+        { class: "note busy", role: "status" },
+        `Live updates are delayed: ${streamError.message}`,
+      );
     return h(
       "div",
       null,
-      h("div", null, error ? problem(error) : stale),
+      h("div", null, error ? errorNote(error) : stale),
       h(
         "div",
         null,
@@ -140,7 +144,7 @@ class Live extends Component {
 
 /**
  * @template D
- * @param {string} namespace of the events
+ * @param {string} namespace the namespace whose events are watched
  * @param {{[K in keyof NoInfer<D>]: Source<NoInfer<D>[K]>}} sources
  * @param {(data: D) => View} view
  */

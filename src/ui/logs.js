@@ -1,32 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a task writes.
-import { pieces, request, url } from "./api.js";
+// Components that show a task's last log lines or follow its log.
+import { streamText, request, url } from "./api.js";
 import { Component, h } from "./vendor/preact.js";
-import { code, problem, row } from "./widgets.js";
+import { code, errorNote, row } from "./widgets.js";
 
-const KEPT = 500000; // characters
+const MAX_LENGTH = 500000; // characters
 
 /** @typedef {{alloc: Alloc, task: string}} Props */
 
 /** @param {Props} of @param {string} type @param {number} lines */
-const pathOf = ({ alloc, task }, type, lines) =>
+const logPath = ({ alloc, task }, type, lines) =>
   url`/v1/client/fs/logs/${alloc.ID}?task=${task}&type=${type}&plain=true&origin=end&offset=${lines * 200}&lines=${lines}`;
 
 /** @param {string} text */
 // eslint-disable-next-line no-control-regex
-const plain = (text) => text.replace(/\x1b\[[0-9;?]*[A-Za-z]/g, "");
+const stripAnsi = (text) => text.replace(/\x1b\[[0-9;?]*[A-Za-z]/g, "");
 
 /** @extends {Component<Props, {text?: string}>} */
 export class LastLines extends Component {
   async componentDidMount() {
     const read = ["stdout", "stderr"].map(async (type) =>
-      (await request(pathOf(this.props, type, 8))).text(),
+      (await request(logPath(this.props, type, 8))).text(),
     );
     const text = await Promise.all(read).then(
       (both) => both.join(""),
-      (error) => `Its log cannot be read: ${error.message}`,
+      (error) => `Cannot read the log: ${error.message}`,
     );
-    this.setState({ text: plain(text) || "It wrote nothing." });
+    this.setState({ text: stripAnsi(text) || "The log is empty." });
   }
 
   render() {
@@ -46,8 +46,11 @@ export class Log extends Component {
     let text = "";
     this.setState({ type, text, error: null });
     try {
-      for await (const piece of pieces(`${pathOf(this.props, type, 500)}&follow=true`, signal)) {
-        text = (text + plain(piece)).slice(-KEPT);
+      for await (const piece of streamText(
+        `${logPath(this.props, type, 500)}&follow=true`,
+        signal,
+      )) {
+        text = (text + stripAnsi(piece)).slice(-MAX_LENGTH);
         this.setState({ text });
       }
     } catch (error) {
@@ -63,7 +66,7 @@ export class Log extends Component {
     this.stop.abort();
   }
 
-  // It follows the end unless the reader has scrolled away from it.
+  // The view scrolls to new output unless the user has scrolled up.
   componentWillUpdate() {
     const box = this.base.querySelector("pre");
     this.atEnd = !box || box.scrollHeight - box.scrollTop - box.clientHeight < 20;
@@ -83,8 +86,8 @@ export class Log extends Component {
       "div",
       null,
       row(buttons),
-      code(text || `Nothing on ${type} so far.`),
-      Boolean(error) && problem(error),
+      code(text || `No output on ${type} yet.`),
+      Boolean(error) && errorNote(error),
     );
   }
 }

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which page an address means. They are those of Nomad's web interface.
-import { named } from "./format.js";
+// Maps URLs to pages. The URLs match those of Nomad's web UI.
+import { parseName } from "./format.js";
 import { allocation, exec } from "./pages/allocation.js";
 import { newJob } from "./pages/editor.js";
 import { evaluations } from "./pages/evaluations.js";
 import { job } from "./pages/job.js";
 import { jobs } from "./pages/jobs.js";
 import { servers, service, services, volume, volumes } from "./pages/lists.js";
-import { fleet, node } from "./pages/nodes.js";
+import { nodeList, node } from "./pages/nodes.js";
 import { signIn } from "./pages/sign_in.js";
 import { newVariable, variable, variables } from "./pages/variables.js";
 import { link, page } from "./widgets.js";
 
-/** @type {[RegExp, string, (...parts: string[]) => View][]} below /ui/, its place in the menu, the page */
+/** @type {[RegExp, string, (...parts: string[]) => View][]} path below /ui/, menu entry, view */
 const ROUTES = [
   [/^(?:jobs)?$/, "Jobs", jobs],
   [/^jobs\/run$/, "Jobs", newJob],
-  [/^jobs\/([^/]+)(?:\/([^/]+))?/, "Jobs", (name, part) => job(named(name), part)],
+  [/^jobs\/([^/]+)(?:\/([^/]+))?/, "Jobs", (name, part) => job(parseName(name), part)],
   [
     /^allocations\/([^/]+)(?:\/([^/]+))??\/fs(?:\/(.*))?$/,
     "Jobs",
@@ -32,16 +32,20 @@ const ROUTES = [
   [
     /^exec\/([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/,
     "Jobs",
-    (name, group, task) => exec(named(name), group, task),
+    (name, group, task) => exec(parseName(name), group, task),
   ],
-  [/^(?:clients|topology)$/, "Nodes", fleet],
+  [/^(?:clients|topology)$/, "Nodes", nodeList],
   [/^clients\/([^/]+)/, "Nodes", node],
   [/^services$/, "Services", services],
-  [/^services\/(.+)/, "Services", (name) => service(named(name))],
+  [/^services\/(.+)/, "Services", (name) => service(parseName(name))],
   [/^variables\/new$/, "Variables", newVariable],
-  [/^variables\/var\/(.+?)(?:(?<=@[^/]+)\/edit)?$/, "Variables", (name) => variable(named(name))],
+  [
+    /^variables\/var\/(.+?)(?:(?<=@[^/]+)\/edit)?$/,
+    "Variables",
+    (name) => variable(parseName(name)),
+  ],
   [/^variables(?:\/path\/(.*))?$/, "Variables", variables],
-  [/^storage\/volumes\/dynamic\/(.+)/, "Volumes", (name) => volume(named(name))],
+  [/^storage\/volumes\/dynamic\/(.+)/, "Volumes", (name) => volume(parseName(name))],
   [/^(?:storage|csi)\b/, "Volumes", volumes],
   [/^evaluations$/, "Evaluations", evaluations],
   [/^servers\b/, "Servers", servers],
@@ -55,5 +59,5 @@ export function route(pathname) {
     const parts = pattern.exec(below)?.slice(1);
     if (parts) return [place, view(...parts.map((part) => decodeURIComponent(part ?? "")))];
   }
-  return ["", page("There is no such page", link("/ui/jobs", "See all jobs"))];
+  return ["", page("Page not found", link("/ui/jobs", "See all jobs"))];
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tables. A long one can be searched, and has only the rows in sight.
+// Table component. A long table is searchable and renders only the visible rows.
 import { Component, h } from "./vendor/preact.js";
 import { field, valueOf } from "./widgets.js";
 
@@ -12,8 +12,8 @@ const WINDOW = 60;
  * @property {string} label
  * @property {T[]} rows
  * @property {Record<string, (row: T) => View>} columns a phone shows the first three
- * @property {View} [empty] what to do when there is none
- * @property {(row: T) => string} [words] that a row is found by
+ * @property {View} [empty] shown if there are no rows
+ * @property {(row: T) => string} [words] returns the text that a search matches
  */
 
 /** @extends {Component<TableOptions<any>, {first?: number, search?: string}>} */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A command beside a task, as `nomad alloc exec`. Only a click starts it, never an address.
-import { base64, located, session, url } from "./api.js";
+// Runs a command in a task, like `nomad alloc exec`. Only a click starts it, never a URL.
+import { base64, apiUrl, session, url } from "./api.js";
 import { Component, h } from "./vendor/preact.js";
 import { action, field } from "./widgets.js";
 
@@ -19,26 +19,28 @@ export class Shell extends Component {
     const words = JSON.stringify(command.trim().split(/\s+/));
     const path = url`/v1/client/allocation/${this.props.alloc.ID}/exec?task=${this.props.task}&command=${words}&tty=true&ws_handshake=true`;
     const screen = new Terminal({ cols, rows: ROWS, fontSize: 14, fontFamily: "monospace" });
-    const socket = new WebSocket(located(path).href.replace(/^http/, "ws"));
+    const socket = new WebSocket(apiUrl(path).href.replace(/^http/, "ws"));
     const decoder = new TextDecoder();
-    const say = (/** @type {object} */ message) =>
+    const sendFrame = (/** @type {object} */ message) =>
       socket.readyState === WebSocket.OPEN && socket.send(JSON.stringify(message));
-    const beat = setInterval(() => say({}), 10000);
+    const heartbeat = setInterval(() => sendFrame({}), 10000);
     let end = "";
     this.close();
     this.close = () => {
       socket.onclose = socket.onmessage = null;
       socket.close();
-      clearInterval(beat);
+      clearInterval(heartbeat);
       screen.dispose();
     };
     screen.open(box);
-    screen.onData((text) => say({ stdin: { data: base64(text) } }));
+    screen.onData((text) => sendFrame({ stdin: { data: base64(text) } }));
     socket.onopen = () => {
-      say({ version: 1, auth_token: session.token });
-      say({ tty_size: { width: cols, height: ROWS } });
+      sendFrame({ version: 1, auth_token: session.token });
+      sendFrame({ tty_size: { width: cols, height: ROWS } });
       screen.focus();
-      this.setState({ status: 'Connected. "exit" ends the session, and gives the keyboard back.' });
+      this.setState({
+        status: 'Connected. Type "exit" to end the session and release the keyboard.',
+      });
     };
     socket.onmessage = ({ data }) => {
       const { stdout, stderr, exited, result } = JSON.parse(data);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the page uses of the API's objects and of the libraries, for the type checker.
+// Type declarations for the API objects and libraries that the UI uses.
 type List<T> = T[] | null;
 type Dict<T> = Record<string, T> | null;
 type Tone = "good" | "busy" | "bad" | "idle";

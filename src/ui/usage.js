@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Processor and memory of the last two minutes. They are no changes of the state, so the node is asked.
-import { get, pause, url } from "./api.js";
+// Charts two minutes of CPU and memory usage. Usage produces no events, so the node is polled.
+import { get, sleep, url } from "./api.js";
 import { entries, megabytes, megahertz } from "./format.js";
 import { line } from "./vendor/d3.js";
 import { Component, h } from "./vendor/preact.js";
-import { problem } from "./widgets.js";
+import { errorNote } from "./widgets.js";
 
 const SAMPLES = 60;
 
-/** @param {Alloc[]} allocs @param {string} [task] only this one @returns {number[]} MHz and MB */
+/** @param {Alloc[]} allocs @param {string} [task] counts only this task @returns {number[]} MHz and MB */
 export function reserved(allocs, task) {
   const tasks = allocs
     .flatMap((a) => entries(a.AllocatedResources?.Tasks))
@@ -41,7 +41,7 @@ export class Charts extends Component {
 
   async componentDidMount() {
     const { alloc, task = "" } = this.props;
-    for (const { signal } = this.stop; !signal.aborted; await pause(2000)) {
+    for (const { signal } = this.stop; !signal.aborted; await sleep(2000)) {
       if (document.hidden) continue;
       try {
         /** @type {Usage} */
@@ -67,7 +67,7 @@ export class Charts extends Component {
       "div",
       { class: "cards" },
       chart(
-        "Processor",
+        "CPU",
         samples.map((s) => s.CpuStats.TotalTicks),
         mhz,
         megahertz,
@@ -78,7 +78,7 @@ export class Charts extends Component {
         mb,
         megabytes,
       ),
-      Boolean(error) && problem(error),
+      Boolean(error) && errorNote(error),
     );
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The small parts of all pages. Whatever they are given becomes text, never markup.
+// Widgets that all pages share. Strings are always rendered as text, never as markup.
 import { ApiError, NetworkError } from "./api.js";
 import { ago, dateOf } from "./format.js";
 import { Component, h } from "./vendor/preact.js";
@@ -28,7 +28,7 @@ const TONES = {
 };
 
 /** @param {string} address */
-export function go(address) {
+export function navigate(address) {
   history.pushState(null, "", address);
   dispatchEvent(new PopStateEvent("popstate"));
 }
@@ -55,11 +55,11 @@ export function page(title, ...content) {
 }
 
 /** @param {number | string | null} time */
-export const when = (time) =>
+export const timeAgo = (time) =>
   time ? h("time", { title: dateOf(time).toLocaleString() }, ago(dateOf(time))) : "never";
 
-/** @param {Record<string, View>} all those without a value are left out */
-export const facts = (all) =>
+/** @param {Record<string, View>} all values by label; empty ones are omitted */
+export const detailList = (all) =>
   h(
     "dl",
     null,
@@ -69,7 +69,7 @@ export const facts = (all) =>
     ),
   );
 
-/** @param {string} label @param {Record<string, string>} links by their texts @param {string} current */
+/** @param {string} label @param {Record<string, string>} links URLs by label @param {string} current */
 export const tabs = (label, links, current) =>
   h(
     "nav",
@@ -88,16 +88,16 @@ export function bar(parts, whole, text) {
 }
 
 /** @param {unknown} error */
-export function problem(error) {
+export function errorNote(error) {
   const text = error instanceof Error ? error.message.trim() : String(error);
   const status = error instanceof ApiError ? error.status : 0;
   const advice =
     status === 403
-      ? [link("/ui/settings/tokens", "Sign in"), " with a token that allows it."]
+      ? [link("/ui/settings/tokens", "Sign in"), " with a token that has the required permissions."]
       : status === 404
         ? ["It may have been removed. ", link("/ui/jobs", "See all jobs")]
         : error instanceof NetworkError &&
-          "The agent does not answer. Check that it runs: systemctl status nomad";
+          "The agent is not responding. Check that it is running: systemctl status nomad";
   return h(
     "div",
     { class: "note bad", role: "alert" },
@@ -115,7 +115,7 @@ export const field = (label, attributes, tag = "input") =>
     h(tag, { autocomplete: "off", spellcheck: false, ...attributes }),
   );
 
-/** @param {Event} event of an input */
+/** @param {Event} event an event of an input element */
 export const valueOf = (event) => /** @type {HTMLInputElement} */ (event.target).value;
 
 /**
@@ -140,7 +140,7 @@ class Action extends Component {
     this.setState({ busy: false, error });
   };
 
-  // Preact uses the elements of a form again, with what was typed there.
+  // Preact reuses form elements, including the text that was typed into them.
   componentWillUnmount() {
     /** @type {HTMLFormElement} */ (this.base).reset();
   }
@@ -152,13 +152,13 @@ class Action extends Component {
       { onSubmit: this.submit },
       this.props.fields,
       h("button", { "aria-disabled": busy }, this.props.label),
-      Boolean(error) && problem(error),
+      Boolean(error) && errorNote(error),
     );
   }
 }
 
 /**
- * A button that does something, and says why it could not.
+ * Returns a form whose button calls `act` and displays any error.
  * @param {string} label @param {Act} act @param {ActionOptions} options
  */
 export const action = (label, act, options = {}) =>

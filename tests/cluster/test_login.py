@@ -188,11 +188,11 @@ def test_the_web_interface_signs_in_by_token_link_and_provider(agent):
         page.follow("Sign in")
         page.fill("Secret ID", "00000000-1111-2222-3333-444444444444")
         page.press("Sign in")
-        page.see("with a token that allows it")
+        page.see("has the required permissions")
         assert page.barriers() == []
         page.fill("Secret ID", agent.token)
         page.press("Sign in")
-        page.see("There is no job yet")
+        page.see("No jobs yet")
 
         page.fresh()
         page.open(re.search(r"http://\S+", agent.cli("ui", "-authenticate", "-show-url").stdout)[0])

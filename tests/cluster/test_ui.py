@@ -66,7 +66,7 @@ def look(page, name):
 
 def test_the_first_view_is_small_and_all_from_the_agent(agent, page):
     page.open("/")
-    page.see("There is no job yet")
+    page.see("No jobs yet")
     assert all(address.startswith(page.origin + "/") for address in page.sent())
     sizes = page.evaluate("performance.getEntries().map((e) => e.decodedBodySize ?? 0)")
     assert 10_000 < sum(sizes) < 300_000
@@ -88,7 +88,7 @@ def test_a_failing_job_is_found_read_and_reverted_on_a_phone(agent, page):
     wait_until(lambda: agent.get("/v1/job/shop/deployment")["TaskGroups"]["g"]["UnhealthyAllocs"])
     look(page, "failing")
     page.press("Revert to version 0")
-    page.miss("What is wrong")
+    page.miss("Current problems")
     page.follow("Jobs")
     page.see("healthy")
     assert agent.get("/v1/job/shop")["Version"] == 2
@@ -149,17 +149,17 @@ def test_an_error_in_the_page_is_not_blamed_on_the_agent(agent, page):
     page.open("/")
     describe = """(async () => {{
         const home = document.querySelector("script[type=module]").src;
-        const {{ problem }} = await import(new URL("widgets.js", home));
+        const {{ errorNote }} = await import(new URL("widgets.js", home));
         const {{ request }} = await import(new URL("api.js", home));
         const {{ render }} = await import(new URL("vendor/preact.js", home));
         const box = document.createElement("div");
-        try {{ {} }} catch (error) {{ render(problem(error), box); }}
+        try {{ {} }} catch (error) {{ render(errorNote(error), box); }}
         return box.textContent;
     }})()"""
     own = page.evaluate(describe.format("null.on();"))
-    assert "null" in own and "does not answer" not in own
+    assert "null" in own and "not responding" not in own
     page.refuse("**/v1/refused")
-    assert "does not answer" in page.evaluate(describe.format('await request("/v1/refused");'))
+    assert "not responding" in page.evaluate(describe.format('await request("/v1/refused");'))
 
 
 @pytest.mark.parametrize("xterm", ["built", "5"])
@@ -199,7 +199,7 @@ def test_a_node_is_drained(agent, page):
     page.open("/ui/clients")
     page.follow("node " + HOSTILE)
     page.press("Drain")
-    page.see("have left")
+    page.see("allocations drained")
     # The only instance has nowhere to go, so it would be kept until the deadline.
     agent.cli("node", "drain", "-enable", "-force", "-detach", "-yes", "-self")
     wait_until(lambda: agent.allocs("slow")[0]["DesiredStatus"] == "stop")
@@ -209,7 +209,7 @@ def test_a_node_is_drained(agent, page):
     page.see("No node is ready")
     purge(agent, "slow")
     page.open(f"/ui/clients/{agent.get('/v1/nodes')[0]['ID']}")
-    page.press("Take work again")
+    page.press("Mark eligible")
     wait_until(lambda: agent.get("/v1/nodes")[0]["SchedulingEligibility"] == "eligible")
 
 
@@ -222,7 +222,7 @@ def test_a_variable_is_written_but_not_over_anothers_change(agent, page):
     assert agent.get("/v1/var/app/db")["Items"] == {HOSTILE: "one\ntwo"}
     agent.put("/v1/var/app/db", {"Items": {HOSTILE: "theirs"}})
     page.press("Save")
-    page.see("Somebody else has written")
+    page.see("Another user has changed")
     assert agent.get("/v1/var/app/db")["Items"] == {HOSTILE: "theirs"}
 
 
@@ -246,7 +246,7 @@ def test_every_page_shows_hostile_names_as_text_and_has_no_barriers(agent, page)
         f"{task}/fs/local/{quote(HOSTILE, safe='')}": HOSTILE, "clients": "Rack " + HOSTILE,
         f"clients/{alloc['NodeID']}": "meta.rack", "services": HOSTILE, "services/web": name,
         "variables": "shown", "variables/var/shown@default": HOSTILE, "storage": "data",
-        "evaluations": name, "servers": HOSTILE, "settings/tokens": "no access control",
+        "evaluations": name, "servers": HOSTILE, "settings/tokens": "ACLs are disabled",
     }
     for number, (address, text) in enumerate(pages.items()):
         page.screen(1200, "light")
@@ -276,7 +276,7 @@ def test_ten_thousand_allocations_come_by_events_and_few_are_drawn(agent, page):
                in_group="update { max_parallel = 0 }\nephemeral_disk { size = 101 }")
     agent.run_job(text.replace("raw_exec", "exec"))
     page.open("/ui/jobs/many/allocations")
-    page.see("Nothing is placed here")
+    page.see("No allocations")
     argv = ["nsenter", f"--net=/proc/{agent.host.leader}/ns/net", FLEET, "127.0.0.1:4647", "100"]
     with subprocess.Popen(argv, stdin=subprocess.PIPE) as nodes:
         try:

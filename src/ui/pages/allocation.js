@@ -1,15 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 // Allocations and their tasks.
 import { jobApi, send, url } from "../api.js";
-import { allocPage, entries, jobPage, nodePage, short } from "../format.js";
-import { isAlive, troubleOf } from "../health.js";
-import { allocsAt, live } from "../live.js";
+import { allocPage, entries, jobPage, nodePage, shortId } from "../format.js";
+import { isAlive, findFailure } from "../health.js";
+import { allocSource, live } from "../live.js";
 import { LastLines, Log } from "../logs.js";
 import { table } from "../table.js";
 import { Shell } from "../terminal.js";
 import { Charts } from "../usage.js";
 import { h } from "../vendor/preact.js";
-import { action, badge, facts, link, note, page, row, section, tabs, when } from "../widgets.js";
+import {
+  action,
+  badge,
+  detailList,
+  link,
+  note,
+  page,
+  row,
+  section,
+  tabs,
+  timeAgo,
+} from "../widgets.js";
 import { files } from "./files.js";
 
 /** @param {Alloc} a @param {string} task */
@@ -19,7 +30,7 @@ const taskPage = (a, task) => allocPage(a.ID) + url`/${task}`;
 const status = (a) => [
   badge(a.ClientStatus),
   a.DeploymentStatus?.Canary && badge("canary", "busy"),
-  isAlive(a) && a.DesiredStatus !== "run" && badge("ending"),
+  isAlive(a) && a.DesiredStatus !== "run" && badge("stopping"),
 ];
 
 /** @param {Alloc[]} allocs */
@@ -27,21 +38,21 @@ export const allocTable = (allocs) =>
   table({
     label: "Allocations",
     rows: [...allocs].sort((a, b) => +isAlive(b) - +isAlive(a) || b.CreateIndex - a.CreateIndex),
-    empty: "Nothing is placed here.",
+    empty: "No allocations.",
     words: (a) => `${a.ID} ${a.Name} ${a.ClientStatus} ${a.NodeName}`,
     columns: {
       Allocation: (a) => link(allocPage(a.ID), a.Name),
       Status: status,
-      Node: (a) => link(nodePage(a.NodeID), a.NodeName || short(a.NodeID)),
-      ID: (a) => short(a.ID),
+      Node: (a) => link(nodePage(a.NodeID), a.NodeName || shortId(a.NodeID)),
+      ID: (a) => shortId(a.ID),
       Version: (a) => a.Job?.Version ?? a.JobVersion,
-      Created: (a) => when(a.CreateTime),
+      Created: (a) => timeAgo(a.CreateTime),
     },
   });
 
-/** @param {Alloc} alloc @param {number} others of its group that are in trouble, too */
-export function trouble(alloc, others = 0) {
-  const found = troubleOf(alloc);
+/** @param {Alloc} alloc @param {number} others the number of other failing allocations in its group */
+export function failureNote(alloc, others = 0) {
+  const found = findFailure(alloc);
   if (!found) return null;
   const { task, why } = found;
   return note(
@@ -58,14 +69,14 @@ export function trouble(alloc, others = 0) {
     ),
     h(LastLines, { alloc, task, key: `${alloc.ID} ${alloc.ModifyIndex}` }),
     row(
-      link(`${taskPage(alloc, task)}/logs`, "Its whole log"),
-      link(taskPage(alloc, task), "Its events"),
+      link(`${taskPage(alloc, task)}/logs`, "View log"),
+      link(taskPage(alloc, task), "View events"),
     ),
   );
 }
 
 /** @param {Alloc} alloc @param {string} task @param {TaskState} state */
-const taskPart = (alloc, task, state) =>
+const taskSection = (alloc, task, state) =>
   section(
     `Task ${task}`,
     row(
@@ -87,7 +98,7 @@ const taskPart = (alloc, task, state) =>
       label: `Events of ${task}`,
       rows: [...(state.Events ?? [])].reverse(),
       columns: {
-        When: (e) => when(e.Time),
+        When: (e) => timeAgo(e.Time),
         Event: (e) => e.Type,
         Description: (e) => e.DisplayMessage,
       },
@@ -96,13 +107,13 @@ const taskPart = (alloc, task, state) =>
 
 /** @param {Alloc} alloc @param {string} only this task */
 const overview = (alloc, only) => [
-  trouble(alloc),
+  failureNote(alloc),
   entries(alloc.TaskStates).map(
-    ([task, state]) => (!only || task === only) && taskPart(alloc, task, state),
+    ([task, state]) => (!only || task === only) && taskSection(alloc, task, state),
   ),
   isAlive(alloc) &&
     action("Replace allocation", () => send(url`/v1/allocation/${alloc.ID}/stop`), {
-      question: `Stop ${alloc.Name}? Another takes its place.`,
+      question: `Stop ${alloc.Name}? A replacement will be scheduled.`,
     }),
 ];
 
@@ -112,18 +123,18 @@ export function allocation(id, task, tab, path = "") {
   function view({ alloc }) {
     const home = task ? taskPage(alloc, task) : allocPage(id);
     return [
-      facts({
+      detailList({
         Status: status(alloc),
         Job: link(jobPage(alloc.JobID, alloc.Namespace), alloc.JobID),
         Allocation: link(allocPage(id), alloc.Name),
         Node: link(nodePage(alloc.NodeID), alloc.NodeName),
-        Created: when(alloc.CreateTime),
+        Created: timeAgo(alloc.CreateTime),
         Ports: alloc.AllocatedResources?.Shared.Ports?.map(
           (p) => `${p.Label} ${p.HostIP}:${p.Value}`,
         ).join(", "),
         "Replaced by":
           alloc.NextAllocation &&
-          link(allocPage(alloc.NextAllocation), short(alloc.NextAllocation)),
+          link(allocPage(alloc.NextAllocation), shortId(alloc.NextAllocation)),
       }),
       tabs(
         "Allocation",
@@ -141,7 +152,7 @@ export function allocation(id, task, tab, path = "") {
     ];
   }
   const alloc = { path: url`/v1/allocation/${id}`, topics: [`Allocation:${id}`] };
-  return page(task ? `Task ${task}` : `Allocation ${short(id)}`, live("*", { alloc }, view));
+  return page(task ? `Task ${task}` : `Allocation ${shortId(id)}`, live("*", { alloc }, view));
 }
 
 /** @param {Named} job @param {string} group or "" @param {string} only this task, or "" */
@@ -151,7 +162,7 @@ export function exec(job, group, only) {
   const view = ({ allocs }) =>
     table({
       label: "Tasks",
-      empty: "No such task runs.",
+      empty: "No matching task is running.",
       rows: allocs
         .filter((a) => a.ID.startsWith(prefix) && (!group || a.TaskGroup === group))
         .flatMap((a) =>
@@ -166,7 +177,7 @@ export function exec(job, group, only) {
       },
     });
   return page(
-    `A terminal in ${job.ID}`,
-    live(job.Namespace, { allocs: allocsAt(jobApi(job, "/allocations"), job.ID) }, view),
+    `Open a terminal in ${job.ID}`,
+    live(job.Namespace, { allocs: allocSource(jobApi(job, "/allocations"), job.ID) }, view),
   );
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Deployments, and what a person can do to one.
+// Shows deployments, with buttons to promote, pause, resume, unblock or fail them.
 import { send, url } from "../api.js";
 import { entries } from "../format.js";
 import { table } from "../table.js";
@@ -21,7 +21,7 @@ export function deployment(d) {
     table({
       label: `Groups of version ${d.JobVersion}`,
       rows: groups,
-      empty: "Nothing is placed for it.",
+      empty: "No allocations have been placed.",
       columns: {
         Group: ([name]) => name,
         Healthy: ([, g]) =>
@@ -42,7 +42,7 @@ export function deployment(d) {
         d.Status === "running" && action("Pause", change("pause", { Pause: true })),
         d.Status === "paused" && action("Resume", change("pause", { Pause: false })),
         d.Status === "blocked" && action("Unblock", change("unblock")),
-        action("Give up", change("fail"), {
+        action("Fail deployment", change("fail"), {
           question: `Mark the deployment of version ${d.JobVersion} as failed?`,
         }),
       ),
@@ -53,4 +53,4 @@ export function deployment(d) {
 export const deployments = ({ all }) =>
   all.length
     ? all.sort((a, b) => b.CreateIndex - a.CreateIndex).map(deployment)
-    : "None. Services, and system jobs with an update block, get one with each change.";
+    : "No deployments. One is created when a service job, or a system job with an update block, changes.";

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// A job file: edited, planned, and run only as it was planned.
+// The job editor. A job must be planned first, and is submitted exactly as it was planned.
 import { jobApi, send, url } from "../api.js";
 import { diff } from "../diff.js";
 import { entries, jobPage } from "../format.js";
 import { live } from "../live.js";
 import { Component, h } from "../vendor/preact.js";
-import { action, code, field, go, note, page, section } from "../widgets.js";
-import { whyNot } from "./evaluations.js";
+import { action, code, field, navigate, note, page, section } from "../widgets.js";
+import { placementFailures } from "./evaluations.js";
 
 const EXAMPLE = `job "hello" {
   group "hello" {
@@ -58,12 +58,12 @@ class Editor extends Component {
         EnforceIndex: true,
         JobModifyIndex: plan.JobModifyIndex,
       });
-      go(jobPage(job.ID, job.Namespace));
+      navigate(jobPage(job.ID, job.Namespace));
     };
     return section(
-      "What would happen",
+      "Planned changes",
       diff(plan.Diff),
-      whyNot(plan.FailedTGAllocs),
+      placementFailures(plan.FailedTGAllocs),
       plan.Warnings && note("busy", code(plan.Warnings)),
       action("Run", run),
     );
@@ -78,7 +78,7 @@ class Editor extends Component {
         "textarea",
       ),
       field(
-        'Its variables, as name = "value"',
+        'HCL variables, as name = "value"',
         { name: "Variables", rows: 2, defaultValue: this.props.variables, onInput },
         "textarea",
       ),
@@ -87,7 +87,7 @@ class Editor extends Component {
   }
 }
 
-/** The values of -var as lines of a variables file; lists and maps are expressions already. @param {Submission} file */
+/** Converts -var values to lines of a variables file; lists and maps are expressions already. @param {Submission} file */
 const variablesOf = (file) =>
   [
     file.Variables,
@@ -98,12 +98,12 @@ const variablesOf = (file) =>
     .join("\n")
     .trim();
 
-/** The file that was run; after scaling, or without one, the job as JSON. @param {{job: Job}} data */
-function source({ job }) {
+/** Edits the submitted file, or the job's JSON if there is none, as after scaling. @param {{job: Job}} data */
+function sourceEditor({ job }) {
   const path = jobApi(job, "/submission") + url`&version=${job.Version}`;
   return live(
     job.Namespace,
-    { file: { path, topics: [], instead: null } },
+    { file: { path, topics: [], fallback: null } },
     (/** @type {{file: Submission | null}} */ { file }) =>
       h(Editor, {
         namespace: job.Namespace,
@@ -115,7 +115,7 @@ function source({ job }) {
 
 /** @param {Named} name */
 export const definition = (name) =>
-  live(name.Namespace, { job: { path: jobApi(name), topics: [] } }, source);
+  live(name.Namespace, { job: { path: jobApi(name), topics: [] } }, sourceEditor);
 
 export const newJob = () =>
   page("Run a job", h(Editor, { text: EXAMPLE, variables: "", namespace: "default" }));

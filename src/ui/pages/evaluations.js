@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the scheduler has decided, and why something is not placed.
+// Shows evaluations and the reasons for placement failures.
 import { url } from "../api.js";
-import { entries, jobPage, short, some } from "../format.js";
-import { reasonsOf } from "../health.js";
+import { entries, jobPage, shortId, pluralize } from "../format.js";
+import { placementReasons } from "../health.js";
 import { live } from "../live.js";
 import { table } from "../table.js";
 import { h } from "../vendor/preact.js";
-import { badge, facts, link, note, page, when } from "../widgets.js";
+import { badge, detailList, link, note, page, timeAgo } from "../widgets.js";
 
 /** @param {Dict<Metric>} failed */
-export const whyNot = (failed) =>
+export const placementFailures = (failed) =>
   entries(failed).map(([group, m]) =>
     note(
       "busy",
@@ -19,13 +19,13 @@ export const whyNot = (failed) =>
         h(
           "strong",
           null,
-          `Group ${group}: no place for ${some(m.CoalescedFailures + 1, "allocation")}`,
+          `Group ${group}: could not place ${pluralize(m.CoalescedFailures + 1, "allocation")}`,
         ),
       ),
       h(
         "ul",
         null,
-        reasonsOf(m).map((reason) => h("li", null, reason)),
+        placementReasons(m).map((reason) => h("li", null, reason)),
       ),
     ),
   );
@@ -35,37 +35,37 @@ export const evalTable = ({ evals }) =>
   table({
     label: "Evaluations",
     rows: evals.sort((a, b) => b.CreateTime - a.CreateTime),
-    empty: "None lately. Each change of a job or a node makes one.",
+    empty: "No recent evaluations. They are created when a job or node changes.",
     words: (e) => `${e.ID} ${e.JobID} ${e.Status} ${e.TriggeredBy}`,
     columns: {
-      Evaluation: (e) => link(url`/ui/evaluations?currentEval=${e.ID}`, short(e.ID)),
+      Evaluation: (e) => link(url`/ui/evaluations?currentEval=${e.ID}`, shortId(e.ID)),
       Job: (e) => link(jobPage(e.JobID, e.Namespace), e.JobID),
       Status: (e) =>
         e.Status === "complete" && entries(e.FailedTGAllocs).length
-          ? badge("not all placed", "busy")
+          ? badge("placement failures", "busy")
           : badge(e.Status),
       Cause: (e) => e.TriggeredBy,
-      Created: (e) => when(e.CreateTime),
+      Created: (e) => timeAgo(e.CreateTime),
     },
   });
 
 /** @param {{e: Evaluation}} data */
 const detail = ({ e }) => [
-  facts({
+  detailList({
     Status: badge(e.Status),
     Job: link(jobPage(e.JobID, e.Namespace), e.JobID),
     Cause: e.TriggeredBy,
-    Created: when(e.CreateTime),
+    Created: timeAgo(e.CreateTime),
     Description: e.StatusDescription,
   }),
-  whyNot(e.FailedTGAllocs),
+  placementFailures(e.FailedTGAllocs),
 ];
 
 export function evaluations() {
   const id = new URLSearchParams(location.search).get("currentEval");
   if (id)
     return page(
-      `Evaluation ${short(id)}`,
+      `Evaluation ${shortId(id)}`,
       live("*", { e: { path: url`/v1/evaluation/${id}`, topics: [`Evaluation:${id}`] } }, detail),
     );
   const evals = {
@@ -74,7 +74,7 @@ export function evaluations() {
   };
   return page(
     "Evaluations",
-    h("p", null, "The scheduler's last 500 decisions."),
+    h("p", null, "The 500 most recent evaluations."),
     live("*", { evals }, evalTable),
   );
 }

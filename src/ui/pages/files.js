@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// The directory of an allocation.
+// File browser for an allocation directory.
 import { get, request, url } from "../api.js";
 import { bytes, escapePath } from "../format.js";
 import { table } from "../table.js";
 import { Component, h } from "../vendor/preact.js";
-import { code, link, problem, row, when } from "../widgets.js";
+import { code, link, errorNote, row, timeAgo } from "../widgets.js";
 
-const SHOWN = 256 * 1024;
+const MAX_BYTES = 256 * 1024;
 
 /** @param {string} id @param {string} path @param {string} here this page @returns {Promise<View>} */
-async function read(id, path, here) {
+async function loadPath(id, path, here) {
   /** @param {string} verb */
   const api = (verb) => url`/v1/client/fs/${verb}/${id}?path=${path}`;
   /** @type {FileInfo} */
@@ -23,14 +23,14 @@ async function read(id, path, here) {
       columns: {
         Name: (f) => link(here + url`/${f.Name}`, f.Name + (f.IsDir ? "/" : "")),
         Size: (f) => !f.IsDir && bytes(f.Size),
-        Changed: (f) => when(f.ModTime),
+        Changed: (f) => timeAgo(f.ModTime),
       },
     });
-  const text = await (await request(api("readat") + url`&offset=0&limit=${SHOWN}`)).text();
+  const text = await (await request(api("readat") + url`&offset=0&limit=${MAX_BYTES}`)).text();
   const whole = `"nomad alloc fs" prints all ${bytes(Size)}.`;
-  if (text.includes("\0")) return `This is no text. ${whole}`;
+  if (text.includes("\0")) return `This is a binary file. ${whole}`;
   return [
-    Size > SHOWN && h("p", null, `This is its beginning. ${whole}`),
+    Size > MAX_BYTES && h("p", null, `Only the beginning is shown. ${whole}`),
     code(text || "The file is empty."),
   ];
 }
@@ -38,7 +38,7 @@ async function read(id, path, here) {
 /** @extends {Component<{load: () => Promise<View>}, {view?: View}>} */
 class Loaded extends Component {
   async componentDidMount() {
-    this.setState({ view: await this.props.load().catch(problem) });
+    this.setState({ view: await this.props.load().catch(errorNote) });
   }
 
   render() {
@@ -46,19 +46,20 @@ class Loaded extends Component {
   }
 }
 
-/** @param {string} id @param {string} task or "" @param {string} path below it @param {string} home the page of its top */
+/** @param {string} id @param {string} task or "" @param {string} path relative to the root @param {string} home the root's URL */
 export function files(id, task, path, home) {
   const steps = path.split("/").filter(Boolean);
   /** @param {number} n */
   const pageOf = (n) => (n ? `${home}/${escapePath(steps.slice(0, n).join("/"))}` : home);
   return [
     row(
-      link(home, task || "top"),
+      link(home, task || "root"),
       steps.map((step, i) => ["/", link(pageOf(i + 1), step)]),
     ),
     h(Loaded, {
       key: "files",
-      load: () => read(id, `/${[task, ...steps].filter(Boolean).join("/")}`, pageOf(steps.length)),
+      load: () =>
+        loadPath(id, `/${[task, ...steps].filter(Boolean).join("/")}`, pageOf(steps.length)),
     }),
   ];
 }

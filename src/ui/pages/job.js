@@ -1,30 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-// One job: what is wrong with it first, then what it has.
+// The page of a job. Its overview lists problems first, and then groups and allocations.
 import { base64, jobApi, send, url } from "../api.js";
 import { diff } from "../diff.js";
 import { groupBy, jobPage } from "../format.js";
-import { lastRunFailed, troubleOf } from "../health.js";
-import { allocsAt, live } from "../live.js";
+import { lastRunFailed, findFailure } from "../health.js";
+import { allocSource, live } from "../live.js";
 import { table } from "../table.js";
 import {
   action,
   badge,
   bar,
-  facts,
+  detailList,
   field,
-  go,
+  navigate,
   link,
   note,
   page,
   row,
   section,
   tabs,
-  when,
+  timeAgo,
 } from "../widgets.js";
-import { allocTable, trouble } from "./allocation.js";
+import { allocTable, failureNote } from "./allocation.js";
 import { deployment, deployments } from "./deployments.js";
 import { definition } from "./editor.js";
-import { evalTable, whyNot } from "./evaluations.js";
+import { evalTable, placementFailures } from "./evaluations.js";
 import { instances } from "./lists.js";
 import { variableList } from "./variables.js";
 
@@ -43,27 +43,27 @@ const revert = (job, version) =>
 const awaitsDispatch = (job) => Boolean(job.ParameterizedJob) && !job.Dispatched;
 
 /** @param {Data} data */
-function troubles({ job, allocs, evals, latest, history }) {
+function problemSection({ job, allocs, evals, latest, history }) {
   const failed = latest?.Status === "failed" && latest.JobVersion === job.Version;
-  const sick = allocs.filter(
+  const failing = allocs.filter(
     (a) =>
       ((a.DesiredStatus === "run" && !a.NextAllocation) ||
         (failed && a.JobVersion === job.Version)) &&
-      troubleOf(a),
+      findFailure(a),
   );
   const waiting =
     evals.find((e) => e.Status === "blocked") ??
     (allocs.length ? undefined : evals.find((e) => e.FailedTGAllocs));
   const good = history.Versions.find((v) => v.Stable && !v.Stop && v.Version !== job.Version);
-  if (job.Stop || !(sick.length || waiting || failed)) return null;
-  sick.sort((a, b) => b.CreateIndex - a.CreateIndex);
+  if (job.Stop || !(failing.length || waiting || failed)) return null;
+  failing.sort((a, b) => b.CreateIndex - a.CreateIndex);
   return section(
-    "What is wrong",
-    [...groupBy(sick, (a) => a.TaskGroup).values()]
+    "Current problems",
+    [...groupBy(failing, (a) => a.TaskGroup).values()]
       .slice(0, 3)
-      .map((all) => trouble(all[0], all.length - 1)),
-    failed && !sick.length && note("bad", latest.StatusDescription),
-    waiting && whyNot(waiting.FailedTGAllocs),
+      .map((all) => failureNote(all[0], all.length - 1)),
+    failed && !failing.length && note("bad", latest.StatusDescription),
+    waiting && placementFailures(waiting.FailedTGAllocs),
     row(
       good && revert(job, good.Version),
       link(`${jobPage(job.ParentID || job.ID, job.Namespace)}/definition`, "Edit the job"),
@@ -122,11 +122,11 @@ function dispatch(job) {
       const Meta = Object.fromEntries(
         keys.map((key, i) => [key, values[`meta${i}`]]).filter(([, value]) => value),
       );
-      const answer = await send(jobApi(job, "/dispatch"), {
+      const response = await send(jobApi(job, "/dispatch"), {
         Meta,
         Payload: base64(values.payload ?? ""),
       });
-      go(jobPage(answer.DispatchedJobID, job.Namespace));
+      navigate(jobPage(response.DispatchedJobID, job.Namespace));
     },
     { fields },
   );
@@ -143,12 +143,12 @@ function runs({ job, children, summary: { Runs } }) {
       lastRunFailed(Runs) &&
       note("bad", "The last run did not succeed. Open it below to see why."),
     Runs &&
-      facts({
+      detailList({
         Succeeded: Runs.Succeeded,
         Failed: Runs.Failed,
         Skipped: Runs.Skipped,
         Missed: Runs.Missed,
-        "Last success": when(Runs.LastSuccess),
+        "Last success": timeAgo(Runs.LastSuccess),
       }),
     !job.Stop &&
       (awaitsDispatch(job)
@@ -157,12 +157,12 @@ function runs({ job, children, summary: { Runs } }) {
     table({
       label: "Runs",
       rows,
-      empty: "There was no run in the last hours.",
+      empty: "No recent runs.",
       words: (c) => `${c.ID} ${c.JobSummary.Outcome}`,
       columns: {
         Run: (c) => link(jobPage(c.ID, c.Namespace), c.ID.slice(job.ID.length + 1)),
         Status: (c) => badge((c.Status === "dead" && c.JobSummary.Outcome) || c.Status),
-        Launched: (c) => when(c.SubmitTime),
+        Launched: (c) => timeAgo(c.SubmitTime),
       },
     }),
   );
@@ -179,23 +179,23 @@ function overview(data) {
       JobModifyIndex: job.JobModifyIndex,
     });
   return [
-    troubles(data),
+    problemSection(data),
     job.StatusDescription && note("bad", job.StatusDescription),
-    facts({
+    detailList({
       Status: badge(job.Stop ? "stopped" : job.Status),
       Type: job.Type,
       Version: job.Version,
-      Changed: when(job.SubmitTime),
+      Changed: timeAgo(job.SubmitTime),
       Namespace: job.Namespace,
       Datacenters: job.Datacenters.join(", "),
-      Launches: clock && `${clock.Specs?.join(", ") || clock.Spec} (${clock.TimeZone})`,
+      Schedule: clock && `${clock.Specs?.join(", ") || clock.Spec} (${clock.TimeZone})`,
       "Launched by": job.ParentID && link(jobPage(job.ParentID, job.Namespace), job.ParentID),
     }),
     row(
       job.Stop
         ? action("Start job", start)
         : action("Stop job", () => send(jobApi(job), {}, "DELETE"), {
-            question: `Stop ${job.ID} and end its tasks?`,
+            question: `Stop ${job.ID} and all its tasks?`,
           }),
     ),
     latest && latest.Status !== "successful" && deployment(latest),
@@ -211,7 +211,7 @@ const versions = ({ history: { Versions, Diffs } }) =>
     section(
       `Version ${v.Version}`,
       row(
-        when(v.SubmitTime),
+        timeAgo(v.SubmitTime),
         v.Stable && badge("stable", "good"),
         v.VersionTag && badge(v.VersionTag.Name, "idle"),
         i ? revert(Versions[0], v.Version) : badge("current"),
@@ -221,18 +221,18 @@ const versions = ({ history: { Versions, Diffs } }) =>
     ),
   );
 
-/** @param {Named} name @param {string} part of the address: a tab or a group */
+/** @param {Named} name @param {string} part the URL segment that names a tab or a group */
 function content(name, part) {
   const ns = name.Namespace;
   /** @param {string} rest @param {string} topic */
   const at = (rest, topic) => ({ path: jobApi(name, rest), topics: [`${topic}:${name.ID}`] });
-  const allocs = allocsAt(jobApi(name, "/allocations"), name.ID);
+  const allocs = allocSource(jobApi(name, "/allocations"), name.ID);
   const evals = at("/evaluations", "Evaluation");
   const history = { path: `${jobApi(name, "/versions")}&diffs=true`, topics: [`Job:${name.ID}`] };
   const children = {
     ...history,
     path: url`/v1/jobs?namespace=${ns}&prefix=${name.ID}/`,
-    instead: [],
+    fallback: [],
   };
   switch (part) {
     case "":
@@ -259,7 +259,7 @@ function content(name, part) {
     case "evaluations":
       return live(ns, { evals }, evalTable);
     case "services":
-      return live(ns, { all: { ...at("/services", "Service"), instead: [] } }, instances);
+      return live(ns, { all: { ...at("/services", "Service"), fallback: [] } }, instances);
     case "variables":
       return variableList(`nomad/jobs/${name.ID}`, ns);
     default:

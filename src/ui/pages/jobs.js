@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-// All jobs, those in trouble first.
+// Lists all jobs, with failing ones first.
 import { url } from "../api.js";
 import { jobPage } from "../format.js";
-import { countsOf, verdictOf } from "../health.js";
+import { countAllocs, jobHealth } from "../health.js";
 import { live } from "../live.js";
 import { table } from "../table.js";
-import { badge, bar, link, page, row, when } from "../widgets.js";
+import { badge, bar, link, page, row, timeAgo } from "../widgets.js";
 
 const ORDER = ["bad", "busy", "good", "idle"];
 
 /** @param {JobStatus} job */
 function healthBar(job) {
-  if (job.Runs) return `${job.Runs.Succeeded} of ${job.Runs.Succeeded + job.Runs.Failed} runs good`;
-  const { wanted, ...parts } = countsOf(job);
+  if (job.Runs)
+    return `${job.Runs.Succeeded} of ${job.Runs.Succeeded + job.Runs.Failed} runs succeeded`;
+  const { wanted, ...parts } = countAllocs(job);
   return !job.Stop && bar(parts, wanted, `${parts.good}/${wanted}`);
 }
 
 /** @param {{all: JobStatus[]}} data */
 function list({ all }) {
-  const rows = all.map((job) => ({ job, verdict: verdictOf(job) }));
+  const rows = all.map((job) => ({ job, verdict: jobHealth(job) }));
   rows.sort(
     (a, b) =>
       ORDER.indexOf(a.verdict[0]) - ORDER.indexOf(b.verdict[0]) || a.job.ID.localeCompare(b.job.ID),
@@ -26,7 +27,7 @@ function list({ all }) {
   return table({
     label: "Jobs",
     rows,
-    empty: ["There is no job yet. ", link("/ui/jobs/run", "Run the example"), "."],
+    empty: ["No jobs yet. ", link("/ui/jobs/run", "Run the example"), "."],
     words: ({ job, verdict }) => `${job.ID} ${job.Namespace} ${job.Type} ${verdict[1]}`,
     columns: {
       Job: ({ job }) => link(jobPage(job.ID, job.Namespace), job.ID),
@@ -34,7 +35,7 @@ function list({ all }) {
       Allocations: ({ job }) => healthBar(job),
       Type: ({ job }) => job.Type,
       Namespace: ({ job }) => job.Namespace,
-      Changed: ({ job }) => when(job.SubmitTime),
+      Changed: ({ job }) => timeAgo(job.SubmitTime),
     },
   });
 }

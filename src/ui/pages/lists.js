@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is only looked at: services, volumes and servers.
+// Read-only pages for services, volumes and servers.
 import { url } from "../api.js";
-import { allocPage, bytes, jobPage, nodePage, short } from "../format.js";
+import { allocPage, bytes, jobPage, nodePage, shortId } from "../format.js";
 import { live } from "../live.js";
 import { table } from "../table.js";
-import { badge, facts, link, note, page, section } from "../widgets.js";
+import { badge, detailList, link, note, page, section } from "../widgets.js";
 import { allocTable } from "./allocation.js";
 
 const NO_SERVICE =
@@ -62,10 +62,10 @@ export const service = ({ ID, Namespace }) =>
   );
 
 /** @type {Record<string, (v: Volume) => View>} */
-const OF_VOLUME = {
+const VOLUME_COLUMNS = {
   Volume: (v) => link(url`/ui/storage/volumes/dynamic/${v.ID}@${v.Namespace}`, v.Name),
   State: (v) => badge(v.State),
-  Node: (v) => link(nodePage(v.NodeID), short(v.NodeID)),
+  Node: (v) => link(nodePage(v.NodeID), shortId(v.NodeID)),
   Size: (v) => (v.CapacityBytes ? bytes(v.CapacityBytes) : "no limit"),
   Plugin: (v) => v.PluginID,
   Namespace: (v) => v.Namespace,
@@ -76,9 +76,9 @@ const volumeTable = ({ rows }) =>
   table({
     label: "Volumes",
     rows,
-    columns: OF_VOLUME,
+    columns: VOLUME_COLUMNS,
     words: (v) => `${v.Name} ${v.ID}`,
-    empty: 'There is none. "nomad volume create" makes one.',
+    empty: 'No volumes. Create one with "nomad volume create".',
   });
 
 export const volumes = () =>
@@ -95,8 +95,8 @@ export const volumes = () =>
 const volumeDetail = ({ v }) =>
   page(
     v.Name,
-    facts({
-      ...Object.fromEntries(Object.entries(OF_VOLUME).map(([name, of]) => [name, of(v)])),
+    detailList({
+      ...Object.fromEntries(Object.entries(VOLUME_COLUMNS).map(([name, of]) => [name, of(v)])),
       Directory: v.HostPath,
     }),
     section("Used by", allocTable(v.Allocations ?? [])),
@@ -120,7 +120,7 @@ const serverTable = ({ all, leader }) => [
   !leader &&
     note(
       "bad",
-      "No server leads, so nothing can be changed. More than half of the servers have to run and reach each other.",
+      "The cluster has no leader, so writes fail. A majority of the servers must be running and able to reach each other.",
     ),
   table({
     label: "Servers",
@@ -147,7 +147,7 @@ export const servers = () =>
       "*",
       {
         all: { path: "/v1/agent/members", topics: [] },
-        leader: { path: "/v1/status/leader?stale", topics: [], instead: "" },
+        leader: { path: "/v1/status/leader?stale", topics: [], fallback: "" },
       },
       serverTable,
     ),

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The fleet by datacenter and rack, and one node with its drain.
+// Lists nodes by datacenter and rack, and shows a single node with its drain controls.
 import { send, url } from "../api.js";
-import { dateOf, entries, groupBy, megabytes, megahertz, nodePage, some } from "../format.js";
+import { dateOf, entries, groupBy, megabytes, megahertz, nodePage, pluralize } from "../format.js";
 import { isAlive } from "../health.js";
-import { allocsAt, live } from "../live.js";
+import { allocSource, live } from "../live.js";
 import { table } from "../table.js";
 import { reserved } from "../usage.js";
 import { h } from "../vendor/preact.js";
@@ -11,14 +11,14 @@ import {
   action,
   badge,
   bar,
-  facts,
+  detailList,
   field,
   link,
   note,
   page,
   row,
   section,
-  when,
+  timeAgo,
 } from "../widgets.js";
 import { allocTable } from "./allocation.js";
 
@@ -34,8 +34,8 @@ const status = (n) =>
           : "ineligible",
   );
 
-/** @param {Machine[]} nodes @param {Alloc[]} allocs that live there */
-function room(nodes, allocs) {
+/** @param {Machine[]} nodes @param {Alloc[]} allocs the active allocations on these nodes */
+function capacityBars(nodes, allocs) {
   const [mhz, mb] = reserved(allocs);
   /** @param {number} good @param {(c: Capacity) => number} of @param {(n: number) => string} text */
   function meter(good, of, text) {
@@ -57,7 +57,7 @@ function room(nodes, allocs) {
 }
 
 /** @param {{nodes: Machine[], allocs: Alloc[]}} data */
-function map({ nodes, allocs }) {
+function nodeCards({ nodes, allocs }) {
   const living = groupBy(allocs.filter(isAlive), (a) => a.NodeID);
   /** @param {Machine} n */
   const on = (n) => living.get(n.ID) ?? [];
@@ -67,8 +67,8 @@ function map({ nodes, allocs }) {
       "div",
       { class: "card", key: n.ID },
       row(link(nodePage(n.ID), n.Name), status(n)),
-      some(on(n).length, "allocation"),
-      room([n], on(n)),
+      pluralize(on(n).length, "allocation"),
+      capacityBars([n], on(n)),
     );
   const { compare } = new Intl.Collator("en", { numeric: true });
   if (!nodes.length)
@@ -83,8 +83,8 @@ function map({ nodes, allocs }) {
     const ready = all.filter((n) => n.Status === "ready");
     return section(
       datacenter,
-      `${ready.length} of ${some(all.length, "node")} up`,
-      room(ready, ready.flatMap(on)),
+      `${ready.length} of ${pluralize(all.length, "node")} up`,
+      capacityBars(ready, ready.flatMap(on)),
       [...groupBy(all, (n) => n.Rack ?? "")].map(([rack, members]) => [
         rack && h("h3", null, `Rack ${rack}`),
         h("div", { class: "cards" }, members.map(card)),
@@ -93,15 +93,15 @@ function map({ nodes, allocs }) {
   });
 }
 
-export function fleet() {
+export function nodeList() {
   const nodes = { path: "/v1/nodes?resources=true", topics: ["Node"] };
   const living =
     'ClientStatus == "running" or ClientStatus == "pending" or ClientStatus == "unknown"';
-  const allocs = allocsAt(
+  const allocs = allocSource(
     url`/v1/allocations?namespace=*&resources=true&task_states=false&filter=${living}`,
     "*",
   );
-  return page("Nodes", live("*", { nodes, allocs }, map));
+  return page("Nodes", live("*", { nodes, allocs }, nodeCards));
 }
 
 /** @param {Machine} n @param {Alloc[]} allocs */
@@ -117,12 +117,12 @@ function maintenance(n, allocs) {
     ).length;
     return note(
       "busy",
-      bar({ good }, good + left, `${good} of ${good + left} have left`),
+      bar({ good }, good + left, `${good} of ${good + left} allocations drained`),
       h(
         "p",
         null,
-        "Work leaves as its replacements become healthy.",
-        ForceDeadline && [" The rest is stopped ", when(ForceDeadline), "."],
+        "Allocations are drained as their replacements become healthy.",
+        ForceDeadline && [" Remaining allocations will be stopped ", timeAgo(ForceDeadline), "."],
       ),
       action("Cancel drain", () => set("drain", { DrainSpec: null, MarkEligible: true })),
     );
@@ -131,15 +131,17 @@ function maintenance(n, allocs) {
     !eligible &&
       note(
         "busy",
-        left ? "The node gets no new work." : "The node is empty, and can be switched off.",
+        left
+          ? "The node is ineligible for new allocations."
+          : "The node is empty and can be shut down.",
       ),
     row(
       action(
         "Drain",
         ({ minutes }) => set("drain", { DrainSpec: { Deadline: Number(minutes) * 60e9 } }),
         {
-          question: `Move all work away from ${n.Name}?`,
-          fields: field("Minutes until the rest is stopped", {
+          question: `Drain all allocations from ${n.Name}?`,
+          fields: field("Deadline in minutes", {
             name: "minutes",
             type: "number",
             min: 1,
@@ -149,7 +151,7 @@ function maintenance(n, allocs) {
           }),
         },
       ),
-      action(eligible ? "Take no new work" : "Take work again", () =>
+      action(eligible ? "Mark ineligible" : "Mark eligible", () =>
         set("eligibility", { Eligibility: eligible ? "ineligible" : "eligible" }),
       ),
     ),
@@ -160,7 +162,7 @@ function maintenance(n, allocs) {
 const detail = ({ n, allocs }) =>
   page(
     n.Name,
-    facts({
+    detailList({
       Status: status(n),
       Datacenter: n.Datacenter,
       Rack: n.Meta?.rack,
@@ -168,7 +170,7 @@ const detail = ({ n, allocs }) =>
       Address: n.HTTPAddr,
       ID: n.ID,
     }),
-    room([n], allocs.filter(isAlive)),
+    capacityBars([n], allocs.filter(isAlive)),
     section("Maintenance", maintenance(n, allocs)),
     section("Allocations", allocTable(allocs)),
     section(
@@ -176,7 +178,7 @@ const detail = ({ n, allocs }) =>
       table({
         label: "Events",
         rows: [...(n.Events ?? [])].reverse(),
-        columns: { When: (e) => when(e.Timestamp), Event: (e) => e.Message },
+        columns: { When: (e) => timeAgo(e.Timestamp), Event: (e) => e.Message },
       }),
     ),
     section(
@@ -199,7 +201,7 @@ export const node = (id) =>
     "*",
     {
       n: { path: url`/v1/node/${id}`, topics: [`Node:${id}`] },
-      allocs: allocsAt(url`/v1/node/${id}/allocations`, id),
+      allocs: allocSource(url`/v1/node/${id}/allocations`, id),
     },
     detail,
   );

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Variables. Values are hidden until they are asked for, and nobody else's change is overwritten.
+// Lists and edits variables. Values are hidden until requested, and writes use check-and-set.
 import { ApiError, send, url } from "../api.js";
 import { entries, escapePath } from "../format.js";
 import { live } from "../live.js";
 import { table } from "../table.js";
 import { Component, h } from "../vendor/preact.js";
-import { action, facts, field, go, link, page, row, when } from "../widgets.js";
+import { action, detailList, field, navigate, link, page, row, timeAgo } from "../widgets.js";
 
 /** @param {Variable} v */
 const pageOf = (v) => `/ui/variables/var/${escapePath(v.Path)}` + url`@${v.Namespace}`;
@@ -17,10 +17,10 @@ async function write(v, method) {
   } catch (error) {
     if (!(error instanceof ApiError && error.status === 409)) throw error;
     throw new Error(
-      "Somebody else has written or locked this variable. Open it again to see what it has.",
+      "Another user has changed or locked this variable. Reload it to see the current values.",
     );
   }
-  go(method === "PUT" ? pageOf(v) : "/ui/variables");
+  navigate(method === "PUT" ? pageOf(v) : "/ui/variables");
 }
 
 /** @extends {Component<{v: Variable}, {edited?: Variable, more?: number}>} */
@@ -45,14 +45,14 @@ class Items extends Component {
         h(
           "button",
           { type: "button", onClick: () => this.setState({ more: more + 1 }) },
-          "Another item",
+          "Add item",
         ),
         "An item without a key is removed.",
       ),
     ];
     /** @param {Record<string, string>} values */
     const save = ({ Path = v.Path, Namespace = v.Namespace, ...values }) => {
-      // A text area changes line ends: what was not edited stays as it is.
+      // A textarea normalizes line endings, so unedited values are taken from the original.
       const given = items.map(([, old], i) => [
         values[`key${i}`],
         old.replace(/\r\n?/g, "\n") === values[`value${i}`] ? old : values[`value${i}`],
@@ -71,9 +71,9 @@ class Items extends Component {
     return h(
       "div",
       null,
-      facts({
+      detailList({
         Namespace: v.Namespace,
-        Changed: when(v.ModifyTime),
+        Changed: timeAgo(v.ModifyTime),
         Keys: Object.keys(v.Items ?? {}).join(", "),
       }),
       row(
@@ -91,11 +91,11 @@ const list = ({ rows }) =>
     rows,
     words: (v) => v.Path,
     empty:
-      "There is none that you may see. A job's tasks may read those below nomad/jobs/ and its name.",
+      "No variables are visible to you. A job's tasks can read the variable nomad/jobs/<job ID>.",
     columns: {
       Path: (v) => link(pageOf(v), v.Path),
       Namespace: (v) => v.Namespace,
-      Changed: (v) => when(v.ModifyTime),
+      Changed: (v) => timeAgo(v.ModifyTime),
     },
   });
 
