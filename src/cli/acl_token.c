@@ -80,7 +80,7 @@ static int run_bootstrap(struct cli *c)
     if (api_send(c, "PUT", "/v1/acl/bootstrap", b.p, &acl_token_schema, (void **)&t))
         return fail_api(c, "bootstrapping");
     return t ? object_print(c, &token_view, t)
-             : fail(c, "Error bootstrapping: no token in the answer");
+             : fail(c, "Error bootstrapping: the response has no token");
 }
 
 /* --- create, update --- */

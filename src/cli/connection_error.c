@@ -37,12 +37,12 @@ static const char *explain_certificate(struct cli *c, CURL *h)
     case X509_V_ERR_UNSPECIFIED:
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-        return "wrong name: the agent's certificate is for others; -tls-server-name "
-               "(NOMAD_TLS_SERVER_NAME) says which to expect, such as server.global.nomad";
+        return "wrong name: the agent's certificate does not match the host name; -tls-server-name "
+               "(NOMAD_TLS_SERVER_NAME) sets the expected name, such as server.global.nomad";
     case X509_V_ERR_CERT_HAS_EXPIRED:
         return "the agent's certificate, or its CA's, has expired";
     case X509_V_ERR_CERT_NOT_YET_VALID:
-        return "the agent's certificate is not valid yet; is the clock right, here and there?";
+        return "the agent's certificate is not valid yet; check the clocks of both machines";
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
@@ -66,13 +66,14 @@ static const char *explain_tls(struct cli *c, CURLcode r)
                                         "record layer failure", "http request"};
     for (size_t i = 0; i < ARRAY_LEN(plain); i++)
         if (strstr(c->curl_error, plain[i]))
-            return "plain HTTP is spoken there; say http:// (NOMAD_ADDR)";
+            return "the agent serves plain HTTP; use http:// (NOMAD_ADDR)";
     if (r == CURLE_SSL_CONNECT_ERROR && !strstr(c->curl_error, "alert"))
-        return "the agent hung up; does it want http:// (NOMAD_ADDR)?";
+        return "the agent closed the connection; does it expect http:// (NOMAD_ADDR)?";
     if (r != CURLE_GOT_NOTHING && !strstr(c->curl_error, "alert"))
         return NULL;
     return isempty(c->tls.client_cert)
-               ? "the agent wants a certificate: -client-cert and -client-key (NOMAD_CLIENT_CERT, "
+               ? "the agent requires a client certificate: -client-cert and -client-key "
+                 "(NOMAD_CLIENT_CERT, "
                  "NOMAD_CLIENT_KEY)"
                : arena_printf(c->arena, "the agent refuses the certificate %s", c->tls.client_cert);
 }
@@ -91,7 +92,8 @@ static const char *explain_error(struct cli *c, CURL *h, CURLcode r)
     case CURLE_GOT_NOTHING:
     case CURLE_RECV_ERROR:
     case CURLE_SEND_ERROR:
-        return tls ? explain_tls(c, r) : "the agent hung up; does it want https:// (NOMAD_ADDR)?";
+        return tls ? explain_tls(c, r)
+                   : "the agent closed the connection; does it expect https:// (NOMAD_ADDR)?";
     default:
         return NULL;
     }

@@ -115,7 +115,7 @@ int deployment_follow(struct cli *c, const struct uuid *id)
     bool reverts = strstr(nonull(d->status_description), " - rolling back to job version ");
     struct deployment *next = reverts ? find_revert(c, d) : NULL;
     if (next) {
-        say("\n==> The job goes back: monitoring deployment \"%s\"", id_short(c, &next->id));
+        say("\n==> Reverting the job: monitoring deployment \"%s\"", id_short(c, &next->id));
         follow_until_done(c, &next->id, &next);
     }
     return 1;

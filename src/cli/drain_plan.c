@@ -6,7 +6,8 @@
 static const char *outcome_text(struct cli *c, const struct drain_plan_entry *e)
 {
     static const char *const verbs[DRAIN_ACTION_MAX] = {[DRAIN_ACTION_MOVE] = "moves to",
-                                                        [DRAIN_ACTION_NO_PLACE] = "has no place",
+                                                        [DRAIN_ACTION_NO_PLACE] =
+                                                            "cannot be placed",
                                                         [DRAIN_ACTION_FINISH] = "may finish",
                                                         [DRAIN_ACTION_STOP] = "stops",
                                                         [DRAIN_ACTION_STAY] = "stays"};
@@ -51,9 +52,9 @@ static void print_plan(struct cli *c, const struct node *n, const struct drain_p
     print_failures(c, plan->allocs);
     if (plan->hidden)
         say("Allocations and volumes that this token may not read: %lld", (long long)plan->hidden);
-    const char *result = plan->unplaced ? arena_printf(c->arena, "%lld would have no place",
+    const char *result = plan->unplaced ? arena_printf(c->arena, "%lld could not be placed",
                                                        (long long)plan->unplaced)
-                                        : "everything that has to move has a place";
+                                        : "everything that must move can be placed";
     say("Dry run for node %s: %s. Nothing was changed.", UUID_Z(&n->id), result);
 }
 

@@ -88,7 +88,7 @@ static bool add_held_volumes(struct cli *c, const struct objs *allocs,
 static const char *blocked_text(struct cli *c, const struct evaluation *blocked,
                                 struct omap failures)
 {
-    const char *out = arena_printf(c->arena, "Job \"%s\" waits for room on another node",
+    const char *out = arena_printf(c->arena, "Job \"%s\" is waiting for capacity on another node",
                                    nonull(blocked->job_id));
     for (size_t i = 0; i < failures.n; i++)
         out = arena_printf(c->arena, "%s\n  Task Group \"%s\":\n%s", out, failures.items[i].key,
@@ -101,15 +101,16 @@ static void add_kept(struct cli *c, const struct objs *allocs, const struct eval
 {
     const char *until =
         d->force_deadline
-            ? arena_printf(c->arena, "until there is room, or until the deadline at %s",
+            ? arena_printf(c->arena, "until there is capacity, or until the deadline at %s",
                            time_text(c, d->force_deadline))
-            : "until there is room: the drain has no deadline";
+            : "until there is capacity: the drain has no deadline";
     OBJS_FOR (const struct allocation, a, *allocs) {
         if (!must_move(a, blocked) || !streq(nonull(a->task_group), group) || !keeps_running(a) ||
             !a->job || a->job->type != JOB_SERVICE || !is_kept(c, a))
             continue;
         strs_add(c->arena, out,
-                 arena_printf(c->arena, "Service has nowhere to go: %s is kept on this node %s",
+                 arena_printf(c->arena,
+                              "Service cannot be placed elsewhere: %s is kept on this node %s",
                               drain_group_text(c, a->ns, a->job_id, group), until));
         return;
     }
@@ -202,7 +203,7 @@ static void add_volumes(struct cli *c, const char *node_id, struct strs *out)
             continue;
         const char *what = arena_printf(
             c->arena, "Volume \"%s\" (%.8s) %s to node %.8s", one_line(c->arena, v->name),
-            UUID_Z(&v->id), v->failing_since ? "cannot go" : "goes", UUID_Z(&v->node_id));
+            UUID_Z(&v->id), v->failing_since ? "cannot move" : "is moving", UUID_Z(&v->node_id));
         strs_add(c->arena, out,
                  v->failing_since
                      ? arena_printf(c->arena, "%s since %s: %s", what,
@@ -238,7 +239,7 @@ struct strs drain_migrations(struct cli *c, const char *node_id)
         const struct allocation *next = find_successor(c, a);
         if (alloc_is_needed_by(a, next))
             strs_add(c->arena, &out,
-                     arena_printf(c->arena, "Data of alloc \"%s\" go to node %s: %s%s",
+                     arena_printf(c->arena, "Data of alloc \"%s\" is moving to node %s: %s%s",
                                   UUID_Z(&a->id), one_line(c->arena, next->node_name),
                                   one_line(c->arena, progress_text(next)), drain_job_suffix(c, a)));
     }

@@ -77,9 +77,10 @@ static void print_runs(struct cli *c, const struct run_record *r)
     table_row(&t, "Failed", times_text(c, r->failed, "", r->last_failure));
     if (r->skipped)
         table_row(&t, "Skipped",
-                  times_text(c, r->skipped, " as the run before went on", r->last_skipped));
+                  times_text(c, r->skipped, " because the previous run was still active",
+                             r->last_skipped));
     if (r->missed)
-        table_row(&t, "Missed", times_text(c, r->missed, " while no server led", 0));
+        table_row(&t, "Missed", times_text(c, r->missed, " while there was no leader", 0));
     print_section(c, "Runs", kv_format(c->arena, &t));
     if (r->last_failure > r->last_success)
         say("%s", colorize(c, "[bold][red]The last run did not succeed.[reset]"));
@@ -118,7 +119,7 @@ static void print_child_table(struct cli *c, const struct job *j, const struct o
                   table_format(c->arena, &t));
     if (hidden)
         say("and %zu older ones, which -verbose shows", hidden);
-    say("\nWhat the last run wrote: nomad alloc logs -job %s", j->id);
+    say("\nLogs of the last run: nomad alloc logs -job %s", j->id);
 }
 
 int print_children(struct cli *c, const struct job *j)

@@ -67,7 +67,7 @@ static int report_outcome(struct cli *c, const char *id, enum run_outcome outcom
     say("==> Job \"%s\" has ended: %s", id, run_outcome_texts.texts[outcome]);
     if (!blamed)
         return outcome != RUN_COMPLETE;
-    say("    What %s wrote: nomad alloc logs -stderr %s", nonull(blamed->name),
+    say("    Logs of %s: nomad alloc logs -stderr %s", nonull(blamed->name),
         id_short(c, &blamed->id));
     return worst == RUN_TIMED_OUT ? EXIT_TIMED_OUT : exit_code_of(blamed);
 }
@@ -106,7 +106,7 @@ static int positive_flag(struct cli *c, const char *name, int64_t least, int64_t
 {
     const char *text = flag_text(c, name);
     if (text && (parse_i64(str_of(text), ret) < 0 || *ret < least))
-        return fail(c, "-%s wants a number above zero, not \"%s\"", name, text);
+        return fail(c, "-%s must be a positive number, not \"%s\"", name, text);
     return 0;
 }
 
@@ -117,7 +117,7 @@ static int read_request(struct cli *c, struct dispatch *d)
     for (const char **m = flag_list(c, "meta"); *m; m++) {
         const char *equals = strchr(*m, '=');
         if (!equals)
-            return fail(c, "Error parsing meta value \"%s\": it is not key=value", *m);
+            return fail(c, "Error parsing meta value \"%s\": expected key=value", *m);
         smap_set(c->arena, &d->meta, arena_strndup(c->arena, *m, (size_t)(equals - *m)),
                  equals + 1);
     }
@@ -133,7 +133,7 @@ static int run_dispatch(struct cli *c)
     struct table t = {{0}};
     cleanup_buf struct buf body = {0};
     if (flag_on(c, "wait") && flag_on(c, "detach"))
-        return fail(c, "-wait and -detach exclude each other");
+        return fail(c, "-wait and -detach cannot be used together");
     if (read_request(c, &args.with) || find_parent(c, c->args[0], &args.job_id))
         return 1;
     model_json(&dispatch_args_schema, &args, &body, 0);

@@ -259,7 +259,8 @@ static int read_batch(struct cli *c, const char *text, size_t n_allocs, size_t *
     uint64_t n;
     s.n -= percent;
     if (parse_u64(s, &n) < 0 || n == 0 || n > INT32_MAX)
-        return fail(c, "Invalid -batch-size value \"%s\": it is a number above 0 or a percentage",
+        return fail(c,
+                    "Invalid -batch-size value \"%s\": expected a positive number or a percentage",
                     text);
     *ret = percent ? ((size_t)n * n_allocs + 99) / 100 : (size_t)n;
     return 0;
@@ -278,10 +279,11 @@ static int read_options(struct cli *c, struct restart *r)
         .errors = "",
     };
     if (on_error && !streq(on_error, "ask") && !streq(on_error, "fail"))
-        return fail(c, "Invalid -on-error value \"%s\": it is \"ask\" or \"fail\"", on_error);
+        return fail(c, "Invalid -on-error value \"%s\": expected \"ask\" or \"fail\"", on_error);
     if (wait && !r->ask_always && duration_parse(str_of(wait), &r->wait) < 0)
-        return fail(c, "Invalid -batch-wait value \"%s\": it is a time such as \"30s\", or \"ask\"",
-                    wait);
+        return fail(
+            c, "Invalid -batch-wait value \"%s\": expected a duration such as \"30s\", or \"ask\"",
+            wait);
     if (*r->tasks && (flag_on(c, "all-tasks") || r->reschedule))
         return fail(c, "-task cannot be used with %s",
                     r->reschedule ? "-reschedule" : "-all-tasks");
@@ -320,7 +322,7 @@ static int await_deployment(struct cli *c, const struct job *j)
         if (r || !d || deployment_terminal(d))
             return 0;
         if (d->status != DEPLOYMENT_RUNNING || strstr(nonull(d->status_description), "promotion"))
-            return fail(c, "Deployment \"%s\" is under way: %s", id_short(c, &d->id),
+            return fail(c, "Deployment \"%s\" is in progress: %s", id_short(c, &d->id),
                         nonull(d->status_description));
         if (!index)
             print_step(c, arena_printf(c->arena, "Waiting for the end of deployment \"%s\"",

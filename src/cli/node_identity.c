@@ -40,7 +40,7 @@ static int run_get(struct cli *c)
         return fail_api(c, "requesting node identity");
     const struct val *claims = val_get(reply, str_of("Claims"));
     if (!claims || claims->type != VAL_MAP)
-        return fail(c, "Error requesting node identity: the answer has no claims");
+        return fail(c, "Error requesting node identity: the response has no claims");
     say("%s", flag_on(c, "json") ? print_val(c, *claims) : claims_table(c, claims));
     return 0;
 }
@@ -64,7 +64,7 @@ static int run_intro(struct cli *c)
     const char *ttl = nonull(flag_text(c, "ttl"));
     nsec_t parsed;
     if (*ttl && duration_parse(str_of(ttl), &parsed) < 0)
-        return fail(c, "Error parsing TTL: \"%s\" is no duration, such as 10m", ttl);
+        return fail(c, "Error parsing TTL: \"%s\" is not a duration such as 10m", ttl);
     json_t *args =
         json_pack("{s:s, s:s, s:s}", "TTL", ttl, "NodeName", nonull(flag_text(c, "node-name")),
                   "NodePool", nonull(flag_text(c, "node-pool")));

@@ -47,7 +47,7 @@ int callback_listen(struct cli *c, const char *address, struct callback **ret)
     const struct address at = address_split(address);
     struct callback *cb = arena_new_of(c->arena, struct callback);
     if (!at.port.n)
-        return err_set(&c->err, -EINVAL, "%s: no port; <host>:<port> is wanted", address);
+        return err_set(&c->err, -EINVAL, "%s: missing port; expected <host>:<port>", address);
     const char *host = arena_strndup(c->arena, at.host.p, at.host.n);
     cb->fd = listen_at(isempty(host) ? NULL : host, at.port.p);
     if (cb->fd < 0)
@@ -129,17 +129,16 @@ static bool handle_redirect(struct cli *c, int fd, struct login_args *args)
     args->iss = uri_param(&uri, "iss");
     const char *error = uri_param(&uri, "error"), *more = uri_param(&uri, "error_description");
     if (!isempty(args->code)) {
-        send_response(
-            fd, "200 OK",
-            "<!doctype html><title>Nomad</title><p>You are signed in at your provider. Go on in "
-            "the terminal; this page may be closed.");
+        send_response(fd, "200 OK",
+                      "<!doctype html><title>Nomad</title><p>You are signed in at your provider. "
+                      "You can close this page and return to the terminal.");
         return true;
     }
-    err_set(&c->err, -EACCES, "the provider says: %.200s%s%.500s",
+    err_set(&c->err, -EACCES, "the provider returned: %.200s%s%.500s",
             isempty(error) ? "nothing" : error, isempty(more) ? "" : ", ", nonull(more));
-    send_response(
-        fd, "200 OK",
-        "<!doctype html><title>Nomad</title><p>You are not signed in. The terminal says why.");
+    send_response(fd, "200 OK",
+                  "<!doctype html><title>Nomad</title><p>You are not signed in. See the terminal "
+                  "for details.");
     return true;
 }
 

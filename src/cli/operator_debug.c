@@ -162,7 +162,7 @@ static int choose_nodes(struct capture *k, struct monitors *m, const char *level
     const char *class = flag_text(k->c, "node-class"), *text = flag_text(k->c, "max-nodes");
     int64_t left = 10;
     if (text && parse_i64(str_of(text), &left) < 0)
-        return fail(k->c, "-max-nodes wants a number, found \"%s\"", text);
+        return fail(k->c, "-max-nodes must be a number, found \"%s\"", text);
     if (left == 0)
         left = INT64_MAX;
     if (api_get_list(k->c, &node_stub_schema, "/v1/nodes", &l))

@@ -99,7 +99,7 @@ static int print_limits(struct cli *c, const struct quota *q)
         const struct quota_usage *u = fetch_usage(c, q, l->region);
         const struct quota_limit *used = find_usage(u, l);
         if (!u)
-            failures = arena_printf(c->arena, "%s\nRegion \"%s\" does not say what is used: %s",
+            failures = arena_printf(c->arena, "%s\nRegion \"%s\" did not report its usage: %s",
                                     failures, l->region, c->err.text);
         table_row(&t, l->region, usage_cell(c, used, r, QUOTA_CPU),
                   usage_cell(c, used, r, QUOTA_CORES), usage_cell(c, used, r, QUOTA_MEMORY),
@@ -205,25 +205,25 @@ static int run_apply(struct cli *c)
 
 static int run_init(struct cli *c)
 {
-    static const char example[] = "name        = \"default-quota\"\n"
-                                  "description = \"Limit the shared default namespace\"\n"
-                                  "\n"
-                                  "# One for each region. Without a number, or with 0, there is no "
-                                  "limit; -1 allows nothing.\n"
-                                  "limit {\n"
-                                  "  region = \"global\"\n"
-                                  "\n"
-                                  "  region_limit {\n"
-                                  "    cpu        = 2500 # MHz\n"
-                                  "    cores      = 0\n"
-                                  "    memory     = 1000 # MB\n"
-                                  "    memory_max = 1000\n"
-                                  "\n"
-                                  "    storage {\n"
-                                  "      variables = 100 # MB\n"
-                                  "    }\n"
-                                  "  }\n"
-                                  "}\n";
+    static const char example[] =
+        "name        = \"default-quota\"\n"
+        "description = \"Limit the shared default namespace\"\n"
+        "\n"
+        "# Add one block per region. An omitted value or 0 means no limit; -1 allows nothing.\n"
+        "limit {\n"
+        "  region = \"global\"\n"
+        "\n"
+        "  region_limit {\n"
+        "    cpu        = 2500 # MHz\n"
+        "    cores      = 0\n"
+        "    memory     = 1000 # MB\n"
+        "    memory_max = 1000\n"
+        "\n"
+        "    storage {\n"
+        "      variables = 100 # MB\n"
+        "    }\n"
+        "  }\n"
+        "}\n";
     static const char in_json[] = "{\n"
                                   "  \"Name\": \"default-quota\",\n"
                                   "  \"Description\": \"Limit the shared default namespace\",\n"

@@ -37,12 +37,11 @@ static int run_rotate(struct cli *c)
     const char *before = flag_text(c, "prepublish");
     nsec_t ahead = 0;
     if (!isempty(before) && (duration_parse(str_of(before), &ahead) < 0 || ahead <= 0))
-        return fail(c, "-prepublish wants a duration such as 1h, found \"%s\"", before);
+        return fail(c, "-prepublish must be a duration such as 1h, found \"%s\"", before);
     if (flag_on(c, "now") == (ahead > 0))
-        return fail(c,
-                    "One of \"-now\" or \"-prepublish\" must be used.\n\n"
-                    "-now is for a key that others may know. -prepublish <duration> lets whoever "
-                    "checks\nidentities learn of the new key before it signs any.");
+        return fail(c, "One of \"-now\" or \"-prepublish\" must be used.\n\n"
+                       "Use -now if the current key may be compromised. -prepublish <duration> "
+                       "lets\nverifiers fetch the new key before it signs any identities.");
     const char *path = arena_printf(c->arena, "/v1/operator/keyring/rotate?publish_time=%lld%s",
                                     ahead ? (long long)(now_wall() + ahead) : 0,
                                     flag_on(c, "full") ? "&full=true" : "");
@@ -116,7 +115,7 @@ static int run_export(struct cli *c)
     say("%s", nonull(b.p));
     buf_free(&b);
     if (isatty(1))
-        fprintf(stderr, "\nThis is outer key %s. Keep it where the snapshots are not.\n",
+        fprintf(stderr, "\nThis is key-encryption key %s. Store it separately from snapshots.\n",
                 UUID_Z(&reply->id));
     return 0;
 }
@@ -130,15 +129,16 @@ static int run_import(struct cli *c)
     while (text.n && isspace((unsigned char)text.p[text.n - 1]))
         text.n--;
     if (base64_decode(c->arena, text, &key) < 0 || key.n != 32)
-        return fail(c, "An outer key is one line of 44 characters, as `nomad operator root keyring "
-                       "export` prints it");
+        return fail(
+            c, "A key-encryption key is one line of 44 characters, as `nomad operator root keyring "
+               "export` prints it");
     const struct outer_key_args args = {.key = key};
     model_json(&outer_key_args_schema, &args, &body, JSONF_SECRETS);
     int r = api_send(c, "PUT", "/v1/operator/keyring/outer", body.p, NULL, NULL);
     buf_free(&body);
     if (r)
         return fail(c, "error: %s%s", c->err.text, recovery_hint(r));
-    say("The region has the key");
+    say("Imported the key-encryption key");
     return 0;
 }
 

@@ -94,7 +94,8 @@ static int read_hcl(struct cli *c, const char *name, struct str text,
     if (!block)
         return decode_body(&d, s, root, *ret);
     if (root->n_attrs || root->n_blocks != 1 || !str_eqz(root->blocks[0].type, block))
-        return hcl_error(&c->err, root->range, "one block is wanted: %s \"name\" { … }", block);
+        return hcl_error(&c->err, root->range, "expected exactly one block: %s \"name\" { … }",
+                         block);
     return decode_block(&d, s, &root->blocks[0], *ret);
 }
 

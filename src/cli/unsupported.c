@@ -3,24 +3,25 @@
  * alternative. */
 #include "cli/internal.h"
 
-#define ENTERPRISE "it is of Nomad Enterprise"
+#define ENTERPRISE "it is a Nomad Enterprise feature"
 
 /* An entry also covers all subcommands of its name. */
 static const struct {
     const char *name, *more;
 } unsupported[] = {
-    {"-autocomplete-install", "the package brings it; elsewhere: complete -C nomad nomad"},
+    {"-autocomplete-install",
+     "the package installs completion; otherwise run: complete -C nomad nomad"},
     {"-autocomplete-uninstall", "complete -r nomad"},
-    {"keyring", "it is `nomad operator gossip keyring`"},
+    {"keyring", "use `nomad operator gossip keyring`"},
     {"license", ENTERPRISE},
-    {"operator raft migrate-backend", "there is one kind of log"},
+    {"operator raft migrate-backend", "there is only one log backend"},
     {"operator utilization", ENTERPRISE},
     {"plugin", "there are no storage plugins"},
     {"recommendation", ENTERPRISE},
     {"sentinel", ENTERPRISE},
     {"volume deregister", "`nomad volume delete` leaves the data of a registered volume"},
-    {"volume detach", "it is of CSI volumes"},
-    {"windows", "this is for Linux"},
+    {"volume detach", "it applies only to CSI volumes"},
+    {"windows", "only Linux is supported"},
 };
 
 /* Returns the number of words in `name` if `argv` starts with them, and otherwise 0. */

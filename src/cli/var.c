@@ -153,13 +153,13 @@ int var_conflict(struct cli *c, uint64_t index, const struct variable *current)
 {
     unsigned long long stored = current ? current->modify_index : 0;
     if (current && !stored && current->lock)
-        return fail(c, "Variable \"%s\" is locked by somebody else", current->path);
+        return fail(c, "Variable \"%s\" is locked by another holder", current->path);
     fail(c, "%s", colorize(c, "\n[bold]Check-and-Set conflict[reset]\n"));
     fail(c, "    The check-index %llu does not match the server's, which is %llu.",
          (unsigned long long)index, stored);
     if (stored)
         fail(c, "    The variable was last changed on %s.", time_text(c, current->modify_time));
-    return fail(c, "    To do it all the same, add -force or -check-index=%llu.\n", stored);
+    return fail(c, "    To proceed anyway, add -force or -check-index=%llu.\n", stored);
 }
 
 int var_check_index(struct cli *c, uint64_t *ret, bool *ret_given)

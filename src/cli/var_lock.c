@@ -46,7 +46,7 @@ static int acquire_lock(struct lock_state *h)
     if (r)
         return r;
     if (!out || !out->lock)
-        return err_set(&h->c->err, -EPROTO, "the answer has no lock");
+        return err_set(&h->c->err, -EPROTO, "the response has no lock");
     h->v->lock = out->lock;
     h->ttl = out->lock->ttl;
     h->renewed = now_mono();
@@ -59,7 +59,7 @@ static int wait_for_lock(struct lock_state *h)
     nsec_t wait = h->v->lock->ttl / 10 * 11;
     const char *backoff = flag_text(c, "backoff");
     if (!isempty(backoff) && (duration_parse(str_of(backoff), &wait) < 0 || wait <= 0))
-        return fail(c, "-backoff wants a duration such as 10s, found \"%s\"", backoff);
+        return fail(c, "-backoff must be a duration such as 10s, found \"%s\"", backoff);
     log_verbose(c, "Attempting to acquire lock");
     for (int r; (r = acquire_lock(h));) {
         if (r != 409 && (r >= 0 && r < 500))
@@ -67,7 +67,7 @@ static int wait_for_lock(struct lock_state *h)
         if (r != 409 && h->failures++ >= h->max_failures)
             return fail(c, "Lock error: %s", c->err.text);
         if (r == 409 && flag_on(c, "early-return")) {
-            log_verbose(c, "The lock is held by somebody else");
+            log_verbose(c, "The lock is held by another process");
             return -1;
         }
         pause_for(r == 409 ? wait : RETRY_DELAY);
@@ -154,7 +154,7 @@ static int set_duration(struct cli *c, const char *flag, nsec_t *ret)
 {
     const char *text = flag_text(c, flag);
     return !isempty(text) && duration_parse(str_of(text), ret) < 0
-               ? fail(c, "-%s wants a duration such as 30s, found \"%s\"", flag, text)
+               ? fail(c, "-%s must be a duration such as 30s, found \"%s\"", flag, text)
                : 0;
 }
 
@@ -179,7 +179,7 @@ static int run_lock(struct cli *c)
     const char *retries = flag_text(c, "max-retry");
     int first = 0;
     if (!isempty(retries) && parse_i64(str_of(retries), &h.max_failures) < 0)
-        return fail(c, "-max-retry wants a number, found \"%s\"", retries);
+        return fail(c, "-max-retry must be a number, found \"%s\"", retries);
     if (read_args(c, &h.v, &first))
         return 1;
     if (!h.v->lock) {

@@ -130,11 +130,11 @@ static const struct flag_def purge_flags[] = {
 /* --- init --- */
 
 static const char example_hcl[] =
-    "# Where the variable is kept. `nomad var put PATH @FILE` and -namespace win over these.\n"
+    "# The variable's location. `nomad var put PATH @FILE` and -namespace override these.\n"
     "# path      = \"path/to/variable\"\n"
     "# namespace = \"default\"\n"
     "\n"
-    "# What is secret, encrypted as a whole: 64 KiB at most. Keys of letters, digits and\n"
+    "# The items are encrypted, and limited to 64 KiB in total. Keys of letters, digits and\n"
     "# underscores are the easiest to use in templates.\n"
     "items {\n"
     "  key1 = \"value 1\"\n"
@@ -154,7 +154,7 @@ static int run_init(struct cli *c)
     const char *format = flag_text(c, "out");
     bool json = streq(format, "json");
     if (format && !json && !streq(format, "hcl"))
-        return fail(c, "-out wants \"hcl\" or \"json\", found \"%s\"", format);
+        return fail(c, "-out must be \"hcl\" or \"json\", found \"%s\"", format);
     const char *path = c->n_args ? c->args[0] : json ? "spec.nv.json" : "spec.nv.hcl";
     int r = write_example_file(c, path, json ? example_json : example_hcl, 0660);
     if (r)

@@ -52,8 +52,8 @@ static int run_delete(struct cli *c)
     if (!flag_on(c, "y")) {
         if (!isatty(STDIN_FILENO))
             return fail(c, "This command requires -y option when running in non-interactive mode");
-        say("Without its claim, the allocation that takes this one's place may get another volume "
-            "of that name, and not find its data there.");
+        say("Without its claim, a replacement allocation may get a different volume of that name, "
+            "without the previous data.");
         if (!confirmed(c,
                        arena_printf(c->arena,
                                     "Are you sure you want to delete task group host volume claim "

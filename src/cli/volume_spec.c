@@ -72,8 +72,8 @@ int volume_read_spec(struct cli *c, const char *path, struct volume **ret)
         return r;
     if (!isempty(s->id) && uuid_parse(str_of(s->id), &v->id) < 0)
         return fail(c,
-                    "Error decoding the volume definition: invalid ID \"%s\": servers give each "
-                    "volume its ID; without one a new volume is made",
+                    "Error decoding the volume definition: invalid ID \"%s\": the servers assign "
+                    "volume IDs; omit the ID to create a new volume",
                     s->id);
     v->ns = isempty(s->ns) ? c->ns : s->ns;
     v->name = s->name;
@@ -97,24 +97,23 @@ const char volume_example_hcl[] =
     "name      = \"database\"\n"
     "namespace = \"default\"\n"
     "\n"
-    "# Who makes it: \"mkdir\" is on every node, `nomad node status -verbose <node>` lists the\n"
+    "# The plugin: \"mkdir\" is on every node, `nomad node status -verbose <node>` lists the\n"
     "# others as plugins.host_volume.<plugin>.version.\n"
     "plugin_id = \"mkdir\"\n"
     "\n"
-    "# How large it is. \"mkdir\" has no limit and ignores this.\n"
+    "# The size. \"mkdir\" has no limit and ignores this.\n"
     "# capacity_min = \"10GiB\"\n"
     "# capacity_max = \"20GiB\"\n"
     "\n"
-    "# Where it is: on this node, or on the best one that fits these.\n"
-    "# node_id   = \"<the beginning of an ID is enough>\"\n"
+    "# Placement: a specific node, or the best node that meets the constraints.\n"
+    "# node_id   = \"<node ID or prefix>\"\n"
     "# node_pool = \"default\"\n"
     "# constraint {\n"
     "#   attribute = \"${meta.disk}\"\n"
     "#   value     = \"ssd\"\n"
     "# }\n"
     "\n"
-    "# How it may be used: a database wants to be the only one that writes, and says so in its "
-    "job\n"
+    "# The permitted access modes. A database should request exclusive writes in its job\n"
     "# (access_mode = \"single-node-single-writer\").\n"
     "capability {\n"
     "  access_mode     = \"single-node-single-writer\"\n"

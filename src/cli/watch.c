@@ -81,7 +81,7 @@ int watch_events(struct cli *c, const char *query, int (*show)(struct cli *c))
         if (!w.listening && (!w.shown.n || r == 403))
             w.code = fail_api(&round, "following events");
         else if (!w.listening && !offline)
-            fprintf(stderr, "No connection, trying again: %s\n", round.err.text);
+            fprintf(stderr, "Connection lost, retrying: %s\n", round.err.text);
         offline = !w.listening;
         if (offline)
             w.shown.n = MIN(w.shown.n, (size_t)1); /* Forces a redraw after reconnecting. */

@@ -44,7 +44,7 @@ void web_show(struct cli *c)
     const char *url = agent_url(c, arena_printf(c->arena, "/ui%s", c->page));
     c->page = NULL;
     if (!browser_open(url))
-        fprintf(stderr, "Failed to open browser: xdg-open is not there\n");
+        fprintf(stderr, "Failed to open browser: cannot run xdg-open\n");
     fflush(stdout);
     fprintf(stderr, "\n\n==> %s in the Web UI: %s\n", c->page_about, url);
 }
@@ -141,7 +141,7 @@ static int run_ui(struct cli *c)
     }
     say("Opening URL \"%s\"%s", with_query(c, page, NULL), secret ? " with one-time token" : "");
     fflush(stdout);
-    return browser_open(url) ? 0 : fail(c, "Error opening URL: xdg-open is not there");
+    return browser_open(url) ? 0 : fail(c, "Error opening URL: cannot run xdg-open");
 }
 
 static const struct flag_def ui_flags[] = {

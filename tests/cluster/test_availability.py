@@ -137,7 +137,7 @@ def test_a_drain_keeps_a_service_that_has_nowhere_to_go_until_its_deadline(agent
     server.run_job(job("pinned", in_group=pinned))
     node = server.wait_allocs("pinned")[0]["NodeID"]
     drained = server.cli("node", "drain", "-enable", "-yes", "-deadline", "4s", node, check=False)
-    assert 'Service has nowhere to go: group "g" of job "pinned" is kept' in drained.stdout
+    assert 'Service cannot be placed elsewhere: group "g" of job "pinned" is kept' in drained.stdout
     assert 'Service is down: group "g" of job "pinned"' in drained.stdout
     assert drained.returncode == 2
     server.cli("node", "drain", "-disable", "-yes", node)

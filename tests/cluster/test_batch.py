@@ -63,7 +63,7 @@ def test_launches_that_are_skipped_or_fail_are_told(agent):
     agent.host.write("/tmp/fail", "")
     wait_until(lambda: runs(agent, "slow", "Failed") >= 2)
     status = agent.cli("job", "status", "slow").stdout
-    assert "as the run before went on" in status and "The last run did not succeed" in status
+    assert "previous run was still active" in status and "The last run did not succeed" in status
     gauges = [g for g in agent.get("/v1/metrics")["Gauges"] if g["Labels"].get("job") == "slow"]
     values = {g["Name"].removeprefix("nomad.nomad.job_runs."): g["Value"] for g in gauges}
     assert values["failed"] >= 2 and values["skipped"] >= 2 and values["last_success"] == 0

@@ -281,7 +281,7 @@ def test_a_forced_drain_sends_only_one_volume_to_the_room_for_one(nodes):
     nodes.open_spare()
     nodes.run("holder", memory=nodes.memory * 2 // 5)
     plan = drain(nodes.server, nodes.two, "-dry-run", check=False).stdout
-    assert plan.count("has no place: for group") == 1
+    assert plan.count("cannot be placed: for group") == 1
     drain(nodes.server, nodes.two, "-force", check=False)
     nodes.server.cli("node", "drain", "-disable", "-yes", nodes.first)
     wait_until(lambda: nodes.nodes("big-a", "big-b") == ["h2", "h3"], 15, "both services")
@@ -292,7 +292,7 @@ def test_a_volume_that_moves_is_no_reason_for_a_warning(nodes):
     nodes.run("quiet", volume="quiet")
     nodes.open_spare()
     said = drain(nodes.server, nodes.two).stdout
-    assert "waits for room" not in said and "cannot move" not in said
+    assert "waiting for capacity" not in said and "cannot move" not in said
 
 
 def test_other_services_leave_the_room_to_one_that_has_stopped_for_its_volume(nodes):

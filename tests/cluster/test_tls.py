@@ -117,7 +117,7 @@ def test_everything_goes_over_tls_and_nothing_without(secured):
     assert "no access control" not in secured.server.host.journal(secured.server.unit)
     wait_until(lambda: secured.cli("alloc", "logs", alloc["ID"]).stdout == "secret\n", 60, "the log")
     naked = secured.cli("status", NOMAD_CLIENT_CERT="", NOMAD_CLIENT_KEY="")
-    assert naked.returncode == 1 and "the agent wants a certificate" in naked.stderr
+    assert naked.returncode == 1 and "requires a client certificate" in naked.stderr
     assert "SSL" in secured.cli("status", NOMAD_TLS_SERVER_NAME="server.mars.nomad").stderr
     plain = secured.cli("status", NOMAD_ADDR=f"http://{secured.server.host.address}:4646")
     assert plain.returncode == 1 and "https://" in plain.stderr

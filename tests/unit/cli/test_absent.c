@@ -75,7 +75,8 @@ static void it_is_one_line_whatever_follows(void **state)
         {"help plugin", "nomad plugin: not supported yet; there are no storage plugins"},
         {"plugin status -type=x", "nomad plugin: not supported yet;"},
         {"operator utilization -x a", "nomad operator utilization: not supported yet;"},
-        {"volume detach x", "nomad volume detach: not supported yet; it is of CSI volumes"},
+        {"volume detach x",
+         "nomad volume detach: not supported yet; it applies only to CSI volumes"},
     };
     for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
         struct ran r = run_cli(lines[i][0]);

@@ -55,7 +55,7 @@ static void a_failure_is_explained_and_the_way_back_followed(void **state)
     has(r.out, "\n    Deployment is running: app 0/2 healthy\n    " FAILED ": app 0/2 healthy\n");
     has(r.out, "\n11111111 on n1, task \"main\": Exit Code: 3; no more tries\n"
                "    | cannot open database\n");
-    has(r.out, "\n==> The job goes back: monitoring deployment \"eeeeeeee\"\n");
+    has(r.out, "\n==> Reverting the job: monitoring deployment \"eeeeeeee\"\n");
     has(r.out, "Deployment completed successfully: app 2/2 healthy\n");
     assert_int_equal(r.code, 1);
 }

@@ -155,7 +155,7 @@ static void a_browser_comes_back_with_a_code_or_a_reason(void **state)
                                "HTTP/1.1\r\n\r\n",
                                &a),
                      -EACCES);
-    assert_string_equal(c.err.text, "the provider says: access_denied, no way");
+    assert_string_equal(c.err.text, "the provider returned: access_denied, no way");
     assert_int_equal(callback_listen(&c, "localhost", &(struct callback *){NULL}), -EINVAL);
     arena_free(c.arena);
 }

@@ -85,7 +85,7 @@ static void tls_and_plain_http_are_told_apart(void **state)
     snprintf(line, sizeof(line), "job status -address=http%s", strchr(getenv("NOMAD_ADDR"), ':'));
     struct ran r = run_cli(line);
     assert_int_equal(r.code, 1);
-    assert_non_null(strstr(r.err, "does it want https://"));
+    assert_non_null(strstr(r.err, "does it expect https://"));
     fake_stop();
     fake_start((const struct canned[]){{0}});
     (void)run_cli("version");
@@ -93,7 +93,7 @@ static void tls_and_plain_http_are_told_apart(void **state)
     r = run_cli(line);
     assert_int_equal(r.code, 1);
     /* The refusal may be lost when the agent hangs up before it has read everything. */
-    if (!strstr(r.err, "say http://") && !strstr(r.err, "does it want http://"))
+    if (!strstr(r.err, "use http://") && !strstr(r.err, "does it expect http://"))
         fail_msg("%s", r.err);
     fake_stop();
 }

@@ -154,7 +154,7 @@ static void an_empty_node_is_drained_at_once(void **state)
     "{\"ID\":\"" RUNS "\",\"FailedTGAllocs\":{\"app\":{\"NodesEvaluated\":2,"                      \
     "\"NodesExhausted\":2,\"DimensionExhausted\":{\"memory\":2}}}}"
 #define WAITS                                                                                      \
-    "Job \"web\" waits for room on another node\n  Task Group \"app\":\n    * Resources "          \
+    "Job \"web\" is waiting for capacity on another node\n  Task Group \"app\":\n    * Resources " \
     "exhausted "                                                                                   \
     "on 2 nodes\n    * Dimension \"memory\" exhausted on 2 nodes\n"
 
@@ -178,7 +178,7 @@ static void a_drain_that_waits_for_room_says_so_once(void **state)
     const char *at = strstr(r.out, WAITS);
     if (!at)
         fail_msg("%s", r.out);
-    assert_null(strstr(at + strlen(WAITS), "waits for room"));
+    assert_null(strstr(at + strlen(WAITS), "waiting for capacity"));
     fake_stop();
 }
 
@@ -255,7 +255,7 @@ static void data_that_stay_on_a_drained_node_are_named(void **state)
         {NULL},
     };
     static const char *const lines[] = {
-        "Volume \"db\" (bbbbbbbb) cannot go to node bbbbbbbb since ", "nobody is there\n",
+        "Volume \"db\" (bbbbbbbb) cannot move to node bbbbbbbb since ", "nobody is there\n",
         ": Stays on the node: volume db (bbbbbbbb): nobody was there\n",
         ": Alloc \"" NEXT "\": Starts without the data of allocation aaaaaaaa: gone\n",
         ": Drain complete for node " ID ", but data that should have left it have not\n"};
@@ -342,9 +342,10 @@ static void a_service_with_nowhere_to_go_is_said_to_be_kept(void **state)
         {"GET", "/v1/allocation/" RUNS, 200, "{\"ClientStatus\":\"running\"}"},
         {NULL},
     };
-    struct ran r = run_against(answers, "node drain -monitor " ID, 1,
-                               "Service has nowhere to go: " WEB " is kept on this node until "
-                               "there is room, or until the deadline at 2026-01-0");
+    struct ran r =
+        run_against(answers, "node drain -monitor " ID, 1,
+                    "Service cannot be placed elsewhere: " WEB " is kept on this node until "
+                    "there is capacity, or until the deadline at 2026-01-0");
     assert_non_null(strstr(r.out, WAITS));
     assert_non_null(strstr(r.out, "marked for migration (job \"web\" in namespace \"team\")\n"));
 }
@@ -600,7 +601,7 @@ static void a_dry_run_explains_once_what_has_no_place(void **state)
                                "No other node can take " WEB ":\n  * Resources exhausted on 1");
     assert_null(strstr(strstr(r.out, "No other node") + 1, "No other node"));
     assert_non_null(strstr(r.out, "may not read: 1\n"));
-    assert_non_null(strstr(r.out, "3 would have no place"));
+    assert_non_null(strstr(r.out, "3 could not be placed"));
 }
 
 static void a_dry_run_says_when_the_agent_does_not_know_it(void **state)

@@ -110,7 +110,7 @@ static void a_conflict_says_which_index_would_do(void **state)
     assert_int_equal(r.code, 1);
     has(r.err, "-check-index=7");
     has(run_with(changed, "var purge -check-index=3 a/b").err, "The check-index 3");
-    has(run_with(locked, "var put -force a/b k=v").err, "\"a/b\" is locked by somebody else");
+    has(run_with(locked, "var put -force a/b k=v").err, "\"a/b\" is locked by another holder");
 }
 
 static void a_command_runs_while_its_lock_is_held(void **state)
