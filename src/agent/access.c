@@ -9,6 +9,7 @@
 #include "jwt/jwt.h"
 #include "rpc/gate.h"
 #include "rpc/messages_access.h"
+#include "rpc/messages_object.h"
 #include "server/access/access.h"
 
 /* --- asking: the token, its roles, their policies --- */

@@ -10,6 +10,7 @@
 #include "base/percent.h"
 #include "consul/service.h"
 #include "model/json.h"
+#include "rpc/messages_cluster.h"
 
 #define JOIN_EVERY (5 * NSEC_SEC)
 

@@ -10,6 +10,7 @@
 #include "consul/consul.h"
 #include "consul/query.h"
 #include "model/json.h"
+#include "rpc/messages_variable.h"
 #include "server/variable_rules.h"
 
 #define WAIT (5 * NSEC_MIN)

@@ -11,6 +11,7 @@
 #include "agent/parts.h"
 #include "base/read.h"
 #include "model/json.h"
+#include "rpc/messages_monitor.h"
 
 extern char **environ;
 

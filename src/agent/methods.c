@@ -8,6 +8,7 @@
 #include "agent/parts.h"
 #include "base/log.h"
 #include "model/json.h"
+#include "rpc/messages_cluster.h"
 
 /* A map that grows. If memory runs out, built() returns a value that also spoils each map that it
  * is put into, so a response is never sent with a part missing. */

@@ -7,6 +7,7 @@
 #include "agent/metric_sinks.h"
 #include "agent/parts.h"
 #include "model/json.h"
+#include "rpc/messages_monitor.h"
 
 struct agent_metrics {
     struct metric_rules rules;

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "rpc/messages_access.h"
+#include "rpc/messages_object.h"
 
 enum { PATIENCE_S = 2 };
 

@@ -9,8 +9,10 @@
 
 #include "base/write.h"
 #include "cli/verbs.h"
+#include "rpc/messages_client.h"
 #include "rpc/messages_launch.h"
 #include "cli/websocket.h"
+#include "rpc/messages_stub.h"
 
 #define HEARTBEAT_MS 10000
 #define QUEUE_MAX (256u * 1024)

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "cli/verbs.h"
+#include "rpc/messages_client.h"
 
 #define LINES 10
 #define STEP 65536

@@ -3,6 +3,7 @@
 #include "cli/verbs.h"
 #include "drivers/cores.h"
 #include "model/job_services.h"
+#include "rpc/messages_stub.h"
 
 static void print_basic(struct cli *c, const struct allocation *a)
 {

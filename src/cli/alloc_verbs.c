@@ -4,7 +4,9 @@
 
 #include "cli/job_children.h"
 #include "cli/verbs.h"
+#include "rpc/messages_alloc.h"
 #include "rpc/messages_launch.h"
+#include "rpc/messages_stub.h"
 
 bool to_stdout(void *ctx, const char *p, size_t n)
 {

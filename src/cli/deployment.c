@@ -2,6 +2,7 @@
 #include "cli/deployment.h"
 
 #include "model/multiregion.h"
+#include "rpc/messages_stub.h"
 
 #define LAST_LINES 5
 #define UNHEALTHY_MAX 5

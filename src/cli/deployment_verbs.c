@@ -2,6 +2,7 @@
 /* Implements the `deployment` commands, `job deployments` and `job promote`. */
 #include "cli/deployment.h"
 #include "cli/verbs.h"
+#include "rpc/messages_deployment.h"
 
 static int find_deployment(struct cli *c, const char *prefix, struct deployment **ret)
 {

@@ -2,6 +2,7 @@
 /* Implements `node drain -dry-run`. */
 #include "cli/drain.h"
 #include "rpc/messages_drain.h"
+#include "rpc/messages_node.h"
 
 static const char *outcome_text(struct cli *c, const struct drain_plan_entry *e)
 {

@@ -5,6 +5,7 @@
 #include "model/deployment.h"
 #include "model/job_services.h"
 #include "model/moving.h"
+#include "rpc/messages_stub.h"
 #include "rpc/messages_volume.h"
 #include "sched/availability.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `eval delete`. */
 #include "cli/verbs.h"
+#include "rpc/messages_eval.h"
 
 /* Counts the evaluations that match -filter. Returns the exit code. */
 static int count_matches(struct cli *c, int64_t *ret)

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "cli/internal.h"
+#include "rpc/messages_stub.h"
 
 int api_search(struct cli *c, const char *prefix, const char *context, struct search_reply **ret)
 {

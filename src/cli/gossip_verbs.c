@@ -5,6 +5,7 @@
 
 #include "base/base64.h"
 #include "cli/verbs.h"
+#include "rpc/messages_cluster.h"
 
 /* ---- server members ---- */
 

@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "model/json.h"
 #include "rpc/messages.h"
+#include "rpc/messages_search.h"
 
 struct cli;
 struct curl_slist;

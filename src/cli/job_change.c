@@ -3,6 +3,8 @@
 #include <errno.h>
 
 #include "cli/verbs.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_stub.h"
 
 /* --- scale --- */
 

@@ -2,6 +2,7 @@
 #include "cli/job_children.h"
 
 #include "calendar/tz.h"
+#include "rpc/messages_stub.h"
 
 enum { SHOWN_MAX = 20 };
 

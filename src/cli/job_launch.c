@@ -3,6 +3,7 @@
 #include "cli/job_children.h"
 #include "cli/verbs.h"
 #include "rpc/messages_launch.h"
+#include "rpc/messages_stub.h"
 
 enum { EXIT_TIMED_OUT = 124 }; /* The same exit code as timeout(1). */
 

@@ -4,6 +4,7 @@
 #include "cli/verbs.h"
 #include "model/diff.h"
 #include "model/multiregion.h"
+#include "rpc/messages_plan.h"
 
 enum { PLAN_ERROR = 255 };
 

@@ -7,6 +7,7 @@
 
 #include "cli/verbs.h"
 #include "model/deployment.h"
+#include "rpc/messages_stub.h"
 #include "sched/availability.h"
 
 struct restart {

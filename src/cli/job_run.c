@@ -8,6 +8,8 @@
 #include "cli/verbs.h"
 #include "job-check/job_check.h"
 #include "jobspec/jobspec.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_stub.h"
 
 void say_warnings(struct cli *c, const char *warnings)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `job start`, which resubmits a stopped job unchanged. */
 #include "cli/verbs.h"
+#include "rpc/messages_job.h"
 
 static int run_start(struct cli *c)
 {

@@ -3,6 +3,7 @@
 #include "cli/deployment.h"
 #include "cli/job_children.h"
 #include "cli/verbs.h"
+#include "rpc/messages_stub.h"
 
 /* What `-json` tells of a job besides its stub. */
 static int add_details(struct cli *c, struct json_writer *w, const char *ns, const char *id)

@@ -4,6 +4,7 @@
 
 #include "cli/verbs.h"
 #include "model/diff.h"
+#include "rpc/messages_job.h"
 
 static int read_versions(struct cli *c, const struct job *j, bool diffs,
                          struct job_versions_reply **ret)

@@ -6,6 +6,7 @@
 #include "cli/verbs.h"
 #include "model/deployment.h"
 #include "model/job_services.h"
+#include "rpc/messages_stub.h"
 #include "sched/availability.h"
 
 #define DEFAULT_MIN_HEALTHY_TIME (10 * NSEC_SEC)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Formats tables of jobs and allocations. */
 #include "cli/internal.h"
+#include "rpc/messages_stub.h"
 
 struct sort_offsets {
     size_t id, index; /* Offsets of the ID and the create index in an object. */

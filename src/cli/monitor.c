@@ -2,6 +2,7 @@
 /* Following an evaluation: what changed since the last look becomes a line. */
 #include "cli/deployment.h"
 #include "cli/job_wait.h"
+#include "rpc/messages_stub.h"
 
 struct seen {
     const char *status; /* "" before the first look */

@@ -8,6 +8,7 @@
 #include "cli/drain.h"
 #include "cli/verbs.h"
 #include "model/moving.h"
+#include "rpc/messages_node.h"
 
 /* --- following --- */
 

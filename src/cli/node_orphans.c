@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `node stop-orphans`. */
 #include "cli/verbs.h"
+#include "rpc/messages_node.h"
+#include "rpc/messages_stub.h"
 
 static int stop_orphans(struct cli *c, const struct uuid *id, const char *name)
 {

@@ -5,6 +5,7 @@
 #include "cli/drain.h"
 #include "cli/verbs.h"
 #include "model/host_stats.h"
+#include "rpc/messages_stub.h"
 
 static const char *size_of(struct cli *c, double used, double total)
 {

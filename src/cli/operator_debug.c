@@ -10,6 +10,7 @@
 
 #include "base/vec.h"
 #include "cli/verbs.h"
+#include "rpc/messages_stub.h"
 
 struct capture {
     struct cli *c;

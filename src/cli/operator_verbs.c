@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "cli/verbs.h"
+#include "rpc/messages_operator.h"
 
 /* --- api --- */
 

@@ -3,6 +3,8 @@
 #include <errno.h>
 
 #include "cli/verbs.h"
+#include "rpc/messages_cluster.h"
+#include "rpc/messages_operator.h"
 
 static const char *yes_no(bool b)
 {

@@ -6,6 +6,7 @@
 
 #include "base/base64.h"
 #include "cli/verbs.h"
+#include "rpc/messages_keyring.h"
 
 static const char *keys_table(struct cli *c, const struct objs *l, bool full)
 {

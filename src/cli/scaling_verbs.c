@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements the `scaling policy` commands. */
 #include "cli/verbs.h"
+#include "rpc/messages_scaling.h"
 
 static const char *target_text(struct cli *c, const struct smap *target)
 {

@@ -3,6 +3,7 @@
  * failure of something that a task depends on. */
 #include "cli/verbs.h"
 #include "model/job_services.h"
+#include "rpc/messages_stub.h"
 
 static bool alloc_stub_is_live(const struct alloc_stub *a)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements the `service` commands. */
 #include "cli/verbs.h"
+#include "rpc/messages_service.h"
 
 static bool all_namespaces(const struct cli *c)
 {

@@ -2,6 +2,7 @@
 /* setup vault -check: lists the jobs and nodes that cannot log in to Vault with an identity. */
 #include "cli/verbs.h"
 #include "model/version.h"
+#include "rpc/messages_stub.h"
 
 static const char jobs_without_identity[] =
     "any TaskGroups as g { any g.Tasks as t { t.Vault is not nil and "

@@ -3,7 +3,9 @@
 #include "base/log.h"
 #include "http/endpoints.h"
 #include "rpc/messages.h"
+#include "rpc/messages_cluster.h"
 #include "rpc/messages_monitor.h"
+#include "rpc/messages_operator.h"
 
 /* The body is the configuration itself; ?cas= names the version it replaces. */
 static int read_config(struct http_request *req, const struct schema *s, const char *what,

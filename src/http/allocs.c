@@ -4,6 +4,7 @@
 
 #include "http/endpoints.h"
 #include "rpc/messages.h"
+#include "rpc/messages_client.h"
 #include "rpc/messages_launch.h"
 
 static int prepare_signal(struct http_request *req, void *args, struct http_response *resp)

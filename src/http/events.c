@@ -4,6 +4,7 @@
 
 #include "http/endpoints.h"
 #include "rpc/messages.h"
+#include "rpc/messages_monitor.h"
 
 /* "Job:web"; "Job" is "Job:*". `topics` has room for as many as `most`, and so has each one. */
 static int add_topic(struct arena *a, struct val_entry *topics, size_t *n, size_t most,

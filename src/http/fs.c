@@ -4,6 +4,7 @@
 
 #include "http/endpoints.h"
 #include "rpc/messages.h"
+#include "rpc/messages_client.h"
 
 static int want_path(struct http_request *req, void *args, struct http_response *resp)
 {

@@ -6,7 +6,10 @@
 #include "jobspec/jobspec.h"
 #include "model/multiregion.h"
 #include "rpc/messages.h"
+#include "rpc/messages_job.h"
 #include "rpc/messages_launch.h"
+#include "rpc/messages_plan.h"
+#include "rpc/messages_statuses.h"
 
 /* Else the servers have one for it. */
 static bool has_priority(const struct http_request *req)

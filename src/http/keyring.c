@@ -5,6 +5,7 @@
 #include "http/endpoints.h"
 #include "jwt/jwt.h"
 #include "rpc/messages_identity.h"
+#include "rpc/messages_keyring.h"
 
 static int add_key(struct jwt_keys *l, const struct public_key *k)
 {

@@ -6,6 +6,7 @@
 #include "http/endpoints.h"
 #include "jobspec/jobspec.h"
 #include "rpc/messages.h"
+#include "rpc/messages_object.h"
 
 /* The body is the object. Its key must match the path, if the path has one. */
 static int prepare_upsert(struct http_request *req, void *args, struct http_response *resp)

@@ -2,6 +2,7 @@
 /* /v1/services, /v1/service/..., and the services of a job or an allocation. */
 #include "http/endpoints.h"
 #include "rpc/messages.h"
+#include "rpc/messages_service.h"
 
 /* /v1/service/<name>/<ID> is one instance: it can only be deleted. */
 static int prepare_get(struct http_request *req, void *args, struct http_response *resp)

@@ -4,6 +4,8 @@
 
 #include "http/endpoints.h"
 #include "rpc/messages.h"
+#include "rpc/messages_keyring.h"
+#include "rpc/messages_variable.h"
 
 /* --- variables --- */
 

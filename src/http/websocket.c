@@ -13,6 +13,7 @@
 #include "model/table.h"
 #include "net/net.h"
 #include "rpc/messages.h"
+#include "rpc/messages_client.h"
 
 #define PING_MS 15000u  /* proxies drop what is silent for a minute */
 #define LINGER_MS 5000u /* for the peer to read to the end */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rpc/messages_access.h"
 
+#include "rpc/messages_object.h"
 #include "rpc/messages_table.h"
 
 #define B CHG_NONE

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Field tables: Alloc.*, and what a client agent answers: FileSystem.*, Allocations.*,
- * ClientStats.*. */
-#include "model/host_stats.h"
+#include "rpc/messages_alloc.h"
+
+#include "rpc/messages_stub.h"
 #include "rpc/messages_table.h"
 
 #define S struct alloc_stub_fields
@@ -13,29 +13,20 @@ static SCHEMA(alloc_stub_fields_schema, "AllocStubFields", alloc_stub_fields_fie
 #undef S
 
 #define S struct alloc_list_args
-static const struct field alloc_list_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, fields, "Fields", NULL, FT_OBJ, CHG_NONE, .sub = &alloc_stub_fields_schema),
-};
-SCHEMA(alloc_list_args_schema, "AllocListRequest", alloc_list_args_fields);
+MESSAGE(alloc_list_args_schema, "AllocListRequest", RPC_COMMON_FIELDS,
+        F(1, fields, "Fields", NULL, FT_OBJ, CHG_NONE, .sub = &alloc_stub_fields_schema));
 #undef S
 
 #define S struct alloc_args
-static const struct field alloc_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
-    F(2, own_group_only, "OwnGroupOnly", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
-};
-SCHEMA(alloc_args_schema, "AllocSpecificRequest", alloc_args_fields);
+MESSAGE(alloc_args_schema, "AllocSpecificRequest", RPC_COMMON_FIELDS,
+        F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
+        F(2, own_group_only, "OwnGroupOnly", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT));
 #undef S
 
 #define S struct alloc_ids_args
-static const struct field alloc_ids_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, alloc_ids, "AllocIDs", NULL, FT_UUIDS, CHG_NONE),
-    F(2, own_group_only, "OwnGroupOnly", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
-};
-SCHEMA(alloc_ids_args_schema, "AllocsGetRequest", alloc_ids_args_fields);
+MESSAGE(alloc_ids_args_schema, "AllocsGetRequest", RPC_COMMON_FIELDS,
+        F(1, alloc_ids, "AllocIDs", NULL, FT_UUIDS, CHG_NONE),
+        F(2, own_group_only, "OwnGroupOnly", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT));
 #undef S
 
 #define S struct alloc_stop_args
@@ -49,276 +40,27 @@ SCHEMA(alloc_stop_args_schema, "AllocStopRequest", alloc_stop_args_fields);
 #undef S
 
 #define S struct alloc_reply
-static const struct field alloc_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, alloc, "Alloc", NULL, FT_OBJ, CHG_NONE, .sub = &allocation_schema),
-};
-SCHEMA(alloc_reply_schema, "SingleAllocResponse", alloc_reply_fields);
+MESSAGE(alloc_reply_schema, "SingleAllocResponse", RPC_META_FIELDS,
+        F(1, alloc, "Alloc", NULL, FT_OBJ, CHG_NONE, .sub = &allocation_schema));
 #undef S
 
 #define S struct full_allocs_reply
-static const struct field full_allocs_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, allocs, "Allocs", NULL, FT_OBJS, CHG_NONE, .sub = &allocation_schema),
-};
-SCHEMA(full_allocs_reply_schema, "AllocsGetResponse", full_allocs_reply_fields);
+MESSAGE(full_allocs_reply_schema, "AllocsGetResponse", RPC_META_FIELDS,
+        F(1, allocs, "Allocs", NULL, FT_OBJS, CHG_NONE, .sub = &allocation_schema));
 #undef S
 
 #define S struct eval_id_reply
-static const struct field eval_id_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, eval_id, "EvalID", NULL, FT_UUID, CHG_NONE),
-};
-SCHEMA(eval_id_reply_schema, "AllocStopResponse", eval_id_reply_fields);
-#undef S
-
-#define S struct alloc_update_args
-static const struct field alloc_update_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, allocs, "Alloc", NULL, FT_OBJS, CHG_NONE, .sub = &allocation_schema),
-};
-SCHEMA(alloc_update_args_schema, "AllocUpdateRequest", alloc_update_args_fields);
-#undef S
-
-#define S struct fs_args
-static const struct field fs_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
-    F(2, path, "Path", NULL, FT_STR, CHG_NONE),
-    F(3, offset, "Offset", NULL, FT_INT, CHG_NONE),
-    F(4, origin, "Origin", NULL, FT_STR, CHG_NONE),
-    F(5, plain_text, "PlainText", NULL, FT_BOOL, CHG_NONE),
-    F(6, limit, "Limit", NULL, FT_INT, CHG_NONE),
-    F(7, follow, "Follow", NULL, FT_BOOL, CHG_NONE),
-};
-SCHEMA(fs_args_schema, "FsStreamRequest", fs_args_fields);
-#undef S
-
-#define S struct fs_logs_args
-static const struct field fs_logs_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
-    F(2, task, "Task", NULL, FT_STR, CHG_NONE),
-    F(3, log_type, "LogType", NULL, FT_STR, CHG_NONE),
-    F(4, offset, "Offset", NULL, FT_INT, CHG_NONE),
-    F(5, origin, "Origin", NULL, FT_STR, CHG_NONE),
-    F(6, plain_text, "PlainText", NULL, FT_BOOL, CHG_NONE),
-    F(7, follow, "Follow", NULL, FT_BOOL, CHG_NONE),
-    F(8, lines, "Lines", NULL, FT_INT, CHG_NONE),
-};
-SCHEMA(fs_logs_args_schema, "FsLogsRequest", fs_logs_args_fields);
-#undef S
-
-#define S struct file_info
-static const struct field file_info_fields[] = {
-    F(1, name, "Name", NULL, FT_STR, CHG_NONE),
-    F(2, is_dir, "IsDir", NULL, FT_BOOL, CHG_NONE),
-    F(3, size, "Size", NULL, FT_INT, CHG_NONE),
-    F(4, file_mode, "FileMode", NULL, FT_STR, CHG_NONE),
-    F(5, mod_time, "ModTime", NULL, FT_TIME, CHG_NONE),
-    F(6, content_type, "ContentType", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),
-};
-SCHEMA(file_info_schema, "AllocFileInfo", file_info_fields);
-#undef S
-
-#define S struct fs_list_reply
-static const struct field fs_list_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, files, "Files", NULL, FT_OBJS, CHG_NONE, .sub = &file_info_schema),
-};
-SCHEMA(fs_list_reply_schema, "FsListResponse", fs_list_reply_fields);
-#undef S
-
-#define S struct fs_stat_reply
-static const struct field fs_stat_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, info, "Info", NULL, FT_OBJ, CHG_NONE, .sub = &file_info_schema),
-};
-SCHEMA(fs_stat_reply_schema, "FsStatResponse", fs_stat_reply_fields);
-#undef S
-
-#define S struct alloc_restart_args
-static const struct field alloc_restart_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
-    F(2, task_name, "TaskName", NULL, FT_STR, CHG_NONE),
-    F(3, all_tasks, "AllTasks", NULL, FT_BOOL, CHG_NONE),
-};
-SCHEMA(alloc_restart_args_schema, "AllocRestartRequest", alloc_restart_args_fields);
-#undef S
-
-#define S struct alloc_signal_args
-static const struct field alloc_signal_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
-    F(2, task, "Task", NULL, FT_STR, CHG_NONE),
-    F(3, signal, "Signal", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(alloc_signal_args_schema, "AllocSignalRequest", alloc_signal_args_fields);
-#undef S
-
-#define S struct host_stats_reply
-static const struct field host_stats_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, stats, "HostStats", NULL, FT_OBJ, CHG_NONE, .sub = &host_stats_schema),
-};
-SCHEMA(host_stats_reply_schema, "ClientStatsResponse", host_stats_reply_fields);
-#undef S
-
-#define S struct alloc_stats_args
-static const struct field alloc_stats_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
-    F(2, task, "Task", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(alloc_stats_args_schema, "AllocStatsRequest", alloc_stats_args_fields);
+MESSAGE(eval_id_reply_schema, "AllocStopResponse", RPC_META_FIELDS,
+        F(1, eval_id, "EvalID", NULL, FT_UUID, CHG_NONE));
 #undef S
 
 /* The fields that every question for one allocation has. */
 #define S struct alloc_args
-static const struct field alloc_checks_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
-};
-SCHEMA(alloc_checks_args_schema, "AllocChecksRequest", alloc_checks_args_fields);
+MESSAGE(alloc_checks_args_schema, "AllocChecksRequest", RPC_COMMON_FIELDS,
+        F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE));
 #undef S
 
-#define S struct check_result
-static const struct field check_result_fields[] = {
-    F(1, id, "ID", NULL, FT_STR, CHG_NONE),
-    F(2, mode, "Mode", NULL, FT_STR, CHG_NONE),
-    F(3, status, "Status", NULL, FT_STR, CHG_NONE),
-    F(4, status_code, "StatusCode", NULL, FT_INT, CHG_NONE, .flags = FF_OMIT),
-    F(5, output, "Output", NULL, FT_STR, CHG_NONE),
-    F(6, timestamp, "Timestamp", NULL, FT_INT, CHG_NONE),
-    F(7, group, "Group", NULL, FT_STR, CHG_NONE),
-    F(8, task, "Task", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),
-    F(9, service, "Service", NULL, FT_STR, CHG_NONE),
-    F(10, check, "Check", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(check_result_schema, "CheckQueryResult", check_result_fields);
-#undef S
-
-#define S struct alloc_checks_reply
-static const struct field alloc_checks_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, results, "Results", NULL, FT_OMAP, CHG_NONE, .sub = &check_result_schema),
-};
-SCHEMA(alloc_checks_reply_schema, "AllocChecksResponse", alloc_checks_reply_fields);
-#undef S
-
-#define S struct alloc_exec_args
-static const struct field alloc_exec_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
-    F(2, task, "Task", NULL, FT_STR, CHG_NONE),
-    F(3, tty, "Tty", NULL, FT_BOOL, CHG_NONE),
-    F(4, cmd, "Cmd", NULL, FT_STRS, CHG_NONE),
-    F(5, job_id, "JobID", NULL, FT_STR, CHG_NONE),
-    F(6, action, "Action", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(alloc_exec_args_schema, "AllocExecRequest", alloc_exec_args_fields);
-#undef S
-
-#define S struct exec_io
-static const struct field exec_io_fields[] = {
-    F(1, data, "data", NULL, FT_BYTES, CHG_NONE, .flags = FF_OMIT),
-    F(2, close, "close", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
-};
-static SCHEMA(exec_io_schema, "ExecStreamingIOOperation", exec_io_fields);
-#undef S
-
-#define S struct exec_tty_size
-static const struct field exec_tty_size_fields[] = {
-    F(1, height, "height", NULL, FT_INT, CHG_NONE),
-    F(2, width, "width", NULL, FT_INT, CHG_NONE),
-};
-static SCHEMA(exec_tty_size_schema, "TerminalSize", exec_tty_size_fields);
-#undef S
-
-#define S struct exec_result
-static const struct field exec_result_fields[] = {
-    F(1, exit_code, "exit_code", NULL, FT_INT, CHG_NONE),
-};
-static SCHEMA(exec_result_schema, "ExecStreamingExitResult", exec_result_fields);
-#undef S
-
-#define S struct exec_frame
-#define PART(N, MEMBER, NAME, SUB)                                                                 \
-    F(N, MEMBER, NAME, NULL, FT_OBJ, CHG_NONE, .flags = FF_OMIT, .sub = &(SUB))
-static const struct field exec_frame_fields[] = {
-    PART(1, in, "stdin", exec_io_schema),
-    PART(2, out, "stdout", exec_io_schema),
-    PART(3, err, "stderr", exec_io_schema),
-    PART(4, tty_size, "tty_size", exec_tty_size_schema),
-    F(5, exited, "exited", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
-    F(7, reason, "reason", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),
-    PART(6, result, "result", exec_result_schema),
-};
-SCHEMA(exec_frame_schema, "ExecStreamingFrame", exec_frame_fields);
-#undef PART
-#undef S
-
-/* The input of a session as Nomad's agents send it to each other. */
-#define S struct exec_io
-static const struct field exec_io_wire_fields[] = {
-    F(1, data, "Data", NULL, FT_BYTES, CHG_NONE),
-    F(2, close, "Close", NULL, FT_BOOL, CHG_NONE),
-};
-static SCHEMA(exec_io_wire_schema, "ExecTaskStreamingIOOperation", exec_io_wire_fields);
-#undef S
-
-#define S struct exec_tty_size
-static const struct field exec_tty_size_wire_fields[] = {
-    F(1, height, "Height", NULL, FT_INT, CHG_NONE),
-    F(2, width, "Width", NULL, FT_INT, CHG_NONE),
-};
-static SCHEMA(exec_tty_size_wire_schema, "TerminalSize", exec_tty_size_wire_fields);
-#undef S
-
-#define S struct exec_frame
-static const struct field exec_input_wire_fields[] = {
-    F(1, in, "Stdin", NULL, FT_OBJ, CHG_NONE, .sub = &exec_io_wire_schema),
-    F(2, tty_size, "TtySize", NULL, FT_OBJ, CHG_NONE, .sub = &exec_tty_size_wire_schema),
-};
-static SCHEMA(exec_input_wire_schema, "ExecTaskStreamingRequestMsg", exec_input_wire_fields);
-#undef S
-const struct rpc_input exec_input = {&exec_frame_schema, &exec_input_wire_schema};
-
-#define S struct stats_reply
-static const struct field stats_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, stats, "HostStats", NULL, FT_VAL, CHG_NONE),
-    F(2, text, "Text", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(stats_reply_schema, "ClientStatsResponse", stats_reply_fields);
-#undef S
-
-#define S struct alloc_stats_reply
-static const struct field alloc_stats_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, stats, "Stats", NULL, FT_VAL, CHG_NONE),
-};
-SCHEMA(alloc_stats_reply_schema, "AllocStatsResponse", alloc_stats_reply_fields);
-#undef S
-
-#define S struct agent_args
-static const struct field agent_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, type, "Type", NULL, FT_STR, CHG_NONE),
-    F(2, format, "Format", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(agent_args_schema, "AgentRequest", agent_args_fields);
-#undef S
-
-#define S struct monitor_args
-static const struct field monitor_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, log_level, "LogLevel", NULL, FT_STR, CHG_NONE),
-    F(2, log_json, "LogJSON", NULL, FT_BOOL, CHG_NONE),
-    F(3, node_id, "NodeID", NULL, FT_UUID, CHG_NONE),
-    F(4, server_id, "ServerID", NULL, FT_STR, CHG_NONE),
-    F(5, plain_text, "PlainText", NULL, FT_BOOL, CHG_NONE),
-};
-SCHEMA(monitor_args_schema, "MonitorRequest", monitor_args_fields);
+#define S struct allocs_reply
+MESSAGE(allocs_reply_schema, "AllocListResponse", RPC_META_FIELDS,
+        F(1, allocations, "Allocations", NULL, FT_OBJS, CHG_NONE, .sub = &alloc_stub_schema));
 #undef S

@@ -1,42 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Field tables: Job.* and Eval.*. */
+#include "rpc/messages_job.h"
+
 #include "model/diff.h"
+#include "rpc/messages_stub.h"
 #include "rpc/messages_table.h"
-
-#define S struct empty_args
-static const struct field empty_args_fields[] = {
-    RPC_COMMON_FIELDS,
-};
-SCHEMA(empty_args_schema, "GenericRequest", empty_args_fields);
-#undef S
-
-/* Loops compute `fields + n_fields`, which is undefined for a null pointer even with no fields. */
-static const struct field no_fields[1];
-const struct schema empty_reply_schema = {
-    .name = "Empty", .size = sizeof(struct empty_reply), .fields = no_fields};
-
-#define S struct index_reply
-static const struct field index_reply_fields[] = {
-    RPC_META_FIELDS,
-};
-SCHEMA(index_reply_schema, "GenericResponse", index_reply_fields);
-#undef S
-
-#define S struct text_reply
-static const struct field text_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, text, "Text", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(text_reply_schema, "TextResponse", text_reply_fields);
-#undef S
-
-#define S struct texts_reply
-static const struct field texts_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, texts, "Texts", NULL, FT_STRS, CHG_NONE),
-};
-SCHEMA(texts_reply_schema, "TextsResponse", texts_reply_fields);
-#undef S
 
 #define S struct job_register_args
 static const struct field job_register_args_fields[] = {
@@ -98,30 +65,14 @@ static SCHEMA(eval_options_schema, "EvalOptions", eval_options_fields);
 #undef S
 
 #define S struct job_evaluate_args
-static const struct field job_evaluate_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
-    F(2, options, "EvalOptions", NULL, FT_OBJ, CHG_NONE, .sub = &eval_options_schema),
-};
-SCHEMA(job_evaluate_args_schema, "JobEvaluateRequest", job_evaluate_args_fields);
-#undef S
-
-#define S struct job_plan_args
-static const struct field job_plan_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, job, "Job", NULL, FT_OBJ, CHG_NONE, .sub = &job_schema),
-    F(2, diff, "Diff", NULL, FT_BOOL, CHG_NONE),
-    F(3, policy_override, "PolicyOverride", NULL, FT_BOOL, CHG_NONE),
-};
-SCHEMA(job_plan_args_schema, "JobPlanRequest", job_plan_args_fields);
+MESSAGE(job_evaluate_args_schema, "JobEvaluateRequest", RPC_COMMON_FIELDS,
+        F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
+        F(2, options, "EvalOptions", NULL, FT_OBJ, CHG_NONE, .sub = &eval_options_schema));
 #undef S
 
 #define S struct job_validate_args
-static const struct field job_validate_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, job, "Job", NULL, FT_OBJ, CHG_NONE, .sub = &job_schema),
-};
-SCHEMA(job_validate_args_schema, "JobValidateRequest", job_validate_args_fields);
+MESSAGE(job_validate_args_schema, "JobValidateRequest", RPC_COMMON_FIELDS,
+        F(1, job, "Job", NULL, FT_OBJ, CHG_NONE, .sub = &job_schema));
 #undef S
 
 #define S struct job_validate_reply
@@ -136,19 +87,13 @@ SCHEMA(job_validate_reply_schema, "JobValidateResponse", job_validate_reply_fiel
 #undef S
 
 #define S struct job_reply
-static const struct field job_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, job, "Job", NULL, FT_OBJ, CHG_NONE, .sub = &job_schema),
-};
-SCHEMA(job_reply_schema, "SingleJobResponse", job_reply_fields);
+MESSAGE(job_reply_schema, "SingleJobResponse", RPC_META_FIELDS,
+        F(1, job, "Job", NULL, FT_OBJ, CHG_NONE, .sub = &job_schema));
 #undef S
 
 #define S struct job_list_reply
-static const struct field job_list_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, jobs, "Jobs", NULL, FT_OBJS, CHG_NONE, .sub = &job_stub_schema),
-};
-SCHEMA(job_list_reply_schema, "JobListResponse", job_list_reply_fields);
+MESSAGE(job_list_reply_schema, "JobListResponse", RPC_META_FIELDS,
+        F(1, jobs, "Jobs", NULL, FT_OBJS, CHG_NONE, .sub = &job_stub_schema));
 #undef S
 
 #define S struct job_stub_fields
@@ -160,136 +105,118 @@ static SCHEMA(job_stub_fields_schema, "JobStubFields", job_stub_fields_fields);
 
 #define S struct job_list_args
 #define FIELDS F(2, fields, "Fields", NULL, FT_OBJ, CHG_NONE, .sub = &job_stub_fields_schema)
-static const struct field job_list_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    FIELDS,
-};
-SCHEMA(job_list_args_schema, "JobListRequest", job_list_args_fields);
-static const struct field pool_jobs_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, node_pool, "Name", NULL, FT_STR, CHG_NONE),
-    FIELDS,
-};
-SCHEMA(pool_jobs_args_schema, "NodePoolJobsRequest", pool_jobs_args_fields);
+MESSAGE(job_list_args_schema, "JobListRequest", RPC_COMMON_FIELDS, FIELDS);
+MESSAGE(pool_jobs_args_schema, "NodePoolJobsRequest", RPC_COMMON_FIELDS,
+        F(1, node_pool, "Name", NULL, FT_STR, CHG_NONE), FIELDS);
 #undef FIELDS
 #undef S
 
 #define S struct job_versions_reply
-static const struct field job_versions_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, versions, "Versions", NULL, FT_OBJS, CHG_NONE, .sub = &job_schema),
-    F(2, diffs, "Diffs", NULL, FT_OBJS, CHG_NONE, .sub = &job_diff_schema),
-};
-SCHEMA(job_versions_reply_schema, "JobVersionsResponse", job_versions_reply_fields);
+MESSAGE(job_versions_reply_schema, "JobVersionsResponse", RPC_META_FIELDS,
+        F(1, versions, "Versions", NULL, FT_OBJS, CHG_NONE, .sub = &job_schema),
+        F(2, diffs, "Diffs", NULL, FT_OBJS, CHG_NONE, .sub = &job_diff_schema));
 #undef S
 
 #define S struct job_summary_reply
-static const struct field job_summary_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, summary, "JobSummary", NULL, FT_OBJ, CHG_NONE, .sub = &job_summary_schema),
-};
-SCHEMA(job_summary_reply_schema, "JobSummaryResponse", job_summary_reply_fields);
+MESSAGE(job_summary_reply_schema, "JobSummaryResponse", RPC_META_FIELDS,
+        F(1, summary, "JobSummary", NULL, FT_OBJ, CHG_NONE, .sub = &job_summary_schema));
 #undef S
 
-#define S struct allocs_reply
-static const struct field allocs_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, allocations, "Allocations", NULL, FT_OBJS, CHG_NONE, .sub = &alloc_stub_schema),
-};
-SCHEMA(allocs_reply_schema, "AllocListResponse", allocs_reply_fields);
-#undef S
-
-#define S struct evals_reply
-static const struct field evals_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, evaluations, "Evaluations", NULL, FT_OBJS, CHG_NONE, .sub = &evaluation_schema),
-};
-SCHEMA(evals_reply_schema, "EvalListResponse", evals_reply_fields);
-#undef S
-
-#define S struct eval_args
-static const struct field eval_args_fields[] = {
+#define S struct job_revert_args
+static const struct field job_revert_args_fields[] = {
     RPC_COMMON_FIELDS,
-    F(1, eval_id, "EvalID", NULL, FT_UUID, CHG_NONE),
-    F(2, related, "IncludeRelated", NULL, FT_BOOL, CHG_NONE),
+    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
+    F(2, job_version, "JobVersion", NULL, FT_UINT, CHG_NONE),
+    F(3, enforce_prior_version, "EnforcePriorVersion", NULL, FT_INT, CHG_NONE, .flags = FF_OPT),
 };
-SCHEMA(eval_args_schema, "EvalSpecificRequest", eval_args_fields);
+SCHEMA(job_revert_args_schema, "JobRevertRequest", job_revert_args_fields);
 #undef S
 
-#define S struct eval_list_args
-static const struct field eval_list_args_fields[] = {
+#define S struct job_stable_args
+static const struct field job_stable_args_fields[] = {
     RPC_COMMON_FIELDS,
-    F(1, job, "FilterJobID", NULL, FT_STR, CHG_NONE),
-    F(2, status, "FilterEvalStatus", NULL, FT_STR, CHG_NONE),
+    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
+    F(2, job_version, "JobVersion", NULL, FT_UINT, CHG_NONE),
+    F(3, stable, "Stable", NULL, FT_BOOL, CHG_NONE),
 };
-SCHEMA(eval_list_args_schema, "EvalListRequest", eval_list_args_fields);
+SCHEMA(job_stable_args_schema, "JobStabilityRequest", job_stable_args_fields);
 #undef S
 
-#define S struct eval_reply
-static const struct field eval_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, eval, "Eval", NULL, FT_OBJ, CHG_NONE, .sub = &evaluation_schema),
-};
-SCHEMA(eval_reply_schema, "SingleEvalResponse", eval_reply_fields);
-#undef S
-
-#define S struct deployment_args
-static const struct field deployment_args_fields[] = {
+#define S struct job_tag_args
+static const struct field job_tag_args_fields[] = {
     RPC_COMMON_FIELDS,
-    F(1, deployment_id, "DeploymentID", NULL, FT_UUID, CHG_NONE),
+    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
+    F(2, name, "Name", NULL, FT_STR, CHG_NONE),
+    F(3, tag, "Tag", NULL, FT_OBJ, CHG_NONE, .sub = &version_tag_schema),
+    F(4, version, "Version", NULL, FT_UINT, CHG_NONE),
+    F(5, latest, "Latest", NULL, FT_BOOL, CHG_NONE),
+    F(6, description, "Description", NULL, FT_STR, CHG_NONE),
 };
-SCHEMA(deployment_args_schema, "DeploymentSpecificRequest", deployment_args_fields);
+SCHEMA(job_tag_args_schema, "JobApplyTagRequest", job_tag_args_fields);
 #undef S
 
-#define S struct deployment_change_args
-static const struct field deployment_change_args_fields[] = {
+#define S struct job_tag_reply
+static const struct field job_tag_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, name, "Name", NULL, FT_STR, CHG_NONE),
+    F(2, description, "Description", NULL, FT_STR, CHG_NONE),
+    F(3, time, "TaggedTime", NULL, FT_INT, CHG_NONE),
+};
+SCHEMA(job_tag_reply_schema, "JobTagResponse", job_tag_reply_fields);
+#undef S
+
+#define S struct job_scale_args
+static const struct field job_scale_args_fields[] = {
     RPC_COMMON_FIELDS,
-    F(1, deployment_id, "DeploymentID", NULL, FT_UUID, CHG_NONE),
-    F(2, all, "All", NULL, FT_BOOL, CHG_NONE),
-    F(3, groups, "Groups", NULL, FT_STRS, CHG_NONE),
-    F(4, pause, "Pause", NULL, FT_BOOL, CHG_NONE),
-    F(5, healthy, "HealthyAllocationIDs", NULL, FT_UUIDS, CHG_NONE),
-    F(6, unhealthy, "UnhealthyAllocationIDs", NULL, FT_UUIDS, CHG_NONE),
+    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
+    F(2, target, "Target", NULL, FT_SMAP, CHG_NONE),
+    F(3, count, "Count", NULL, FT_INT, CHG_NONE, .flags = FF_OPT),
+    F(4, message, "Message", NULL, FT_STR, CHG_NONE),
+    F(5, error, "Error", NULL, FT_BOOL, CHG_NONE),
+    F(6, meta, "Meta", NULL, FT_VAL, CHG_NONE),
+    F(7, policy_override, "PolicyOverride", NULL, FT_BOOL, CHG_NONE),
+    F(8, job_modify_index, "JobModifyIndex", NULL, FT_UINT, CHG_NONE),
+    F(9, enforce_index, "EnforceIndex", NULL, FT_BOOL, CHG_NONE),
 };
-SCHEMA(deployment_change_args_schema, "DeploymentUpdateRequest", deployment_change_args_fields);
+SCHEMA(job_scale_args_schema, "JobScaleRequest", job_scale_args_fields);
 #undef S
 
-#define S struct deployment_change_reply
-static const struct field deployment_change_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, eval_id, "EvalID", NULL, FT_UUID, CHG_NONE),
-    F(2, eval_create_index, "EvalCreateIndex", NULL, FT_UINT, CHG_NONE),
-    F(3, deployment_modify_index, "DeploymentModifyIndex", NULL, FT_UINT, CHG_NONE),
-    F(4, reverted_version, "RevertedJobVersion", NULL, FT_INT, CHG_NONE, .flags = FF_OPT),
+#define S struct group_scale_status
+static const struct field group_scale_fields[] = {
+    F(1, desired, "Desired", NULL, FT_INT, CHG_NONE),
+    F(2, placed, "Placed", NULL, FT_INT, CHG_NONE),
+    F(3, running, "Running", NULL, FT_INT, CHG_NONE),
+    F(4, healthy, "Healthy", NULL, FT_INT, CHG_NONE),
+    F(5, unhealthy, "Unhealthy", NULL, FT_INT, CHG_NONE),
+    F(6, events, "Events", NULL, FT_OBJS, CHG_NONE, .sub = &scaling_event_schema),
 };
-SCHEMA(deployment_change_reply_schema, "DeploymentUpdateResponse", deployment_change_reply_fields);
+SCHEMA(group_scale_status_schema, "TaskGroupScaleStatus", group_scale_fields);
 #undef S
 
-#define S struct deployment_reply
-static const struct field deployment_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, deployment, "Deployment", NULL, FT_OBJ, CHG_NONE, .sub = &deployment_schema),
+#define S struct job_scale_status
+static const struct field job_scale_status_fields[] = {
+    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
+    F(2, ns, "Namespace", NULL, FT_STR, CHG_NONE),
+    F(3, job_create_index, "JobCreateIndex", NULL, FT_UINT, CHG_NONE),
+    F(4, job_modify_index, "JobModifyIndex", NULL, FT_UINT, CHG_NONE),
+    F(5, job_stopped, "JobStopped", NULL, FT_BOOL, CHG_NONE),
+    F(6, task_groups, "TaskGroups", NULL, FT_OMAP, CHG_NONE, .sub = &group_scale_status_schema),
 };
-SCHEMA(deployment_reply_schema, "SingleDeploymentResponse", deployment_reply_fields);
+SCHEMA(job_scale_status_schema, "JobScaleStatus", job_scale_status_fields);
 #undef S
 
-#define S struct deployments_reply
-static const struct field deployments_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, deployments, "Deployments", NULL, FT_OBJS, CHG_NONE, .sub = &deployment_schema),
-};
-SCHEMA(deployments_reply_schema, "DeploymentListResponse", deployments_reply_fields);
+#define S struct job_scale_reply
+MESSAGE(job_scale_reply_schema, "JobScaleStatusResponse", RPC_META_FIELDS,
+        F(1, status, "JobScaleStatus", NULL, FT_OBJ, CHG_NONE, .sub = &job_scale_status_schema));
 #undef S
 
-#define S struct nothing_reply
-static const struct field volumes_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, none, "Volumes", NULL, FT_OBJS, CHG_NONE, .sub = &empty_reply_schema),
-};
-SCHEMA(volumes_reply_schema, "CSIVolumeListResponse", volumes_reply_fields);
-static const struct field plugins_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, none, "Plugins", NULL, FT_OBJS, CHG_NONE, .sub = &empty_reply_schema),
-};
-SCHEMA(plugins_reply_schema, "CSIPluginListResponse", plugins_reply_fields);
+#define S struct submission_args
+MESSAGE(submission_args_schema, "JobSubmissionRequest", RPC_COMMON_FIELDS,
+        F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
+        F(2, version, "Version", NULL, FT_UINT, CHG_NONE));
+#undef S
+
+#define S struct submission_reply
+MESSAGE(submission_reply_schema, "JobSubmissionResponse", RPC_META_FIELDS,
+        F(1, submission, "Submission", NULL, FT_OBJ, CHG_NONE, .sub = &job_submission_schema));
 #undef S

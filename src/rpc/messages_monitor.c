@@ -56,3 +56,26 @@ int monitor_export_check(const struct monitor_export_args *args, nsec_t *ret_age
         *ret_age = age;
     return status;
 }
+
+#define S struct agent_args
+MESSAGE(agent_args_schema, "AgentRequest", RPC_COMMON_FIELDS,
+        F(1, type, "Type", NULL, FT_STR, CHG_NONE), F(2, format, "Format", NULL, FT_STR, CHG_NONE));
+#undef S
+
+#define S struct monitor_args
+static const struct field monitor_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, log_level, "LogLevel", NULL, FT_STR, CHG_NONE),
+    F(2, log_json, "LogJSON", NULL, FT_BOOL, CHG_NONE),
+    F(3, node_id, "NodeID", NULL, FT_UUID, CHG_NONE),
+    F(4, server_id, "ServerID", NULL, FT_STR, CHG_NONE),
+    F(5, plain_text, "PlainText", NULL, FT_BOOL, CHG_NONE),
+};
+SCHEMA(monitor_args_schema, "MonitorRequest", monitor_args_fields);
+#undef S
+
+#define S struct event_stream_args
+MESSAGE(event_stream_args_schema, "EventStreamRequest", RPC_COMMON_FIELDS,
+        F(1, topics, "Topics", NULL, FT_VAL, CHG_NONE),
+        F(2, index, "Index", NULL, FT_UINT, CHG_NONE));
+#undef S

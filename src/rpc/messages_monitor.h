@@ -17,3 +17,21 @@ extern const struct schema monitor_export_args_schema;
 /* Checks what does not depend on the target agent. Returns 0 and the age of the oldest journal
  * entry to export, or an HTTP status with Nomad's text in `err`. */
 int monitor_export_check(const struct monitor_export_args *args, nsec_t *ret_age, struct err *err);
+
+struct event_stream_args {
+    struct rpc_common c;
+    struct val topics; /* lists of keys by topic */
+    uint64_t index;
+};
+struct agent_args {
+    struct rpc_common c;
+    const char *type, *format; /* "client" or "server"; "prometheus" */
+};
+struct monitor_args {
+    struct rpc_common c;
+    const char *log_level, *server_id; /* a server's name or ID, or "leader" */
+    struct uuid node_id;               /* neither: the agent that was asked */
+    bool log_json, plain_text;
+};
+
+extern const struct schema agent_args_schema, monitor_args_schema, event_stream_args_schema;

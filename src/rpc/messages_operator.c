@@ -1,105 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Field tables: what changes a job that is there, and Operator.*. */
+#include "rpc/messages_operator.h"
+
 #include "rpc/messages_table.h"
 
-#define S struct job_revert_args
-static const struct field job_revert_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
-    F(2, job_version, "JobVersion", NULL, FT_UINT, CHG_NONE),
-    F(3, enforce_prior_version, "EnforcePriorVersion", NULL, FT_INT, CHG_NONE, .flags = FF_OPT),
-};
-SCHEMA(job_revert_args_schema, "JobRevertRequest", job_revert_args_fields);
-#undef S
-
-#define S struct job_stable_args
-static const struct field job_stable_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
-    F(2, job_version, "JobVersion", NULL, FT_UINT, CHG_NONE),
-    F(3, stable, "Stable", NULL, FT_BOOL, CHG_NONE),
-};
-SCHEMA(job_stable_args_schema, "JobStabilityRequest", job_stable_args_fields);
-#undef S
-
-#define S struct job_tag_args
-static const struct field job_tag_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
-    F(2, name, "Name", NULL, FT_STR, CHG_NONE),
-    F(3, tag, "Tag", NULL, FT_OBJ, CHG_NONE, .sub = &version_tag_schema),
-    F(4, version, "Version", NULL, FT_UINT, CHG_NONE),
-    F(5, latest, "Latest", NULL, FT_BOOL, CHG_NONE),
-    F(6, description, "Description", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(job_tag_args_schema, "JobApplyTagRequest", job_tag_args_fields);
-#undef S
-
-#define S struct job_tag_reply
-static const struct field job_tag_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, name, "Name", NULL, FT_STR, CHG_NONE),
-    F(2, description, "Description", NULL, FT_STR, CHG_NONE),
-    F(3, time, "TaggedTime", NULL, FT_INT, CHG_NONE),
-};
-SCHEMA(job_tag_reply_schema, "JobTagResponse", job_tag_reply_fields);
-#undef S
-
-#define S struct job_scale_args
-static const struct field job_scale_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
-    F(2, target, "Target", NULL, FT_SMAP, CHG_NONE),
-    F(3, count, "Count", NULL, FT_INT, CHG_NONE, .flags = FF_OPT),
-    F(4, message, "Message", NULL, FT_STR, CHG_NONE),
-    F(5, error, "Error", NULL, FT_BOOL, CHG_NONE),
-    F(6, meta, "Meta", NULL, FT_VAL, CHG_NONE),
-    F(7, policy_override, "PolicyOverride", NULL, FT_BOOL, CHG_NONE),
-    F(8, job_modify_index, "JobModifyIndex", NULL, FT_UINT, CHG_NONE),
-    F(9, enforce_index, "EnforceIndex", NULL, FT_BOOL, CHG_NONE),
-};
-SCHEMA(job_scale_args_schema, "JobScaleRequest", job_scale_args_fields);
-#undef S
-
-#define S struct group_scale_status
-static const struct field group_scale_fields[] = {
-    F(1, desired, "Desired", NULL, FT_INT, CHG_NONE),
-    F(2, placed, "Placed", NULL, FT_INT, CHG_NONE),
-    F(3, running, "Running", NULL, FT_INT, CHG_NONE),
-    F(4, healthy, "Healthy", NULL, FT_INT, CHG_NONE),
-    F(5, unhealthy, "Unhealthy", NULL, FT_INT, CHG_NONE),
-    F(6, events, "Events", NULL, FT_OBJS, CHG_NONE, .sub = &scaling_event_schema),
-};
-SCHEMA(group_scale_status_schema, "TaskGroupScaleStatus", group_scale_fields);
-#undef S
-
-#define S struct job_scale_status
-static const struct field job_scale_status_fields[] = {
-    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
-    F(2, ns, "Namespace", NULL, FT_STR, CHG_NONE),
-    F(3, job_create_index, "JobCreateIndex", NULL, FT_UINT, CHG_NONE),
-    F(4, job_modify_index, "JobModifyIndex", NULL, FT_UINT, CHG_NONE),
-    F(5, job_stopped, "JobStopped", NULL, FT_BOOL, CHG_NONE),
-    F(6, task_groups, "TaskGroups", NULL, FT_OMAP, CHG_NONE, .sub = &group_scale_status_schema),
-};
-SCHEMA(job_scale_status_schema, "JobScaleStatus", job_scale_status_fields);
-#undef S
-
-#define S struct job_scale_reply
-static const struct field job_scale_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, status, "JobScaleStatus", NULL, FT_OBJ, CHG_NONE, .sub = &job_scale_status_schema),
-};
-SCHEMA(job_scale_reply_schema, "JobScaleStatusResponse", job_scale_reply_fields);
-#undef S
-
 #define S struct scheduler_config_args
-static const struct field scheduler_config_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, config, "Config", NULL, FT_OBJ, CHG_NONE, .sub = &scheduler_config_schema),
-    F(2, cas, "CAS", NULL, FT_BOOL, CHG_NONE),
-};
-SCHEMA(scheduler_config_args_schema, "SchedulerSetConfigRequest", scheduler_config_args_fields);
+MESSAGE(scheduler_config_args_schema, "SchedulerSetConfigRequest", RPC_COMMON_FIELDS,
+        F(1, config, "Config", NULL, FT_OBJ, CHG_NONE, .sub = &scheduler_config_schema),
+        F(2, cas, "CAS", NULL, FT_BOOL, CHG_NONE));
 #undef S
 
 #define S struct scheduler_config_reply
@@ -112,12 +19,9 @@ SCHEMA(scheduler_config_reply_schema, "SchedulerConfigurationResponse",
 #undef S
 
 #define S struct updated_reply
-static const struct field updated_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, updated, "Updated", NULL, FT_BOOL, CHG_NONE),
-    F(2, warnings, "Warnings", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(updated_reply_schema, "SchedulerSetConfigurationResponse", updated_reply_fields);
+MESSAGE(updated_reply_schema, "SchedulerSetConfigurationResponse", RPC_META_FIELDS,
+        F(1, updated, "Updated", NULL, FT_BOOL, CHG_NONE),
+        F(2, warnings, "Warnings", NULL, FT_STR, CHG_NONE));
 #undef S
 
 #define S struct raft_member
@@ -133,37 +37,24 @@ SCHEMA(raft_member_schema, "RaftServer", raft_member_fields);
 #undef S
 
 #define S struct raft_members_reply
-static const struct field raft_members_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, servers, "Servers", NULL, FT_OBJS, CHG_NONE, .sub = &raft_member_schema),
-};
-SCHEMA(raft_members_reply_schema, "RaftConfigurationResponse", raft_members_reply_fields);
+MESSAGE(raft_members_reply_schema, "RaftConfigurationResponse", RPC_META_FIELDS,
+        F(1, servers, "Servers", NULL, FT_OBJS, CHG_NONE, .sub = &raft_member_schema));
 #undef S
 
 #define S struct raft_peer_args
-static const struct field raft_peer_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, id, "ID", NULL, FT_STR, CHG_NONE),
-    F(2, address, "Address", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(raft_peer_args_schema, "RaftPeerRequest", raft_peer_args_fields);
+MESSAGE(raft_peer_args_schema, "RaftPeerRequest", RPC_COMMON_FIELDS,
+        F(1, id, "ID", NULL, FT_STR, CHG_NONE), F(2, address, "Address", NULL, FT_STR, CHG_NONE));
 #undef S
 
 #define S struct autopilot_config_args
-static const struct field autopilot_config_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, config, "Config", NULL, FT_OBJ, CHG_NONE, .sub = &autopilot_config_schema),
-    F(2, cas, "CAS", NULL, FT_BOOL, CHG_NONE),
-};
-SCHEMA(autopilot_config_args_schema, "AutopilotSetConfigRequest", autopilot_config_args_fields);
+MESSAGE(autopilot_config_args_schema, "AutopilotSetConfigRequest", RPC_COMMON_FIELDS,
+        F(1, config, "Config", NULL, FT_OBJ, CHG_NONE, .sub = &autopilot_config_schema),
+        F(2, cas, "CAS", NULL, FT_BOOL, CHG_NONE));
 #undef S
 
 #define S struct autopilot_config_reply
-static const struct field autopilot_config_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, config, "Config", NULL, FT_OBJ, CHG_NONE, .sub = &autopilot_config_schema),
-};
-SCHEMA(autopilot_config_reply_schema, "AutopilotConfigResponse", autopilot_config_reply_fields);
+MESSAGE(autopilot_config_reply_schema, "AutopilotConfigResponse", RPC_META_FIELDS,
+        F(1, config, "Config", NULL, FT_OBJ, CHG_NONE, .sub = &autopilot_config_schema));
 #undef S
 
 static const char *const serf_texts[] = {"none", "alive", "leaving", "left", "failed"};
@@ -202,18 +93,12 @@ SCHEMA(servers_health_reply_schema, "OperatorHealthReply", servers_health_reply_
 #undef S
 
 #define S struct snapshot_restore_args
-static const struct field snapshot_restore_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, data, "Data", NULL, FT_BYTES, CHG_NONE),
-    F(2, without_keys, "WithoutKeys", NULL, FT_BOOL, CHG_NONE),
-};
-SCHEMA(snapshot_restore_args_schema, "SnapshotRestoreRequest", snapshot_restore_args_fields);
+MESSAGE(snapshot_restore_args_schema, "SnapshotRestoreRequest", RPC_COMMON_FIELDS,
+        F(1, data, "Data", NULL, FT_BYTES, CHG_NONE),
+        F(2, without_keys, "WithoutKeys", NULL, FT_BOOL, CHG_NONE));
 #undef S
 
 #define S struct restore_part_args
-static const struct field restore_part_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, part, "Part", NULL, FT_OBJ, CHG_NONE, .sub = &restore_part_schema),
-};
-SCHEMA(restore_part_args_schema, "SnapshotRestorePartRequest", restore_part_args_fields);
+MESSAGE(restore_part_args_schema, "SnapshotRestorePartRequest", RPC_COMMON_FIELDS,
+        F(1, part, "Part", NULL, FT_OBJ, CHG_NONE, .sub = &restore_part_schema));
 #undef S

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Field tables: Scaling.* and Job.GetJobSubmission. */
+#include "rpc/messages_scaling.h"
+
 #include "rpc/messages_table.h"
 
 #define S struct scaling_view
@@ -22,51 +23,21 @@ SCHEMA(scaling_view_schema, "ScalingPolicyView", scaling_view_fields);
 #undef S
 
 #define S struct scaling_list_args
-static const struct field scaling_list_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, job, "Job", NULL, FT_STR, CHG_NONE),
-    F(2, type, "Type", NULL, FT_STR, CHG_NONE),
-};
-SCHEMA(scaling_list_args_schema, "ScalingPolicyListRequest", scaling_list_args_fields);
+MESSAGE(scaling_list_args_schema, "ScalingPolicyListRequest", RPC_COMMON_FIELDS,
+        F(1, job, "Job", NULL, FT_STR, CHG_NONE), F(2, type, "Type", NULL, FT_STR, CHG_NONE));
 #undef S
 
 #define S struct scaling_list_reply
-static const struct field scaling_list_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, policies, "Policies", NULL, FT_OBJS, CHG_NONE, .sub = &scaling_stub_schema),
-};
-SCHEMA(scaling_list_reply_schema, "ScalingPolicyListResponse", scaling_list_reply_fields);
+MESSAGE(scaling_list_reply_schema, "ScalingPolicyListResponse", RPC_META_FIELDS,
+        F(1, policies, "Policies", NULL, FT_OBJS, CHG_NONE, .sub = &scaling_stub_schema));
 #undef S
 
 #define S struct scaling_args
-static const struct field scaling_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, id, "ID", NULL, FT_UUID, CHG_NONE),
-};
-SCHEMA(scaling_args_schema, "ScalingPolicySpecificRequest", scaling_args_fields);
+MESSAGE(scaling_args_schema, "ScalingPolicySpecificRequest", RPC_COMMON_FIELDS,
+        F(1, id, "ID", NULL, FT_UUID, CHG_NONE));
 #undef S
 
 #define S struct scaling_reply
-static const struct field scaling_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, policy, "Policy", NULL, FT_OBJ, CHG_NONE, .sub = &scaling_view_schema),
-};
-SCHEMA(scaling_reply_schema, "SingleScalingPolicyResponse", scaling_reply_fields);
-#undef S
-
-#define S struct submission_args
-static const struct field submission_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
-    F(2, version, "Version", NULL, FT_UINT, CHG_NONE),
-};
-SCHEMA(submission_args_schema, "JobSubmissionRequest", submission_args_fields);
-#undef S
-
-#define S struct submission_reply
-static const struct field submission_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, submission, "Submission", NULL, FT_OBJ, CHG_NONE, .sub = &job_submission_schema),
-};
-SCHEMA(submission_reply_schema, "JobSubmissionResponse", submission_reply_fields);
+MESSAGE(scaling_reply_schema, "SingleScalingPolicyResponse", RPC_META_FIELDS,
+        F(1, policy, "Policy", NULL, FT_OBJ, CHG_NONE, .sub = &scaling_view_schema));
 #undef S

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Field tables: Job.Statuses. */
+#include "rpc/messages_statuses.h"
+
 #include "rpc/messages_table.h"
 
 #define S struct asked_job
@@ -11,12 +12,9 @@ static SCHEMA(asked_job_schema, "NamespacedID", asked_job_fields);
 #undef S
 
 #define S struct job_statuses_args
-static const struct field job_statuses_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, jobs, "Jobs", NULL, FT_OBJS, CHG_NONE, .sub = &asked_job_schema),
-    F(2, include_children, "IncludeChildren", NULL, FT_BOOL, CHG_NONE),
-};
-SCHEMA(job_statuses_args_schema, "JobStatusesRequest", job_statuses_args_fields);
+MESSAGE(job_statuses_args_schema, "JobStatusesRequest", RPC_COMMON_FIELDS,
+        F(1, jobs, "Jobs", NULL, FT_OBJS, CHG_NONE, .sub = &asked_job_schema),
+        F(2, include_children, "IncludeChildren", NULL, FT_BOOL, CHG_NONE));
 #undef S
 
 #define S struct alloc_deployment_status
@@ -84,18 +82,6 @@ static SCHEMA(job_overview_schema, "JobStatusesJob", job_overview_fields);
 #undef S
 
 #define S struct job_statuses_reply
-static const struct field job_statuses_reply_fields[] = {
-    RPC_META_FIELDS,
-    F(1, jobs, "Jobs", NULL, FT_OBJS, CHG_NONE, .sub = &job_overview_schema),
-};
-SCHEMA(job_statuses_reply_schema, "JobStatusesResponse", job_statuses_reply_fields);
-#undef S
-
-#define S struct event_stream_args
-static const struct field event_stream_args_fields[] = {
-    RPC_COMMON_FIELDS,
-    F(1, topics, "Topics", NULL, FT_VAL, CHG_NONE),
-    F(2, index, "Index", NULL, FT_UINT, CHG_NONE),
-};
-SCHEMA(event_stream_args_schema, "EventStreamRequest", event_stream_args_fields);
+MESSAGE(job_statuses_reply_schema, "JobStatusesResponse", RPC_META_FIELDS,
+        F(1, jobs, "Jobs", NULL, FT_OBJS, CHG_NONE, .sub = &job_overview_schema));
 #undef S

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Field tables: Stubs: what lists show */
+#include "rpc/messages_stub.h"
+
 #include "model/multiregion.h"
 #include "rpc/messages_table.h"
 

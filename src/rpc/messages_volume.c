@@ -2,6 +2,7 @@
 /* Field tables: volumes. */
 #include "rpc/messages_volume.h"
 
+#include "rpc/messages_stub.h"
 #include "rpc/messages_table.h"
 
 #define B CHG_NONE

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "rpc/messages_node.h"
 #include "server/cluster.h"
 #include "server/server_internal.h"
 

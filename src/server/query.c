@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "rpc/gate.h"
+#include "rpc/messages_scaling.h"
 #include "server/await.h"
 #include "server/write.h"
 

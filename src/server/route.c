@@ -5,6 +5,8 @@
 
 #include "base/hash.h"
 #include "rpc/messages_access.h"
+#include "rpc/messages_node.h"
+#include "rpc/messages_object.h"
 #include "rpc/route.h"
 #include "server/access/login.h"
 #include "server/cluster.h"

@@ -10,6 +10,8 @@
 
 #include "http/server.h"
 #include "load.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_node.h"
 #include "server/server.h"
 
 enum { NODES = 1000, PER_JOB = 500, READERS = 4, ROUNDS = 5 };

@@ -5,6 +5,7 @@
 #include "load.h"
 #include "model/json.h"
 #include "model/json_plain.h"
+#include "rpc/messages_stub.h"
 
 enum { ROWS = 1000, ROUNDS = 200 };
 

@@ -7,6 +7,8 @@
 #include <stdio.h>
 
 #include "load.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_node.h"
 
 enum { AT_ONCE = 64 }; /* registrations */
 

@@ -6,6 +6,9 @@
 
 #include "base/hash.h"
 #include "load.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_node.h"
+#include "rpc/messages_service.h"
 
 enum { AT_ONCE = 16 }; /* nodes */
 

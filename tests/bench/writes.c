@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "load.h"
+#include "rpc/messages_job.h"
 
 static struct load load;
 static struct rpc_wire *wire;

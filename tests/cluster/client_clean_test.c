@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "rpc/messages_alloc.h"
 #include "systemd/unit_name.h"
 #include "tests/cluster/client_rig.h"
 

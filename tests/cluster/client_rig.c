@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "rpc/messages_alloc.h"
 #include "tests/cluster/client_rig.h"
 
 #include <errno.h>

@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "client/node/client_internal.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_client.h"
 #include "tests/cluster/client_rig.h"
 
 static void a_batch_task_runs_once_and_its_exit_is_reported(struct client_rig *r)

@@ -2,6 +2,9 @@
 /* Any bytes on the agents' port: selector, session, envelope and arguments of real methods, with a
  * connection that is none. */
 #include "rpc/messages.h"
+#include "rpc/messages_client.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_node.h"
 #include "rpc/wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

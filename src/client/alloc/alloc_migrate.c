@@ -19,6 +19,7 @@
 #include "client/fetch/pack.h"
 #include "model/moving.h"
 #include "rpc/messages.h"
+#include "rpc/messages_node.h"
 
 #define PROGRESS_INTERVAL (3 * NSEC_SEC)
 

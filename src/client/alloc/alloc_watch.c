@@ -7,6 +7,8 @@
 #include "base/retry.h"
 #include "model/moving.h"
 #include "rpc/messages.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_node.h"
 
 /* After this time without a change, the watch checks whether the allocation's node still exists. */
 #define QUERY_MAX_TIME (30 * NSEC_SEC)

@@ -4,6 +4,7 @@
 #pragma once
 #include "client/env/alloc_dir.h"
 #include "rpc/messages.h"
+#include "rpc/messages_client.h"
 
 /* Entries of a directory, sorted by name. */
 int alloc_files_list(const struct alloc_dir *d, struct arena *a, const char *path,

@@ -14,6 +14,7 @@
 #include "client/service/registry.h"
 #include "client/watch/watch.h"
 #include "rpc/messages.h"
+#include "rpc/messages_node.h"
 #include "rpc/route.h"
 #include "systemd/relay_unit.h"
 

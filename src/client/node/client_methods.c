@@ -10,6 +10,8 @@
 #include "client/session/exec_session.h"
 #include "base/signals.h"
 #include "rpc/gate.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_client.h"
 #include "rpc/messages_launch.h"
 #include "rpc/messages_volume.h"
 

@@ -8,6 +8,8 @@
  * latter, and the client's indexes no longer count. */
 #pragma once
 #include "rpc/messages.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_node.h"
 
 /* Returns the alloc_modify_index that the client has, or had before it removed the allocation.
  * Returns 0 for an unknown allocation. */

@@ -2,6 +2,7 @@
 /* Allocations.GarbageCollect and GarbageCollectAll, and ClientAllocations.StopOrphans. */
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
+#include "rpc/messages_alloc.h"
 
 void client_alloc_gc(void *impl, struct rpc_call *call)
 {

@@ -3,6 +3,7 @@
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
 #include "client/node/host_meter.h"
+#include "rpc/messages_client.h"
 
 void client_host_stats(void *impl, struct rpc_call *call)
 {

@@ -12,6 +12,7 @@
 #include "client/node/client_methods.h"
 #include "client/volume/volume_receive.h"
 #include "client/volume/volumes.h"
+#include "rpc/messages_client.h"
 #include "rpc/messages_volume.h"
 #include "rpc/move_token.h"
 

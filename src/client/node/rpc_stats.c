@@ -2,6 +2,7 @@
 /* The RPC method Allocations.Stats, which reads the cgroups on demand. */
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
+#include "rpc/messages_client.h"
 
 static struct val tasks_usage(struct arena *a, struct alloc_runner *ar, const char *only,
                               const struct node_cpu *cpu)

@@ -5,6 +5,7 @@
 #include <uv.h>
 
 #include "rpc/messages.h"
+#include "rpc/messages_client.h"
 
 /* A stream's `write` returns this when it needs no more of the command's output, which is then read
  * and dropped without being encoded. */

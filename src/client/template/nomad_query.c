@@ -7,6 +7,8 @@
 #include "base/name.h"
 #include "model/json.h"
 #include "rpc/messages.h"
+#include "rpc/messages_service.h"
+#include "rpc/messages_variable.h"
 
 typedef int read_cb(struct arena *a, const char *text, struct nomad_query *q);
 typedef int write_cb(const struct nomad_query *q, const void *reply, struct json_writer *w);

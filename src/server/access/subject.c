@@ -4,6 +4,7 @@
 #include "model/moving.h"
 #include "rpc/gate.h"
 #include "rpc/messages.h"
+#include "rpc/messages_variable.h"
 #include "server/access/access.h"
 #include "server/variable_rules.h"
 

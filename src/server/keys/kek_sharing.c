@@ -7,6 +7,7 @@
 
 #include "server/keys/kek_sharing.h"
 #include "raft-io/raft_host.h"
+#include "rpc/messages_keyring.h"
 #include "server/keys/kek_store.h"
 #include "server/keys/rotation.h"
 #include "server/server_internal.h"

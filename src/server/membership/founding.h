@@ -6,6 +6,7 @@
  */
 #pragma once
 #include "rpc/messages.h"
+#include "rpc/messages_cluster.h"
 
 /* An answer older than this says nothing about its server. */
 #define FOUNDING_FRESH (2 * NSEC_SEC)

@@ -4,6 +4,7 @@
 #pragma once
 #include "net/net.h"
 #include "rpc/messages.h"
+#include "rpc/messages_cluster.h"
 #include "rpc/wire.h"
 #include "server/controllers/env.h"
 

@@ -5,6 +5,7 @@
 
 #include "server/methods/alloc_endpoint.h"
 #include "base/hash.h"
+#include "rpc/messages_alloc.h"
 #include "server/server_internal.h"
 #include "server/keys/signing.h"
 #include "server/write.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Builds lists of allocation stubs, for the methods of all objects that have allocations. */
 #pragma once
+#include "rpc/messages_stub.h"
 #include "server/query.h"
 
 /* Which allocations a list shows, and what of them. Zero: all, without resources. */

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "model/deployment.h"
+#include "rpc/messages_deployment.h"
 #include "server/controllers/deployments.h"
 #include "server/server_internal.h"
 #include "server/write.h"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Deployment.*, and lists of what this server has none of: others ask for them by the way. */
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_deployment.h"
+#include "rpc/messages_job.h"
 #include "server/methods/alloc_endpoint.h"
 #include "server/server_internal.h"
 

@@ -2,6 +2,8 @@
 /* Eval.* */
 #include <errno.h>
 
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_eval.h"
 #include "server/methods/alloc_endpoint.h"
 #include "server/methods/eval_delete.h"
 #include "server/server_internal.h"

@@ -2,6 +2,7 @@
 /* Event.Stream. Every server has the events of what it applies. */
 #include <errno.h>
 
+#include "rpc/messages_monitor.h"
 #include "server/access/access.h"
 #include "server/events/event_feed.h"
 #include "server/methods/event_endpoint.h"

@@ -4,6 +4,7 @@
 
 #include "base/budget.h"
 #include "rpc/messages_access.h"
+#include "rpc/messages_object.h"
 #include "server/access/access.h"
 #include "server/await.h"
 #include "server/route.h"

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "model/deployment.h"
+#include "rpc/messages_job.h"
 #include "server/apply/fsm_home.h"
 #include "server/follow.h"
 #include "server/methods/job_endpoint.h"

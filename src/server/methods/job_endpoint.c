@@ -4,6 +4,11 @@
 
 #include "jobspec/jobspec.h"
 #include "model/diff.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_eval.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_plan.h"
+#include "rpc/messages_statuses.h"
 #include "server/apply/fsm_home.h"
 #include "server/follow.h"
 #include "server/methods/alloc_endpoint.h"

@@ -4,6 +4,8 @@
 #include "server/methods/job_regions.h"
 
 #include "model/diff.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_plan.h"
 
 #define PATIENCE (30 * NSEC_SEC)
 #define UNCHANGED "No region was changed"

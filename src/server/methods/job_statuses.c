@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Job.Statuses: what a page of Nomad's web UI shows of its jobs, in one answer. */
 #include "model/deployment.h"
+#include "rpc/messages_statuses.h"
 #include "server/methods/job_endpoint.h"
 #include "server/query.h"
 #include "server/server_internal.h"

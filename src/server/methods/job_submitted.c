@@ -4,6 +4,8 @@
 #include "base/hash.h"
 #include "jobspec/jobspec.h"
 #include "model/multiregion.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_plan.h"
 #include "server/server_internal.h"
 
 /* A launched job has the identity of its parent. A caller may stop and start it, but with any other

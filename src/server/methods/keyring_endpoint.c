@@ -4,6 +4,7 @@
 #include <openssl/crypto.h>
 #include <openssl/x509.h>
 
+#include "rpc/messages_keyring.h"
 #include "server/apply/references.h"
 #include "server/keys/kek_sharing.h"
 #include "server/keys/rotation.h"

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "jobspec/jobspec.h"
+#include "rpc/messages_job.h"
 #include "rpc/messages_launch.h"
 #include "server/controllers/periodic.h"
 #include "server/methods/job_endpoint.h"

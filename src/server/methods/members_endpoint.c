@@ -2,6 +2,7 @@
 /* Status.Members and Server.*: the servers as they know each other. */
 #include <errno.h>
 
+#include "rpc/messages_keyring.h"
 #include "server/cluster.h"
 #include "server/keys/kek_sharing.h"
 #include "server/regions/regions.h"

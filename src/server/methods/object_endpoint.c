@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Builds the table of RPC methods from the rows of model/kinds.def. */
 #include "server/methods/object_endpoint.h"
+#include "rpc/messages_object.h"
 #include "server/endpoints.h"
 
 static const struct object_hooks no_hooks,

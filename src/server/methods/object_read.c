@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "rpc/gate.h"
+#include "rpc/messages_object.h"
 #include "server/access/access.h"
 #include "server/apply/object_rules.h"
 #include "server/methods/object_endpoint.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The write handlers of object_endpoint.h. */
 #include "base/name.h"
+#include "rpc/messages_object.h"
 #include "server/apply/object_rules.h"
 #include "server/apply/references.h"
 #include "server/await.h"

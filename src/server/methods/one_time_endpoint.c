@@ -2,6 +2,7 @@
 /* ACL.*OneTimeToken*: a secret that can be passed on in an address, because it counts once and not
  * for long. */
 #include "rpc/messages_access.h"
+#include "rpc/messages_object.h"
 #include "server/access/access.h"
 #include "server/controllers/garbage.h"
 #include "server/query.h"

@@ -2,6 +2,7 @@
 /* Operator.*: how the cluster schedules and looks after its servers. */
 #include <errno.h>
 
+#include "rpc/messages_operator.h"
 #include "server/query.h"
 #include "server/server_internal.h"
 #include "server/write.h"

@@ -3,6 +3,8 @@
 
 #include "jobspec/jobspec.h"
 #include "model/multiregion.h"
+#include "rpc/messages_node.h"
+#include "rpc/messages_plan.h"
 #include "server/controllers/scheduling.h"
 #include "server/methods/drain_plan.h"
 #include "server/methods/job_endpoint.h"

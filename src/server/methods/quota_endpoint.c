@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "base/base64.h"
+#include "rpc/messages_object.h"
 #include "server/query.h"
 #include "server/server_internal.h"
 

@@ -2,6 +2,7 @@
 /* Operator.*: who shares the log, how healthy they are, and what people change about it. */
 #include <errno.h>
 
+#include "rpc/messages_operator.h"
 #include "server/cluster.h"
 #include "server/membership/peers.h"
 #include "server/server_internal.h"

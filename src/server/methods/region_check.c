@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/methods/region_check.h"
 
+#include "rpc/messages_object.h"
 #include "server/access/access.h"
 #include "server/regions/region_round.h"
 

@@ -8,6 +8,7 @@
 #include "base/pace.h"
 #include "model/deployment.h"
 #include "model/moving.h"
+#include "rpc/messages_node.h"
 #include "sched/availability.h"
 #include "server/methods/report_endpoint.h"
 #include "server/server_internal.h"

@@ -3,6 +3,7 @@
  * management token can read only the policies and roles of its own token. */
 #include "base/name.h"
 #include "rpc/messages_access.h"
+#include "rpc/messages_object.h"
 #include "server/access/access.h"
 #include "server/methods/object_endpoint.h"
 

@@ -2,6 +2,7 @@
 /* Scaling.*: the scaling policies of jobs. They are where the jobs are; an autoscaler reads them
  * here by IDs that follow from what each is for. */
 #include "rpc/gate.h"
+#include "rpc/messages_scaling.h"
 #include "server/methods/job_view.h"
 #include "server/query.h"
 #include "server/server_internal.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Search.* */
+#include "rpc/messages_search.h"
 #include "server/methods/search.h"
 
 static const struct rpc_method methods[] = {

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "rpc/messages_search.h"
 #include "server/methods/search.h"
 
 enum { FUZZY_MAX = 100, TEXT_MIN = 2, SCOPE_MAX = 4 };

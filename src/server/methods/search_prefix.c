@@ -2,6 +2,7 @@
 /* Search.PrefixSearch: what begins with these letters. */
 #include <errno.h>
 
+#include "rpc/messages_search.h"
 #include "server/methods/search.h"
 
 enum search_by { BY_UUID, BY_JOB, BY_NAME, BY_NOTHING };

@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include "raft-io/snapshot.h"
+#include "rpc/messages_keyring.h"
+#include "rpc/messages_operator.h"
 #include "server/apply/restore.h"
 #include "server/regions/regions.h"
 #include "server/server_internal.h"

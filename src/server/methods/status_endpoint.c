@@ -2,6 +2,7 @@
 /* Status.*, and the sections of agent-info a server knows. */
 #include <errno.h>
 
+#include "rpc/messages_node.h"
 #include "server/cluster.h"
 #include "server/controllers/scheduling.h"
 #include "server/regions/regions.h"

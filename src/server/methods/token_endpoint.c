@@ -5,6 +5,7 @@
 
 #include "rpc/gate.h"
 #include "rpc/messages_access.h"
+#include "rpc/messages_object.h"
 #include "server/access/access.h"
 #include "server/access/grant.h"
 #include "server/methods/object_endpoint.h"

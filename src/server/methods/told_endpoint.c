@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What clients of Nomad tell that is not kept here: they would fail tasks, or say it again and
  * again, if nobody took it. */
+#include "rpc/messages_node.h"
 #include "server/server_internal.h"
 
 static void take(struct rpc_call *call)

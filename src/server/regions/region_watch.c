@@ -2,6 +2,8 @@
 #include "server/regions/region_watch.h"
 
 #include "base/hash.h"
+#include "rpc/messages_deployment.h"
+#include "rpc/messages_job.h"
 #include "server/controllers/deployments.h"
 #include "server/regions/region_round.h"
 #include "server/write.h"

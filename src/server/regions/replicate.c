@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "rpc/messages_object.h"
 #include "server/apply/object_rules.h"
 #include "server/apply/references.h"
 #include "server/access/login_secrets.h"

@@ -2,6 +2,7 @@
 /* Client agents. What becomes of an allocation, and when, is in its id: a host needs no memory, so
  * it can call a server that was restored from any point of the log. */
 #include "base/hash.h"
+#include "rpc/messages_node.h"
 #include "tests/sim/server/world.h"
 
 enum { TICK_MS = 400 };

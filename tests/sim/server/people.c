@@ -2,6 +2,13 @@
 /* What users and operators do, by chance. */
 #include <stdio.h>
 
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_node.h"
+#include "rpc/messages_object.h"
+#include "rpc/messages_operator.h"
+#include "rpc/messages_plan.h"
+#include "rpc/messages_service.h"
 #include "server/write.h"
 #include "tests/sim/server/world.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Namespaces share a quota that comes, changes and goes. It is never exceeded: nothing lets what is
  * used of it grow beyond a limit, and what the state says is used is the sum of what lives. */
+#include "rpc/messages_object.h"
 #include "tests/sim/server/world.h"
 
 #define QUOTA "few"

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Deployments: people who update step by step, promote, pause and give up, and what must hold. */
 #include "model/deployment.h"
+#include "rpc/messages_deployment.h"
+#include "rpc/messages_job.h"
 #include "tests/sim/server/world.h"
 
 static const void *any_of(struct world *w, struct state_iter it)

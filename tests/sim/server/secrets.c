@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* People who keep variables, lock them and rotate keys; and what has to be true of those. */
 #include "rpc/messages_access.h"
+#include "rpc/messages_keyring.h"
+#include "rpc/messages_object.h"
+#include "rpc/messages_variable.h"
 #include "server/keys/keyring.h"
 #include "tests/sim/server/world.h"
 

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The events of updates.h. */
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_deployment.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_node.h"
 #include "server/leader.h"
 #include "tests/sim/server/updates.h"
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The nodes and the job of updates.h. */
+#include "rpc/messages_job.h"
+#include "rpc/messages_node.h"
 #include "server/controllers/deployments.h"
 #include "server/leader.h"
 #include "tests/sim/server/updates.h"

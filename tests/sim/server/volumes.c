@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Volumes that hosts make, and a job that wants them for itself: made, claimed, lost with their
  * host and deleted by chance. claims.c has what must hold. */
+#include "rpc/messages_job.h"
 #include "rpc/messages_volume.h"
 #include "server/endpoints.h"
 #include "tests/sim/server/world.h"

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "rpc/messages_node.h"
 #include "server/access/access.h"
 #include "server/endpoints.h"
 #include "server/keys/keyring.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Periodic jobs through years, with leaders that change around each launch and clocks that jump:
  * the launches are those that docs/batch.md promises. The C library says when they are due. */
+#include "rpc/messages_job.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <time.h>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The jobs. Each has the task "main", whose process reads the files that process.c lists. */
 #include "jobspec/jobspec.h"
+#include "rpc/messages_job.h"
 #include "tests/sim/tasks/tasks.h"
 
 enum { DB, BLOCK, WEB, RING, LEFT, RIGHT };

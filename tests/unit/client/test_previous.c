@@ -4,6 +4,8 @@
 #include "client/alloc/alloc_runner.h"
 #include "model/moving.h"
 #include "rpc/messages.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_node.h"
 #include "tests/sim/host/box.h"
 #include "tests/support/server/venv.h"
 #include "tests/unit/cmocka_all.h"

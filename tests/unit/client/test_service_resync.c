@@ -3,6 +3,7 @@
  * replaces the servers of registry.c, and time is simulated. */
 #include "client/service/registry.h"
 #include "rpc/messages.h"
+#include "rpc/messages_service.h"
 #include "tests/sim/host/box.h"
 #include "tests/support/server/venv.h"
 #include "tests/unit/cmocka_all.h"

@@ -6,6 +6,8 @@
 #include "client/template/source.h"
 #include "model/json.h"
 #include "rpc/messages.h"
+#include "rpc/messages_service.h"
+#include "rpc/messages_variable.h"
 #include "tests/unit/cmocka_all.h"
 
 static int read_query(struct arena *a, const char *const *w, struct nomad_query *q, struct err *err)

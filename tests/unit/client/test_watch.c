@@ -2,6 +2,7 @@
 /* One question however many want the answer, and news only when there are some. */
 #include "client/watch/watch.h"
 #include "rpc/messages.h"
+#include "rpc/messages_job.h"
 #include "tests/unit/cmocka_all.h"
 
 static const struct rpc_method methods[] = {

@@ -1,5 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Endpoints against a table of fake methods: what arrives as arguments, what is shown. */
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_client.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_monitor.h"
+#include "rpc/messages_node.h"
+#include "rpc/messages_object.h"
+#include "rpc/messages_operator.h"
+#include "rpc/messages_plan.h"
+#include "rpc/messages_statuses.h"
+#include "rpc/messages_stub.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <stdio.h>

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Real sockets on loopback: the main thread is the loop, a second one the client. */
+#include "rpc/messages_client.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_operator.h"
+#include "rpc/messages_stub.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <arpa/inet.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A WebSocket between a client thread that speaks bytes and a streaming method on the loop. */
+#include "rpc/messages_client.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <arpa/inet.h>

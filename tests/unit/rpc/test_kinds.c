@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Methods, messages and objects against Nomad's. */
+#include "rpc/messages_cluster.h"
+#include "rpc/messages_operator.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <stdio.h>

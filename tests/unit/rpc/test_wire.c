@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Two agents in one process that call each other over loopback. The captured bytes are of a client
  * and a server of Nomad 1.0.18. */
+#include "rpc/messages_client.h"
+#include "rpc/messages_node.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

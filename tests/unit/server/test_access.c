@@ -2,6 +2,8 @@
 /* Who may call what: every method of the table, asked by callers of each kind. access.txt holds
  * what comes out, for people to read and for this test to compare. */
 #include "jwt/jwt.h"
+#include "rpc/messages_keyring.h"
+#include "rpc/messages_node.h"
 #include "server/access/access.h"
 #include "tests/unit/cmocka_all.h"
 

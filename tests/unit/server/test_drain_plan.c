@@ -2,6 +2,7 @@
 /* Node.PlanDrain, the dry run of a drain. Node 1 is the one to be drained. Each node has room for
  * two allocations. */
 #include "rpc/messages_drain.h"
+#include "rpc/messages_node.h"
 #include "server/controllers/scheduling.h"
 #include "server/endpoints.h"
 #include "state/image.h"

@@ -3,6 +3,7 @@
 
 #include "model/json.h"
 #include "rpc/messages.h"
+#include "rpc/messages_job.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/model/filled.h"
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Namespaces and node pools through the method table. */
 #include "model/multiregion.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_object.h"
+#include "rpc/messages_search.h"
 #include "server/apply/fsm_home.h"
 #include "server/endpoints.h"
 #include "tests/unit/server/served.h"

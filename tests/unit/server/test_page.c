@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Lists with a filter, page by page, in either order. */
+#include "rpc/messages_object.h"
+#include "rpc/messages_stub.h"
 #include "server/endpoints.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"

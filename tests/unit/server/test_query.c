@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reads that wait, and writes the log refuses, through the method table. */
 #include "rpc/gate.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_eval.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_node.h"
+#include "rpc/messages_operator.h"
+#include "rpc/messages_scaling.h"
+#include "rpc/messages_stub.h"
 #include "server/apply/restore.h"
 #include "server/endpoints.h"
 #include "server/leader.h"

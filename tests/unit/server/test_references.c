@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Deletion and garbage collection respect what refers to an object. */
 #include "rpc/messages_access.h"
+#include "rpc/messages_keyring.h"
+#include "rpc/messages_object.h"
+#include "rpc/messages_statuses.h"
 #include "server/controllers/garbage.h"
 #include "server/endpoints.h"
 #include "tests/unit/server/served.h"

@@ -2,6 +2,8 @@
 /* What one region asks of another before it deletes or replaces something. Both regions share one
  * method table, and a router hands each call to the server of its region. */
 #include "model/multiregion.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_object.h"
 #include "rpc/route.h"
 #include "server/endpoints.h"
 #include "server/methods/region_check.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What client agents report, on its way into the log. */
+#include "rpc/messages_node.h"
 #include "server/endpoints.h"
 #include "server/methods/report_endpoint.h"
 #include "server/server_internal.h"

@@ -3,6 +3,10 @@
 #include <stdio.h>
 
 #include "rpc/messages_access.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_client.h"
+#include "rpc/messages_node.h"
+#include "rpc/messages_object.h"
 #include "rpc/table.h"
 #include "server/endpoints.h"
 #include "server/leader.h"

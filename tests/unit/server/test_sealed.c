@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What is secret of auth methods: sealed in the log and in the state, and never lost. */
+#include "rpc/messages_object.h"
 #include "server/endpoints.h"
 #include "tests/unit/cmocka_all.h"
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Instances of services: as long as their allocation and its node, and how they are asked for. */
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_service.h"
 #include "server/endpoints.h"
 #include "server/methods/job_endpoint.h"
 #include "server/query.h"

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Properties that hold for every row of the method table, so that a new method is covered without a
  * new test: its declaration, its capabilities, the fields that callers cannot set, and secrets. */
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_job.h"
+#include "rpc/messages_node.h"
 #include "server/access/access.h"
 #include "tests/unit/cmocka_all.h"
 

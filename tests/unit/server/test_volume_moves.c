@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "model/moving.h"
+#include "rpc/messages_node.h"
 #include "server/controllers/drain.h"
 #include "server/controllers/drain_volumes.h"
 #include "server/endpoints.h"

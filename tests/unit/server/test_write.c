@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "rpc/messages_job.h"
+#include "rpc/messages_node.h"
 #include "rpc/messages_volume.h"
 #include "server/endpoints.h"
 #include "server/methods/job_endpoint.h"
