@@ -5,6 +5,7 @@
 #include <uv.h>
 
 #include "base/metric.h"
+#include "client/settings.h"
 #include "consul/consul.h"
 #include "drivers/driver.h"
 #include "helper/message.h"
@@ -32,22 +33,6 @@ struct metric_labels_config {
     struct strs keys; /* of it; none: all. Borrowed */
 };
 
-/* Of `template` blocks. Zero: as usual, and nothing is denied. */
-struct template_config {
-    struct strs denied; /* functions. Borrowed */
-    bool any_file;      /* they may read files of the host */
-    nsec_t wait_min, wait_max, bounds_min, bounds_max;
-    bool agents_consul_token; /* is that of tasks without one of their own */
-    int64_t max_consul_watches;
-};
-
-/* The Unix users of isolated tasks whose job names no user. */
-struct task_users_config {
-    bool per_namespace;
-    bool allow_shared_user; /* Jobs may still name USER_OF_TASKS. */
-    int64_t min_id, max_id; /* The range from which new users get their IDs. */
-};
-
 /* When ended allocations make room. */
 struct gc_limits {
     nsec_t interval;
@@ -58,48 +43,31 @@ struct gc_limits {
 /* Nomad's: 1 minute, 50, 80, 70, 2. */
 extern const struct gc_limits gc_limits_default;
 
-/* Copied by client_create(). NULL or 0: the default in brackets. */
+/* The client's settings, and the values that the agent derives for it. Everything that this struct
+ * points to must outlive the client. NULL or 0 selects the default in brackets. */
 struct client_config {
+    const struct client_settings *settings;
     const char *data_dir;
     const char *state_dir;           /* holds allocs, client-id, secret-id [<data_dir>/client] */
     const char *alloc_dir;           /* [<data_dir>/alloc] */
     const char *region, *datacenter; /* [global, dc1] */
     const char *node_name;           /* [host name] */
-    const char *node_class, *node_pool, *http_addr;
+    const char *node_pool, *http_addr;
     const char *intro_token;       /* what introduces the node to servers of Nomad that want that */
     const char *version, *release; /* agent/version.h */
-    const char *network_interface; /* [that of the default route] */
-    const char *preferred_address_family; /* "ipv4" or "ipv6" [ipv4] */
-    int64_t network_speed, cpu_total_compute, memory_total_mb, disk_total_mb; /* [found out] */
-    int64_t disk_free_mb;                       /* what allocations may take of it [all] */
-    bool default_ineligible;                    /* until somebody says otherwise */
-    int64_t max_allocs;                         /* at a time [any number] */
-    int64_t min_dynamic_port, max_dynamic_port; /* [20000, 32000] */
-    const char *reservable_cores; /* "0-3,8": all that tasks may use; else reserved_cores counts */
-    const char *reserved_cores;
     struct reserved_resources *reserved;
-    struct smap meta, options;
-    struct smap chroot_env; /* of driver_host, which borrows it */
-    struct omap host_networks;
-    struct omap volumes;             /* configured here: volume_config (client/volume_config.h) */
+    struct omap volumes;             /* The client keeps settings->host_volume here, as reloaded. */
     const char *volumes_dir;         /* of volumes that are made here [none are] */
     const char *volume_plugin_dir;   /* programs that make some */
-    const char *thin_pool;           /* "vg/pool", in which LVM makes some [none] */
-    nsec_t orphan_timeout;           /* 0: orphans run until a restore or an operator decides */
-    bool gc_volumes;                 /* the servers forget them with the node */
     struct artifact_limits artifact; /* no defaults here, nor in: */
     struct consul_config consul;     /* address NULL or "": this machine has none */
     const char *consul_auth_method;  /* of Consul's, where tasks log in */
     struct objs vaults;              /* vault_config (vault/vault.h) */
-    const char *names_domain, *names_address; /* of services, for DNS; NULL or "": none */
     struct gc_limits gc;
     struct metric_labels_config metric_labels;
-    struct template_config templates;
-    struct task_users_config users;
-    const char *launcher;        /* absolute path of nomad-launcher */
-    const char *renderer;        /* ... of nomad-render, which templates need */
-    struct helper_bridge bridge; /* of allocations with a network of their own [no such ones] */
-    const char *cni_config_dir, *cni_path; /* CNI networks of this machine [none] */
+    const char *launcher;          /* absolute path of nomad-launcher */
+    const char *renderer;          /* ... of nomad-render, which templates need */
+    struct helper_bridge bridge;   /* of allocations with a network of their own [no such ones] */
     const char *common_plugin_dir; /* programs of the operator's [<data_dir>/common_plugins] */
     const char *helper;            /* absolute path of nomad-helper, likewise: */
     const char *dns_responder;     /* The absolute path of nomad-dns, or NULL. */
@@ -116,15 +84,10 @@ struct client_config {
      * `task` is the same for all connections of one task. */
     void (*serve)(void *ctx, int fd, uint32_t task);
     void *serve_ctx;
-    nsec_t max_kill_timeout; /* 0: none */
-    nsec_t max_stop_time;    /* 0: none */
-    bool disable_remote_exec;
     struct {
         int64_t http, rpc, serf;
-    } agent_ports;                   /* on which this agent listens; 0: it does not */
-    const char *override_host_ports; /* "53,8000-8100": mapped even if the host listens on them */
-    bool unrestricted_checks;        /* health checks may reach whatever the agent can reach */
-    bool dev; /* clear left-overs at start, stop all and remove directories at the end */
+    } agent_ports; /* on which this agent listens; 0: it does not */
+    bool dev;      /* clear left-overs at start, stop all and remove directories at the end */
 };
 
 /* Reads or makes the node's identity and fingerprints the host; nothing runs yet. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rpc/messages_alloc.h"
+#include "rpc/messages_node.h"
 #include "tests/cluster/client_rig.h"
 
 #include <errno.h>
@@ -320,7 +321,9 @@ void rig_open(struct client_rig *r, int argc, char **argv)
     log_set_level(getenv("DEBUG") ? LOGL_DEBUG : LOGL_ERROR);
     uv_loop_init(&r->loop);
     uv_timer_init(&r->loop, &r->deadline);
+    static const struct client_settings settings;
     r->config = (struct client_config){
+        .settings = &settings,
         .data_dir = argv[3],
         .launcher = argv[1],
         .relay = argv[2],

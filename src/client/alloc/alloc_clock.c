@@ -101,7 +101,7 @@ void alloc_runner_end_without_delay(struct alloc_runner *ar, const char *why)
 /* A job chooses how long its shutdown_delay and its poststop tasks last. */
 static nsec_t check_stop_time(struct alloc_runner *ar)
 {
-    const nsec_t limit = ar->ctx.env->config.max_stop_time;
+    const nsec_t limit = ar->ctx.env->config.settings->max_stop_time;
     if (limit <= 0)
         return INT64_MAX;
     if (!ar->stopping_since)

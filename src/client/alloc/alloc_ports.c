@@ -157,7 +157,7 @@ static int find_holder(struct alloc_runner *ar, struct err *err, struct alloc_ru
 static void begin_waiting(struct alloc_runner *ar, struct port_wait *w)
 {
     char text[96];
-    w->deadline = now_wall() + ar->ctx.env->config.max_kill_timeout;
+    w->deadline = now_wall() + ar->ctx.env->config.settings->max_kill_timeout;
     snprintf(text, sizeof(text), "Waiting for another allocation to release port %lld",
              (long long)w->port);
     for (size_t i = 0; i < ar->ctx.n_tasks; i++)
@@ -173,7 +173,7 @@ static void enforce_deadline(struct alloc_runner *ar, struct port_wait *w,
 {
     const nsec_t now = now_wall();
     if (streq(ar->ctx.alloc->ns, holder->ctx.alloc->ns) || holder->ports_revoked ||
-        !may_map_ports(holder) || !ar->ctx.env->config.max_kill_timeout)
+        !may_map_ports(holder) || !ar->ctx.env->config.settings->max_kill_timeout)
         return;
     if (now < w->deadline || !alloc_runner_is_stopping(holder)) {
         alloc_runner_wake_at(ar, &w->timer, MAX(w->deadline, now + NSEC_SEC));

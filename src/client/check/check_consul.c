@@ -33,7 +33,7 @@ bool check_consul_may_run(const struct check *c)
     if (streq(c->check->type, "http") && strcasecmp(protocol, "http") != 0 &&
         strcasecmp(protocol, "https") != 0)
         return false; /* A reference could put a whole URL there. */
-    if (h->env->config.unrestricted_checks)
+    if (h->env->config.settings->unrestricted_checks)
         return true;
     if (!check_reach_allows_text(to->reach, to->address, to->port))
         return false;

@@ -40,8 +40,9 @@ static bool has_routes(const struct task_group *g, const struct task *task)
 static bool cni_maps_ports(const struct client_config *cf, const char *name)
 {
     cleanup_json json_t *list = NULL;
-    return !isempty(cf->cni_config_dir) &&
-           cni_dir_find(cf->cni_config_dir, name, &list, NULL) == 0 && cni_list_maps_ports(list);
+    return !isempty(cf->settings->cni_config_dir) &&
+           cni_dir_find(cf->settings->cni_config_dir, name, &list, NULL) == 0 &&
+           cni_list_maps_ports(list);
 }
 
 /* A port that is allocated but not mapped leads to whatever listens on the host. */
@@ -84,7 +85,7 @@ const struct check_reach *check_reach_of(struct arena *a, const struct alloc_con
 {
     static const struct check_reach any = {.scope = CHECK_SCOPE_ANY};
     const char *mode = network_mode_of(h->group);
-    if (h->env->config.unrestricted_checks || shares_host_network(h->group, task))
+    if (h->env->config.settings->unrestricted_checks || shares_host_network(h->group, task))
         return &any;
     struct check_reach *r = arena_new_of(a, struct check_reach);
     if (!r)

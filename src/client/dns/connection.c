@@ -171,7 +171,7 @@ struct dns_manager *dns_manager_free(struct dns_manager *n)
 void dns_manager_configure(struct dns_manager *n, const struct objs *endpoints)
 {
     const struct dns_control m = {.verb = DNS_CONFIGURE,
-                                  .domain = n->options.env->config.names_domain,
+                                  .domain = n->options.env->config.settings->names_domain,
                                   .endpoints = *endpoints};
     buf_reset(&n->configuration);
     dns_control_encode(&m, &n->configuration);

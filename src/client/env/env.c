@@ -3,6 +3,6 @@
 
 const char *env_option(const struct client_env *env, const char *name, const char *old_name)
 {
-    const char *value = smap_get(&env->config.options, name);
-    return isempty(value) ? smap_get(&env->config.options, old_name) : value;
+    const char *value = smap_get(&env->config.settings->options, name);
+    return isempty(value) ? smap_get(&env->config.settings->options, old_name) : value;
 }

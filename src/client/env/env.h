@@ -34,7 +34,7 @@ typedef void (*client_call_cb)(struct client *c, struct rpc_call *call, void *us
 #define CLIENT_RESYNC_MS 30000
 
 /* RPC calls to the servers. client/node implements them (see client/node/client_internal.h). */
-struct client_calls {
+struct client_call_ops {
     /* Creates a call, whose arguments the caller fills in before sending it. */
     struct rpc_call *(*create)(struct client *c, const char *method);
     /* Sends a call. `cb` runs later, never before this returns, and the call is freed after it.
@@ -78,7 +78,7 @@ struct client_env {
     /* The DNS server for tasks on the bridge. If it is empty, they use the host's servers. */
     char name_server[INET_ADDRSTRLEN];
     const struct env_ops *ops;
-    const struct client_calls *calls;
+    const struct client_call_ops *calls;
     struct client *client; /* The first argument of the functions in `calls`. */
     const struct hook *const *task_hooks, *const *alloc_hooks; /* See client/task/hooks.h. */
 };

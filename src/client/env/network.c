@@ -143,7 +143,7 @@ static bool is_listed(const char *ranges, int64_t port)
 /* As in Nomad, ports are mapped on all addresses unless client.host_network is configured. */
 const char *network_mapped_address(const struct client_config *cf, const struct port_mapping *m)
 {
-    return cf->host_networks.n ? m->host_ip : NULL;
+    return cf->settings->host_network.n ? m->host_ip : NULL;
 }
 
 int network_claimed_ports(const struct client_config *cf, struct arena *a,
@@ -166,7 +166,7 @@ bool network_port_is_reserved(const struct client_env *env, const struct port_ma
 {
     const struct node *n = env->node;
     const char *address = network_mapped_address(&env->config, m);
-    if (is_listed(env->config.override_host_ports, m->value))
+    if (is_listed(env->config.settings->override_host_ports, m->value))
         return false;
     if (n->reserved && n->reserved->networks &&
         is_listed(n->reserved->networks->host_ports, m->value))
@@ -197,7 +197,7 @@ struct helper_network *network_for_helper(const struct client_config *cf, struct
             return NULL;
         *p = (struct helper_port){arena_strdup(a, network_mapped_address(cf, m)), m->value,
                                   m->to > 0 ? m->to : m->value,
-                                  is_listed(cf->override_host_ports, m->value)};
+                                  is_listed(cf->settings->override_host_ports, m->value)};
     }
     return w;
 }
@@ -243,8 +243,8 @@ static struct helper_plugins *build_cni_settings(const struct client_config *cf,
                                                  const struct network_resource *w)
 {
     const struct helper_plugins p = {.name = arena_strdup(a, w->mode + strlen("cni/")),
-                                     .config_dir = arena_strdup(a, cf->cni_config_dir),
-                                     .path = arena_strdup(a, cf->cni_path),
+                                     .config_dir = arena_strdup(a, cf->settings->cni_config_dir),
+                                     .path = arena_strdup(a, cf->settings->cni_path),
                                      .args = cni_args(a, alloc, w->cni)};
     return p.name && p.args ? arena_memdup(a, &p, sizeof(p)) : NULL;
 }

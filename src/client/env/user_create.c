@@ -81,7 +81,8 @@ static int start_sysusers(struct client_env *env, struct user_creation *c, struc
 {
     static const struct oneshot_ops ops = {
         .describe = describe_unit, .output = ignore_output, .done = on_exited};
-    const uid_t min = (uid_t)env->config.users.min_id, max = (uid_t)env->config.users.max_id;
+    const uid_t min = (uid_t)env->config.settings->users.dynamic_user_min,
+                max = (uid_t)env->config.settings->users.dynamic_user_max;
     char range[48], line[128], label[64];
     cleanup_buf struct buf request = {0};
     snprintf(range, sizeof(range), "r - %u-%u", min, max);

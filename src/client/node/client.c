@@ -8,7 +8,28 @@
 #include "base/log.h"
 #include "client/env/artifact_cache.h"
 #include "client/env/slot.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_calls.h"
+#include "client/node/client_consul.h"
+#include "client/node/client_cores.h"
+#include "client/node/client_dns.h"
+#include "client/node/client_drivers.h"
+#include "client/node/client_gc.h"
+#include "client/node/client_gone.h"
+#include "client/node/client_identity.h"
+#include "client/node/client_leave.h"
+#include "client/node/client_meta.h"
+#include "client/node/client_networks.h"
+#include "client/node/client_orphans.h"
+#include "client/node/client_peers.h"
+#include "client/node/client_plugins.h"
+#include "client/node/client_poll.h"
+#include "client/node/client_restore.h"
+#include "client/node/client_route.h"
+#include "client/node/client_servers.h"
+#include "client/node/client_shares.h"
+#include "client/node/client_silence.h"
+#include "client/node/client_update.h"
+#include "client/node/client_volumes.h"
 #include "client/template/keys.h"
 #include "client/template/restart_slot.h"
 #include "client/node/client_node.h"
@@ -16,6 +37,8 @@
 #include "client/volume/volume_receive.h"
 #include "client/volume/volumes.h"
 #include "client/volume/volume_manager.h"
+#include "client/watch/watch.h"
+#include "systemd/relay_unit.h"
 
 const struct artifact_limits artifact_limits_default = {
     .http_read_timeout = 30 * NSEC_MIN,
@@ -27,6 +50,37 @@ const struct artifact_limits artifact_limits_default = {
     .cache_size = INT64_C(10000000000),
 };
 
+struct client_lifecycle {
+    bool relay_starting, relay_requested, relay_stopping;
+    void (*stopped_cb)(void *user);
+    void *stopped_user;
+};
+
+static const struct {
+    bool (*create)(struct client *c);
+    void (*free)(struct client *c); /* NULL if the component has nothing outside the arena. */
+} components[] = {
+    {client_calls_new},
+    {client_cores_new},
+    {client_dns_new},
+    {client_drivers_new, client_drivers_free},
+    {client_gc_new},
+    {client_gone_new, client_gone_free},
+    {client_leave_new},
+    {client_meta_new, client_meta_free},
+    {client_networks_new, client_networks_free},
+    {client_node_new, client_node_free},
+    {client_orphans_new},
+    {client_poll_new, client_poll_free},
+    {client_restore_new},
+    {client_route_new, client_route_free},
+    {client_servers_new},
+    {client_shares_new},
+    {client_silence_new},
+    {client_update_new},
+    {client_volumes_new, client_volumes_free},
+};
+
 /* ---- the deferred pass ---- */
 
 static void on_relay_stopped(void *user, int r unused_arg, const struct err *err unused_arg)
@@ -36,7 +90,7 @@ static void on_relay_stopped(void *user, int r unused_arg, const struct err *err
     snprintf(fifo, sizeof(fifo), "%s/fifo", c->env.config.run_dir);
     (void)rmdir(fifo);
     (void)rmdir(c->env.config.run_dir);
-    c->relay_stopping = false;
+    c->lifecycle->relay_stopping = false;
     client_schedule(c, NULL);
 }
 
@@ -46,28 +100,29 @@ static bool stop_relay(struct client *c)
 {
     char fifo[4100];
     snprintf(fifo, sizeof(fifo), "%s/fifo", c->env.config.run_dir);
-    if (!c->env.config.dev || !c->relay_requested)
+    if (!c->env.config.dev || !c->lifecycle->relay_requested)
         return false;
-    c->relay_requested = false;
+    c->lifecycle->relay_requested = false;
     if (access("/run/systemd/transient/" RELAY_SOCKET_UNIT, F_OK) < 0 ||
         relay_is_writing(fifo, NULL, NULL))
         return false;
-    c->relay_stopping = units_stop(c->env.units, RELAY_SOCKET_UNIT, on_relay_stopped, c) == 0;
-    return c->relay_stopping;
+    c->lifecycle->relay_stopping =
+        units_stop(c->env.units, RELAY_SOCKET_UNIT, on_relay_stopped, c) == 0;
+    return c->lifecycle->relay_stopping;
 }
 
 static void check_stopped(struct client *c)
 {
-    if (!c->env.stopping || !c->stopped_cb ||
+    if (!c->env.stopping || !c->lifecycle->stopped_cb ||
         (c->env.config.dev &&
          (!list_empty(&c->allocs.all) || volume_manager_clear(c->env.volumes) ||
           !list_empty(&c->env.works))) ||
-        client_dns_stop(c, c->registered && c->heartbeat_failures == 0) || client_end_networks(c) ||
-        c->relay_stopping || stop_relay(c))
+        client_dns_stop(c, client_has_servers(c)) || client_end_networks(c) ||
+        c->lifecycle->relay_stopping || stop_relay(c))
         return;
-    void (*cb)(void *user) = c->stopped_cb;
-    c->stopped_cb = NULL;
-    cb(c->stopped_user);
+    void (*cb)(void *user) = c->lifecycle->stopped_cb;
+    c->lifecycle->stopped_cb = NULL;
+    cb(c->lifecycle->stopped_user);
 }
 
 static void on_passed(struct allocs *all)
@@ -86,18 +141,6 @@ size_t client_n_allocs(const struct client *c)
     return c->allocs.by_id.n;
 }
 
-nsec_t client_heartbeat(const struct client *c, nsec_t *ret_last)
-{
-    *ret_last = c->last_heartbeat;
-    return c->heartbeat_ttl;
-}
-
-const char *client_trouble(const struct client *c, nsec_t *ret_heard)
-{
-    *ret_heard = c->last_contact;
-    return c->last_error[0] ? c->last_error : NULL;
-}
-
 const struct node *client_node(const struct client *c)
 {
     return c->env.node;
@@ -108,7 +151,7 @@ const struct node *client_node(const struct client *c)
 static void on_relay(void *user, int r, const struct err *err)
 {
     struct client *c = user;
-    c->relay_starting = false;
+    c->lifecycle->relay_starting = false;
     if (r < 0 && r != -ECONNRESET)
         log_error("client", "no log relay, so no task can start: %s", err->text);
 }
@@ -119,9 +162,9 @@ void client_start_relay(struct client *c)
     char fifo[4100];
     snprintf(fifo, sizeof(fifo), "%s/fifo", c->env.config.run_dir);
     struct relay_config relay = {.dir = fifo, .binary = c->env.config.relay};
-    if (!c->relay_starting && !c->env.stopping)
-        c->relay_starting = relay_ensure(c->env.units, &relay, on_relay, c, &err) == 0;
-    c->relay_requested |= c->relay_starting;
+    if (!c->lifecycle->relay_starting && !c->env.stopping)
+        c->lifecycle->relay_starting = relay_ensure(c->env.units, &relay, on_relay, c, &err) == 0;
+    c->lifecycle->relay_requested |= c->lifecycle->relay_starting;
 }
 
 static void on_relist(void *user)
@@ -130,11 +173,11 @@ static void on_relist(void *user)
     struct err err = {0};
     client_start_relay(c);
     client_start_helper(c);
-    if (!c->started)
+    if (!c->facts.started)
         return;
-    if (!c->restored && client_restore(c, &err) < 0)
+    if (!c->facts.restored && client_restore(c, &err) < 0)
         log_error("client", "%s", err.text);
-    if (!c->restored) /* restoring looks at them all */
+    if (!c->facts.restored) /* restoring looks at them all */
         return;
     client_recheck_limits(c);
     list_for_each (it, &c->allocs.all) {
@@ -158,80 +201,13 @@ static void on_warn(void *user unused_arg, const char *text)
 
 /* ---- life ---- */
 
-static int copy_objects(struct arena *a, const struct schema *s, struct omap *map)
-{
-    const struct omap from = *map;
-    int r = 0;
-    *map = (struct omap){0};
-    for (size_t i = 0; r == 0 && i < from.n; i++) {
-        void *copy = model_copy(s, a, from.items[i].value);
-        const char *key = arena_strdup(a, from.items[i].key);
-        r = copy && key ? omap_set(a, map, key, copy) : -ENOMEM;
-    }
-    return r;
-}
-
-static int copy_smap(struct arena *a, struct smap *to, const struct smap *from)
-{
-    int r = 0;
-    for (size_t i = 0; r == 0 && i < from->n; i++)
-        r = smap_set(a, to, arena_strdup(a, from->items[i].key),
-                     arena_strdup(a, nonull(from->items[i].value)));
-    return r;
-}
-
-static int copy_config(struct client *c, const struct client_config *from, struct err *err)
+static int apply_config_defaults(struct client *c, const struct client_config *from,
+                                 struct err *err)
 {
     struct client_config *to = &c->env.config;
     *to = *from;
     if (isempty(from->data_dir))
         return err_set(err, -EINVAL, "data_dir is not set");
-    const char **texts[] = {&to->data_dir,
-                            &to->state_dir,
-                            &to->alloc_dir,
-                            &to->region,
-                            &to->datacenter,
-                            &to->node_name,
-                            &to->node_class,
-                            &to->node_pool,
-                            &to->http_addr,
-                            &to->intro_token,
-                            &to->version,
-                            &to->network_interface,
-                            &to->launcher,
-                            &to->renderer,
-                            &to->relay,
-                            &to->helper,
-                            &to->dns_responder,
-                            &to->bridge.name,
-                            &to->bridge.subnet,
-                            &to->bridge.subnet6,
-                            &to->bridge.source_ports,
-                            &to->cni_config_dir,
-                            &to->cni_path,
-                            &to->volumes_dir,
-                            &to->volume_plugin_dir,
-                            &to->thin_pool,
-                            &to->common_plugin_dir,
-                            &to->self,
-                            &to->run_dir,
-                            &to->reservable_cores,
-                            &to->reserved_cores,
-                            &to->override_host_ports,
-                            &to->preferred_address_family,
-                            &to->consul.address,
-                            &to->consul.token,
-                            &to->consul.ns,
-                            &to->consul.auth,
-                            &to->consul.ca_file,
-                            &to->consul.cert_file,
-                            &to->consul.key_file,
-                            &to->consul_auth_method,
-                            &to->names_domain,
-                            &to->names_address,
-                            &to->artifact.variables};
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
-        *texts[i] = arena_strdup(c->arena, *texts[i]);
     to->host.launcher = to->launcher;
     if (isempty(to->alloc_dir))
         to->alloc_dir = arena_printf(c->arena, "%s/alloc", to->data_dir);
@@ -249,14 +225,7 @@ static int copy_config(struct client *c, const struct client_config *from, struc
     if (isempty(to->state_dir))
         to->state_dir = arena_printf(c->arena, "%s/client", to->data_dir);
     to->host.state_dir = to->state_dir;
-    to->meta = to->options = to->chroot_env = (struct smap){0};
-    to->host.chroot_env = &to->chroot_env;
-    if (copy_smap(c->arena, &to->meta, &from->meta) < 0 ||
-        copy_smap(c->arena, &to->options, &from->options) < 0 ||
-        copy_smap(c->arena, &to->chroot_env, &from->chroot_env) < 0 ||
-        copy_objects(c->arena, &host_network_schema, &to->host_networks) < 0 ||
-        volumes_configure(&c->env, &c->volumes_arena, &from->volumes) < 0)
-        return -ENOMEM;
+    to->host.chroot_env = &to->settings->chroot_env;
     to->host.only = env_option(&c->env, "driver.allowlist", "driver.whitelist");
     to->host.except = env_option(&c->env, "driver.denylist", "driver.blacklist");
     return to->alloc_dir && to->state_dir ? 0 : -ENOMEM;
@@ -322,34 +291,13 @@ static const struct allocs_ops allocs_ops = {.pass_done = on_passed,
                                              .record = add_to_record,
                                              .release = on_forget};
 
-static int make_timers(struct client *c)
-{
-    c->heartbeat = env_timer_new(&c->env, c);
-    c->poll = env_timer_new(&c->env, c);
-    c->update = env_timer_new(&c->env, c);
-    c->fingerprint_timer = env_timer_new(&c->env, c);
-    c->gc = env_timer_new(&c->env, c);
-    c->silence = env_timer_new(&c->env, c);
-    c->leave = env_timer_new(&c->env, c);
-    c->drivers_timer = env_timer_new(&c->env, c);
-    c->update_resync_timer = env_timer_new(&c->env, c);
-    c->networks.timer = env_timer_new(&c->env, c);
-    c->networks.sweep = env_timer_new(&c->env, c);
-    c->stall.timer = env_timer_new(&c->env, c);
-    c->volumes_timer = env_timer_new(&c->env, c);
-    return c->stall.timer && c->volumes_timer && c->heartbeat && c->poll && c->update &&
-                   c->fingerprint_timer && c->gc && c->silence && c->leave && c->drivers_timer &&
-                   c->update_resync_timer && c->networks.timer && c->networks.sweep
-               ? 0
-               : -ENOMEM;
-}
-
 static int build(struct client *c, const struct client_config *config, struct err *err)
 {
     static const struct units_ops ops = {
         .relist_cb = on_relist, .down_cb = on_down, .warn_cb = on_warn};
-    static const struct client_calls calls = {client_call_new, client_call_send, client_call_drop};
-    int r = copy_config(c, config, err);
+    static const struct client_call_ops calls = {client_call_new, client_call_send,
+                                                 client_call_drop};
+    int r = apply_config_defaults(c, config, err);
     if (r == 0)
         r = client_peers_create(c, &config->vaults, client_look);
     if (r == 0)
@@ -366,16 +314,16 @@ static int build(struct client *c, const struct client_config *config, struct er
     if (!c->meter)
         return -ENOMEM;
     host_meter_tick(c->meter, now_mono());
-    c->record_dir = arena_printf(c->arena, "%s/allocs", c->env.config.state_dir);
+    c->facts.record_dir = arena_printf(c->arena, "%s/allocs", c->env.config.state_dir);
     const char *artifacts = arena_printf(c->arena, "%s/artifacts", c->env.config.state_dir);
     c->env.calls = &calls;
     c->env.client = c;
     c->watches = watches_new(&c->env, &calls, c);
     const struct source_context place = {.env = &c->env, .watches = c->watches};
     c->env.template_keys = template_keys_new(&place, template_sources);
-    r = c->record_dir && artifacts && c->watches && c->env.template_keys ? make_timers(c) : -ENOMEM;
+    r = c->facts.record_dir && artifacts && c->watches && c->env.template_keys ? 0 : -ENOMEM;
     if (r == 0)
-        r = record_store_create(c->env.loop, c->record_dir, &c->env.store, err);
+        r = record_store_create(c->env.loop, c->facts.record_dir, &c->env.store, err);
     if (r == 0)
         r = units_create(c->env.loop, &ops, c, &c->env.units);
     if (r == 0)
@@ -389,22 +337,30 @@ static int build(struct client *c, const struct client_config *config, struct er
 int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_config *config,
                   struct client **ret, struct err *err)
 {
-    struct client *c = calloc(1, sizeof(*c));
-    if (!c)
+    struct arena *a = arena_new(0);
+    struct client *c = a ? arena_new_of(a, struct client) : NULL;
+    if (!c || !(c->lifecycle = arena_new_of(a, struct client_lifecycle)) ||
+        !(c->credentials = arena_new_of(a, struct credentials))) {
+        arena_free(a);
         return -ENOMEM;
+    }
+    c->arena = a;
     c->env.loop = loop;
     c->env.ops = &env_ops;
     c->env.task_hooks = client_task_hooks;
     c->env.alloc_hooks = client_alloc_hooks;
     c->rpc = rpc;
-    list_init(&c->unconfined);
-    list_init(&c->calls);
     list_init(&c->env.works);
     list_init(&c->env.ending_slots);
     list_init(&c->env.sessions);
     list_init(&c->env.transfers);
     list_init(&c->env.secrets.tasks);
-    c->arena = arena_new(0);
+    for (size_t i = 0; i < ARRAY_LEN(components); i++)
+        if (!components[i].create(c)) {
+            client_timers_end(c, TIMER_UNTIL_FREE);
+            arena_free(a);
+            return -ENOMEM;
+        }
     int r = allocs_init(&c->allocs, &c->env, &allocs_ops);
     if (r == 0)
         r = (c->checks = checks_new(&c->env)) ? 0 : -ENOMEM;
@@ -414,7 +370,7 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
         c->providers =
             (struct service_providers){{registry_provider(c->registry)}, checks_service_health};
     if (r == 0)
-        r = c->arena ? build(c, config, err) : -ENOMEM;
+        r = build(c, config, err);
     if (r < 0) {
         client_free(c);
         return r;
@@ -425,7 +381,7 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
 
 int client_start(struct client *c, struct err *err)
 {
-    c->started = true;
+    c->facts.started = true;
     user_cache_prefetch(&c->env, USER_OF_TASKS);
     user_cache_prefetch(&c->env, "nobody");
     client_on_gc_timer(c);
@@ -440,15 +396,9 @@ int client_start(struct client *c, struct err *err)
 void client_stop(struct client *c, void (*done_cb)(void *user), void *user)
 {
     c->env.stopping = true;
-    c->stopped_cb = done_cb;
-    c->stopped_user = user;
-    env_timer_stop(c->heartbeat);
-    env_timer_stop(c->poll);
-    env_timer_stop(c->fingerprint_timer);
-    env_timer_stop(c->drivers_timer);
-    env_timer_stop(c->gc);
-    env_timer_stop(c->networks.timer);
-    env_timer_stop(c->networks.sweep);
+    c->lifecycle->stopped_cb = done_cb;
+    c->lifecycle->stopped_user = user;
+    client_timers_end(c, TIMER_UNTIL_STOP);
     env_works_cancel(&c->env);
     if (c->env.config.dev) {
         client_resume_held(c);
@@ -482,9 +432,6 @@ struct client *client_free(struct client *c)
     client_plugins_end(c);
     c->env.cache = artifact_cache_free(c->env.cache);
     c->meter = host_meter_free(c->meter);
-    c->drivers_timer = env_timer_free(c->drivers_timer);
-    c->networks.timer = env_timer_free(c->networks.timer);
-    c->networks.sweep = env_timer_free(c->networks.sweep);
     env_works_detach(&c->env);
     slots_free(&c->env);
     user_cache_free(&c->env);
@@ -492,26 +439,12 @@ struct client *client_free(struct client *c)
     if (c->env.units)
         units_cancel(c->env.units, c);
     c->env.units = units_free(c->env.units);
-    struct client_timer *timers[] = {
-        c->heartbeat, c->poll,  c->update,      c->fingerprint_timer, c->gc,
-        c->silence,   c->leave, c->stall.timer, c->volumes_timer,     c->update_resync_timer};
-    for (size_t i = 0; i < ARRAY_LEN(timers); i++)
-        env_timer_free(timers[i]);
-    client_gone_keep(c, NULL);
-    map_free(&c->gone);
-    vec_free(&c->pull.ids);
+    client_timers_end(c, TIMER_UNTIL_FREE);
     allocs_free(&c->allocs);
-    if (c->env.config.wire)
-        rpc_table_route(c->rpc, NULL);
-    server_list_free(&c->servers);
-    credentials_free(&c->credentials);
-    arena_free(c->networks.arena);
-    arena_free(c->node_arena);
-    arena_free(c->volumes_arena);
-    arena_free(c->meta_arena);
-    arena_free(c->drivers_arena);
-    arena_free(c->base_node_arena);
+    for (size_t i = 0; i < ARRAY_LEN(components); i++)
+        if (components[i].free)
+            components[i].free(c);
+    credentials_free(c->credentials);
     arena_free(c->arena);
-    free(c);
     return NULL;
 }

@@ -1,5 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "client/node/client_internal.h"
+#include "client/node/client_calls.h"
+#include "client/node/client_route.h"
+
+struct client_calls {
+    struct list pending;
+};
+
+bool client_calls_new(struct client *c)
+{
+    struct client_calls *self = c->calls = arena_new_of(c->arena, struct client_calls);
+    if (self)
+        list_init(&self->pending);
+    return self;
+}
 
 struct pending {
     struct list node;
@@ -38,7 +51,7 @@ struct rpc_call *client_call_new(struct client *c, const char *method)
         return NULL;
     struct rpc_common *common = rpc_common_of(call);
     common->region = arena_strdup(call->arena, c->env.config.region); /* outlives the client */
-    common->auth_token = arena_strdup(call->arena, credentials_to_call(&c->credentials));
+    common->auth_token = arena_strdup(call->arena, credentials_to_call(c->credentials));
     return call;
 }
 
@@ -50,7 +63,7 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
         return false;
     }
     *p = (struct pending){.c = c, .rpc = c->rpc, .call = call, .cb = cb, .user = user};
-    list_add_tail(&c->calls, &p->node);
+    list_add_tail(&c->calls->pending, &p->node);
     call->ctx = p;
     call->done = on_done;
     client_route_sent(c, call);
@@ -72,6 +85,6 @@ void client_call_drop(struct rpc_call *call)
 
 void client_calls_drop(struct client *c)
 {
-    list_for_each_safe (it, &c->calls)
+    list_for_each_safe (it, &c->calls->pending)
         client_call_drop(list_item(it, struct pending, node)->call);
 }

@@ -7,6 +7,7 @@
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
 #include "model/json.h"
+#include "rpc/messages_node.h"
 
 /* Decodes the JWT's claims. Unlike its signature, they are not secret. */
 static int read_claims(struct arena *a, const char *identity, struct val *ret, struct err *err)
@@ -38,7 +39,7 @@ void client_identity_get(void *impl, struct rpc_call *call)
     struct client *c = impl;
     struct node_identity_reply *reply = rpc_reply(call);
     struct err err = {{0}};
-    int r = reply ? read_claims(call->arena, c->credentials.identity, &reply->claims, &err)
+    int r = reply ? read_claims(call->arena, c->credentials->identity, &reply->claims, &err)
                   : err_set(&err, -ENOMEM, "out of memory");
     if (r == 0 && reply->claims.type == VAL_MAP)
         drop_internal_claims(&reply->claims);
@@ -50,7 +51,7 @@ void client_identity_get(void *impl, struct rpc_call *call)
 
 void client_identity_renew(void *impl, struct rpc_call *call)
 {
-    ((struct client *)impl)->renew_identity = true;
+    ((struct client *)impl)->credentials->renew_identity = true;
     if (rpc_reply(call))
         rpc_finish(call);
     else

@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_consul.h"
 #include "consul/sync.h"
 #include "consul/service.h"
 

@@ -2,8 +2,25 @@
 /* Keeps allocations off the processors that tasks of others have reserved (cores.h), and their
  * slices' limits up to date. */
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_cores.h"
 #include "client/env/proc_read.h"
+#include "client/node/client_shares.h"
+#include "drivers/cores.h"
+
+struct client_cores {
+    struct cpuset reserved; /* The cores reserved by all allocations that may still run. */
+    struct list unconfined; /* The allocations whose slice limits may be out of date. */
+    /* The number of limit changes in progress. */
+    unsigned confining;
+};
+
+bool client_cores_new(struct client *c)
+{
+    struct client_cores *self = c->cores = arena_new_of(c->arena, struct client_cores);
+    if (self)
+        list_init(&self->unconfined);
+    return self;
+}
 
 #define CONFINE_MAX 32 /* slices looked at in one turn, and changes under way */
 
@@ -20,7 +37,7 @@ static bool cores_change(struct alloc_runner *ar)
     struct cpuset set;
     if (!all)
         return false;
-    cores_of_slice(all, &client_of(ar)->reserved_cores, ar->ctx.alloc->resources, &set);
+    cores_of_slice(all, &client_of(ar)->cores->reserved, ar->ctx.alloc->resources, &set);
     if (!ar->cores && cpuset_count(&set) == (size_t)all->total_cores)
         return false; /* never limited, and need not be */
     cleanup_buf struct buf text = {0};
@@ -53,14 +70,14 @@ static void look_at_slice(struct alloc_runner *ar)
 static void queue(struct alloc_runner *ar)
 {
     if (list_empty(&ar->cores_node))
-        list_add_tail(&client_of(ar)->unconfined, &ar->cores_node);
+        list_add_tail(&client_of(ar)->cores->unconfined, &ar->cores_node);
     client_schedule(client_of(ar), NULL);
 }
 
 static void on_limits(void *user, int r, const struct err *err)
 {
     struct alloc_runner *ar = user;
-    client_of(ar)->confining--;
+    client_of(ar)->cores->confining--;
     ar->confining--;
     ar->cores_unknown |= r < 0;
     /* After -ECONNRESET the bus comes back, and all slices are looked at again. */
@@ -85,19 +102,20 @@ static void confine(struct alloc_runner *ar)
     int r = units_set_limits(client_of(ar)->env.units, slice.z, NULL, &l, true, on_limits, ar);
     ar->cores_unknown = r < 0;
     ar->confining += r == 0;
-    client_of(ar)->confining += r == 0;
+    client_of(ar)->cores->confining += r == 0;
 }
 
 void client_confine_some(struct client *c)
 {
-    for (unsigned i = 0; i < CONFINE_MAX && c->confining < CONFINE_MAX; i++) {
-        if (list_empty(&c->unconfined))
+    for (unsigned i = 0; i < CONFINE_MAX && c->cores->confining < CONFINE_MAX; i++) {
+        if (list_empty(&c->cores->unconfined))
             return;
-        struct alloc_runner *ar = list_item(c->unconfined.next, struct alloc_runner, cores_node);
+        struct alloc_runner *ar =
+            list_item(c->cores->unconfined.next, struct alloc_runner, cores_node);
         list_del(&ar->cores_node);
         confine(ar);
     }
-    if (c->confining < CONFINE_MAX && !list_empty(&c->unconfined))
+    if (c->cores->confining < CONFINE_MAX && !list_empty(&c->cores->unconfined))
         client_schedule(c, NULL);
 }
 
@@ -110,7 +128,7 @@ void client_confine_all(struct client *c)
 void client_forget_cores(struct alloc_runner *ar)
 {
     list_del(&ar->cores_node);
-    client_of(ar)->confining -= ar->confining;
+    client_of(ar)->cores->confining -= ar->confining;
     free(ar->cores);
 }
 
@@ -118,11 +136,11 @@ void client_forget_cores(struct alloc_runner *ar)
 
 static void count_reserved(struct client *c)
 {
-    c->reserved_cores = (struct cpuset){0};
+    c->cores->reserved = (struct cpuset){0};
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (!alloc_runner_is_gone(ar))
-            cores_reserved(ar->ctx.alloc->resources, &c->reserved_cores);
+            cores_reserved(ar->ctx.alloc->resources, &c->cores->reserved);
     }
 }
 
@@ -151,7 +169,7 @@ void client_share_cores(struct alloc_runner *ar)
 void client_recheck_limits(struct client *c)
 {
     count_reserved(c);
-    c->memory_low = UINT64_MAX; /* not known */
+    client_forget_memory_low(c);
     client_update_shares(c);
     list_for_each (it, &c->allocs.all)
         list_item(it, struct alloc_runner, node)->cores_unknown = true;

@@ -7,16 +7,33 @@
 
 #include "base/log.h"
 #include "client/dns/manager.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_dns.h"
+#include "client/node/client_networks.h"
 #include "helper/address.h"
 #include "systemd/resolved.h"
+
+struct client_dns {
+    int link; /* The interface that was last configured in systemd-resolved, or 0. */
+    /* The agent has checked whether systemd-resolved runs, and so needs the bridge. */
+    bool has_asked_resolved;
+    bool binds_port_53; /* The queries could not be redirected. */
+    int routing_result; /* The last result of resolved_route(). */
+    struct client_timer *removal, *routing;
+    bool was_there; /* Another agent has started the responder, and may still be using it. */
+    bool has_helper, is_stopping, is_removing_route;
+};
+
+bool client_dns_new(struct client *c)
+{
+    return (c->dns = arena_new_of(c->arena, struct client_dns));
+}
 
 enum { ROUTING_POLL_MS = 3000 };
 
 static bool dns_is_enabled(const struct client_config *cf)
 {
-    return !isempty(cf->names_address) && !isempty(cf->names_domain) &&
-           !streq(cf->names_domain, ".") && !isempty(cf->dns_responder);
+    return !isempty(cf->settings->names_address) && !isempty(cf->settings->names_domain) &&
+           !streq(cf->settings->names_domain, ".") && !isempty(cf->dns_responder);
 }
 
 /* ---- systemd-resolved, which routes the domain through the bridge's interface ---- */
@@ -49,17 +66,17 @@ static void on_routed(struct env_work *w, struct client_env *env)
     struct client *c = env ? container_of(env, struct client, env) : NULL;
     if (c && !x->link && x->r == 0)
         client_make_bridge(c);
-    if (c && x->r < 0 && x->r != c->dns.routing_result)
+    if (c && x->r < 0 && x->r != c->dns->routing_result)
         log_at(x->r == -ENOENT ? LOGL_INFO : LOGL_WARN, "client",
                "names below \"%s\" are known at %s only: %s", x->domain, x->server, x->err.text);
     if (c) {
-        c->dns.routing_result = x->r;
-        c->dns.is_removing_route &= x->server != NULL;
+        c->dns->routing_result = x->r;
+        c->dns->is_removing_route &= x->server != NULL;
     }
     if (c && env->stopping)
         client_schedule(c, NULL);
-    else if (c && c->dns.routing && x->link && x->server && (x->r != -ENOENT || x->is_repeated))
-        env_timer_start(c->dns.routing, repeat_routing, ROUTING_POLL_MS);
+    else if (c && c->dns->routing && x->link && x->server && (x->r != -ENOENT || x->is_repeated))
+        env_timer_start(c->dns->routing, repeat_routing, ROUTING_POLL_MS);
     free(x);
 }
 
@@ -73,10 +90,10 @@ static void queue_routing(struct client *c, int link, const char *server, bool i
                           .link = link,
                           .is_repeated = is_repeated,
                           .server = server,
-                          .domain = c->env.config.names_domain};
-    c->dns.link = link;
-    c->dns.has_asked_resolved = true;
-    c->dns.is_removing_route |= !server;
+                          .domain = c->env.config.settings->names_domain};
+    c->dns->link = link;
+    c->dns->has_asked_resolved = true;
+    c->dns->is_removing_route |= !server;
     env_work_queue(&c->env, &x->work);
 }
 
@@ -84,14 +101,14 @@ static void repeat_routing(void *client)
 {
     struct client *c = client;
     if (!c->env.stopping)
-        queue_routing(c, c->dns.link, c->env.config.names_address, true);
+        queue_routing(c, c->dns->link, c->env.config.settings->names_address, true);
 }
 
 static void on_bridge(struct client *c)
 {
     int link = (int)if_nametoindex(nonull(c->env.config.bridge.name));
-    if (c->env.config.host.systemd && (link ? link != c->dns.link : !c->dns.has_asked_resolved))
-        queue_routing(c, link, c->env.config.names_address, false);
+    if (c->env.config.host.systemd && (link ? link != c->dns->link : !c->dns->has_asked_resolved))
+        queue_routing(c, link, c->env.config.settings->names_address, false);
 }
 
 static void remove_route(struct client *c)
@@ -128,20 +145,20 @@ static bool is_redirected(const struct client_config *cf, const char *address)
 
 static int64_t port_of(const struct client *c, const char *address)
 {
-    return is_redirected(&c->env.config, address) && !c->dns.binds_port_53 ? DNS_REDIRECT_PORT
-                                                                           : DNS_PORT;
+    return is_redirected(&c->env.config, address) && !c->dns->binds_port_53 ? DNS_REDIRECT_PORT
+                                                                            : DNS_PORT;
 }
 
 /* Running tasks have the bridge's address in their resolv.conf, even if DNS is disabled by now. */
 static bool serves_bridge(const struct client *c)
 {
-    return dns_is_enabled(&c->env.config) || (c->dns.was_there && c->networks.were_in_use);
+    return dns_is_enabled(&c->env.config) || (c->dns->was_there && c->facts.bridge_was_in_use);
 }
 
 static const char *host_address(const struct client_config *cf)
 {
-    return dns_is_enabled(cf) && !streq(cf->names_address, bridge_address(cf).ip)
-               ? cf->names_address
+    return dns_is_enabled(cf) && !streq(cf->settings->names_address, bridge_address(cf).ip)
+               ? cf->settings->names_address
                : "";
 }
 
@@ -162,16 +179,16 @@ static void configure_responder(struct client *c)
     }
     for (size_t i = 0; i < n; i++)
         items[i] = &all[i];
-    dns_manager_configure(c->dns.responder, &(struct objs){items, n});
+    dns_manager_configure(c->responder, &(struct objs){items, n});
 }
 
 /* ---- the redirection of port 53 ---- */
 
 static void set_redirected(struct client *c, bool is_in_place)
 {
-    const bool has_changed = c->dns.binds_port_53 == is_in_place;
-    c->dns.binds_port_53 = !is_in_place;
-    if (has_changed && c->dns.responder)
+    const bool has_changed = c->dns->binds_port_53 == is_in_place;
+    c->dns->binds_port_53 = !is_in_place;
+    if (has_changed && c->responder)
         configure_responder(c);
 }
 
@@ -204,7 +221,7 @@ static void request_redirection(struct client *c, bool is_wanted)
 static void on_responder_stopped(void *client, int r unused_arg, const struct err *err unused_arg)
 {
     struct client *c = client;
-    c->dns.is_stopping = false;
+    c->dns->is_stopping = false;
     client_schedule(c, NULL);
 }
 
@@ -214,19 +231,19 @@ static void remove_responder(void *client)
     client_dns_end(c);
     request_redirection(c, false);
     remove_route(c);
-    c->dns.is_stopping = units_stop(c->env.units, DNS_SOCKET_UNIT, on_responder_stopped, c) == 0;
+    c->dns->is_stopping = units_stop(c->env.units, DNS_SOCKET_UNIT, on_responder_stopped, c) == 0;
 }
 
 /* An agent that the responder has refused must not change the machine's redirection or routes. */
 static void configure_host(struct client *c)
 {
-    const struct dns_manager *responder = c->dns.responder;
-    if (!responder || !c->dns.has_helper || c->env.stopping ||
-        (c->dns.was_there && !dns_manager_is_connected(responder)))
+    const struct dns_manager *responder = c->responder;
+    if (!responder || !c->dns->has_helper || c->env.stopping ||
+        (c->dns->was_there && !dns_manager_is_connected(responder)))
         return;
     if (!serves_bridge(c)) {
-        c->dns.has_helper = false;
-        env_timer_start(c->dns.removal, remove_responder, 0);
+        c->dns->has_helper = false;
+        env_timer_start(c->dns->removal, remove_responder, 0);
         return;
     }
     request_redirection(c, true);
@@ -234,14 +251,14 @@ static void configure_host(struct client *c)
         remove_route(c);
         return;
     }
-    c->networks.bridge_cb = on_bridge;
-    if (c->networks.possible)
+    client_networks_on_bridge(c, on_bridge);
+    if (c->facts.supports_bridge)
         on_bridge(c);
 }
 
 static void on_helper(struct client *c, bool is_there)
 {
-    c->dns.has_helper = is_there;
+    c->dns->has_helper = is_there;
     if (is_there)
         configure_host(c);
     else
@@ -276,20 +293,20 @@ void client_dns_start(struct client *c)
                                           .listening = on_listening};
     char socket[PATH_MAX];
     if (isempty(cf->dns_responder)) {
-        if (!isempty(cf->names_address) && !isempty(cf->names_domain))
+        if (!isempty(cf->settings->names_address) && !isempty(cf->settings->names_domain))
             log_warn("client", "services have no DNS names here: nomad-dns is not installed");
         return;
     }
-    if (streq(nonull(cf->names_domain), "."))
+    if (streq(nonull(cf->settings->names_domain), "."))
         log_warn("client",
                  "services have no DNS names here: client.names_domain is the root domain");
     snprintf(socket, sizeof(socket), "%s/" DNS_CONTROL_SOCKET, cf->run_dir);
-    c->dns.was_there = !o.as_child && access(socket, F_OK) == 0;
-    if ((!dns_is_enabled(cf) && !c->dns.was_there) ||
-        !(c->dns.removal = env_timer_new(&c->env, c)) ||
-        !(c->dns.routing = env_timer_new(&c->env, c)) || !(c->dns.responder = dns_manager_new(&o)))
+    c->dns->was_there = !o.as_child && access(socket, F_OK) == 0;
+    if ((!dns_is_enabled(cf) && !c->dns->was_there) ||
+        !(c->dns->removal = env_timer_new(&c->env, c)) ||
+        !(c->dns->routing = env_timer_new(&c->env, c)) || !(c->responder = dns_manager_new(&o)))
         return;
-    c->networks.helper_cb = on_helper;
+    client_networks_on_helper(c, on_helper);
     configure_responder(c);
     /* The first tasks may start before the responder has confirmed its addresses. */
     if (dns_is_enabled(cf))
@@ -300,28 +317,27 @@ void client_dns_start(struct client *c)
  * because the tasks of a stopped agent may query it. */
 static bool is_abandoned(const struct client *c)
 {
-    return dns_manager_is_connected(c->dns.responder) &&
+    return dns_manager_is_connected(c->responder) &&
            access("/run/systemd/transient/" DNS_SOCKET_UNIT, F_OK) == 0;
 }
 
 bool client_dns_stop(struct client *c, bool has_servers)
 {
     /* Without the agent, nobody would notice that the fallback servers are needed. */
-    if (c->dns.routing_result == RESOLVED_HAS_FALLBACK && !c->dns.is_removing_route)
+    if (c->dns->routing_result == RESOLVED_HAS_FALLBACK && !c->dns->is_removing_route)
         remove_route(c);
     if (!c->env.config.dev)
-        return (c->dns.responder && has_servers && dns_manager_hand_over(c->dns.responder)) ||
-               c->dns.is_removing_route;
-    if (c->dns.responder && runs_as_service(&c->env.config) &&
-        (!c->dns.was_there || is_abandoned(c)))
+        return (c->responder && has_servers && dns_manager_hand_over(c->responder)) ||
+               c->dns->is_removing_route;
+    if (c->responder && runs_as_service(&c->env.config) && (!c->dns->was_there || is_abandoned(c)))
         remove_responder(c);
-    return c->dns.is_stopping || !list_empty(&c->env.works);
+    return c->dns->is_stopping || !list_empty(&c->env.works);
 }
 
 void client_dns_end(struct client *c)
 {
-    c->networks.bridge_cb = NULL;
-    c->dns.removal = env_timer_free(c->dns.removal);
-    c->dns.routing = env_timer_free(c->dns.routing);
-    c->dns.responder = dns_manager_free(c->dns.responder);
+    client_networks_on_bridge(c, NULL);
+    c->dns->removal = env_timer_free(c->dns->removal);
+    c->dns->routing = env_timer_free(c->dns->routing);
+    c->responder = dns_manager_free(c->responder);
 }

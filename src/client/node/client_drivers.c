@@ -7,7 +7,26 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_drivers.h"
+#include "client/node/client_restore.h"
+
+struct client_drivers {
+    struct arena *arena; /* Owns facts.drivers. */
+    struct client_timer *timer;
+    nsec_t probed_at; /* The time of the last full fingerprint. */
+    bool tidied;      /* The drivers have run their cleanup at least once. */
+};
+
+bool client_drivers_new(struct client *c)
+{
+    struct client_drivers *self = c->drivers = arena_new_of(c->arena, struct client_drivers);
+    return self && (self->timer = client_timer_new(c, TIMER_UNTIL_STOP));
+}
+
+void client_drivers_free(struct client *c)
+{
+    arena_free(c->drivers->arena);
+}
 
 #define LOOK_EVERY_MS 3000
 #define FULLY_EVERY NSEC_MIN
@@ -121,7 +140,7 @@ static void hurry(struct env_work *w)
 /* Since when it is as it is: the time of the last answer that was different. */
 static bool is_news(const struct client *c, const char *driver, struct driver_info *now)
 {
-    const struct driver_info *before = omap_get(&c->drivers, driver);
+    const struct driver_info *before = omap_get(&c->facts.drivers, driver);
     now->update_time = before ? before->update_time : 0;
     if (before && model_equal(&driver_info_schema, before, now, true))
         return false;
@@ -141,9 +160,9 @@ static void take_answers(struct client *c, struct driver_look *l)
     bool news = false;
     for (size_t i = 0; i < l->found.n; i++)
         news |= is_news(c, l->found.items[i].key, l->found.items[i].value);
-    arena_free(c->drivers_arena);
-    c->drivers_arena = take_ptr(l->a);
-    c->drivers = l->found;
+    arena_free(c->drivers->arena);
+    c->drivers->arena = take_ptr(l->a);
+    c->facts.drivers = l->found;
     if (news)
         client_look(c);
 }
@@ -158,13 +177,13 @@ static void on_looked(struct env_work *w, struct client_env *env)
     look_free(l);
     if (!c)
         return;
-    if (!c->drivers_known) {
-        c->drivers_known = true;
+    if (!c->facts.drivers_known) {
+        c->facts.drivers_known = true;
         if (client_restore(c, &err) < 0)
             log_error("client", "%s", err.text);
     }
     if (!c->env.stopping)
-        env_timer_start(c->drivers_timer, on_timer, LOOK_EVERY_MS);
+        env_timer_start(c->drivers->timer, on_timer, LOOK_EVERY_MS);
 }
 
 /* The thread must not need the client, which may go meanwhile. */
@@ -181,12 +200,12 @@ static int fill(struct driver_look *l, struct client *c)
     l->host.state_dir = arena_strdup(l->a, c->env.config.host.state_dir);
     l->host.node_id = arena_strdup(l->a, c->env.config.host.node_id);
     l->host.stop_fd = eventfd(0, EFD_CLOEXEC);
-    l->host.probe_timeout = c->drivers_known ? 0 : FIRST_PROBE_TIMEOUT;
+    l->host.probe_timeout = c->facts.drivers_known ? 0 : FIRST_PROBE_TIMEOUT;
     for (size_t i = 0; i < n; i++)
         l->offered |= (uint64_t)driver_is_offered(&c->env.config.host, all[i]->name) << i;
-    for (size_t i = 0; r == 0 && i < c->drivers.n; i++) {
-        const struct driver *d = driver_find(c->drivers.items[i].key);
-        void *copy = model_copy(&driver_info_schema, l->a, c->drivers.items[i].value);
+    for (size_t i = 0; r == 0 && i < c->facts.drivers.n; i++) {
+        const struct driver *d = driver_find(c->facts.drivers.items[i].key);
+        void *copy = model_copy(&driver_info_schema, l->a, c->facts.drivers.items[i].value);
         r = copy ? omap_set(l->a, &l->before, d->name, copy) : -ENOMEM;
     }
     return l->host.state_dir && l->host.node_id && l->host.stop_fd > 0 ? r : -ENOMEM;
@@ -201,14 +220,14 @@ void client_fingerprint_drivers(struct client *c)
             .host = c->env.config.host};
     if (!l || fill(l, c) < 0) {
         look_free(l);
-        env_timer_start(c->drivers_timer, on_timer, LOOK_EVERY_MS);
+        env_timer_start(c->drivers->timer, on_timer, LOOK_EVERY_MS);
         return;
     }
-    l->fully = !c->drivers_probed_at || now_mono() - c->drivers_probed_at > FULLY_EVERY;
+    l->fully = !c->drivers->probed_at || now_mono() - c->drivers->probed_at > FULLY_EVERY;
     if (l->fully)
-        c->drivers_probed_at = now_mono();
+        c->drivers->probed_at = now_mono();
     /* The first heartbeat must not wait for the clean-up, so the second look does it. */
-    l->tidy = c->drivers_known && (l->fully || !c->drivers_tidied);
-    c->drivers_tidied |= l->tidy;
+    l->tidy = c->facts.drivers_known && (l->fully || !c->drivers->tidied);
+    c->drivers->tidied |= l->tidy;
     env_work_queue(&c->env, &l->work);
 }

@@ -8,8 +8,19 @@
 
 #include "base/log.h"
 #include "client/env/artifact_cache.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_gone.h"
 #include "model/moving.h"
+
+struct client_gc {
+    struct client_timer *timer;
+    nsec_t all_before; /* A forced collection covers the allocations that ended before this time. */
+};
+
+bool client_gc_new(struct client *c)
+{
+    struct client_gc *self = c->gc = arena_new_of(c->arena, struct client_gc);
+    return self && (self->timer = client_timer_new(c, TIMER_UNTIL_STOP));
+}
 
 const struct gc_limits gc_limits_default = {
     .interval = NSEC_MIN,
@@ -65,7 +76,7 @@ static struct alloc_runner *next_ended(const struct client *c, nsec_t after)
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         nsec_t ended = alloc_runner_ended_at(ar);
         if (has_ended(ar) && ended > after && (!found || ended < first) &&
-            !may_still_migrate(ar, ended <= c->gc_all_before)) {
+            !may_still_migrate(ar, ended <= c->gc->all_before)) {
             found = ar;
             first = ended;
         }
@@ -128,15 +139,15 @@ static bool gc_step(struct client *c)
     size_t removed = count_removed(c);
     const struct gc_usage u = usage_of(c, removed);
     const char *reason = gc_reason(l, &u, text);
-    if (!reason && c->gc_all_before == 0)
+    if (!reason && c->gc->all_before == 0)
         return false;
     if (removed >= (size_t)MAX(l->parallel_destroys, (int64_t)1))
         return false; /* asked again when one is gone */
     if (reason && (int64_t)u.n_allocs <= l->max_allocs && shrink_cache(c))
         return false;
     struct alloc_runner *ar = oldest(c);
-    if (!reason && (!ar || alloc_runner_ended_at(ar) > c->gc_all_before)) {
-        c->gc_all_before = 0;
+    if (!reason && (!ar || alloc_runner_ended_at(ar) > c->gc->all_before)) {
+        c->gc->all_before = 0;
         return false;
     }
     if (ar)
@@ -146,14 +157,14 @@ static bool gc_step(struct client *c)
 
 void client_gc(struct client *c)
 {
-    while (!c->env.stopping && c->restored && gc_step(c))
+    while (!c->env.stopping && c->facts.restored && gc_step(c))
         ;
 }
 
 void client_on_gc_timer(void *user)
 {
     struct client *c = user;
-    env_timer_start(c->gc, client_on_gc_timer,
+    env_timer_start(c->gc->timer, client_on_gc_timer,
                     (uint64_t)(MAX(c->env.config.gc.interval, NSEC_SEC) / NSEC_MSEC));
     client_gc(c);
 }
@@ -162,7 +173,7 @@ void client_on_gc_timer(void *user)
 
 void client_gc_all(struct client *c)
 {
-    c->gc_all_before = now_wall();
+    c->gc->all_before = now_wall();
     list_for_each (it, &c->allocs.all)
         alloc_runner_drop_disk(list_item(it, struct alloc_runner, node));
     client_gc(c);

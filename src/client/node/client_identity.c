@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_identity.h"
 
 enum { TOKEN_MAX = 16384 };
 
@@ -74,17 +74,17 @@ void client_save_identity(struct client *c)
     char path[4200];
     struct err err = {{0}};
     snprintf(path, sizeof(path), "%s/identity", dir);
-    if (!c->credentials.identity)
+    if (!c->credentials->identity)
         (void)unlink(path);
-    else if (client_write_text(dir, path, c->credentials.identity, &err) < 0)
+    else if (client_write_text(dir, path, c->credentials->identity, &err) < 0)
         log_warn("client", "%s", err.text); /* The next agent requests another one. */
 }
 
 static int load_credentials(struct client *c, const char *dir)
 {
     char buf[TOKEN_MAX];
-    struct credentials *cr = &c->credentials;
-    memcpy(cr->secret, UUID_Z(&c->secret_id), sizeof(cr->secret));
+    struct credentials *cr = c->credentials;
+    memcpy(cr->secret, UUID_Z(&c->facts.secret_id), sizeof(cr->secret));
     credentials_renew(cr, read_token(dir, "identity", buf));
     cr->intro = c->env.config.intro_token;
     if (!isempty(cr->intro) || !read_token(dir, "intro_token.jwt", buf))
@@ -102,6 +102,6 @@ int client_load_identity(struct client *c, struct err *err)
         return err_errno(err, -errno, "cannot make %s", dir);
     int r = load_or_create_id(dir, "client-id", &c->env.node_id, err);
     if (r == 0)
-        r = load_or_create_id(dir, "secret-id", &c->secret_id, err);
+        r = load_or_create_id(dir, "secret-id", &c->facts.secret_id, err);
     return r < 0 ? r : load_credentials(c, dir);
 }

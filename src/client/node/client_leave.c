@@ -2,8 +2,24 @@
 /* The node is drained before the agent or the host goes (drain_on_shutdown). The servers do it; the
  * client asks and waits, but no longer than the drain may take. */
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_calls.h"
+#include "client/node/client_leave.h"
+#include "rpc/messages_node.h"
 #include "systemd/notify.h"
+
+struct client_leave {
+    struct client_timer *timer;
+    nsec_t until;
+    uint64_t index;
+    void (*done_cb)(void *user);
+    void *user;
+};
+
+bool client_leave_new(struct client *c)
+{
+    struct client_leave *self = c->leave = arena_new_of(c->arena, struct client_leave);
+    return self && (self->timer = client_timer_new(c, TIMER_UNTIL_FREE));
+}
 
 #define ROUND (5 * NSEC_SEC)
 #define MARGIN (30 * NSEC_SEC) /* for tasks to end after the deadline */
@@ -13,10 +29,10 @@ static void ask_node(struct client *c);
 
 static void finish(struct client *c)
 {
-    void (*cb)(void *) = c->left_cb;
-    c->left_cb = NULL;
+    void (*cb)(void *) = c->leave->done_cb;
+    c->leave->done_cb = NULL;
     if (cb)
-        cb(c->left_user);
+        cb(c->leave->user);
 }
 
 static void on_retry(void *user)
@@ -28,8 +44,8 @@ static void on_retry(void *user)
 static bool goes_on(struct client *c)
 {
     notify_wait_for(ROUND * 3);
-    if (!c->left_cb || now_mono() < c->leave_until)
-        return c->left_cb;
+    if (!c->leave->done_cb || now_mono() < c->leave->until)
+        return c->leave->done_cb;
     log_warn("client", "leaving, though the node is not drained: its time is up");
     finish(c);
     return false;
@@ -41,9 +57,9 @@ static void on_node(struct client *c, struct rpc_call *call, void *user unused_a
     if (!goes_on(c))
         return;
     if (call->code) {
-        env_timer_start(c->leave, on_retry, 1000);
+        env_timer_start(c->leave->timer, on_retry, 1000);
     } else if (reply->node && reply->node->drain) {
-        c->leave_index = reply->m.index;
+        c->leave->index = reply->m.index;
         ask_node(c);
     } else {
         log_info("client", "the node is drained");
@@ -55,12 +71,12 @@ static void ask_node(struct client *c)
 {
     struct rpc_call *call = client_call_new(c, "Node.GetNode");
     if (!call) {
-        env_timer_start(c->leave, on_retry, 1000);
+        env_timer_start(c->leave->timer, on_retry, 1000);
         return;
     }
     struct node_args *args = call->args;
     args->node_id = c->env.node_id;
-    args->c.min_query_index = c->leave_index;
+    args->c.min_query_index = c->leave->index;
     args->c.max_query_time = ROUND;
     client_call_send(c, call, on_node, NULL);
 }
@@ -71,7 +87,7 @@ static void on_drain(struct client *c, struct rpc_call *call, void *user unused_
         return;
     if (call->code) {
         log_warn("client", "cannot ask for a drain of this node: %s", call->err.text);
-        env_timer_start(c->leave, on_retry, 1000);
+        env_timer_start(c->leave->timer, on_retry, 1000);
         return;
     }
     ask_node(c);
@@ -84,7 +100,7 @@ static void ask_drain(struct client *c)
     struct drain_strategy *d = call ? model_new(&drain_strategy_schema, call->arena) : NULL;
     if (!d) {
         rpc_call_free(call);
-        env_timer_start(c->leave, on_retry, 1000);
+        env_timer_start(c->leave->timer, on_retry, 1000);
         return;
     }
     *d = c->env.config.drain;
@@ -97,13 +113,13 @@ static void ask_drain(struct client *c)
 
 void client_leave(struct client *c, void (*left_cb)(void *user), void *user)
 {
-    bool asked = c->left_cb;
-    c->left_cb = left_cb;
-    c->left_user = user;
+    bool asked = c->leave->done_cb;
+    c->leave->done_cb = left_cb;
+    c->leave->user = user;
     if (asked)
         return;
-    c->leaving = true;
-    c->leave_until = now_mono() + MAX(c->env.config.drain.deadline, (nsec_t)0) + MARGIN;
+    c->facts.leaving = true;
+    c->leave->until = now_mono() + MAX(c->env.config.drain.deadline, (nsec_t)0) + MARGIN;
     log_info("client", "draining the node before leaving");
     ask_drain(c);
 }

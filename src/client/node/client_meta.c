@@ -7,10 +7,27 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "client/node/client_internal.h"
+#include "client/node/client_identity.h"
+#include "client/node/client_meta.h"
 #include "client/node/client_methods.h"
 #include "client/node/client_node.h"
 #include "model/json.h"
+#include "rpc/messages_node.h"
+
+struct client_meta {
+    struct arena *arena;
+    struct val dynamic; /* The metadata set at run time: a string or null for each key. */
+};
+
+bool client_meta_new(struct client *c)
+{
+    return (c->meta = arena_new_of(c->arena, struct client_meta));
+}
+
+void client_meta_free(struct client *c)
+{
+    arena_free(c->meta->arena);
+}
 
 static void meta_path(const struct client *c, char ret[4200])
 {
@@ -64,10 +81,10 @@ int client_meta_merge(struct arena *a, const struct smap *fixed, struct val dyna
 /* Takes ownership of the arena. */
 static int set_dynamic(struct client *c, struct arena *a, struct val dynamic)
 {
-    int r = client_meta_merge(a, &c->env.config.meta, dynamic, &c->meta);
-    arena_free(c->meta_arena);
-    c->meta_arena = a;
-    c->meta_dynamic = dynamic;
+    int r = client_meta_merge(a, &c->env.config.settings->meta, dynamic, &c->facts.meta);
+    arena_free(c->meta->arena);
+    c->meta->arena = a;
+    c->meta->dynamic = dynamic;
     return r;
 }
 
@@ -88,12 +105,13 @@ int client_meta_load(struct client *c, struct err *err)
 static void send_response(const struct client *c, struct rpc_call *call)
 {
     struct node_meta_reply *reply = rpc_reply(call);
-    if (!reply || val_copy(call->arena, c->meta_dynamic, &reply->dynamic) < 0 ||
-        client_meta_merge(call->arena, &c->env.config.meta, reply->dynamic, &reply->meta) < 0) {
+    if (!reply || val_copy(call->arena, c->meta->dynamic, &reply->dynamic) < 0 ||
+        client_meta_merge(call->arena, &c->env.config.settings->meta, reply->dynamic,
+                          &reply->meta) < 0) {
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    reply->fixed = c->env.config.meta;
+    reply->fixed = c->env.config.settings->meta;
     rpc_finish(call);
 }
 
@@ -135,7 +153,7 @@ static const char *find_meta_error(struct arena *a, struct val meta)
 /* A null value is kept only if it hides a configured key. */
 static int apply_changes(const struct client *c, struct arena *a, struct val by, struct val *ret)
 {
-    struct val old = c->meta_dynamic;
+    struct val old = c->meta->dynamic;
     struct val_entry *all = arena_array(a, struct val_entry, old.map.n + by.map.n + 1);
     size_t n = 0;
     if (!all)
@@ -147,7 +165,7 @@ static int apply_changes(const struct client *c, struct arena *a, struct val by,
         const char *key = arena_str(a, by.map.entries[i].key);
         if (!key)
             return -ENOMEM;
-        if (by.map.entries[i].value.type == VAL_STR || smap_get(&c->env.config.meta, key))
+        if (by.map.entries[i].value.type == VAL_STR || smap_get(&c->env.config.settings->meta, key))
             all[n++] = by.map.entries[i];
     }
     return val_copy(a, val_map_of(all, n), ret);
@@ -175,7 +193,6 @@ void client_meta_apply(void *impl, struct rpc_call *call)
     }
     /* Short of memory, some keys are missing until the next start. */
     (void)set_dynamic(c, a, dynamic);
-    c->base_node->meta = c->meta;
     client_look(c);
     send_response(c, call);
 }

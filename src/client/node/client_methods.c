@@ -13,6 +13,7 @@
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_client.h"
 #include "rpc/messages_launch.h"
+#include "rpc/messages_node.h"
 #include "rpc/messages_volume.h"
 
 /* ---- Allocations.Restart, Allocations.Signal, pauses ---- */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Publishes the metrics of the host, its allocations and their tasks, under Nomad's names. */
-#include "client/node/client_internal.h"
+#include "client/node/client_peers.h"
 #include "client/node/host_meter.h"
 #include "client/task/task_metrics.h"
 
@@ -20,7 +20,7 @@ static void label_node(const struct client *c, struct metric_output *out)
         {"datacenter", n->datacenter},
         {"node_class", isempty(n->node_class) ? "none" : n->node_class},
         {"node_pool", n->node_pool},
-        {"node_status", enum_text(&node_status_texts, c->ready ? NODE_READY : NODE_INIT)},
+        {"node_status", enum_text(&node_status_texts, c->facts.ready ? NODE_READY : NODE_INIT)},
         {"node_scheduling_eligibility", enum_text(&node_eligibility_texts, n->eligibility)},
     };
     memcpy(out->labels, own, sizeof(own));

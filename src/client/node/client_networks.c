@@ -6,8 +6,32 @@
 #include "base/log.h"
 #include "client/alloc/stale_networks.h"
 #include "client/env/secrets.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_networks.h"
 #include "systemd/socket_unit.h"
+
+struct client_networks {
+    struct client_timer *timer, *sweep;
+    uint64_t sweep_ms, n_repairs;
+    size_t clearing;     /* The sweep's removals that are in progress. */
+    struct arena *arena; /* Owns `found`. */
+    struct uuids found;  /* The allocation IDs of the existing networks, which may be orphans. */
+    uint64_t state;      /* Identifies the kernel's network state when it was last complete. */
+    void (*bridge_cb)(struct client *c); /* Called when the bridge may be new or changed. */
+    void (*helper_cb)(struct client *c, bool is_there); /* nomad-helper's socket was started. */
+    bool is_starting_helper, is_repairing, has_started_helper, ending;
+};
+
+bool client_networks_new(struct client *c)
+{
+    struct client_networks *self = c->networks = arena_new_of(c->arena, struct client_networks);
+    return self && (self->timer = client_timer_new(c, TIMER_UNTIL_STOP)) &&
+           (self->sweep = client_timer_new(c, TIMER_UNTIL_STOP));
+}
+
+void client_networks_free(struct client *c)
+{
+    arena_free(c->networks->arena);
+}
 
 #define REPAIR_INTERVAL_MS 2000
 /* A request beyond HELPER_MESSAGE_MAX would restore none of its networks. */
@@ -57,8 +81,8 @@ static bool send_op(struct client *c, struct helper_op *op)
 
 static void notify_bridge(struct client *c)
 {
-    if (c->networks.bridge_cb)
-        c->networks.bridge_cb(c);
+    if (c->networks->bridge_cb)
+        c->networks->bridge_cb(c);
 }
 
 /* ---- the sweep for orphaned networks ---- */
@@ -72,9 +96,9 @@ static void on_cleared(struct client_env *env, struct helper_op *op)
     if (op->error < 0)
         log_warn("client", "network of an allocation that is gone: %s", op->err.text);
     else
-        c->networks.sweep_ms = SWEEP_MIN_MS;
-    if (--c->networks.clearing == 0 && !env->stopping)
-        env_timer_start(c->networks.sweep, on_sweep_timer, c->networks.sweep_ms);
+        c->networks->sweep_ms = SWEEP_MIN_MS;
+    if (--c->networks->clearing == 0 && !env->stopping)
+        env_timer_start(c->networks->sweep, on_sweep_timer, c->networks->sweep_ms);
 }
 
 static void remove_network(struct client *c, const struct uuid *alloc)
@@ -90,7 +114,7 @@ static void remove_network(struct client *c, const struct uuid *alloc)
         .ns = stale_networks_namespace(&c->allocs.stale_networks, alloc)};
     w->alloc = *alloc;
     op->work.lane = LANE_PLUGINS;
-    c->networks.clearing++;
+    c->networks->clearing++;
     helper_op_send_for(&c->env, op, &owner);
 }
 
@@ -108,9 +132,9 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
                      const struct err *err unused_arg)
 {
     struct client *c = user;
-    const struct uuids *found = &c->networks.found;
+    const struct uuids *found = &c->networks->found;
     bool again = r < 0;
-    if (c->networks.clearing) /* The last of those removals starts another sweep. */
+    if (c->networks->clearing) /* The last of those removals starts another sweep. */
         return;
     for (size_t i = 0; r == 0 && i < found->n; i++) {
         const struct uuid *alloc = &found->items[i];
@@ -122,9 +146,9 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
         else
             remove_network(c, alloc);
     }
-    c->networks.sweep_ms = MIN(2 * c->networks.sweep_ms, SWEEP_MAX_MS);
+    c->networks->sweep_ms = MIN(2 * c->networks->sweep_ms, SWEEP_MAX_MS);
     if (again && !c->env.stopping)
-        env_timer_start(c->networks.sweep, on_sweep_timer, c->networks.sweep_ms);
+        env_timer_start(c->networks->sweep, on_sweep_timer, c->networks->sweep_ms);
 }
 
 static void on_listed(struct client_env *env, struct helper_op *op)
@@ -138,9 +162,9 @@ static void on_listed(struct client_env *env, struct helper_op *op)
     stale_networks_retain(&c->allocs.stale_networks, &op->response->allocs);
     if (op->response->allocs.n == 0)
         return;
-    arena_free(c->networks.arena);
-    c->networks.arena = take_ptr(op->a);
-    c->networks.found = op->response->allocs;
+    arena_free(c->networks->arena);
+    c->networks->arena = take_ptr(op->a);
+    c->networks->found = op->response->allocs;
     (void)units_list(env->units, on_units, c);
 }
 
@@ -174,7 +198,7 @@ static int add_network(struct helper_op *op, const struct alloc_runner *ar)
 static void on_restored(struct client_env *env, struct helper_op *op)
 {
     if (op->error < 0)
-        client_of_env(env)->networks.state = 0; /* The next check restores all of them again. */
+        client_of_env(env)->networks->state = 0; /* The next check restores all of them again. */
 }
 
 static size_t count_ports(const struct alloc_runner *ar)
@@ -207,13 +231,13 @@ static void restore_all(struct client *c)
 static void on_state_checked(struct client_env *env, struct helper_op *op)
 {
     struct client *c = client_of_env(env);
-    c->networks.looking = false;
+    c->networks->is_repairing = false;
     if (op->error == -ENOTCONN)
         client_start_helper(c);
     if (op->error < 0) {
         log_warn("client", "bridge networks: %s", op->err.text);
-    } else if (op->response->state != c->networks.state) {
-        c->networks.state = op->response->state;
+    } else if (op->response->state != c->networks->state) {
+        c->networks->state = op->response->state;
         restore_all(c);
         notify_bridge(c);
     }
@@ -223,26 +247,26 @@ static void on_state_checked(struct client_env *env, struct helper_op *op)
 static void on_repair_timer(void *user)
 {
     struct client *c = user;
-    if (++c->networks.looks % SWEEP_EVERY == 0) /* Retry failed removals. */
+    if (++c->networks->n_repairs % SWEEP_EVERY == 0) /* Retry failed removals. */
         on_sweep_timer(c);
-    c->networks.looking = send_op(c, new_bridge_op(c, HELPER_KEEP, on_state_checked));
+    c->networks->is_repairing = send_op(c, new_bridge_op(c, HELPER_KEEP, on_state_checked));
 }
 
 void client_maintain_networks(struct client *c)
 {
     bool any = false;
-    if (c->allocs.network_leaked && c->networks.possible && !c->env.stopping &&
-        !env_timer_is_set(c->networks.sweep)) {
+    if (c->allocs.network_leaked && c->facts.supports_bridge && !c->env.stopping &&
+        !env_timer_is_set(c->networks->sweep)) {
         c->allocs.network_leaked = false;
-        env_timer_start(c->networks.sweep, on_sweep_timer, c->networks.sweep_ms);
+        env_timer_start(c->networks->sweep, on_sweep_timer, c->networks->sweep_ms);
     }
-    if (!c->allocs.networks || !c->networks.possible || c->networks.looking || c->env.stopping ||
-        env_timer_is_set(c->networks.timer))
+    if (!c->allocs.networks || !c->facts.supports_bridge || c->networks->is_repairing ||
+        c->env.stopping || env_timer_is_set(c->networks->timer))
         return;
     list_for_each (it, &c->allocs.all)
         any |= is_on_bridge(list_item(it, struct alloc_runner, node));
     if (any)
-        env_timer_start(c->networks.timer, on_repair_timer, REPAIR_INTERVAL_MS);
+        env_timer_start(c->networks->timer, on_repair_timer, REPAIR_INTERVAL_MS);
 }
 
 static void on_bridge(struct client_env *env, struct helper_op *op)
@@ -267,10 +291,10 @@ static void on_probed(struct client_env *env, struct helper_op *op)
         log_info("client", "no bridge networks on this node: %s", op->err.text);
         return;
     }
-    c->networks.possible = true;
+    c->facts.supports_bridge = true;
     notify_bridge(c);
     client_look(c);
-    c->networks.sweep_ms = SWEEP_MIN_MS;
+    c->networks->sweep_ms = SWEEP_MIN_MS;
     on_sweep_timer(c);
     client_maintain_networks(c);
 }
@@ -278,12 +302,12 @@ static void on_probed(struct client_env *env, struct helper_op *op)
 static void on_socket(void *user, int r, const struct err *err)
 {
     struct client *c = user;
-    c->networks.asking = false;
-    if (r != -ECONNRESET && c->networks.helper_cb)
-        c->networks.helper_cb(c, r == 0);
+    c->networks->is_starting_helper = false;
+    if (r != -ECONNRESET && c->networks->helper_cb)
+        c->networks->helper_cb(c, r == 0);
     if (r < 0 && r != -ECONNRESET)
         log_warn("client", "no bridge networks on this node: %s", err->text);
-    else if (r == 0 && !c->networks.possible)
+    else if (r == 0 && !c->facts.supports_bridge)
         send_op(c, new_bridge_op(c, HELPER_PROBE, on_probed));
 }
 
@@ -292,9 +316,11 @@ void client_start_helper(struct client *c)
     struct err err;
     const struct client_config *cf = &c->env.config;
     const struct socket_unit_paths at = {cf->run_dir, cf->helper};
-    if (!c->networks.asking && !c->env.stopping && !isempty(cf->bridge.name) && cf->host.is_root)
-        c->networks.asking = socket_unit_ensure(c->env.units, &unit, &at, on_socket, c, &err) == 0;
-    c->networks.asked |= c->networks.asking;
+    if (!c->networks->is_starting_helper && !c->env.stopping && !isempty(cf->bridge.name) &&
+        cf->host.is_root)
+        c->networks->is_starting_helper =
+            socket_unit_ensure(c->env.units, &unit, &at, on_socket, c, &err) == 0;
+    c->networks->has_started_helper |= c->networks->is_starting_helper;
 }
 
 /* ---- the end of a development agent ---- */
@@ -302,7 +328,7 @@ void client_start_helper(struct client *c)
 static void on_helper_stopped(void *user, int r unused_arg, const struct err *err unused_arg)
 {
     struct client *c = user;
-    c->networks.ending = false;
+    c->networks->ending = false;
     client_schedule(c, NULL);
 }
 
@@ -332,10 +358,20 @@ static void on_machine_cleared(struct client_env *env, struct helper_op *op)
 
 bool client_end_networks(struct client *c)
 {
-    if (!c->env.config.dev || !c->networks.asked)
-        return c->networks.ending;
-    c->networks.asked = false;
-    c->networks.ending = access("/run/systemd/transient/nomad-helper.socket", F_OK) == 0 &&
-                         send_op(c, new_bridge_op(c, HELPER_CLEAR, on_machine_cleared));
-    return c->networks.ending;
+    if (!c->env.config.dev || !c->networks->has_started_helper)
+        return c->networks->ending;
+    c->networks->has_started_helper = false;
+    c->networks->ending = access("/run/systemd/transient/nomad-helper.socket", F_OK) == 0 &&
+                          send_op(c, new_bridge_op(c, HELPER_CLEAR, on_machine_cleared));
+    return c->networks->ending;
+}
+
+void client_networks_on_bridge(struct client *c, void (*cb)(struct client *c))
+{
+    c->networks->bridge_cb = cb;
+}
+
+void client_networks_on_helper(struct client *c, void (*cb)(struct client *c, bool is_there))
+{
+    c->networks->helper_cb = cb;
 }

@@ -7,13 +7,35 @@
 #include "base/buf.h"
 #include "base/hash.h"
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_peers.h"
+#include "client/node/client_plugins.h"
+#include "client/node/client_servers.h"
 #include "client/node/host_meter.h"
 #include "client/volume/volume_probe.h"
 #include "client/volume/volumes.h"
 #include "client/volume/volume_manager.h"
 #include "fingerprint/fingerprint.h"
 #include "helper/cni_dir.h"
+
+struct client_node {
+    struct arena *arena, *base_arena; /* These own env.node and `base`. */
+    /* The part of the node that is fixed while the agent runs. Each env.node is built from it. */
+    struct node *base;
+    struct client_timer *timer;
+    uint64_t cni_error; /* A hash of the last logged problem with the CNI configuration files. */
+};
+
+bool client_node_new(struct client *c)
+{
+    struct client_node *self = c->node = arena_new_of(c->arena, struct client_node);
+    return self && (self->timer = client_timer_new(c, TIMER_UNTIL_STOP));
+}
+
+void client_node_free(struct client *c)
+{
+    arena_free(c->node->arena);
+    arena_free(c->node->base_arena);
+}
 
 #define LOOK_EVERY_MS 60000
 
@@ -23,17 +45,17 @@ static struct fingerprint_input input_of(const struct client *c)
     return (struct fingerprint_input){
         .root = cf->host.root,
         .alloc_dir = cf->alloc_dir,
-        .interface = cf->network_interface,
+        .interface = cf->settings->network_interface,
         .own_bridge = cf->bridge.name,
-        .preferred_address_family = cf->preferred_address_family,
-        .network_speed = cf->network_speed,
-        .cpu_total = cf->cpu_total_compute,
-        .memory_total_mb = cf->memory_total_mb,
-        .disk_total_mb = cf->disk_total_mb,
-        .disk_free_mb = cf->disk_free_mb,
-        .reservable_cores = cf->reservable_cores,
-        .reserved_cores = cf->reserved_cores,
-        .host_networks = cf->host_networks,
+        .preferred_address_family = cf->settings->preferred_address_family,
+        .network_speed = cf->settings->network_speed,
+        .cpu_total = cf->settings->cpu_total_compute,
+        .memory_total_mb = cf->settings->memory_total_mb,
+        .disk_total_mb = cf->settings->disk_total_mb,
+        .disk_free_mb = cf->settings->disk_free_mb,
+        .reservable_cores = cf->settings->reservable_cores,
+        .reserved_cores = cf->settings->reserved.cores,
+        .host_networks = cf->settings->host_network,
         .only = env_option(&c->env, "fingerprint.allowlist", "fingerprint.whitelist"),
         .except = env_option(&c->env, "fingerprint.denylist", "fingerprint.blacklist"),
         .version = cf->version,
@@ -44,9 +66,10 @@ static struct fingerprint_input input_of(const struct client *c)
 
 static int add_drivers(struct client *c, struct arena *a, struct node *n)
 {
-    for (size_t i = 0; i < c->drivers.n; i++) {
-        const char *name = arena_strdup(a, c->drivers.items[i].key);
-        struct driver_info *info = model_copy(&driver_info_schema, a, c->drivers.items[i].value);
+    for (size_t i = 0; i < c->facts.drivers.n; i++) {
+        const char *name = arena_strdup(a, c->facts.drivers.items[i].key);
+        struct driver_info *info =
+            model_copy(&driver_info_schema, a, c->facts.drivers.items[i].value);
         if (!name || !info || omap_set(a, &n->drivers, name, info) < 0)
             return -ENOMEM;
         for (size_t k = 0; k < info->attributes.n; k++)
@@ -70,7 +93,7 @@ static int add_mode(struct arena *a, struct node *n, const char *mode, const cha
 
 static int add_bridge(const struct client *c, struct arena *a, struct node *n)
 {
-    if (!c->networks.possible)
+    if (!c->facts.supports_bridge)
         return 0;
     int r = add_mode(a, n, "bridge", c->env.config.bridge.name);
     return r < 0 ? r : smap_set(a, &n->attributes, "nomad.bridge.hairpin_mode", "true");
@@ -81,13 +104,13 @@ static int add_cni(struct client *c, struct arena *a, struct node *n)
 {
     struct strs names = {0};
     struct err err = {0};
-    if (!c->networks.possible || isempty(c->env.config.cni_config_dir))
+    if (!c->facts.supports_bridge || isempty(c->env.config.settings->cni_config_dir))
         return 0;
-    int r = cni_dir_names(c->env.config.cni_config_dir, a, &names, &err);
+    int r = cni_dir_names(c->env.config.settings->cni_config_dir, a, &names, &err);
     uint64_t trouble = hash_bytes(err.text, strlen(err.text), 0);
-    if (*err.text && trouble != c->networks.trouble)
+    if (*err.text && trouble != c->node->cni_error)
         log_warn("client", "CNI networks: %s", err.text);
-    c->networks.trouble = trouble;
+    c->node->cni_error = trouble;
     for (size_t i = 0; r != -ENOMEM && i < names.n; i++)
         r = add_mode(a, n, arena_printf(a, "cni/%s", names.items[i]), NULL);
     return r == -ENOMEM ? r : 0;
@@ -97,19 +120,19 @@ static void fill_identity(const struct client *c, struct node *n)
 {
     const struct client_config *cf = &c->env.config;
     n->id = c->env.node_id;
-    n->secret_id = c->secret_id;
+    n->secret_id = c->facts.secret_id;
     n->datacenter = cf->datacenter;
-    n->node_class = cf->node_class;
+    n->node_class = cf->settings->node_class;
     n->node_pool = cf->node_pool;
     n->http_addr = cf->http_addr;
     n->tls_enabled = !isempty(cf->https_cert);
-    n->meta = c->meta;
+    n->meta = c->facts.meta;
     n->status = NODE_INIT;
-    n->eligibility = cf->default_ineligible ? NODE_INELIGIBLE : NODE_ELIGIBLE;
-    n->max_allocs = cf->max_allocs;
+    n->eligibility = cf->settings->default_ineligible ? NODE_INELIGIBLE : NODE_ELIGIBLE;
+    n->max_allocs = cf->settings->node_max_allocs;
     n->reserved = cf->reserved;
-    n->host_networks = cf->host_networks;
-    n->gc_volumes = cf->gc_volumes;
+    n->host_networks = cf->settings->host_network;
+    n->gc_volumes = cf->settings->gc_volumes_on_node_gc;
 }
 
 /* The scheduler treats the agent's ports like those in client.reserved.reserved_ports. */
@@ -147,15 +170,15 @@ static int build_lasting(struct client *c, const struct fingerprint_input *in, s
         r = fingerprint_run(in, false, a, n, err);
     if (r < 0)
         return r;
-    if (n->resources && c->env.config.min_dynamic_port)
-        n->resources->min_dynamic_port = c->env.config.min_dynamic_port;
-    if (n->resources && c->env.config.max_dynamic_port)
-        n->resources->max_dynamic_port = c->env.config.max_dynamic_port;
+    if (n->resources && c->env.config.settings->min_dynamic_port)
+        n->resources->min_dynamic_port = c->env.config.settings->min_dynamic_port;
+    if (n->resources && c->env.config.settings->max_dynamic_port)
+        n->resources->max_dynamic_port = c->env.config.settings->max_dynamic_port;
     char host[HOST_NAME_MAX + 1] = "";
     gethostname(host, sizeof(host) - 1);
     n->name = isempty(c->env.config.node_name) ? arena_strdup(a, host) : c->env.config.node_name;
-    c->base_node_arena = take_ptr(a);
-    c->base_node = n;
+    c->node->base_arena = take_ptr(a);
+    c->node->base = n;
     return 0;
 }
 
@@ -163,7 +186,8 @@ static int build_lasting(struct client *c, const struct fingerprint_input *in, s
 static int look(struct client *c, const struct fingerprint_input *in, struct arena *a,
                 struct node **ret, struct err *err)
 {
-    struct node *n = model_copy(&node_schema, a, c->base_node);
+    c->node->base->meta = c->facts.meta;
+    struct node *n = model_copy(&node_schema, a, c->node->base);
     int r = n ? fingerprint_run(in, true, a, n, err) : -ENOMEM;
     if (r == 0)
         r = add_drivers(c, a, n);
@@ -188,8 +212,8 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
 
 static void replace_node(struct client *c, struct arena *a, struct node *n)
 {
-    arena_free(c->node_arena);
-    c->node_arena = a;
+    arena_free(c->node->arena);
+    c->node->arena = a;
     c->env.node = n;
 }
 
@@ -230,7 +254,7 @@ void client_look(struct client *c)
             allocs_wake_services(&c->allocs);
         }
         replace_node(c, take_ptr(a), n);
-        if (c->drivers_known)
+        if (c->facts.drivers_known)
             log_info("client", "the host has changed; registering the node again");
         client_register_again(c);
     }
@@ -239,7 +263,7 @@ void client_look(struct client *c)
 static void on_look_timer(void *user)
 {
     struct client *c = user;
-    env_timer_start(c->fingerprint_timer, on_look_timer, LOOK_EVERY_MS);
+    env_timer_start(c->node->timer, on_look_timer, LOOK_EVERY_MS);
     host_meter_tick(c->meter, now_mono());
     volume_manager_retry(c->env.volumes);
     client_look(c);
@@ -258,7 +282,7 @@ int client_node_build(struct client *c, struct err *err)
     if (r < 0)
         return r;
     replace_node(c, take_ptr(a), n);
-    env_timer_start(c->fingerprint_timer, on_look_timer, LOOK_EVERY_MS);
+    env_timer_start(c->node->timer, on_look_timer, LOOK_EVERY_MS);
     volumes_probe(&c->env, client_look);
     return 0;
 }

@@ -16,3 +16,7 @@ int client_node_legacy(struct arena *a, struct node *n);
 /* Is there anything the servers should know? Pure. What moves all the time, free disk space, is
  * news only when it moved by a twentieth of the whole. */
 bool node_is_news(const struct node *told, const struct node *now);
+
+/* Creates c->node. Returns false if memory is short. */
+bool client_node_new(struct client *c);
+void client_node_free(struct client *c);

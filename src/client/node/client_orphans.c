@@ -4,7 +4,19 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_orphans.h"
+
+struct client_orphans {
+    nsec_t since;   /* Monotonic time, or 0 if there are no orphans. */
+    uint64_t epoch; /* The epoch of the servers that have lost their state. */
+    bool released;  /* An operator has asked to stop them. */
+    char warning[320];
+};
+
+bool client_orphans_new(struct client *c)
+{
+    return (c->orphans = arena_new_of(c->arena, struct client_orphans));
+}
 
 static size_t count_unfinished(const struct client *c)
 {
@@ -28,11 +40,11 @@ static bool has_allocs(const struct client *c)
 static void write_warning(struct client *c, size_t n)
 {
     cleanup_buf struct buf timeout = {0};
-    if (c->env.config.orphan_timeout) {
+    if (c->env.config.settings->orphan_timeout) {
         buf_addz(&timeout, ", for at most ");
-        duration_format(&timeout, c->env.config.orphan_timeout);
+        duration_format(&timeout, c->env.config.settings->orphan_timeout);
     }
-    snprintf(c->orphans.warning, sizeof(c->orphans.warning),
+    snprintf(c->orphans->warning, sizeof(c->orphans->warning),
              "the servers have lost their state and do not know the %zu allocation(s) here. They "
              "are kept%s until a snapshot is restored, this node is given other work, or you run "
              "`nomad node stop-orphans %.8s`",
@@ -42,56 +54,61 @@ static void write_warning(struct client *c, size_t n)
 /* The indexes of emptied servers grow, so only the first list may show that they went back. */
 static bool is_still_blank(const struct client *c, const struct client_allocs_reply *list)
 {
-    return c->orphans.since && list->allocs.n == 0 && list->epoch &&
-           list->epoch == c->orphans.epoch;
+    return c->orphans->since && list->allocs.n == 0 && list->epoch &&
+           list->epoch == c->orphans->epoch;
 }
 
 bool client_keep_orphans(struct client *c, const struct client_allocs_reply *list, bool is_blank)
 {
-    const nsec_t now = now_mono(), timeout = c->env.config.orphan_timeout;
+    const nsec_t now = now_mono(), timeout = c->env.config.settings->orphan_timeout;
     /* The servers of -dev never have an earlier state. */
     if ((!is_blank && !is_still_blank(c, list)) || !has_allocs(c) || c->env.config.dev ||
-        c->orphans.released)
+        c->orphans->released)
         return false;
-    if (c->orphans.since && timeout && now - c->orphans.since >= timeout) {
+    if (c->orphans->since && timeout && now - c->orphans->since >= timeout) {
         log_warn("client", "no snapshot was restored within client.orphan_timeout");
         return false;
     }
     const size_t n = count_unfinished(c);
     write_warning(c, n);
-    if (!c->orphans.since) {
-        c->orphans.since = now;
-        log_warn("client", "%s", c->orphans.warning);
+    if (!c->orphans->since) {
+        c->orphans->since = now;
+        log_warn("client", "%s", c->orphans->warning);
     }
-    c->orphans.epoch = list->epoch;
+    c->orphans->epoch = list->epoch;
     c->env.servers_in_doubt = n > 0;
     return true;
 }
 
 nsec_t client_orphans_time_left(const struct client *c)
 {
-    const nsec_t timeout = c->env.config.orphan_timeout;
-    return c->orphans.since && timeout ? c->orphans.since + timeout - now_mono() : INT64_MAX;
+    const nsec_t timeout = c->env.config.settings->orphan_timeout;
+    return c->orphans->since && timeout ? c->orphans->since + timeout - now_mono() : INT64_MAX;
 }
 
 void client_end_orphans(struct client *c)
 {
-    if (c->orphans.since)
+    if (c->orphans->since)
         log_info("client", "this node follows its servers again");
-    c->orphans.since = 0;
-    c->orphans.released = c->env.servers_in_doubt = false;
+    c->orphans->since = 0;
+    c->orphans->released = c->env.servers_in_doubt = false;
 }
 
 const char *client_orphans_warning(const struct client *c)
 {
-    return c->orphans.since && count_unfinished(c) ? c->orphans.warning : NULL;
+    return c->orphans->since && count_unfinished(c) ? c->orphans->warning : NULL;
 }
 
 size_t client_release_orphans(struct client *c)
 {
-    if (!c->orphans.since)
+    if (!c->orphans->since)
         return 0;
     log_warn("client", "an operator has asked to stop the orphaned allocations");
-    c->orphans.released = true;
+    c->orphans->released = true;
     return count_unfinished(c);
+}
+
+bool client_orphans_are_released(const struct client *c)
+{
+    return c->orphans->released;
 }

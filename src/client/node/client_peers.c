@@ -8,7 +8,9 @@
 #include "base/log.h"
 #include "base/percent.h"
 #include "client/env/alloc_file.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_consul.h"
+#include "client/node/client_identity.h"
+#include "client/node/client_peers.h"
 #include "client/vault/node_token.h"
 #include "model/job_services.h"
 #include "model/json.h"
@@ -168,7 +170,7 @@ static int add_peer(struct client *c, struct vault *vault)
 
 static void probe_consul(struct client *c)
 {
-    if (!c->peers->items[0].is_probing && c->started)
+    if (!c->peers->items[0].is_probing && c->facts.started)
         env_timer_start(c->peers->items[0].timer, probe_peer, 0);
 }
 

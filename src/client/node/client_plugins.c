@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_plugins.h"
 #include "client/template/plugin.h"
 #include "client/template/program.h"
 #include "model/provider.h"

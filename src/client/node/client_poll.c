@@ -2,9 +2,44 @@
 /* Polls the servers with a blocking query for this node's allocations, and creates, updates and
  * removes the runners accordingly. */
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "base/vec.h"
+#include "client/node/client_calls.h"
+#include "client/node/client_gc.h"
+#include "client/node/client_gone.h"
+#include "client/node/client_orphans.h"
+#include "client/node/client_poll.h"
+#include "client/node/client_restore.h"
+#include "client/node/client_servers.h"
+#include "client/node/client_silence.h"
+#include "client/node/client_update.h"
 #include "client/node/listing.h"
 #include "client/task/tokens.h"
+
+struct client_poll {
+    struct client_timer *timer;
+    struct rpc_call *call; /* The allocation query in flight, or NULL. */
+    uint64_t allocs_index; /* The index of the last allocation list that was applied. */
+    struct {
+        VEC(struct uuid) ids; /* The allocations that are still to be fetched. */
+        size_t batch;         /* How many of them the next request asks for. */
+        uint64_t min_index, list_index;
+        bool allow_stale, all_taken;
+    } pull;
+    bool at_once;               /* The next query for the list does not block. */
+    bool needs_consistent_list; /* The leader has to confirm the next list of allocations. */
+    uint64_t epoch;             /* The epoch of the last allocation list. */
+};
+
+bool client_poll_new(struct client *c)
+{
+    struct client_poll *self = c->poll = arena_new_of(c->arena, struct client_poll);
+    return self && (self->timer = client_timer_new(c, TIMER_UNTIL_STOP));
+}
+
+void client_poll_free(struct client *c)
+{
+    vec_free(&c->poll->pull.ids);
+}
 
 #define POLL_MAX_TIME (5 * NSEC_MIN)
 #define REPOLL_MS 500
@@ -13,15 +48,15 @@ static void send_poll(struct client *c);
 
 static void schedule_poll(struct client *c, uint64_t ms)
 {
-    c->poll_at_once = true;
+    c->poll->at_once = true;
     if (!c->env.stopping)
-        env_timer_start(c->poll, client_on_poll_timer, ms);
+        env_timer_start(c->poll->timer, client_on_poll_timer, ms);
 }
 
 static void call_failed(struct client *c, const struct rpc_call *call, const char *what)
 {
     log_warn("client", "%s: %s", what, call->err.text);
-    c->refused |= call->code == 403;
+    c->credentials->was_refused |= call->code == 403;
     schedule_poll(c, client_retry_ms(c));
 }
 
@@ -40,7 +75,7 @@ static uint64_t known_index(void *ctx, const struct uuid *id)
 /* Includes the allocations that an earlier agent has recorded. */
 static uint64_t newest_index(const struct client *c)
 {
-    uint64_t newest = c->allocs_index;
+    uint64_t newest = c->poll->allocs_index;
     list_for_each (it, &c->allocs.all)
         newest =
             MAX(newest, list_item(it, struct alloc_runner, node)->ctx.alloc->alloc_modify_index);
@@ -73,7 +108,7 @@ static bool is_in_list(const struct client_allocs_reply *reply, const struct all
 /* A restore continues the indexes from its time in milliseconds, and the epoch is that index. */
 static nsec_t restore_time(const struct client *c)
 {
-    return (nsec_t)MIN(c->epoch, (uint64_t)(INT64_MAX / NSEC_MSEC)) * NSEC_MSEC;
+    return (nsec_t)MIN(c->poll->epoch, (uint64_t)(INT64_MAX / NSEC_MSEC)) * NSEC_MSEC;
 }
 
 /* Returns whether a restore, and not the garbage collection, has made the servers forget it. An
@@ -82,7 +117,7 @@ static bool is_undone_by_restore(const struct client *c, const struct alloc_runn
 {
     const nsec_t restored = restore_time(c);
     if (ar->listed_in)
-        return ar->listed_in != c->epoch;
+        return ar->listed_in != c->poll->epoch;
     return ar->ctx.alloc->create_time < restored && now_wall() - restored < KEPT_DISK_TIME;
 }
 
@@ -93,7 +128,7 @@ static void remove_forgotten(struct client *c, const struct client_allocs_reply 
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         const bool is_listed = is_in_list(reply, ar);
         if (is_listed)
-            ar->listed_in = c->epoch;
+            ar->listed_in = c->poll->epoch;
         if (ar->removed || is_listed)
             continue;
         if (is_unfinished(ar))
@@ -176,7 +211,7 @@ static bool apply_allocation(struct client *c, const struct allocation *alloc)
 
 static void finish_list(struct client *c, uint64_t index)
 {
-    c->allocs_index = index;
+    c->poll->allocs_index = index;
     client_end_orphans(c);
     client_resume_held(c);
 }
@@ -187,10 +222,10 @@ static void on_allocs(struct client *c, struct rpc_call *call, void *user unused
 {
     const struct full_allocs_reply *reply = call->reply;
     const size_t requested = ((const struct alloc_ids_args *)call->args)->alloc_ids.n;
-    c->polling = NULL;
+    c->poll->call = NULL;
     /* Each allocation comes with its job. */
     if (requested > 1 && rpc_failed_with(call, RPC_ANSWER_TOO_LARGE)) {
-        c->pull.batch = requested / 2;
+        c->poll->pull.batch = requested / 2;
         pull_batch(c);
         return;
     }
@@ -198,25 +233,25 @@ static void on_allocs(struct client *c, struct rpc_call *call, void *user unused
         call_failed(c, call, "cannot read allocations");
         return;
     }
-    if (!listing_reply_is_current(reply, c->pull.min_index)) {
+    if (!listing_reply_is_current(reply, c->poll->pull.min_index)) {
         schedule_poll(c, client_retry_ms(c));
         return;
     }
     OBJS_FOR (struct allocation, alloc, reply->allocs)
         if (alloc->job && !c->env.stopping)
-            c->pull.all_taken &= apply_allocation(c, alloc);
-    c->pull.ids.n -= requested;
-    if (c->pull.ids.n > 0) {
-        memmove(c->pull.ids.items, c->pull.ids.items + requested,
-                c->pull.ids.n * sizeof(struct uuid));
+            c->poll->pull.all_taken &= apply_allocation(c, alloc);
+    c->poll->pull.ids.n -= requested;
+    if (c->poll->pull.ids.n > 0) {
+        memmove(c->poll->pull.ids.items, c->poll->pull.ids.items + requested,
+                c->poll->pull.ids.n * sizeof(struct uuid));
         pull_batch(c);
         return;
     }
-    c->poll_at_once = false;
-    finish_list(c, c->pull.list_index);
+    c->poll->at_once = false;
+    finish_list(c, c->poll->pull.list_index);
     client_watch_silence(c);
     client_gc(c);
-    if (c->pull.all_taken)
+    if (c->poll->pull.all_taken)
         send_poll(c);
     else
         schedule_poll(c, REPOLL_MS);
@@ -226,8 +261,8 @@ static void pull_batch(struct client *c)
 {
     struct rpc_call *call = c->env.stopping ? NULL : client_call_new(c, "Alloc.GetAllocs");
     struct alloc_ids_args *args = call ? call->args : NULL;
-    for (size_t i = 0; args && i < MIN(c->pull.batch, c->pull.ids.n); i++)
-        if (uuids_add(call->arena, &args->alloc_ids, &c->pull.ids.items[i]) < 0)
+    for (size_t i = 0; args && i < MIN(c->poll->pull.batch, c->poll->pull.ids.n); i++)
+        if (uuids_add(call->arena, &args->alloc_ids, &c->poll->pull.ids.items[i]) < 0)
             args = NULL;
     if (!args) {
         rpc_call_free(call);
@@ -235,25 +270,25 @@ static void pull_batch(struct client *c)
         return;
     }
     args->own_group_only = true;
-    args->c.allow_stale = c->pull.allow_stale;
-    args->c.min_query_index = c->pull.min_index;
-    c->polling = call;
+    args->c.allow_stale = c->poll->pull.allow_stale;
+    args->c.min_query_index = c->poll->pull.min_index;
+    c->poll->call = call;
     client_call_send(c, call, on_allocs, NULL);
 }
 
 static void fetch_allocations(struct client *c, const struct listing *l, uint64_t index)
 {
-    c->pull.ids.n = 0;
+    c->poll->pull.ids.n = 0;
     for (size_t i = 0; i < l->fetch.n; i++)
-        if (vec_push(&c->pull.ids, l->fetch.items[i]) < 0) {
+        if (vec_push(&c->poll->pull.ids, l->fetch.items[i]) < 0) {
             schedule_poll(c, client_retry_ms(c));
             return;
         }
-    c->pull.batch = l->fetch.n;
-    c->pull.min_index = l->min_index;
-    c->pull.list_index = index;
-    c->pull.allow_stale = !l->other_state && !c->refused;
-    c->pull.all_taken = true;
+    c->poll->pull.batch = l->fetch.n;
+    c->poll->pull.min_index = l->min_index;
+    c->poll->pull.list_index = index;
+    c->poll->pull.allow_stale = !l->other_state && !c->credentials->was_refused;
+    c->poll->pull.all_taken = true;
     pull_batch(c);
 }
 
@@ -280,8 +315,8 @@ static void apply_list(struct client *c, const struct client_allocs_reply *reply
  * that has just started has registered already, but may have been away during the restore. */
 static void update_epoch(struct client *c, uint64_t epoch)
 {
-    const uint64_t before = c->epoch;
-    c->epoch = epoch;
+    const uint64_t before = c->poll->epoch;
+    c->poll->epoch = epoch;
     if (epoch <= before)
         return;
     if (before)
@@ -298,7 +333,7 @@ static void on_list(struct client *c, struct rpc_call *call, void *user)
     const struct client_allocs_reply *reply = call->reply;
     const struct listing_past past = {newest_index(c), known_index, c};
     struct listing l;
-    c->polling = NULL;
+    c->poll->call = NULL;
     if (call->code) {
         call_failed(c, call, "cannot ask for allocations");
         return;
@@ -309,15 +344,15 @@ static void on_list(struct client *c, struct rpc_call *call, void *user)
     }
     if (c->env.stopping)
         return;
-    c->needs_consistent_list = l.is_stale;
-    c->poll_at_once = l.is_stale;
+    c->poll->needs_consistent_list = l.is_stale;
+    c->poll->at_once = l.is_stale;
     update_epoch(c, reply->epoch);
     if (!l.is_stale && !client_keep_orphans(c, reply, listing_is_blank_state(reply, &l))) {
         apply_list(c, reply, &l);
         return;
     }
     if (!l.is_stale)
-        c->allocs_index = reply->m.index; /* The next query waits for a change. */
+        c->poll->allocs_index = reply->m.index; /* The next query waits for a change. */
     send_poll(c);
 }
 
@@ -335,13 +370,14 @@ static void send_poll(struct client *c)
     }
     struct node_args *args = call->args;
     args->node_id = c->env.node_id;
-    args->secret_id = c->secret_id;
-    args->c.min_query_index = c->poll_at_once ? 0 : c->allocs_index;
+    args->secret_id = c->facts.secret_id;
+    args->c.min_query_index = c->poll->at_once ? 0 : c->poll->allocs_index;
     args->c.max_query_time = poll_timeout(c);
-    args->c.allow_stale = c->allocs_index > 0 && !c->needs_consistent_list && !c->refused;
-    args->c.consistent = c->needs_consistent_list;
-    c->polling = call;
-    client_call_send(c, call, on_list, c->needs_consistent_list ? c : NULL);
+    args->c.allow_stale = c->poll->allocs_index > 0 && !c->poll->needs_consistent_list &&
+                          !c->credentials->was_refused;
+    args->c.consistent = c->poll->needs_consistent_list;
+    c->poll->call = call;
+    client_call_send(c, call, on_list, c->poll->needs_consistent_list ? c : NULL);
 }
 
 void client_on_poll_timer(void *user)
@@ -351,9 +387,9 @@ void client_on_poll_timer(void *user)
 
 void client_restart_poll(struct client *c)
 {
-    if (c->polling)
-        client_call_drop(take_ptr(c->polling));
-    env_timer_stop(c->poll);
-    c->poll_at_once = true;
+    if (c->poll->call)
+        client_call_drop(take_ptr(c->poll->call));
+    env_timer_stop(c->poll->timer);
+    c->poll->at_once = true;
     send_poll(c);
 }

@@ -7,9 +7,25 @@
 #include "base/log.h"
 #include "client/alloc/alloc_holder.h"
 #include "client/env/oneshot.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_cores.h"
+#include "client/node/client_restore.h"
+#include "client/node/client_servers.h"
+#include "client/node/client_update.h"
 #include "client/session/exec_session.h"
 #include "client/volume/volume_manager.h"
+
+struct client_restore {
+    bool records_loaded, listing;
+    struct {
+        size_t pending;
+        bool were_reaped;
+    } remains; /* The failed units that the agent has found in stopped slices. */
+};
+
+bool client_restore_new(struct client *c)
+{
+    return (c->restore = arena_new_of(c->arena, struct client_restore));
+}
 
 static void on_record(void *user, struct arena *arena, struct alloc_record *rec)
 {
@@ -175,23 +191,23 @@ static void on_remains_reaped(void *user, int r, const struct err *err)
 {
     struct client *c = user;
     log_cleanup_cb(c, r, err);
-    if (--c->remains.pending == 0)
-        c->listing = units_list(c->env.units, on_units, c) == 0;
+    if (--c->restore->remains.pending == 0)
+        c->restore->listing = units_list(c->env.units, on_units, c) == 0;
 }
 
 /* A stopped slice cannot be created again while a failed unit refers to it. Returns whether such
  * units are being removed, after which the units are listed again. */
 static bool reap_remains(struct client *c, const struct unit_item *items, size_t n)
 {
-    for (size_t i = 0; !c->remains.were_reaped && i < n; i++) {
+    for (size_t i = 0; !c->restore->remains.were_reaped && i < n; i++) {
         const struct alloc_runner *ar = client_find(c, &items[i].parts.alloc);
         if (ar && streq(items[i].state.active, "failed") &&
             uuid_eq(&items[i].state.node_id, &c->env.node_id) && !has_slice(ar, items, n))
-            c->remains.pending +=
+            c->restore->remains.pending +=
                 units_reap(c->env.units, items[i].name, on_remains_reaped, c) == 0;
     }
-    c->remains.were_reaped = true;
-    return c->remains.pending;
+    c->restore->remains.were_reaped = true;
+    return c->restore->remains.pending;
 }
 
 static void on_units(void *user, int r, const struct unit_item *items, size_t n,
@@ -200,7 +216,7 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
     struct client *c = user;
     if (r < 0) { /* This is retried when the system bus is back. */
         log_warn("client", "cannot list units: %s", err->text);
-        c->listing = false;
+        c->restore->listing = false;
         return;
     }
     if (reap_remains(c, items, n))
@@ -211,23 +227,23 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
     list_for_each_safe (it, &c->allocs.all)
         resume_allocation(list_item(it, struct alloc_runner, node), items, n);
     client_recheck_limits(c);
-    c->restored = c->allocs.units_known = true;
+    c->facts.restored = c->allocs.units_known = true;
     c->env.servers_in_doubt = !list_empty(&c->allocs.all);
     client_servers_start(c);
 }
 
 int client_restore(struct client *c, struct err *err)
 {
-    if (!c->records_loaded) {
-        int r = records_load(c->record_dir, on_record, c, err);
+    if (!c->restore->records_loaded) {
+        int r = records_load(c->facts.record_dir, on_record, c, err);
         if (r < 0)
             return r;
-        c->records_loaded = true;
+        c->restore->records_loaded = true;
     }
     /* The first heartbeat waits for both the volumes and the drivers, so the two waits overlap. */
-    if (c->restored || c->listing || !units_is_up(c->env.units) ||
-        !volume_manager_start(c->env.volumes) || !c->drivers_known)
+    if (c->facts.restored || c->restore->listing || !units_is_up(c->env.units) ||
+        !volume_manager_start(c->env.volumes) || !c->facts.drivers_known)
         return 0;
-    c->listing = units_list(c->env.units, on_units, c) == 0;
+    c->restore->listing = units_list(c->env.units, on_units, c) == 0;
     return 0;
 }

@@ -6,7 +6,34 @@
 
 #include "base/log.h"
 #include "client/env/alloc_file.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_identity.h"
+#include "client/node/server_list.h"
+#include "rpc/route.h"
+#include "client/node/client_route.h"
+
+struct client_route {
+    struct server_list servers; /* Used if the agent is not a server itself. */
+    struct rpc_router router;
+    struct {
+        struct client_timer *timer;
+        const struct rpc_call *call; /* The heartbeat or registration that awaits its response. */
+        char server[128];            /* The server that it was sent to. */
+        unsigned count;              /* The number of consecutive calls without a response. */
+    } stall;
+};
+
+bool client_route_new(struct client *c)
+{
+    struct client_route *self = c->route = arena_new_of(c->arena, struct client_route);
+    return self && (self->stall.timer = client_timer_new(c, TIMER_UNTIL_FREE));
+}
+
+void client_route_free(struct client *c)
+{
+    if (c->env.config.wire)
+        rpc_table_route(c->rpc, NULL);
+    server_list_free(&c->route->servers);
+}
 
 /* A server holds a call for RPC_HOLD during an election. What is then left of the servers' default
  * grace of ten seconds is enough to reach another one. */
@@ -51,14 +78,14 @@ static enum rpc_where find_target(void *ctx, struct rpc_call *call, struct rpc_t
     struct client *c = ctx;
     if (is_local_call(c, call))
         return RPC_HERE;
-    ret->address = server_list_current(&c->servers);
+    ret->address = server_list_current(&c->route->servers);
     ret->region = c->env.config.region;
     return ret->address ? RPC_SERVER : RPC_WAIT;
 }
 
 static void on_server_failed(void *ctx, const char *address)
 {
-    server_list_failed(&((struct client *)ctx)->servers, address);
+    server_list_failed(&((struct client *)ctx)->route->servers, address);
 }
 
 /* A server whose packets are dropped resets no connection, and the keepalive of one takes longer
@@ -66,37 +93,39 @@ static void on_server_failed(void *ctx, const char *address)
 static void on_stall(void *user)
 {
     struct client *c = user;
-    char current[sizeof(c->stall.server)];
-    snprintf(current, sizeof(current), "%s", server_list_current(&c->servers));
+    char current[sizeof(c->route->stall.server)];
+    snprintf(current, sizeof(current), "%s", server_list_current(&c->route->servers));
     log_warn("client", "server %s does not answer the heartbeat: turning to another one", current);
-    c->stall.count++;
-    c->stall.call = NULL;
-    server_list_failed(&c->servers, current);
+    c->route->stall.count++;
+    c->route->stall.call = NULL;
+    server_list_failed(&c->route->servers, current);
     rpc_wire_hang_up(c->env.config.wire, current);
     /* The list may have moved on since the call was sent, with or without the call. */
-    rpc_wire_hang_up(c->env.config.wire, c->stall.server);
+    rpc_wire_hang_up(c->env.config.wire, c->route->stall.server);
 }
 
 void client_route_sent(struct client *c, const struct rpc_call *call)
 {
     const struct rpc_method *m = call->method;
-    if (c->servers.all.n < 2 || m->subject.kind != SUBJECT_NODE_SESSION || !(m->flags & RPC_WRITE))
+    if (c->route->servers.all.n < 2 || m->subject.kind != SUBJECT_NODE_SESSION ||
+        !(m->flags & RPC_WRITE))
         return;
-    c->stall.call = call;
-    snprintf(c->stall.server, sizeof(c->stall.server), "%s", server_list_current(&c->servers));
+    c->route->stall.call = call;
+    snprintf(c->route->stall.server, sizeof(c->route->stall.server), "%s",
+             server_list_current(&c->route->servers));
     /* If no server answers in time, the leader is slow, and new connections only add to its load.
      */
-    const size_t rounds = MIN(c->stall.count / c->servers.all.n, (size_t)4);
-    env_timer_start(c->stall.timer, on_stall, STALL_MS << rounds);
+    const size_t rounds = MIN(c->route->stall.count / c->route->servers.all.n, (size_t)4);
+    env_timer_start(c->route->stall.timer, on_stall, STALL_MS << rounds);
 }
 
 void client_route_responded(struct client *c, const struct rpc_call *call)
 {
-    if (call != c->stall.call)
+    if (call != c->route->stall.call)
         return;
-    c->stall.call = NULL;
-    c->stall.count = 0;
-    env_timer_stop(c->stall.timer);
+    c->route->stall.call = NULL;
+    c->route->stall.count = 0;
+    env_timer_stop(c->route->stall.timer);
 }
 
 /* A client without configured servers stores those it knows, one on each line. Its next agent then
@@ -128,9 +157,9 @@ static void store_servers(const struct client *c)
     char path[PATH_MAX];
     bool has_new = false;
     read_stored_servers(c, path, &old);
-    for (size_t i = 0; i < c->servers.all.n; i++) {
-        has_new |= !strstr(nonull(old.p), c->servers.all.items[i]);
-        buf_printf(&text, "%s\n", c->servers.all.items[i]);
+    for (size_t i = 0; i < c->route->servers.all.n; i++) {
+        has_new |= !strstr(nonull(old.p), c->route->servers.all.items[i]);
+        buf_printf(&text, "%s\n", c->route->servers.all.items[i]);
     }
     if (has_new && !text.failed &&
         client_write_text(c->env.config.state_dir, path, text.p, &err) < 0)
@@ -141,16 +170,16 @@ int client_route(struct client *c, struct err *err)
 {
     if (!c->env.config.wire)
         return 0;
-    if (server_list_set(&c->servers, &c->env.config.servers, random_seed()) < 0)
+    if (server_list_set(&c->route->servers, &c->env.config.servers, random_seed()) < 0)
         return err_errno(err, -ENOMEM, "servers");
     if (!c->env.config.servers.n)
         restore_servers(c);
-    c->router = (struct rpc_router){.wire = c->env.config.wire,
-                                    .ctx = c,
-                                    .here = is_local_call,
-                                    .find = find_target,
-                                    .failed = on_server_failed};
-    rpc_table_route(c->rpc, &c->router);
+    c->route->router = (struct rpc_router){.wire = c->env.config.wire,
+                                           .ctx = c,
+                                           .here = is_local_call,
+                                           .find = find_target,
+                                           .failed = on_server_failed};
+    rpc_table_route(c->rpc, &c->route->router);
     return 0;
 }
 
@@ -161,20 +190,20 @@ void client_learn_servers(struct client *c, const struct node_update_reply *repl
     OBJS_FOR (const struct server_info, s, reply->servers)
         if (a && !isempty(s->rpc_addr) && strs_add(a, &addresses, s->rpc_addr) < 0)
             return;
-    (void)server_list_set(&c->servers, &addresses, random_seed());
+    (void)server_list_set(&c->route->servers, &addresses, random_seed());
     if (a && !c->env.config.servers.n)
         store_servers(c);
 }
 
 int client_set_servers(struct client *c, const struct strs *addresses)
 {
-    return server_list_set(&c->servers, addresses, random_seed());
+    return server_list_set(&c->route->servers, addresses, random_seed());
 }
 
 int client_servers(const struct client *c, struct arena *a, struct strs *ret)
 {
     int r = 0;
-    for (size_t i = 0; r == 0 && i < c->servers.all.n; i++)
-        r = strs_add(a, ret, arena_strdup(a, c->servers.all.items[i]));
+    for (size_t i = 0; r == 0 && i < c->route->servers.all.n; i++)
+        r = strs_add(a, ret, arena_strdup(a, c->route->servers.all.items[i]));
     return r;
 }

@@ -6,8 +6,31 @@
 #include "base/log.h"
 #include "base/retry.h"
 #include "client/dns/manager.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_calls.h"
+#include "client/node/client_identity.h"
 #include "client/node/client_node.h"
+#include "client/node/client_poll.h"
+#include "client/node/client_route.h"
+#include "client/node/client_silence.h"
+#include "client/node/client_update.h"
+#include "client/node/client_servers.h"
+
+struct client_servers {
+    struct client_timer *timer;
+    bool in_flight;
+    bool node_changed;           /* env.node has yet to be sent to the servers. */
+    unsigned failures;           /* Consecutive failed calls to the servers. */
+    unsigned heartbeat_failures; /* Counted separately, so that failed reads delay no heartbeat. */
+    nsec_t last_heartbeat;       /* 0 before the first one. */
+    nsec_t heartbeat_ttl; /* As last set by the servers. 0 until they have accepted this agent. */
+    char last_error[256]; /* The error of the last heartbeat, or "". */
+};
+
+bool client_servers_new(struct client *c)
+{
+    struct client_servers *self = c->servers = arena_new_of(c->arena, struct client_servers);
+    return self && (self->timer = client_timer_new(c, TIMER_UNTIL_STOP));
+}
 
 static const struct retry_policy retry_policy = {NSEC_SEC, 15 * NSEC_SEC};
 
@@ -21,26 +44,26 @@ static void start_timer(struct client *c, struct client_timer *t, client_timer_c
 
 uint64_t client_retry_ms(struct client *c)
 {
-    return retry_delay_ms(&retry_policy, &c->failures);
+    return retry_delay_ms(&retry_policy, &c->servers->failures);
 }
 
 static void retry_heartbeat(struct client *c)
 {
-    start_timer(c, c->heartbeat, client_on_heartbeat_timer,
-                retry_delay_ms(&retry_policy, &c->heartbeat_failures));
+    start_timer(c, c->servers->timer, client_on_heartbeat_timer,
+                retry_delay_ms(&retry_policy, &c->servers->heartbeat_failures));
 }
 
 static void call_servers(struct client *c, struct rpc_call *call, client_call_cb cb)
 {
-    c->heartbeat_in_flight = client_call_send(c, call, cb, NULL);
-    if (!c->heartbeat_in_flight)
+    c->servers->in_flight = client_call_send(c, call, cb, NULL);
+    if (!c->servers->in_flight)
         retry_heartbeat(c);
 }
 
 /* A leaving node must not register again, because that would count as a new start. */
 static bool needs_registration(const struct client *c)
 {
-    return c->node_changed && !c->leaving;
+    return c->servers->node_changed && !c->facts.leaving;
 }
 
 static bool says_unknown_node(const struct rpc_call *call)
@@ -50,15 +73,15 @@ static bool says_unknown_node(const struct rpc_call *call)
 
 static void learn_identity(struct client *c, const struct node_update_reply *reply)
 {
-    if (!credentials_renew(&c->credentials, reply->signed_identity))
+    if (!credentials_renew(c->credentials, reply->signed_identity))
         return;
-    c->refused = false;
+    c->credentials->was_refused = false;
     client_save_identity(c);
 }
 
 static void on_unknown(struct client *c)
 {
-    c->registered = c->ready = false;
+    c->facts.registered = c->facts.ready = false;
     registry_pause(c->registry);
     c->env.servers_in_doubt = true;
 }
@@ -67,32 +90,33 @@ static void on_unknown(struct client *c)
  * registration succeeds, because a corrected configuration may make it valid again. */
 static void on_denied(struct client *c)
 {
-    credentials_denied(&c->credentials);
+    credentials_denied(c->credentials);
     on_unknown(c);
 }
 
 static void apply_heartbeat_reply(struct client *c, const struct node_update_reply *reply)
 {
     nsec_t ttl = reply->heartbeat_ttl > 0 ? reply->heartbeat_ttl : 10 * NSEC_SEC;
-    c->failures = c->heartbeat_failures = 0;
-    if (c->dns.responder)
-        dns_manager_servers_up(c->dns.responder);
+    c->servers->failures = c->servers->heartbeat_failures = 0;
+    if (c->responder)
+        dns_manager_servers_up(c->responder);
     client_learn_servers(c, reply);
     learn_identity(c, reply);
-    c->last_heartbeat = now_mono();
-    c->heartbeat_ttl = ttl;
-    c->last_contact = c->last_heartbeat;
-    c->last_error[0] = '\0';
+    c->servers->last_heartbeat = now_mono();
+    c->servers->heartbeat_ttl = ttl;
+    c->facts.last_contact = c->servers->last_heartbeat;
+    c->servers->last_error[0] = '\0';
     client_watch_silence(c);
     /* Send the next one shortly before the TTL ends, without relying on the grace period. */
     uint64_t ms = (uint64_t)(ttl / NSEC_MSEC * 9 / 10);
     /* A new region has no signing key for a moment. Old servers never sign, so this ends. */
     enum { EARLY_HEARTBEATS = 12, EARLY_STEP_MS = 50 };
-    if (!c->credentials.identity && c->heartbeats_without_identity < EARLY_HEARTBEATS) {
-        c->heartbeats_without_identity++;
-        ms = MIN(ms, (uint64_t)c->heartbeats_without_identity * EARLY_STEP_MS);
+    if (!c->credentials->identity &&
+        c->credentials->heartbeats_without_identity < EARLY_HEARTBEATS) {
+        c->credentials->heartbeats_without_identity++;
+        ms = MIN(ms, (uint64_t)c->credentials->heartbeats_without_identity * EARLY_STEP_MS);
     }
-    start_timer(c, c->heartbeat, client_on_heartbeat_timer, needs_registration(c) ? 0 : ms);
+    start_timer(c, c->servers->timer, client_on_heartbeat_timer, needs_registration(c) ? 0 : ms);
 }
 
 static void resend_services(struct client *c)
@@ -111,10 +135,10 @@ static void resend_state(struct client *c)
 
 static void on_status(struct client *c, struct rpc_call *call, void *user unused_arg)
 {
-    c->heartbeat_in_flight = false;
+    c->servers->in_flight = false;
     if (call->code) {
         log_warn("client", "heartbeat failed: %s", call->err.text);
-        snprintf(c->last_error, sizeof(c->last_error), "%s", call->err.text);
+        snprintf(c->servers->last_error, sizeof(c->servers->last_error), "%s", call->err.text);
         if (says_unknown_node(call))
             on_unknown(c);
         else if (call->code == 403)
@@ -122,11 +146,12 @@ static void on_status(struct client *c, struct rpc_call *call, void *user unused
         retry_heartbeat(c);
         return;
     }
-    c->ready = true;
+    c->facts.ready = true;
     if (((const struct node_status_args *)call->args)->renew_identity)
-        c->renew_identity = false;
+        c->credentials->renew_identity = false;
     /* The response that reported the node as down may have been lost. */
-    bool was_silent = c->last_error[0] && now_mono() - c->last_heartbeat > c->heartbeat_ttl;
+    bool was_silent = c->servers->last_error[0] &&
+                      now_mono() - c->servers->last_heartbeat > c->servers->heartbeat_ttl;
     if (((const struct node_update_reply *)call->reply)->node_modify_index || was_silent)
         resend_state(c);
     apply_heartbeat_reply(c, call->reply);
@@ -144,29 +169,29 @@ static void send_status(struct client *c)
     args->status = enum_text(&node_status_texts, NODE_READY);
     args->updated_at = now_wall() / NSEC_SEC;
     /* Servers that have only just started may have had no key when this node registered. */
-    args->renew_identity = c->renew_identity || !c->credentials.identity;
+    args->renew_identity = c->credentials->renew_identity || !c->credentials->identity;
     call_servers(c, call, on_status);
 }
 
 static void on_registered(struct client *c, struct rpc_call *call, void *user unused_arg)
 {
-    c->heartbeat_in_flight = false;
+    c->servers->in_flight = false;
     if (call->code) {
         log_error("client", "error registering node: %s", call->err.text);
-        snprintf(c->last_error, sizeof(c->last_error), "%s", call->err.text);
-        c->node_changed = true;
+        snprintf(c->servers->last_error, sizeof(c->servers->last_error), "%s", call->err.text);
+        c->servers->node_changed = true;
         if (call->code == 403)
             on_denied(c);
         retry_heartbeat(c);
         return;
     }
-    c->registered = true;
-    credentials_accepted(&c->credentials);
+    c->facts.registered = true;
+    credentials_accepted(c->credentials);
     learn_identity(c, call->reply);
-    if (!c->credentials.identity) /* This removes one that was refused. */
+    if (!c->credentials->identity) /* This removes one that was refused. */
         client_save_identity(c);
     log_info("client", "node registration complete: node_id=%s", UUID_Z(&c->env.node_id));
-    c->last_heartbeat = now_mono();
+    c->servers->last_heartbeat = now_mono();
     resend_services(c);
     send_status(c);
     client_restart_poll(c);
@@ -183,15 +208,15 @@ static void send_register(struct client *c)
         retry_heartbeat(c);
         return;
     }
-    args->c.auth_token = arena_strdup(call->arena, credentials_to_register(&c->credentials));
-    args->node->status = c->ready ? NODE_READY : NODE_INIT;
+    args->c.auth_token = arena_strdup(call->arena, credentials_to_register(c->credentials));
+    args->node->status = c->facts.ready ? NODE_READY : NODE_INIT;
     call_servers(c, call, on_registered);
-    c->node_changed = !c->heartbeat_in_flight;
+    c->servers->node_changed = !c->servers->in_flight;
 }
 
 static void send_heartbeat(struct client *c)
 {
-    if (c->registered && !needs_registration(c))
+    if (c->facts.registered && !needs_registration(c))
         send_status(c);
     else
         send_register(c);
@@ -204,14 +229,31 @@ void client_on_heartbeat_timer(void *user)
 
 void client_servers_start(struct client *c)
 {
-    c->last_contact = now_mono();
+    c->facts.last_contact = now_mono();
     client_watch_silence(c);
     send_heartbeat(c);
 }
 
 void client_register_again(struct client *c)
 {
-    c->node_changed = true;
-    if (needs_registration(c) && c->last_heartbeat > 0 && !c->heartbeat_in_flight)
-        start_timer(c, c->heartbeat, client_on_heartbeat_timer, 0);
+    c->servers->node_changed = true;
+    if (needs_registration(c) && c->servers->last_heartbeat > 0 && !c->servers->in_flight)
+        start_timer(c, c->servers->timer, client_on_heartbeat_timer, 0);
+}
+
+nsec_t client_heartbeat(const struct client *c, nsec_t *ret_last)
+{
+    *ret_last = c->servers->last_heartbeat;
+    return c->servers->heartbeat_ttl;
+}
+
+const char *client_trouble(const struct client *c, nsec_t *ret_heard)
+{
+    *ret_heard = c->facts.last_contact;
+    return c->servers->last_error[0] ? c->servers->last_error : NULL;
+}
+
+bool client_has_servers(const struct client *c)
+{
+    return c->facts.registered && c->servers->heartbeat_failures == 0;
 }

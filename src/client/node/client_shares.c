@@ -5,7 +5,19 @@
 #include <errno.h>
 
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_cores.h"
+#include "client/node/client_shares.h"
+
+struct client_shares {
+    unsigned cpu_shift, io_shift; /* The scale of the slices' weights; see drivers/limits.h. */
+    bool uses_io_weight;          /* A task has, or had, its own io_weight. */
+    uint64_t memory_low;          /* MemoryLow of nomad.slice, or UINT64_MAX if unknown. */
+};
+
+bool client_shares_new(struct client *c)
+{
+    return (c->shares = arena_new_of(c->arena, struct client_shares));
+}
 
 #define MEMORY_LOW_MIN 4096 /* One page, because 0 means "not set". */
 #define UNKNOWN UINT64_MAX
@@ -13,8 +25,8 @@
 void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret)
 {
     const struct client *c = client_of(ar);
-    ret->cpu_weight = weight_of(ar->share.cpu, c->cpu_shift);
-    ret->io_weight = c->uses_io_weight ? weight_of(ar->share.io, c->io_shift) : 0;
+    ret->cpu_weight = weight_of(ar->share.cpu, c->shares->cpu_shift);
+    ret->io_weight = c->shares->uses_io_weight ? weight_of(ar->share.io, c->shares->io_shift) : 0;
     ret->memory_low = ar->share.memory_low;
     ret->memory_max = ar->share.memory_max;
     ret->no_swap = ret->memory_max > 0;
@@ -33,7 +45,7 @@ static void on_protected(void *user, int r, const struct err *err)
     struct client *c = user;
     if (r >= 0)
         return;
-    c->memory_low = UNKNOWN;
+    c->shares->memory_low = UNKNOWN;
     if (r != -ECONNRESET)
         log_warn("client", "protected memory of " UNIT_ROOT_SLICE ": %s", err->text);
 }
@@ -41,14 +53,14 @@ static void on_protected(void *user, int r, const struct err *err)
 static void set_root_memory_low(struct client *c, uint64_t low)
 {
     const struct unit_limits l = {.memory_low = MAX(low, MEMORY_LOW_MIN)};
-    if (low == c->memory_low)
+    if (low == c->shares->memory_low)
         return;
-    bool first = c->memory_low == UNKNOWN;
-    c->memory_low = low;
+    bool first = c->shares->memory_low == UNKNOWN;
+    c->shares->memory_low = low;
     if (first && (low == 0 || client_slice_has_limits(UNIT_ROOT_SLICE, &l)))
         return;
     if (units_set_limits(c->env.units, UNIT_ROOT_SLICE, NULL, &l, true, on_protected, c) < 0)
-        c->memory_low = UNKNOWN;
+        c->shares->memory_low = UNKNOWN;
 }
 
 /* The scale has hysteresis, or each start and stop of a large allocation would change all others.
@@ -64,7 +76,7 @@ static bool update_scale(unsigned *shift, uint64_t most)
 void client_update_shares(struct client *c)
 {
     uint64_t cpu = 0, io = 0, low = 0;
-    bool asked = c->uses_io_weight;
+    bool asked = c->shares->uses_io_weight;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (alloc_runner_is_gone(ar))
@@ -72,11 +84,16 @@ void client_update_shares(struct client *c)
         cpu = MAX(cpu, ar->share.cpu);
         io = MAX(io, ar->share.io);
         low += ar->share.memory_low;
-        c->uses_io_weight |= ar->share.io_asked;
+        c->shares->uses_io_weight |= ar->share.io_asked;
     }
     set_root_memory_low(c, low);
-    bool changed = update_scale(&c->cpu_shift, cpu);
-    changed |= update_scale(&c->io_shift, io);
-    if (changed || asked != c->uses_io_weight)
+    bool changed = update_scale(&c->shares->cpu_shift, cpu);
+    changed |= update_scale(&c->shares->io_shift, io);
+    if (changed || asked != c->shares->uses_io_weight)
         client_confine_all(c);
+}
+
+void client_forget_memory_low(struct client *c)
+{
+    c->shares->memory_low = UINT64_MAX;
 }

@@ -2,7 +2,17 @@
 /* A client that does not reach its servers ends the allocations whose group says so
  * (stop_on_client_after): they are started elsewhere by then. */
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_silence.h"
+
+struct client_silence {
+    struct client_timer *timer;
+};
+
+bool client_silence_new(struct client *c)
+{
+    struct client_silence *self = c->silence = arena_new_of(c->arena, struct client_silence);
+    return self && (self->timer = client_timer_new(c, TIMER_UNTIL_FREE));
+}
 
 /* When, after the servers were heard last; 0: it goes on. */
 static nsec_t patience(const struct alloc_runner *ar)
@@ -28,7 +38,7 @@ static void give_up(struct alloc_runner *ar)
 static void on_silence(void *user)
 {
     struct client *c = user;
-    nsec_t silent = now_mono() - c->last_contact;
+    nsec_t silent = now_mono() - c->facts.last_contact;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         nsec_t max = patience(ar);
@@ -40,14 +50,14 @@ static void on_silence(void *user)
 
 void client_watch_silence(struct client *c)
 {
-    nsec_t silent = now_mono() - c->last_contact, next = 0;
+    nsec_t silent = now_mono() - c->facts.last_contact, next = 0;
     list_for_each (it, &c->allocs.all) {
         nsec_t max = patience(list_item(it, struct alloc_runner, node));
         if (max > silent && (!next || max < next))
             next = max;
     }
     if (next && !c->env.stopping)
-        env_timer_start(c->silence, on_silence, (uint64_t)((next - silent) / NSEC_MSEC) + 1);
+        env_timer_start(c->silence->timer, on_silence, (uint64_t)((next - silent) / NSEC_MSEC) + 1);
     else
-        env_timer_stop(c->silence);
+        env_timer_stop(c->silence->timer);
 }

@@ -7,7 +7,7 @@
 #include <ifaddrs.h>
 
 #include "base/log.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_networks.h"
 #include "helper/address.h"
 
 static uint32_t number_of(const struct sockaddr *address)
@@ -53,7 +53,7 @@ void client_adopt_subnet(struct client *c)
         return;
     const struct subnet used = find_used(all, bridge->name, &wanted);
     freeifaddrs(all);
-    c->networks.were_in_use = used.bits;
+    c->facts.bridge_was_in_use = used.bits;
     if (!used.bits || (used.base == wanted.base && used.bits == wanted.bits))
         return;
     inet_ntop(AF_INET, &(struct in_addr){htonl(used.base)}, base, sizeof(base));

@@ -3,9 +3,29 @@
  * or end, so a new status is sent at once, or after a short pause if a report has just been sent
  * (base/pace.h). Other changes are collected for 200 ms. */
 #include "base/log.h"
+#include "base/pace.h"
 #include "base/retry.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_calls.h"
+#include "client/node/client_gc.h"
+#include "client/node/client_update.h"
 #include "client/template/restart_slot.h"
+#include "rpc/messages_node.h"
+
+struct client_update {
+    struct client_timer *timer, *resync_timer;
+    bool in_flight;
+    bool awaited; /* The next report contains a changed allocation status. */
+    struct pace pace;
+    unsigned failures;
+    struct uuid resumes_at; /* The first allocation that did not fit into the last report. */
+};
+
+bool client_update_new(struct client *c)
+{
+    struct client_update *self = c->update = arena_new_of(c->arena, struct client_update);
+    return self && (self->timer = client_timer_new(c, TIMER_UNTIL_FREE)) &&
+           (self->resync_timer = client_timer_new(c, TIMER_UNTIL_FREE));
+}
 
 #define BATCH_MS 200
 #define REGISTRATION_POLL_MS 1000
@@ -22,21 +42,21 @@ struct sent {
 static void start_timer(struct client *c)
 {
     uint64_t ms = BATCH_MS;
-    if (c->update_awaited)
-        ms = (uint64_t)(pace_wait(&c->update_pace, now_mono()) / NSEC_MSEC);
-    env_timer_start(c->update, client_on_update_timer, ms);
+    if (c->update->awaited)
+        ms = (uint64_t)(pace_wait(&c->update->pace, now_mono()) / NSEC_MSEC);
+    env_timer_start(c->update->timer, client_on_update_timer, ms);
 }
 
 static void retry_update(struct client *c)
 {
     static const struct retry_policy policy = {NSEC_SEC, 4 * NSEC_SEC};
-    env_timer_start(c->update, client_on_update_timer,
-                    retry_delay_ms(&policy, &c->update_failures));
+    env_timer_start(c->update->timer, client_on_update_timer,
+                    retry_delay_ms(&policy, &c->update->failures));
 }
 
 static void update_soon(struct client *c)
 {
-    if (!env_timer_is_set(c->update) && !c->update_in_flight)
+    if (!env_timer_is_set(c->update->timer) && !c->update->in_flight)
         start_timer(c);
 }
 
@@ -56,7 +76,7 @@ static void resync_cb(void *user)
 static void schedule_resync(struct client *c)
 {
     if (!c->env.stopping && !list_empty(&c->allocs.all))
-        env_timer_start(c->update_resync_timer, resync_cb, CLIENT_RESYNC_MS);
+        env_timer_start(c->update->resync_timer, resync_cb, CLIENT_RESYNC_MS);
 }
 
 void client_update_all(struct client *c)
@@ -126,9 +146,9 @@ static bool needs_report(struct alloc_runner *ar)
 void client_update_alloc(struct alloc_runner *ar)
 {
     struct client *c = client_of(ar);
-    if (!c->update_awaited && ar->client_status != ar->sent_status && needs_report(ar)) {
-        c->update_awaited = true;
-        env_timer_stop(c->update);
+    if (!c->update->awaited && ar->client_status != ar->sent_status && needs_report(ar)) {
+        c->update->awaited = true;
+        env_timer_stop(c->update->timer);
     }
     update_soon(c);
 }
@@ -193,12 +213,12 @@ static void on_updated(struct client *c, struct rpc_call *call, void *user)
 {
     struct sent *sent = user;
     const struct alloc_update_args *args = call->args;
-    c->update_in_flight = false;
+    c->update->in_flight = false;
     if (call->code) {
         log_warn("client", "cannot report allocations: %s", call->err.text);
         schedule_resync(c);
     } else {
-        c->update_failures = 0;
+        c->update->failures = 0;
     }
     bool more = false;
     for (size_t i = 0; i < args->allocs.n && !call->code; i++) {
@@ -262,13 +282,13 @@ static bool add_to_batch(struct batch *b, struct alloc_runner *ar)
 static void fill_batch(struct client *c, struct batch *b)
 {
     struct list *const head = &c->allocs.all;
-    struct alloc_runner *first = client_find(c, &c->update_resumes_at);
+    struct alloc_runner *first = client_find(c, &c->update->resumes_at);
     struct list *const start = first ? &first->node : head, *it = start;
-    c->update_resumes_at = (struct uuid){0};
+    c->update->resumes_at = (struct uuid){0};
     do {
         struct alloc_runner *ar = it == head ? NULL : list_item(it, struct alloc_runner, node);
         if (ar && needs_report(ar) && !awaits_record(b, ar) && !add_to_batch(b, ar)) {
-            c->update_resumes_at = ar->ctx.id;
+            c->update->resumes_at = ar->ctx.id;
             return;
         }
     } while ((it = it->next) != start);
@@ -284,7 +304,7 @@ static void send_update(struct client *c)
         return;
     }
     const struct alloc_update_args *args = call->args;
-    c->update_awaited = false;
+    c->update->awaited = false;
     struct batch batch = {.call = call, .sent = sent};
     fill_batch(c, &batch);
     if (args->allocs.n == 0) {
@@ -293,16 +313,16 @@ static void send_update(struct client *c)
             start_timer(c);
         return;
     }
-    c->update_in_flight = true;
-    pace_done(&c->update_pace, now_mono(), BATCH_MS * NSEC_MSEC);
+    c->update->in_flight = true;
+    pace_done(&c->update->pace, now_mono(), BATCH_MS * NSEC_MSEC);
     client_call_send(c, call, on_updated, sent);
 }
 
 void client_on_update_timer(void *user)
 {
     struct client *c = user;
-    if (!c->registered)
-        env_timer_start(c->update, client_on_update_timer, REGISTRATION_POLL_MS);
-    else if (!c->update_in_flight)
+    if (!c->facts.registered)
+        env_timer_start(c->update->timer, client_on_update_timer, REGISTRATION_POLL_MS);
+    else if (!c->update->in_flight)
         send_update(c);
 }

@@ -4,13 +4,30 @@
 #include <errno.h>
 
 #include "base/log.h"
-#include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
+#include "client/node/client_restore.h"
+#include "client/node/client_volumes.h"
 #include "client/volume/volume_receive.h"
 #include "client/volume/volume_manager.h"
 #include "client/volume/volumes.h"
 #include "model/volume.h"
 #include "rpc/messages_volume.h"
+
+struct client_volumes {
+    struct client_timer *timer;
+    struct arena *arena; /* Owns env.config.volumes. */
+};
+
+bool client_volumes_new(struct client *c)
+{
+    struct client_volumes *self = c->volumes = arena_new_of(c->arena, struct client_volumes);
+    return self && (self->timer = client_timer_new(c, TIMER_UNTIL_FREE));
+}
+
+void client_volumes_free(struct client *c)
+{
+    arena_free(c->volumes->arena);
+}
 
 static struct client *client_of_env(struct client_env *env)
 {
@@ -91,11 +108,13 @@ static bool has_unknown_user(struct client_env *env, const char *volume)
 void client_volumes_alloc_ended(struct alloc_runner *ar)
 {
     if (ar->removed && ar->ctx.group && ar->ctx.group->volumes.n && !ar->ctx.env->stopping)
-        env_timer_start(client_of(ar)->volumes_timer, on_user_ended, 0);
+        env_timer_start(client_of(ar)->volumes->timer, on_user_ended, 0);
 }
 
 int client_volumes_create(struct client *c, struct err *err)
 {
+    if (volumes_configure(&c->env, &c->volumes->arena, &c->env.config.settings->host_volume) < 0)
+        return -ENOMEM;
     static const struct volume_manager_ops ops = {on_volumes_changed, on_ready, wake_waiting_tasks,
                                                   user_of, has_unknown_user};
     return volume_manager_create(&c->env, &ops, &c->env.volumes, err);
@@ -103,7 +122,7 @@ int client_volumes_create(struct client *c, struct err *err)
 
 int client_reload(struct client *c, const struct omap *volumes)
 {
-    int r = volumes_configure(&c->env, &c->volumes_arena, volumes);
+    int r = volumes_configure(&c->env, &c->volumes->arena, volumes);
     volume_manager_fingerprint(c->env.volumes);
     client_look(c);
     return r;

@@ -11,6 +11,9 @@ struct credentials {
     char *identity;    /* Owned. NULL if there is none, or if it was refused. */
     const char *intro; /* The introduction token, borrowed. NULL or "" if there is none. */
     unsigned denials;  /* Consecutive denied registrations without an identity. */
+    unsigned heartbeats_without_identity;
+    bool renew_identity; /* The next heartbeat requests a new identity. */
+    bool was_refused;    /* A server has refused the identity, so queries go to the leader. */
 };
 
 /* Returns the token for a registration. This is never the secret, which a server cannot verify for

@@ -26,6 +26,7 @@ client_sources += files(
   'client_shares.c',
   'client_subnet.c',
   'client_silence.c',
+  'client_timers.c',
   'client_update.c',
   'client_volumes.c',
   'credentials.c',

@@ -9,6 +9,7 @@
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
 #include "client/files/fs_stream.h"
+#include "systemd/relay_unit.h"
 
 /* NULL after failing the call. */
 static struct alloc_runner *find(struct client *c, struct rpc_call *call, const struct uuid *id)

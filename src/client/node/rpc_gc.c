@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Allocations.GarbageCollect and GarbageCollectAll, and ClientAllocations.StopOrphans. */
-#include "client/node/client_internal.h"
+#include "client/node/client_gc.h"
 #include "client/node/client_methods.h"
+#include "client/node/client_orphans.h"
+#include "client/node/client_poll.h"
 #include "rpc/messages_alloc.h"
 
 void client_alloc_gc(void *impl, struct rpc_call *call)
@@ -31,7 +33,7 @@ void client_stop_orphans(void *impl, struct rpc_call *call)
         return;
     }
     reply->stopped = (int64_t)client_release_orphans(c);
-    if (c->orphans.released)
+    if (client_orphans_are_released(c))
         client_restart_poll(c);
     rpc_finish(call);
 }

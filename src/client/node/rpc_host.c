@@ -4,6 +4,7 @@
 #include "client/node/client_methods.h"
 #include "client/node/host_meter.h"
 #include "rpc/messages_client.h"
+#include "rpc/messages_node.h"
 
 void client_host_stats(void *impl, struct rpc_call *call)
 {

@@ -8,8 +8,9 @@
 #include "client/alloc/alloc_data.h"
 #include "client/env/user.h"
 #include "client/fetch/pack.h"
-#include "client/node/client_internal.h"
+#include "client/node/client_calls.h"
 #include "client/node/client_methods.h"
+#include "client/node/client_volumes.h"
 #include "client/volume/volume_receive.h"
 #include "client/volume/volumes.h"
 #include "rpc/messages_client.h"
@@ -101,7 +102,7 @@ static void on_confirmation(struct client *c, struct rpc_call *check, void *user
     s->confirmed_until = now_mono() + RECHECK_AFTER;
     /* Servers of earlier releases sign the volume's ID alone, and confirm nothing. */
     if (rpc_failed_with(check, "rpc: can't find method")) {
-        check->code = move_token_is(s->token, &s->volume, &c->secret_id) ? 0 : 403;
+        check->code = move_token_is(s->token, &s->volume, &c->facts.secret_id) ? 0 : 403;
         err_set(&check->err, 0, "Permission denied");
     }
     if (check->code || !s->to)
@@ -220,7 +221,7 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
     struct strs roots = {0};
     const struct alloc_runner *taker;
     struct sender *s;
-    if (!move_token_is(args->c.auth_token, &args->alloc_id, &c->secret_id))
+    if (!move_token_is(args->c.auth_token, &args->alloc_id, &c->facts.secret_id))
         rpc_fail(call, 403, "Permission denied: it needs the token of this allocation's migration");
     else if (!ar || (ar->removed && !alloc_runner_keeps_disk(ar)))
         rpc_fail(call, 404, PACK_GONE " \"%s\"", UUID_Z(&args->alloc_id));

@@ -305,7 +305,7 @@ static struct task_runner *find_task(const struct allocs *all, struct rpc_call *
     const struct alloc_exec_args *args = call->args;
     struct alloc_runner *ar = allocs_find(all, &args->alloc_id);
     struct task_runner *tr = ar ? alloc_context_task(&ar->ctx, nonull(args->task)) : NULL;
-    if (all->env->config.disable_remote_exec)
+    if (all->env->config.settings->disable_remote_exec)
         rpc_fail(call, 403, "Permission denied");
     else if (!ar)
         rpc_fail(call, 404, "Unknown allocation \"%s\"", UUID_Z(&args->alloc_id));

@@ -32,7 +32,7 @@ static bool is_owned_by_nobody(const struct alloc_context *h)
 
 bool alloc_wants_namespace_user(const struct alloc_context *h)
 {
-    if (!h->env->config.users.per_namespace || !h->group)
+    if (!h->env->config.settings->users.per_namespace || !h->group)
         return false;
     OBJS_FOR (const struct task, t, h->group->tasks)
         if (driver_is_sandboxed(driver_find(t->driver)))

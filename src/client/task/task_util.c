@@ -9,7 +9,7 @@
 
 nsec_t task_runner_kill_timeout(const struct task_runner *tr)
 {
-    nsec_t most = tr->ctx->env->config.max_kill_timeout, asked = tr->task->kill_timeout;
+    nsec_t most = tr->ctx->env->config.settings->max_kill_timeout, asked = tr->task->kill_timeout;
     asked = asked > 0 ? asked : 5 * NSEC_SEC;
     return most > 0 ? MIN(asked, most) : asked;
 }

@@ -28,7 +28,7 @@ static int check_ids(const struct driver *d, const struct user_limits *l,
 /* Another namespace's user may not exist yet, so its name or number is refused without it. */
 static int check_named_user(const struct task_runner *tr, struct err *err)
 {
-    const struct task_users_config *cf = &tr->ctx->env->config.users;
+    const struct task_users_config *cf = &tr->ctx->env->config.settings->users;
     const char *named = tr->task->user;
     char own[USER_NAME_SIZE];
     struct user_ids user;
@@ -37,7 +37,7 @@ static int check_named_user(const struct task_runner *tr, struct err *err)
         return 0;
     const bool exists = task_runner_user_ids(tr, &user, NULL) == 0;
     const bool reserved = !exists && cf->per_namespace && parse_u64(str_of(named), &id) == 0 &&
-                          (uid_t)id >= cf->min_id && (uid_t)id <= cf->max_id;
+                          (uid_t)id >= cf->dynamic_user_min && (uid_t)id <= cf->dynamic_user_max;
     const char *name = exists ? user.name : named;
     user_of_namespace(nonull(tr->ctx->alloc->ns), own);
     if (reserved || (has_prefix(name, USER_NAMESPACE_PREFIX) && !streq(name, own)))
@@ -56,7 +56,7 @@ static int check_named_user(const struct task_runner *tr, struct err *err)
 static int check_user(struct task_runner *tr, struct err *err)
 {
     const struct client_config *cf = &tr->ctx->env->config;
-    const char *drivers = smap_get(&cf->options, "user.checked_drivers");
+    const char *drivers = smap_get(&cf->settings->options, "user.checked_drivers");
     const char *denied = env_option(tr->ctx->env, "user.denylist", "user.blacklist");
     struct user_ids user;
     int r = check_named_user(tr, err);

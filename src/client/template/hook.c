@@ -110,8 +110,9 @@ static void rendered_cb(struct task_templates *tt, int r, const char *why, bool 
 /* Starts a rendering of the templates that are due. Returns when the next one is, or -ENOMEM. */
 static nsec_t render_due(struct task_templates *tt, nsec_t now)
 {
-    const struct template_config *c = &tt->tr->ctx->env->config.templates;
-    const struct wait_limits l = {{c->wait_min, c->wait_max}, {c->bounds_min, c->bounds_max}};
+    const struct template_config *c = &tt->tr->ctx->env->config.settings->template;
+    const struct wait_limits l = {{c->wait.min, c->wait.max},
+                                  {c->wait_bounds.min, c->wait_bounds.max}};
     const bool is_urgent = tt->state == TEMPLATES_AWAITED || tt->state == TEMPLATES_REFRESHING;
     nsec_t next = INT64_MAX;
     bool any = false;

@@ -147,8 +147,9 @@ static int fill_job(struct task_templates *tt, struct round *r, struct err *err)
     r->job.inputs = &r->inputs;
     r->job.program = cf->renderer;
     r->job.secrets_mb = secrets_limit_mb(tr->task);
-    r->job.any_file = cf->templates.any_file;
-    r->job.request = (struct render_request){.now = now_wall(), .denied = cf->templates.denied};
+    r->job.any_file = cf->settings->template.disable_file_sandbox;
+    r->job.request = (struct render_request){.now = now_wall(),
+                                             .denied = cf->settings->template.function_denylist};
     r->job.files = arena_array(r->a, struct render_file, tt->n);
     r->which = arena_array(r->a, size_t, tt->n);
     int e = r->job.files && r->which ? task_runner_host_env(tr, r->a, &host) : -ENOMEM;

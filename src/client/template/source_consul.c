@@ -78,7 +78,7 @@ static bool may_block(struct consul_watch *c)
 {
     struct client_env *env = c->watch->context->env;
     if (!c->blocks && !c->query.polled &&
-        env->consul_watches < env->config.templates.max_consul_watches) {
+        env->consul_watches < env->config.settings->template.max_consul_watches) {
         env->consul_watches++;
         c->blocks = true;
     }
@@ -156,7 +156,7 @@ static int send_query(struct consul_watch *c, const char *path)
     const struct template_reader *reader = template_watch_reader(c->watch);
     const struct consul_access *access = task_consul_access(reader->alloc, reader->task);
     const char *token = task_consul_token(reader->tr);
-    if (!token && !c->watch->context->env->config.templates.agents_consul_token)
+    if (!token && !c->watch->context->env->config.settings->template.use_client_consul_token)
         token = "";
     const struct consul_request r = {
         .method = "GET",

@@ -134,7 +134,7 @@ static void end_plugin_watch(struct template_watch *w)
 static int begin_plugin_watch(struct template_watch *w, struct err *err)
 {
     const struct secret_source *s = find_block(w);
-    int r = s ? plugin_check_request(s, &w->context->env->config.options, err) : 0;
+    int r = s ? plugin_check_request(s, &w->context->env->config.settings->options, err) : 0;
     if (r < 0)
         return r;
     struct plugin_watch *p = calloc(1, sizeof(*p));

@@ -97,7 +97,7 @@ static void warn_if_full(struct volume_manager *k, const char *name, int64_t per
     int64_t step = percent < NEARLY_FULL ? 0 : percent / FULL_STEP;
     if (step > k->warned_usage)
         log_warn("client", "volume plugin \"%s\": \"%s\" is %lld %% full", name,
-                 nonull(k->env->config.thin_pool), (long long)percent);
+                 nonull(k->env->config.settings->host_volume_thin_pool), (long long)percent);
     k->warned_usage = step;
 }
 
@@ -126,7 +126,7 @@ static int probe_backend(struct backend_fingerprint *l, const struct volume_back
     const struct backend_request o = {.verb = BACKEND_PROBE,
                                       .volume = &nobody,
                                       .volumes_dir = cf->volumes_dir,
-                                      .thin_pool = cf->thin_pool};
+                                      .thin_pool = cf->settings->host_volume_thin_pool};
     struct backend_query *q = next_query(l, m->name);
     int r = backend_unit_start(l->k->env, &o, on_probed, q, &q->unit, err);
     if (r == 0) {

@@ -28,7 +28,7 @@ struct lvm {
 
 static bool lvm_is_available(const struct client_config *c)
 {
-    return !isempty(c->thin_pool);
+    return !isempty(c->settings->host_volume_thin_pool);
 }
 
 #define RUN(err, ...) tool_run((const char *const[]){__VA_ARGS__, NULL}, err)

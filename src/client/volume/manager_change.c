@@ -189,7 +189,7 @@ static bool start_backend(struct volume_change *ch)
                                            .snapshot = ch->snapshot,
                                            .volumes_dir = arena_strdup(ch->a, cf->volumes_dir),
                                            .run_dir = arena_strdup(ch->a, cf->run_dir),
-                                           .thin_pool = cf->thin_pool,
+                                           .thin_pool = cf->settings->host_volume_thin_pool,
                                            .create_marker = ch->create_marker,
                                            .remove_marker = ch->remove_marker};
     ch->result = (struct backend_result){.path = ch->want->host_path, .used = -1};

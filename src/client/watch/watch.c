@@ -16,7 +16,7 @@
 
 struct watches {
     struct client_env *env;
-    const struct client_calls *calls;
+    const struct client_call_ops *calls;
     struct client *c;
     struct map by_key;
 };
@@ -296,7 +296,7 @@ const char *watch_last_error(const struct watcher *w)
     return w->watch ? w->watch->last_error : "";
 }
 
-struct watches *watches_new(struct client_env *env, const struct client_calls *calls,
+struct watches *watches_new(struct client_env *env, const struct client_call_ops *calls,
                             struct client *c)
 {
     struct watches *all = calloc(1, sizeof(*all));

@@ -37,7 +37,7 @@ struct watcher {
     const char *(*token)(struct watcher *w);
 };
 
-struct watches *watches_new(struct client_env *env, const struct client_calls *calls,
+struct watches *watches_new(struct client_env *env, const struct client_call_ops *calls,
                             struct client *c);
 /* All watchers must have ended. Accepts NULL and returns NULL. */
 struct watches *watches_free(struct watches *all);

@@ -7,6 +7,7 @@
 
 #include "client/env/alloc_file.h"
 #include "client/env/memory_file.h"
+#include "client/node/client_identity.h"
 #include "client/node/client_internal.h"
 #include "tests/sim/host/box.h"
 

@@ -1,11 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Replaces the parts of client/node that use the network, the hardware and the drivers. */
+#include "client/node/client_calls.h"
+#include "client/node/client_drivers.h"
+#include "client/node/client_identity.h"
 #include "client/node/client_internal.h"
 #include "client/node/client_node.h"
+#include "client/node/client_restore.h"
 #include "tests/sim/host/box.h"
 #include "tests/sim/server/world.h"
 
 /* ---- client_calls.c ---- */
+
+struct client_calls {
+    struct list pending;
+};
+
+bool client_calls_new(struct client *c)
+{
+    c->calls = arena_new_of(c->arena, struct client_calls);
+    list_init(&c->calls->pending);
+    return true;
+}
 
 struct pending {
     struct list node; /* client.calls */
@@ -19,7 +34,7 @@ struct pending {
 struct rpc_call *client_call_new(struct client *c, const char *method)
 {
     struct rpc_call *call = world_call(method);
-    rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&c->secret_id));
+    rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&c->facts.secret_id));
     return call;
 }
 
@@ -41,7 +56,7 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
 {
     struct pending *p = malloc(sizeof(*p));
     *p = (struct pending){.b = box_here(), .c = c, .call = call, .cb = cb, .user = user};
-    list_add_tail(&c->calls, &p->node);
+    list_add_tail(&c->calls->pending, &p->node);
     call->ctx = p;
     call->done = answer_cb;
     p->b->ops->send(p->b, call);
@@ -51,7 +66,7 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
 /* NULL stands for all calls. */
 static void drop(struct client *c, const struct rpc_call *call)
 {
-    list_for_each_safe (it, &c->calls) {
+    list_for_each_safe (it, &c->calls->pending) {
         struct pending *p = list_item(it, struct pending, node);
         if (call && p->call != call)
             continue;
@@ -76,7 +91,7 @@ int client_load_identity(struct client *c, struct err *err)
 {
     box_here()->client = c;
     c->env.node_id = box_here()->host->id;
-    c->secret_id = box_here()->host->secret;
+    c->facts.secret_id = box_here()->host->secret;
     return 0;
 }
 
@@ -87,11 +102,10 @@ void client_save_identity(struct client *c unused_arg)
 int client_node_build(struct client *c, struct err *err)
 {
     struct box *b = box_here();
-    c->node_arena = arena_new(0);
-    struct node *n = host_describe(c->node_arena, b->host);
+    struct node *n = host_describe(c->arena, b->host);
     n->http_addr = "host:4646";
     if (b->ops->describe)
-        b->ops->describe(b, c->node_arena, n);
+        b->ops->describe(b, c->arena, n);
     c->env.node = n;
     return 0;
 }
@@ -113,7 +127,25 @@ int client_node_legacy(struct arena *a, struct node *n)
 void client_fingerprint_drivers(struct client *c)
 {
     struct err err = {0};
-    c->drivers_known = true;
+    c->facts.drivers_known = true;
     if (client_restore(c, &err) < 0)
         world_fail(box_here()->host->w, "an agent cannot begin: %s", err.text);
+}
+
+bool client_node_new(struct client *c)
+{
+    return true;
+}
+
+void client_node_free(struct client *c)
+{
+}
+
+bool client_drivers_new(struct client *c)
+{
+    return true;
+}
+
+void client_drivers_free(struct client *c)
+{
 }

@@ -3,6 +3,7 @@
 #include "client/node/client_internal.h"
 #include "drivers/raw_exec.h"
 #include "model/moving.h"
+#include "rpc/messages_node.h"
 #include "sched/sched.h"
 #include "tests/sim/region/region.h"
 
@@ -261,11 +262,12 @@ static void start(void *ctx)
     struct agent *m = ctx;
     static const struct raw_exec_options raw_exec = {.enabled = true};
     struct err err = {0};
+    static const struct client_settings settings = {.orphan_timeout = ORPHAN_TIMEOUT};
     const struct client_config config = {
         .host = {.root = "", .systemd = true, .is_root = true, .own = {.settings = &raw_exec}},
         .data_dir = box_data_dir(),
         .node_name = "host",
-        .orphan_timeout = ORPHAN_TIMEOUT,
+        .settings = &settings,
         .bridge = {"nomad", "172.26.64.0/20", ""},
         .artifact = artifact_limits_default,
         .gc = {.interval = NSEC_MIN,

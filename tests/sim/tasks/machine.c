@@ -190,6 +190,9 @@ void machine_start_agent(struct machine *m)
                                         .method_path = "jwt",
                                         .remote = {.address = "vault", .timeout = NSEC_MIN}};
     static void *vaults[] = {&vault};
+    static struct client_settings settings = {.template.max_consul_watches = 100,
+                                              .unrestricted_checks = true};
+    settings.template.wait.min = scene.template_wait;
     const struct client_config config = {
         .host = {.root = "", .systemd = true, .is_root = true, .own = {.settings = &raw_exec}},
         .data_dir = box_data_dir(),
@@ -198,8 +201,7 @@ void machine_start_agent(struct machine *m)
         .consul = {.address = "consul", .is_configured = true},
         .consul_auth_method = "jwt",
         .vaults = {vaults, 1},
-        .templates = {.wait_min = scene.template_wait, .max_consul_watches = 100},
-        .unrestricted_checks = true,
+        .settings = &settings,
         .artifact = artifact_limits_default,
         .gc = {.interval = NSEC_MIN,
                .max_allocs = 20,

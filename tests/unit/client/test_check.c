@@ -435,16 +435,17 @@ static void the_reach_of_a_check_follows_from_the_tasks_network(void **state)
         {"none", "exec", "192.0.2.7", 25000, false},
     };
     cleanup_arena struct arena *a = arena_new(0);
-    struct client_config config = {0};
+    struct client_settings settings = {0};
+    const struct client_config config = {.settings = &settings};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++)
         if (check_reach_allows_text(reach_in(a, rows[i].mode, rows[i].driver, &config),
                                     rows[i].address, rows[i].port) != rows[i].allowed)
             fail_msg("row %zu", i);
     /* With host networks, the port is mapped on one address only. */
-    omap_set(a, &config.host_networks, "lan", &config);
+    omap_set(a, &settings.host_network, "lan", &settings);
     assert_false(
         check_reach_allows_text(reach_in(a, "bridge", "exec", &config), "127.0.0.1", 25000));
-    config.unrestricted_checks = true;
+    settings.unrestricted_checks = true;
     assert_true(check_reach_allows_text(reach_in(a, "none", "exec", &config), "localhost", 8200));
 }
 

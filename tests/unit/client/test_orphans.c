@@ -1,17 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 /* How long a client keeps the allocations that emptied servers do not know. */
 #include "client/node/client_internal.h"
+#include "client/node/client_orphans.h"
 #include "tests/unit/cmocka_all.h"
 
 static struct {
     struct client c;
     struct alloc_runner ar;
     struct client_allocs_reply list;
+    struct client_settings settings;
+    nsec_t elapsed;
 } w;
+
+nsec_t now_mono(void)
+{
+    return NSEC_HOUR + w.elapsed;
+}
+
+nsec_t now_wall(void)
+{
+    return now_mono();
+}
+
+void uuid_random(struct uuid *ret)
+{
+    memset(ret, 0x5a, sizeof(*ret));
+}
 
 static int set_up(void **state)
 {
+    arena_free(w.c.arena);
     memset(&w, 0, sizeof(w));
+    w.c.arena = arena_new(0);
+    w.c.env.config.settings = &w.settings;
+    client_orphans_new(&w.c);
     w.list.epoch = 1;
     list_init(&w.c.allocs.all);
     list_add_tail(&w.c.allocs.all, &w.ar.node);
@@ -25,7 +47,7 @@ static bool keeps(bool is_blank)
 
 static void pass(nsec_t time)
 {
-    w.c.orphans.since -= time;
+    w.elapsed += time;
 }
 
 static void orphans_are_kept_until_the_operator_decides(void **state)
@@ -44,7 +66,7 @@ static void orphans_are_kept_until_the_operator_decides(void **state)
 
 static void a_timeout_ends_the_wait(void **state)
 {
-    w.c.env.config.orphan_timeout = 5 * NSEC_MIN;
+    w.settings.orphan_timeout = 5 * NSEC_MIN;
     assert_true(keeps(true));
     pass(4 * NSEC_MIN);
     assert_true(keeps(true));

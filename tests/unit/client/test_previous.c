@@ -175,7 +175,7 @@ static int set_up(void **state)
     static const struct box_ops box_ops = {0};
     static const struct units_ops units_ops = {.relist_cb = bus_up_cb};
     static const struct env_ops env_ops = {.disk_freed = freed_cb};
-    static const struct client_calls calls = {begin_call, send_call, drop_call};
+    static const struct client_call_ops calls = {begin_call, send_call, drop_call};
     static const struct allocs_ops allocs_ops = {.pass_done = ignore_pass_cb,
                                                  .changed = ignore_runner_cb,
                                                  .rebalance = ignore_runner_cb,

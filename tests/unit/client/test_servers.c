@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* When a client registers: client_servers.c with the timer and the servers of this file. */
 #include "client/dns/manager.h"
+#include "client/node/client_calls.h"
+#include "client/node/client_identity.h"
 #include "client/node/client_internal.h"
 #include "client/node/client_node.h"
+#include "client/node/client_poll.h"
+#include "client/node/client_route.h"
+#include "client/node/client_servers.h"
+#include "client/node/client_silence.h"
+#include "client/node/client_update.h"
 #include "tests/unit/cmocka_all.h"
 
 enum { NEVER = -1, TTL_MS = 10000 };
@@ -16,6 +23,11 @@ static struct world {
     client_call_cb answered;
     const char *known; /* the node's name, as the servers have it */
 } w;
+
+struct client_timer *client_timer_new(struct client *c, enum timer_lifetime lifetime)
+{
+    return (struct client_timer *)c;
+}
 
 void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms)
 {
@@ -86,9 +98,13 @@ void client_restart_poll(struct client *c)
 static int set_up(void **state)
 {
     w = (struct world){.arena = arena_new(0), .due_ms = NEVER};
+    w.c.arena = w.arena;
+    w.c.credentials = arena_new_of(w.arena, struct credentials);
+    client_servers_new(&w.c);
     w.c.env.node = w.node = model_new(&node_schema, w.arena);
     w.node->name = "first";
-    w.c.heartbeats_without_identity = UINT_MAX; /* These servers are known to sign none. */
+    w.c.credentials->heartbeats_without_identity =
+        UINT_MAX; /* These servers are known to sign none. */
     list_init(&w.c.allocs.all);
     client_servers_start(&w.c);
     return 0;
@@ -140,7 +156,7 @@ static void assert_at_rest_as(const char *name)
 {
     settle();
     assert_string_equal(w.known, name);
-    assert_true(w.c.registered && w.c.ready);
+    assert_true(w.c.facts.registered && w.c.facts.ready);
     assert_int_equal(w.due_ms, TTL_MS * 9 / 10);
 }
 
@@ -148,13 +164,13 @@ static void a_change_is_told_at_once_and_holds_up_no_report(void **state)
 {
     assert_at_rest_as("first");
     change("second");
-    assert_true(w.c.registered);
+    assert_true(w.c.facts.registered);
     assert_at_rest_as("second");
 }
 
 static void a_node_without_identity_retries_soon_but_not_for_ever(void **state)
 {
-    w.c.heartbeats_without_identity = 0;
+    w.c.credentials->heartbeats_without_identity = 0;
     for (int i = 0; i < 12; i++) {
         settle();
         assert_in_range(w.due_ms, 1, 600);
@@ -207,14 +223,14 @@ static void a_node_asks_for_an_identity_until_it_has_one(void **state)
     answer(0);
     ring();
     assert_false(((const struct node_status_args *)w.call->args)->renew_identity);
-    credentials_free(&w.c.credentials);
+    credentials_free(w.c.credentials);
 }
 
 static void a_node_that_leaves_does_not_register(void **state)
 {
     settle();
     change("second");
-    w.c.leaving = true;
+    w.c.facts.leaving = true;
     change("third");
     assert_at_rest_as("first");
 }

@@ -115,7 +115,7 @@ void allocs_schedule(struct allocs *all, struct alloc_runner *ar)
 
 static int set_up(void **state)
 {
-    static const struct client_calls calls = {.create = begin_call, .send = send_call};
+    static const struct client_call_ops calls = {.create = begin_call, .send = send_call};
     w = (struct world){.arena = arena_new(0), .env = {.node = &w.node, .calls = &calls}};
     venv_init(&w.clock, 1, NSEC_HOUR, NULL, 0);
     box_init(&w.box, &w.clock.env, NULL, 1, 0);

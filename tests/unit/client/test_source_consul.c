@@ -75,7 +75,8 @@ static bool consul_says(int status, const char *body)
 static void a_shrunken_list_is_doubted_only_after_an_outage(void **state)
 {
     struct client_env env = {.consul = (struct consul *)&env,
-                             .config.templates.max_consul_watches = 1};
+                             .config.settings =
+                                 &(struct client_settings){.template.max_consul_watches = 1}};
     const struct source_context place = {.env = &env};
     struct template_watch w = {.context = &place, .key = "service web"};
     struct err err;

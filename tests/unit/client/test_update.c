@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* When a client reports: client_update.c with the clock, the timer and the servers of this file. */
+#include "client/node/client_calls.h"
+#include "client/node/client_gc.h"
 #include "client/node/client_internal.h"
+#include "client/node/client_update.h"
 #include "client/template/restart_slot.h"
+#include "rpc/messages_node.h"
 #include "tests/unit/cmocka_all.h"
 
 static struct world {
@@ -29,6 +33,11 @@ nsec_t now_wall(void)
 void uuid_random(struct uuid *ret)
 {
     memset(ret, 0x5a, sizeof(*ret));
+}
+
+struct client_timer *client_timer_new(struct client *c, enum timer_lifetime lifetime)
+{
+    return (struct client_timer *)c;
 }
 
 void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms)
@@ -89,7 +98,9 @@ int restart_slot_report(struct arena *a, const struct alloc_runner *ar, struct a
 
 static int set_up(void **state)
 {
-    w = (struct world){.c.registered = true, .now = NSEC_HOUR, .call.arena = arena_new(0)};
+    w = (struct world){.c.facts.registered = true, .now = NSEC_HOUR, .call.arena = arena_new(0)};
+    w.c.arena = w.call.arena;
+    client_update_new(&w.c);
     w.alloc.ns = "default";
     w.ar = (struct alloc_runner){.ctx.alloc = &w.alloc, .allocs = &w.c.allocs, .health = TRI_UNSET};
     w.ar.ctx.env = &w.c.env;
@@ -120,14 +131,14 @@ static nsec_t send_report(void)
     w.now = w.due;
     w.due = 0;
     client_on_update_timer(&w.c);
-    assert_true(w.c.update_in_flight);
+    assert_true(w.answered);
     return waited / NSEC_MSEC;
 }
 
 static void answer(int code)
 {
     w.call.code = code;
-    w.answered(&w.c, &w.call, w.user);
+    take_ptr(w.answered)(&w.c, &w.call, w.user);
 }
 
 static void events_wait_for_their_record_and_a_new_status_does_not(void **state)
@@ -143,7 +154,7 @@ static void events_wait_for_their_record_and_a_new_status_does_not(void **state)
     news(ALLOC_RUNNING);
     w.now = w.due;
     client_on_update_timer(&w.c);
-    assert_false(w.c.update_in_flight);
+    assert_false(w.answered);
     w.is_record_behind = false;
     assert_int_equal(send_report(), 200);
 }

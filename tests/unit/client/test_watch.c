@@ -45,7 +45,7 @@ static void drop(struct rpc_call *call)
     x->call = rpc_call_free(call);
 }
 
-static const struct client_calls calls = {begin, sent, drop};
+static const struct client_call_ops calls = {begin, sent, drop};
 
 static int setup(void **state)
 {
