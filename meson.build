@@ -89,7 +89,7 @@ ldns = dependency('ldns')
 cmocka = dependency('cmocka', required: get_option('tests') or get_option('simulators'))
 
 # Each directory is a static library that may include only the ones it names: the table in
-# docs/architecture.md, section "The house", enforced by the linker and the include path.
+# docs/source-layout.md, enforced by the linker and the include path.
 subdir('src')
 subdir('drivers')
 subdir('fingerprint')

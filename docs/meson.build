@@ -32,6 +32,7 @@ install_data(
   'interoperability.md', 'java.md', 'job-files.md', 'limits.md', 'login.md', 'metrics.md',
   'migrating.md', 'namespaces.md', 'networking.md', 'qemu.md', 'raft.md', 'raw_exec.md',
   'security.md', 'servers.md', 'services.md', 'templates.md', 'troubleshooting.md', 'updates.md',
+  'agent-internals.md', 'client-internals.md', 'server-internals.md', 'source-layout.md',
   'variables.md', 'volumes.md', 'web.md', 'web-ui.png', '../CHANGELOG.md',
   install_dir: get_option('datadir') / 'doc' / 'nomad',
 )

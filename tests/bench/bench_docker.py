@@ -47,7 +47,7 @@ plugin "docker" {
 }
 """
 SCRIPT = "echo >/ready; exec sleep 100000"
-IN_FLIGHT = 16  # starts at a time: docs/architecture.md
+IN_FLIGHT = 16  # starts at a time: docs/client-internals.md
 MB = 1 << 20
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks #include lines against the table of directories in docs/architecture.md."""
+"""Checks #include lines against the table of directories in docs/source-layout.md."""
 
 import re
 
@@ -9,7 +9,7 @@ from gate.process import ROOT
 def use_table() -> dict[str, set[str]]:
     """Returns the directories that each directory may use, directly or through another."""
     direct = {}
-    with open(f"{ROOT}/docs/architecture.md", encoding="utf-8") as text:
+    with open(f"{ROOT}/docs/source-layout.md", encoding="utf-8") as text:
         for line in text:
             row = re.match(r"\| `(?:src/)?([a-z/-]+)` \|.*\|([a-z, /-]*)\|$", line)
             if row:
@@ -36,7 +36,7 @@ def module_of(path: str, allowed: dict[str, set[str]]) -> str | None:
 def forbidden_includes(code_files: list[str]) -> list[str]:
     allowed = use_table()
     problems = [
-        f"docs/architecture.md: {one} and {other} use each other"
+        f"docs/source-layout.md: {one} and {other} use each other"
         for one in allowed
         for other in allowed[one]
         if one < other and one in allowed.get(other, ())
@@ -47,7 +47,7 @@ def forbidden_includes(code_files: list[str]) -> list[str]:
             continue
         home = module_of(path, allowed)
         if not home:
-            problems.append(f"{name}: {path.split('/')[0]} has no row in docs/architecture.md")
+            problems.append(f"{name}: {path.split('/')[0]} has no row in docs/source-layout.md")
             continue
         with open(f"{ROOT}/{name}", encoding="utf-8") as source:
             for used in re.findall(r'^#include "([a-z-]+/[^"]+)"', source.read(), re.M):
