@@ -5,6 +5,8 @@
 #include "tests/support/server/venv.h"
 #include "tests/unit/cmocka_all.h"
 
+static const struct client_settings settings;
+
 static struct world {
     struct venv clock;
     struct box box;
@@ -65,7 +67,9 @@ static int set_up(void **state)
                                                  .evaluated = ignore_runner_cb,
                                                  .release = ignore_runner_cb};
     struct err err;
-    w = (struct world){.env = {.config = {.alloc_dir = "/nonexistent", .run_dir = "/nonexistent"},
+    w = (struct world){.env = {.config = {.settings = &settings,
+                                          .alloc_dir = "/nonexistent",
+                                          .run_dir = "/nonexistent"},
                                .ops = &env_ops,
                                .task_hooks = task_hooks,
                                .alloc_hooks = alloc_hooks}};

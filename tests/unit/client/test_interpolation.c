@@ -16,6 +16,8 @@
 #include "client/task/task_metrics.h"
 #include "tests/unit/repeat.h"
 
+static const struct client_settings settings;
+
 /* Allocation 2 of job "shop", whose group "api" has the task "main". */
 struct world {
     struct arena *a;
@@ -55,7 +57,7 @@ static struct world *place(struct arena *a, struct job *j)
     struct world *w = arena_new_of(a, struct world);
     struct task_group *g = j->task_groups.items[0];
     struct volume_config *volume = model_new(&volume_config_schema, a);
-    *w = (struct world){.a = a, .env.node = &w->node};
+    *w = (struct world){.a = a, .env.node = &w->node, .env.config.settings = &settings};
     w->alloc = (struct allocation){.name = "shop.api[2]", .task_group = "api", .job = j};
     w->home = (struct alloc_context){
         .env = &w->env, .alloc = &w->alloc, .group = g, .dir.path = "/a", .user = "root"};

@@ -9,6 +9,8 @@
 #include "client/volume/manager_internal.h"
 #include "tests/unit/cmocka_all.h"
 
+static const struct client_settings settings;
+
 enum { N_PLUGINS = 66 };
 
 static char directory[] = "/tmp/nomad-plugins-XXXXXX";
@@ -83,7 +85,9 @@ static void count_ignored_cb(enum log_level level, const char *subsystem, const 
 
 static void plugins_beyond_the_limit_are_logged(void **state)
 {
-    struct client_env env = {.config = {.volumes_dir = directory, .volume_plugin_dir = directory}};
+    struct client_env env = {.config = {.settings = &settings,
+                                        .volumes_dir = directory,
+                                        .volume_plugin_dir = directory}};
     struct volume_manager keeper = {.env = &env};
     log_tap(LOGL_WARN, count_ignored_cb);
     backend_fingerprint_start(&keeper);

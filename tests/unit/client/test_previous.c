@@ -10,6 +10,8 @@
 #include "tests/support/server/venv.h"
 #include "tests/unit/cmocka_all.h"
 
+static const struct client_settings settings;
+
 enum { A = 1, B, C, ALLOCS_MAX };
 
 static struct world {
@@ -184,7 +186,9 @@ static int set_up(void **state)
                                                  .release = ignore_runner_cb};
     struct err err;
     w = (struct world){.arena = arena_new(0),
-                       .env = {.config = {.alloc_dir = "/nonexistent", .run_dir = "/nonexistent"},
+                       .env = {.config = {.settings = &settings,
+                                          .alloc_dir = "/nonexistent",
+                                          .run_dir = "/nonexistent"},
                                .ops = &env_ops,
                                .calls = &calls,
                                .task_hooks = task_hooks,
