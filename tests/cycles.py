@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Files of one directory that call each other in a circle: who changes one must know them all.
+"""Finds source files that call each other in a cycle, within a directory or across directories.
 
-The numbers below may only fall."""
+Such files can only be understood together, so the limits below may only be lowered."""
 
 import collections
 import json
@@ -10,7 +10,7 @@ import subprocess
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 
-# Files in a circle, by directory; 0 where nothing is said.
+# The number of files in cycles, by the closest directory that contains the whole cycle.
 ALLOWED = {
     "drivers/docker": 4,
     "src/agent": 4,
@@ -27,25 +27,27 @@ ALLOWED = {
     "src/raft-io": 5,
     "src/rpc": 5,
     "src/sched": 4,
-    "src/server": 7,
+    "src/server": 2,
     "src/server/controllers": 2,
     "src/server/methods": 2,
     "src/systemd": 5,
     "src/template": 3,
 }
 
+PRODUCT = ("src/", "drivers/", "fingerprint/")
+
 Graph = dict[str, set[str]]
 
 
 def symbols(build: str) -> dict[str, tuple[set[str], set[str]]]:
-    """What each source file defines and what it wants, from its object file."""
+    """Returns the symbols that each source file defines and those that it uses."""
     with open(f"{ROOT}/{build}/compile_commands.json", encoding="utf-8") as file:
         commands = json.load(file)
     objects = {
         c["output"]: os.path.relpath(os.path.join(c["directory"], c["file"]), ROOT)
         for c in commands
     }
-    mine = [o for o, source in objects.items() if source.startswith(("src/", "drivers/"))]
+    mine = [o for o, source in objects.items() if source.startswith(PRODUCT)]
     mine = [o for o in mine if os.path.exists(f"{ROOT}/{build}/{o}")]
     text = subprocess.run(
         ["nm", "-A", "-g", *mine], cwd=f"{ROOT}/{build}", capture_output=True, text=True, check=True
@@ -59,20 +61,25 @@ def symbols(build: str) -> dict[str, tuple[set[str], set[str]]]:
 
 
 def calls(build: str) -> Graph:
-    """Who uses whom, within a directory."""
+    """Returns the files that each file uses."""
     files = symbols(build)
-    homes: dict[tuple[str, str], str] = {}
+    owners: Graph = collections.defaultdict(set)
     for file, (defined, _) in files.items():
         for symbol in defined:
-            homes[os.path.dirname(file), symbol] = file
+            owners[symbol].add(file)
+
+    def owner(symbol: str, user: str) -> str:
+        """Separate programs can define the same symbol, and the nearest file is then meant."""
+        return max(sorted(owners[symbol]), key=lambda file: len(os.path.commonpath([file, user])))
+
     return {
-        file: {homes[key] for s in wanted if (key := (os.path.dirname(file), s)) in homes} - {file}
-        for file, (_, wanted) in files.items()
+        file: {owner(symbol, file) for symbol in used if symbol in owners} - {file}
+        for file, (_, used) in files.items()
     }
 
 
 def reach(graph: Graph, start: str) -> set[str]:
-    """All that a file leads to."""
+    """Returns the files that a file uses directly or indirectly."""
     seen: set[str] = set()
     todo = [start]
     while todo:
@@ -82,32 +89,33 @@ def reach(graph: Graph, start: str) -> set[str]:
     return seen
 
 
-def circles(build: str) -> dict[str, list[str]]:
-    """Files that lead back to themselves, by directory."""
-    graph = calls(build)
+def cycles(graph: Graph) -> dict[str, list[str]]:
+    """Returns the files in cycles, by the closest directory that contains the whole cycle."""
+    reached = {file: reach(graph, file) for file in graph}
     found: dict[str, list[str]] = collections.defaultdict(list)
     for file in sorted(graph):
-        if file in reach(graph, file):
-            found[os.path.dirname(file)].append(os.path.basename(file))
+        if members := [other for other in reached[file] if file in reached[other]]:
+            home = os.path.commonpath(members) or "."
+            found[home].append(os.path.relpath(file, home))
     return found
 
 
 def problems(build: str) -> list[str]:
-    """Directories whose number is not the one above."""
-    found = circles(build)
-    said = []
+    """Reports each directory whose count differs from ALLOWED."""
+    found = cycles(calls(build))
+    messages = []
     for home in sorted(ALLOWED.keys() | found.keys()):
-        files, most = found.get(home, []), ALLOWED.get(home, 0)
-        if len(files) > most:
-            said.append(
-                f"{home}: {len(files)} files call each other in a circle, not {most}: "
+        files, limit = found.get(home, []), ALLOWED.get(home, 0)
+        if len(files) > limit:
+            messages.append(
+                f"{home}: {len(files)} files are in call cycles, and the limit is {limit}: "
                 + " ".join(files)
             )
-        elif len(files) < most:
-            said.append(f"tests/cycles.py: {home} has {len(files)}, not {most}: say so there")
-    return said
+        elif len(files) < limit:
+            messages.append(f"tests/cycles.py: lower the limit of {home} to {len(files)}")
+    return messages
 
 
 if __name__ == "__main__":
-    for directory, names in sorted(circles("build-san").items()):
+    for directory, names in sorted(cycles(calls("build-san")).items()):
         print(f"{directory}: {len(names)}: {' '.join(names)}")
