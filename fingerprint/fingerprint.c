@@ -12,12 +12,6 @@ static const struct fingerprinter *const all[] = {
     &fingerprint_systemd, &fingerprint_cgroup, &fingerprint_nomad,  &fingerprint_landlock,
 };
 
-const struct fingerprinter *const *fingerprint_list(size_t *ret_n)
-{
-    *ret_n = ARRAY_LEN(all);
-    return all;
-}
-
 static bool is_wanted(const struct fingerprint_input *in, const char *name)
 {
     return (isempty(in->only) || list_has(in->only, name)) && !list_has(in->except, name);

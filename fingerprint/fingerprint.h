@@ -39,7 +39,6 @@ int fingerprint_check(const struct fingerprint_input *in, struct err *err);
  * debug. n->resources is made if NULL. -ENOMEM only. */
 int fingerprint_run(const struct fingerprint_input *in, bool changes, struct arena *a,
                     struct node *n, struct err *err);
-const struct fingerprinter *const *fingerprint_list(size_t *ret_n);
 
 extern const struct fingerprinter fingerprint_arch, fingerprint_cgroup, fingerprint_cpu,
     fingerprint_dmi, fingerprint_host, fingerprint_landlock, fingerprint_memory,

@@ -87,9 +87,3 @@ bool signal_is_withheld(struct str status, int sig)
             return false;
     return ends_a_process(sig);
 }
-
-void signal_list(struct buf *b)
-{
-    for (size_t i = 0; i < ARRAY_LEN(signals); i++)
-        buf_printf(b, "%s%s", i ? "," : "", signals[i].name);
-}

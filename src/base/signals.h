@@ -11,8 +11,6 @@ const char *signal_name(int sig, char buf[24]);
  * PID namespace, which neither handles nor blocks nor ignores it (pid_namespaces(7)). status: the
  * text of its /proc/PID/status. */
 bool signal_is_withheld(struct str status, int sig);
-/* "SIGABRT,SIGALRM,..." as the node attribute os.signals. */
-void signal_list(struct buf *b);
 /* Returns the bit of a signal from 1 to 64 in a set of signals. */
 static inline uint64_t signal_bit(int sig)
 {

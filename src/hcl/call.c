@@ -71,12 +71,6 @@ int fn_int(const struct call *c, size_t i, int64_t *ret)
     return r;
 }
 
-int fn_bool(const struct call *c, size_t i, bool *ret)
-{
-    struct site s = arg_site(c, i);
-    return site_bool(&s, c->args[i], arg_name(c, i).z, ret);
-}
-
 static int fn_typed(const struct call *c, size_t i, enum val_type type, const char *word,
                     struct val *ret)
 {

@@ -32,7 +32,6 @@ int fn_fail(const struct call *c, int i, const char *fmt, ...) printf_like(3, 4)
 int fn_text(const struct call *c, size_t i, struct str *ret);
 int fn_num(const struct call *c, size_t i, struct val *ret);
 int fn_int(const struct call *c, size_t i, int64_t *ret);
-int fn_bool(const struct call *c, size_t i, bool *ret);
 int fn_list(const struct call *c, size_t i, struct val *ret);
 int fn_map(const struct call *c, size_t i, struct val *ret);
 /* The k-th element of a list argument as text. */

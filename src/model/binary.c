@@ -597,12 +597,3 @@ int model_decode(const struct schema *s, struct arena *a, struct reader *r, void
     struct decoder d = {.arena = a};
     return decode_obj(&d, s, r, ret);
 }
-
-int model_decode_framed(const struct schema *s, struct arena *a, struct reader *r, void **ret)
-{
-    struct str bytes;
-    if (get_str(r, &bytes) < 0)
-        return -EBADMSG;
-    struct reader in = reader_of(bytes.p, bytes.n);
-    return model_decode(s, a, &in, ret);
-}

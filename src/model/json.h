@@ -53,8 +53,6 @@ int val_from_json(struct arena *a, struct str text, struct val *ret, struct err 
  * others. Strings may contain NUL bytes. A number other than a 64-bit integer is a VAL_NUM whose
  * `exact` is its text. See base/json_repair.h for what is replaced. */
 int val_from_json_exact(struct arena *a, struct str text, struct val *ret, struct err *err);
-int val_from_json_tree(struct arena *a, const struct json_t *tree, struct val *ret,
-                       struct err *err);
 void val_to_json(struct val v, struct buf *out, unsigned flags);
 
 /* By hand, for answers that are no object of the model. Commas and indentation are kept by the

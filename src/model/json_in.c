@@ -620,12 +620,6 @@ int model_from_json_noting(const struct schema *s, struct arena *a, struct str t
     return r < 0 ? r : read_obj(&in, NULL, s, tree, 0, ret);
 }
 
-int val_from_json_tree(struct arena *a, const struct json_t *tree, struct val *ret, struct err *err)
-{
-    struct in in = {.a = a, .err = err};
-    return read_val(&in, NULL, tree, 0, ret);
-}
-
 int val_from_json(struct arena *a, struct str text, struct val *ret, struct err *err)
 {
     __attribute__((cleanup(tree_free))) json_t *tree = NULL;

@@ -182,7 +182,6 @@ size_t model_encoded_size(const struct schema *s, const void *obj);
 int model_decode(const struct schema *s, struct arena *a, struct reader *r, void **ret);
 /* Same with a varint length before it, for sequences. */
 void model_encode_framed(const struct schema *s, const void *obj, struct buf *out);
-int model_decode_framed(const struct schema *s, struct arena *a, struct reader *r, void **ret);
 
 const struct field *schema_field(const struct schema *s, struct str go_name);
 static inline void *field_ptr(const struct field *f, const void *obj)

@@ -64,13 +64,3 @@ struct net_bridge *net_bridge_new(struct net_stream *a, struct net_stream *b,
     net_hand_over(b, &side_user, &x->sides[1]);
     return x;
 }
-
-struct net_bridge *net_bridge_free(struct net_bridge *b)
-{
-    if (!b)
-        return NULL;
-    net_reset(b->sides[0].s);
-    net_reset(b->sides[1].s);
-    free(b);
-    return NULL;
-}

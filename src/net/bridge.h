@@ -9,5 +9,3 @@ struct net_bridge;
  * both are closed. `ended` is the last call. */
 struct net_bridge *net_bridge_new(struct net_stream *a, struct net_stream *b,
                                   void (*ended)(struct net_bridge *b, void *ctx), void *ctx);
-/* Ends both at once, without a call of `ended`. Accepts NULL; returns NULL. */
-struct net_bridge *net_bridge_free(struct net_bridge *b);

@@ -26,14 +26,6 @@ bool name_index_has(const struct name_index *x, int64_t i)
     return in_range(x, i) && x->words[i / 64] >> (i % 64) & 1;
 }
 
-void name_index_unset(struct name_index *x, int64_t i)
-{
-    if (!in_range(x, i))
-        return;
-    x->words[i / 64] &= ~(UINT64_C(1) << (i % 64));
-    x->cursor = MIN(x->cursor, (size_t)i);
-}
-
 int64_t name_index_next(struct name_index *x)
 {
     for (size_t w = x->cursor / 64; w * 64 < x->bits; w++) {

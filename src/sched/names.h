@@ -15,6 +15,5 @@ int name_index_init(struct arena *a, struct name_index *x, size_t count);
 /* Out-of-range indexes (negative too) are ignored. */
 void name_index_set(struct name_index *x, int64_t i);
 bool name_index_has(const struct name_index *x, int64_t i);
-void name_index_unset(struct name_index *x, int64_t i);
 /* Takes the lowest free index; -1 when there is none. */
 int64_t name_index_next(struct name_index *x);

@@ -126,11 +126,6 @@ struct snap *store_pin(struct store *s)
     return container_of(trie_pin(s->heap), struct snap, version);
 }
 
-void store_pin_again(struct snap *v)
-{
-    trie_pin_again(v->store->heap, &v->version);
-}
-
 void store_unpin(struct snap *v)
 {
     if (v)

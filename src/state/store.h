@@ -44,8 +44,7 @@ struct store *store_free(struct store *s);
 
 /* --- reading a version --- */
 struct snap *store_pin(struct store *s); /* any thread */
-void store_pin_again(struct snap *v);
-void store_unpin(struct snap *v); /* any thread; NULL allowed */
+void store_unpin(struct snap *v);        /* any thread; NULL allowed */
 uint64_t snap_index(const struct snap *v);
 size_t snap_count(const struct snap *v, unsigned table);
 struct obj *snap_get(const struct snap *v, unsigned table, struct str key);

@@ -51,11 +51,6 @@ bool state_reclaim(struct state *st)
     return more;
 }
 
-void state_stats(struct state *st, struct trie_heap_stats *ret)
-{
-    store_stats(st->store, ret);
-}
-
 int state_upsert_node(struct state *st, const struct node *n)
 {
     struct key k = key_of_uuid(&n->id);
@@ -110,10 +105,4 @@ int state_upsert_launch(struct state *st, const struct periodic_launch *l)
 {
     struct key k = key_of_id(l->ns, l->id);
     return upsert_plain(st, TABLE_PERIODIC_LAUNCHES, &k, l);
-}
-
-int state_delete_launch(struct state *st, const char *ns, const char *id)
-{
-    struct key k = key_of_id(ns, id);
-    return delete_plain(st, TABLE_PERIODIC_LAUNCHES, &k);
 }

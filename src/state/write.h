@@ -18,8 +18,6 @@ void state_commit(struct state *st); /* settles job statuses, publishes, calls l
 void state_abort(struct state *st);
 /* Frees a slice of what old snapshots held; true: call again soon. Cheap when there is nothing. */
 bool state_reclaim(struct state *st);
-/* For metrics: pinned versions and the oldest of them, objects that wait for an unpin. */
-void state_stats(struct state *st, struct trie_heap_stats *ret);
 
 int state_upsert_node(struct state *st, const struct node *n);
 int state_delete_node(struct state *st, const struct uuid *id);
@@ -87,7 +85,6 @@ int state_reseal_variable(struct state *st, const struct variable *v);
 int state_delete_variable(struct state *st, const char *ns, const char *path);
 int state_upsert_root_key(struct state *st, const struct root_key *k);
 int state_delete_root_key(struct state *st, const struct uuid *id);
-int state_delete_launch(struct state *st, const char *ns, const char *id);
 int state_upsert_volume(struct state *st, const struct volume *v);
 int state_delete_volume(struct state *st, const struct uuid *id); /* and the claims on it */
 int state_upsert_volume_claim(struct state *st, const struct volume_claim *c);

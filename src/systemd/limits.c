@@ -128,11 +128,6 @@ const char *limits_file(size_t i)
     return rows[i].file;
 }
 
-unsigned limits_controller_of(size_t i)
-{
-    return rows[i].controller;
-}
-
 bool limits_asks(const struct limits_wanted *w, size_t i)
 {
     if (!rows[i].same)

@@ -26,7 +26,6 @@ bool limits_any(const struct limits_wanted *w);
 /* Number of limits; the file limit i is in, its controller, and whether `w` asks for it. */
 size_t limits_n(void);
 const char *limits_file(size_t i);
-unsigned limits_controller_of(size_t i);
 bool limits_asks(const struct limits_wanted *w, size_t i);
 /* Pure: does the text of that file say what was asked? The kernel may have rounded it. */
 bool limits_applied(const struct limits_wanted *w, size_t i, struct str text);

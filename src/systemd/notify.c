@@ -44,31 +44,6 @@ void notify_wait_for(nsec_t time)
     sd_notifyf(0, "EXTEND_TIMEOUT_USEC=%lld", (long long)(time / NSEC_USEC));
 }
 
-int notify_fdstore(int fd, const char *name)
-{
-    char text[256];
-    snprintf(text, sizeof(text), "FDSTORE=1\nFDPOLL=0\nFDNAME=%s", name);
-    int r = sd_pid_notify_with_fds(0, 0, text, &fd, 1);
-    return r < 0 ? r : 0;
-}
-
-int notify_fdstore_remove(const char *name)
-{
-    int r = sd_notifyf(0, "FDSTOREREMOVE=1\nFDNAME=%s", name);
-    return r < 0 ? r : 0;
-}
-
-int notify_listen_fds(int *ret_first, char ***ret_names)
-{
-    char **names = NULL;
-    int n = sd_listen_fds_with_names(1, &names);
-    if (n < 0)
-        return n;
-    *ret_first = SD_LISTEN_FDS_START;
-    *ret_names = names;
-    return n;
-}
-
 struct notify_watchdog {
     uv_timer_t timer;
 };

@@ -12,14 +12,6 @@ void notify_status(const char *fmt, ...) printf_like(1, 2);
 void notify_reloading(void); /* follow with notify_ready() */
 void notify_stopping(void);
 void notify_wait_for(nsec_t time); /* starting or stopping takes that much longer */
-/* Keeps fd over a restart under `name`; systemd's copy stays after the peer hung up. */
-int notify_fdstore(int fd, const char *name);
-int notify_fdstore_remove(const char *name);
-
-/* The descriptors handed over at start; names are those given to notify_fdstore(). Close-on-exec is
- * set and $LISTEN_* removed. Returns their number, -errno on failure; free names[] and the array.
- */
-int notify_listen_fds(int *ret_first, char ***ret_names);
 
 /* WATCHDOG=1 at half of $WATCHDOG_USEC from the loop, so a stuck loop is noticed. *ret is NULL
  * where no watchdog is set. */

@@ -48,7 +48,6 @@ int units_kill(struct units *u, const char *name, enum unit_kill_who who, int si
                void *user);
 /* After an exit was recorded: stop what is left, forget a failure. No such unit is success. */
 int units_reap(struct units *u, const char *name, units_done_cb cb, void *user);
-int units_reset_failed(struct units *u, const char *name, units_done_cb cb, void *user);
 /* Live change of the limits that are set, read back like units_start does. */
 int units_set_limits(struct units *u, const char *name, const char *slice,
                      const struct unit_limits *limits, bool best_effort, units_done_cb cb,

@@ -56,11 +56,6 @@ int units_kill(struct units *u, const char *name, enum unit_kill_who who, int si
                        who == UNIT_KILL_MAIN ? "main" : "all", (int32_t)sig);
 }
 
-int units_reset_failed(struct units *u, const char *name, units_done_cb cb, void *user)
-{
-    return simple_call(u, name, "ResetFailedUnit", gone_is_fine_cb, cb, user, "");
-}
-
 int units_freeze(struct units *u, const char *name, bool freeze, units_done_cb cb, void *user)
 {
     return simple_call(u, name, freeze ? "FreezeUnit" : "ThawUnit", simple_cb, cb, user, "");

@@ -33,7 +33,6 @@ struct run {
     struct buf *out;
     struct err *err;
     const struct template *t;
-    const struct definition *definition;
     struct any *frame; /* The variables of the current definition. */
     struct stack_segment *stack;
     struct budget budget;

@@ -162,10 +162,6 @@ static inline struct any any_strz(const char *z) /* borrowed */
 {
     return any_str(str_of(nonull(z)));
 }
-static inline struct any any_duration(nsec_t d)
-{
-    return (struct any){.type = &any_type_duration, .i = d};
-}
 /* Returns a non-nil list that borrows `items`. `type` is a list type, such as &any_type_list. */
 struct any any_list_of(const struct any_type *type, const struct any *items, size_t n);
 /* Returns a []string that borrows the strings, or nil if memory runs out. */
@@ -213,6 +209,3 @@ enum any_numbers {
 /* Converts objects to map[string]interface {} and lists to []interface {}. Strings are borrowed.
  * Returns 0 or -ENOMEM. */
 int any_from_val(struct arena *a, struct val v, enum any_numbers numbers, struct any *ret);
-/* Converts structs to maps by field name, and times to RFC 3339 strings. Returns 0, -ENOMEM, or
- * -EINVAL if the value is nested too deeply or contains itself. */
-int any_to_val(struct arena *a, struct any v, struct val *ret);
