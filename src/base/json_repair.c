@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "base/hex.h"
 
 #define REPLACEMENT "\xef\xbf\xbd"
 
@@ -39,15 +40,10 @@ static void drop_bytes(struct repair *r, size_t at, size_t n)
 /* Returns the code of the \u escape at offset `i`, or -1. */
 static long escape_at(struct str s, size_t i)
 {
-    char digits[5] = {0};
+    uint32_t unit;
     if (char_at(s, i) != '\\' || char_at(s, i + 1) != 'u')
         return -1;
-    for (size_t k = 0; k < 4; k++) {
-        digits[k] = char_at(s, i + 2 + k);
-        if (!isxdigit((unsigned char)digits[k]))
-            return -1;
-    }
-    return strtol(digits, NULL, 16);
+    return hex_parse(s, i + 2, 4, &unit) ? (long)unit : -1;
 }
 
 /* Returns the length of the character or escape at offset `i`, negated if jansson refuses it. */

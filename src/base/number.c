@@ -89,3 +89,13 @@ const char *number_text(struct arena *a, struct val v)
     number_add(&b, v);
     return b.failed ? NULL : arena_str(a, buf_str(&b));
 }
+
+void number_add_in_base(struct buf *b, uint64_t u, unsigned base, bool upper)
+{
+    char z[65];
+    size_t at = sizeof(z);
+    do
+        z[--at] = (upper ? "0123456789ABCDEF" : "0123456789abcdef")[u % base];
+    while ((u /= base) > 0);
+    buf_add(b, z + at, sizeof(z) - at);
+}

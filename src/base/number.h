@@ -14,3 +14,5 @@ const char *number_text(struct arena *a, struct val v);
 int number_digits(double d, char ret_digits[32]);
 /* Compares two numbers and returns a negative, zero or positive value, like strcmp(). */
 int number_compare(struct val a, struct val b);
+/* Appends the digits of `u` in a base from 2 to 16. */
+void number_add_in_base(struct buf *b, uint64_t u, unsigned base, bool upper);

@@ -26,3 +26,12 @@ void percent_add_path(struct buf *url, const char *path)
         else
             buf_addc(url, (char)*c);
 }
+
+void percent_encode_query(struct buf *out, struct str bytes)
+{
+    for (size_t i = 0; i < bytes.n; i++)
+        if (bytes.p[i] == ' ')
+            buf_addc(out, '+');
+        else
+            percent_encode(out, str_n(bytes.p + i, 1));
+}

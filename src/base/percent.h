@@ -8,3 +8,5 @@ void percent_encode(struct buf *out, struct str bytes);
 /* Appends a path and query, with a leading slash. They may be encoded already, so only the bytes
  * that a URL cannot have are encoded. */
 void percent_add_path(struct buf *url, const char *path);
+/* Works like percent_encode(), but writes a space as "+", as Go's url.QueryEscape does. */
+void percent_encode_query(struct buf *out, struct str bytes);

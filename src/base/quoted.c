@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/quoted.h"
 
-#include <ctype.h>
 #include <errno.h>
 
 #include "base/buf.h"
+#include "base/text.h"
+#include "base/hex.h"
 
 struct cursor {
     const char *p, *end, *why;
@@ -16,19 +17,6 @@ static int syntax_error(struct cursor *l, const char *why)
     return -EINVAL;
 }
 
-static void add_utf8(struct buf *b, uint32_t c)
-{
-    if (c < 0x80) {
-        buf_addc(b, (char)c);
-        return;
-    }
-    int more = c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
-    static const unsigned char heads[] = {0, 0xc0, 0xe0, 0xf0};
-    buf_addc(b, (char)(heads[more] | c >> (6 * more)));
-    while (more--)
-        buf_addc(b, (char)(0x80 | (c >> (6 * more) & 0x3f)));
-}
-
 /* Parses a numeric escape: \x41, \u00e9, \U0001f600 or \101. */
 static int parse_numeric_escape(struct cursor *l, char kind, struct buf *b)
 {
@@ -37,11 +25,8 @@ static int parse_numeric_escape(struct cursor *l, char kind, struct buf *b)
     uint32_t c = 0;
     l->p -= octal;
     for (; n > 0 && l->p < l->end; n--, l->p++) {
-        char d = (char)(*l->p | 0x20);
-        int v = isdigit((unsigned char)*l->p) ? *l->p - '0'
-                : d >= 'a' && d <= 'f'        ? d - 'a' + 10
-                                              : 16;
-        if (v >= (octal ? 8 : 16))
+        const int v = hex_digit_value(*l->p);
+        if (v < 0 || v >= (octal ? 8 : 16))
             break;
         c = c * (octal ? 8 : 16) + (uint32_t)v;
     }
@@ -51,7 +36,7 @@ static int parse_numeric_escape(struct cursor *l, char kind, struct buf *b)
     if (is_byte)
         buf_addc(b, (char)c);
     else
-        add_utf8(b, c);
+        utf8_add(b, c);
     return 0;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/uuid.h"
+#include "base/hex.h"
 
 #include <errno.h>
 
@@ -7,17 +8,6 @@
  * Nomad's users, so these arbitrary bytes stand for it. They are part of the stored formats. */
 static const struct uuid nil_uuid = {
     {0, 0, 0, 0, 0, 0, 0, 0, 0x6e, 0x69, 0x6c, 0x9d, 0x31, 0xc4, 0x7a, 0xe2}};
-
-static int hexval(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
-}
 
 int uuid_parse(struct str s, struct uuid *ret)
 {
@@ -35,7 +25,7 @@ int uuid_parse(struct str s, struct uuid *ret)
                 return -EINVAL;
             continue;
         }
-        int v = hexval(s.p[i]);
+        int v = hex_digit_value(s.p[i]);
         if (v < 0)
             return -EINVAL;
         u.b[nibble / 2] |= (uint8_t)(nibble % 2 ? v : v << 4);

@@ -5,6 +5,7 @@
 #include <ctype.h>
 
 #include "base/name.h"
+#include "base/hex.h"
 
 /* The labels of a name in lower case, starting at the root. */
 struct labels {
@@ -33,7 +34,7 @@ static bool parse_hex_address(struct str hex, struct dns_address *ret)
     for (size_t i = 0; i < hex.n; i++) {
         if (!isxdigit((unsigned char)hex.p[i]))
             return false;
-        ret->bytes.s6_addr[i / 2] |= (uint8_t)(ldns_hexdigit_to_int(hex.p[i]) << (i % 2 ? 0 : 4));
+        ret->bytes.s6_addr[i / 2] |= (uint8_t)(hex_digit_value(hex.p[i]) << (i % 2 ? 0 : 4));
     }
     ret->family = hex.n == 2 * sizeof(struct in_addr) ? AF_INET : AF_INET6;
     return true;

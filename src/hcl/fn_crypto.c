@@ -9,6 +9,7 @@
 #include "base/base64.h"
 #include "base/uuid.h"
 #include "hcl/fn.h"
+#include "base/hex.h"
 
 static int digest(const struct call *c, const EVP_MD *md, struct str a, struct str b,
                   unsigned char out[EVP_MAX_MD_SIZE], unsigned *ret_n)
@@ -33,8 +34,7 @@ static int hex_digest(const struct call *c, const EVP_MD *md, struct val *ret)
         r = digest(c, md, s, str_of(""), out, &n);
     if (r < 0)
         return r;
-    for (unsigned i = 0; i < n; i++)
-        buf_printf(&b, "%02x", out[i]);
+    hex_encode(&b, out, n);
     return site_buf(&c->s, &b, ret);
 }
 

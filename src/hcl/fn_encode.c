@@ -41,12 +41,8 @@ static int fn_urlencode(const struct call *c, struct val *ret)
     cleanup_buf struct buf b = {0};
     struct str s;
     int r = fn_text(c, 0, &s);
-    for (size_t i = 0; r == 0 && i < s.n; i++) {
-        if (s.p[i] == ' ')
-            buf_addc(&b, '+');
-        else
-            percent_encode(&b, str_n(s.p + i, 1));
-    }
+    if (r == 0)
+        percent_encode_query(&b, s);
     return r < 0 ? r : site_buf(&c->s, &b, ret);
 }
 

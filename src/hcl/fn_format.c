@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "hcl/fn.h"
+#include "base/number.h"
 
 enum { WIDTH_MAX = 1024 };
 
@@ -84,16 +85,6 @@ static void add_padded(struct formatter *f, const struct verb *v, struct str tex
         buf_addc(f->out, ' ');
 }
 
-static void add_digits(struct buf *b, uint64_t u, unsigned base, bool upper)
-{
-    char z[65];
-    size_t at = sizeof(z);
-    do
-        z[--at] = (upper ? "0123456789ABCDEF" : "0123456789abcdef")[u % base];
-    while ((u /= base) > 0);
-    buf_add(b, z + at, sizeof(z) - at);
-}
-
 static void add_sign(struct buf *b, const struct verb *v, bool negative)
 {
     if (negative)
@@ -118,7 +109,7 @@ static void add_whole(struct formatter *f, const struct verb *v, struct val num)
         unsigned base = v->ch == 'd' ? 10 : v->ch == 'b' ? 2 : v->ch == 'o' ? 8 : 16;
         if (v->sharp && base == 16)
             buf_addz(&b, v->ch == 'X' ? "0X" : "0x");
-        add_digits(&b, negative ? 0 - (uint64_t)i : (uint64_t)i, base, v->ch == 'X');
+        number_add_in_base(&b, negative ? 0 - (uint64_t)i : (uint64_t)i, base, v->ch == 'X');
     }
     add_padded(f, v, buf_str(&b), v->zero && !v->minus);
 }

@@ -103,14 +103,6 @@ static struct line read_line(struct scan *s)
     return l;
 }
 
-static size_t width(struct str s)
-{
-    size_t w = 0;
-    for (size_t i = 0; i < s.n; i++)
-        w += ((unsigned char)s.p[i] & 0xc0) != 0x80;
-    return w;
-}
-
 static struct str name_of(const struct line *l)
 {
     return trimmed(str_n(l->text.p, l->assign));
@@ -126,7 +118,7 @@ static void add_code(struct buf *b, const struct line *l)
     }
     struct str name = name_of(l);
     buf_add_str(b, name);
-    buf_printf(b, "%*s = ", (int)(l->names - width(name)), "");
+    buf_printf(b, "%*s = ", (int)(l->names - utf8_count(name)), "");
     buf_add_str(b, trimmed(str_n(code.p + l->assign + 1, code.n - l->assign - 1)));
 }
 
@@ -147,7 +139,7 @@ static void align(lines *all)
         size_t w = 0;
         end = group_end(all, i, false);
         for (size_t k = i; k < end; k++)
-            w = MAX(w, width(name_of(&all->items[k])));
+            w = MAX(w, utf8_count(name_of(&all->items[k])));
         for (size_t k = i; k < end; k++)
             all->items[k].names = w;
     }
@@ -157,7 +149,7 @@ static void align(lines *all)
         for (size_t k = i; k < end; k++) {
             buf_reset(&b);
             add_code(&b, &all->items[k]);
-            w = MAX(w, 2 * all->items[k].indent + width(buf_str(&b)));
+            w = MAX(w, 2 * all->items[k].indent + utf8_count(buf_str(&b)));
         }
         for (size_t k = i; k < end; k++)
             all->items[k].code = w;
@@ -174,7 +166,7 @@ static void add_line(struct buf *out, const struct line *l)
         buf_printf(out, "%*s", (int)(l->indent * 2), "");
         add_code(out, l);
         if (l->remark) {
-            size_t used = width(str_n(out->p + start, out->n - start));
+            size_t used = utf8_count(str_n(out->p + start, out->n - start));
             buf_printf(out, "%*s", (int)(used > l->indent * 2 ? l->code - used + 1 : 0), "");
             buf_add(out, l->text.p + l->remark, l->text.n - l->remark);
         }

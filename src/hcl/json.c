@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* JSON for jsondecode(), jsonencode() and variable files. */
 #include "hcl/fn.h"
+#include "base/hex.h"
 
 struct json {
     const struct site *s;
@@ -44,20 +45,9 @@ static bool take_word(struct json *j, const char *word)
 
 static bool hex4(struct json *j, uint32_t *ret)
 {
-    uint32_t c = 0;
-    if (j->end - j->p < 4)
+    if (!hex_parse(str_n(j->p, (size_t)(j->end - j->p)), 0, 4, ret))
         return false;
-    for (int i = 0; i < 4; i++) {
-        char d = *j->p++;
-        int v = d >= '0' && d <= '9'   ? d - '0'
-                : d >= 'a' && d <= 'f' ? d - 'a' + 10
-                : d >= 'A' && d <= 'F' ? d - 'A' + 10
-                                       : -1;
-        if (v < 0)
-            return false;
-        c = c << 4 | (uint32_t)v;
-    }
-    *ret = c;
+    j->p += 4;
     return true;
 }
 

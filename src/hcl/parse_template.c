@@ -7,6 +7,7 @@
 #include "base/vec.h"
 #include "hcl/parse.h"
 #include "base/text.h"
+#include "base/hex.h"
 
 enum piece_kind { P_TEXT, P_EXPR, P_IF, P_ELSE, P_ENDIF, P_FOR, P_ENDFOR };
 
@@ -211,11 +212,7 @@ static bool parse_code(struct parser *p, int base, unsigned n_digits, uint32_t *
     const unsigned first = base == 8 ? 1 : 2;
     uint32_t c = 0;
     for (unsigned i = 0; i < n_digits; i++) {
-        char d = at(p, first + i);
-        int v = d >= '0' && d <= '9'   ? d - '0'
-                : d >= 'a' && d <= 'f' ? d - 'a' + 10
-                : d >= 'A' && d <= 'F' ? d - 'A' + 10
-                                       : -1;
+        const int v = hex_digit_value(at(p, first + i));
         if (v < 0 || v >= base)
             return parser_fail(p, parser_range(p, p->pos, p->pos + first + n_digits),
                                "\\%c needs %u %s digits", at(p, 1), n_digits,

@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "state/tables.h"
+#include "base/hex.h"
 
 const void *state_next(struct state_iter *it)
 {
@@ -49,9 +50,7 @@ static int uuid_prefix(const char *z, uint8_t *out, size_t *ret_nibbles)
         return -EINVAL;
     for (size_t i = 0; z[i]; i++) {
         bool dash_place = i == 8 || i == 13 || i == 18 || i == 23;
-        int digit = z[i] >= '0' && z[i] <= '9'                     ? z[i] - '0'
-                    : (z[i] | 0x20) >= 'a' && (z[i] | 0x20) <= 'f' ? (z[i] | 0x20) - 'a' + 10
-                                                                   : -1;
+        int digit = hex_digit_value(z[i]);
         if (dash_place != (z[i] == '-') || (!dash_place && digit < 0))
             return -EINVAL;
         if (dash_place)

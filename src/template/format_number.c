@@ -9,19 +9,6 @@
 
 /* ---- integers ---- */
 
-/* In base 2, 8, 10, 16. */
-static void add_digits(struct buf *b, uint64_t u, unsigned base, bool upper)
-{
-    const char *digits = upper ? "0123456789ABCDEF" : "0123456789abcdef";
-    char z[64];
-    size_t at = sizeof(z);
-    do {
-        z[--at] = digits[u % base];
-        u /= base;
-    } while (u);
-    buf_add(b, z + at, sizeof(z) - at);
-}
-
 /* Returns the base prefix, without the zeros that a width or precision adds. */
 static const char *prefix_of(const struct directive *d, unsigned base, uint32_t verb,
                              bool has_leading_zero)
@@ -47,7 +34,7 @@ static void put_in_base(struct directive *d, uint64_t u, bool is_signed, unsigne
         least = d->width - (negative || d->plus || d->space);
     d->zero = false;
     if (!d->has_precision || d->precision || u)
-        add_digits(&digits, negative ? -u : u, base, verb == 'X');
+        number_add_in_base(&digits, negative ? -u : u, base, verb == 'X');
     else {
         put_padding(d, d->width);
         d->zero = zero;
@@ -77,7 +64,7 @@ static void put_unicode(struct directive *d, uint64_t u)
 {
     cleanup_buf struct buf digits = {0}, b = {0};
     bool zero = d->zero;
-    add_digits(&digits, u, 16, true);
+    number_add_in_base(&digits, u, 16, true);
     buf_addz(&b, "U+");
     for (int n = d->has_precision ? MAX(4, d->precision) : 4; n > (int)digits.n; n--)
         buf_addc(&b, '0');

@@ -7,6 +7,7 @@
 
 #include "base/quoted.h"
 #include "base/text.h"
+#include "base/hex.h"
 
 enum { NUMBER_MAX = 400 };
 #define TWO_TO_63 9223372036854775808.0
@@ -46,10 +47,7 @@ static bool read_int(const char *z, struct number *ret)
     if (!*z)
         return false;
     for (; *z; z++) {
-        char c = (char)tolower(*z);
-        unsigned digit = isdigit((unsigned char)c) ? (unsigned)(c - '0')
-                         : c >= 'a' && c <= 'f'    ? (unsigned)(c - 'a') + 10
-                                                   : 16;
+        const unsigned digit = (unsigned)hex_digit_value(*z);
         if (digit >= base || __builtin_mul_overflow(u, base, &u) ||
             __builtin_add_overflow(u, digit, &u))
             return false;

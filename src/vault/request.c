@@ -8,6 +8,7 @@
 #include "base/name.h"
 #include "base/percent.h"
 #include "model/json.h"
+#include "base/hex.h"
 
 const struct vault_request vault_request_lookup_token = {.method = "GET",
                                                          .path = "/v1/auth/token/lookup-self"};
@@ -52,9 +53,9 @@ static void add_clean_path(struct buf *b, const char *path, bool is_url)
     add_slash(b);
     for (size_t i = 0; i < n; i++) {
         char c = path[i];
-        if (is_url && c == '%' && isxdigit((unsigned char)path[i + 1]) &&
-            isxdigit((unsigned char)path[i + 2])) {
-            c = (char)strtol((char[]){path[i + 1], path[i + 2], '\0'}, NULL, 16);
+        uint32_t byte;
+        if (is_url && c == '%' && hex_parse(str_n(path, n), i + 1, 2, &byte)) {
+            c = (char)byte;
             i += 2;
         }
         if (c == '/')

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "client/check/internal.h"
+#include "base/hex.h"
 
 static void add_duration(struct buf *b, nsec_t d)
 {
@@ -31,8 +32,7 @@ int check_make_id(const struct allocation *alloc, const struct service_check *c,
         buf_addz(&b, nonull(last[i]));
     if (b.failed || !EVP_Digest(b.p, b.n, digest, NULL, EVP_sha256(), NULL))
         return -ENOMEM;
-    for (size_t i = 0; i < sizeof(digest); i++)
-        snprintf(ret + 2 * i, 3, "%02x", digest[i]);
+    hex_format(digest, sizeof(digest), ret);
     return 0;
 }
 

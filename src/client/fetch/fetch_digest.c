@@ -6,6 +6,7 @@
 
 #include "client/fetch/parts.h"
 #include "model/checksum.h"
+#include "base/hex.h"
 
 #define CHUNK (1 << 18)
 
@@ -110,8 +111,7 @@ int fetch_digest_check(int fd, const char *type, const char *want, struct err *e
     if (r == 0 && EVP_DigestFinal_ex(ctx, sum, &n) != 1)
         r = err_set(err, -EIO, "the digest cannot be computed");
     EVP_MD_CTX_free(ctx);
-    for (unsigned i = 0; i < n; i++)
-        snprintf(hex + 2 * i, 3, "%02x", sum[i]);
+    hex_format(sum, n, hex);
     if (r < 0 || strcasecmp(hex, want) == 0)
         return r;
     return err_set(err, -EBADMSG, "checksums did not match for %s: expected %s, got %s", type, want,

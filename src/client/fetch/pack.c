@@ -17,6 +17,7 @@
 #include "base/plain_file.h"
 #include "base/vec.h"
 #include "client/fetch/xattrs.h"
+#include "base/hex.h"
 
 #define CHUNK 65536
 #define PART (1024 * 1024) /* The amount that one pack_read() processes. */
@@ -284,8 +285,7 @@ static int finish_archive(struct pack *p, struct err *err)
         return pack_error(p, err);
     if (!EVP_DigestFinal_ex(p->digest, sum, NULL))
         return err_set(err, -EIO, "no digest");
-    for (size_t i = 0; i < PACK_DIGEST_LEN / 2; i++)
-        snprintf(hex + 2 * i, 3, "%02x", sum[i]);
+    hex_format(sum, PACK_DIGEST_LEN / 2, hex);
     if (p->skip == PACK_NO_BYTES)
         p->skip = 0;
     emit_bytes(p, hex, PACK_DIGEST_LEN);

@@ -11,15 +11,10 @@
 #include <time.h>
 
 #include "client/fetch/s3.h"
+#include "base/hex.h"
 
 #define ALGORITHM "AWS4-HMAC-SHA256"
 #define SHA256_OF_NOTHING "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-
-static void add_hex(struct buf *out, const unsigned char digest[SHA256_DIGEST_LENGTH])
-{
-    for (size_t i = 0; i < SHA256_DIGEST_LENGTH; i++)
-        buf_printf(out, "%02x", digest[i]);
-}
 
 static void add_header_names(struct buf *out, const struct smap *headers)
 {
@@ -41,7 +36,7 @@ static int add_request_hash(struct buf *out, const char *target, const struct sm
     buf_addz(&request, "\n" SHA256_OF_NOTHING);
     if (request.failed || !SHA256((const unsigned char *)request.p, request.n, digest))
         return -ENOMEM;
-    add_hex(out, digest);
+    hex_encode(out, digest, SHA256_DIGEST_LENGTH);
     return out->failed ? -ENOMEM : 0;
 }
 
@@ -59,7 +54,7 @@ static int add_signature(struct buf *out, const struct s3_session *s, const char
         buf_reset(&key);
         buf_add(&key, digest, sizeof(digest));
     }
-    add_hex(out, digest);
+    hex_encode(out, digest, SHA256_DIGEST_LENGTH);
     return out->failed ? -ENOMEM : 0;
 }
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/template/env_file.h"
+#include "base/text.h"
+#include "base/hex.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -29,45 +31,16 @@ static const char *check_name(struct str name)
 
 /* ---- escapes ---- */
 
-static int hex4(struct str s, size_t at, uint32_t *ret)
-{
-    uint32_t v = 0;
-    if (at + 4 > s.n)
-        return -EINVAL;
-    for (size_t i = at; i < at + 4; i++) {
-        unsigned char c = (unsigned char)s.p[i];
-        if (!isxdigit(c))
-            return -EINVAL;
-        v = v * 16 + (uint32_t)(isdigit(c) ? c - '0' : tolower(c) - 'a' + 10);
-    }
-    *ret = v;
-    return 0;
-}
-
-static void add_utf8(struct buf *b, uint32_t c)
-{
-    if (c >= 0xd800 && c < 0xe000)
-        c = 0xfffd;
-    if (c < 0x80) {
-        buf_addc(b, (char)c);
-        return;
-    }
-    int more = c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
-    static const uint8_t first[] = {0, 0xc0, 0xe0, 0xf0};
-    buf_addc(b, (char)(first[more] | c >> (6 * more)));
-    while (more--)
-        buf_addc(b, (char)(0x80 | (c >> (6 * more) & 0x3f)));
-}
-
 /* Decodes "\uXXXX", or a surrogate pair of them. `*at` is just after the "u". */
 static const char *add_unicode(struct buf *b, struct str s, size_t *at)
 {
     uint32_t c, low;
-    if (hex4(s, *at, &c) < 0)
+    if (!hex_parse(s, *at, 4, &c))
         return "\\u wants four hexadecimal digits";
     *at += 4;
     if (c >= 0xd800 && c < 0xe000) {
-        if (*at + 2 > s.n || s.p[*at] != '\\' || s.p[*at + 1] != 'u' || hex4(s, *at + 2, &low) < 0)
+        if (*at + 2 > s.n || s.p[*at] != '\\' || s.p[*at + 1] != 'u' ||
+            !hex_parse(s, *at + 2, 4, &low))
             return "half a character in \\u";
         *at += 6;
         bool pair = c < 0xdc00 && low >= 0xdc00 && low < 0xe000;
@@ -75,7 +48,7 @@ static const char *add_unicode(struct buf *b, struct str s, size_t *at)
     }
     if (c == 0)
         return "a NUL character in the value";
-    add_utf8(b, c);
+    utf8_add(b, c);
     return NULL;
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/base64.h"
 #include "template/functions/text.h"
+#include "base/hex.h"
 
 int text_digest(const struct call *c, const char *name, struct str s, struct any *ret)
 {
@@ -18,7 +19,7 @@ int text_digest(const struct call *c, const char *name, struct str s, struct any
     const EVP_MD *md = EVP_get_digestbyname(name);
     if (!md || !EVP_Digest(s.p, s.n, out, &n, md, NULL))
         return call_fail(c, "the digest %s is not available on this machine", name);
-    text_hex(&b, out, n);
+    hex_encode(&b, out, n);
     return call_text(c, &b, ret);
 }
 
@@ -41,7 +42,7 @@ static int fn_hmac(const struct call *c, struct any *ret)
     if (key.n > INT32_MAX || !HMAC(EVP_sha256(), nonull(key.p), (int)key.n,
                                    (const unsigned char *)nonull(text.p), text.n, out, &n))
         return call_fail(c, "the digest is not available on this machine");
-    text_hex(&b, out, n);
+    hex_encode(&b, out, n);
     return call_text(c, &b, ret);
 }
 

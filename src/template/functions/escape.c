@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "template/format.h"
 #include "template/function.h"
+#include "base/percent.h"
 
 static void print_arguments(struct buf *b, const struct call *c)
 {
@@ -62,15 +63,7 @@ static int fn_urlquery(const struct call *c, struct any *ret)
     cleanup_buf struct buf from = {0}, b = {0};
     print_arguments(&from, c);
     b.failed = from.failed;
-    for (size_t i = 0; i < from.n; i++) {
-        unsigned char x = (unsigned char)from.p[i];
-        if (x == ' ')
-            buf_addc(&b, '+');
-        else if ((x < 0x80 && isalnum(x)) || (x && strchr("-_.~", x)))
-            buf_addc(&b, (char)x);
-        else
-            buf_printf(&b, "%%%02X", x);
-    }
+    percent_encode_query(&b, buf_str(&from));
     return call_text(c, &b, ret);
 }
 

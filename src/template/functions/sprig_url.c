@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "template/functions/sprig.h"
+#include "base/hex.h"
 
 enum part { URL_PATH, URL_HOST, URL_USER, URL_FRAGMENT };
 
@@ -40,16 +41,15 @@ static void unescape_part(const struct call *c, struct url *u, struct str *s, en
     char *out = arena_alloc(c->arena, s->n + 1);
     size_t n = 0;
     for (size_t i = 0; out && i < s->n; i++) {
-        char x = s->p[i], hex[3] = {0};
+        char x = s->p[i];
+        uint32_t byte;
         if (x == '%') {
-            if (i + 2 >= s->n || !isxdigit((unsigned char)s->p[i + 1]) ||
-                !isxdigit((unsigned char)s->p[i + 2]) ||
+            if (!hex_parse(*s, i + 1, 2, &byte) ||
                 (part == URL_HOST && s->p[i + 1] < '8' && memcmp(s->p + i, "%25", 3) != 0)) {
                 u->why = "invalid URL escape";
                 return;
             }
-            memcpy(hex, s->p + i + 1, 2);
-            x = (char)strtoul(hex, NULL, 16);
+            x = (char)byte;
             i += 2;
         } else if (part == URL_HOST && (unsigned char)x < 0x80 && !needs_no_escape(x, part)) {
             u->why = "invalid character in host name";

@@ -19,5 +19,3 @@ int text_split(const struct call *c, struct str s, struct str sep, int64_t limit
 int text_replace(const struct call *c, struct str s, struct str from, struct str to,
                  struct any *ret);
 int text_join(const struct call *c, struct any texts, struct str sep, struct any *ret);
-/* Appends the bytes in lower-case hexadecimal. */
-void text_hex(struct buf *b, const unsigned char *p, size_t n);

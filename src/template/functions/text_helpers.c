@@ -122,9 +122,3 @@ int text_join(const struct call *c, struct any texts, struct str sep, struct any
     }
     return call_text(c, &b, ret);
 }
-
-void text_hex(struct buf *b, const unsigned char *p, size_t n)
-{
-    for (size_t i = 0; i < n; i++)
-        buf_printf(b, "%02x", p[i]);
-}

@@ -6,3 +6,4 @@ test('child', executable('test-child', 'test_child.c', dependencies: [base, cmoc
 test('fair-queue', executable('test-fair-queue', 'test_fair_queue.c', dependencies: [base, cmocka]), suite: 'unit')
 test('log', executable('test-log', 'test_log.c', dependencies: [base, cmocka]), suite: 'unit')
 test('retry', executable('test-retry', 'test_retry.c', dependencies: [base, cmocka]), suite: 'unit')
+test('hex', executable('test-hex', 'test_hex.c', dependencies: [base, cmocka]), suite: 'unit')
