@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "fingerprint/util.h"
+#include "base/read.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,15 +17,9 @@ int fp_read_bytes(const struct fingerprint_input *in, struct arena *a, const cha
     if (fd < 0)
         return full ? -errno : -ENOMEM;
     cleanup_buf struct buf b = {0};
-    while (b.n < FILE_MAX) {
-        char *p = buf_reserve(&b, 8192);
-        ssize_t n = p ? read(fd, p, 8192) : -1;
-        if (n < 0)
-            return p ? -errno : -ENOMEM;
-        if (n == 0)
-            break;
-        b.n += (size_t)n;
-    }
+    const int r = read_all(fd, FILE_MAX - 1, &b);
+    if (r < 0 && r != -EFBIG) /* A longer file is truncated. */
+        return r;
     const char *z = arena_strndup(a, nonull(b.p), b.n);
     if (!z)
         return -ENOMEM;
@@ -43,7 +38,7 @@ int fp_read(const struct fingerprint_input *in, struct arena *a, const char *pat
 
 const char *fp_line(const struct fingerprint_input *in, struct arena *a, const char *path)
 {
-    const char *z;
+    const char *z = "";
     if (fp_read(in, a, path, &z) < 0)
         return NULL;
     z += strspn(z, " \t");
@@ -55,7 +50,7 @@ const char *fp_line(const struct fingerprint_input *in, struct arena *a, const c
 
 int fp_read_int(const struct fingerprint_input *in, struct arena *a, const char *path, int64_t *ret)
 {
-    const char *z;
+    const char *z = "";
     int r = fp_read(in, a, path, &z);
     return r < 0 ? r : parse_i64(str_n(z, strspn(z, "-0123456789")), ret);
 }
@@ -63,7 +58,7 @@ int fp_read_int(const struct fingerprint_input *in, struct arena *a, const char 
 int fp_read_set(const struct fingerprint_input *in, struct arena *a, const char *path,
                 struct cpuset *ret)
 {
-    const char *z;
+    const char *z = "";
     int r = fp_read(in, a, path, &z);
     return r < 0 ? r : cpuset_parse(str_of(z), ret);
 }

@@ -14,6 +14,7 @@
 #include "drivers/docker/engine.h"
 #include "drivers/docker/frames.h"
 #include "model/json.h"
+#include "base/write.h"
 
 #define CALL_TIMEOUT NSEC_MIN
 #define NO_EXIT_CODE 255
@@ -125,16 +126,6 @@ static void send_input(struct exec *x)
         x->pending = str_n(x->pending.p + n, x->pending.n - (size_t)n);
     else if (n < 0 && errno != EAGAIN && errno != EINTR)
         x->pending.n = 0; /* the command reads no more */
-}
-
-static void write_all(int fd, struct str s)
-{
-    while (s.n > 0) {
-        ssize_t n = write(fd, s.p, s.n);
-        if (n < 0 && errno != EINTR)
-            return;
-        s = n < 0 ? s : str_n(s.p + n, s.n - (size_t)n);
-    }
 }
 
 /* False at the end. */

@@ -10,25 +10,21 @@
 
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/engine.h"
+#include "base/read.h"
 
 #define BLOCK 512 /* The block size of a tar archive. */
 
 static int read_program(struct buf *ret, struct err *err)
 {
     char path[PATH_MAX];
-    struct stat st;
     ssize_t n = readlink("/proc/self/exe", path, sizeof(path) - sizeof("/" DOCKER_PAUSE));
     path[MAX(n, 0)] = '\0';
     char *slash = strrchr(path, '/');
     if (slash)
         strcpy(slash, "/" DOCKER_PAUSE);
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || fstat(fd, &st) < 0)
-        return err_errno(err, -errno, "%s", path);
-    char *to = buf_reserve(ret, (size_t)st.st_size);
-    n = to ? read(fd, to, (size_t)st.st_size) : -1;
-    ret->n += (size_t)MAX(n, 0);
-    return n == st.st_size ? 0 : err_set(err, -EIO, "%s cannot be read", path);
+    const int r = fd < 0 ? -errno : read_all(fd, SIZE_MAX, ret);
+    return r < 0 ? err_errno(err, r, "%s", path) : 0;
 }
 
 /* Writes a ustar archive (POSIX.1-1988): a header and the file's bytes, padded to whole blocks. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/docker/output.h"
+#include "base/write.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -8,16 +9,6 @@
 #define LAST_WORDS (2 * NSEC_SEC) /* silence of a connection whose container has ended */
 #define OVERLAP (2 * NSEC_SEC)    /* of the log with what was heard */
 #define CLOCKS (NSEC_SEC / 2)     /* that the log's time of a line may be after our hearing it */
-
-static void write_all(int fd, struct str s)
-{
-    while (s.n > 0) {
-        ssize_t n = write(fd, s.p, s.n);
-        if (n < 0 && errno != EINTR)
-            return;
-        s = n < 0 ? s : str_n(s.p + n, s.n - (size_t)n);
-    }
-}
 
 /* ---- from the start ---- */
 

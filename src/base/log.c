@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "base/str.h"
+#include "base/write.h"
 
 enum log_level log_threshold = LOGL_INFO;
 
@@ -109,17 +110,6 @@ void log_set_output(log_tap_fn fn)
     __atomic_store_n(&output, fn ? fn : log_to_stderr, __ATOMIC_RELEASE);
 }
 
-static void write_all(const char *p, size_t n)
-{
-    while (n > 0) {
-        ssize_t w = write(2, p, n);
-        if (w <= 0)
-            return;
-        p += w;
-        n -= (size_t)w;
-    }
-}
-
 void log_to_stderr(enum log_level level, const char *subsystem, const char *message)
 {
     char line[LOG_LINE_MAX];
@@ -129,7 +119,7 @@ void log_to_stderr(enum log_level level, const char *subsystem, const char *mess
     n += snprintf(line + n, sizeof(line) - (size_t)n, "%s\n", message);
     n = MIN(n, (int)sizeof(line) - 1);
     line[n - 1] = '\n';
-    write_all(line, (size_t)n);
+    (void)write_all(STDERR_FILENO, str_n(line, (size_t)n));
 }
 
 void log_line_to_stderr(enum log_level level, const char *line)

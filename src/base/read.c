@@ -12,6 +12,7 @@ int read_all(int fd, size_t max, struct buf *to)
         char *end = buf_reserve(to, CHUNK_SIZE);
         if (!end)
             return -ENOMEM;
+        *end = '\0';
         const ssize_t n = read(fd, end, CHUNK_SIZE);
         if (n < 0 && errno == EINTR)
             continue;

@@ -3,6 +3,9 @@
 
 #include <errno.h>
 #include <unistd.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
 
 int write_all(int fd, struct str bytes)
 {
@@ -14,4 +17,23 @@ int write_all(int fd, struct str bytes)
             bytes = str_n(bytes.p + n, bytes.n - (size_t)n);
     }
     return 0;
+}
+
+int write_file_atomic(int dir, const char *path, struct str bytes, const struct atomic_write *how)
+{
+    cleanup_fd int fd =
+        openat(dir, how->temporary, O_WRONLY | O_CREAT | O_CLOEXEC | how->open_flags, 0600);
+    if (fd < 0)
+        return -errno;
+    int r = write_all(fd, bytes);
+    if (r == 0 && how->set_owner &&
+        (fchown(fd, how->uid, how->gid) < 0 || fchmod(fd, how->mode) < 0))
+        r = -errno;
+    if (r == 0 && how->sync && how->sync(fd) < 0)
+        r = -errno;
+    if (r == 0 && renameat2(dir, how->temporary, dir, path, how->rename_flags) < 0)
+        r = -errno;
+    if (r < 0)
+        (void)unlinkat(dir, how->temporary, 0);
+    return r;
 }

@@ -7,6 +7,7 @@
 
 #include "base/read.h"
 #include "model/json.h"
+#include "base/write.h"
 
 enum { FILE_MAX = 64 << 10 };
 
@@ -43,8 +44,7 @@ int text_list_save(const struct strs *l, const char *path, struct err *err)
     jw_arr_end(&w);
     buf_addc(&b, '\n');
     snprintf(tmp, sizeof(tmp), "%s.tmp", path);
-    cleanup_fd int fd = b.failed ? -1 : open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0 || write(fd, b.p, b.n) != (ssize_t)b.n || fsync(fd) < 0 || rename(tmp, path) < 0)
-        return err_errno(err, b.failed ? -ENOMEM : errno ? -errno : -EIO, "cannot write %s", path);
-    return 0;
+    const struct atomic_write how = {tmp, O_TRUNC, .sync = fsync};
+    const int r = b.failed ? -ENOMEM : write_file_atomic(AT_FDCWD, path, buf_str(&b), &how);
+    return r < 0 ? err_errno(err, r, "cannot write %s", path) : 0;
 }

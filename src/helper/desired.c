@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/child.h"
+#include "base/write.h"
 
 enum { FILE_MAX = 16 << 20 };
 
@@ -73,14 +74,9 @@ int desired_write(const char *dir, const char *name, struct str content, struct 
     snprintf(path, sizeof(path), "%s/%s", dir, name);
     snprintf(temporary, sizeof(temporary), "%s/.new-%s", dir, name); /* Workers write too. */
     (void)mkdir(dir, 0755);
-    cleanup_fd int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    errno = fd < 0 ? errno : ENOSPC;
-    if (fd >= 0 && write(fd, nonull(content.p), content.n) == (ssize_t)content.n &&
-        rename(temporary, path) == 0)
-        return 0;
-    const int r = err_errno(err, -errno, "%s", path);
-    (void)unlink(temporary);
-    return r;
+    const struct atomic_write how = {temporary, O_TRUNC};
+    const int r = write_file_atomic(AT_FDCWD, path, content, &how);
+    return r < 0 ? err_errno(err, r, "%s", path) : 0;
 }
 
 void desired_remove(const char *dir, const char *name)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "systemd/launch.h"
+#include "base/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -84,24 +85,12 @@ int launch_encode(const struct launch *l, struct buf *b, struct err *err)
     return 0;
 }
 
-static int write_all(int fd, const char *p, size_t n)
-{
-    while (n > 0) {
-        ssize_t r = pwrite(fd, p, n, lseek(fd, 0, SEEK_END));
-        if (r < 0)
-            return -errno;
-        p += r;
-        n -= (size_t)r;
-    }
-    return 0;
-}
-
 int launch_seal(struct str bytes, struct err *err, int *ret_fd)
 {
     cleanup_fd int fd = memfd_create("nomad-task", MFD_CLOEXEC | MFD_ALLOW_SEALING);
     if (fd < 0)
         return err_errno(err, -errno, "command: memfd");
-    int r = write_all(fd, bytes.p, bytes.n);
+    int r = write_all(fd, bytes);
     if (r < 0)
         return err_errno(err, r, "command: memfd");
     const int seals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE | F_SEAL_SEAL;

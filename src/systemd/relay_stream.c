@@ -11,6 +11,7 @@
 #include "relay/descriptor.h"
 #include "relay/fd_pass.h"
 #include "systemd/relay_unit.h"
+#include "base/write.h"
 
 #define PIPE_SIZE (256 * 1024) /* what a task may print while the relay restarts */
 
@@ -47,18 +48,8 @@ static int write_descriptor(int dir_fd, const char *id, const struct descriptor 
     cleanup_buf struct buf b = {0};
     struct names n = names_of(id, "stream");
     descriptor_print(d, &b);
-    if (b.failed)
-        return -ENOMEM;
-    cleanup_fd int fd =
-        openat(dir_fd, n.hidden, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return -errno;
-    if (write(fd, b.p, b.n) == (ssize_t)b.n &&
-        renameat2(dir_fd, n.hidden, dir_fd, n.shown, RENAME_NOREPLACE) == 0)
-        return 0;
-    int r = errno ? -errno : -EIO;
-    unlinkat(dir_fd, n.hidden, 0);
-    return r;
+    const struct atomic_write how = {n.hidden, O_EXCL | O_NOFOLLOW, RENAME_NOREPLACE};
+    return b.failed ? -ENOMEM : write_file_atomic(dir_fd, n.shown, buf_str(&b), &how);
 }
 
 /* The FIFO has its first writer before the relay can see it, else it would look ended. The writing

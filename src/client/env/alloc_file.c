@@ -7,6 +7,7 @@
 
 #include "base/plain_file.h"
 #include "base/write.h"
+#include "base/read.h"
 
 /* The task may control the directory, so links in it are not followed. */
 static int replace_file(int dir, const char *name, struct str bytes,
@@ -15,17 +16,9 @@ static int replace_file(int dir, const char *name, struct str bytes,
     char temporary[300];
     snprintf(temporary, sizeof(temporary), ".%.280s.new", name);
     (void)unlinkat(dir, temporary, 0);
-    cleanup_fd int fd =
-        openat(dir, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return -errno;
-    int r = write_all(fd, bytes);
-    if (r == 0 && (fchown(fd, own->uid, own->gid) < 0 || fchmod(fd, own->mode) < 0 ||
-                   renameat(dir, temporary, dir, name) < 0))
-        r = -errno;
-    if (r < 0)
-        (void)unlinkat(dir, temporary, 0);
-    return r;
+    const struct atomic_write how = {temporary,       O_EXCL | O_NOFOLLOW, .set_owner = true,
+                                     .uid = own->uid, .gid = own->gid,     .mode = own->mode};
+    return write_file_atomic(dir, name, bytes, &how);
 }
 
 static int check_task_path(const char *task, const char *rel, struct err *err)
@@ -53,27 +46,11 @@ int alloc_file_write(const struct alloc_dir *d, const char *task, const char *re
     return r < 0 ? err_errno(err, r, "cannot write \"%s\"", rel) : 0;
 }
 
-static int read_all(int fd, size_t max, struct buf *out)
-{
-    for (size_t from = out->n;;) {
-        char *p = buf_reserve(out, 65536);
-        ssize_t n = p ? read(fd, p, 65536) : -1;
-        if (n < 0)
-            return p ? -errno : -ENOMEM;
-        p[n] = '\0';
-        if (n == 0)
-            return 0;
-        out->n += (size_t)n;
-        if (out->n - from > max)
-            return -EFBIG;
-    }
-}
-
 static int read_path_fd(int at, const char *name, size_t max, struct buf *out, struct err *err)
 {
     struct stat st;
     cleanup_fd int fd = plain_file_open(at, &st);
-    int r = fd < 0 ? fd : read_all(fd, max, out);
+    int r = fd < 0 ? fd : read_all(fd, out->n + max, out);
     return r < 0 ? err_errno(err, r, "cannot read \"%s\"", name) : 0;
 }
 

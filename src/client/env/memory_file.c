@@ -26,9 +26,8 @@ void memory_file_write(const struct alloc_dir *d, const char *name, const struct
     if (!find_path(d, name, "", path) || !find_path(d, name, ".new", temporary))
         return;
     model_encode(s, obj, &b);
-    cleanup_fd int fd =
-        open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (fd >= 0 && !b.failed && write_all(fd, buf_str(&b)) == 0 && rename(temporary, path) == 0)
+    const struct atomic_write how = {temporary, O_TRUNC | O_NOFOLLOW};
+    if (!b.failed && write_file_atomic(AT_FDCWD, path, buf_str(&b), &how) == 0)
         return;
     (void)unlink(temporary);
     (void)unlink(path);

@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/write.h"
+#include "base/read.h"
 
 /* ---- encoding ---- */
 
@@ -63,12 +64,8 @@ int records_write(const char *dir, const struct uuid *id, struct str bytes, bool
     char path[4200], tmp[4200];
     snprintf(path, sizeof(path), "%s/%s", dir, UUID_Z(id));
     snprintf(tmp, sizeof(tmp), "%s/.%s.tmp", dir, UUID_Z(id));
-    cleanup_fd int fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    int r = fd < 0 ? -errno : write_all(fd, bytes);
-    if (r == 0 && sync && fdatasync(fd) < 0)
-        r = -errno;
-    if (r == 0 && rename(tmp, path) < 0)
-        r = -errno;
+    const struct atomic_write how = {tmp, O_TRUNC | O_NOFOLLOW, .sync = sync ? fdatasync : NULL};
+    int r = write_file_atomic(AT_FDCWD, path, bytes, &how);
     cleanup_fd int dfd = r < 0 || !sync ? -1 : open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dfd >= 0 && fsync(dfd) < 0)
         r = -errno;
@@ -90,20 +87,7 @@ static int read_file(int dir, const char *name, struct buf *b)
     struct stat st;
     if (fd < 0 || fstat(fd, &st) < 0)
         return -errno;
-    if (!S_ISREG(st.st_mode))
-        return -EINVAL;
-    for (;;) {
-        char *p = buf_reserve(b, 65536);
-        if (!p)
-            return -ENOMEM;
-        ssize_t n = read(fd, p, 65536);
-        if (n < 0 && errno != EINTR)
-            return -errno;
-        if (n == 0)
-            return 0;
-        if (n > 0)
-            b->n += (size_t)n;
-    }
+    return S_ISREG(st.st_mode) ? read_all(fd, SIZE_MAX, b) : -EINVAL;
 }
 
 static void quarantine_record(int dir, const char *name, const char *what, const struct err *err)

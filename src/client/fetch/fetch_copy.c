@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "client/fetch/parts.h"
+#include "base/write.h"
 
 #define CHUNK (1 << 20)
 
@@ -16,14 +17,11 @@ static int copy_bytes(int from, int to, struct err *err)
         ssize_t n = read(from, buf, CHUNK);
         if (n == 0)
             return 0;
-        for (ssize_t at = 0; at < n;) {
-            ssize_t w = write(to, buf + at, (size_t)(n - at));
-            if (w < 0)
-                return err_errno(err, -errno, "cannot store it");
-            at += w;
-        }
         if (n < 0)
             return err_errno(err, -errno, "cannot read it");
+        const int r = write_all(to, str_n(buf, (size_t)n));
+        if (r < 0)
+            return err_errno(err, r, "cannot store it");
     }
 }
 

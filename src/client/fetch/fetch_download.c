@@ -11,6 +11,7 @@
 #include "base/retry.h"
 #include "client/fetch/pack.h"
 #include "client/fetch/s3.h"
+#include "base/write.h"
 
 #define PROGRESS_STEP (INT64_C(1) << 20)
 #define STALL_SECONDS 60L
@@ -150,15 +151,10 @@ static size_t on_data(char *p, size_t size, size_t n, void *user)
         t->failure = -EFBIG;
         return 0;
     }
-    for (size_t at = 0; at < left;) {
-        ssize_t w = write(t->fd, p + at, left - at);
-        if (w < 0 && errno == EINTR)
-            continue;
-        if (w <= 0) {
-            t->failure = w < 0 ? -errno : -EIO;
-            return 0;
-        }
-        at += (size_t)w;
+    const int r = write_all(t->fd, str_n(p, left));
+    if (r < 0) {
+        t->failure = r;
+        return 0;
     }
     t->done += (int64_t)left;
     t->last_byte_at = now_mono();

@@ -7,18 +7,13 @@
 #include "base/write.h"
 #include "client/render/render.h"
 #include "template/zone.h"
+#include "base/read.h"
 
 static int read_request(struct arena *a, struct buf *in, void **ret)
 {
-    for (;;) {
-        char *p = buf_reserve(in, 1 << 16);
-        ssize_t n = p ? read(0, p, 1 << 16) : -1;
-        if (n < 0)
-            return p ? -errno : -ENOMEM;
-        if (n == 0)
-            break;
-        in->n += (size_t)n;
-    }
+    const int error = read_all(STDIN_FILENO, SIZE_MAX, in);
+    if (error < 0)
+        return error;
     struct reader r = reader_of(in->p, in->n);
     return model_decode(&render_request_schema, a, &r, ret);
 }

@@ -7,3 +7,4 @@ test('fair-queue', executable('test-fair-queue', 'test_fair_queue.c', dependenci
 test('log', executable('test-log', 'test_log.c', dependencies: [base, cmocka]), suite: 'unit')
 test('retry', executable('test-retry', 'test_retry.c', dependencies: [base, cmocka]), suite: 'unit')
 test('hex', executable('test-hex', 'test_hex.c', dependencies: [base, cmocka]), suite: 'unit')
+test('write', executable('test-write', 'test_write.c', dependencies: [base, cmocka]), suite: 'unit')
