@@ -4,14 +4,6 @@
 #include "base/number.h"
 #include "drivers/driver.h"
 
-static const struct field *find_field(const struct schema *s, struct str key)
-{
-    for (size_t i = 0; i < s->n_fields; i++)
-        if (s->fields[i].hcl && str_eqz(key, s->fields[i].hcl))
-            return &s->fields[i];
-    return NULL;
-}
-
 struct decode {
     const struct driver *d;
     struct arena *a;
@@ -52,17 +44,7 @@ static int wrong_type(const struct decode *c, const char *in, const struct field
 /* Numbers and booleans are texts too, as in the job language. */
 static const char *text_of(struct arena *a, struct val v)
 {
-    switch (v.type) {
-    case VAL_STR:
-        return arena_str(a, v.s);
-    case VAL_BOOL:
-        return v.b ? "true" : "false";
-    case VAL_INT:
-    case VAL_NUM:
-        return number_text(a, v);
-    default:
-        return NULL;
-    }
+    return v.type == VAL_STR ? arena_str(a, v.s) : val_scalar_text(a, v);
 }
 
 static int decode_bool(struct val v, bool *ret)
@@ -197,7 +179,7 @@ static int decode_object(const struct decode *c, const struct schema *s, const c
         return err_errno(c->err, -ENOMEM, "config of driver \"%s\"", c->d->name);
     for (size_t i = 0; v.type == VAL_MAP && i < v.map.n; i++) {
         const struct val_entry *e = &v.map.entries[i];
-        const struct field *f = find_field(s, e->key);
+        const struct field *f = schema_field_by_hcl(s, e->key);
         if (!f)
             return unknown_key(c, s, in, e->key);
         if (e->value.type == VAL_NULL || (!c->interpolated && is_open(f, e->value)))
@@ -219,7 +201,7 @@ static int decode(const struct driver *d, struct arena *a, struct val config, bo
                        val_type_name(config));
     int r = decode_object(&c, d->config, "", config, ret);
     for (const char *const *q = d->required; r == 0 && q && *q; q++)
-        if (field_is_empty(find_field(d->config, str_of(*q)), *ret))
+        if (field_is_empty(schema_field_by_hcl(d->config, str_of(*q)), *ret))
             return err_set(err, -EINVAL, "config of driver \"%s\": option \"%s\" is missing",
                            d->name, *q);
     return r;

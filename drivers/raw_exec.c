@@ -109,14 +109,6 @@ static int validate(const void *config, struct err *err)
     return limit_options_check(&c->limits, err);
 }
 
-static bool is_denied(const char *name, const struct strs *patterns)
-{
-    for (size_t i = 0; i < patterns->n; i++)
-        if (glob_matches(patterns->items[i], name))
-            return true;
-    return false;
-}
-
 static const char **filter_env(struct arena *a, const char *const *env, const struct strs *names)
 {
     size_t n = 0, k = 0;
@@ -127,7 +119,7 @@ static const char **filter_env(struct arena *a, const char *const *env, const st
         const char *name = arena_strndup(a, env[i], strcspn(env[i], "="));
         if (!name)
             return NULL;
-        if (!is_denied(name, names))
+        if (!glob_matches_any(names, name))
             out[k++] = env[i];
     }
     return out;

@@ -120,9 +120,9 @@ static void take_message(const struct buf *b, struct err *err, int status)
     struct val v = val_null();
     if (a)
         (void)val_from_json(a, buf_str(b), &v, NULL);
-    const struct val *text = val_get(v, str_of("message"));
-    if (text && text->type == VAL_STR && text->s.n > 0)
-        err_set(err, 0, "%s", text->s.p);
+    const char *text = val_text_at(v, "message");
+    if (*text)
+        err_set(err, 0, "%s", text);
     else
         err_set(err, 0, "dockerd answered with status %d", status);
 }

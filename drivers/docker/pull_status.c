@@ -35,14 +35,12 @@ static int on_line(struct pull_status *s, struct err *err)
     struct val v = val_null();
     if (!a || val_from_json(a, buf_str(&s->line), &v, NULL) < 0)
         return 0;
-    const struct val *error = val_get(v, str_of("error")), *id = val_get(v, str_of("id")),
-                     *status = val_get(v, str_of("status"));
-    if (error && error->type == VAL_STR)
-        return err_set(err, -EIO, "%s", error->s.p);
+    const char *error = val_text_or_null(v, "error"), *id = val_text_or_null(v, "id");
+    if (error)
+        return err_set(err, -EIO, "%s", error);
     /* Unpacking counts the same bytes again. */
-    if (id && id->type == VAL_STR && status && status->type == VAL_STR &&
-        str_eqz(status->s, "Downloading"))
-        on_layer(s, id->s.p, val_get(v, str_of("progressDetail")));
+    if (id && streq(val_text_at(v, "status"), "Downloading"))
+        on_layer(s, id, val_get(v, str_of("progressDetail")));
     return 0;
 }
 

@@ -25,12 +25,6 @@ SCHEMA(registry_auth_schema, "auth", fields);
 
 /* ---- pure part ---- */
 
-static const char *text_at(const struct val *v, const char *key)
-{
-    const struct val *t = v ? val_get(*v, str_of(key)) : NULL;
-    return t && t->type == VAL_STR ? t->s.p : NULL;
-}
-
 /* "https://index.docker.io/v1/" as "index.docker.io". */
 static struct str host_of(const char *key)
 {
@@ -46,12 +40,12 @@ static bool is_registry(const char *key, const char *registry)
            (streq(registry, "docker.io") && str_eqz(host, "index.docker.io"));
 }
 
-static const struct val *find_registry(const struct val *map, const char *registry)
+static struct val find_registry(struct val map, const char *registry)
 {
-    for (size_t i = 0; map && map->type == VAL_MAP && i < map->map.n; i++)
-        if (is_registry(map->map.entries[i].key.p, registry))
-            return &map->map.entries[i].value;
-    return NULL;
+    for (size_t i = 0; map.type == VAL_MAP && i < map.map.n; i++)
+        if (is_registry(map.map.entries[i].key.p, registry))
+            return map.map.entries[i].value;
+    return val_null();
 }
 
 /* base64 of "user:password" */
@@ -74,15 +68,15 @@ int registry_auth_of_file(struct arena *a, struct str json, const char *registry
     int r = val_from_json(a, json, &all, err);
     if (r < 0)
         return -EBADMSG;
-    const struct val *helper = find_registry(val_get(all, str_of("credHelpers")), registry);
-    const struct val *found = find_registry(val_get(all, str_of("auths")), registry);
+    const struct val helper = find_registry(val_at(all, "credHelpers"), registry);
+    const struct val found = find_registry(val_at(all, "auths"), registry);
     *ret = (struct registry_auth){.server_address = registry};
-    *ret_helper = helper && helper->type == VAL_STR ? helper->s.p : text_at(&all, "credsStore");
-    ret->username = text_at(found, "username");
-    ret->password = text_at(found, "password");
-    ret->token = text_at(found, "identitytoken");
-    if (!isempty(text_at(found, "auth")))
-        r = split_auth(a, text_at(found, "auth"), ret, err);
+    *ret_helper = helper.type == VAL_STR ? helper.s.p : val_text_or_null(all, "credsStore");
+    ret->username = val_text_or_null(found, "username");
+    ret->password = val_text_or_null(found, "password");
+    ret->token = val_text_or_null(found, "identitytoken");
+    if (!isempty(val_text_or_null(found, "auth")))
+        r = split_auth(a, val_text_or_null(found, "auth"), ret, err);
     return r < 0 ? r : registry_auth_is_set(ret);
 }
 
@@ -92,12 +86,12 @@ int registry_auth_of_helper(struct arena *a, struct str json, struct registry_au
     struct val v;
     if (val_from_json(a, json, &v, err) < 0)
         return -EBADMSG;
-    const char *name = text_at(&v, "Username"), *secret = text_at(&v, "Secret");
+    const char *name = val_text_or_null(v, "Username"), *secret = val_text_or_null(v, "Secret");
     if (isempty(name) && isempty(secret))
         return 0;
     if (isempty(name) || isempty(secret))
         return err_set(err, -EBADMSG, "its answer has no Username or Secret");
-    *ret = (struct registry_auth){.server_address = text_at(&v, "ServerURL")};
+    *ret = (struct registry_auth){.server_address = val_text_or_null(v, "ServerURL")};
     if (streq(name, "<token>")) {
         ret->token = secret;
     } else {

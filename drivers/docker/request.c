@@ -98,7 +98,7 @@ static int put_labels(const struct request_env *e)
     for (size_t i = 0; r == 0 && i < e->c->labels.n; i++)
         r = smap_set(e->a, &all, e->c->labels.items[i].key, e->c->labels.items[i].value);
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(extra); i++)
-        if (request_is_listed(&e->o->extra_labels, extra[i].name))
+        if (glob_matches_any(&e->o->extra_labels, extra[i].name))
             r = smap_set(e->a, &all, arena_printf(e->a, NOMAD_LABEL "%s", extra[i].name),
                          extra[i].value);
     if (r == 0) /* ours last: a job must not pass its containers off as another's */

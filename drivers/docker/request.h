@@ -59,14 +59,6 @@ void request_put_int(struct json_writer *w, const char *key, int64_t i);
 void request_put_true(struct json_writer *w, const char *key, bool b);
 void request_put_strs(struct json_writer *w, const char *key, const struct strs *l);
 void request_put_smap(struct json_writer *w, const char *key, const struct smap *m);
-/* Whether one of the operator's patterns matches the value. */
-static inline bool request_is_listed(const struct strs *patterns, const char *value)
-{
-    for (size_t i = 0; i < patterns->n; i++)
-        if (glob_matches(patterns->items[i], value))
-            return true;
-    return false;
-}
 
 /* request_logging.c: -EPERM unless a job may choose that driver with those options. */
 int request_check_logging(const struct request_env *e, const char *type, const struct smap *config);

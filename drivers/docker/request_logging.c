@@ -32,7 +32,7 @@ static bool has_only_fields(const char *tag)
 
 int request_check_logging(const struct request_env *e, const char *type, const struct smap *config)
 {
-    if (docker_trusts_jobs(e->o) || request_is_listed(&e->o->allow_logging_drivers, type))
+    if (docker_trusts_jobs(e->o) || glob_matches_any(&e->o->allow_logging_drivers, type))
         return 0;
     if (!has_only_fields(nonull(smap_get(config, "tag"))))
         return err_set(

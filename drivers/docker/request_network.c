@@ -240,7 +240,7 @@ static int check_mode(const struct request_env *e)
 {
     const char *mode = nonull(e->c->network_mode);
     if (!has_prefix(mode, "container:") || is_own_container(e, mode + strlen("container:")) ||
-        request_is_listed(&e->o->allowed_modes.network, mode))
+        glob_matches_any(&e->o->allowed_modes.network, mode))
         return 0;
     return err_set(
         e->err, -EPERM,

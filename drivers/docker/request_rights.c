@@ -110,7 +110,7 @@ static int read_profile(const struct request_env *e, const char *path, const cha
 static int check_security_opt(const struct request_env *e, const char *opt)
 {
     const bool harmless = str_eqz(str_n(opt, strcspn(opt, "=:")), "no-new-privileges");
-    const bool listed = !strstr(opt, "/../") && request_is_listed(&e->o->allow_security_opts, opt);
+    const bool listed = !strstr(opt, "/../") && glob_matches_any(&e->o->allow_security_opts, opt);
     if (harmless || listed || docker_trusts_jobs(e->o))
         return 0;
     return err_set(

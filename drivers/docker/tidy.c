@@ -74,20 +74,13 @@ void images_tidy(struct engine *e, const char *path, nsec_t delay)
 
 /* ---- containers ---- */
 
-static const char *text_at(const struct val *v, const char *key)
-{
-    const struct val *t = v ? val_get(*v, str_of(key)) : NULL;
-    return t && t->type == VAL_STR ? t->s.p : NULL;
-}
-
 static bool is_dangling(const struct container_tidy *t, const struct val *c)
 {
-    const struct val *created = val_get(*c, str_of("Created")),
-                     *labels = val_get(*c, str_of("Labels"));
-    const char *unit = text_at(labels, LABEL_UNIT);
-    return streq(text_at(labels, LABEL_NODE), t->node_id) && unit && created &&
-           created->type == VAL_INT && created->i * NSEC_SEC < now_wall() - t->grace &&
-           (!t->running_only || streq(text_at(c, "State"), "running")) &&
+    const struct val created = val_at(*c, "Created"), labels = val_at(*c, "Labels");
+    const char *unit = val_text_or_null(labels, LABEL_UNIT);
+    return streq(val_text_or_null(labels, LABEL_NODE), t->node_id) && unit &&
+           created.type == VAL_INT && created.i * NSEC_SEC < now_wall() - t->grace &&
+           (!t->running_only || streq(val_text_or_null(*c, "State"), "running")) &&
            !t->has_unit(t->user, unit);
 }
 
@@ -108,7 +101,7 @@ static int tidy_listed(struct engine *e, const char *path, const struct containe
     if (val_from_json(a, buf_str(&b), &all, &err) < 0 || all.type != VAL_LIST)
         return -EMSGSIZE;
     for (size_t i = 0; i < all.list.n; i++) {
-        const char *id = text_at(&all.list.items[i], "Id");
+        const char *id = val_text_or_null(all.list.items[i], "Id");
         if (!id || !is_dangling(t, &all.list.items[i]))
             continue;
         log_warn("docker", "container %.12s belongs to no task any more%s", id,

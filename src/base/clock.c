@@ -27,11 +27,6 @@ static const struct unit *unit_at(struct str s)
     return best;
 }
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 int duration_parse(struct str s, nsec_t *ret)
 {
     bool neg = false;
@@ -49,12 +44,12 @@ int duration_parse(struct str s, nsec_t *ret)
     while (s.n) {
         nsec_t whole = 0, part = 0, scale = 1;
         size_t digits = 0;
-        for (; s.n && is_digit(*s.p); s.p++, s.n--, digits++)
+        for (; s.n && ascii_is_digit(*s.p); s.p++, s.n--, digits++)
             if (__builtin_mul_overflow(whole, 10, &whole) ||
                 __builtin_add_overflow(whole, *s.p - '0', &whole))
                 return -ERANGE;
         if (s.n && *s.p == '.')
-            for (s.p++, s.n--; s.n && is_digit(*s.p); s.p++, s.n--, digits++)
+            for (s.p++, s.n--; s.n && ascii_is_digit(*s.p); s.p++, s.n--, digits++)
                 if (scale < 1000000000000)
                     part = part * 10 + (*s.p - '0'), scale *= 10;
         const struct unit *u = unit_at(s);
@@ -159,7 +154,7 @@ int time_parse_rfc3339(struct str s, nsec_t *ret)
         return -EINVAL;
     nsec_t frac = 0, scale = NSEC_SEC;
     if (*p == '.')
-        for (p++; is_digit(*p); p++)
+        for (p++; ascii_is_digit(*p); p++)
             if (scale > 1)
                 scale /= 10, frac += (*p - '0') * scale;
     int offset = 0;

@@ -38,3 +38,11 @@ bool glob_matches(const char *pattern, const char *text)
         p++;
     return !*p;
 }
+
+bool glob_matches_any(const struct strs *patterns, const char *text)
+{
+    for (size_t i = 0; i < patterns->n; i++)
+        if (glob_matches(patterns->items[i], text))
+            return true;
+    return false;
+}

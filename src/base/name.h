@@ -2,6 +2,7 @@
 /* Validates and matches user-chosen names, such as those of namespaces, ACL policies and roles. */
 #pragma once
 #include "base/str.h"
+#include "base/strs.h"
 
 enum { NAME_MAX_LENGTH = 128 };
 
@@ -12,3 +13,5 @@ bool name_is_valid(struct str name, const char *punctuation);
 /* Returns whether `text` matches a pattern in which `*` stands for any sequence of characters and
  * `?` for exactly one. */
 bool glob_matches(const char *pattern, const char *text);
+/* Returns whether glob_matches() is true for one of the patterns. */
+bool glob_matches_any(const struct strs *patterns, const char *text);

@@ -99,3 +99,18 @@ void number_add_in_base(struct buf *b, uint64_t u, unsigned base, bool upper)
     while ((u /= base) > 0);
     buf_add(b, z + at, sizeof(z) - at);
 }
+
+const char *val_scalar_text(struct arena *a, struct val v)
+{
+    switch (v.type) {
+    case VAL_STR:
+        return v.s.p;
+    case VAL_BOOL:
+        return v.b ? "true" : "false";
+    case VAL_INT:
+    case VAL_NUM:
+        return number_text(a, v);
+    default:
+        return NULL;
+    }
+}

@@ -16,3 +16,5 @@ int number_digits(double d, char ret_digits[32]);
 int number_compare(struct val a, struct val b);
 /* Appends the digits of `u` in a base from 2 to 16. */
 void number_add_in_base(struct buf *b, uint64_t u, unsigned base, bool upper);
+/* Returns a string, bool or number as text, or NULL for other types. A string is not copied. */
+const char *val_scalar_text(struct arena *a, struct val v);

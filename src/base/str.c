@@ -312,3 +312,36 @@ int parse_size(struct str s, int64_t *ret)
     *ret = bytes;
     return 0;
 }
+
+int compare_string_pointers(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+bool str_in_list(struct str s, const char *const *words)
+{
+    for (; words && *words; words++)
+        if (str_eqz(s, *words))
+            return true;
+    return false;
+}
+
+bool text_in_array(const char *z, const char *const *words, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (streq(z, words[i]))
+            return true;
+    return false;
+}
+
+char *json_pointer_unescape(char *segment)
+{
+    char *to = segment;
+    for (const char *from = segment; from && *from; from++) {
+        const bool is_escape = *from == '~' && (from[1] == '0' || from[1] == '1');
+        *to++ = is_escape ? (*++from == '0' ? '~' : '/') : *from;
+    }
+    if (to)
+        *to = '\0';
+    return segment;
+}

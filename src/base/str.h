@@ -54,6 +54,19 @@ static inline bool has_prefix(const char *z, const char *prefix)
 }
 bool has_suffix(const char *z, const char *suffix);
 int str_cmp(struct str a, struct str b);
+/* Compares two elements of an array of C strings, for qsort() and bsearch(). */
+int compare_string_pointers(const void *a, const void *b);
+/* Returns whether `s` is in the NULL-terminated list, which may itself be NULL. */
+bool str_in_list(struct str s, const char *const *words);
+/* Returns whether `z` is among the `n` words. */
+bool text_in_array(const char *z, const char *const *words, size_t n);
+/* Decodes "~0" and "~1" in one segment of a JSON pointer (RFC 6901), in place. Returns `segment`,
+ * which may be NULL. */
+char *json_pointer_unescape(char *segment);
+static inline bool ascii_is_digit(int c)
+{
+    return c >= '0' && c <= '9';
+}
 /* Removes the first line from a text that is not empty, and returns it without its line feed. */
 struct str str_take_line(struct str *text);
 

@@ -165,3 +165,8 @@ bool val_has_nul(struct val v)
             return true;
     return v.type == VAL_STR && has_nul(v.s);
 }
+
+int val_compare_texts(const void *a, const void *b)
+{
+    return str_cmp(((const struct val *)a)->s, ((const struct val *)b)->s);
+}

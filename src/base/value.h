@@ -82,12 +82,19 @@ static inline struct val val_at(struct val v, const char *key)
     const struct val *found = val_get(v, str_of(key));
     return found ? *found : val_null();
 }
+/* Returns the string value of the key, or NULL if it has none. */
+static inline const char *val_text_or_null(struct val v, const char *key)
+{
+    const struct val found = val_at(v, key);
+    return found.type == VAL_STR ? found.s.p : NULL;
+}
 /* Returns the string value of the key, or "" if it has none. */
 static inline const char *val_text_at(struct val v, const char *key)
 {
-    const struct val found = val_at(v, key);
-    return found.type == VAL_STR ? nonull(found.s.p) : "";
+    return nonull(val_text_or_null(v, key));
 }
+/* Compares two string values for qsort(). */
+int val_compare_texts(const void *a, const void *b);
 /* Sorts entries in place by key and drops earlier duplicates; returns the map. */
 struct val val_map_of(struct val_entry *entries, size_t n);
 /* Deep structural equality; 1 and 1.0 are equal. */

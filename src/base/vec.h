@@ -38,3 +38,10 @@ static inline int vec_grow(void **items, size_t *cap, size_t need, size_t size)
     } while (0)
 /* Order is not kept. */
 #define vec_swap_del(v, i) ((v)->items[(i)] = (v)->items[--(v)->n])
+
+/* Frees a local VEC of any type at the end of its scope. */
+#define cleanup_vec __attribute__((cleanup(vec_free_items)))
+static inline void vec_free_items(void *vec)
+{
+    free(*(void **)vec);
+}

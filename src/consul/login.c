@@ -27,12 +27,6 @@ void consul_login_write(const struct consul_login *l, struct buf *ret)
     ret->failed |= by.failed;
 }
 
-static const char *text_at(struct val v, const char *key)
-{
-    const struct val *found = v.type == VAL_MAP ? val_get(v, str_of(key)) : NULL;
-    return found && found->type == VAL_STR ? found->s.p : NULL;
-}
-
 int consul_login_read(struct arena *a, int status, struct str body, const char **ret_token,
                       nsec_t *ret_until, struct err *err)
 {
@@ -43,8 +37,8 @@ int consul_login_read(struct arena *a, int status, struct str body, const char *
     int r = val_from_json(a, body, &v, err);
     if (r == -ENOMEM)
         return r;
-    const char *token = r == 0 ? text_at(v, "SecretID") : NULL;
-    const char *end = r == 0 ? text_at(v, "ExpirationTime") : NULL;
+    const char *token = r == 0 ? val_text_or_null(v, "SecretID") : NULL;
+    const char *end = r == 0 ? val_text_or_null(v, "ExpirationTime") : NULL;
     if (isempty(token) || (end && time_parse_rfc3339(str_of(end), &until) < 0))
         return err_set(err, -EACCES, "the answer has no token");
     *ret_token = token;

@@ -74,16 +74,11 @@ static int parse_selector(struct parser *p, struct strs *path)
 static int parse_pointer(struct parser *p, const char *text, struct strs *path)
 {
     while (*text == '/') {
-        size_t n = strcspn(++text, "/"), w = 0;
-        char *part = arena_strndup(p->l.arena, text, n);
+        size_t n = strcspn(++text, "/");
+        const char *part = json_pointer_unescape(arena_strndup(p->l.arena, text, n));
         if (!part)
             return -ENOMEM;
-        for (size_t i = 0; i < n; i++) {
-            bool escaped = part[i] == '~' && (part[i + 1] == '0' || part[i + 1] == '1');
-            part[w++] = escaped ? (part[++i] == '0' ? '~' : '/') : part[i];
-        }
-        part[w] = 0;
-        if (w && strs_add(p->l.arena, path, part) < 0)
+        if (*part && strs_add(p->l.arena, path, part) < 0)
             return -ENOMEM;
         text += n;
     }

@@ -173,11 +173,6 @@ static int unknown_fn(struct hcl_ctx *c, const struct hcl_expr *e, struct err *e
 
 typedef VEC(struct val) val_list;
 
-static void val_list_free(val_list *l)
-{
-    vec_free(l);
-}
-
 static int add_arg(const struct site *s, struct val v, val_list *args)
 {
     if (args->n >= HCL_VALUE_MAX)
@@ -232,7 +227,7 @@ int expr_call(struct hcl_ctx *c, const struct hcl_scope *sc, const struct hcl_ex
     const struct fn *f = find_fn(e->call.name);
     if (!f)
         return unknown_fn(c, e, err);
-    cleanup_with(val_list_free) val_list args = {0};
+    cleanup_vec val_list args = {0};
     r = eval_args(c, sc, e, &args, err);
     if (r < 0)
         return r;

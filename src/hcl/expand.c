@@ -15,11 +15,6 @@ struct dynamic {
 
 typedef VEC(struct hcl_block) block_list;
 
-static void block_list_free(block_list *l)
-{
-    vec_free(l);
-}
-
 static const struct hcl_body *with_scope(const struct site *s, const struct hcl_body *body,
                                          const struct hcl_scope *scope)
 {
@@ -194,7 +189,7 @@ int hcl_expand(struct hcl_ctx *c, const struct hcl_body *body, const struct hcl_
         *ret = body;
         return 0;
     }
-    cleanup_with(block_list_free) block_list blocks = {0};
+    cleanup_vec block_list blocks = {0};
     int r = expand_blocks(c, body, &s, &blocks);
     if (r < 0)
         return r;

@@ -5,11 +5,6 @@
 
 typedef VEC(struct val) val_list;
 
-static void val_list_free(val_list *l)
-{
-    vec_free(l);
-}
-
 static int push(const struct call *c, val_list *l, struct val v)
 {
     if (l->n >= HCL_VALUE_MAX)
@@ -27,7 +22,7 @@ static struct val part_of(struct val list, size_t from, size_t n)
 
 static int fn_chunklist(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct val list;
     int64_t size;
     int r = fn_list(c, 0, &list);
@@ -71,7 +66,7 @@ static int fn_coalescelist(const struct call *c, struct val *ret)
 
 static int fn_compact(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct val list;
     int r = fn_list(c, 0, &list);
     if (r == 0)
@@ -89,7 +84,7 @@ static int fn_compact(const struct call *c, struct val *ret)
 
 static int fn_concat(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct val list;
     int r = 0;
     for (size_t i = 0; r == 0 && i < c->n; i++) {
@@ -126,7 +121,7 @@ static int fn_contains(const struct call *c, struct val *ret)
 
 static int fn_distinct(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct val list;
     int r = fn_list(c, 0, &list);
     for (size_t i = 0; r == 0 && i < list.list.n; i++) {
@@ -166,7 +161,7 @@ static int flatten(const struct call *c, struct val list, unsigned depth, val_li
 
 static int fn_flatten(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct val list;
     int r = fn_list(c, 0, &list);
     if (r == 0)
@@ -192,7 +187,7 @@ static int fn_index(const struct call *c, struct val *ret)
 
 static int fn_keys(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct val map;
     int r = fn_map(c, 0, &map);
     for (size_t i = 0; r == 0 && i < map.map.n; i++)
@@ -202,7 +197,7 @@ static int fn_keys(const struct call *c, struct val *ret)
 
 static int fn_values(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct val map;
     int r = fn_map(c, 0, &map);
     for (size_t i = 0; r == 0 && i < map.map.n; i++)
@@ -243,11 +238,6 @@ static int fn_lookup(const struct call *c, struct val *ret)
 
 typedef VEC(struct val_entry) entry_list;
 
-static void entry_list_free(entry_list *l)
-{
-    vec_free(l);
-}
-
 static int push_entry(const struct call *c, entry_list *l, struct val_entry e)
 {
     if (l->n >= HCL_VALUE_MAX)
@@ -257,7 +247,7 @@ static int push_entry(const struct call *c, entry_list *l, struct val_entry e)
 
 static int fn_merge(const struct call *c, struct val *ret)
 {
-    cleanup_with(entry_list_free) entry_list l = {0};
+    cleanup_vec entry_list l = {0};
     struct val map;
     int r = 0;
     for (size_t i = 0; r == 0 && i < c->n; i++) {
@@ -273,7 +263,7 @@ static int fn_merge(const struct call *c, struct val *ret)
 static int fn_range(const struct call *c, struct val *ret)
 {
     enum { RANGE_MAX = 1024 }; /* as in Nomad */
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct val from = val_int(0), to, step;
     int r = c->n == 1 ? fn_num(c, 0, &to) : fn_num(c, 0, &from);
     if (r == 0 && c->n > 1)
@@ -308,7 +298,7 @@ static int fn_reverse(const struct call *c, struct val *ret)
             if (streq(f->name, "strrev"))
                 return f->run(c, ret);
     }
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     int r = fn_list(c, 0, &list);
     for (size_t i = list.list.n; r == 0 && i-- > 0;)
         r = push(c, &l, list.list.items[i]);
@@ -333,15 +323,9 @@ static int fn_slice(const struct call *c, struct val *ret)
     return 0;
 }
 
-static int text_order(const void *x, const void *y)
-{
-    const struct val *a = x, *b = y;
-    return str_cmp(a->s, b->s);
-}
-
 static int fn_sort(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct val list;
     int r = fn_list(c, 0, &list);
     for (size_t i = 0; r == 0 && i < list.list.n; i++) {
@@ -353,13 +337,13 @@ static int fn_sort(const struct call *c, struct val *ret)
     if (r == 0)
         r = fn_work(c, 16 * l.n);
     if (r == 0 && l.n)
-        qsort(l.items, l.n, sizeof(*l.items), text_order);
+        qsort(l.items, l.n, sizeof(*l.items), val_compare_texts);
     return r < 0 ? r : site_list(&c->s, l.items, l.n, ret);
 }
 
 static int fn_zipmap(const struct call *c, struct val *ret)
 {
-    cleanup_with(entry_list_free) entry_list l = {0};
+    cleanup_vec entry_list l = {0};
     struct val keys, values;
     int r = fn_list(c, 0, &keys);
     if (r == 0)

@@ -63,11 +63,6 @@ int site_set(const struct site *s, const struct val *items, size_t n, struct val
 
 typedef VEC(struct val) val_list;
 
-static void val_list_free(val_list *l)
-{
-    vec_free(l);
-}
-
 static int push(const struct call *c, val_list *l, struct val v)
 {
     if (l->n >= HCL_VALUE_MAX)
@@ -77,7 +72,7 @@ static int push(const struct call *c, val_list *l, struct val v)
 
 static int fn_setunion(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct val list;
     int r = 0;
     for (size_t i = 0; r == 0 && i < c->n; i++) {
@@ -91,7 +86,7 @@ static int fn_setunion(const struct call *c, struct val *ret)
 /* Elements of `a` that are in `b`, too. */
 static int intersect(const struct call *c, struct val a, struct val b, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     int r = 0;
     for (size_t i = 0; r == 0 && i < a.list.n; i++)
         for (size_t k = 0; r == 0 && k < b.list.n; k++) {
@@ -139,7 +134,7 @@ static int combination(const struct call *c, size_t k, struct val *ret)
 
 static int fn_setproduct(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     size_t total = 1;
     int r = 0;
     for (size_t i = 0; i < c->n; i++) {

@@ -168,11 +168,6 @@ static int fn_replace(const struct call *c, struct val *ret)
 
 typedef VEC(struct val) val_list;
 
-static void val_list_free(val_list *l)
-{
-    vec_free(l);
-}
-
 static int add_piece(const struct call *c, val_list *l, struct str s)
 {
     struct val v;
@@ -186,7 +181,7 @@ static int add_piece(const struct call *c, val_list *l, struct str s)
 
 static int fn_split(const struct call *c, struct val *ret)
 {
-    cleanup_with(val_list_free) val_list l = {0};
+    cleanup_vec val_list l = {0};
     struct str t[2] = {0};
     size_t from = 0;
     int r = fn_texts(c, t);

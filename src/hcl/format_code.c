@@ -55,18 +55,13 @@ static bool is_letter(char c)
     return ((c | 32) >= 'a' && (c | 32) <= 'z') || c == '_' || (unsigned char)c >= 0x80;
 }
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 bool format_heredoc(const char *p, const char *end, struct str *ret_word)
 {
     size_t n = 0;
     if (end - p < 3 || p[0] != '<' || p[1] != '<')
         return false;
     p += p[2] == '-' ? 3 : 2;
-    while (p + n < end && (is_letter(p[n]) || is_digit(p[n]) || p[n] == '-'))
+    while (p + n < end && (is_letter(p[n]) || ascii_is_digit(p[n]) || p[n] == '-'))
         n++;
     *ret_word = str_n(p, n);
     return n > 0;
@@ -75,7 +70,7 @@ bool format_heredoc(const char *p, const char *end, struct str *ret_word)
 static size_t name_length(const char *p, const char *end)
 {
     const char *q = p;
-    while (q < end && (is_letter(*q) || is_digit(*q) || *q == '-' ||
+    while (q < end && (is_letter(*q) || ascii_is_digit(*q) || *q == '-' ||
                        (end - q > 2 && q[0] == ':' && q[1] == ':' && is_letter(q[2]))))
         q += *q == ':' ? 2 : 1;
     return (size_t)(q - p);
@@ -84,9 +79,9 @@ static size_t name_length(const char *p, const char *end)
 static size_t number_length(const char *p, const char *end, bool behind_dot)
 {
     const char *q = p;
-    while (q < end && (is_digit(*q) || is_letter(*q) ||
-                       (!behind_dot && *q == '.' && q + 1 < end && is_digit(q[1])) ||
-                       ((*q == '-' || *q == '+') && (q[-1] | 32) == 'e' && is_digit(*p))))
+    while (q < end && (ascii_is_digit(*q) || is_letter(*q) ||
+                       (!behind_dot && *q == '.' && q + 1 < end && ascii_is_digit(q[1])) ||
+                       ((*q == '-' || *q == '+') && (q[-1] | 32) == 'e' && ascii_is_digit(*p))))
         q++;
     return (size_t)(q - p);
 }
@@ -144,7 +139,7 @@ static struct word next_word(const char *p, const char *end, struct word before)
         return (struct word){str_n(p, (size_t)(format_skip_quoted(p, end) - p)), WORD};
     if (is_letter(*p))
         return (struct word){str_n(p, name_length(p, end)), NAME};
-    if (is_digit(*p))
+    if (ascii_is_digit(*p))
         return (struct word){str_n(p, number_length(p, end, before.kind == GLUE)), WORD};
     return scan_punctuation(p, end, before.kind);
 }

@@ -3,11 +3,6 @@
 
 #include "base/text.h"
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 /* Length of the identifier character at p, or 0. Letters outside of ASCII are taken as a whole but
  * for the blocks of punctuation that word processors insert. */
 static size_t ident_char(const char *p, size_t n, bool first)
@@ -17,7 +12,7 @@ static size_t ident_char(const char *p, size_t n, bool first)
     char c = *p;
     if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_')
         return 1;
-    if (!first && (is_digit(c) || c == '-'))
+    if (!first && (ascii_is_digit(c) || c == '-'))
         return 1;
     if ((unsigned char)c < 0x80)
         return 0;
@@ -53,19 +48,19 @@ bool lex_is_ident(struct str s)
 
 static uint32_t number_end(struct str t, uint32_t pos)
 {
-    while (pos < t.n && is_digit(t.p[pos]))
+    while (pos < t.n && ascii_is_digit(t.p[pos]))
         pos++;
-    if (pos + 1 < t.n && t.p[pos] == '.' && is_digit(t.p[pos + 1])) {
+    if (pos + 1 < t.n && t.p[pos] == '.' && ascii_is_digit(t.p[pos + 1])) {
         pos++;
-        while (pos < t.n && is_digit(t.p[pos]))
+        while (pos < t.n && ascii_is_digit(t.p[pos]))
             pos++;
     }
     if (pos < t.n && (t.p[pos] == 'e' || t.p[pos] == 'E')) {
         uint32_t q = pos + 1;
         if (q < t.n && (t.p[q] == '+' || t.p[q] == '-'))
             q++;
-        if (q < t.n && is_digit(t.p[q])) {
-            while (q < t.n && is_digit(t.p[q]))
+        if (q < t.n && ascii_is_digit(t.p[q])) {
+            while (q < t.n && ascii_is_digit(t.p[q]))
                 q++;
             pos = q;
         }
@@ -130,7 +125,7 @@ struct tok lex_token(struct str t, uint32_t pos, bool skip_newlines)
     uint32_t end = ident_end(t, pos);
     if (end > pos)
         return (struct tok){T_IDENT, pos, end};
-    if (is_digit(t.p[pos]))
+    if (ascii_is_digit(t.p[pos]))
         return (struct tok){T_NUMBER, pos, number_end(t, pos)};
     for (size_t i = 0; i < ARRAY_LEN(puncts); i++)
         if (starts(t, pos, puncts[i].text))

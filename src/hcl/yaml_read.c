@@ -39,23 +39,15 @@ static int next_event(struct reader_yaml *y, yaml_event_t *ret)
                      y->parser.problem ? y->parser.problem : "is no YAML");
 }
 
-static bool is_one_of(struct str s, const char *const *words)
-{
-    for (; *words; words++)
-        if (str_eqz(s, *words))
-            return true;
-    return false;
-}
-
 static bool to_bool(struct str s, struct val *ret)
 {
     static const char *const yes[] = {"y",    "Y",    "yes", "Yes", "YES", "true",
                                       "True", "TRUE", "on",  "On",  "ON",  NULL},
                              *const no[] = {"n",     "N",     "no",  "No",  "NO",  "false",
                                             "False", "FALSE", "off", "Off", "OFF", NULL};
-    if (!is_one_of(s, yes) && !is_one_of(s, no))
+    if (!str_in_list(s, yes) && !str_in_list(s, no))
         return false;
-    *ret = val_bool(is_one_of(s, yes));
+    *ret = val_bool(str_in_list(s, yes));
     return true;
 }
 
@@ -111,9 +103,9 @@ static int plain_value(struct reader_yaml *y, const yaml_event_t *e, struct str 
                              *const inf[] = {".inf",  ".Inf",  ".INF",  "+.inf", "+.Inf",
                                              "+.INF", "-.inf", "-.Inf", "-.INF", NULL};
     *ret = val_null();
-    if (is_one_of(s, nan) || is_one_of(s, inf))
+    if (str_in_list(s, nan) || str_in_list(s, inf))
         return yaml_fail(y, e->start_mark, "the number is not finite");
-    if (is_one_of(s, nulls) || to_bool(s, ret) || to_number(y->s->c->a, s, ret) ||
+    if (str_in_list(s, nulls) || to_bool(s, ret) || to_number(y->s->c->a, s, ret) ||
         to_time(y, s, ret))
         return 0;
     return site_str(y->s, s, ret);
@@ -130,9 +122,9 @@ static int tagged_value(struct reader_yaml *y, const yaml_event_t *e, const char
         *ret = val_null();
         return 0;
     }
-    if (is_one_of(str_of(tag), types) && e->data.scalar.style == YAML_PLAIN_SCALAR_STYLE)
+    if (str_in_list(str_of(tag), types) && e->data.scalar.style == YAML_PLAIN_SCALAR_STYLE)
         return plain_value(y, e, s, ret);
-    return is_one_of(str_of(tag), types) || is_one_of(str_of(tag), texts)
+    return str_in_list(str_of(tag), types) || str_in_list(str_of(tag), texts)
                ? site_str(y->s, s, ret)
                : yaml_fail(y, e->start_mark, "the tag is not known");
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/hash.h"
+#include "base/cidr.h"
 
 #define RESERVED_ADDRESSES 3 /* The network, gateway and broadcast addresses. */
 
@@ -30,15 +31,12 @@ bool bridge_name_is_valid(const char *name)
 static int parse_cidr(int family, const char *text, void *ret_ip, unsigned *ret_bits,
                       struct err *err)
 {
-    char ip[INET6_ADDRSTRLEN];
-    uint64_t bits = 0;
-    size_t n = strcspn(text, "/");
-    snprintf(ip, sizeof(ip), "%.*s", (int)MIN(n, sizeof(ip)), text);
-    if (n >= sizeof(ip) || text[n] != '/' || parse_u64(str_of(text + n + 1), &bits) < 0 ||
-        bits > 128 || inet_pton(family, ip, ret_ip) != 1)
+    struct link_address parsed;
+    if (cidr_parse(str_of(text), &parsed) < 0 || parsed.family != family)
         return err_set(err, -EINVAL, "\"%s\" is no subnet such as %s", text,
                        family == AF_INET ? "172.26.64.0/20" : "fd00:a110:c8::/64");
-    *ret_bits = (unsigned)bits;
+    memcpy(ret_ip, parsed.bytes, family == AF_INET ? sizeof(struct in_addr) : sizeof(parsed.bytes));
+    *ret_bits = (unsigned)parsed.prefix_length;
     return 0;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "helper/cni.h"
+#include "base/json_lookup.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -9,7 +10,7 @@
 
 static const char *text_of(const json_t *j, const char *key)
 {
-    return nonull(json_string_value(json_object_get(j, key)));
+    return nonull(json_text_at(j, key));
 }
 
 /* ---- configuration files ---- */

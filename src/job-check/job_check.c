@@ -74,13 +74,6 @@ static struct str top_directory(const char *path)
     return depth ? top : (struct str){0};
 }
 
-static bool is_one_of(struct str s, const char *const *names)
-{
-    while (*names && !str_eqz(s, *names))
-        names++;
-    return *names;
-}
-
 /* A container sees only the task's local, secrets and alloc directories. Other drivers with their
  * own root see the whole task directory, except where /dev, /proc and /sys cover it. */
 static int warn_unseen(struct arena *a, const struct task_group *g, const struct task *t,
@@ -92,7 +85,7 @@ static int warn_unseen(struct arena *a, const struct task_group *g, const struct
     const struct driver *d = driver_find(t->driver);
     struct str top = top_directory(x->destination);
     if (!d || !d->own_root || !top.n ||
-        is_one_of(top, d->own_image ? shared : covered) == d->own_image)
+        str_in_list(top, d->own_image ? shared : covered) == d->own_image)
         return 0;
     return add_message(a, warnings, g, t,
                        arena_printf(a, "it does not see artifacts in \"%s\"%s", x->destination,

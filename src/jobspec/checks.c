@@ -71,16 +71,9 @@ static void report_invalid(const struct check_context *k, const char *fmt, ...)
     find(k->f, "Check %s invalid: %s", nonull(k->c->name), nonull(b.p));
 }
 
-static bool is_one_of(const char *text, const char *const *list, size_t n)
-{
-    for (size_t i = 0; i < n; i++)
-        if (streq(text, list[i]))
-            return true;
-    return false;
-}
 #define ONE_OF(text, ...)                                                                          \
-    is_one_of(text, (const char *const[]){__VA_ARGS__},                                            \
-              ARRAY_LEN(((const char *const[]){__VA_ARGS__})))
+    text_in_array(text, (const char *const[]){__VA_ARGS__},                                        \
+                  ARRAY_LEN(((const char *const[]){__VA_ARGS__})))
 
 /* Port labels of task-level networks, and labels that the node interpolates, cannot be checked
  * here. */

@@ -8,22 +8,6 @@
 
 enum { BLOCK_STEPS = 16 };
 
-/* The text form of a scalar, as HCL converts to string; NULL for what has none. */
-static const char *scalar_text(struct arena *a, struct val v)
-{
-    switch (v.type) {
-    case VAL_STR:
-        return v.s.p;
-    case VAL_BOOL:
-        return v.b ? "true" : "false";
-    case VAL_INT:
-    case VAL_NUM:
-        return number_text(a, v);
-    default:
-        return NULL;
-    }
-}
-
 static int wants(struct decode *d, const struct hcl_attr *at, const char *what, struct val got)
 {
     return hcl_error(d->err, hcl_expr_range(at->expr), "%.*s wants %s, found a %s",
@@ -92,7 +76,7 @@ static int put_strs(struct decode *d, const struct hcl_attr *at, struct val v, s
     if (!ret->items)
         return -ENOMEM;
     for (ret->n = 0; ret->n < v.list.n; ret->n++) {
-        ret->items[ret->n] = scalar_text(d->arena, v.list.items[ret->n]);
+        ret->items[ret->n] = val_scalar_text(d->arena, v.list.items[ret->n]);
         if (!ret->items[ret->n])
             return wants(d, at, "a list of strings", v.list.items[ret->n]);
     }
@@ -104,7 +88,7 @@ static int put_smap(struct decode *d, const struct hcl_attr *at, struct val v, s
     if (v.type != VAL_MAP)
         return wants(d, at, "a map of strings", v);
     for (size_t i = 0; i < v.map.n; i++) {
-        const char *text = scalar_text(d->arena, v.map.entries[i].value);
+        const char *text = val_scalar_text(d->arena, v.map.entries[i].value);
         if (v.map.entries[i].value.type == VAL_NULL)
             continue;
         if (!text)
@@ -190,7 +174,7 @@ static int put_value(struct decode *d, const struct field *f, const struct hcl_a
     case FT_ENUM:
         return put_enum(d, f, at, v, p);
     case FT_STR:
-        *(const char **)p = scalar_text(d->arena, v);
+        *(const char **)p = val_scalar_text(d->arena, v);
         return *(const char **)p ? 0 : wants(d, at, "a string", v);
     case FT_STRS:
         return put_strs(d, at, v, p);
@@ -240,14 +224,6 @@ int decode_attr(struct decode *d, const struct field *f, const struct hcl_attr *
     return r < 0 ? r : put_value(d, f, at, v, obj);
 }
 
-static const struct field *field_for(const struct schema *s, struct str hcl_name)
-{
-    for (size_t i = 0; i < s->n_fields; i++)
-        if (s->fields[i].hcl && str_eqz(hcl_name, s->fields[i].hcl))
-            return &s->fields[i];
-    return NULL;
-}
-
 static int unknown_name(struct decode *d, const struct schema *s, struct str name,
                         struct hcl_range range, const char *kind)
 {
@@ -287,7 +263,7 @@ int decode_smap_block(struct decode *d, const struct field *f, const struct hcl_
             return r;
         if (v.type == VAL_NULL)
             continue;
-        const char *text = scalar_text(d->arena, v);
+        const char *text = val_scalar_text(d->arena, v);
         if (!text)
             return wants(d, &body->attrs[i], "a string", v);
         if (repeated && (r = charge_insertion(d, body->attrs[i].name_range, map->n)) < 0)
@@ -368,12 +344,12 @@ static int decode_attrs(struct decode *d, const struct schema *s, const struct h
 {
     int r = 0;
     for (size_t i = 0; r == 0 && i < body->n_attrs; i++) {
-        const struct field *f = field_for(s, body->attrs[i].name);
+        const struct field *f = schema_field_by_hcl(s, body->attrs[i].name);
         r = f ? decode_attr(d, f, &body->attrs[i], obj) : 0;
     }
     for (size_t i = 0; r >= 0 && i < body->n_attrs; i++) {
         const struct hcl_attr *at = &body->attrs[i];
-        if (!field_for(s, at->name) && (r = special_attr(d, s, at, obj)) == 0)
+        if (!schema_field_by_hcl(s, at->name) && (r = special_attr(d, s, at, obj)) == 0)
             r = unknown_name(d, s, at->name, at->name_range, "argument");
     }
     return MIN(r, 0);
@@ -393,7 +369,7 @@ int decode_body(struct decode *d, const struct schema *s, const struct hcl_body 
             return r;
         if (r > 0)
             continue;
-        const struct field *f = field_for(s, b->type);
+        const struct field *f = schema_field_by_hcl(s, b->type);
         r = f ? decode_block_field(d, f, b, obj)
               : unknown_name(d, s, b->type, b->type_range, "block");
         if (r < 0)

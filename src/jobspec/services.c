@@ -4,14 +4,6 @@
 
 enum { NAME_MAX_LEN = 63 }; /* Also the limit of a DNS label. */
 
-static bool is_one_of(const char *word, const char *const *words, size_t n)
-{
-    for (size_t i = 0; i < n; i++)
-        if (streq(word, words[i]))
-            return true;
-    return false;
-}
-
 /* The length of a name with ${...} is known only on the node. */
 static void check_name(struct findings *f, const struct service *s)
 {
@@ -25,10 +17,10 @@ void validate_service(struct findings *f, const struct task_group *g, const stru
     static const char *const providers[] = {"", "consul", "nomad"};
     static const char *const modes[] = {"", "auto", "host", "driver", "alloc", "alloc_ipv6"};
     check_name(f, s);
-    if (!is_one_of(s->provider, providers, ARRAY_LEN(providers)))
+    if (!text_in_array(s->provider, providers, ARRAY_LEN(providers)))
         find(f, "service \"%s\": provider must be \"consul\" or \"nomad\", not \"%s\"",
              nonull(s->name), s->provider);
-    if (!is_one_of(s->address_mode, modes, ARRAY_LEN(modes)))
+    if (!text_in_array(s->address_mode, modes, ARRAY_LEN(modes)))
         find(f,
              "service \"%s\": address_mode must be auto, host, driver, alloc or alloc_ipv6, not "
              "\"%s\"",

@@ -3,14 +3,6 @@
 #include "jobspec/validate.h"
 #include "model/volume.h"
 
-static bool is_one_of(const char *text, const char *const *words, size_t n)
-{
-    for (size_t i = 0; i < n; i++)
-        if (streq(text, words[i]))
-            return true;
-    return isempty(text);
-}
-
 static void validate_per_alloc(struct findings *f, const struct job *j, const struct task_group *g,
                                const struct volume_request *v)
 {
@@ -29,12 +21,13 @@ static void validate_modes(struct findings *f, const struct volume_request *v)
     static const char *const access[] = {VOLUME_READER, VOLUME_WRITER, VOLUME_SINGLE_WRITER,
                                          VOLUME_MULTI_WRITER};
     static const char *const attachment[] = {VOLUME_FILESYSTEM, VOLUME_BLOCK_DEVICE};
-    if (!is_one_of(v->access_mode, access, ARRAY_LEN(access)))
+    if (!isempty(v->access_mode) && !text_in_array(v->access_mode, access, ARRAY_LEN(access)))
         find(f,
              "volume \"%s\": a host volume's access_mode is one of " VOLUME_READER
              ", " VOLUME_WRITER ", " VOLUME_SINGLE_WRITER ", " VOLUME_MULTI_WRITER "; got \"%s\"",
              v->name, v->access_mode);
-    if (!is_one_of(v->attachment_mode, attachment, ARRAY_LEN(attachment)))
+    if (!isempty(v->attachment_mode) &&
+        !text_in_array(v->attachment_mode, attachment, ARRAY_LEN(attachment)))
         find(f,
              "volume \"%s\": attachment_mode is " VOLUME_FILESYSTEM " or " VOLUME_BLOCK_DEVICE
              ", got \"%s\"",
@@ -89,12 +82,14 @@ void validate_volume_mounts(struct findings *f, const struct task_group *g, cons
             report_undefined(f, g, m->volume);
         if (isempty(m->destination))
             find(f, "volume_mount of \"%s\": destination is missing", nonull(m->volume));
-        if (!is_one_of(m->propagation_mode, propagation, ARRAY_LEN(propagation)))
+        if (!isempty(m->propagation_mode) &&
+            !text_in_array(m->propagation_mode, propagation, ARRAY_LEN(propagation)))
             find(f,
                  "volume_mount of \"%s\": propagation_mode is private, host-to-task or "
                  "bidirectional, got \"%s\"",
                  nonull(m->volume), m->propagation_mode);
-        if (!is_one_of(m->selinux_label, labels, ARRAY_LEN(labels)))
+        if (!isempty(m->selinux_label) &&
+            !text_in_array(m->selinux_label, labels, ARRAY_LEN(labels)))
             find(f, "volume_mount of \"%s\": selinux_label is z or Z, got \"%s\"",
                  nonull(m->volume), m->selinux_label);
     }

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "jwt/internal.h"
+#include "base/json_lookup.h"
 
 /* Reads seconds since 1970, perhaps with a fraction. *ret is 0 only if the claim is absent: a time
  * up to 1970 becomes 1 ns. Returns -EACCES if the claim is not a number. */
@@ -38,25 +39,23 @@ static int check_times(const json_t *claims, const struct jwt_rules *rules, stru
     return 0;
 }
 
-static bool is_one_of(const json_t *v, const struct jwt_rules *rules)
+static bool is_accepted_audience(const json_t *v, const struct jwt_rules *rules)
 {
-    for (size_t i = 0; json_is_string(v) && i < rules->n_audiences; i++)
-        if (streq(json_string_value(v), rules->audiences[i]))
-            return true;
-    return false;
+    return json_is_string(v) &&
+           text_in_array(json_string_value(v), rules->audiences, rules->n_audiences);
 }
 
 static bool audience_fits(const json_t *aud, const struct jwt_rules *rules)
 {
-    bool found = !rules->n_audiences || is_one_of(aud, rules);
+    bool found = !rules->n_audiences || is_accepted_audience(aud, rules);
     for (size_t i = 0; !found && i < json_array_size(aud); i++)
-        found = is_one_of(json_array_get(aud, i), rules);
+        found = is_accepted_audience(json_array_get(aud, i), rules);
     return found;
 }
 
 int jwt_check_claims(const json_t *claims, const struct jwt_rules *rules, struct err *err)
 {
-    const char *issuer = json_string_value(json_object_get(claims, "iss"));
+    const char *issuer = json_text_at(claims, "iss");
     if (rules->issuer && !streq(issuer, rules->issuer))
         return err_set(err, -EACCES, "the token is of issuer \"%.200s\", not \"%s\"",
                        nonull(issuer), rules->issuer);

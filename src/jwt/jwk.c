@@ -8,6 +8,7 @@
 
 #include "base/base64.h"
 #include "jwt/internal.h"
+#include "base/json_lookup.h"
 
 enum { SET_MAX = 1 << 20, NUMBER_MAX = 1024, DEPTH_MAX = 16 };
 
@@ -77,15 +78,11 @@ static EVP_PKEY *read_ec(const struct jwt_kind_names *k, struct str x, struct st
     return pkey;
 }
 
-static const char *text_of(const json_t *jwk, const char *key)
-{
-    return json_string_value(json_object_get(jwk, key));
-}
-
 /* Returns NULL unless the JWK is a supported signing key. */
 static struct jwt_key *read_key(struct arena *a, const json_t *jwk)
 {
-    const char *kty = text_of(jwk, "kty"), *crv = text_of(jwk, "crv"), *use = text_of(jwk, "use");
+    const char *kty = json_text_at(jwk, "kty"), *crv = json_text_at(jwk, "crv"),
+               *use = json_text_at(jwk, "use");
     struct str x = bytes_of(a, jwk, "x");
     struct jwt_key *key = NULL;
     EVP_PKEY *pkey = NULL;
@@ -101,7 +98,8 @@ static struct jwt_key *read_key(struct arena *a, const json_t *jwk)
                                                             (const unsigned char *)x.p, x.n);
     }
     if (pkey)
-        (void)jwt_key_of(pkey, false, text_of(jwk, "alg"), text_of(jwk, "kid"), &key, NULL);
+        (void)jwt_key_of(pkey, false, json_text_at(jwk, "alg"), json_text_at(jwk, "kid"), &key,
+                         NULL);
     ERR_clear_error();
     return key;
 }

@@ -9,6 +9,7 @@
 #include "base/base64.h"
 #include "base/json_repair.h"
 #include "jwt/internal.h"
+#include "base/json_lookup.h"
 
 enum { SIGNATURE_MAX = 1024, NUMBER_MAX = 66 };
 
@@ -59,7 +60,7 @@ const char *jwt_peek_key_id(struct arena *a, struct str token)
 {
     struct token t;
     json_t *header = split_token(token, &t) ? read_object(a, t.header) : NULL;
-    const char *id = nonull(json_string_value(json_object_get(header, "kid")));
+    const char *id = nonull(json_text_at(header, "kid"));
     const char *copy = header ? arena_strdup(a, id) : NULL;
     json_decref(header);
     return copy;
@@ -208,8 +209,8 @@ static bool is_allowed(const struct jwt_alg *alg, const struct jwt_rules *rules)
 static int check_signature(const struct jwt_keys *keys, const json_t *header, const struct token *t,
                            struct str sig, const struct jwt_rules *rules, struct err *err)
 {
-    const char *name = json_string_value(json_object_get(header, "alg"));
-    const char *id = nonull(json_string_value(json_object_get(header, "kid")));
+    const char *name = json_text_at(header, "alg");
+    const char *id = nonull(json_text_at(header, "kid"));
     const struct jwt_alg *alg = jwt_alg_find(name);
     size_t tried = 0;
     if (json_object_get(header, "crit")) /* No critical extension is supported. */

@@ -14,21 +14,6 @@ static const struct field claims_fields[] = {
 SCHEMA(login_claims_schema, "Claims", claims_fields);
 #undef S
 
-/* Unescapes one segment of a JSON pointer (RFC 6901). */
-static const char *unescape_segment(struct arena *a, const char *p, size_t n)
-{
-    char *z = arena_strndup(a, p, n), *to = z;
-    for (const char *from = z; from && *from; from++) {
-        if (*from == '~' && (from[1] == '0' || from[1] == '1'))
-            *to++ = *++from == '0' ? '~' : '/';
-        else
-            *to++ = *from;
-    }
-    if (to)
-        *to = '\0';
-    return z;
-}
-
 /* Looks up a claim by name or JSON pointer. Returns NULL if it is missing. */
 static const json_t *claim_at(struct arena *a, const json_t *all, const char *name)
 {
@@ -38,7 +23,7 @@ static const json_t *claim_at(struct arena *a, const json_t *all, const char *na
         return json_object_get(all, name);
     while (v && *name) {
         size_t n = strcspn(++name, "/");
-        const char *part = unescape_segment(a, name, n);
+        const char *part = json_pointer_unescape(arena_strndup(a, name, n));
         if (json_is_array(v))
             v = part && parse_u64(str_of(part), &i) == 0 ? json_array_get(v, i) : NULL;
         else

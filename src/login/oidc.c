@@ -8,6 +8,7 @@
 #include "base/base64.h"
 #include "base/json_repair.h"
 #include "base/percent.h"
+#include "base/json_lookup.h"
 
 /* The lifetime of a token that lacks an expiry or a start time. */
 #define DEFAULT_LIFETIME (150 * NSEC_SEC)
@@ -41,7 +42,7 @@ const char *oidc_discovery_url(struct arena *a, const char *url)
 /* Returns "" if the member is missing or is not a string. */
 static const char *text_in(struct arena *a, const json_t *o, const char *name)
 {
-    const char *z = json_string_value(json_object_get(o, name));
+    const char *z = json_text_at(o, name);
     return arena_strdup(a, nonull(z));
 }
 
@@ -228,7 +229,7 @@ static nsec_t leeway(nsec_t given, nsec_t usual)
 
 static int check_issuer(const struct auth_config *c, const json_t *claims, struct err *err)
 {
-    const char *issuer = json_string_value(json_object_get(claims, "iss"));
+    const char *issuer = json_text_at(claims, "iss");
     if (!c->issuers.n || (issuer && strs_has(&c->issuers, issuer)))
         return 0;
     return issuer ? err_set(err, -EACCES, "invalid JWT issuer: %.200s", issuer)
@@ -251,12 +252,12 @@ static int check_not_before(const struct auth_config *c, const json_t *claims, n
 static int check_id_token(const struct auth_config *c, const json_t *claims,
                           const struct oidc_request *r, struct err *err)
 {
-    const char *party = json_string_value(json_object_get(claims, "azp"));
-    if (!streq(json_string_value(json_object_get(claims, "nonce")), r->nonce))
+    const char *party = json_text_at(claims, "azp");
+    if (!streq(json_text_at(claims, "nonce"), r->nonce))
         return err_set(err, -EACCES, "the token is for another login: its nonce differs");
     if (json_array_size(json_object_get(claims, "aud")) > 1 && party && !streq(party, c->client_id))
         return err_set(err, -EACCES, "the token was made for client \"%.100s\"", party);
-    return isempty(json_string_value(json_object_get(claims, "sub")))
+    return isempty(json_text_at(claims, "sub"))
                ? err_set(err, -EACCES, "the token names nobody (\"sub\")")
                : 0;
 }
@@ -297,8 +298,7 @@ int oidc_merge_userinfo(json_t *claims, struct str text, struct err *err)
     int r = 0;
     if (!user)
         return -EINVAL;
-    if (!streq(json_string_value(json_object_get(user, "sub")),
-               json_string_value(json_object_get(claims, "sub"))))
+    if (!streq(json_text_at(user, "sub"), json_text_at(claims, "sub")))
         r = err_set(err, -EINVAL, "the provider describes another user");
     json_object_foreach(user, name, value) if (r == 0 && !streq(name, "iss") &&
                                                !streq(name, "sub") &&

@@ -12,18 +12,6 @@ struct candidate {
     size_t position;
 };
 
-static const struct field *key_field(const struct schema *s)
-{
-    const struct field *key = NULL;
-    for (size_t i = 0; i < s->n_fields; i++)
-        if (s->fields[i].flags & FF_KEY) {
-            if (key)
-                return NULL;
-            key = &s->fields[i];
-        }
-    return key && key->type == FT_STR ? key : NULL;
-}
-
 static void add_content(struct buf *b, const struct schema *s, const void *obj);
 
 static void add_field(struct buf *b, const struct schema *s, const struct field *f, const void *obj)
@@ -58,7 +46,7 @@ static void add_content(struct buf *b, const struct schema *s, const void *obj)
 /* The result has a NULL pointer when memory is short. */
 static struct str identity_of(struct arena *a, const struct schema *s, const void *obj)
 {
-    const struct field *key = key_field(s);
+    const struct field *key = schema_key_field(s);
     cleanup_buf struct buf b = {0};
     if (key)
         return str_of(nonull(*(const char *const *)field_ptr(key, obj)));

@@ -340,7 +340,7 @@ static enum change change_against_default(const struct schema *s, const void *ob
     return c;
 }
 
-static const struct field *key_field(const struct schema *s)
+const struct field *schema_key_field(const struct schema *s)
 {
     const struct field *key = NULL;
     for (size_t i = 0; i < s->n_fields; i++)
@@ -368,7 +368,7 @@ static const void *find_keyed(const struct field *key, const struct objs *l, con
  * named object, or another number of unnamed ones, is a destructive change. */
 static enum change change_of_list(const struct field *f, const struct objs *a, const struct objs *b)
 {
-    const struct field *key = key_field(f->sub);
+    const struct field *key = schema_key_field(f->sub);
     enum change c = 0;
     if (a->n != b->n)
         return CHG_DESTROY;
@@ -404,4 +404,12 @@ enum change model_change(const struct schema *s, const void *a, const void *b)
             c = CHG_DESTROY;
     }
     return c;
+}
+
+const struct field *schema_field_by_hcl(const struct schema *s, struct str key)
+{
+    for (size_t i = 0; i < s->n_fields; i++)
+        if (s->fields[i].hcl && str_eqz(key, s->fields[i].hcl))
+            return &s->fields[i];
+    return NULL;
 }

@@ -243,3 +243,8 @@ static inline void objs_fetch_ahead(const struct objs *l, size_t i, size_t offse
 #define OBJS_FOR(type, it, list)                                                                   \
     for (size_t it##_i = 0; it##_i < (list).n; it##_i++)                                           \
         for (type *it = (list).items[it##_i]; it; it = NULL)
+
+/* Returns the field that has this name in job files, or NULL. */
+const struct field *schema_field_by_hcl(const struct schema *s, struct str key);
+/* Returns the FF_KEY field if there is exactly one and it is a string, or else NULL. */
+const struct field *schema_key_field(const struct schema *s);

@@ -13,14 +13,10 @@ struct version {
     struct str pre, meta;
 };
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 static bool is_ident(char c)
 {
-    return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '~';
+    return ascii_is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' ||
+           c == '~';
 }
 
 /* Dot-separated identifiers; advances *s over them. */
@@ -41,13 +37,13 @@ static bool take_segments(struct str *s, struct version *v)
     size_t i = 0;
     for (;;) {
         size_t from = i;
-        while (i < s->n && is_digit(s->p[i]))
+        while (i < s->n && ascii_is_digit(s->p[i]))
             i++;
         if (i == from || v->n == SEGMENTS_MAX ||
             parse_i64(str_n(s->p + from, i - from), &v->segments[v->n]) < 0)
             return false;
         v->n++;
-        if (i + 1 >= s->n || s->p[i] != '.' || !is_digit(s->p[i + 1]))
+        if (i + 1 >= s->n || s->p[i] != '.' || !ascii_is_digit(s->p[i + 1]))
             break;
         i++;
     }
@@ -68,7 +64,7 @@ static bool version_parse(struct str s, bool semver, struct version *v)
         return false;
     if (s.n && s.p[0] == '-')
         s = str_n(s.p + 1, s.n - 1);
-    else if (s.n && s.p[0] != '+' && (semver || is_digit(s.p[0])))
+    else if (s.n && s.p[0] != '+' && (semver || ascii_is_digit(s.p[0])))
         return false;
     else if (!s.n || s.p[0] == '+')
         goto metadata;

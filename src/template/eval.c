@@ -4,11 +4,6 @@
 
 #include "template/run.h"
 
-static struct any wrap_nil(const struct any_type *elem, struct any v)
-{
-    return v.type || elem ? v : (struct any){.type = &any_type_interface};
-}
-
 /* ---- fields ---- */
 
 /* Implements String() for every type that has a `text` function. */
@@ -49,7 +44,7 @@ static int field_of_struct(struct run *r, struct source_span at, struct any v, s
 {
     for (size_t i = 0; v.type->fields && v.type->fields[i]; i++)
         if (str_eqz(name, v.type->fields[i])) {
-            *ret = wrap_nil(NULL, v.fields[i]);
+            *ret = any_wrap_nil(NULL, v.fields[i]);
             return 0;
         }
     return run_fail(r, at, "can't evaluate field " STR_FMT " in type %s", STR_ARG(name),
@@ -67,7 +62,7 @@ static int plain_field(struct run *r, struct source_span at, struct any v, struc
     const struct any *found = any_get(v, any_str(name));
     if (!found)
         return no_entry(r, at, v, name, ret);
-    *ret = wrap_nil(v.type->elem, *found);
+    *ret = any_wrap_nil(v.type->elem, *found);
     return 0;
 }
 

@@ -74,12 +74,6 @@ const struct any_type response_type_number = {
 
 /* ---- lists and maps ---- */
 
-static int by_text(const void *x, const void *y)
-{
-    const struct any *a = x, *b = y;
-    return str_cmp(a->s, b->s);
-}
-
 int response_text(struct arena *a, struct val v, struct any *ret)
 {
     const struct val encoded = response_at(v, "Base64");
@@ -101,7 +95,7 @@ int response_tags(struct arena *a, struct val v, struct any *ret)
 {
     int r = response_texts(a, v, &response_type_tags, ret);
     if (r == 0)
-        qsort((void *)ret->list.items, ret->list.n, sizeof(struct any), by_text);
+        qsort((void *)ret->list.items, ret->list.n, sizeof(struct any), any_compare_texts);
     return r;
 }
 

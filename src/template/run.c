@@ -29,16 +29,11 @@ static int run_item(struct run *r, const struct node *n, struct any key, struct 
     return q == CONTINUED ? DONE : q;
 }
 
-static struct any wrap_nil(const struct any_type *type, struct any v)
-{
-    return v.type || type ? v : (struct any){.type = &any_type_interface};
-}
-
 static int range_list(struct run *r, const struct node *n, struct any v)
 {
     int q = DONE;
     for (size_t i = 0; i < v.list.n && q == DONE; i++)
-        q = run_item(r, n, any_int((int64_t)i), wrap_nil(v.type->elem, v.list.items[i]));
+        q = run_item(r, n, any_int((int64_t)i), any_wrap_nil(v.type->elem, v.list.items[i]));
     return q;
 }
 
@@ -49,8 +44,8 @@ static int range_map(struct run *r, const struct node *n, struct any v)
     struct any_entry *entries = count ? arena_memdup(r->arena, v.map->entries, size) : NULL;
     int q = count && !entries ? -ENOMEM : DONE;
     for (size_t i = 0; i < count && q == DONE; i++)
-        q = run_item(r, n, wrap_nil(v.type->key, entries[i].key),
-                     wrap_nil(v.type->elem, entries[i].value));
+        q = run_item(r, n, any_wrap_nil(v.type->key, entries[i].key),
+                     any_wrap_nil(v.type->elem, entries[i].value));
     return q;
 }
 

@@ -97,3 +97,10 @@ bool may_hold_secret(const struct run *r, struct str text);
  * and set `read_secret` if that may be a secret. */
 void record_response_read(struct run *r, const char *function);
 void record_variable_read(struct run *r, const char *name);
+
+/* Returns an element of a collection whose element type is `elem`. A nil in an untyped collection
+ * becomes a nil interface, which differs from a missing value. */
+static inline struct any any_wrap_nil(const struct any_type *elem, struct any v)
+{
+    return v.type || elem ? v : (struct any){.type = &any_type_interface};
+}

@@ -316,3 +316,8 @@ const char *any_kind_name(struct any v)
     };
     return v.type && v.type->pointer ? "ptr" : names[any_kind(v)];
 }
+
+int any_compare_texts(const void *a, const void *b)
+{
+    return str_cmp(((const struct any *)a)->s, ((const struct any *)b)->s);
+}

@@ -209,3 +209,6 @@ enum any_numbers {
 /* Converts objects to map[string]interface {} and lists to []interface {}. Strings are borrowed.
  * Returns 0 or -ENOMEM. */
 int any_from_val(struct arena *a, struct val v, enum any_numbers numbers, struct any *ret);
+
+/* Compares two string values for qsort(). */
+int any_compare_texts(const void *a, const void *b);

@@ -80,11 +80,6 @@ struct str vault_strip_request_id(struct str json)
     return comma && str_has_prefix(str_n(comma, json.n - n), key) ? str_n(json.p, n) : json;
 }
 
-static int by_text(const void *x, const void *y)
-{
-    return str_cmp(((const struct val *)x)->s, ((const struct val *)y)->s);
-}
-
 void vault_format_names(const struct vault_response *s, struct buf *out)
 {
     struct val keys = val_at(s->data, "keys");
@@ -94,7 +89,7 @@ void vault_format_names(const struct vault_response *s, struct buf *out)
         if (keys.list.items[i].type == VAL_STR)
             keys.list.items[n++] = keys.list.items[i];
     if (n)
-        qsort(keys.list.items, n, sizeof(struct val), by_text);
+        qsort(keys.list.items, n, sizeof(struct val), val_compare_texts);
     jw_arr_begin(&w);
     for (size_t i = 0; i < n; i++)
         jw_val(&w, keys.list.items[i]);

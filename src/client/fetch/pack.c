@@ -90,11 +90,6 @@ static int open_below(const struct pack *p, const char *path, uint64_t flags)
     return fd < 0 ? -errno : fd;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static void level_free(struct level *l)
 {
     for (size_t i = 0; i < l->n; i++)
@@ -120,7 +115,7 @@ static int read_names(DIR *d, struct budget *memory, struct level *ret)
     ret->names = names.items;
     ret->n = names.n;
     if (names.n)
-        qsort(names.items, names.n, sizeof(*names.items), compare_names);
+        qsort(names.items, names.n, sizeof(*names.items), compare_string_pointers);
     return r < 0 ? r : -errno;
 }
 
@@ -347,7 +342,7 @@ static bool open_archive(struct pack *p, const struct strs *roots)
         level_free(&top);
         return false;
     }
-    qsort(top.names, top.n, sizeof(*top.names), compare_names);
+    qsort(top.names, top.n, sizeof(*top.names), compare_string_pointers);
     return EVP_DigestInit_ex(p->digest, EVP_sha256(), NULL) &&
            archive_write_set_format_pax(p->out) == ARCHIVE_OK &&
            archive_write_set_options(p->out, "xattrheader=LIBARCHIVE") == ARCHIVE_OK &&

@@ -285,14 +285,6 @@ static void add_meta(struct build *b, const struct task_env *e, const struct tas
         }
 }
 
-static bool listed(const char *const *list, const char *entry, size_t n)
-{
-    for (; list && *list; list++)
-        if (strlen(*list) == n && memcmp(*list, entry, n) == 0)
-            return true;
-    return false;
-}
-
 /* What systemd told the agent about the agent's own unit. */
 static const char *const never[] = {"NOTIFY_SOCKET",
                                     "LISTEN_FDS",
@@ -319,7 +311,7 @@ static void add_host(struct build *b, const struct task_env_spec *s)
     for (const char *const *h = s->host_env; h && *h; h++) {
         const char *eq = strchr(*h, '=');
         size_t n = eq ? (size_t)(eq - *h) : 0;
-        if (n == 0 || listed(s->denylist, *h, n) || listed(never, *h, n))
+        if (n == 0 || str_in_list(str_n(*h, n), s->denylist) || str_in_list(str_n(*h, n), never))
             continue;
         const char *key = arena_strndup(b->a, *h, n);
         if (key && map_get(&b->vars, str_of(key)))

@@ -21,10 +21,7 @@ static void add_label(struct labels *l, const char *key, const char *value)
 
 static bool is_allowed_key(const struct metric_labels_config *c, const char *key)
 {
-    for (size_t i = 0; i < c->keys.n; i++)
-        if (streq(c->keys.items[i], key))
-            return true;
-    return c->keys.n == 0;
+    return c->keys.n == 0 || strs_has(&c->keys, key);
 }
 
 static void warn_of_dropped_meta(const struct task_runner *tr)

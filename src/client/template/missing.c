@@ -47,16 +47,11 @@ int missing_add(struct arena *a, struct strs *missing, const char *key, const ch
     return name ? strs_add(a, missing, name) : -ENOMEM;
 }
 
-static int compare_texts(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 const char *missing_event(struct arena *a, struct strs *missing, const char *explanation)
 {
     if (!missing->n)
         return explanation;
-    qsort(missing->items, missing->n, sizeof(*missing->items), compare_texts);
+    qsort(missing->items, missing->n, sizeof(*missing->items), compare_string_pointers);
     return arena_printf(a, "Missing: %s; %s", nonull(strs_join(a, missing)), explanation)
                ?: explanation;
 }

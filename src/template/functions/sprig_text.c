@@ -287,11 +287,6 @@ static int fn_trunc(const struct call *c, struct any *ret)
     return 0;
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return str_cmp(((const struct any *)a)->s, ((const struct any *)b)->s);
-}
-
 static int fn_sort_alpha(const struct call *c, struct any *ret)
 {
     int r = sprig_texts(c, c->args[0], ret);
@@ -302,7 +297,8 @@ static int fn_sort_alpha(const struct call *c, struct any *ret)
         *nil = any_strz("<nil>");
         *ret = any_list_of(&any_type_strings, nil, 1);
     } else if (r == 0) {
-        qsort((void *)(uintptr_t)ret->list.items, ret->list.n, sizeof(struct any), by_text);
+        qsort((void *)(uintptr_t)ret->list.items, ret->list.n, sizeof(struct any),
+              any_compare_texts);
     }
     return r;
 }

@@ -7,14 +7,6 @@
 #include "template/functions/time.h"
 #include "template/functions/yaml.h"
 
-static bool is_one_of(struct str s, const char *const *words)
-{
-    for (; *words; words++)
-        if (str_eqz(s, *words))
-            return true;
-    return false;
-}
-
 static bool known_word(struct str s, struct any *ret)
 {
     static const char *const yes[] = {"y",    "Y",    "yes", "Yes", "YES", "true",
@@ -26,14 +18,14 @@ static bool known_word(struct str s, struct any *ret)
                              *const inf[] = {".inf",  ".Inf",  ".INF", "+.inf",
                                              "+.Inf", "+.INF", NULL},
                              *const minus[] = {"-.inf", "-.Inf", "-.INF", NULL};
-    if (is_one_of(s, yes) || is_one_of(s, no))
-        *ret = any_bool(is_one_of(s, yes));
-    else if (is_one_of(s, nil))
+    if (str_in_list(s, yes) || str_in_list(s, no))
+        *ret = any_bool(str_in_list(s, yes));
+    else if (str_in_list(s, nil))
         *ret = any_nil();
-    else if (is_one_of(s, nan_))
+    else if (str_in_list(s, nan_))
         *ret = any_float((double)NAN);
-    else if (is_one_of(s, inf) || is_one_of(s, minus))
-        *ret = any_float(is_one_of(s, inf) ? (double)INFINITY : -(double)INFINITY);
+    else if (str_in_list(s, inf) || str_in_list(s, minus))
+        *ret = any_float(str_in_list(s, inf) ? (double)INFINITY : -(double)INFINITY);
     else
         return false;
     return true;

@@ -90,16 +90,12 @@ static void add_number(struct writer *w, struct str s)
 
 /* ---- the order of keys ---- */
 
-static bool is_digit(uint32_t c)
-{
-    return c >= '0' && c <= '9';
-}
-
 /* Returns the value of the leading digits of `s`, and their count in `*ret_digits`. */
 static int64_t take_number(struct str s, size_t *ret_digits)
 {
     int64_t n = 0;
-    for (*ret_digits = 0; *ret_digits < s.n && is_digit((uint32_t)s.p[*ret_digits]); ++*ret_digits)
+    for (*ret_digits = 0; *ret_digits < s.n && ascii_is_digit((uint32_t)s.p[*ret_digits]);
+         ++*ret_digits)
         n = (int64_t)((uint64_t)n * 10 + (uint64_t)(s.p[*ret_digits] - '0'));
     return n;
 }
@@ -115,7 +111,8 @@ static int compare_rest(struct str whole, size_t at, struct str a, struct str b)
     int64_t m = take_number(a, &digits_a), n = take_number(b, &digits_b), begun = 0;
     if (letter_x || letter_y)
         return letter_x && letter_y ? (x < y ? -1 : 1) : letter_y ? -1 : 1;
-    for (size_t i = at; (x == '0' || y == '0') && i > 0 && is_digit((uint32_t)whole.p[i - 1]); i--)
+    for (size_t i = at; (x == '0' || y == '0') && i > 0 && ascii_is_digit((uint32_t)whole.p[i - 1]);
+         i--)
         begun |= whole.p[i - 1] != '0';
     if (begun) { /* The number started in the common prefix, so zeros here are significant. */
         int64_t p = 1, q = 1;

@@ -399,6 +399,19 @@ static void keys_that_were_chosen_to_collide_are_spread(void **state)
         assert_ptr_equal(map_del(&m, str_n((char *)&keys[i], sizeof(*keys))), &keys[i]);
 }
 
+static void words_are_found_sorted_and_unescaped(void **state unused_arg)
+{
+    const char *words[] = {"on", "off", NULL};
+    char segment[] = "a~1b~01~";
+    assert_true(str_in_list(str_n("offer", 3), words));
+    assert_false(str_in_list(str_of("of"), words));
+    assert_false(str_in_list(str_of(""), NULL));
+    assert_false(text_in_array("off", words, 1));
+    qsort(words, 2, sizeof(*words), compare_string_pointers);
+    assert_true(text_in_array("off", words, 1));
+    assert_string_equal(json_pointer_unescape(segment), "a/b~1~");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -422,6 +435,7 @@ int main(void)
         cmocka_unit_test(urls_are_shown_without_their_secrets),
         cmocka_unit_test(many_arrays_that_grow_in_turns_take_linear_memory),
         cmocka_unit_test(keys_that_were_chosen_to_collide_are_spread),
+        cmocka_unit_test(words_are_found_sorted_and_unescaped),
     };
     return cmocka_run_group_tests_name("base", tests, NULL, NULL);
 }
