@@ -12,7 +12,7 @@ template_lib = static_library(
   'functions/text_helpers.c', 'functions/time.c', 'functions/time_layout.c', 'functions/time_read.c', 'functions/toml.c',
   'functions/vault.c', 'functions/yaml_read.c', 'functions/yaml_scalar.c', 'functions/yaml_write.c', 'format.c',
   'format_number.c', 'format_text.c', 'format_value.c', 'functions.c', 'lex.c', 'literal.c', 'parse.c', 'parse_base.c',
-  'parse_pipe.c', 'quote.c', 'redact.c', 'run.c', 'run_limits.c', 'time.c', 'tree.c', 'types.c', 'value.c', 'inputs.c', 'zone.c',
+  'parse_pipe.c', 'quote.c', 'redact.c', 'run.c', 'run_limits.c', 'tree.c', 'types.c', 'value.c', 'inputs.c', 'zone.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [base, calendar, jansson, libcrypt, libyaml, math, openssl, pcre2],

@@ -34,7 +34,7 @@ static void nano_text(struct buf *b, struct any v)
 
 static int fn_time(const struct call *c, struct any *ret)
 {
-    *ret = time_value(c->arena, time_of(c->args[0].i));
+    *ret = any_time_of(c->arena, time_of(c->args[0].i));
     return ret->type ? 0 : -ENOMEM;
 }
 
@@ -196,7 +196,7 @@ static int time_field(struct arena *a, struct val v, struct any *ret)
     struct any_time t;
     (void)time_parse_layout(a, str_of(TIME_RFC3339), v.type == VAL_STR ? v.s : str_of(""), "UTC",
                             &t);
-    *ret = time_value(a, t);
+    *ret = any_time_of(a, t);
     return ret->type ? 0 : -ENOMEM;
 }
 

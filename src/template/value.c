@@ -56,13 +56,6 @@ struct any any_strings_of(struct arena *a, const struct str *s, size_t n)
     return items ? any_list_of(&any_type_strings, items, n) : any_nil();
 }
 
-struct any any_time_of(struct arena *a, struct any_time t)
-{
-    struct any v = {.type = &any_type_time};
-    v.time = arena_memdup(a, &t, sizeof(t));
-    return v.time ? v : any_nil();
-}
-
 struct any any_map_new(struct arena *a, const struct any_type *type)
 {
     struct any v = {.type = type};

@@ -28,7 +28,7 @@ static int fn_md5sum(const struct call *c, struct any *ret)
     return text_digest(c, "MD5", c->args[0].s, ret);
 }
 
-static int fn_sha256_hex(const struct call *c, struct any *ret)
+int digest_fn_sha256_hex(const struct call *c, struct any *ret)
 {
     return text_digest(c, "SHA256", c->args[0].s, ret);
 }
@@ -102,7 +102,7 @@ static int fn_base64_url_decode(const struct call *c, struct any *ret)
     return decode_argument(c, true, ret);
 }
 
-static int fn_base64_encode(const struct call *c, struct any *ret)
+int digest_fn_base64_encode(const struct call *c, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
     base64_encode(&b, c->args[0].s);
@@ -120,11 +120,11 @@ static int fn_base64_url_encode(const struct call *c, struct any *ret)
 
 const struct function fn_digest[] = {
     {"base64Decode", "s", fn_base64_decode},
-    {"base64Encode", "s", fn_base64_encode},
+    {"base64Encode", "s", digest_fn_base64_encode},
     {"base64URLDecode", "s", fn_base64_url_decode},
     {"base64URLEncode", "s", fn_base64_url_encode},
     {"hmacSHA256Hex", "ss", fn_hmac},
     {"md5sum", "s", fn_md5sum},
-    {"sha256Hex", "s", fn_sha256_hex},
+    {"sha256Hex", "s", digest_fn_sha256_hex},
     {0},
 };

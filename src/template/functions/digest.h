@@ -10,3 +10,7 @@ int text_digest(const struct call *c, const char *name, struct str s, struct any
  * input, with the offset that Go would report in `*ret_bad`. */
 int text_from_base64(const struct call *c, struct str s, bool url, struct any *ret,
                      size_t *ret_bad);
+
+/* consul-template and sprig both offer these template functions, partly under other names. */
+int digest_fn_sha256_hex(const struct call *c, struct any *ret);
+int digest_fn_base64_encode(const struct call *c, struct any *ret);

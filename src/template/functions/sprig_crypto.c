@@ -15,11 +15,6 @@ static int fn_sha1(const struct call *c, struct any *ret)
     return text_digest(c, "SHA1", c->args[0].s, ret);
 }
 
-static int fn_sha256(const struct call *c, struct any *ret)
-{
-    return text_digest(c, "SHA256", c->args[0].s, ret);
-}
-
 static int fn_sha512(const struct call *c, struct any *ret)
 {
     return text_digest(c, "SHA512", c->args[0].s, ret);
@@ -38,13 +33,6 @@ static int fn_adler32(const struct call *c, struct any *ret)
 }
 
 /* ---- base64 and base32, which return error messages as their result ---- */
-
-static int fn_b64enc(const struct call *c, struct any *ret)
-{
-    cleanup_buf struct buf b = {0};
-    base64_encode(&b, c->args[0].s);
-    return call_text(c, &b, ret);
-}
 
 static int return_decode_error(const struct call *c, const char *what, size_t at, struct any *ret)
 {
@@ -304,7 +292,7 @@ const struct function fn_sprig_crypto[] = {
     {"b32dec", "s", fn_b32dec},
     {"b32enc", "s", fn_b32enc},
     {"b64dec", "s", fn_b64dec},
-    {"b64enc", "s", fn_b64enc},
+    {"b64enc", "s", digest_fn_base64_encode},
     {"bcrypt", "s", fn_bcrypt},
     {"buildCustomCert", "ss", fn_refused},
     {"decryptAES", "ss", fn_decrypt_aes},
@@ -319,7 +307,7 @@ const struct function fn_sprig_crypto[] = {
     {"genSignedCertWithKey", "sLLivs", fn_refused},
     {"htpasswd", "ss", fn_htpasswd},
     {"sha1sum", "s", fn_sha1},
-    {"sha256sum", "s", fn_sha256},
+    {"sha256sum", "s", digest_fn_sha256_hex},
     {"sha512sum", "s", fn_sha512},
     {0},
 };

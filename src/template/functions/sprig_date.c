@@ -89,7 +89,7 @@ static int fn_must_date_modify(const struct call *c, struct any *ret)
     int64_t ns = t.ns + d % NSEC_SEC;
     t.s += d / NSEC_SEC + (ns < 0 ? -1 : ns >= NSEC_SEC);
     t.ns = (int32_t)((ns + NSEC_SEC) % NSEC_SEC);
-    *ret = time_value(c->arena, t);
+    *ret = any_time_of(c->arena, t);
     return ret->type ? 0 : -ENOMEM;
 }
 
@@ -99,7 +99,7 @@ static int read_date(const struct call *c, bool must, struct any *ret)
     if (!time_parse_layout(c->arena, c->args[0].s, c->args[1].s, call_zone(c), &t) && must)
         return call_fail(c, "parsing time \"" STR_FMT "\" as \"" STR_FMT "\"",
                          STR_ARG(c->args[1].s), STR_ARG(c->args[0].s));
-    *ret = time_value(c->arena, t);
+    *ret = any_time_of(c->arena, t);
     return ret->type ? 0 : -ENOMEM;
 }
 

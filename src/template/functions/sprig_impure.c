@@ -87,7 +87,7 @@ static int fn_now(const struct call *c, struct any *ret)
 {
     struct any_time t = current_time(c);
     int r = in_zone(c, str_of("Local"), &t);
-    *ret = time_value(c->arena, t);
+    *ret = any_time_of(c->arena, t);
     return r < 0 ? r : ret->type ? 0 : -ENOMEM;
 }
 

@@ -167,11 +167,6 @@ static int fn_repeat(const struct call *c, struct any *ret)
     return call_text(c, &b, ret);
 }
 
-static int fn_replace(const struct call *c, struct any *ret)
-{
-    return text_replace(c, c->args[2].s, c->args[0].s, c->args[1].s, ret);
-}
-
 static int fn_shuffle(const struct call *c, struct any *ret)
 {
     struct str s = c->args[0].s;
@@ -251,30 +246,6 @@ static int fn_to_strings(const struct call *c, struct any *ret)
     return sprig_texts(c, c->args[0], ret);
 }
 
-static int fn_trim(const struct call *c, struct any *ret)
-{
-    *ret = any_str(text_trim(c->args[0].s));
-    return 0;
-}
-
-static int fn_trim_all(const struct call *c, struct any *ret)
-{
-    *ret = any_str(text_trim_set(c->args[1].s, c->args[0].s));
-    return 0;
-}
-
-static int fn_trim_prefix(const struct call *c, struct any *ret)
-{
-    *ret = any_str(text_trim_prefix(c->args[1].s, c->args[0].s));
-    return 0;
-}
-
-static int fn_trim_suffix(const struct call *c, struct any *ret)
-{
-    *ret = any_str(text_trim_suffix(c->args[1].s, c->args[0].s));
-    return 0;
-}
-
 static int fn_trunc(const struct call *c, struct any *ret)
 {
     struct str s = c->args[1].s;
@@ -315,7 +286,7 @@ const struct function fn_sprig_text[] = {
     {"plural", "ssi", fn_plural},
     {"quote", "v*", fn_quote},
     {"repeat", "is", fn_repeat},
-    {"replace", "sss", fn_replace},
+    {"replace", "sss", text_fn_replace_all},
     {"shuffle", "s", fn_shuffle},
     {"sortAlpha", "v", fn_sort_alpha},
     {"split", "ss", fn_split},
@@ -325,11 +296,11 @@ const struct function fn_sprig_text[] = {
     {"substr", "iis", fn_substr},
     {"toString", "v", fn_to_string},
     {"toStrings", "v", fn_to_strings},
-    {"trim", "s", fn_trim},
-    {"trimAll", "ss", fn_trim_all},
-    {"trimPrefix", "ss", fn_trim_prefix},
-    {"trimSuffix", "ss", fn_trim_suffix},
-    {"trimall", "ss", fn_trim_all},
+    {"trim", "s", text_fn_trim_space},
+    {"trimAll", "ss", text_fn_trim},
+    {"trimPrefix", "ss", text_fn_trim_prefix},
+    {"trimSuffix", "ss", text_fn_trim_suffix},
+    {"trimall", "ss", text_fn_trim},
     {"trunc", "is", fn_trunc},
     {0},
 };

@@ -9,7 +9,7 @@ static int fn_join(const struct call *c, struct any *ret)
     return text_join(c, c->args[1], c->args[0].s, ret);
 }
 
-static int fn_replace_all(const struct call *c, struct any *ret)
+int text_fn_replace_all(const struct call *c, struct any *ret)
 {
     return text_replace(c, c->args[2].s, c->args[0].s, c->args[1].s, ret);
 }
@@ -37,25 +37,25 @@ static int fn_split_to_map(const struct call *c, struct any *ret)
     return r;
 }
 
-static int fn_trim(const struct call *c, struct any *ret)
+int text_fn_trim(const struct call *c, struct any *ret)
 {
     *ret = any_str(text_trim_set(c->args[1].s, c->args[0].s));
     return 0;
 }
 
-static int fn_trim_prefix(const struct call *c, struct any *ret)
+int text_fn_trim_prefix(const struct call *c, struct any *ret)
 {
     *ret = any_str(text_trim_prefix(c->args[1].s, c->args[0].s));
     return 0;
 }
 
-static int fn_trim_space(const struct call *c, struct any *ret)
+int text_fn_trim_space(const struct call *c, struct any *ret)
 {
     *ret = any_str(text_trim(c->args[0].s));
     return 0;
 }
 
-static int fn_trim_suffix(const struct call *c, struct any *ret)
+int text_fn_trim_suffix(const struct call *c, struct any *ret)
 {
     *ret = any_str(text_trim_suffix(c->args[1].s, c->args[0].s));
     return 0;
@@ -127,15 +127,15 @@ static int fn_indent(const struct call *c, struct any *ret)
 const struct function fn_texts[] = {
     {"indent", "is", fn_indent},
     {"join", "sS", fn_join},
-    {"replaceAll", "sss", fn_replace_all},
+    {"replaceAll", "sss", text_fn_replace_all},
     {"split", "ss", fn_split},
     {"splitToMap", "sss", fn_split_to_map},
     {"toLower", "s", fn_lower},
     {"toTitle", "s", fn_title},
     {"toUpper", "s", fn_upper},
-    {"trim", "ss", fn_trim},
-    {"trimPrefix", "ss", fn_trim_prefix},
-    {"trimSpace", "s", fn_trim_space},
-    {"trimSuffix", "ss", fn_trim_suffix},
+    {"trim", "ss", text_fn_trim},
+    {"trimPrefix", "ss", text_fn_trim_prefix},
+    {"trimSpace", "s", text_fn_trim_space},
+    {"trimSuffix", "ss", text_fn_trim_suffix},
     {0},
 };

@@ -19,3 +19,10 @@ int text_split(const struct call *c, struct str s, struct str sep, int64_t limit
 int text_replace(const struct call *c, struct str s, struct str from, struct str to,
                  struct any *ret);
 int text_join(const struct call *c, struct any texts, struct str sep, struct any *ret);
+
+/* consul-template and sprig both offer these template functions, partly under other names. */
+int text_fn_replace_all(const struct call *c, struct any *ret);
+int text_fn_trim_space(const struct call *c, struct any *ret);
+int text_fn_trim(const struct call *c, struct any *ret);
+int text_fn_trim_prefix(const struct call *c, struct any *ret);
+int text_fn_trim_suffix(const struct call *c, struct any *ret);

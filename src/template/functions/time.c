@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The template function timestamp, and the methods of time values. */
+/* The template function timestamp, and the types time.Time and time.Duration. */
 #include "template/functions/time.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <time.h>
+#include <stdio.h>
 
 static void month_text(struct buf *b, struct any v)
 {
@@ -38,7 +39,7 @@ static int add_time(const struct call *c, nsec_t d, struct any *ret)
     int64_t ns = t.ns + d % NSEC_SEC;
     t.s += d / NSEC_SEC + (ns < 0 ? -1 : ns >= NSEC_SEC);
     t.ns = (int32_t)((ns + NSEC_SEC) % NSEC_SEC);
-    *ret = time_value(c->arena, t);
+    *ret = any_time_of(c->arena, t);
     return ret->type ? 0 : -ENOMEM;
 }
 
@@ -97,7 +98,7 @@ static int fn_utc(const struct call *c, struct any *ret)
     struct any_time t = *c->args[0].time;
     t.offset = 0;
     t.zone = "UTC";
-    *ret = time_value(c->arena, t);
+    *ret = any_time_of(c->arena, t);
     return ret->type ? 0 : -ENOMEM;
 }
 
@@ -147,20 +148,42 @@ static const struct function methods[] = {
     {0},
 };
 
-static void print_time(struct buf *b, struct any v)
+static void duration_text(struct buf *b, struct any v)
 {
-    any_type_time.text(b, v);
+    duration_format(b, v.i);
 }
 
-static const struct any_type type = {
-    .name = "time.Time", .kind = ANY_TIME, .text = print_time, .methods = methods};
+const struct any_type any_type_duration = {
+    .name = "time.Duration", .kind = ANY_INT64, .text = duration_text};
 
-struct any time_value(struct arena *a, struct any_time t)
+/* Prints a time such as "2026-11-20 12:25:00.5 +0100 CET". */
+static void time_text(struct buf *b, struct any v)
 {
-    struct any v = any_time_of(a, t);
-    if (v.type)
-        v.type = &type;
-    return v;
+    const struct any_time *t = v.time;
+    time_t s = (time_t)(t->s + t->offset);
+    int minutes = abs(t->offset) / 60;
+    struct tm tm;
+    char fraction[16], zone[16];
+    if (!gmtime_r(&s, &tm))
+        return;
+    snprintf(fraction, sizeof(fraction), ".%09d", t->ns);
+    for (size_t n = strlen(fraction); n && (fraction[n - 1] == '0' || fraction[n - 1] == '.');)
+        fraction[--n] = '\0';
+    snprintf(zone, sizeof(zone), "%c%02d%02d", t->offset < 0 ? '-' : '+', minutes / 60,
+             minutes % 60);
+    buf_printf(b, "%04d-%02d-%02d %02d:%02d:%02d%s %s %s", tm.tm_year + 1900, tm.tm_mon + 1,
+               tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec, fraction, zone,
+               *nonull(t->zone) ? t->zone : zone);
+}
+
+const struct any_type any_type_time = {
+    .name = "time.Time", .kind = ANY_TIME, .text = time_text, .methods = methods};
+
+struct any any_time_of(struct arena *a, struct any_time t)
+{
+    struct any v = {.type = &any_type_time};
+    v.time = arena_memdup(a, &t, sizeof(t));
+    return v.time ? v : any_nil();
 }
 
 /* ---- timestamp ---- */

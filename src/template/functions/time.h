@@ -14,8 +14,6 @@ void time_format_layout(struct buf *b, struct any_time t, struct str layout);
  * zero time in `*ret`, if the text does not match the layout. */
 bool time_parse_layout(struct arena *a, struct str layout, struct str text, const char *zone,
                        struct any_time *ret);
-/* Returns a time value with the methods of Go's time.Time, or nil if memory runs out. */
-struct any time_value(struct arena *a, struct any_time t);
 
 /* ---- layout elements, shared by the formatter and the parser ---- */
 
@@ -58,7 +56,3 @@ struct time_part {
 /* Returns the next element and advances `*layout` past it. The element is TIME_NONE at the end. */
 struct time_part time_next_element(struct str *layout);
 extern const char *const time_months[12], *const time_days[7];
-bool time_is_leap(int64_t year);
-int time_days_of(int64_t year, int month); /* Returns the number of days in a month (1 to 12). */
-/* Returns the date as days since 1970-01-01. `month` is 1 to 12. */
-int64_t time_day_number(int64_t year, int month, int day);

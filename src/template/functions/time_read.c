@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "template/functions/time.h"
+#include "base/date.h"
 
 struct time_parser {
     struct str text; /* The unread input. */
@@ -16,23 +17,6 @@ struct time_parser {
     int offset;
     struct str zone;
 };
-
-bool time_is_leap(int64_t year)
-{
-    return (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-}
-
-int time_days_of(int64_t year, int month)
-{
-    static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    return days[month - 1] + (month == 2 && time_is_leap(year));
-}
-
-int64_t time_day_number(int64_t year, int month, int day)
-{
-    struct tm tm = {.tm_year = (int)year - 1900, .tm_mon = month - 1, .tm_mday = day};
-    return timegm(&tm) / 86400;
-}
 
 static void skip_bytes(struct time_parser *r, size_t n)
 {
@@ -265,10 +249,10 @@ static bool resolve_date(struct time_parser *r)
 {
     if (r->year_day >= 0) {
         int month = 1, day = r->year_day;
-        if (day < 1 || day > 365 + time_is_leap(r->year))
+        if (day < 1 || day > month_start(r->year, 13) - month_start(r->year, 1))
             return false;
-        for (; day > time_days_of(r->year, month); month++)
-            day -= time_days_of(r->year, month);
+        for (; day > month_days(r->year, month); month++)
+            day -= month_days(r->year, month);
         if ((r->month >= 0 && r->month != month) || (r->day >= 0 && r->day != day))
             return false;
         r->month = month;
@@ -276,7 +260,7 @@ static bool resolve_date(struct time_parser *r)
     }
     r->month = r->month < 0 ? 1 : r->month;
     r->day = r->day < 0 ? 1 : r->day;
-    return r->day >= 1 && r->day <= time_days_of(r->year, r->month);
+    return r->day >= 1 && r->day <= month_days(r->year, r->month);
 }
 
 /* Applies the parsed zone, or else the local one, to the time, its offset and its zone name. */
@@ -315,8 +299,8 @@ bool time_parse_layout(struct arena *a, struct str layout, struct str text, cons
     if (r.text.n || !resolve_date(&r))
         return false;
     r.hour = r.pm && r.hour < 12 ? r.hour + 12 : r.am && r.hour == 12 ? 0 : r.hour;
-    ret->s =
-        time_day_number(r.year, r.month, r.day) * 86400 + (r.hour * 60 + r.minute) * 60 + r.second;
+    ret->s = (month_start(r.year, r.month) + r.day - 1) * DAY_SECONDS +
+             (r.hour * 60 + r.minute) * 60 + r.second;
     ret->ns = r.ns;
     resolve_zone(a, &r, zone_, ret);
     return true;
