@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/docker/image_access.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -12,6 +11,7 @@
 #include "base/str.h"
 #include "base/uuid.h"
 #include "drivers/docker/list_ids.h"
+#include "base/dir.h"
 
 /* Each file of this directory has the name that is pulled, and then the IDs that the node had
  * before. It is locked while the pull runs. */
@@ -126,13 +126,12 @@ static int process_announcements(struct engine *e, const char *dir, struct err *
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/" PULLS, dir);
-    DIR *list = opendir(path);
+    cleanup_dir DIR *list = opendir(path);
     if (!list)
         return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", path);
     int r = 0;
-    for (const struct dirent *d; r == 0 && (d = readdir(list));)
+    for (const struct dirent *d; r == 0 && (d = dir_next(list));)
         r = *d->d_name == '.' ? 0 : process_announcement(e, dir, d->d_name, err);
-    closedir(list);
     return r;
 }
 
@@ -146,9 +145,9 @@ int image_access_check(struct engine *e, const char *dir, const char *id, const 
 void image_access_prune(struct engine *e, const char *dir)
 {
     char path[320];
-    DIR *list = dir ? opendir(dir) : NULL;
+    cleanup_dir DIR *list = dir ? opendir(dir) : NULL;
     int status = list ? process_announcements(e, dir, NULL) : 0;
-    for (const struct dirent *d; list && status >= 0 && (d = readdir(list));) {
+    for (const struct dirent *d; status >= 0 && (d = dir_next(list));) {
         if (*d->d_name == '.')
             continue;
         snprintf(path, sizeof(path), "/images/%s/json", d->d_name);
@@ -156,6 +155,4 @@ void image_access_prune(struct engine *e, const char *dir)
         if (status == 404)
             (void)unlinkat(dirfd(list), d->d_name, 0);
     }
-    if (list)
-        closedir(list);
 }

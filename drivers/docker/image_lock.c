@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/docker/image_lock.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -10,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/hash.h"
+#include "base/dir.h"
 
 #define PREFIX "image-"
 #define SUFFIX ".lock"
@@ -39,15 +39,14 @@ int image_lock_try(const char *dir, const char *image, struct err *err)
 
 void image_locks_prune(const char *dir)
 {
-    DIR *list = isempty(dir) ? NULL : opendir(dir);
+    cleanup_dir DIR *list = isempty(dir) ? NULL : opendir(dir);
     if (!list)
         return;
-    for (const struct dirent *d; (d = readdir(list));) {
+    for (const struct dirent *d; (d = dir_next(list));) {
         if (!has_prefix(d->d_name, PREFIX) || !has_suffix(d->d_name, SUFFIX))
             continue;
         cleanup_fd int fd = openat(dirfd(list), d->d_name, O_RDONLY | O_CLOEXEC);
         if (fd >= 0 && take_lock(fd))
             (void)unlinkat(dirfd(list), d->d_name, 0);
     }
-    closedir(list);
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Functions on files: for the command line only; a server's context refuses all of them. */
-#include <dirent.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <pwd.h>
@@ -10,6 +9,7 @@
 
 #include "base/base64.h"
 #include "hcl/fn.h"
+#include "base/dir.h"
 
 enum { PATH_TEXT_MAX = 4096, FILES_MAX = 10000, DIRS_DEPTH_MAX = 32, DOUBLE_STARS_MAX = 3 };
 
@@ -299,14 +299,11 @@ static int walk_entry(struct walk *w, const char *dir, const char *prefix, const
 
 static int walk_dir(struct walk *w, const char *dir, const char *prefix, unsigned depth)
 {
-    DIR *d = opendir(dir);
+    cleanup_dir DIR *d = opendir(dir);
     struct dirent *e;
     int r = 0;
-    while (d && r == 0 && (e = readdir(d)))
-        if (!streq(e->d_name, ".") && !streq(e->d_name, ".."))
-            r = walk_entry(w, dir, prefix, e->d_name, depth);
-    if (d)
-        closedir(d);
+    while (r == 0 && (e = dir_next(d)))
+        r = walk_entry(w, dir, prefix, e->d_name, depth);
     return r;
 }
 

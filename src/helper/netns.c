@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "helper/netns.h"
+#include "base/dir.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -120,13 +120,12 @@ int netns_remove(const char *dir, const struct uuid *alloc, struct err *err)
 int netns_foreach(const char *dir, void (*cb)(void *ctx, const struct uuid *alloc), void *ctx)
 {
     struct uuid alloc;
-    DIR *d = opendir(dir);
+    cleanup_dir DIR *d = opendir(dir);
     if (!d)
         return errno == ENOENT ? 0 : -errno;
-    for (struct dirent *e; (e = readdir(d));)
+    for (struct dirent *e; (e = dir_next(d));)
         if (uuid_parse(str_of(e->d_name), &alloc) == 0 && !uuid_is_zero(&alloc))
             cb(ctx, &alloc);
-    closedir(d);
     return 0;
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/cgroup_find.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -10,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/str.h"
+#include "base/dir.h"
 
 enum { DEPTH_MAX = 32, CACHE_SIZE = 128, ROOT_CGROUP_ID = 1 };
 
@@ -40,15 +40,8 @@ static bool search_children(struct search *s, DIR *dir, size_t n, unsigned depth
 static bool search_dir(struct search *s, int parent, const char *name, size_t n, unsigned depth)
 {
     int fd = depth > DEPTH_MAX ? -1 : openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-    if (!dir) {
-        if (fd >= 0)
-            close(fd);
-        return false;
-    }
-    bool found = search_children(s, dir, n, depth);
-    closedir(dir);
-    return found;
+    cleanup_dir DIR *dir = dir_from_fd(fd);
+    return dir && search_children(s, dir, n, depth);
 }
 
 static bool search_tree(const struct cgroup_tree *t, struct search *s)

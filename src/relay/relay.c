@@ -4,7 +4,6 @@
  * What a FIFO holds lives as long as somebody has it open. The task may be dead and the agent too,
  * so systemd always has a read end: in the queue of our socket until we take it, then in the fd
  * store, and in the queue again when we are stopped, which empties the store. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -19,6 +18,7 @@
 #include "relay/notify_fd.h"
 #include "relay/stream.h"
 #include "relay/workers.h"
+#include "base/dir.h"
 
 struct relay {
     struct streams streams;
@@ -38,14 +38,13 @@ static void scan(struct relay *r)
 {
     char id[RELAY_ID_LEN + 1];
     int fd = openat(r->streams.dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    cleanup_dir DIR *dir = dir_from_fd(fd);
     if (!dir)
         return;
     struct dirent *e;
-    while ((e = readdir(dir)))
+    while ((e = dir_next(dir)))
         if (fifo_id(e->d_name, id))
             stream_open(&r->streams, id, -1, false);
-    closedir(dir);
 }
 
 /* What systemd kept for us, the socket and read ends, are descriptors 3, 4, ... */

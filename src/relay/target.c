@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "relay/target.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
 #include "relay/peek.h"
+#include "base/dir.h"
 
 #define LINE_MAX_BYTES ((off_t)1 << 20) /* a longer line is cut: files must end */
 #define OPEN_TRIES 16
@@ -22,19 +22,14 @@ typedef void (*file_cb)(struct target *t, const char *name, unsigned number, voi
 static int each_file(struct target *t, file_cb cb, void *user)
 {
     int fd = openat(t->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-    if (!dir) {
-        int r = -errno;
-        if (fd >= 0)
-            close(fd);
-        return r;
-    }
+    cleanup_dir DIR *dir = dir_from_fd(fd);
+    if (!dir)
+        return -errno;
     struct dirent *e;
     unsigned n;
-    while ((e = readdir(dir)))
+    while ((e = dir_next(dir)))
         if (descriptor_file_number(t->d.prefix, e->d_name, &n) == 0)
             cb(t, e->d_name, n, user);
-    closedir(dir);
     return 0;
 }
 

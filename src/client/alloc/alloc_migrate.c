@@ -4,7 +4,6 @@
  * staging directory, from which it is moved like a local allocation's. If the previous allocation
  * never started, the data may still be with the one before it. Failures are retried while the
  * source node is alive, until move_is_vain() says to give up. */
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -20,6 +19,7 @@
 #include "model/moving.h"
 #include "rpc/messages.h"
 #include "rpc/messages_node.h"
+#include "base/dir.h"
 
 #define PROGRESS_INTERVAL (3 * NSEC_SEC)
 
@@ -383,15 +383,13 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
 /* Removes the staging directories that an earlier agent has left. */
 static void remove_leftovers(const struct alloc_runner *ar)
 {
-    DIR *dir = opendir(ar->ctx.dir.path);
-    for (const struct dirent *e; dir && (e = readdir(dir));) {
+    cleanup_dir DIR *dir = opendir(ar->ctx.dir.path);
+    for (const struct dirent *e; (e = dir_next(dir));) {
         char *path = NULL;
         if (has_prefix(e->d_name, ALLOC_DIR_MOVE_PREFIX) &&
             asprintf(&path, "%s/%s", ar->ctx.dir.path, e->d_name) >= 0)
             env_remove_fairly(ar->ctx.env, path, ar->ctx.alloc->ns);
     }
-    if (dir)
-        closedir(dir);
 }
 
 int alloc_migrate_begin(struct alloc_runner *ar, const struct uuid *of)

@@ -2,7 +2,6 @@
 /* Moves a downloaded artifact to its destination and hands it over to the task's user. */
 #include "client/env/artifact_place.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -14,31 +13,21 @@
 #include "base/plain_file.h"
 #include "client/env/alloc_dir.h"
 #include "client/fetch/fetch.h"
+#include "base/dir.h"
 
 #define DEPTH_MAX 256
-
-static int open_dir(int parent, const char *name)
-{
-    int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    return fd < 0 ? -errno : fd;
-}
 
 /* Calls fn for each entry of the directory; takes over the descriptor. */
 static int for_each_entry(int fd, int (*fn)(int dir, const char *name, void *arg, struct err *err),
                           void *arg, struct err *err)
 {
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    cleanup_dir DIR *dir = dir_from_fd(fd);
     struct dirent *e;
     int r = 0;
-    if (!dir) {
-        if (fd >= 0)
-            close(fd);
+    if (!dir)
         return err_errno(err, fd < 0 ? fd : -errno, "cannot read what was fetched");
-    }
-    while (r == 0 && (e = readdir(dir)))
-        if (!streq(e->d_name, ".") && !streq(e->d_name, ".."))
-            r = fn(dirfd(dir), e->d_name, arg, err);
-    closedir(dir);
+    while (r == 0 && (e = dir_next(dir)))
+        r = fn(dirfd(dir), e->d_name, arg, err);
     return r;
 }
 
@@ -57,7 +46,8 @@ static int chown_tree(int dir, const char *name, void *arg, struct err *err)
     if ((st.st_uid != o.uid || st.st_gid != o.gid) &&
         fchownat(dir, name, o.uid, o.gid, AT_SYMLINK_NOFOLLOW) < 0)
         return err_errno(err, -errno, "\"%s\" cannot be given to the task's user", name);
-    return S_ISDIR(st.st_mode) ? for_each_entry(open_dir(dir, name), chown_tree, &o, err) : 0;
+    return S_ISDIR(st.st_mode) ? for_each_entry(dir_open_nofollow(dir, name), chown_tree, &o, err)
+                               : 0;
 }
 
 static int set_mode_and_owner(int fd, const struct stat *st)
@@ -101,7 +91,7 @@ static int copy_entry(int from, const char *name, int to, struct err *err)
     if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
         return -errno;
     if (S_ISDIR(st.st_mode)) {
-        cleanup_fd int made = mkdirat(to, name, 0700) < 0 ? -errno : open_dir(to, name);
+        cleanup_fd int made = mkdirat(to, name, 0700) < 0 ? -errno : dir_open_nofollow(to, name);
         int r = made < 0 ? made : set_mode_and_owner(made, &st);
         return r < 0 && r != -EEXIST ? r : -ENOTEMPTY;
     }
@@ -131,9 +121,9 @@ static int merge_entry(int from, const char *name, void *arg, struct err *err)
     if (r != -EEXIST && r != -ENOTEMPTY)
         return err_set(err, r, "cannot place \"%s\": %s", name,
                        *why.text ? why.text : strerror(-r));
-    cleanup_fd int there = d->depth > DEPTH_MAX ? -ELOOP : open_dir(to, name);
+    cleanup_fd int there = d->depth > DEPTH_MAX ? -ELOOP : dir_open_nofollow(to, name);
     return there < 0 ? err_errno(err, there, "cannot place \"%s\"", name)
-                     : for_each_entry(open_dir(from, name), merge_entry,
+                     : for_each_entry(dir_open_nofollow(from, name), merge_entry,
                                       &(struct destination){there, d->depth + 1}, err);
 }
 
@@ -168,7 +158,8 @@ static int open_matching_subdir(const struct alloc_dir *root, const char *subdir
 {
     cleanup_free char *pattern = strndup(subdir, strcspn(subdir, "/"));
     struct top_match m = {.pattern = pattern};
-    int r = pattern ? for_each_entry(open_dir(AT_FDCWD, root->path), match_top, &m, NULL) : -ENOMEM;
+    int r = pattern ? for_each_entry(dir_open_nofollow(AT_FDCWD, root->path), match_top, &m, NULL)
+                    : -ENOMEM;
     buf_addz(&m.name, subdir + strcspn(subdir, "/"));
     if (r == 0 && m.count != 1)
         r = m.count ? -ENOTUNIQ : -ENOENT;
@@ -184,7 +175,7 @@ int artifact_place(const char *from, const char *subdir, const struct artifact_t
 {
     struct owner o = {to->uid, to->gid, 0};
     const struct alloc_dir root = {.path = (char *)(uintptr_t)from};
-    int r = for_each_entry(open_dir(AT_FDCWD, from), chown_tree, &o, err);
+    int r = for_each_entry(dir_open_nofollow(AT_FDCWD, from), chown_tree, &o, err);
     if (r < 0)
         return r;
     int fd = alloc_dir_open(&root, nonull(subdir), O_RDONLY | O_DIRECTORY, 0, NULL);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Writes and removes the hosts and resolv.conf files of tasks. See network.h. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -11,6 +10,7 @@
 #include "client/env/network.h"
 #include "client/env/network_text.h"
 #include "client/env/proc_read.h"
+#include "base/dir.h"
 
 enum { MACHINE_HOSTS_MAX = 256 << 10 }; /* Each task gets a copy in memory. */
 
@@ -131,15 +131,14 @@ int network_files_write(const struct client_env *env, const struct network_files
 /* Only the agent writes there, so the tree has two levels. */
 static void remove_files(int parent, const char *name)
 {
-    cleanup_fd int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    const int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    cleanup_dir DIR *dir = dir_from_fd(fd);
     if (!dir)
         return;
-    const int at = take_fd(&fd);
-    for (const struct dirent *e; (e = readdir(dir));)
+    const int at = dirfd(dir);
+    for (const struct dirent *e; (e = dir_next(dir));)
         if (*e->d_name != '.' && unlinkat(at, e->d_name, 0) < 0)
             remove_files(at, e->d_name);
-    closedir(dir);
     (void)unlinkat(parent, name, AT_REMOVEDIR);
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/env/record_dir.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include "base/log.h"
 #include "base/write.h"
 #include "base/read.h"
+#include "base/dir.h"
 
 /* ---- encoding ---- */
 
@@ -120,12 +120,11 @@ static void load_record(int dir, const char *name, const char *what, record_visi
 int records_each(const char *path, const char *what, record_visit_cb cb, void *user,
                  struct err *err)
 {
-    DIR *dir = opendir(path);
+    cleanup_dir DIR *dir = opendir(path);
     if (!dir)
         return errno == ENOENT ? 0 : err_errno(err, -errno, "cannot read %s", path);
     struct dirent *e;
-    while ((e = readdir(dir)))
+    while ((e = dir_next(dir)))
         load_record(dirfd(dir), e->d_name, what, cb, user);
-    closedir(dir);
     return 0;
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/env/tree_walk.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 
 #include "base/str.h"
 #include "client/env/dir_stack.h"
+#include "base/dir.h"
 
 struct walk {
     tree_enter_cb *enter;
@@ -46,19 +46,15 @@ static int add_pending(struct walk *w, const char *name)
 static int read_directory(struct walk *w)
 {
     const int dir = dir_stack_top(&w->path);
-    cleanup_fd int fd = fcntl(dir, F_DUPFD_CLOEXEC, 3);
-    DIR *list = fd < 0 ? NULL : fdopendir(fd);
+    const int fd = fcntl(dir, F_DUPFD_CLOEXEC, 3);
+    cleanup_dir DIR *list = dir_from_fd(fd);
     if (!list)
         return -errno;
-    take_fd(&fd);
     errno = 0;
-    for (const struct dirent *e; w->error != -ECANCELED && (e = readdir(list)); errno = 0)
-        if (!streq(e->d_name, ".") && !streq(e->d_name, ".."))
-            record_result(w, is_directory(dir, e) ? add_pending(w, e->d_name)
-                                                  : w->visit(w->ctx, dir, e->d_name, false));
-    const int r = -errno;
-    closedir(list);
-    return r;
+    for (const struct dirent *e; w->error != -ECANCELED && (e = dir_next(list)); errno = 0)
+        record_result(w, is_directory(dir, e) ? add_pending(w, e->d_name)
+                                              : w->visit(w->ctx, dir, e->d_name, false));
+    return -errno;
 }
 
 /* After an error the current directory is unchanged. */
@@ -143,11 +139,6 @@ int tree_measure(const char *path, const struct tree_usage *max, struct tree_usa
 
 bool directory_is_empty(int fd)
 {
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-    const struct dirent *e = NULL;
-    while (dir && (e = readdir(dir)) && (streq(e->d_name, ".") || streq(e->d_name, "..")))
-        ;
-    if (dir)
-        closedir(dir);
-    return !e;
+    cleanup_dir DIR *dir = dir_from_fd(fd);
+    return !dir_next(dir);
 }

@@ -3,7 +3,6 @@
 
 #include <archive.h>
 #include <archive_entry.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
@@ -18,6 +17,7 @@
 #include "base/vec.h"
 #include "client/fetch/xattrs.h"
 #include "base/hex.h"
+#include "base/dir.h"
 
 #define CHUNK 65536
 #define PART (1024 * 1024) /* The amount that one pack_read() processes. */
@@ -124,12 +124,8 @@ static int enter_directory(struct pack *p, struct err *err)
 {
     struct level l = {.path_len = p->path.n};
     int fd = open_below(p, p->path.p, O_RDONLY | O_DIRECTORY);
-    DIR *d = fd < 0 ? NULL : fdopendir(fd);
+    cleanup_dir DIR *d = dir_from_fd(fd);
     int r = fd < 0 ? fd : d ? read_names(d, &p->memory, &l) : -errno;
-    if (d)
-        closedir(d);
-    else if (fd >= 0)
-        close(fd);
     if (r == 0)
         r = vec_push(&p->levels, l);
     if (r == 0)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/files/alloc_files.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 
 #include "base/plain_file.h"
 #include "base/vec.h"
+#include "base/dir.h"
 
 void file_mode_text(uint32_t mode, char ret[16])
 {
@@ -158,30 +158,24 @@ int alloc_files_list(const struct alloc_dir *d, struct arena *a, const char *pat
                      struct objs *ret_infos, struct err *err)
 {
     int fd = open_checked(d, path, O_RDONLY | O_DIRECTORY, err);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-    if (!dir) {
-        if (fd < 0)
-            return fd;
-        close(fd);
-        return err_errno(err, -errno, "path \"%s\"", path);
-    }
+    cleanup_dir DIR *dir = dir_from_fd(fd);
+    if (!dir)
+        return fd < 0 ? fd : err_errno(err, -errno, "path \"%s\"", path);
     struct dirent *e;
     struct objs list = {0};
     int r = 0;
-    while (r == 0 && (e = readdir(dir))) {
+    while (r == 0 && (e = dir_next(dir))) {
         struct stat st;
         if (list.n > LISTED_MAX) {
             r = err_set(err, -EINVAL, "\"%s\" has too many entries (the limit is %d)", path,
                         LISTED_MAX);
             break;
         }
-        if (streq(e->d_name, ".") || streq(e->d_name, "..") ||
-            stat_entry(d, path, dirfd(dir), e->d_name, &st) < 0)
+        if (stat_entry(d, path, dirfd(dir), e->d_name, &st) < 0)
             continue;
         struct file_info *i = info_of(a, e->d_name, &st);
         r = i ? objs_add(a, &list, i) : -ENOMEM;
     }
-    closedir(dir);
     if (r == 0 && list.n > 1)
         qsort(list.items, list.n, sizeof(*list.items), by_name);
     if (r == 0)

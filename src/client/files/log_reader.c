@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/files/log_reader.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -10,6 +9,7 @@
 #include "base/plain_file.h"
 #include "base/vec.h"
 #include "client/env/alloc_dir.h"
+#include "base/dir.h"
 
 #define BLOCK 65536 /* looked at in one step back */
 
@@ -23,11 +23,10 @@ static int by_number(const void *a, const void *b)
 static int list_files(struct log_reader *r)
 {
     struct log_files *ret = &r->files;
-    cleanup_fd int fd = openat(r->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    const int fd = openat(r->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_dir DIR *dir = dir_from_fd(fd);
     if (!dir)
         return -errno;
-    take_fd(&fd);
     size_t n = strlen(r->prefix);
     int e = 0;
     struct dirent *d;
@@ -40,7 +39,6 @@ static int list_files(struct log_reader *r)
                  parse_i64(str_of(d->d_name + n + 1), &number) == 0 && number >= 0)
             e = vec_push(ret, number);
     }
-    closedir(dir);
     if (ret->n > 1)
         qsort(ret->items, ret->n, sizeof(*ret->items), by_number);
     return e;

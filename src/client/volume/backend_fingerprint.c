@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Detects the volume backends of this host: the built-in ones that it can use, and the programs in
  * client.host_volume_plugin_dir that respond to "fingerprint". */
-#include <dirent.h>
 #include <errno.h>
 #include <sys/stat.h>
 
 #include "base/log.h"
 #include "client/volume/manager_internal.h"
 #include "client/volume/plugin.h"
+#include "base/dir.h"
 
 #define TIMEOUT (5 * NSEC_SEC)
 #define PROGRAMS_MAX 64
@@ -158,10 +158,10 @@ static int query_plugin(struct backend_fingerprint *l, const char *name, struct 
 static void query_plugins(struct backend_fingerprint *l)
 {
     const char *path = l->k->env->config.volume_plugin_dir;
-    DIR *dir = isempty(path) ? NULL : opendir(path);
+    cleanup_dir DIR *dir = isempty(path) ? NULL : opendir(path);
     if (!dir && !isempty(path) && errno != ENOENT)
         log_warn("client", "volume plugins: %s: %m", path);
-    for (struct dirent *e; dir && (e = readdir(dir));) {
+    for (struct dirent *e; (e = dir_next(dir));) {
         struct stat st;
         struct err err = {0};
         if (!plugin_name_is_valid(e->d_name) || volume_backend_find(e->d_name) ||
@@ -174,8 +174,6 @@ static void query_plugins(struct backend_fingerprint *l)
         else if (query_plugin(l, e->d_name, &err) < 0)
             log_warn("client", "volume plugin \"%s\": %s", e->d_name, err.text);
     }
-    if (dir)
-        closedir(dir);
 }
 
 /* Other users of a thin pool can fill it too. */

@@ -16,6 +16,7 @@
 #include "client/volume/volume_copy.h"
 #include "client/volume/volume_dir.h"
 #include "client/volume/volume_limit.h"
+#include "base/dir.h"
 
 static bool btrfs_is_available(const struct client_config *c)
 {
@@ -30,12 +31,6 @@ static bool btrfs_is_available(const struct client_config *c)
     return path && fs.f_type == BTRFS_SUPER_MAGIC;
 }
 
-static int open_dir(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    return fd < 0 ? -errno : fd;
-}
-
 /* ---- subvolumes ---- */
 
 /* Creates a snapshot of the directory `from`, or an empty subvolume if that is -1. */
@@ -43,7 +38,7 @@ static int create_subvolume(const char *parent, const char *name, int from, bool
 {
     struct btrfs_ioctl_vol_args_v2 args = {.fd = from,
                                            .flags = read_only ? BTRFS_SUBVOL_RDONLY : 0};
-    cleanup_fd int at = open_dir(parent);
+    cleanup_fd int at = dir_open_nofollow(AT_FDCWD, parent);
     if (at < 0)
         return at;
     snprintf(args.name, sizeof(args.name), "%s", name);
@@ -56,7 +51,7 @@ static int create_subvolume(const char *parent, const char *name, int from, bool
 static int discard_subvolume(const struct backend_request *o, struct arena *a, const char *path,
                              struct backend_result *ret, struct err *err)
 {
-    cleanup_fd int fd = open_dir(path);
+    cleanup_fd int fd = dir_open_nofollow(AT_FDCWD, path);
     const int r = fd < 0 ? 0 : subvolume_make_writable(fd);
     return r < 0 && r != -ENOTTY ? err_errno(err, r, "%s", path)
                                  : volume_discard(o, a, path, ret, err);
@@ -65,7 +60,7 @@ static int discard_subvolume(const struct backend_request *o, struct arena *a, c
 /* A snapshot has an empty directory in place of each nested subvolume. */
 static int check_no_children(const char *path, struct err *err)
 {
-    cleanup_fd int fd = open_dir(path);
+    cleanup_fd int fd = dir_open_nofollow(AT_FDCWD, path);
     const int r = fd < 0 ? fd : subvolume_has_children(fd);
     if (r > 0)
         return err_set(err, -EINVAL,
@@ -99,7 +94,7 @@ static int create_volume(const struct backend_request *o, struct arena *a, const
         return err_errno(err, -errno, "cannot make %s (client.host_volumes_dir)", o->volumes_dir);
     if (fresh && (r = create_subvolume(o->volumes_dir, name, -1, false)) < 0)
         return err_errno(err, r, "cannot make %s", ret->path);
-    cleanup_fd int fd = open_dir(ret->path);
+    cleanup_fd int fd = dir_open_nofollow(AT_FDCWD, ret->path);
     if (fd < 0 || (fresh && (fchown(fd, owner.uid, owner.gid) < 0 || fchmod(fd, owner.mode) < 0)))
         r = err_errno(err, fd < 0 ? fd : -errno, "%s", ret->path);
     if (r == 0 && !fresh && set_limit(o, a, name, -1, &used, NULL) == 0)
@@ -118,7 +113,7 @@ static int create_snapshot(const struct backend_request *o, struct arena *a, con
                            struct backend_result *ret, struct err *err)
 {
     int r = access(at, F_OK) == 0 ? 0 : volume_snapshot_parents(o, err);
-    cleanup_fd int fd = open_dir(ret->path);
+    cleanup_fd int fd = dir_open_nofollow(AT_FDCWD, ret->path);
     if (r == 0 && access(at, F_OK) < 0) {
         const char *parent = arena_strndup(a, at, (size_t)(strrchr(at, '/') - at));
         r = fd < 0 ? fd : parent ? create_subvolume(parent, o->snapshot, fd, true) : -ENOMEM;
@@ -136,7 +131,7 @@ static int restore_snapshot(const struct backend_request *o, struct arena *a, co
 {
     const char *name = arena_printf(a, ".restored-%s", UUID_Z(&o->volume->id));
     const char *part = arena_printf(a, "%s/%s", o->volumes_dir, nonull(name));
-    cleanup_fd int from = open_dir(at);
+    cleanup_fd int from = dir_open_nofollow(AT_FDCWD, at);
     if (from < 0)
         return err_errno(err, from, "snapshot \"%s\"", o->snapshot);
     int r = name && part ? discard_subvolume(o, a, part, ret, err) : -ENOMEM;

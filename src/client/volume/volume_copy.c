@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/volume/volume_copy.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -13,6 +12,7 @@
 
 #include "client/volume/tree_clone.h"
 #include "client/volume/volume_dir.h"
+#include "base/dir.h"
 
 int volume_snapshot_path(const struct backend_request *o, struct arena *a, const char **ret,
                          struct err *err)
@@ -84,15 +84,12 @@ int volume_snapshots_each(const struct backend_request *o, struct arena *a, volu
                           void *ctx, struct err *err)
 {
     const char *path = arena_printf(a, "%s/.snapshots/%s", o->volumes_dir, UUID_Z(&o->volume->id));
-    DIR *dir = path ? opendir(path) : NULL;
+    cleanup_dir DIR *dir = path ? opendir(path) : NULL;
     int r = path ? 0 : -ENOMEM;
-    for (struct dirent *e; dir && r == 0 && (e = readdir(dir));)
-        if (!streq(e->d_name, ".") && !streq(e->d_name, "..")) {
-            const char *one = arena_printf(a, "%s/%s", path, e->d_name);
-            r = one ? fn(ctx, one, err) : -ENOMEM;
-        }
-    if (dir)
-        closedir(dir);
+    for (struct dirent *e; r == 0 && (e = dir_next(dir));) {
+        const char *one = arena_printf(a, "%s/%s", path, e->d_name);
+        r = one ? fn(ctx, one, err) : -ENOMEM;
+    }
     if (r == 0)
         (void)rmdir(path);
     return r;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/volume/volume_dir.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -10,6 +9,7 @@
 
 #include "client/env/tree_walk.h"
 #include "client/env/user.h"
+#include "base/dir.h"
 
 #define GARBAGE ".removed-"
 #define FILES_MAX 100000 /* The most files that volume_dir_used() counts. */
@@ -63,19 +63,12 @@ const char *volume_dir_path(const struct backend_request *o, struct arena *a)
     return arena_printf(a, "%s/%s", o->volumes_dir, UUID_Z(&o->volume->id));
 }
 
-/* Only root writes there; a link would be somebody's mistake. */
-static int open_dir(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    return fd < 0 ? -errno : fd;
-}
-
 /* The owner is set last, so that it cannot enter a directory that is not ready. */
 static int create_directory(const char *path, const struct volume_owner *owner)
 {
     if (mkdir(path, 0700) < 0)
         return -errno;
-    cleanup_fd int fd = open_dir(path);
+    cleanup_fd int fd = dir_open_nofollow(AT_FDCWD, path);
     if (fd >= 0 && fchown(fd, owner->uid, owner->gid) == 0 && fchmod(fd, owner->mode) == 0)
         return take_fd(&fd);
     int r = fd < 0 ? fd : -errno;
@@ -86,7 +79,7 @@ static int create_directory(const char *path, const struct volume_owner *owner)
 int volume_dir_make(const struct backend_request *o, const char *path, struct err *err)
 {
     struct volume_owner owner;
-    int fd = open_dir(path);
+    int fd = dir_open_nofollow(AT_FDCWD, path);
     if (fd >= 0)
         return fd;
     int r = volume_owner_parse(&o->volume->parameters, &owner, err);
@@ -144,22 +137,18 @@ int64_t volume_dir_used(const char *path)
 bool volume_dir_is_empty(const char *path)
 {
     bool empty = true;
-    DIR *dir = opendir(path);
-    for (struct dirent *e; dir && empty && (e = readdir(dir));)
-        empty = streq(e->d_name, ".") || streq(e->d_name, "..") || streq(e->d_name, "lost+found");
-    if (dir)
-        closedir(dir);
+    cleanup_dir DIR *dir = opendir(path);
+    for (struct dirent *e; empty && (e = dir_next(dir));)
+        empty = streq(e->d_name, "lost+found");
     return empty;
 }
 
 void volume_dir_each_garbage(const char *volumes_dir, void (*fn)(void *ctx, char *path), void *ctx)
 {
-    DIR *dir = opendir(volumes_dir);
-    for (struct dirent *e; dir && (e = readdir(dir));) {
+    cleanup_dir DIR *dir = opendir(volumes_dir);
+    for (struct dirent *e; (e = dir_next(dir));) {
         char *path = NULL;
         if (has_prefix(e->d_name, GARBAGE) && asprintf(&path, "%s/%s", volumes_dir, e->d_name) > 0)
             fn(ctx, path);
     }
-    if (dir)
-        closedir(dir);
 }

@@ -22,6 +22,7 @@
 #include "client/task/task_env.h"
 #include "drivers/command.h"
 #include "tests/unit/cmocka_all.h"
+#include "client/env/tree_walk.h"
 
 static char base[64];
 
@@ -721,6 +722,14 @@ static void a_long_or_incomplete_status_does_not_hide_a_signal_handler(void **st
     assert_false(signal_is_withheld(str_n(b.p, b.n - 3), SIGTERM));
 }
 
+static void the_emptiness_check_closes_what_is_no_directory(void **state unused_arg)
+{
+    const int fd = open("/dev/null", O_RDONLY);
+    assert_true(directory_is_empty(fd));
+    assert_int_equal(fcntl(fd, F_GETFD), -1);
+    assert_false(directory_is_empty(open("/", O_RDONLY)));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -748,6 +757,7 @@ int main(void)
         cmocka_unit_test(signals_are_known_by_name_and_number),
         cmocka_unit_test(process_1_hears_only_what_it_listens_for),
         cmocka_unit_test(a_long_or_incomplete_status_does_not_hide_a_signal_handler),
+        cmocka_unit_test(the_emptiness_check_closes_what_is_no_directory),
     };
     return cmocka_run_group_tests(tests, make_base, remove_base);
 }
