@@ -104,8 +104,8 @@ static const char *skip_loopback_host(const char *uri)
 {
     static const char *const hosts[] = {"http://localhost", "http://127.0.0.1", "http://[::1]"};
     for (size_t i = 0; i < ARRAY_LEN(hosts); i++) {
-        const char *p = uri + strlen(hosts[i]);
-        if (!has_prefix(uri, hosts[i]) || !strchr(":/?", *p))
+        const char *p = has_prefix(uri, hosts[i]) ? uri + strlen(hosts[i]) : NULL;
+        if (!p || !strchr(":/?", *p))
             continue;
         return *p == ':' ? p + 1 + strspn(p + 1, "0123456789") : p;
     }
@@ -117,7 +117,7 @@ bool oidc_may_redirect(const struct auth_config *c, const char *uri)
     const char *rest = skip_loopback_host(uri);
     for (size_t i = 0; i < c->redirect_uris.n; i++) {
         const char *allowed = c->redirect_uris.items[i], *its_rest = skip_loopback_host(allowed);
-        size_t host = strcspn(allowed + strlen("http://"), ":/?");
+        size_t host = its_rest ? strcspn(allowed + strlen("http://"), ":/?") : 0;
         if (streq(allowed, uri) || (rest && its_rest && streq(rest, its_rest) &&
                                     strncmp(allowed, uri, strlen("http://") + host) == 0))
             return true;

@@ -232,6 +232,14 @@ static void a_cluster_may_show_who_it_is_by_a_signature(void **state)
     jwt_keys_free(&rsa);
 }
 
+static void a_short_redirect_uri_is_not_read_past_its_end(void **state unused_arg)
+{
+    cleanup_free char *uri = strdup("a:b");
+    const struct auth_config config = {.redirect_uris = {(const char *[]){uri}, 1}};
+    assert_true(oidc_may_redirect(&config, "a:b"));
+    assert_false(oidc_may_redirect(&config, "http://localhost/"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +250,7 @@ int main(void)
         cmocka_unit_test(what_is_said_of_the_user_changes_neither_who_nor_by_whom),
         cmocka_unit_test(a_refusal_is_passed_on),
         cmocka_unit_test(a_cluster_may_show_who_it_is_by_a_signature),
+        cmocka_unit_test(a_short_redirect_uri_is_not_read_past_its_end),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
