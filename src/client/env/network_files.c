@@ -11,6 +11,7 @@
 #include "client/env/network_text.h"
 #include "client/env/proc_read.h"
 #include "base/dir.h"
+#include "base/write.h"
 
 enum { MACHINE_HOSTS_MAX = 256 << 10 }; /* Each task gets a copy in memory. */
 
@@ -65,7 +66,7 @@ static int write_file(const char *dir, const char *name, const struct buf *text)
     if (text->failed)
         return -ENOMEM;
     cleanup_fd int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
-    return fd < 0 || write(fd, nonull(text->p), text->n) != (ssize_t)text->n ? -errno : 0;
+    return fd < 0 ? -errno : write_all(fd, buf_str(text));
 }
 
 static void files_root_path(const struct client_env *env, char ret[PATH_MAX])

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What tasks read of their network. */
+#include <errno.h>
+#include <signal.h>
+#include <sys/resource.h>
+
 #include "client/env/network_text.h"
 #include "tests/unit/cmocka_all.h"
+#include "client/env/network.h"
 
 static const char machine[] = "# by hand\nnameserver 127.0.0.53\nnameserver\t10.0.0.1 # lan\n"
                               "search lan example.org\noptions edns0";
@@ -85,6 +90,24 @@ static void a_task_has_the_machines_entries_but_keeps_its_own_names(void **state
                               "127.0.0.1 blocked\n");
 }
 
+static void a_short_write_reports_its_own_error(void **state unused_arg)
+{
+    char dir[] = "/tmp/test-network-XXXXXX";
+    struct dns_config dns = {.servers = {(const char *[]){"192.0.2.1"}, 1}};
+    const struct client_env env = {.config.run_dir = mkdtemp(dir)};
+    const struct network_files files = {&(struct uuid){{1}},
+                                        .block = &(struct network_resource){.dns = &dns}};
+    struct rlimit before;
+    signal(SIGXFSZ, SIG_IGN);
+    getrlimit(RLIMIT_FSIZE, &before);
+    setrlimit(RLIMIT_FSIZE, &(struct rlimit){4, before.rlim_max});
+    const int r = network_files_write(&env, &files, NULL);
+    setrlimit(RLIMIT_FSIZE, &before);
+    network_files_remove(&env, files.alloc);
+    assert_int_equal(rmdir(dir), 0);
+    assert_int_equal(r, -EFBIG);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -94,6 +117,7 @@ int main(void)
         cmocka_unit_test(who_has_a_loopback_of_its_own_asks_elsewhere),
         cmocka_unit_test(an_allocation_knows_its_name),
         cmocka_unit_test(a_task_has_the_machines_entries_but_keeps_its_own_names),
+        cmocka_unit_test(a_short_write_reports_its_own_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
