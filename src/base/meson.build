@@ -10,3 +10,12 @@ base_lib = static_library(
   dependencies: [math, threads],
 )
 base = declare_dependency(link_with: base_lib, include_directories: root_inc, dependencies: [math, threads])
+
+# These parts need other libraries, which the small programs must not load.
+base_parsers_lib = static_library(
+  'base-parsers',
+  'yaml_reader.c',
+  implicit_include_directories: false,
+  dependencies: [base, libyaml],
+)
+base_parsers = declare_dependency(link_with: base_parsers_lib, dependencies: [base, libyaml])

@@ -15,6 +15,6 @@ template_lib = static_library(
   'parse_pipe.c', 'quote.c', 'redact.c', 'run.c', 'run_limits.c', 'tree.c', 'types.c', 'value.c', 'inputs.c', 'zone.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [base, calendar, jansson, libcrypt, libyaml, math, openssl, pcre2],
+  dependencies: [base, base_parsers, calendar, jansson, libcrypt, libyaml, math, openssl, pcre2],
 )
 template = declare_dependency(link_with: template_lib, dependencies: [base])
