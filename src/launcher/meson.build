@@ -8,6 +8,7 @@ launcher = executable(
   'hide.c', 'kernel_fs.c', 'mounts.c', 'syscall_filter.c', 'user_ns.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  dependencies: [libseccomp_static],
   override_options: ['b_sanitize=none'],
   c_args: ['-Os'] + (get_option('fuzz') ? ['-fno-sanitize=fuzzer-no-link'] : []),
   link_args: ['-static'],

@@ -1,24 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The sandbox of nomad-render: resource limits, no capabilities and a seccomp filter. */
 #include <errno.h>
-#include <linux/audit.h>
 #include <linux/capability.h>
 #include <linux/close_range.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
-#include <stddef.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <seccomp.h>
 
 #include "client/render/render.h"
-
-#ifdef __aarch64__
-#define ARCH AUDIT_ARCH_AARCH64
-#else
-#define ARCH AUDIT_ARCH_X86_64 /* On other architectures the filter kills the process. */
-#endif
 
 /* Sanitizers map terabytes and need more system calls. */
 #if defined(__SANITIZE_ADDRESS__)
@@ -32,35 +23,27 @@
 #define SANITIZED 0
 #endif
 
-#define ALLOW(name)                                                                                \
-    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##name, 0, 1),                                         \
-        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
-
 /* Other system calls fail with EPERM, which the C library tolerates. */
 static int install_seccomp_filter(void)
 {
-    static struct sock_filter code[] = {
-        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, arch)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCH, 1, 0),
-        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS),
-        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-        ALLOW(read),
-        ALLOW(write),
-        ALLOW(brk),
-        ALLOW(mmap),
-        ALLOW(munmap),
-        ALLOW(mremap),
-        ALLOW(madvise),
-        ALLOW(futex),
-        ALLOW(getrandom),
-        ALLOW(clock_gettime),
-        ALLOW(rt_sigreturn),
-        ALLOW(exit),
-        ALLOW(exit_group),
-        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
+    static const int allowed[] = {
+        SCMP_SYS(read),       SCMP_SYS(write),         SCMP_SYS(brk),          SCMP_SYS(mmap),
+        SCMP_SYS(munmap),     SCMP_SYS(mremap),        SCMP_SYS(madvise),      SCMP_SYS(futex),
+        SCMP_SYS(getrandom),  SCMP_SYS(clock_gettime), SCMP_SYS(rt_sigreturn), SCMP_SYS(exit),
+        SCMP_SYS(exit_group),
     };
-    const struct sock_fprog program = {ARRAY_LEN(code), code};
-    return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) < 0 ? -errno : 0;
+    scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ERRNO(EPERM));
+    int r =
+        filter ? seccomp_attr_set(filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_KILL_PROCESS) : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(allowed); i++)
+        r = seccomp_rule_add(filter, SCMP_ACT_ALLOW, allowed[i], 0);
+    /* An ABI that is added after the rules has none, so every x32 call fails with EPERM. */
+    if (r == 0 && seccomp_arch_native() == SCMP_ARCH_X86_64)
+        r = seccomp_arch_add(filter, SCMP_ARCH_X32);
+    if (r == 0)
+        r = seccomp_load(filter);
+    seccomp_release(filter);
+    return r;
 }
 
 static int set_rlimit(int what, rlim_t most)

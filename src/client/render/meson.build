@@ -4,7 +4,7 @@ render_lib = static_library(
   'messages.c', 'render.c', 'confine.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [model, template],
+  dependencies: [libseccomp, model, template],
 )
 render = declare_dependency(link_with: render_lib, dependencies: [model, template])
 nomad_render = executable(
