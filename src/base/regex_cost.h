@@ -19,6 +19,10 @@ bool regex_may_refer_to_groups(struct str pattern);
 /* Returns false if the pattern must be compiled with PCRE2_NO_AUTO_POSSESS. Auto-possessification
  * takes quadratic time, which the steps do not include. */
 bool regex_may_auto_possess(struct str pattern);
+/* These are the options of pcre2_compile() for a pattern whose matches are charged. */
+#define REGEX_METERED_OPTIONS(pattern)                                                             \
+    (PCRE2_AUTO_CALLOUT | (regex_may_refer_to_groups(pattern) ? PCRE2_NO_START_OPTIMIZE : 0) |     \
+     (regex_may_auto_possess(pattern) ? 0 : PCRE2_NO_AUTO_POSSESS))
 
 /* Returns the length of the longest subject for which the work between two callouts stays short.
  * Both sizes are in PCRE2's code units. */

@@ -10,8 +10,9 @@
 
 #include "base/regex_cost.h"
 #include "base/text.h"
+#include "base/regex_syntax.h"
 
-#define OPTIONS (PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_DOLLAR_ENDONLY | PCRE2_AUTO_CALLOUT)
+#define OPTIONS (PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_DOLLAR_ENDONLY)
 
 enum {
     MATCH_SETUP_STEPS = 8,
@@ -72,11 +73,10 @@ static int compile_error(const char *text, int code, size_t at, size_t max_kib, 
                    at + 1);
 }
 
-static int compile(const char *text, pcre2_code **ret, struct err *err)
+static int compile_pcre2(struct str pattern, uint32_t options, pcre2_code **ret, struct err *err)
 {
     int code = PCRE2_ERROR_NOMEMORY;
     size_t length, at = 0;
-    const struct str pattern = str_of(text);
     if (utf8_bad(pattern) < pattern.n)
         return err_set(err, -EINVAL, "the regular expression is not valid UTF-8");
     cleanup_free PCRE2_UCHAR *points = decode(pattern, &length);
@@ -85,12 +85,21 @@ static int compile(const char *text, pcre2_code **ret, struct err *err)
     pcre2_general_context *memory =
         pcre2_general_context_create(allocate_limited, release, &max_kib);
     pcre2_compile_context *context = memory ? pcre2_compile_context_create(memory) : NULL;
-    const uint32_t options = OPTIONS | (refers ? PCRE2_NO_START_OPTIMIZE : 0) |
-                             (regex_may_auto_possess(pattern) ? 0 : PCRE2_NO_AUTO_POSSESS);
+    options |= OPTIONS | REGEX_METERED_OPTIONS(pattern);
     *ret = points && context ? pcre2_compile(points, length, options, &code, &at, context) : NULL;
     pcre2_compile_context_free(context);
     pcre2_general_context_free(memory);
-    return *ret ? 0 : compile_error(text, code, at, max_kib, err);
+    return *ret ? 0 : compile_error(nonull(pattern.p), code, at, max_kib, err);
+}
+
+static int compile(const char *text, pcre2_code **ret, struct err *err)
+{
+    cleanup_buf struct buf translated = {0}, names = {0};
+    const char *why;
+    if (regex_translate(str_of(text), &translated, &names, &why) &&
+        compile_pcre2(buf_str(&translated), PCRE2_ALT_CIRCUMFLEX, ret, NULL) == 0)
+        return 0;
+    return compile_pcre2(str_of(text), 0, ret, err);
 }
 
 struct regexp *regexp_new(const char *text, struct budget *budget, struct err *err)

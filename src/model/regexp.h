@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Regular expressions by pcre2, with limits on a match's work. `$` only fits at the very end. */
+/* Matches the regular expressions of constraints and filters, with limits on a match's work. The
+ * dialect is Go's (base/regex_syntax.h). A pattern that Go rejects, such as one with look-ahead,
+ * goes to PCRE2 as written, because stored jobs may depend on it. */
 #pragma once
 #include "base/budget.h"
 

@@ -2,13 +2,13 @@
 #include "template/address_template.h"
 
 #include <errno.h>
-#include <regex.h>
 #include <strings.h>
 
 #include "base/cidr.h"
 #include "base/quoted.h"
 #include "base/vec.h"
 #include "template/response.h"
+#include "base/regex.h"
 
 /* The special-purpose addresses of RFC 6890 and its updates, which go-sockaddr calls "private". */
 #define SPECIAL                                                                                    \
@@ -43,12 +43,11 @@ static void search_free(struct search *s)
 /* Returns 1 for a match, 0 for none, or -EINVAL. */
 static int match_regex(struct search *s, const char *pattern, const char *text)
 {
-    regex_t re;
-    if (regcomp(&re, pattern, REG_EXTENDED | REG_NOSUB) != 0)
+    cleanup_with(regex_release) struct regex re = {.allows_extensions = true};
+    if (regex_compile(&re, str_of(pattern), NULL) < 0)
         return err_set(s->err, -EINVAL, "\"%s\" is no regular expression", pattern);
-    int r = regexec(&re, text, 0, NULL, 0) == 0;
-    regfree(&re);
-    return r;
+    const int r = regex_find(&re, str_of(text), &(struct regex_walk){0}, &(struct regex_match){0});
+    return r < 0 ? err_set(s->err, -EINVAL, "matching \"%s\" takes too much work", pattern) : r;
 }
 
 static int match_network(struct search *s, const char *list, const struct found *f)

@@ -4,7 +4,7 @@ template_lib = static_library(
   'address_template.c', 'response.c', 'call.c', 'call_result.c', 'convert.c', 'eval.c', 'functions/builtin.c', 'functions/catalog.c', 'functions/compare.c',
   'functions/consul.c', 'functions/consul_kv.c', 'functions/digest.c', 'functions/env.c', 'functions/escape.c', 'functions/json.c',
   'functions/json_write.c', 'functions/loop.c', 'functions/map.c', 'functions/maths.c', 'functions/nomad_service.c',
-  'functions/nomad_var.c', 'functions/number.c', 'functions/parse.c', 'functions/regex.c', 'functions/regex_syntax.c', 'functions/rune.c',
+  'functions/nomad_var.c', 'functions/number.c', 'functions/parse.c', 'functions/regex.c', 'functions/rune.c',
   'functions/scratch.c', 'functions/sockaddr.c', 'functions/spew.c', 'functions/sprig_case.c', 'functions/sprig_crypto.c',
   'functions/sprig_date.c', 'functions/sprig_decimal.c', 'functions/sprig_dict.c', 'functions/sprig_list.c',
   'functions/sprig_number.c', 'functions/sprig_impure.c', 'functions/sprig_path.c', 'functions/sprig_regex.c',

@@ -4,8 +4,7 @@
  * backreferences, are rejected. */
 #pragma once
 #include "template/function.h"
-
-struct regex;
+#include "base/regex.h"
 
 /* Compiles a pattern, or returns NULL with the call's error set. The result is in the call's arena,
  * but the caller must also call regex_free(). */
@@ -13,13 +12,6 @@ struct regex *regex_new(const struct call *c, struct str pattern);
 void regex_free(struct regex **re);
 #define cleanup_regex __attribute__((cleanup(regex_free)))
 
-struct regex_match {
-    size_t from, to;
-};
-/* The state of an iteration with regex_next(). Initialize it to zero. */
-struct regex_walk {
-    size_t at, last; /* The next offset to search, and 1 + the end of the previous match. */
-};
 /* Finds the next match, as Go's FindAll would. Returns 1, 0 if there are no more, or -EINVAL with
  * the error set if matching takes too much work. */
 int regex_next(const struct call *c, struct regex *re, struct str s, struct regex_walk *walk,
@@ -28,7 +20,3 @@ int regex_next(const struct call *c, struct regex *re, struct str s, struct rege
  * expanded. */
 int regex_replace(const struct call *c, struct regex *re, struct str s, struct str with,
                   bool literal, struct any *ret);
-
-/* Translates a Go pattern to PCRE2's syntax. Appends each group's name to `names`, NUL-terminated
- * and in order. Returns false and sets `*why` if the pattern is not valid in Go. */
-bool regex_translate(struct str pattern, struct buf *out, struct buf *names, const char **why);

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Translates Go's regular expression syntax (RE2) to PCRE2's. Literals other than letters and
- * digits are written as code points, so that PCRE2 cannot give them another meaning. */
+/* The translation stays close to the pattern in length and in its number of items, because the cost
+ * of a match is counted in those (base/regex_cost.h). */
+#include "base/regex_syntax.h"
+
 #include <ctype.h>
 
-#include "template/functions/regex.h"
-#include "template/functions/rune.h"
+#include "base/hex.h"
+#include "base/text.h"
 
 enum { REPEAT_MAX = 1000, DEPTH_MAX = 200 };
 
@@ -13,6 +15,8 @@ struct scanner {
     struct buf *out, *names;
     const char *why;
     int depth;
+    bool caseless[DEPTH_MAX + 2]; /* The flag i, for each open group. */
+    bool in_class;
     bool repeatable; /* The previous item can take a quantifier. */
     bool repeated;   /* The previous item is a quantifier. */
 };
@@ -39,9 +43,9 @@ static char peek(const struct scanner *x)
 
 static void emit_literal(struct scanner *x, uint32_t c)
 {
-    if (c < 0x80 && isalnum((int)c))
-        buf_addc(x->out, (char)c);
-    else
+    if (c && c < 0x80 && strchr(x->in_class ? "\\^-[]:.=" : "\\^$.[|()?*+{", (int)c))
+        buf_addc(x->out, '\\');
+    if (!utf8_add(x->out, c))
         buf_printf(x->out, "\\x{%x}", (unsigned)c);
 }
 
@@ -64,8 +68,7 @@ static bool scan_hex(struct scanner *x, uint32_t *ret)
     bool brace = consume_prefix(x, "{");
     size_t n = 0;
     for (*ret = 0; n < x->s.n && isxdigit((unsigned char)x->s.p[n]) && (brace || n < 2); n++) {
-        char z[2] = {x->s.p[n]};
-        *ret = *ret * 16 + (uint32_t)strtoul(z, NULL, 16);
+        *ret = *ret * 16 + (uint32_t)hex_digit_value(x->s.p[n]);
         if (*ret > 0x10ffff)
             return syntax_error(x, "invalid escape sequence");
     }
@@ -81,7 +84,7 @@ static bool scan_escape(struct scanner *x, uint32_t *ret)
     if (!x->s.n)
         return syntax_error(x, "trailing backslash at end of expression");
     uint32_t c = utf8_next(&x->s);
-    const char *simple = c < 0x80 ? strchr(from, (int)c) : NULL;
+    const char *simple = c && c < 0x80 ? strchr(from, (int)c) : NULL;
     if (c >= '0' && c <= '7')
         return scan_octal(x, (char)c, ret);
     if (c == 'x')
@@ -90,25 +93,86 @@ static bool scan_escape(struct scanner *x, uint32_t *ret)
     return simple || (c < 0x80 && !isalnum((int)c)) || syntax_error(x, "invalid escape sequence");
 }
 
-/* Returns the ranges of \d, \s, \w or their negations, for use in a class. */
-static const char *perl_class(char c)
+/* Returns the members of \d, \s, \w or their negations, for use in a class. */
+static const char *perl_class(const struct scanner *x, char c)
 {
     switch (c) {
     case 'd':
-        return "0-9";
+        return "\\d";
     case 'D':
-        return "\\x{0}-\\x{2f}\\x{3a}-\\x{10ffff}";
-    case 's':
-        return "\\x{9}\\x{a}\\x{c}\\x{d}\\x{20}";
+        return "\\D";
+    case 's': /* A vertical tab is not a space in Go. */
+        return "\t\n\f\r ";
     case 'S':
-        return "\\x{0}-\\x{8}\\x{b}\\x{e}-\\x{1f}\\x{21}-\\x{10ffff}";
-    case 'w':
-        return "0-9A-Z_a-z";
+        return "\\S\v";
+    case 'w': /* The other cases of k and s include the Kelvin sign and the long s. */
+        return x->caseless[x->depth] ? "\\wks" : "\\w";
     case 'W':
-        return "\\x{0}-\\x{2f}\\x{3a}-\\x{40}\\x{5b}-\\x{5e}\\x{60}\\x{7b}-\\x{10ffff}";
+        return "\\W";
     default:
         return NULL;
     }
+}
+
+/* PCRE2 knows only the short names of Unicode's general categories. */
+static struct str short_property_name(struct str name)
+{
+    static const char *const aliases[][2] = {
+        {"Cased_Letter", "LC"},
+        {"Close_Punctuation", "Pe"},
+        {"Combining_Mark", "M"},
+        {"Connector_Punctuation", "Pc"},
+        {"Control", "Cc"},
+        {"Currency_Symbol", "Sc"},
+        {"Dash_Punctuation", "Pd"},
+        {"Decimal_Number", "Nd"},
+        {"Enclosing_Mark", "Me"},
+        {"Final_Punctuation", "Pf"},
+        {"Format", "Cf"},
+        {"Initial_Punctuation", "Pi"},
+        {"Letter", "L"},
+        {"Letter_Number", "Nl"},
+        {"Line_Separator", "Zl"},
+        {"Lowercase_Letter", "Ll"},
+        {"Mark", "M"},
+        {"Math_Symbol", "Sm"},
+        {"Modifier_Letter", "Lm"},
+        {"Modifier_Symbol", "Sk"},
+        {"Nonspacing_Mark", "Mn"},
+        {"Number", "N"},
+        {"Open_Punctuation", "Ps"},
+        {"Other", "C"},
+        {"Other_Letter", "Lo"},
+        {"Other_Number", "No"},
+        {"Other_Punctuation", "Po"},
+        {"Other_Symbol", "So"},
+        {"Paragraph_Separator", "Zp"},
+        {"Private_Use", "Co"},
+        {"Punctuation", "P"},
+        {"Separator", "Z"},
+        {"Space_Separator", "Zs"},
+        {"Spacing_Mark", "Mc"},
+        {"Surrogate", "Cs"},
+        {"Symbol", "S"},
+        {"Titlecase_Letter", "Lt"},
+        {"Unassigned", "Cn"},
+        {"Uppercase_Letter", "Lu"},
+        {"cntrl", "Cc"},
+        {"digit", "Nd"},
+        {"punct", "P"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(aliases); i++)
+        if (name.n == strlen(aliases[i][0]) && strncasecmp(name.p, aliases[i][0], name.n) == 0)
+            return str_of(aliases[i][1]);
+    return name;
+}
+
+/* Returns what to put before the name of a property. A bare script name would also match the
+ * characters that the script shares with others. */
+static const char *property_prefix(struct str name)
+{
+    static const char *const others[] = {"Any", "ASCII", NULL};
+    return (name.n > 2 || str_eqz(name, "Yi")) && !str_in_list(name, others) ? "sc:" : "";
 }
 
 /* Translates the part after the "p" of \pL, \p{Greek} or \P{^Lu}. */
@@ -132,7 +196,12 @@ static bool scan_property(struct scanner *x, bool negated)
             return syntax_error(x, "invalid character class range");
     if (!name.n || name.p[0] == 'X')
         return syntax_error(x, "invalid character class range");
-    buf_printf(x->out, "\\%c{" STR_FMT "}", negated ? 'P' : 'p', STR_ARG(name));
+    negated ^= str_eqz(name, "Assigned");
+    name = str_eqz(name, "Assigned") ? str_of("Cn") : short_property_name(name);
+    if (x->caseless[x->depth] && (str_eqz(name, "Lu") || str_eqz(name, "Ll")))
+        name = str_of("L&");
+    buf_printf(x->out, "\\%c{%s" STR_FMT "}", negated ? 'P' : 'p', property_prefix(name),
+               STR_ARG(name));
     return true;
 }
 
@@ -145,6 +214,8 @@ static bool class_item(struct scanner *x, uint32_t *ret, bool *ret_is_set)
         const char *end = memmem(x->s.p + 2, x->s.n - 2, ":]", 2);
         if (end) {
             size_t n = (size_t)(end + 2 - x->s.p);
+            if (strspn(x->s.p + 2, "^<>abcdefghijklmnopqrstuvwxyz") != n - 4)
+                return syntax_error(x, "invalid character class range");
             buf_add(x->out, x->s.p, n); /* PCRE2 has the same POSIX classes. */
             x->s = str_n(x->s.p + n, x->s.n - n);
             *ret_is_set = true;
@@ -155,7 +226,7 @@ static bool class_item(struct scanner *x, uint32_t *ret, bool *ret_is_set)
         *ret = utf8_next(&x->s);
         return true;
     }
-    const char *set = perl_class(peek(x));
+    const char *set = perl_class(x, peek(x));
     if (set) {
         buf_addz(x->out, set);
         utf8_next(&x->s);
@@ -172,6 +243,7 @@ static bool class_item(struct scanner *x, uint32_t *ret, bool *ret_is_set)
 static bool scan_class(struct scanner *x)
 {
     buf_addz(x->out, consume_prefix(x, "^") ? "[^" : "[");
+    x->in_class = true;
     for (bool first = true; first || peek(x) != ']'; first = false) {
         uint32_t from, to;
         bool is_set;
@@ -185,7 +257,7 @@ static bool scan_class(struct scanner *x)
         if (peek(x) != '-' || x->s.n < 2 || x->s.p[1] == ']')
             continue;
         utf8_next(&x->s);
-        if (peek(x) == '\\' && x->s.n > 1 && (perl_class(x->s.p[1]) || x->s.p[1] == 'p'))
+        if (peek(x) == '\\' && x->s.n > 1 && (perl_class(x, x->s.p[1]) || x->s.p[1] == 'p'))
             return syntax_error(x, "invalid character class range");
         if (consume_prefix(x, "\\") ? !scan_escape(x, &to) : (to = utf8_next(&x->s), false))
             return false;
@@ -196,6 +268,7 @@ static bool scan_class(struct scanner *x)
     }
     utf8_next(&x->s);
     buf_addc(x->out, ']');
+    x->in_class = false;
     return true;
 }
 
@@ -218,12 +291,14 @@ static bool scan_named_group(struct scanner *x)
 }
 
 /* Translates the part after the "?" of "(?i)" or "(?i-s:". */
-static bool scan_flags(struct scanner *x, bool *ret_opens)
+static bool scan_flags(struct scanner *x, bool *caseless, bool *ret_opens)
 {
     size_t n = 0, minus = 0, letters = 0;
     for (; n < x->s.n && strchr("imsU-", x->s.p[n]) && x->s.p[n]; n++) {
         minus += x->s.p[n] == '-';
         letters = x->s.p[n] == '-' ? 0 : letters + 1;
+        if (x->s.p[n] == 'i')
+            *caseless = !minus;
     }
     char end = n < x->s.n ? x->s.p[n] : '\0';
     if ((end != ':' && end != ')') || minus > 1 || (minus && !letters))
@@ -236,16 +311,17 @@ static bool scan_flags(struct scanner *x, bool *ret_opens)
 
 static bool scan_group(struct scanner *x)
 {
-    bool opens = true, fine = true;
+    bool opens = true, fine = true, caseless = x->caseless[x->depth];
     if (consume_prefix(x, "?P<") || consume_prefix(x, "?<"))
         fine = scan_named_group(x);
     else if (consume_prefix(x, "?"))
-        fine = scan_flags(x, &opens);
+        fine = scan_flags(x, &caseless, &opens);
     else {
         buf_addc(x->out, '(');
         buf_addc(x->names, '\0');
     }
     x->depth += opens;
+    x->caseless[x->depth] = caseless;
     x->repeatable = false;
     return fine && (x->depth <= DEPTH_MAX || syntax_error(x, "expression nests too deeply"));
 }
@@ -258,6 +334,9 @@ static size_t scan_number(struct str s, size_t *at, int *ret)
     *ret = 0;
     for (; *at < s.n && isdigit((unsigned char)s.p[*at]); ++*at)
         *ret = MIN(*ret * 10 + (s.p[*at] - '0'), 100000);
+    /* Go does not take a number with a leading zero as a count. */
+    if (*at - from > 1 && s.p[from] == '0')
+        *at = from;
     return *at - from;
 }
 
@@ -295,10 +374,16 @@ static bool scan_quantifier(struct scanner *x, size_t n)
 
 /* ---- the rest ---- */
 
+/* Copies the last `n` bytes of the pattern. PCRE2 can repeat an anchor only inside a group. */
+static void emit_anchor(struct scanner *x, int n)
+{
+    buf_printf(x->out, peek(x) && strchr("*+?{", peek(x)) ? "(?:%.*s)" : "%.*s", n, x->s.p - n);
+}
+
 static bool scan_backslash(struct scanner *x)
 {
     char c = peek(x);
-    const char *set = perl_class(c), *same = c ? strchr("AbBz", c) : NULL;
+    const char *set = perl_class(x, c), *same = c ? strchr("AbBz", c) : NULL;
     if (c == 'Q') {
         utf8_next(&x->s);
         while (x->s.n && !consume_prefix(x, "\\E"))
@@ -307,10 +392,12 @@ static bool scan_backslash(struct scanner *x)
     }
     if (set || same)
         utf8_next(&x->s);
-    if (set)
-        buf_printf(x->out, "[%s]", set);
+    if (c == 'W' && x->caseless[x->depth])
+        buf_printf(x->out, "[^%s]", perl_class(x, 'w'));
+    else if (set)
+        buf_printf(x->out, strlen(set) == 2 ? "%s" : "[%s]", set);
     else if (same)
-        buf_printf(x->out, "(?:\\%c)", c);
+        emit_anchor(x, 2);
     else if (c == 'p' || c == 'P')
         return scan_property(x, utf8_next(&x->s) == 'P');
     else {
@@ -327,6 +414,8 @@ static bool scan_item(struct scanner *x)
     int n = peek(x) == '{' ? measure_counts(x) : peek(x) && strchr("*+?", peek(x)) ? 1 : 0;
     if (n)
         return n > 0 && scan_quantifier(x, (size_t)n);
+    if (consume_prefix(x, "\\Q\\E"))
+        return true;
     x->repeated = false;
     if (consume_prefix(x, "("))
         return scan_group(x);
@@ -345,7 +434,7 @@ static bool scan_item(struct scanner *x)
     if (consume_prefix(x, "\\"))
         return scan_backslash(x);
     if (consume_prefix(x, "^") || consume_prefix(x, "$"))
-        buf_printf(x->out, "(?:%c)", x->s.p[-1]);
+        emit_anchor(x, 1);
     else if (consume_prefix(x, "."))
         buf_addc(x->out, '.');
     else
@@ -361,6 +450,8 @@ bool regex_translate(struct str pattern, struct buf *out, struct buf *names, con
         fine = scan_item(&x);
     if (fine && x.depth)
         fine = syntax_error(&x, "missing closing )");
+    if (out->failed || names->failed)
+        fine = syntax_error(&x, "out of memory");
     *why = x.why;
     return fine;
 }
