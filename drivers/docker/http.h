@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Answers of HTTP/1.1 as they come, piece by piece: no more than what dockerd's API needs. Pure. */
+/* Parses HTTP/1.1 responses incrementally, as far as dockerd's API needs it. The parser is pure.
+ *
+ * The driver does not use libcurl, because one nomad-docker runs for each container. Loading and
+ * initializing libcurl 7.88 and its 30 libraries raises the shim's private memory from 0.12 to
+ * 1.35 MiB, and the CPU time of its start from 0.9 to 5.9 ms. These figures are from Debian 12:
+ * the mean of smaps_rollup over 100 idle processes, and the median of 300 starts. For the same
+ * reason TLS is in a separate program, tls_main.c. */
 #pragma once
 #include "base/err.h"
 #include "base/str.h"
