@@ -244,13 +244,18 @@ static bool scan_class(struct scanner *x)
 {
     buf_addz(x->out, consume_prefix(x, "^") ? "[^" : "[");
     x->in_class = true;
+    bool has_negated_set = false, has_named_set = false;
     for (bool first = true; first || peek(x) != ']'; first = false) {
         uint32_t from, to;
         bool is_set;
         if (!x->s.n)
             return syntax_error(x, "missing closing ]");
+        const char escape = peek(x) == '\\' && x->s.n > 1 ? x->s.p[1] : ' ';
+        const bool is_negated = strchr("DSW", escape) || str_has_prefix(x->s, "[:^");
+        has_named_set |= strchr("pP", escape) || str_has_prefix(x->s, "[:");
         if (!class_item(x, &from, &is_set))
             return false;
+        has_negated_set |= is_set && is_negated;
         if (is_set)
             continue;
         emit_literal(x, from);
@@ -267,7 +272,8 @@ static bool scan_class(struct scanner *x)
         emit_literal(x, to);
     }
     utf8_next(&x->s);
-    buf_addc(x->out, ']');
+    /* Beside a named set, PCRE2 10.42 forgets that a set such as \W has everything beyond ASCII. */
+    buf_addz(x->out, has_negated_set && has_named_set ? "\\P{ASCII}]" : "]");
     x->in_class = false;
     return true;
 }
