@@ -7,7 +7,7 @@
 
 #include "base/quoted.h"
 #include "base/text.h"
-#include "base/hex.h"
+#include "template/functions/number.h"
 
 enum { NUMBER_MAX = 400 };
 #define TWO_TO_63 9223372036854775808.0
@@ -34,24 +34,9 @@ static bool copy_digits(struct str s, char z[NUMBER_MAX])
 static bool read_int(const char *z, struct number *ret)
 {
     bool negative = *z == '-';
-    unsigned base = 10;
-    z += *z == '-' || *z == '+';
-    if (z[0] == '0' && z[1]) {
-        char c = (char)tolower(z[1]);
-        base = c == 'x' ? 16 : c == 'b' ? 2 : 8;
-        z += isalpha((unsigned char)c) ? 2 : 1;
-        if (isalpha((unsigned char)c) && !strchr("xbo", c))
-            return false;
-    }
-    uint64_t u = 0;
-    if (!*z)
+    uint64_t u;
+    if (!number_from_unsigned(str_of(z + (negative || *z == '+')), 0, &u))
         return false;
-    for (; *z; z++) {
-        const unsigned digit = (unsigned)hex_digit_value(*z);
-        if (digit >= base || __builtin_mul_overflow(u, base, &u) ||
-            __builtin_add_overflow(u, digit, &u))
-            return false;
-    }
     ret->is_uint = !negative || u == 0;
     ret->u = u;
     ret->is_int = negative ? u <= (uint64_t)INT64_MAX + 1 : u <= INT64_MAX;

@@ -1,18 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "template/functions/number.h"
+#include "base/hex.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
-
-static int digit_value(char c)
-{
-    return c >= '0' && c <= '9'   ? c - '0'
-           : c >= 'a' && c <= 'z' ? c - 'a' + 10
-           : c >= 'A' && c <= 'Z' ? c - 'A' + 10
-                                  : 99;
-}
 
 /* Returns the base that a prefix such as "0x" selects, and strips the prefix. */
 static int base_of(struct str *s)
@@ -56,8 +49,8 @@ bool number_from_unsigned(struct str s, int base, uint64_t *ret)
     for (size_t i = 0; i < s.n; i++) {
         if (free_form && s.p[i] == '_')
             continue;
-        int d = digit_value(s.p[i]);
-        if (d >= base || __builtin_mul_overflow(u, (uint64_t)base, &u) ||
+        int d = hex_digit_value(s.p[i]);
+        if (d < 0 || d >= base || __builtin_mul_overflow(u, (uint64_t)base, &u) ||
             __builtin_add_overflow(u, (uint64_t)d, &u))
             return false;
     }
