@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "fingerprint/util.h"
-#include "base/read.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
+
+#include "base/read.h"
 
 #define FILE_MAX (1 << 20)
 

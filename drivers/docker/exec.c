@@ -10,11 +10,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/write.h"
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/engine.h"
 #include "drivers/docker/frames.h"
 #include "model/json.h"
-#include "base/write.h"
 
 #define CALL_TIMEOUT NSEC_MIN
 #define NO_EXIT_CODE 255

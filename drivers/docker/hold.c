@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/read.h"
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/engine.h"
-#include "base/read.h"
 
 #define BLOCK 512 /* The block size of a tar archive. */
 

@@ -8,10 +8,10 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
+#include "base/dir.h"
 #include "base/str.h"
 #include "base/uuid.h"
 #include "drivers/docker/list_ids.h"
-#include "base/dir.h"
 
 /* Each file of this directory has the name that is pulled, and then the IDs that the node had
  * before. It is locked while the pull runs. */

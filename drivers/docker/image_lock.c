@@ -8,8 +8,8 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#include "base/hash.h"
 #include "base/dir.h"
+#include "base/hash.h"
 
 #define PREFIX "image-"
 #define SUFFIX ".lock"

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/docker/output.h"
-#include "base/write.h"
 
 #include <errno.h>
 #include <stdio.h>
+
+#include "base/write.h"
 
 #define RETRY_MS 250
 #define LAST_WORDS (2 * NSEC_SEC) /* silence of a connection whose container has ended */

@@ -4,8 +4,8 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#include "base/text.h"
 #include "base/hex.h"
+#include "base/text.h"
 
 #define REPLACEMENT "\xef\xbf\xbd"
 

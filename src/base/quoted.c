@@ -4,8 +4,8 @@
 #include <errno.h>
 
 #include "base/buf.h"
-#include "base/text.h"
 #include "base/hex.h"
+#include "base/text.h"
 
 struct cursor {
     const char *p, *end, *why;

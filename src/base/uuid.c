@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/uuid.h"
-#include "base/hex.h"
 
 #include <errno.h>
+
+#include "base/hex.h"
 
 /* Zero bytes mean "no ID", and their text is "". The text of all zeros is an ID like any other to
  * Nomad's users, so these arbitrary bytes stand for it. They are part of the stored formats. */

@@ -2,10 +2,10 @@
 #include "base/write.h"
 
 #include <errno.h>
-#include <unistd.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 int write_all(int fd, struct str bytes)
 {

@@ -4,8 +4,8 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 
-#include "base/name.h"
 #include "base/hex.h"
+#include "base/name.h"
 
 /* The labels of a name in lower case, starting at the root. */
 struct labels {

@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "base/read.h"
-#include "model/json.h"
 #include "base/write.h"
+#include "model/json.h"
 
 enum { FILE_MAX = 64 << 10 };
 

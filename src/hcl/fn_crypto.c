@@ -7,9 +7,9 @@
 #include <openssl/rsa.h>
 
 #include "base/base64.h"
+#include "base/hex.h"
 #include "base/uuid.h"
 #include "hcl/fn.h"
-#include "base/hex.h"
 
 static int digest(const struct call *c, const EVP_MD *md, struct str a, struct str b,
                   unsigned char out[EVP_MAX_MD_SIZE], unsigned *ret_n)

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/base64.h"
-#include "hcl/fn.h"
 #include "base/dir.h"
+#include "hcl/fn.h"
 
 enum { PATH_TEXT_MAX = 4096, FILES_MAX = 10000, DIRS_DEPTH_MAX = 32, DOUBLE_STARS_MAX = 3 };
 

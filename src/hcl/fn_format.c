@@ -4,8 +4,8 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "hcl/fn.h"
 #include "base/number.h"
+#include "hcl/fn.h"
 
 enum { WIDTH_MAX = 1024 };
 

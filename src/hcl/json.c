@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* JSON for jsondecode(), jsonencode() and variable files. */
-#include "hcl/fn.h"
 #include "base/hex.h"
+#include "hcl/fn.h"
 
 struct json {
     const struct site *s;

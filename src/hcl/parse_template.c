@@ -4,10 +4,10 @@
  * directives are nested. */
 #include <errno.h>
 
+#include "base/hex.h"
 #include "base/vec.h"
 #include "hcl/parse.h"
 #include "base/text.h"
-#include "base/hex.h"
 
 enum piece_kind { P_TEXT, P_EXPR, P_IF, P_ELSE, P_ENDIF, P_FOR, P_ENDFOR };
 

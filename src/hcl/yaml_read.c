@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Parses YAML into values, giving plain scalars the same types as Nomad's yamldecode(). */
 #include "base/clock.h"
+#include "base/yaml_reader.h"
 #include "hcl/fn.h"
 #include "hcl/yaml.h"
-#include "base/yaml_reader.h"
 
 _Static_assert(sizeof(struct val) <= sizeof(struct yaml_value), "a value must fit");
 

@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "base/hash.h"
 #include "base/cidr.h"
+#include "base/hash.h"
 
 #define RESERVED_ADDRESSES 3 /* The network, gateway and broadcast addresses. */
 

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "helper/cni.h"
-#include "base/json_lookup.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/wait.h>
+
+#include "base/json_lookup.h"
 
 static const char *text_of(const json_t *j, const char *key)
 {

@@ -2,8 +2,8 @@
 /* Validates a token's issuer, audience and validity period. */
 #include <errno.h>
 
-#include "jwt/internal.h"
 #include "base/json_lookup.h"
+#include "jwt/internal.h"
 
 /* Reads seconds since 1970, perhaps with a fraction. *ret is 0 only if the claim is absent: a time
  * up to 1970 becomes 1 ns. Returns -EACCES if the claim is not a number. */

@@ -7,8 +7,8 @@
 #include <openssl/param_build.h>
 
 #include "base/base64.h"
-#include "jwt/internal.h"
 #include "base/json_lookup.h"
+#include "jwt/internal.h"
 
 enum { SET_MAX = 1 << 20, NUMBER_MAX = 1024, DEPTH_MAX = 16 };
 

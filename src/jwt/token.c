@@ -7,9 +7,9 @@
 #include <openssl/rsa.h>
 
 #include "base/base64.h"
+#include "base/json_lookup.h"
 #include "base/json_repair.h"
 #include "jwt/internal.h"
-#include "base/json_lookup.h"
 
 enum { SIGNATURE_MAX = 1024, NUMBER_MAX = 66 };
 

@@ -7,11 +7,11 @@
 #include <linux/fs.h>
 #include <linux/sched.h>
 #include <linux/seccomp.h>
+#include <seccomp.h>
 #include <stddef.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include <seccomp.h>
 
 #include "base/macros.h"
 #include "launcher/launcher.h"

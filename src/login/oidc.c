@@ -6,9 +6,9 @@
 #include <openssl/sha.h>
 
 #include "base/base64.h"
+#include "base/json_lookup.h"
 #include "base/json_repair.h"
 #include "base/percent.h"
-#include "base/json_lookup.h"
 
 /* The lifetime of a token that lacks an expiry or a start time. */
 #define DEFAULT_LIFETIME (150 * NSEC_SEC)

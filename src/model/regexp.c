@@ -9,8 +9,8 @@
 #include <pcre2.h>
 
 #include "base/regex_cost.h"
-#include "base/text.h"
 #include "base/regex_syntax.h"
+#include "base/text.h"
 
 #define OPTIONS (PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_DOLLAR_ENDONLY)
 

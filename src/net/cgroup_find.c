@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "base/str.h"
 #include "base/dir.h"
+#include "base/str.h"
 
 enum { DEPTH_MAX = 32, CACHE_SIZE = 128, ROOT_CGROUP_ID = 1 };
 

@@ -12,13 +12,13 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "base/dir.h"
 #include "base/err.h"
 #include "base/log.h"
 #include "relay/fd_pass.h"
 #include "relay/notify_fd.h"
 #include "relay/stream.h"
 #include "relay/workers.h"
-#include "base/dir.h"
 
 struct relay {
     struct streams streams;

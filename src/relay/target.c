@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "relay/peek.h"
 #include "base/dir.h"
+#include "relay/peek.h"
 
 #define LINE_MAX_BYTES ((off_t)1 << 20) /* a longer line is cut: files must end */
 #define OPEN_TRIES 16

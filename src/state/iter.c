@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 
-#include "state/tables.h"
 #include "base/hex.h"
+#include "state/tables.h"
 
 const void *state_next(struct state_iter *it)
 {

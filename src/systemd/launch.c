@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "systemd/launch.h"
-#include "base/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/mman.h>
+
+#include "base/write.h"
 
 static uint32_t add_list(struct buf *b, const char *const *v)
 {

@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 
 #include "base/uuid.h"
+#include "base/write.h"
 #include "relay/descriptor.h"
 #include "relay/fd_pass.h"
 #include "systemd/relay_unit.h"
-#include "base/write.h"
 
 #define PIPE_SIZE (256 * 1024) /* what a task may print while the relay restarts */
 

@@ -6,9 +6,9 @@
 
 #include "base/cidr.h"
 #include "base/quoted.h"
+#include "base/regex.h"
 #include "base/vec.h"
 #include "template/response.h"
-#include "base/regex.h"
 
 /* The special-purpose addresses of RFC 6890 and its updates, which go-sockaddr calls "private". */
 #define SPECIAL                                                                                    \

@@ -5,10 +5,10 @@
 #include <ctype.h>
 #include <errno.h>
 
+#include "base/hex.h"
 #include "base/name.h"
 #include "base/percent.h"
 #include "model/json.h"
-#include "base/hex.h"
 
 const struct vault_request vault_request_lookup_token = {.method = "GET",
                                                          .path = "/v1/auth/token/lookup-self"};

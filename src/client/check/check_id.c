@@ -5,8 +5,8 @@
 #include <openssl/evp.h>
 #include <stdio.h>
 
-#include "client/check/internal.h"
 #include "base/hex.h"
+#include "client/check/internal.h"
 
 static void add_duration(struct buf *b, nsec_t d)
 {

@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "base/plain_file.h"
-#include "base/write.h"
 #include "base/read.h"
+#include "base/write.h"
 
 /* The task may control the directory, so links in it are not followed. */
 static int replace_file(int dir, const char *name, struct str bytes,

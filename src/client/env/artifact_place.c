@@ -10,10 +10,10 @@
 #include <sys/stat.h>
 
 #include "base/buf.h"
+#include "base/dir.h"
 #include "base/plain_file.h"
 #include "client/env/alloc_dir.h"
 #include "client/fetch/fetch.h"
-#include "base/dir.h"
 
 #define DEPTH_MAX 256
 

@@ -6,12 +6,12 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/dir.h"
 #include "base/hash.h"
+#include "base/write.h"
 #include "client/env/network.h"
 #include "client/env/network_text.h"
 #include "client/env/proc_read.h"
-#include "base/dir.h"
-#include "base/write.h"
 
 enum { MACHINE_HOSTS_MAX = 256 << 10 }; /* Each task gets a copy in memory. */
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/env/proc_read.h"
-#include "base/read.h"
 
 #include <fcntl.h>
+
+#include "base/read.h"
 
 void proc_read(const char *path, struct buf *b)
 {

@@ -7,11 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/dir.h"
 #include "base/hash.h"
 #include "base/log.h"
-#include "base/write.h"
 #include "base/read.h"
-#include "base/dir.h"
+#include "base/write.h"
 
 /* ---- encoding ---- */
 

@@ -5,9 +5,9 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include "base/dir.h"
 #include "base/str.h"
 #include "client/env/dir_stack.h"
-#include "base/dir.h"
 
 struct walk {
     tree_enter_cb *enter;

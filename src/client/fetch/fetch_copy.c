@@ -2,8 +2,8 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-#include "client/fetch/parts.h"
 #include "base/write.h"
+#include "client/fetch/parts.h"
 
 #define CHUNK (1 << 20)
 

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/hex.h"
 #include "client/fetch/parts.h"
 #include "model/checksum.h"
-#include "base/hex.h"
 
 #define CHUNK (1 << 18)
 

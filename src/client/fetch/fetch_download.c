@@ -9,9 +9,9 @@
 #include <time.h>
 
 #include "base/retry.h"
+#include "base/write.h"
 #include "client/fetch/pack.h"
 #include "client/fetch/s3.h"
-#include "base/write.h"
 
 #define PROGRESS_STEP (INT64_C(1) << 20)
 #define STALL_SECONDS 60L

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Decodes the percent escapes of a URL. */
-#include "client/fetch/parts.h"
 #include "base/hex.h"
+#include "client/fetch/parts.h"
 
 const char *fetch_unescape(struct arena *a, struct str s)
 {

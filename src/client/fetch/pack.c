@@ -12,12 +12,12 @@
 #include <sys/syscall.h>
 
 #include "base/budget.h"
+#include "base/dir.h"
 #include "base/hash.h"
+#include "base/hex.h"
 #include "base/plain_file.h"
 #include "base/vec.h"
 #include "client/fetch/xattrs.h"
-#include "base/hex.h"
-#include "base/dir.h"
 
 #define CHUNK 65536
 #define PART (1024 * 1024) /* The amount that one pack_read() processes. */

@@ -10,8 +10,8 @@
 #include <openssl/sha.h>
 #include <time.h>
 
-#include "client/fetch/s3.h"
 #include "base/hex.h"
+#include "client/fetch/s3.h"
 
 #define ALGORITHM "AWS4-HMAC-SHA256"
 #define SHA256_OF_NOTHING "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/dir.h"
 #include "base/plain_file.h"
 #include "base/vec.h"
-#include "base/dir.h"
 
 void file_mode_text(uint32_t mode, char ret[16])
 {

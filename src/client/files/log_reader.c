@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/dir.h"
 #include "base/plain_file.h"
 #include "base/vec.h"
 #include "client/env/alloc_dir.h"
-#include "base/dir.h"
 
 #define BLOCK 65536 /* looked at in one step back */
 

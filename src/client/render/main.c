@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/read.h"
 #include "base/write.h"
 #include "client/render/render.h"
 #include "template/zone.h"
-#include "base/read.h"
 
 static int read_request(struct arena *a, struct buf *in, void **ret)
 {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/template/env_file.h"
-#include "base/text.h"
-#include "base/hex.h"
 
 #include <ctype.h>
 #include <errno.h>
+
+#include "base/text.h"
+
+#include "base/hex.h"
 
 static struct str trim(struct str s)
 {

@@ -4,10 +4,10 @@
 #include <errno.h>
 #include <sys/stat.h>
 
+#include "base/dir.h"
 #include "base/log.h"
 #include "client/volume/manager_internal.h"
 #include "client/volume/plugin.h"
-#include "base/dir.h"
 
 #define TIMEOUT (5 * NSEC_SEC)
 #define PROGRAMS_MAX 64

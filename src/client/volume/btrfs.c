@@ -11,12 +11,12 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
+#include "base/dir.h"
 #include "client/client.h"
 #include "client/env/subvolume.h"
 #include "client/volume/volume_copy.h"
 #include "client/volume/volume_dir.h"
 #include "client/volume/volume_limit.h"
-#include "base/dir.h"
 
 static bool btrfs_is_available(const struct client_config *c)
 {

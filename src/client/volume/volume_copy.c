@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
+#include "base/dir.h"
 #include "client/volume/tree_clone.h"
 #include "client/volume/volume_dir.h"
-#include "base/dir.h"
 
 int volume_snapshot_path(const struct backend_request *o, struct arena *a, const char **ret,
                          struct err *err)

@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "base/dir.h"
 #include "client/env/tree_walk.h"
 #include "client/env/user.h"
-#include "base/dir.h"
 
 #define GARBAGE ".removed-"
 #define FILES_MAX 100000 /* The most files that volume_dir_used() counts. */

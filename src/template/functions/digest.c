@@ -8,8 +8,8 @@
 #include <openssl/hmac.h>
 
 #include "base/base64.h"
-#include "template/functions/text.h"
 #include "base/hex.h"
+#include "template/functions/text.h"
 
 int text_digest(const struct call *c, const char *name, struct str s, struct any *ret)
 {

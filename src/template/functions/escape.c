@@ -3,10 +3,10 @@
  * result. */
 #include <ctype.h>
 
+#include "base/percent.h"
 #include "base/text.h"
 #include "template/format.h"
 #include "template/function.h"
-#include "base/percent.h"
 
 static void print_arguments(struct buf *b, const struct call *c)
 {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "template/functions/number.h"
-#include "base/hex.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
+
+#include "base/hex.h"
 
 /* Returns the base that a prefix such as "0x" selects, and strips the prefix. */
 static int base_of(struct str *s)

@@ -3,8 +3,8 @@
  * (RE2). Patterns are translated and run by PCRE2; features that only PCRE2 has, such as
  * backreferences, are rejected. */
 #pragma once
-#include "template/function.h"
 #include "base/regex.h"
+#include "template/function.h"
 
 /* Compiles a pattern, or returns NULL with the call's error set. The result is in the call's arena,
  * but the caller must also call regex_free(). */

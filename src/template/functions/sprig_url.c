@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "template/functions/sprig.h"
 #include "base/hex.h"
+#include "template/functions/sprig.h"
 
 enum part { URL_PATH, URL_HOST, URL_USER, URL_FRAGMENT };
 

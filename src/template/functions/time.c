@@ -4,8 +4,8 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <time.h>
 #include <stdio.h>
+#include <time.h>
 
 static void month_text(struct buf *b, struct any v)
 {

@@ -3,8 +3,8 @@
 #include <ctype.h>
 #include <time.h>
 
-#include "template/functions/time.h"
 #include "base/date.h"
+#include "template/functions/time.h"
 
 struct time_parser {
     struct str text; /* The unread input. */

@@ -19,10 +19,10 @@
 #include "client/files/log_reader.h"
 #include "client/env/records.h"
 #include "base/signals.h"
+#include "client/env/tree_walk.h"
 #include "client/task/task_env.h"
 #include "drivers/command.h"
 #include "tests/unit/cmocka_all.h"
-#include "client/env/tree_walk.h"
 
 static char base[64];
 

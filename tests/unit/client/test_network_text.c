@@ -4,9 +4,9 @@
 #include <signal.h>
 #include <sys/resource.h>
 
+#include "client/env/network.h"
 #include "client/env/network_text.h"
 #include "tests/unit/cmocka_all.h"
-#include "client/env/network.h"
 
 static const char machine[] = "# by hand\nnameserver 127.0.0.53\nnameserver\t10.0.0.1 # lan\n"
                               "search lan example.org\noptions edns0";
