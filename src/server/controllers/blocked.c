@@ -15,11 +15,11 @@ struct queue {
     struct list items; /* The oldest one is first. */
     size_t n_asleep, n_awake;
     size_t window; /* At most this many are awake at a time. */
-    /* The member that failed on the newest snapshot says for all of them what they wait for. */
+    /* The member that failed on the newest snapshot. It defines what the whole queue waits for. */
     struct evaluation *attempt;
     struct arena *attempt_arena;
     struct list due_link;
-    uint64_t due_index; /* Capacity appeared at this index, after the attempt. It is 0 if not. */
+    uint64_t due_index; /* The index at which capacity appeared after the attempt, or 0. */
 };
 
 struct item {
@@ -35,7 +35,7 @@ struct blocked {
     struct map by_id, by_job;   /* The values are items. */
     struct map by_shape;        /* The values are queues. */
     struct list due;            /* This has at least the queues that are due and have sleepers. */
-    VEC(struct queue *) sorted; /* blocked_wake() uses it. It has space for all queues. */
+    VEC(struct queue *) sorted; /* Scratch space for blocked_wake(), sized for all queues. */
     size_t n_asleep;
 };
 
@@ -141,7 +141,8 @@ static void set_awake(struct blocked *b, struct item *it, bool is_awake)
     }
 }
 
-/* An evaluation that comes back is among the oldest, and a new one is among the youngest. */
+/* Searches from both ends: a reblocked evaluation is among the oldest, a new one among the
+ * newest. */
 static void join_queue(struct blocked *b, struct queue *q, struct item *it)
 {
     struct list *front = q->items.next, *back = q->items.prev;

@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 
-#define MOMENT (50 * NSEC_MSEC) /* changes come in crowds */
+#define MOMENT (50 * NSEC_MSEC) /* Changes come in bursts. */
 
 struct duty {
     struct server_env *env;
@@ -15,9 +15,9 @@ struct duty {
     enum command_type delegated;
     duty_proposer *proposer; /* NULL if nothing is delegated. */
     struct store_listener listener;
-    bool leading, busy, again; /* again: something changed since the run's snapshot */
+    bool leading, busy, again; /* `dirty` means that something changed since the pass's snapshot. */
     struct env_timer *timer;
-    struct duty_run *run; /* NULL: none is in flight */
+    struct duty_run *run; /* The pass in flight, or NULL. */
     void (*freed_cb)(void *ctx);
     void *freed_ctx;
 };
@@ -29,7 +29,7 @@ struct duty_run {
     nsec_t now;
     uint64_t seed[2];
     struct duty_result result;
-    size_t proposed; /* commands whose fate is not known yet */
+    size_t proposed; /* The number of commands whose outcome is not known yet. */
     int r;
 };
 
@@ -114,14 +114,14 @@ static void decide(void *ctx)
 static void decided(void *ctx)
 {
     struct duty_run *run = ctx;
-    run->proposed = 1; /* ourselves */
+    run->proposed = 1; /* This function holds one count itself. */
     if (run->r == 0 && run->d->leading)
         OBJS_FOR (struct command, c, run->result.commands) {
             const int r = propose(run, c);
             run->r = MIN(run->r, r);
             run->proposed += r == 0;
         }
-    state_unpin(run->snap); /* the commands borrow from it */
+    state_unpin(run->snap); /* The commands borrow from the snapshot. */
     on_applied(run, 0, NULL);
 }
 

@@ -1,40 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A duty of the leader that is a function of the state alone: whenever something it cares about has
- * changed, or a time has come, it looks at a snapshot on a worker and proposes what follows. While
- * that is on its way it does not look again, so nothing is proposed twice. */
+/* Runs a controller: a task of the leader that depends only on the state and the clock. When a
+ * relevant object changes or a requested time arrives, the controller's `reconcile` function reads
+ * a snapshot on a worker thread and returns commands, which are then proposed to Raft. The next
+ * pass begins only when their outcome is known, so nothing is proposed twice.
+ *
+ * server/leader.c creates, starts and stops the controllers, on the event loop. */
 #pragma once
 #include "server/controllers/env.h"
 
 struct duty;
 
+/* The output of one reconciliation pass. */
 struct duty_result {
-    struct objs commands; /* command; `now` is filled in */
-    nsec_t next;          /* wall clock: look again then; 0: only after a change */
-    bool busy;            /* something is under way: told to `cares` */
+    struct objs commands; /* The commands to propose. Their `now` is set later. */
+    nsec_t next;          /* The wall-clock time of the next pass, or 0 to wait for a change. */
+    bool busy;            /* Work is in progress. The value is passed to `is_relevant`. */
 };
 
+/* The callbacks that implement a controller. */
 struct duty_rules {
-    /* Loop thread. */
+    /* Returns whether the change requires another pass. Runs on the event loop. */
     bool (*cares)(const struct store_change *c, bool busy);
-    /* Any thread; reads its arguments only. seed: for ids. ctx: duty_new()'s. -ENOMEM. */
+    /* Computes the commands of one pass. It may run on any thread, so it must read only its
+     * arguments. `seed` is for generating IDs, and `ctx` comes from controller_new(). Returns 0 or
+     * -ENOMEM. */
     int (*decide)(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
                   struct duty_result *ret);
-    /* It sees every change while this server leads, on the loop thread. It may be NULL. */
+    /* Called on the event loop for every change while this server leads. It may be NULL. */
     void (*observe)(const struct store_change *c);
-    bool may_block; /* `decide` may wait for a program, so it runs outside the thread pool. */
+    bool may_block; /* `reconcile` may wait for a program, so it runs outside the thread pool. */
 };
 
-/* For a command of theirs: the job is looked at again. NULL: memory is short. */
+/* Creates a pending evaluation of the job, for a controller's command. It borrows from the job.
+ * Returns NULL if out of memory. */
 struct evaluation *duty_eval(struct arena *a, uint64_t seed[2], const struct job *j,
                              const char *trigger);
 
+/* Creates a stopped controller. Returns NULL if out of memory. */
 struct duty *duty_new(struct server_env *env, struct state *st, const struct duty_rules *rules,
                       void *ctx);
-/* Proposes a command in the duty's place, and returns as server_env.propose does. */
+/* Proposes a command on the controller's behalf. Returns the same as server_env.propose. */
 typedef int duty_proposer(void *ctx, const struct command *c, env_proposed_cb cb, void *cb_ctx);
-/* Commands of this type go to `proposer`, which gets duty_new()'s ctx. */
+/* Sends the commands of this type to `proposer`, which gets the ctx of controller_new(). */
 void duty_delegate(struct duty *d, enum command_type type, duty_proposer *proposer);
 void duty_start(struct duty *d);
 void duty_stop(struct duty *d);
-/* Stopped before. Calls back once nothing of it is in flight. */
+/* Frees a stopped controller. Calls `freed_cb` once no pass or proposal is in flight. */
 void duty_free(struct duty *d, void (*freed_cb)(void *ctx), void *ctx);

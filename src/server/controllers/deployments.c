@@ -17,21 +17,21 @@ struct look {
     const struct deployment_options *o;
     const struct snap *snap;
     const struct deployment *d;
-    const struct job *job; /* its version */
+    const struct job *job; /* The version that is being deployed. */
     nsec_t now;
     uint64_t *seed;
     struct duty_result *out;
     struct map budgets; /* By namespace, for the constraints that one pass checks. */
 };
 
-/* The allocations of a group that count. */
+/* Counts of a group's current allocations. */
 struct counted {
-    int64_t healthy, canaries; /* canaries: healthy ones that are not promoted */
-    int64_t ready;             /* These canaries also run at the moment. */
-    int64_t relapsed;          /* These are healthy, but do not serve at the moment. */
-    nsec_t relapsed_at;        /* It is the oldest of their last reports. */
-    bool hopeless;             /* one is unhealthy, and nothing may take its place */
-    bool open;                 /* one is not healthy, or of an older version */
+    int64_t healthy, canaries; /* `canaries` counts the healthy, unpromoted ones. */
+    int64_t ready;             /* Healthy canaries that are also running now. */
+    int64_t relapsed;          /* Allocations that were healthy but are not serving now. */
+    nsec_t relapsed_at;        /* The oldest of the relapsed allocations' last reports. */
+    bool hopeless;             /* An unhealthy allocation cannot be replaced. */
+    bool open;                 /* An allocation is not healthy, or has an older version. */
 };
 
 static bool may_be_replaced(const struct task_group *g, const struct deployment_state *s,
@@ -109,7 +109,7 @@ static bool has_enough(const struct deployment_state *s, struct counted c)
                                              : c.healthy - c.relapsed >= s->desired_total;
 }
 
-/* --- what follows --- */
+/* --- commands --- */
 
 static struct command *with_eval(struct arena *a, uint64_t seed[2], enum command_type type,
                                  const struct deployment *d, const struct job *j)
@@ -174,7 +174,7 @@ static void look_again(struct duty_result *out, nsec_t at)
         out->next = at;
 }
 
-/* The scheduler counts anew what it wants, and ends it unless it finds more to do. */
+/* The scheduler recounts, and completes the deployment unless it finds more to do. */
 static int look_for_end(struct look *l)
 {
     struct command *c = with_eval(l->a, l->seed, CMD_EVAL_UPDATE, l->d, l->job);
@@ -265,7 +265,7 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
     return r;
 }
 
-/* Deployments, the health of what belongs to one, and nodes that one may have counted on. */
+/* Watches deployments, the health of their allocations, and nodes that they may have counted on. */
 static bool cares(const struct store_change *c, bool busy)
 {
     if (c->table == TABLE_DEPLOYMENTS)

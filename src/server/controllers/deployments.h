@@ -1,25 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the leader does for deployments under way; the scheduler does their steps.
- *  - When all allocations are healthy, the job is looked at once more: that ends it.
- *  - So it is when a system job wants more than its nodes can give: a node that has nothing of the
- *    job, or only stops being eligible, makes no evaluation of it when it goes.
- *  - Canaries that are all healthy are promoted, where their groups ask for that.
- *  - A deployment fails when an allocation is unhealthy and nothing may take its place, or when a
- *    group has made no progress until its deadline, though not for lack of room alone. Where the
- *    group says so, its job goes back to the last version that was deployed well.
- * Deadlines are in the state: another leader knows them, and while a deployment is paused they
- * stand still, as does everything here. */
+/* The deployment controller watches active deployments on the leader. The scheduler does the
+ * placements.
+ *   - When all allocations are healthy, the job is evaluated again, which completes the deployment.
+ *   - A system job is also evaluated when it wants more allocations than its nodes can hold. A node
+ *     that runs nothing of the job, or only becomes ineligible, creates no evaluation by leaving.
+ *   - Canaries are promoted when all are healthy and their groups set auto_promote.
+ *   - A deployment fails when an unhealthy allocation cannot be replaced, or when a group misses
+ *     its progress deadline for another reason than capacity alone. With auto_revert, the job then
+ *     reverts to its last stable version.
+ *
+ * Deadlines are stored in the state, so they survive a leader change. While a deployment is paused,
+ * its deadlines stop and the controller ignores it. */
 #pragma once
 #include "model/deployment.h"
 #include "server/controllers/controller.h"
 
 struct deployment_options {
-    uint64_t versions_kept; /* of a job that goes back */
-    nsec_t leading_since;   /* A restore counts as a new beginning. Access to it is atomic. */
+    uint64_t versions_kept; /* The number of versions to keep when a job is reverted. */
+    nsec_t leading_since;   /* The time of the election or of a later restore. Access is atomic. */
 };
-extern const struct duty_rules deployment_rules; /* ctx: struct deployment_options */
+extern const struct duty_rules deployment_rules; /* Its ctx is a struct deployment_options. */
 
-/* A move of the leader's, with an evaluation of the job. Borrows from it. NULL: memory. */
+/* Creates a command that applies the event to the deployment and evaluates the job. The command
+ * borrows from the job. Returns NULL if out of memory. */
 struct command *deployment_command(struct arena *a, uint64_t seed[2],
                                    const struct deployment_options *o, const struct deployment *d,
                                    const struct job *j, enum deployment_event e);

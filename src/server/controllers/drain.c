@@ -9,9 +9,9 @@
 #include "server/controllers/drain_room.h"
 #include "server/controllers/drain_volumes.h"
 
-/* --- a node --- */
+/* --- one node --- */
 
-/* Must it go before the drain is complete? */
+/* Returns whether the allocation must end before the drain is complete. */
 static bool must_go(const struct node *n, const struct allocation *x)
 {
     return !alloc_client_terminal(x) &&
@@ -42,14 +42,14 @@ static int look_at_alloc(struct drain_pass *p, const struct allocation *x, bool 
                : 0;
 }
 
-/* Nothing has taken its place yet, but something is to. */
+/* Returns whether a replacement that needs this allocation's data has yet to be placed. */
 static bool is_awaited(const struct drain_pass *p, const struct allocation *x)
 {
     const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
     return alloc_wants_data(x) && j && !j->stop && state_job_awaits_placement(p->snap, j);
 }
 
-/* Its data are still to be read by what replaces it. */
+/* Returns whether the replacement still has to read this allocation's data. */
 static bool has_data_to_give(const struct drain_pass *p, const struct allocation *x, bool over)
 {
     /* The limit ends a cycle, which only a damaged snapshot can contain. */
@@ -77,7 +77,7 @@ static int reschedule(struct drain_pass *p, const struct allocation *x)
     return r < 0 ? r : uuids_add(p->a, &p->reschedule->alloc_transition.ids, &x->id);
 }
 
-/* An order of its own says what stays. */
+/* Completes the drain with a separate command, which lists the volumes that stay behind. */
 static int end_with(struct drain_pass *p, const struct node *n, const struct smap *left)
 {
     struct command *c = command_new(p->a, CMD_NODE_DRAINED);
@@ -111,7 +111,7 @@ static int look_at_node(struct drain_pass *p, const struct node *n)
         empty = false;
         r = look_at_alloc(p, x, over, others);
     }
-    if (r == 0) /* those that nobody uses any more wait for nobody */
+    if (r == 0) /* Unused volumes can move without waiting for the other allocations. */
         r = drain_volumes(p->a, p->snap, n, p->now, &p->out->commands, &volumes);
     empty = empty && !volumes.moving;
     if (r == 0 && empty)
@@ -142,7 +142,7 @@ static int cancel(struct drain_pass *p, const struct node *n)
     return objs_add(p->a, &p->out->commands, c);
 }
 
-/* --- all --- */
+/* --- all nodes --- */
 
 static struct command *order_new(struct drain_pass *p, enum migrate_mode mode)
 {
@@ -212,8 +212,8 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
     return r;
 }
 
-/* A node that drains, and meanwhile whatever becomes of any allocation: replacements too have to
- * get well. */
+/* Watches draining nodes. During a drain it watches all allocations, because replacements have to
+ * become healthy. */
 static bool cares(const struct store_change *c, bool busy)
 {
     const struct node *n = c->table == TABLE_NODES ? state_data(c->now) : NULL;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Decides which allocations a drain tells to leave, and under which condition. */
+/* Decides which allocations a drain marks for migration, and with which enum migrate_mode. */
 #include <errno.h>
 
 #include "model/moving.h"
@@ -10,12 +10,12 @@
 #include "server/controllers/drain_volumes.h"
 #include "state/by_group.h"
 
-/* --- orders --- */
+/* --- commands --- */
 
 int drain_add_job(struct drain_pass *p, struct map *to, const char *ns, const char *id,
                   const void *value, bool *ret_new)
 {
-    const char *key = arena_printf(p->a, "%s/%s", ns, id); /* no namespace has a slash */
+    const char *key = arena_printf(p->a, "%s/%s", ns, id); /* Namespaces contain no slash. */
     if (!key)
         return -ENOMEM;
     *ret_new = !map_get(to, str_of(key));
@@ -40,7 +40,7 @@ int drain_tell(struct drain_pass *p, const struct allocation *x, enum migrate_mo
 
 /* --- services --- */
 
-/* Returns the volume_outlook of each of the node's volumes, or NULL if memory is short. */
+/* Returns the volume_preview of each of the node's volumes, or NULL if out of memory. */
 static const struct objs *volume_outlooks(struct drain_pass *p, const struct node *n)
 {
     struct objs *all = map_get(&p->outlooks, uuid_key(&n->id));
@@ -53,7 +53,7 @@ static const struct objs *volume_outlooks(struct drain_pass *p, const struct nod
                : NULL;
 }
 
-/* Returns the node that a volume of the allocation is to get, or has got. It may return NULL. */
+/* Returns the node to which a volume of the allocation will move or has moved, or NULL. */
 static const struct node *destination_of(const struct drain_pass *p, const struct allocation *x,
                                          struct objs outlooks)
 {
@@ -88,7 +88,7 @@ static int reserve(struct drain_pass *p, const struct allocation *x)
     return r ? objs_add(p->a, &p->reservations, r) : -ENOMEM;
 }
 
-/* No drain may give away the room for which the user of a volume has been stopped. */
+/* Reserves capacity for the stopped users of moving volumes, so that no drain gives it away. */
 static int find_reservations(struct drain_pass *p)
 {
     int r = transit_find(p->a, p->snap, &p->transit);
@@ -98,14 +98,14 @@ static int find_reservations(struct drain_pass *p)
     return r;
 }
 
-/* This allocation is to stop so that the volumes of its party can move. */
+/* An allocation that has to stop so that the volumes of its move set can move. */
 struct follower {
     const struct allocation *alloc;
     const struct party *party;
     enum migrate_mode otherwise; /* This mode applies while another service holds a volume. */
 };
 
-/* A party stops as a whole, and only when what is under way leaves it room. */
+/* A move set stops as a whole, and only if the migrations in progress leave it enough capacity. */
 static int mark_party(struct drain_pass *p, const struct follower *first)
 {
     const struct party *party = first->party;

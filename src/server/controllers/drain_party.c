@@ -9,7 +9,7 @@
 #include "sched/feasible.h"
 #include "server/apply/fsm_volumes.h"
 
-/* --- who belongs to it --- */
+/* --- finding the members and volumes --- */
 
 struct search {
     const struct party_search *in;
@@ -67,8 +67,8 @@ static bool is_leaving(const struct snap *snap, const struct volume *v)
     return n && n->drain;
 }
 
-/* A move that fails may be given up, and one to a draining node is followed by another. The rest of
- * the party need not go there. */
+/* A failing move may be abandoned, and a move to a draining node is followed by another. The rest
+ * of the set need not go to such a node. */
 static int add_movable(struct search *s, const struct volume *v)
 {
     const struct volume *now = map_get(s->in->underway, str_of(v->name)) ?: v;
@@ -262,7 +262,7 @@ void party_clear(struct party *p)
         m->rules = feasible_free(m->rules);
 }
 
-/* --- where it fits --- */
+/* --- checking a target node --- */
 
 static bool has_port_of(const struct allocation *x, const struct task_group *g)
 {

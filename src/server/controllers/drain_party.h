@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A party is what has to leave a drained node together: a volume, its users, the other volumes that
- * those mount, their users, and so on. Whether a node suits a party is an estimate, because the
- * placer considers a node only once it has the volumes. These functions are pure. */
+/* Finds move sets for the drain controller. A move set is everything that has to leave a drained
+ * node together: a volume, the allocations that use it (the members), the other volumes that those
+ * mount, their users, and so on. Whether a node suits a set is an estimate, because the scheduler
+ * considers a node only once it has the volumes. These functions are pure. */
 #pragma once
 #include "base/budget.h"
 #include "base/hash.h"
@@ -10,47 +11,50 @@
 struct party_member {
     const struct allocation *alloc;
     const struct task_group *group;
-    struct feasible *rules; /* A system job has none, because it stays if it cannot follow. */
+    /* The group's constraints. NULL for a system job, which stays if it cannot follow. */
+    struct feasible *rules;
 };
 
 struct party {
-    struct objs volumes;  /* These are to move. */
-    struct strs required; /* The members also mount these, which do not move or have arrived. */
+    struct objs volumes;  /* The volumes that have to move. */
+    struct strs required; /* Other volumes of the members, which do not move or have arrived. */
     struct objs members;  /* Each is a struct party_member. */
+    /* The CPU and memory of all members. */
     struct capacity needed;
-    const struct node *target; /* One of the volumes is on its way to this node, or it is NULL. */
-    const struct volume *arrived; /* This required volume is on another node, or it is NULL. */
-    const char *obstacle;         /* This says why none of the volumes can move, or it is NULL. */
-    /* This says why the members cannot all stop before the drain's deadline, or it is NULL. */
+    const struct node *target;    /* The node to which one of the volumes is moving, or NULL. */
+    const struct volume *arrived; /* A required volume that is on another node, or NULL. */
+    const char *obstacle;         /* The reason why none of the volumes can move, or NULL. */
+    /* The reason why the members cannot all stop before the drain's deadline, or NULL. */
     const char *delay;
 };
 
+/* The input of move_set_find(). `from` is the drained node. */
 struct party_search {
     struct arena *a;
     const struct snap *snap;
     const struct node *from;
-    const struct map *underway; /* It maps names to the volumes that are leaving `from`. */
+    const struct map *underway; /* The volumes that are leaving `from`, by name. */
     struct budget *budget;
 };
 
-/* Finds the party of `v`. Unless `user` is NULL, the volumes of its group belong to the party too.
- * Clear the result even after an error. Returns 0, -ENOMEM, or the error of feasible_new(). */
+/* Finds the move set of `v`. Unless `user` is NULL, the volumes of its group belong to the set too.
+ * Call move_set_clear() even after an error. Returns 0, -ENOMEM, or the error of feasible_new(). */
 int party_find(const struct party_search *in, const struct volume *v, const struct allocation *user,
                struct party *ret);
 /* Frees the members' rules. The rest stays valid as long as the arena does. */
 void party_clear(struct party *p);
 /* Returns whether the node has the CPU and the memory for `needed`. */
 bool node_has_room(const struct snap *snap, const struct node *n, struct capacity needed);
-/* Returns whether the node has the room for the party besides `claimed`, its static ports and its
- * required volumes, and whether the members' constraints allow it. The caller checks the
- * constraints of the group of `user`, whose replacement may get another version. */
+/* Returns whether the node has capacity for the set in addition to `claimed`, has its static ports
+ * and required volumes, and meets the members' constraints. The caller checks the constraints of
+ * the group of `user`, whose replacement may get another version. */
 bool party_fits(const struct snap *snap, const struct party *p, const struct allocation *user,
                 const struct node *n, struct capacity claimed);
 /* Returns whether static ports or distinct constraints may keep the replacements of two allocations
  * from sharing a node. Those that share one now do not collide. */
 bool allocs_may_collide(const struct allocation *a, const struct allocation *b);
-/* Returns whether the allocation belongs to a purged job, or has ended and has a later namesake on
- * its node. It then says nothing about the volumes that its job needs. */
+/* Returns whether the allocation belongs to a purged job, or has ended and its node has a newer one
+ * of the same name. Such an allocation does not show which volumes its job needs. */
 bool alloc_is_superseded(const struct snap *snap, const struct allocation *x);
 /* Returns whether the volume has snapshots that another node cannot read. */
 bool volume_has_fixed_snapshots(const struct volume *v);

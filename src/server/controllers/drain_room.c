@@ -16,8 +16,8 @@ static bool has_pending_evaluation(const struct snap *snap, const struct job *j)
     return e;
 }
 
-/* Once the scheduler has found no place for an allocation that needs no volume to move, that one
- * does not count, or it would hold up the others until the deadline. */
+/* An allocation that needs no volume move stops counting once the scheduler has failed to place it.
+ * Otherwise it would hold up the others until the deadline. */
 static bool is_in_transit(const struct snap *snap, const struct allocation *x)
 {
     if (!alloc_is_told_to_migrate(x) || !uuid_is_zero(&x->next_allocation))

@@ -1,40 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The users of a volume have to stop before the volume can move, and the scheduler reserves no room
- * for them meanwhile. These pure functions tell the drain when they may stop. */
+/* Capacity checks of the drain controller. The allocations that use a volume have to stop before it
+ * can move, and the scheduler reserves no capacity for them meanwhile. These pure functions decide
+ * when they can safely stop. drain_set.h defines the term "move set". */
 #pragma once
 #include "server/controllers/drain_party.h"
 
-/* These are the services that drains have told to leave, and that will soon take room on other
- * nodes. */
+/* The service allocations that drains have marked, and the capacity that they will soon need on
+ * other nodes. */
 struct transit {
     struct objs allocs;
     struct capacity needed;
 };
-/* Both return 0 or -ENOMEM. */
+/* transit_find() collects these allocations from all draining nodes, and transit_add() adds one.
+ * Both return 0 or -ENOMEM. */
 int transit_find(struct arena *a, const struct snap *snap, struct transit *ret);
 int transit_add(struct arena *a, struct transit *t, const struct allocation *x);
 
-/* Returns whether the allocation has been told to stop so that its volume can move, and has no
+/* Returns whether the allocation is marked to stop so that its volume can move, and has no
  * replacement yet. */
 bool alloc_awaits_volume(const struct snap *snap, const struct allocation *x);
 
-/* This much of the node is meant for allocations that await their volumes. */
+/* Capacity of a node that is set aside for allocations that wait for their volumes. */
 struct reservation {
     const struct node *node;
     struct capacity needed;
 };
-/* Returns whether the replacement of `x` might take the room, a port or the distinct place of an
- * allocation that awaits its volume. `t` includes the reservations. */
+/* Returns whether the replacement of `x` might take the capacity, a port or the distinct_* slot of
+ * an allocation that waits for its volume. `t` includes the reservations. */
 bool drain_room_is_reserved(const struct snap *snap, struct objs reservations,
                             const struct allocation *x, const struct transit *t);
-/* Returns whether the party's target can take it even if all of `t` goes there first. */
+/* Returns whether the set fits on its target node even if all of `t` is placed there first. */
 bool drain_room_suffices(const struct snap *snap, const struct party *p, const struct transit *t);
-/* Returns whether batch work, which has until the drain's deadline, uses a volume of the party. */
+/* Returns whether a batch allocation, which may run until the deadline, uses a volume of the
+ * set. */
 bool party_is_held_by_batch(const struct snap *snap, const struct party *p,
                             const struct node *from);
-/* Returns whether a service uses a volume of the party that is neither about to stop nor in
- * `stopping`, which has the IDs of allocations as its keys. */
+/* Returns whether a volume of the set is used by a service allocation that is neither about to stop
+ * nor in `stopping`, a map keyed by allocation ID. */
 bool party_is_held_by_service(const struct snap *snap, const struct party *p,
                               const struct node *from, const struct map *stopping);
-/* Returns whether the system job's allocation `x` uses a volume for which a service has ended. */
+/* Returns whether the system allocation `x` holds a volume for whose move a service has stopped. */
 bool drain_volume_waits_for(const struct snap *snap, const struct allocation *x);

@@ -18,7 +18,7 @@ void drain_targets_clear(struct drain_targets *t)
     map_free_with_values(&t->budgets);
 }
 
-/* --- parties --- */
+/* --- move sets --- */
 
 static int claim(struct drain_targets *t, const struct party *p)
 {
@@ -52,7 +52,7 @@ static int find_party(struct drain_targets *t, const struct volume *v,
     return 0;
 }
 
-/* The parties that are on their way will take room on their new nodes. */
+/* Accounts for the capacity that sets which are already moving will need on their new nodes. */
 static int read_moves(struct drain_targets *t)
 {
     struct state_iter it;
@@ -90,7 +90,8 @@ struct choice {
     struct budget *budget;
 };
 
-/* A volume follows one of its party whatever room is left, because the users need both. */
+/* A volume follows the rest of its set regardless of capacity, because the users need all of
+ * them. */
 static bool has_room(const void *ctx, const struct node *n)
 {
     const struct choice *c = ctx;
@@ -184,7 +185,7 @@ int drain_targets_choose(struct drain_targets *t, struct party *p, struct volume
         return r;
     const bool is_first = !p->target;
     p->target = state_get_node(t->snap, &v->node_id);
-    /* The caller completes the move in `v` before it asks for the next party. */
+    /* The caller completes the move in `v` before it looks up the next set. */
     if (map_put(&t->underway, str_of(v->name), v, NULL) < 0)
         return -ENOMEM;
     return is_first && t->claims_room ? claim(t, p) : 0;

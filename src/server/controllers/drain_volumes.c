@@ -10,20 +10,20 @@
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/drain_targets.h"
 
-#define LEFT_MAX 20 /* that are named */
+#define LEFT_MAX 20 /* At most this many remaining volumes are listed by name. */
 
-/* --- who needs the volumes of a node --- */
+/* --- finding the users of a node's volumes --- */
 
 struct use {
     const struct volume *volume;
-    /* Its replacement needs the volume. For a job without such an allocation, this is a stand-in
-     * that only names the group. NULL means that nobody waits for the volume. */
+    /* The allocation whose replacement needs the volume, or NULL if nothing waits for it. For a job
+     * without such an allocation, this is a placeholder that only names the group. */
     const struct allocation *waiting;
     bool is_active;
     bool has_namesake; /* Another node has a volume of this name in the namespace. */
 };
 
-/* Each table is read once for all volumes. */
+/* The users of all volumes of a node, collected with one scan of each table. */
 struct survey {
     struct arena *a;
     const struct snap *snap;
@@ -54,7 +54,7 @@ static int add_volume(struct survey *s, const struct volume *v)
     return list && map_put(&s->by_stem, stem, list, NULL) == 0 ? objs_add(s->a, list, u) : -ENOMEM;
 }
 
-/* Something is to take its place: the drain has ended it, or it has failed. */
+/* Returns whether the allocation will be replaced because it was drained or has failed. */
 static bool is_to_be_replaced(const struct snap *snap, const struct allocation *x, bool is_told)
 {
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
@@ -196,7 +196,7 @@ static int survey_node(struct survey *s)
     return find_users(s);
 }
 
-/* Finds the party of a volume that is on its way, and the allocation that waits for it. */
+/* Finds the move set of a volume that is moving, and the allocation that waits for it. */
 static bool find_moving_party(struct drain_targets *t, const struct volume *v,
                               const struct allocation **ret_user, struct party **ret)
 {
@@ -267,7 +267,7 @@ static int order(struct look *l, const struct volume *v, struct volume *now)
     return objs_add(l->a, l->commands, c);
 }
 
-/* Its node is at work on it, or brings it back. */
+/* Returns whether the node is still working on the volume or recovering it. */
 static bool is_busy(const struct volume *v)
 {
     return !isempty(v->unfinished) || !streq(v->state, VOLUME_READY);
@@ -280,7 +280,7 @@ static bool is_delayed(const struct look *l, const struct use *u, const struct p
            drain_has_time(l->n, l->now);
 }
 
-/* The volumes of a party set out together, so that a canceled drain does not part them. */
+/* The volumes of a set start moving together, so that a canceled drain does not separate them. */
 static bool waits_for_companion(const struct look *l, const struct party *p)
 {
     for (size_t i = 0; !p->target && !p->obstacle && i < p->volumes.n; i++) {
@@ -292,7 +292,7 @@ static bool waits_for_companion(const struct look *l, const struct party *p)
     return false;
 }
 
-/* *ret_why: NULL: it goes; else why it stays. */
+/* Starts moving the volume, or sets *ret_why to the reason why it stays. */
 static int send_away(struct look *l, const struct use *u, const char **ret_why,
                      struct party **ret_party)
 {
@@ -330,7 +330,7 @@ static int send_away(struct look *l, const struct use *u, const char **ret_why,
     return r == 0 ? order(l, v, now) : r == -EINVAL ? 0 : r;
 }
 
-/* What stands in its way; NULL: nothing. */
+/* Returns why the volume cannot move, or NULL. */
 static const char *obstacle(const struct look *l, const struct volume *v, bool wanted, bool is_used)
 {
     if (isempty(v->plugin_id))
@@ -358,7 +358,7 @@ static int look_at(struct look *l, const struct use *u)
     const bool may_go = !why;
     struct party *party;
     int r = may_go ? send_away(l, u, &why, &party) : 0;
-    /* Its user was stopped for a place that something else has taken since. */
+    /* The volume's user was stopped for capacity that something else has taken since. */
     if (r == 0 && may_go && why && alloc_migrate_mode(u->waiting) == MIGRATE_WITHIN_LIMIT &&
         !l->n->drain->until_start && drain_has_time(l->n, l->now)) {
         l->ret->moving = true;

@@ -14,7 +14,8 @@ struct ended {
     const char *ns;
     nsec_t changed;
     size_t bytes;
-    const struct job *held; /* Only allocations keep this copy. It counts for the newest. */
+    /* A job copy that only allocations keep. It is charged to the newest. */
+    const struct job *held;
 };
 
 struct ended_list {
@@ -22,8 +23,8 @@ struct ended_list {
     size_t n, cap;
 };
 
-/* One walk over the state. What is older than `cut` goes whatever its threshold; with `times` the
- * walk only notes how old everything is that may ever go. */
+/* One walk over the state. Objects older than `cutoff` are collected regardless of their threshold.
+ * If `times` is set, the walk only records the age of each object that could be collected. */
 struct walk {
     struct arena *a;
     const struct snap *snap;
@@ -31,10 +32,10 @@ struct walk {
     nsec_t now, cut;
     struct garbage *out;
     struct ended_list *times;
-    const char *ns;         /* The walk is in this namespace, and `cut` applies to it. */
-    nsec_t cut_by_count;    /* This cut applies to all namespaces. */
-    struct ended_list cuts; /* These are the cuts of the namespaces that use too much memory. */
-    bool awaits_placement;  /* The job that the walk is in has a pending or blocked evaluation. */
+    const char *ns;         /* The current namespace, to which `cutoff` applies. */
+    nsec_t cut_by_count;    /* The cutoff for all namespaces. */
+    struct ended_list cuts; /* The cutoffs of the namespaces that use too much memory. */
+    bool awaits_placement;  /* The current job has a pending or blocked evaluation. */
 };
 
 static bool is_batch(int32_t type)
@@ -52,22 +53,22 @@ static nsec_t eval_threshold(const struct walk *w, int32_t type)
     return is_batch(type) ? w->o->batch_eval_threshold : w->o->eval_threshold;
 }
 
-/* --- what goes --- */
+/* --- eligibility for collection --- */
 
 static bool is_unused(const struct walk *w, enum state_table table, const void *object)
 {
     return !is_referenced(w->snap, table, object, COMMAND_VERSION, NULL);
 }
 
-/* What a system job knows of a node is of use while there is that node. */
+/* A system job needs its ended allocation only as long as the node exists. */
 static bool is_needed(const struct walk *w, const struct job *j, const struct allocation *x)
 {
     return sched_needs_ended(j, x) &&
            (!job_runs_everywhere(j) || state_get_node(w->snap, &x->node_id));
 }
 
-/* A drain has ended the allocation, it is lost, or it had ended before a snapshot was restored in
- * which it is to run. Its replacement has no place yet. */
+/* Returns whether the allocation's replacement has yet to be placed. The allocation was drained or
+ * lost, or it had ended before a snapshot was restored in which it should run. */
 static bool awaits_replacement(const struct walk *w, const struct allocation *x)
 {
     const bool is_undone = x->job->type == JOB_SERVICE && x->desired_status == ALLOC_RUN &&
@@ -110,7 +111,7 @@ static bool leads_to_data(const struct walk *w, const struct job *j, const struc
             awaits_replacement(w, x));
 }
 
-/* It never began, so its replacement follows it back to the allocation that is still stopping. */
+/* A replacement follows allocations that never started back to the one that is still stopping. */
 static bool links_to_stopping(const struct walk *w, const struct allocation *x)
 {
     enum { PREDECESSORS_MAX = 64 };
@@ -136,7 +137,7 @@ static bool alloc_goes(const struct walk *w, const struct job *j, const struct a
            !links_to_stopping(w, x) && !halts_update(w, j, x);
 }
 
-/* *ret_changed: when it or the last of its allocations did. */
+/* Sets *ret_changed to the last change of the evaluation or of its allocations. */
 static bool eval_goes(const struct walk *w, const struct job *j, const struct evaluation *e,
                       nsec_t *ret_changed)
 {
@@ -160,7 +161,7 @@ static bool job_is_over(const struct job *j)
     return j && j->status == JOB_DEAD && (j->stop || is_batch(j->type));
 }
 
-/* With everything that bears its name. */
+/* Returns whether the job can be collected together with all its allocations and evaluations. */
 static bool job_goes(const struct walk *w, const struct job *j, nsec_t *ret_changed)
 {
     struct state_iter it;
@@ -286,7 +287,7 @@ static int walk_jobs(struct walk *w)
         r = job_is_over(j) && job_goes(w, j, &changed) ? take_job(w, j, changed)
                                                        : take_parts(w, j, j->ns, j->id);
     }
-    /* Purged ones leave something behind, too. */
+    /* Purged jobs leave allocations and evaluations behind. */
     state_iter_all(&it, w->snap, TABLE_JOB_STATS);
     while (r == 0 && (s = state_next(&it))) {
         enter_namespace(w, s->ns);
@@ -302,8 +303,8 @@ static int by_time(const void *pa, const void *pb)
     return (a > b) - (a < b);
 }
 
-/* The time up to which things go so that the newest max_ended stay; what ended last stays even if
- * it is more than that. */
+/* Returns the cutoff that keeps the newest `max` objects. The objects that ended last are kept even
+ * if they are more than that. */
 static nsec_t cut_of(struct ended_list *times, size_t max)
 {
     if (times->n <= max)
@@ -336,7 +337,7 @@ static int charge_held_jobs(struct ended_list *newest_first)
     return 0;
 }
 
-/* Adds the newest object of each namespace that does not fit. What ended last always stays. */
+/* Adds the newest object of each namespace that exceeds `max`. The last to end always stay. */
 static int find_cuts_by_size(struct ended_list *times, size_t max, struct ended_list *cuts)
 {
     if (times->n)
@@ -356,7 +357,7 @@ static int find_cuts_by_size(struct ended_list *times, size_t max, struct ended_
     return 0;
 }
 
-/* Without it the job would go on with the version that failed. */
+/* Without this deployment, the job would continue to roll out the version that failed. */
 static bool holds_back(const struct walk *w, const struct deployment *d)
 {
     const struct job *j = state_get_job(w->snap, d->ns, d->job_id);

@@ -1,21 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A gate limits how much work of one kind runs at a time, in total and for each namespace. Work
- * queues for the total limit only when it is within that of its namespace, so the namespaces take
- * turns however much each of them has waiting. */
+/* A gate is a concurrency limiter: it bounds how much work of one kind runs at a time, in total and
+ * per namespace. The leader uses gates to share its scheduler threads fairly. Work queues for the
+ * total limit only once it is within its namespace's limit, so one namespace's backlog cannot
+ * starve the others. Use a gate only on the event loop. */
 #pragma once
 #include "base/list.h"
 
 struct gate {
     unsigned limit, per_namespace;
-    struct list admitted; /* The first `limit` of these run. */
-    struct list held;     /* These wait for their own namespace. */
+    /* Tickets within their namespace's limit. The first `limit` are running. */
+    struct list admitted;
+    struct list held; /* Tickets that wait for their namespace's limit. */
 };
 
+/* One unit of work. The caller owns the ticket and keeps it until gate_leave(). */
 struct gate_ticket {
     struct list node;
     struct gate *gate;
     const char *ns;
-    void (*begin)(void *ctx); /* It is NULL once it has been called. */
+    void (*begin)(void *ctx); /* NULL once it has been called. */
     void *ctx;
 };
 

@@ -8,10 +8,10 @@
 
 struct held {
     struct locks *l;
-    const struct variable *v; /* a reference: its name is the map's key */
+    const struct variable *v; /* A counted reference. */
     struct env_timer *timer;
     bool lost;
-    char key[]; /* namespace and path */
+    char key[]; /* The namespace and the path. */
 };
 
 struct locks {
@@ -52,7 +52,7 @@ static void on_time(void *ctx)
         next = lock->delay;
         log_info("server", "the lock of variable %s was not renewed", h->v->path);
     } else if (l->over_cb(l->ctx, h->v)) {
-        next = 10 * lock->delay; /* the change that follows ends this */
+        next = 10 * lock->delay; /* The release cancels this timer. */
     }
     h->timer = l->env->timer(l->env, next, on_time, h);
 }
@@ -72,7 +72,7 @@ static void hold(struct locks *l, const struct variable *v)
         size_t n = strlen(v->ns) + strlen(v->path) + 2;
         h = calloc(1, sizeof(*h) + n);
         if (!h)
-            abort(); /* a lock without its end would be held for ever */
+            abort(); /* A lock without a timer would be held forever. */
         snprintf(h->key, n, "%s%c%s", v->ns, '\n', v->path);
         h->l = l;
         if (map_put(&l->held, str_of(h->key), h, NULL) < 0)

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Locks of variables, on the leader: who holds one says so again within its TTL. Who does not has
- * lost it, and after the lock's delay it is free for others: by then the old holder has noticed.
- * A new leader gives everybody a whole TTL. Loop only. */
+/* Expires variable locks on the leader. The holder of a lock must renew it within its TTL.
+ * Otherwise the lock is lost, and it is released after the lock delay, which gives the old holder
+ * time to notice. A new leader grants every lock a full TTL. All functions run on the event
+ * loop. */
 #pragma once
 #include "server/controllers/env.h"
 
 struct locks;
 
-/* The lock of that variable is to be released; false: ask again soon. */
+/* Releases the expired lock of the variable. Returns false to be called again soon. */
 typedef bool (*lock_over_cb)(void *ctx, const struct variable *v);
 
 struct locks *locks_new(struct server_env *env, struct state *st, lock_over_cb cb, void *ctx);
-struct locks *locks_free(struct locks *l); /* stopped before; accepts NULL; returns NULL */
+struct locks *locks_free(struct locks *l); /* Call locks_stop() first. Accepts and returns NULL. */
+/* Starts a timer for each lock in `snap`, and tracks changes until locks_stop(). */
 void locks_start(struct locks *l, const struct snap *snap);
 void locks_stop(struct locks *l);
-/* False: nobody holds that one, or it is lost. */
+/* Restarts the lock's TTL. Returns false if that lock is not held or has expired. */
 bool locks_renew(struct locks *l, const struct variable *v);

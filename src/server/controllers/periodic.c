@@ -7,7 +7,7 @@
 
 enum { LATE_MAX = 60, COUNTED_MAX = 10000 };
 #define BACK_MAX (3 * NSEC_HOUR)
-#define LOOK_AGAIN (30 * NSEC_SEC) /* timers do not see the clock being set */
+#define LOOK_AGAIN (30 * NSEC_SEC) /* Timers do not notice when the clock is set. */
 
 struct look {
     struct arena *a;

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The leader launches periodic jobs. The state says up to when a job's times are dealt with, so
- * each is launched once, whoever leads.
- *  - A time that is at most a minute ago is launched. Of older ones only the last is, and only if
- *    no later one is due: a cluster that returns gets no flood. The others count as missed.
- *  - When the clock goes back, nothing is launched until it is where it was. If that is more than
- *    three hours away the clock was wrong, as cron(8) has it, and times count from the new one. */
+/* The controller that launches periodic jobs on the leader. The state records up to which time each
+ * job's schedule has been handled, so every launch happens once, even across leader changes.
+ *   - A launch that is at most a minute late still happens. Of older ones only the last happens,
+ *     and only if no later one is due, so an outage causes no flood. The others count as missed.
+ *   - If the clock is set back, nothing is launched until it has caught up. As in cron(8), a jump
+ *     of more than three hours is a correction, and the schedule continues from the new time. */
 #pragma once
 #include "server/controllers/controller.h"
 
 extern const struct duty_rules periodic_rules;
 
-/* The evaluation that names the launch of that second. Borrows from the job. NULL: memory. */
+/* Creates the evaluation for the launch at the Unix time `second`. Its job ID names the child job.
+ * It borrows from `j`. Returns NULL if out of memory. */
 struct evaluation *periodic_eval(struct arena *a, uint64_t seed[2], const struct job *j,
                                  int64_t second);

@@ -15,9 +15,9 @@ struct places {
     const struct feasible *f;
     int64_t all;
     struct values {
-        struct map taken; /* a value of the property -> how many have it */
+        struct map taken; /* The number of slots for each value of the property. */
         int64_t all;
-    } * by_property; /* beside f->distinct */
+    } * by_property; /* Parallel to f->distinct. */
 };
 
 static int add_places(struct places *p, const struct node *n, int64_t count)
@@ -45,8 +45,8 @@ static int64_t count_places(const struct places *p)
     return most;
 }
 
-/* Until there are enough: those of nodes that may be used, then the deployment's allocations that
- * go on where no new one may be placed. */
+/* Counts slots until there are enough: first on usable nodes, then the deployment's allocations
+ * that keep running on nodes where no new one may be placed. */
 static int find_places(struct places *p, const struct snap *snap, const struct deployment *d,
                        struct objs allocs, int64_t enough)
 {

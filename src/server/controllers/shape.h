@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The shape of a blocked evaluation is a digest of all that decides whether it can place something.
- * If one evaluation finds no capacity, then neither does another of the same shape. The runs of a
- * periodic or parameterized job normally share one shape. The function is pure. */
+/* The shape of a blocked evaluation is a hash of everything that decides whether it can place an
+ * allocation. If one evaluation finds no capacity, then neither does another of the same shape, so
+ * blocked.h queues them together. The runs of a periodic or parameterized job normally share one
+ * shape. The function is pure. */
 #pragma once
 #include "state/state.h"
 
@@ -9,5 +10,6 @@ struct shape {
     uint8_t digest[32];
 };
 
-/* An evaluation gets a shape of its own whenever there is doubt, or memory is short. */
+/* Returns the evaluation's shape. If sharing might be wrong or memory is short, the shape is
+ * unique. */
 struct shape shape_of(const struct snap *snap, const struct evaluation *blocked);

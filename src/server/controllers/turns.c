@@ -6,15 +6,15 @@
 #include "state/by_group.h"
 
 #define USUAL_DEADLINE (5 * NSEC_MIN)
-#define LONGEST (365 * 24 * NSEC_HOUR) /* jobs may say any number */
+#define LONGEST (365 * 24 * NSEC_HOUR) /* A job may specify any duration. */
 
-/* A group of which somebody waits. */
+/* A group in which at least one allocation waits for a slot. */
 struct turns {
-    const struct allocation *of; /* one of them */
-    int64_t parallel;            /* 0: any number */
+    const struct allocation *of; /* One of the waiting allocations. */
+    int64_t parallel;            /* The number of slots, or 0 for no limit. */
     nsec_t deadline, now;
-    int64_t busy;  /* have their turn */
-    int64_t fresh; /* others that are about to get well for the first time */
+    int64_t busy;  /* Allocations that hold a slot. */
+    int64_t fresh; /* Other allocations that have yet to become healthy for the first time. */
     struct objs waiting, fresh_waiting;
     struct uuids go;
 };
@@ -24,15 +24,15 @@ static bool waits(const struct allocation *x)
     return x->turn && x->turn->given != x->turn->asked && !alloc_terminal(x);
 }
 
-/* What has failed keeps its turn until something takes its place: a value that breaks the tasks
- * does not break all of them at once. */
+/* A failed allocation keeps its slot until it is replaced, so that a bad value does not break all
+ * tasks at once. */
 static bool has_turn(const struct allocation *x, nsec_t now)
 {
     return x->turn && x->turn->until > now && x->desired_status == ALLOC_RUN &&
            x->client_status != ALLOC_COMPLETE && !alloc_is_replaced(x);
 }
 
-/* Until when it counts as one that is about to get well; 0: it does not. */
+/* Returns until when the allocation counts as starting up, or 0 if it does not. */
 static nsec_t new_until(const struct allocation *x, const struct turns *t)
 {
     const struct alloc_deployment_status *s = x->deployment_status;
@@ -48,7 +48,7 @@ static bool is_same_group(const struct allocation *x, const struct allocation *y
            streq(x->job_id, y->job_id) && streq(x->ns, y->ns);
 }
 
-/* As the job says it now; an allocation of an older version may wait, too. */
+/* Uses the current version of the job, even if the waiting allocation has an older one. */
 static void find_limits(const struct snap *snap, struct turns *t)
 {
     const struct job *j = state_get_job(snap, t->of->ns, t->of->job_id);
@@ -64,7 +64,7 @@ static void look_again(struct duty_result *out, nsec_t at)
         out->next = at;
 }
 
-/* Who waits longest is first. */
+/* Keeps the list ordered by the time of the request, oldest first. */
 static int queue(struct arena *a, struct objs *to, const struct allocation *x)
 {
     int r = objs_add(a, to, (void *)(uintptr_t)x);
@@ -94,8 +94,8 @@ static int look_at_alloc(struct arena *a, struct turns *t, const struct allocati
                : queue(a, until ? &t->fresh_waiting : &t->waiting, x);
 }
 
-/* Nothing is lost by the restart of one that has not got well yet: these come first, and the others
- * while there are fewer of them than may restart. */
+/* Restarting an allocation that is not healthy yet costs nothing, so those get slots first. The
+ * others get the slots that remain after all starting allocations are counted. */
 static int let_go(struct arena *a, struct turns *t)
 {
     int r = 0;
@@ -132,7 +132,7 @@ static int look_at_group(struct arena *a, const struct snap *snap, struct turns 
     return objs_add(a, &out->commands, c);
 }
 
-/* The groups of one job, and the first waiting allocation of those that were looked at. */
+/* The groups of one job. `seen` has the first waiting allocation of each group already handled. */
 struct job_turns {
     const struct allocation *of;
     struct map by_group, seen;
@@ -188,7 +188,7 @@ static int decide(void *ctx unused_arg, struct arena *a, const struct snap *snap
     return r;
 }
 
-/* Whoever asks; and while somebody waits, what becomes of any allocation. */
+/* Watches slot requests, and all allocations and jobs while a request is waiting. */
 static bool cares(const struct store_change *c, bool busy)
 {
     const struct allocation *x = c->table == TABLE_ALLOCS ? state_data(c->now) : NULL;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whose tasks hear of changed templates next, where a `template` says `rolling`: of a group as many
- * allocations at once as its `update` block lets go, max_parallel.
- *  - A client says that it waits, and later that all is well again; what it was given is in the
- *    allocation, so another leader or client agent goes on from there.
- *  - An allocation whose health is not known yet counts as one that has its turn, and is the first
- *    to get one.
- *  - A turn ends at the latest after healthy_deadline, whatever has become of its node. */
+/* The controller that paces template changes when a `template` block sets `rolling`. An allocation
+ * needs a restart slot before its tasks are notified of a change, and a group has
+ * update.max_parallel slots.
+ *   - A client requests a slot, and releases it once the allocation is healthy again. The slot is
+ *     stored in the allocation, so it survives a leader change or a restart of the client.
+ *   - An allocation whose health is not known yet counts as holding a slot, and gets one first.
+ *   - A slot expires after healthy_deadline, whatever has happened to its node. */
 #pragma once
 #include "server/controllers/controller.h"
 

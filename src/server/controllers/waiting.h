@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A delayed evaluation, such as a reschedule delay or a disconnect timeout, keeps its job pending.
- * That blocks periodic launches, garbage collection and the deletion of the namespace. So the
- * leader runs it at once when its job has no live allocation and its purpose is gone.
+/* Finds delayed evaluations that have become obsolete. An evaluation that waits for a reschedule
+ * delay or a disconnect timeout keeps its job pending, which blocks periodic launches, garbage
+ * collection and the deletion of the namespace. The leader therefore runs it at once when its job
+ * has no live allocation and its purpose is gone.
  *
- * It is run rather than canceled, because the job can change before the cancellation is applied.
- * The reconciler then sees the change, and plans another delayed evaluation if one is needed. */
+ * The evaluation is run rather than canceled, because the job can change before a cancellation is
+ * applied. The reconciler then sees the change, and plans another delayed evaluation if one is
+ * needed. */
 #pragma once
 #include "state/state.h"
 
-/* Calls `cb` for each such evaluation of the job that was created before the log index. */
+/* Calls `cb` for each obsolete evaluation of the job that was created before the log index
+ * `before`. */
 void waiting_find_needless(const struct snap *snap, const struct job_stats *job, uint64_t before,
                            void (*cb)(void *ctx, const struct uuid *eval_id), void *ctx);
