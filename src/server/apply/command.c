@@ -36,8 +36,8 @@ static const struct field job_ref_fields[] = {
 static SCHEMA(job_ref_schema, "JobRef", job_ref_fields);
 #undef S
 
-/* --- what entries say: a record for each type, its fields in the order of their numbers, in which
- * they are written. 1, 2 and 7 are the same in all. --- */
+/* Each command type has a record. Its fields are listed and encoded in the order of their numbers.
+ * Fields 1, 2 and 7 are the same in all records. */
 
 static const struct enum_def types = {NULL, CMD_TYPE_MAX};
 static const char *const variable_op_texts[VARIABLE_OP_MAX] = {
@@ -229,7 +229,7 @@ static struct command_kind command_kinds[CMD_TYPE_MAX] = {
     [CMD_SCHEDULER_CONFIG] = {"scheduler-config", &scheduler_config, fsm_scheduler_config},
     [CMD_JOB_STABLE] = {"job-stable", &job_stable, fsm_job_stable},
     [CMD_AUTOPILOT_CONFIG] = {"autopilot-config", &autopilot_config, fsm_autopilot_config},
-    [CMD_RESTORE] = {"restore", &restore, NULL}, /* server/apply/restore.h takes it */
+    [CMD_RESTORE] = {"restore", &restore, NULL}, /* See server/apply/restore.h. */
     [CMD_NODE_DRAIN] = {"node-drain", &node_drain, fsm_node_drain},
     [CMD_NODE_DRAINED] = {"node-drained", &node_drained, fsm_node_drained},
     [CMD_SCALING_EVENT] = {"scaling-event", &scaling_event, fsm_scaling_event},
@@ -275,7 +275,7 @@ __attribute__((constructor)) static void add_object_entries(void)
     }
 }
 
-/* A type without a row says and does nothing. */
+/* An unknown type is treated as CMD_NONE. */
 const struct command_kind *command_kind(int64_t type)
 {
     bool known = type > 0 && type < CMD_TYPE_MAX && command_kinds[type].record;

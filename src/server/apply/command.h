@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a Raft entry says. Each type is a row of command_kinds: its record, and the function that
- * applies it. Records are positional; a number that a record has given to a field is never given to
- * another. A change and its evaluation are one entry. The leader stamps `now`, which never goes
- * back; apply reads no other clock. The meaning of a version never changes. While servers are
- * upgraded one after the other, entries are written in the newest version that all of them read.
+/* Defines the commands that Raft log entries contain, and their encoding. The leader builds a
+ * command with command_new(), and every server decodes it and passes it to fsm_apply(). Each type
+ * has a row in command_kinds (command.c) with its record, which is the schema of its fields, and
+ * its apply function. Fields are encoded by number, and a record never reuses a number. A change
+ * and its evaluation are one entry. The leader sets `now`, which never goes back; applying reads no
+ * other clock.
  *
- * Versions: 2, a restored state has a later index than any that was lost (server/apply/restore.h),
- * and batch work that a drain has stopped is not placed again. 3, jobs have sources and scaling
- * events, and say how many of their versions are kept; each version keeps the status that it ended
- * with; nodes are purged, and may limit how many allocations they get. 4, instances of services,
- * and a client's word that comes after a later one is not heard. 5, access control, variables,
- * keys, quotas, volumes that nodes make, deployments, and jobs that launch others. Version 6 and
- * later ones are listed in docs/raft.md. */
+ * The meaning of a format version never changes. During a rolling upgrade, entries are written in
+ * the newest version that all servers read. docs/raft.md lists version 6 and later ones.
+ *   2: A restored state has a later index than any lost one (server/apply/restore.h). Batch
+ *      allocations that a drain has stopped are not replaced.
+ *   3: Job sources, scaling events and a limit on kept versions. Each version keeps its final
+ *      status. Nodes can be purged, and can limit their number of allocations.
+ *   4: Service registrations. Client updates that arrive out of order are ignored.
+ *   5: ACLs, variables, keys, quotas, dynamic host volumes, deployments and child jobs. */
 #pragma once
 #include "model/access.h"
 #include "model/cluster.h"
@@ -27,7 +29,7 @@ enum command_type {
     CMD_NONE,
     CMD_JOB_REGISTER,
     CMD_JOB_DEREGISTER,
-    CMD_EVAL_UPDATE, /* only evaluations */
+    CMD_EVAL_UPDATE, /* Contains only evaluations. */
     CMD_NODE_REGISTER,
     CMD_NODE_STATUS,
     CMD_NODE_ELIGIBILITY,
@@ -35,25 +37,25 @@ enum command_type {
     CMD_ALLOC_TRANSITION,
     CMD_PLAN,
     CMD_REAP,
-    CMD_JOB_SUMMARIES, /* counts them anew */
+    CMD_JOB_SUMMARIES, /* Recomputes the job summaries. */
     CMD_NODE_EVALUATE = 14,
     CMD_SCHEDULER_CONFIG,
     CMD_JOB_STABLE,
     CMD_AUTOPILOT_CONFIG,
-    CMD_RESTORE, /* see server/apply/restore.h */
+    CMD_RESTORE, /* See server/apply/restore.h. */
     CMD_NODE_DRAIN = 24,
     CMD_NODE_DRAINED,
-    CMD_SCALING_EVENT, /* without a change of the job. Since version 3 */
+    CMD_SCALING_EVENT, /* Does not change the job. Since version 3. */
     CMD_NODE_PURGE = 27,
-    CMD_SERVICES = 28,       /* since version 4 */
-    CMD_ACCESS = 30,         /* tokens and roles. Since version 5 */
-    CMD_ONE_TIME_TOKEN = 34, /* since version 5 */
-    CMD_VARIABLE = 35,       /* this and the next two: since version 5 */
+    CMD_SERVICES = 28,       /* Since version 4. */
+    CMD_ACCESS = 30,         /* ACL objects other than policies. Since version 5. */
+    CMD_ONE_TIME_TOKEN = 34, /* Since version 5. */
+    CMD_VARIABLE = 35,       /* This and the next two exist since version 5. */
     CMD_VARIABLES_RESEALED,
     CMD_ROOT_KEYS,
-    CMD_VOLUME = 40, /* this and the next: since version 5 */
+    CMD_VOLUME = 40, /* This and the next exist since version 5. */
     CMD_VOLUME_CLAIM,
-    CMD_DEPLOYMENT, /* this and the next three: since version 5 */
+    CMD_DEPLOYMENT, /* This and the next three exist since version 5. */
     CMD_JOB_TAG,
     CMD_PERIODIC,
     CMD_DISPATCH,
@@ -62,11 +64,13 @@ enum command_type {
     CMD_TYPE_MAX = NEXT_ENTRY
 };
 
+/* An allocation that a plan stops. */
 struct stop_record {
     struct uuid id;
     const char *description;
     int64_t client_status; /* enum alloc_client, or -1 */
 };
+/* Links an allocation to its follow-up evaluation. */
 struct mark_record {
     struct uuid alloc_id, eval_id;
 };
@@ -74,49 +78,52 @@ struct job_ref {
     const char *ns, *id;
 };
 
-enum variable_op { /* numbers are part of the log */
-                   VARIABLE_SET,
-                   VARIABLE_CAS, /* only if the one stored is of the object's modify_index; 0: there
-                                    is none */
-                   VARIABLE_DELETE,
-                   VARIABLE_DELETE_CAS,
-                   VARIABLE_LOCK, /* and set */
-                   VARIABLE_RELEASE,
-                   VARIABLE_OP_MAX
+/* The numbers of these operations are stored in the log. */
+enum variable_op {
+    VARIABLE_SET,
+    /* Sets only if modify_index matches; 0 matches a missing variable. */
+    VARIABLE_CAS,
+    VARIABLE_DELETE,
+    VARIABLE_DELETE_CAS,
+    VARIABLE_LOCK, /* Acquires the lock and sets the variable. */
+    VARIABLE_RELEASE,
+    VARIABLE_OP_MAX
 };
 
-enum volume_op { /* numbers are part of the log */
-                 VOLUME_OP_NEW,
-                 VOLUME_OP_SET,
-                 VOLUME_OP_DOOM, /* its data is to go, unless somebody uses it */
-                 VOLUME_OP_FORGET,
-                 VOLUME_OP_FAILED, /* `failure` says what of it, once more */
-                 VOLUME_OP_LEFT,   /* the copy on `from_node` is gone */
-                 VOLUME_OP_FOUND,  /* It is as its nodes report it. Since version 6 */
-                 VOLUME_OP_MAX
+/* The numbers of these operations are stored in the log. */
+enum volume_op {
+    VOLUME_OP_NEW,
+    VOLUME_OP_SET,
+    VOLUME_OP_DOOM, /* Marks the data for deletion, unless it is in use. */
+    VOLUME_OP_FORGET,
+    VOLUME_OP_FAILED, /* Records another failed attempt, described by `failure`. */
+    VOLUME_OP_LEFT,   /* The copy on `from_node` has been deleted. */
+    VOLUME_OP_FOUND,  /* Stores the volume as its nodes report it. Since version 6. */
+    VOLUME_OP_MAX
 };
 
 struct command {
-    uint8_t version;             /* of the entry it was read from */
-    int32_t type;                /* enum command_type: which record it has */
+    uint8_t version;             /* The format of the entry that the command was decoded from. */
+    int32_t type;                /* An enum command_type, which selects the union member. */
     const struct schema *record; /* command_new() and command_decode() set this. */
-    nsec_t now;                  /* wall clock of the leader */
-    struct objs evals;           /* evaluation */
+    nsec_t now;                  /* The leader's wall clock. */
+    struct objs evals;           /* Each is a struct evaluation. */
     union {
         struct {
             struct job *job;
-            uint64_t job_modify_index; /* of the job that is there; 0: none; UINT64_MAX: any */
-            struct job_submission *submission; /* since version 3 */
-            struct scaling_event *event;       /* likewise */
-            uint64_t versions_kept;            /* 0: as many as before version 3 */
-            /* Since version 5: a new version whatever it says, with a deployment of this ID that
-             * waits for other regions. */
+            /* The expected index of the stored job: 0 for no job, UINT64_MAX for any. */
+            uint64_t job_modify_index;
+            struct job_submission *submission; /* Since version 3. */
+            struct scaling_event *event;       /* Since version 3. */
+            uint64_t versions_kept; /* 0 selects the fixed limit from before version 3. */
+            /* If set, a new version is created even for an unchanged job, with a deployment of this
+             * ID that waits for other regions. Since version 5. */
             struct uuid joint;
         } job_register;
         struct {
             const char *ns, *job_id;
-            bool purge, no_shutdown_delay; /* no_shutdown_delay: since version 2 */
-            uint64_t versions_kept;        /* as above */
+            bool purge, no_shutdown_delay; /* no_shutdown_delay exists since version 2. */
+            uint64_t versions_kept;        /* See job_register. */
         } job_deregister;
         struct {
             const char *ns, *job_id;
@@ -126,15 +133,16 @@ struct command {
         struct {
             const char *ns, *job_id;
             uint64_t version;
-            bool latest;             /* that one */
-            struct version_tag *tag; /* NULL: what has that name loses it */
+            bool latest;             /* Tags the latest version instead of `version`. */
+            struct version_tag *tag; /* If NULL, the tag called `name` is removed. */
             const char *name;
         } job_tag;
-        struct { /* the child is made from the stored job, and named by the evaluation */
+        struct { /* The child is built from the stored job and gets the evaluation's job ID. */
             const char *ns, *job_id;
             uint64_t job_modify_index;
-            nsec_t after, until; /* periodic_launch.launch as it is, and will be; 0: by a person */
-            int64_t missed;      /* times between the two */
+            /* The old and the new periodic_launch.launch, or 0 for a manual launch. */
+            nsec_t after, until;
+            int64_t missed; /* The number of launches missed between those times. */
             struct dispatch with;
         } launch;
         struct {
@@ -159,95 +167,100 @@ struct command {
         } node_evaluate, node_purge;
         struct {
             struct uuid id;
-            struct drain_strategy *strategy; /* NULL: the drain ends */
+            struct drain_strategy *strategy; /* NULL cancels the drain. */
             bool mark_eligible;
             struct smap meta;
         } node_drain;
         struct {
-            struct uuids ids; /* those that did not change since seen_index are empty */
+            struct uuids ids; /* Nodes that are empty, unless they changed after seen_index. */
             uint64_t seen_index;
-            struct smap left; /* of a single one: "volume db (0a1b2c3d)", and why it stays */
+            /* For a single node, maps keys like "volume db (0a1b2c3d)" to why the volume stays. */
+            struct smap left;
         } node_drained;
         struct {
-            struct objs allocs; /* allocation: the client's fields */
+            struct objs allocs; /* Allocations with only the fields that the client owns. */
         } alloc_client;
         struct {
             struct uuids ids;
-            struct desired_transition *transition; /* migrate_disable_placement: since version 2 */
-            nsec_t turn_until; /* nothing but that: their turns have come. Since version 5 */
+            /* Its migrate_disable_placement exists since version 2. */
+            struct desired_transition *transition;
+            /* If set, the command only grants restart slots until this time. Since version 5. */
+            nsec_t turn_until;
         } alloc_transition;
         struct {
             struct uuid eval_id;
             const char *ns, *job_id;
             uint64_t job_version, job_modify_index;
-            struct objs stops; /* stop_record; of what a placement replaces: applied only with it */
-            struct objs placed; /* allocation, without job */
+            /* Each is a stop_record. The stop of a replaced allocation is applied only with its
+             * replacement. */
+            struct objs stops;
+            struct objs placed; /* New allocations, without their job. */
             struct uuids inplace, unknown;
-            struct objs marks;        /* mark_record */
-            struct deployment *begun; /* since version 5, as what follows */
-            struct uuid
-                deployment_id;   /* the one under way: what is updated in place belongs to it */
-            bool deployed;       /* ... and it has come to a good end */
-            struct omap resized; /* deployment_state by group: how many it wants */
+            struct objs marks; /* Each is a mark_record. */
+            /* A new deployment. This and the following members exist since version 5. */
+            struct deployment *begun;
+            struct uuid deployment_id; /* The active deployment, which in-place updates join. */
+            bool deployed;             /* The active deployment has succeeded. */
+            struct omap resized;       /* The new desired counts, as a deployment_state by group. */
         } plan;
-        struct { /* what did not change since seen_index */
+        struct { /* Deletes the listed objects unless they changed after seen_index. */
             uint64_t seen_index;
-            struct objs jobs; /* job_ref */
+            struct objs jobs; /* Each is a job_ref. */
             struct uuids orphans, allocs, evals, deployments, nodes;
-            struct uuids tokens, one_time_tokens; /* that have expired */
+            struct uuids tokens, one_time_tokens; /* Expired tokens. */
         } reap;
         struct {
             struct scheduler_config *config;
-            uint64_t replaced_index; /* only if the one stored is of this index; UINT64_MAX: any */
+            uint64_t replaced_index; /* The expected modify index, or UINT64_MAX for any. */
         } scheduler_config;
         struct {
             struct autopilot_config *config;
-            uint64_t replaced_index; /* likewise */
+            uint64_t replaced_index; /* The expected modify index, or UINT64_MAX for any. */
         } autopilot_config;
         struct {
             struct restore_part *part;
         } restore;
         struct {
-            struct objs stored;  /* service_registration */
-            struct objs deleted; /* job_ref: namespace and ID of others */
+            struct objs stored;  /* Each is a service_registration. */
+            struct objs deleted; /* Each is a job_ref with a registration's namespace and ID. */
         } services;
         struct {
-            struct objs tokens, roles; /* acl_token, acl_role: to store */
+            struct objs tokens, roles; /* The acl_token and acl_role objects to store. */
             struct uuids dead_tokens, dead_roles;
-            bool bootstrap;             /* the first token */
-            uint64_t reset_index;       /* ... or the first one again, after this one */
-            bool copied;                /* from another region: what it points to may follow */
-            struct objs methods, rules; /* auth_method, binding_rule */
+            bool bootstrap;       /* The token is the bootstrap token. */
+            uint64_t reset_index; /* Allows another bootstrap if the last one had this index. */
+            bool copied; /* Replicated from another region, so references may not resolve yet. */
+            struct objs methods, rules; /* The auth_method and binding_rule objects to store. */
             struct strs dead_methods;
             struct uuids dead_rules;
         } access;
         struct {
             struct one_time_token token;
-            bool used; /* the one that is stored; it goes */
+            bool used; /* Redeems and deletes the stored token. */
         } one_time;
         struct {
             int32_t op; /* enum variable_op */
             struct variable *object;
-            const char *region; /* this one: which limits of a quota count */
+            const char *region; /* The local region, which selects the quota limits. */
         } variable;
         struct {
-            struct objs objects; /* variable; modify_index: of the one that was opened */
-            struct objs methods; /* auth_method; likewise */
+            struct objs objects; /* Variables, each with the modify_index that was decrypted. */
+            struct objs methods; /* Auth methods, each with the modify_index that was decrypted. */
         } variables_resealed;
         struct {
-            struct objs stored; /* root_key: one that is active puts the one before out of use */
+            struct objs stored; /* Root keys. An active one retires the previous active key. */
             struct uuids deleted;
-            bool rekey; /* whose variables then are to be sealed anew */
-            bool force; /* delete even what variables are sealed with */
-            /* The active key's outer key, where no server has it: only then may a key that is
-             * sealed with another one become active. */
+            bool rekey; /* The data of the retired keys has to be re-encrypted. */
+            bool force; /* Deletes keys even if variables are encrypted with them. */
+            /* The ID of the active key's KEK, if no server has that KEK. Only then may a key that
+             * is wrapped with another KEK become active. */
             struct uuid lost;
         } root_keys;
         struct {
             int32_t op; /* enum volume_op */
             struct volume *object;
-            const char *region; /* this one: which limits of a quota count */
-            bool force;         /* what was lost with the node does not use it any more */
+            const char *region; /* The local region, which selects the quota limits. */
+            bool force; /* Allocations that were lost with the node do not count as users. */
         } volume;
         struct {
             struct uuids dead;
@@ -255,10 +268,10 @@ struct command {
         struct {
             struct uuid id;
             int32_t event;                   /* enum deployment_event */
-            struct strs groups;              /* to promote; none: all */
-            struct uuids healthy, unhealthy; /* allocations */
-            const char *why;                 /* it failed */
-            bool revert;                     /* ... and the job goes back to its stable version */
+            struct strs groups;              /* The groups to promote. An empty list means all. */
+            struct uuids healthy, unhealthy; /* Allocation IDs. */
+            const char *why;                 /* The reason for a failure. */
+            bool revert; /* The failure reverts the job to its stable version. */
             uint64_t versions_kept;
         } deployment;
         struct { /* This serves each kind of model/kinds.h that has its own type of entry. */
@@ -271,22 +284,22 @@ struct command {
 
 struct fsm_apply;
 struct command_kind {
-    const char *text; /* NULL: a number that nobody uses */
+    const char *text; /* The name of the type, or NULL for an unused number. */
     const struct schema *record;
-    void (*apply)(struct fsm_apply *f); /* NULL: changes nothing */
-    uint8_t since;                      /* the version that servers need to read it; 0: all do */
+    void (*apply)(struct fsm_apply *f); /* NULL if the command changes nothing. */
+    uint8_t since; /* The oldest format version that has this type, or 0 for all. */
 };
 const struct command_kind *command_kind(int64_t type);
 
-/* With an empty record; NULL when memory is short. */
+/* Creates an empty command in `a`. Returns NULL if out of memory. */
 struct command *command_new(struct arena *a, enum command_type type);
 
-/* These return the lists of objects to store and of keys to delete. `c` has the type kind->entry.
- */
+/* These return the objects to store and the keys to delete. `c` has the type kind->entry. */
 struct objs *command_objects(const struct command *c, const struct object_kind *kind);
 union object_keys *command_deleted_keys(const struct command *c, const struct object_kind *kind);
 
-/* Version byte and positional record. */
+/* Appends the version byte and the encoded record to `out`. */
 void command_encode(const struct command *c, uint8_t version, struct buf *out);
-/* -EBADMSG, -ENOMEM, -EPROTONOSUPPORT: written by a newer version. */
+/* Decodes an entry into `a`. Returns 0, -EBADMSG, -ENOMEM, or -EPROTONOSUPPORT if a newer version
+ * wrote it. */
 int command_decode(struct arena *a, const void *p, size_t n, struct command **ret);

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Stored objects are immutable, so a small command that changes a large one copies all of it. */
+/* Estimates the cost of applying a command, before the leader proposes it. Stored objects are
+ * immutable, so a small command that changes a large object copies all of it. The function is
+ * pure. */
 #pragma once
 #include "server/apply/command.h"
 #include "state/state.h"
 
 struct command_cost {
-    const char *ns, *job_id; /* They are borrowed, and NULL if the command changes no job. */
+    const char *ns, *job_id; /* The affected job (borrowed), or NULL if there is none. */
     size_t bytes;
 };
 

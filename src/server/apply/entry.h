@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What may be in the log, for who need not know what it says. */
+/* Validates an encoded log entry, for callers that do not need the definitions in command.h. */
 #pragma once
 #include <stddef.h>
 
-/* 0, or what command_decode() would say. An entry that no server can read must not get into the
- * log, where it would stop all of them for good. */
+/* Returns 0, or the error that command_decode() would return. An entry that cannot be decoded must
+ * never reach the log, because it would stop every server permanently. */
 int command_check(const void *p, size_t n);

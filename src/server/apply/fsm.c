@@ -8,7 +8,7 @@ void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct
     struct fsm_result *r = calloc(1, sizeof(*r));
     struct arena *a = arena_new(0);
     if (!r || !a)
-        abort(); /* an entry one server applies and another does not would be worse */
+        abort(); /* Skipping the entry would make this server's state diverge. */
     r->index = index;
     struct fsm_apply f = {.st = st, .arena = a, .cmd = c, .result = r};
     f.snap = state_begin(st, index, c->type);

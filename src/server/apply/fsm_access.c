@@ -24,7 +24,7 @@ void fsm_access(struct fsm_apply *f)
         state_note_bootstrap(f->st);
 }
 
-/* Where two use it at once, the log says who was first. */
+/* If two callers redeem a token at once, the order of the log decides. */
 void fsm_one_time_token(struct fsm_apply *f)
 {
     const struct one_time_token *o = &f->cmd->one_time.token,

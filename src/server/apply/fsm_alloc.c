@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Applies the clients' updates of allocations, and the desired transitions that servers set. */
 #include "model/deployment.h"
 #include "model/moving.h"
 #include "server/apply/fsm_parts.h"
 
-/* Of the deployment status the client says health and when; whether it is a canary is ours. */
+/* The client reports the health and its timestamp. The canary flag belongs to the servers. */
 static void merge_health(struct fsm_apply *f, struct allocation *a,
                          const struct alloc_deployment_status *update)
 {
@@ -17,7 +18,7 @@ static void merge_health(struct fsm_apply *f, struct allocation *a,
     a->deployment_status = s;
 }
 
-/* For a deployment health counts until its end; clients tell of the first verdict only. */
+/* Clients report only the first health result, but a failure counts until the deployment ends. */
 static void doubt_health(struct fsm_apply *f, struct allocation *a)
 {
     struct alloc_deployment_status *s = a->deployment_status;
@@ -32,7 +33,7 @@ static void doubt_health(struct fsm_apply *f, struct allocation *a)
     s->timestamp = f->cmd->now;
 }
 
-/* The client says what it waits for; whose turn it is the servers do. */
+/* The client requests and releases a restart slot. Only the servers grant one. */
 static void merge_turn(struct fsm_apply *f, struct allocation *a, const struct alloc_turn *update)
 {
     if (!a->turn && update->asked && !(a->turn = model_new(&alloc_turn_schema, f->arena)))
@@ -69,7 +70,8 @@ static bool same_event(const struct task_event *a, const struct task_event *b)
     return a->time == b->time && streq(a->type, b->type);
 }
 
-/* How many events have come after the last one of `was`; -1: it is not among them. */
+/* Returns the number of events in `is` after the last event of `was`, or -1 if `is` lacks that
+ * one. */
 static int64_t events_since(const struct task_state *is, const struct task_state *was)
 {
     if (was->events.n == 0)
@@ -81,8 +83,8 @@ static int64_t events_since(const struct task_state *is, const struct task_state
     return -1;
 }
 
-/* An update that was sent before one that is known already: some task had fewer events then, and
- * none has others. Clocks of clients jump, so times do not tell. */
+/* Returns whether the update is older than the stored one: some task has fewer events, and none has
+ * new ones. Timestamps cannot decide this, because the clocks of clients jump. */
 static bool is_late(const struct allocation *old, const struct allocation *u)
 {
     bool behind = false;
@@ -101,8 +103,8 @@ void fsm_alloc_client(struct fsm_apply *f)
     OBJS_FOR (struct allocation, u, f->cmd->alloc_client.allocs) {
         const struct allocation *old = state_get_alloc(f->snap, &u->id);
         struct allocation *a;
-        /* Deleted meanwhile; or a late word, as from a node it was declared lost on, that would
-         * make it alive again after its replacement started. */
+        /* Skip deleted allocations and stale updates. An update from a node on which the allocation
+         * was declared lost must not revive it after its replacement started. */
         if (!old || (alloc_client_terminal(old) && !alloc_client_terminal(u)) ||
             (f->cmd->version >= 4 && is_late(old, u)))
             continue;
@@ -115,7 +117,7 @@ void fsm_alloc_client(struct fsm_apply *f)
     fsm_put_evals(f);
 }
 
-/* Those that still wait. Who has its turn already keeps the end of it. */
+/* Grants slots to the allocations that still wait. A slot that is already held keeps its expiry. */
 static void give_turns(struct fsm_apply *f)
 {
     for (size_t i = 0; i < f->cmd->alloc_transition.ids.n; i++) {
@@ -151,7 +153,7 @@ void fsm_alloc_transition(struct fsm_apply *f)
         return;
     }
     if (f->cmd->version < 2 &&
-        f->cmd->alloc_transition.transition) /* servers that do not know it read along */
+        f->cmd->alloc_transition.transition) /* Older servers would ignore the field. */
         f->cmd->alloc_transition.transition->migrate_disable_placement = TRI_UNSET;
     for (size_t i = 0; i < f->cmd->alloc_transition.ids.n; i++) {
         const struct allocation *old =

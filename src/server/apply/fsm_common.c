@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What several commands do alike. */
+/* Helpers that the apply functions of several commands share. */
 #include <stdio.h>
 
 #include "server/apply/fsm_parts.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Moves of deployments (model/deployment.h), each with what belongs to it: a failure with the
- * return to the version before, a promotion with the end of what the canaries replace, and a change
- * of the job with the end of the deployment that it outdates. */
+/* Applies the state transitions of deployments (model/deployment.h) together with their effects. A
+ * failure can revert the job, a promotion stops the allocations that the canaries replace, and a
+ * job change cancels the outdated deployment. */
 #include "model/deployment.h"
 
 #include "base/hash.h"
@@ -29,7 +29,7 @@ static struct allocation *own_alloc(struct fsm_apply *f, const struct allocation
     return own;
 }
 
-/* Unless that cannot happen to it any more. */
+/* Does nothing if the deployment's status does not allow the event. */
 static void end(struct fsm_apply *f, const struct deployment *d, enum deployment_event e,
                 const char *description)
 {
@@ -51,7 +51,7 @@ void fsm_outdate_deployment(struct fsm_apply *f, const char *ns, const char *job
         end(f, d, DEPLOYMENT_CANCEL, stops ? DEPLOYMENT_JOB_STOPPED : DEPLOYMENT_JOB_CHANGED);
 }
 
-/* --- its beginning, and what plans say --- */
+/* --- creation, and updates from plans --- */
 
 /* An update that is never placed must fail too. A job's first version waits for capacity. */
 static void start_deadlines(struct fsm_apply *f, struct deployment *d)
@@ -176,7 +176,7 @@ static bool keep_scaled_counts(struct fsm_apply *f, const struct job *stable, st
     return has_changed;
 }
 
-/* The stable version's content becomes the newest version, with the text that it was made from. */
+/* Registers a copy of the stable version, with its source text, as the newest version. */
 static void go_back(struct fsm_apply *f, const struct job *stable, const struct deployment *d,
                     const char *why)
 {
@@ -208,7 +208,7 @@ static void go_back(struct fsm_apply *f, const struct job *stable, const struct 
     f->result->reverted_version = stable->version;
 }
 
-/* What failed keeps the job only if there is nothing better. */
+/* Reverts the job if it has a different stable version. Returns the deployment's description. */
 static const char *revert(struct fsm_apply *f, const struct deployment *d, const char *why)
 {
     const struct job *stable = state_revert_target(f->snap, d),
@@ -294,7 +294,7 @@ static bool may_promote(struct fsm_apply *f, const struct deployment *d)
     return true;
 }
 
-/* The names of canaries are those of what they replace: with the promotion only they have them. */
+/* Stops the old allocations that have the same names as the promoted canaries. */
 static void end_replaced(struct fsm_apply *f, const struct deployment *d, const struct map *names)
 {
     struct state_iter it;
@@ -314,7 +314,7 @@ static void end_replaced(struct fsm_apply *f, const struct deployment *d, const 
     }
 }
 
-/* Those of a system job have taken their places already, however they are. */
+/* A system job's canaries have already replaced their predecessors, whatever their health. */
 static bool is_promoted(const struct fsm_apply *f, const struct allocation *x)
 {
     return job_runs_everywhere(x->job) ? alloc_is_canary(x) : is_good_canary(f, x);
@@ -407,7 +407,7 @@ static bool may_happen(struct fsm_apply *f, const struct deployment *d)
            (f->cmd->deployment.event != DEPLOYMENT_PROMOTE || may_promote(f, d));
 }
 
-/* Of the deployment itself; what follows for allocations comes after it is stored. */
+/* Changes only the deployment. A promotion updates the allocations after it is stored. */
 static void change(struct fsm_apply *f, struct deployment *d, enum deployment_event e)
 {
     switch (e) {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a job finds where it is to live: a namespace and a node pool, and what the namespace allows.
- */
+/* Checks that a job's namespace and node pool exist, and that the namespace allows what it uses. */
 #include "server/apply/fsm_home.h"
 
 #include <errno.h>
@@ -14,7 +13,8 @@ static bool among(const struct strs *enabled, const struct strs *disabled, const
     return (!enabled->n || strs_has(enabled, name)) && !strs_has(disabled, name);
 }
 
-/* `what`: "task driver". */
+/* Returns an error that lists `found`, or 0 if it is empty. `what` is a noun such as "task
+ * driver". */
 static int refuse_all(const struct strs *found, const char *what, const char *ns, struct err *err)
 {
     cleanup_buf struct buf all = {0};
@@ -239,6 +239,6 @@ int fsm_check_home(const struct snap *snap, const struct job *j, struct err *err
     cleanup_arena struct arena *a = arena_new(0);
     int r = a ? check_capabilities(a, ns->capabilities, j, err) : -ENOMEM;
     if (r == -ENOMEM)
-        abort(); /* what one server accepts and another does not would be worse */
+        abort(); /* Rejecting the job would make this server's state diverge. */
     return r;
 }

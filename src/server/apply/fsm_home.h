@@ -15,7 +15,7 @@ struct err;
 int fsm_check_leader_rules(const struct snap *snap, struct arena *a, const struct job *j,
                            struct strs *errors);
 
-/* Checks a stored version against all of today's rules of its namespace, before it runs again.
+/* Checks a stored job version against all current rules of its namespace, before it runs again.
  * Returns 0, -EINVAL with the first reason, or -ENOMEM. */
 int fsm_check_old_version(const struct snap *snap, struct arena *a, const struct job *j,
                           struct err *err);

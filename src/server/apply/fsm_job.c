@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Applies the commands that register, stop, tag and scale jobs. */
 #include <errno.h>
 
 #include "server/apply/fsm_parts.h"
 
-/* Of the version that has just been made. */
+/* Stores the source text of the version that was just created. */
 static void keep_source(struct fsm_apply *f)
 {
     struct job_submission *s = f->cmd->job_register.submission;
@@ -43,7 +44,7 @@ void fsm_job_register(struct fsm_apply *f)
     const struct command *c = f->cmd;
     struct job *j = c->job_register.job;
     const struct job *old = state_get_job(f->snap, j->ns, j->id);
-    /* The check-index promise is kept here, where nothing can come between. */
+    /* The check index is enforced here, where no other write can intervene. */
     if (fsm_check_job_index(c->job_register.job_modify_index, old ? old->job_modify_index : 0,
                             &f->result->err) < 0) {
         f->result->code = 500;
@@ -55,8 +56,8 @@ void fsm_job_register(struct fsm_apply *f)
         fsm_refuse(f, 400, "%s", err.text);
         return;
     }
-    /* The same job again is not a new version; its evaluation runs all the same. */
-    /* A launch that is just due is not lost to an update that leaves the times as they are. */
+    /* An unchanged job gets no new version, but it is still evaluated. */
+    /* An update that keeps the schedule must not lose a launch that is just due. */
     bool same_times = job_follows_clock(old) && j->periodic &&
                       model_equal(&periodic_schema, old->periodic, j->periodic, false);
     bool joint = !uuid_is_zero(&c->job_register.joint);
@@ -86,7 +87,7 @@ void fsm_job_register(struct fsm_apply *f)
     fsm_put_evals(f);
 }
 
-/* Clients look at it when they are told to stop an allocation. */
+/* Clients read the flag when they stop an allocation. */
 static void skip_shutdown_delays(struct fsm_apply *f)
 {
     struct state_iter it;
@@ -114,7 +115,7 @@ void fsm_job_deregister(struct fsm_apply *f)
         return;
     }
     if (c->job_deregister.no_shutdown_delay &&
-        c->version >= 2) /* servers that do not know it read along */
+        c->version >= 2) /* Older servers would ignore the field. */
         skip_shutdown_delays(f);
     if (c->job_deregister.purge) {
         state_delete_job(f->st, c->job_deregister.ns, c->job_deregister.job_id);
@@ -141,7 +142,7 @@ void fsm_job_stable(struct fsm_apply *f)
                    (unsigned long long)c->job_stable.version);
 }
 
-/* NULL: no version has a tag of that name. */
+/* Returns the job version that has the tag, or NULL. */
 static const struct job *find_tagged(struct fsm_apply *f, const char *name)
 {
     struct state_iter it;

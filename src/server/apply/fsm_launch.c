@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Jobs that another one launches. Whether a time has been dealt with, whether the run before goes
- * on and whether a token was used is decided here, where nothing can come between. */
+/* Applies the launches of periodic and parameterized jobs. Duplicate launch times, overlapping runs
+ * and idempotency tokens are checked here, where no other write can intervene. */
 #include "server/apply/fsm_parts.h"
 
 static void set_clock(struct fsm_apply *f, const struct job *j, nsec_t at)
@@ -23,7 +23,7 @@ static void iter_children(struct state_iter *it, struct arena *a, const struct s
     state_iter_id_prefix(it, snap, TABLE_JOBS, ns, prefix);
 }
 
-/* NULL after refusing. */
+/* Returns the parent job. If it has changed, rejects the command and returns NULL. */
 static const struct job *parent_of(struct fsm_apply *f)
 {
     const struct job *j = state_get_job(f->snap, f->cmd->launch.ns, f->cmd->launch.job_id);
@@ -34,7 +34,7 @@ static const struct job *parent_of(struct fsm_apply *f)
     return NULL;
 }
 
-/* A child of that name may be there: two launches by hand within a second are one. */
+/* The child may already exist: two manual launches within one second count as one. */
 static void launch(struct fsm_apply *f, const struct job *parent, const struct dispatch *d)
 {
     struct evaluation *e = f->cmd->evals.items[0];
@@ -54,9 +54,9 @@ static void launch(struct fsm_apply *f, const struct job *parent, const struct d
         fsm_put_evals(f);
 }
 
-/* --- by the clock --- */
+/* --- periodic jobs --- */
 
-/* A job counts as dead while tasks that were told to stop are still ending. */
+/* A job already counts as dead while its tasks are still stopping. */
 static bool goes_on(const struct snap *snap, const struct job *child)
 {
     const struct job_summary *s = state_get_job_summary(snap, child->ns, child->id);
@@ -103,7 +103,7 @@ void fsm_periodic(struct fsm_apply *f)
     launch(f, j, NULL);
 }
 
-/* --- on demand --- */
+/* --- dispatched jobs --- */
 
 const struct job *fsm_dispatched_with(struct arena *a, const struct snap *snap, const char *ns,
                                       const char *id, const char *token)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Instances of services. They belong to their allocations, which say whose they are, and go with
- * them (state/write_service.c), or when their node is lost. */
+/* Applies service registrations. A registration takes its namespace, job and node from its
+ * allocation. It is deleted with the allocation (state/write_service.c), or when its node is
+ * lost. */
 #include "server/apply/fsm_parts.h"
 
 bool fsm_service_is_news(const struct snap *snap, const struct service_registration *r)
@@ -20,8 +21,8 @@ static void refuse(struct fsm_apply *f, int code, const char *text)
     err_set(&f->result->err, 0, "%s", text);
 }
 
-/* A late word of one that has ended says nothing, nor does one of a node that is away: once it is
- * ready, it says all again. */
+/* Ignores late registrations from ended allocations and from absent nodes. A node registers all its
+ * services again once it is ready. */
 static void put(struct fsm_apply *f, struct service_registration *r)
 {
     const struct allocation *a = state_get_alloc(f->snap, &r->alloc_id);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The cluster's own settings and counts. */
+/* Applies the scheduler and autopilot configuration, and recomputes job summaries. */
 #include "server/apply/fsm_parts.h"
 
 void fsm_job_summaries(struct fsm_apply *f)
@@ -7,7 +7,7 @@ void fsm_job_summaries(struct fsm_apply *f)
     state_recount_summaries(f->st);
 }
 
-/* Who asked for a condition that does not hold sees that nothing was updated. */
+/* A failed check-and-set is not an error. The caller sees that nothing was updated. */
 void fsm_scheduler_config(struct fsm_apply *f)
 {
     const struct scheduler_config *old = state_scheduler_config(f->snap);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Variables and root keys. What they say is sealed; here only who may replace what is decided. */
+/* Applies changes to variables and root keys. Their contents are already encrypted; this file only
+ * decides whether a change is allowed. */
 #include "server/apply/fsm_parts.h"
 #include "server/apply/references.h"
 
@@ -15,7 +16,7 @@ bool fsm_has_key(struct fsm_apply *f, struct str sealed, const struct uuid *key_
     return opens;
 }
 
-/* Like placements: what does not grow may be over its limit, since that can be lowered. */
+/* Only growth is checked, as for placements, because a limit can be lowered below the usage. */
 static bool quota_has_room(struct fsm_apply *f, const struct variable *old,
                            const struct variable *v)
 {
@@ -32,7 +33,7 @@ static bool quota_has_room(struct fsm_apply *f, const struct variable *old,
     return false;
 }
 
-/* Its lock stays with the holder. Who locks it and says nothing else leaves what it holds. */
+/* The holder keeps its lock. Acquiring a lock without items keeps the variable's contents. */
 static void put(struct fsm_apply *f, const struct variable *old, struct variable *v)
 {
     if (old && !v->sealed.n) {
@@ -52,7 +53,7 @@ static void put(struct fsm_apply *f, const struct variable *old, struct variable
         fsm_refuse(f, 400, "the path of the variable is too long");
 }
 
-/* The holder lets go, or its time is over; what the variable says stays. */
+/* Releases a lock on request or on expiry. The contents stay. */
 static void release(struct fsm_apply *f, const struct variable *old, const struct variable *by)
 {
     if (!old) {
@@ -67,7 +68,7 @@ static void release(struct fsm_apply *f, const struct variable *old, const struc
         f->result->create_index = old->create_index;
         f->result->create_time = old->create_time;
         f->result->modify_time = old->modify_time;
-        (void)state_upsert_variable(f->st, &unlocked); /* its key is as long as it was */
+        (void)state_upsert_variable(f->st, &unlocked); /* The key's length is unchanged. */
     }
 }
 
@@ -91,7 +92,7 @@ void fsm_variable(struct fsm_apply *f)
         (void)state_delete_variable(f->st, v->ns, v->path);
 }
 
-/* One that was changed meanwhile is sealed with the new key already, or is looked at again. */
+/* An object that changed meanwhile already uses the new key, or is handled by a later pass. */
 void fsm_variables_resealed(struct fsm_apply *f)
 {
     OBJS_FOR (const struct variable, v, f->cmd->variables_resealed.objects) {
@@ -122,7 +123,7 @@ static void delete_key(struct fsm_apply *f, const struct uuid *id)
         (void)state_delete_root_key(f->st, id);
 }
 
-/* There is one active key. After a full rotation, whatever is sealed with an older one is due. */
+/* Only one key is active. A full rotation marks the older keys for re-encryption. */
 static void retire_others(struct fsm_apply *f, const struct root_key *active)
 {
     struct objs others = {0};
@@ -134,7 +135,7 @@ static void retire_others(struct fsm_apply *f, const struct root_key *active)
             (k->state == ROOT_KEY_ACTIVE ||
              (f->cmd->root_keys.rekey && k->state == ROOT_KEY_INACTIVE)) &&
             objs_add(f->arena, &others, (void *)k) < 0)
-            abort(); /* as for any entry that cannot be applied */
+            abort(); /* Skipping the entry would make this server's state diverge. */
     OBJS_FOR (const struct root_key, other, others) {
         struct root_key now = *other;
         now.state = f->cmd->root_keys.rekey ? ROOT_KEY_REKEYING : ROOT_KEY_INACTIVE;
@@ -142,9 +143,9 @@ static void retire_others(struct fsm_apply *f, const struct root_key *active)
     }
 }
 
-/* It was made for the state as it is. A restore or another change may have come between: then it
- * would bring back a key that is gone, or one that is sealed with another outer key than the
- * region's, and no single outer key would open the state any more. */
+/* Returns whether the key was prepared for the current state. After a restore or another change, it
+ * could bring back a deleted key, or be wrapped with another KEK than the region's. No single KEK
+ * could then decrypt the state. */
 static bool fits(const struct fsm_apply *f, const struct root_key *k)
 {
     const struct root_key *active = state_active_root_key(f->snap),

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Volumes that nodes make. The servers know one before its node is asked to make it, and forget it
- * after its node has deleted it, so neither is lost or done twice, whoever dies in between. */
+/* Applies changes to dynamic host volumes. A volume is recorded before its node creates it, and
+ * removed after its node has deleted it, so a crash neither loses nor repeats an operation. */
 #include "base/hash.h"
 #include "sched/volumes.h"
 #include "server/apply/fsm_volumes.h"
 
-/* --- who uses one --- */
+/* --- users of a volume --- */
 
 static const struct omap *requests_of(const struct allocation *a)
 {
@@ -45,7 +45,7 @@ int volume_users(struct arena *a, const struct snap *snap, const struct volume *
     return 0;
 }
 
-/* --- where they are --- */
+/* --- volumes of a node --- */
 
 bool nodes_have_same_volumes(const struct node *a, const struct node *b)
 {
@@ -63,7 +63,7 @@ static bool is_there(const struct node *n, const struct volume *v)
     return h && uuid_eq(&h->id, &v->id);
 }
 
-/* As its node has it: what it has made is usable once it says so itself. */
+/* A volume is ready once its node is ready and reports it. */
 static const char *state_of(const struct node *n, const struct volume *v)
 {
     if (is_there(n, v) && n->status == NODE_READY)
@@ -135,7 +135,7 @@ static void add_write(struct writes *w, const char *name, const struct volume_re
         abort();
 }
 
-/* Two may write only if neither minds. */
+/* Two allocations may write to a volume only if neither requests exclusive access. */
 static bool collides(struct arena *scratch, const struct writes *w, const struct allocation *x)
 {
     const struct omap *all = requests_of(x);
@@ -152,7 +152,7 @@ static bool collides(struct arena *scratch, const struct writes *w, const struct
     return false;
 }
 
-/* The allocation that `a` takes the place of ends first. */
+/* The allocation that `a` replaces does not count, because it ends first. */
 static bool has_other_writer(struct fsm_apply *f, const struct node *n, const struct writes *w,
                              const struct allocation *a)
 {
@@ -175,7 +175,7 @@ static bool one_fits(struct fsm_apply *f, const struct job *j, const struct node
     const struct host_volume *h = omap_get(&n->host_volumes, name);
     if (!h)
         return false;
-    if (uuid_is_zero(&h->id)) /* a configured one */
+    if (uuid_is_zero(&h->id)) /* A static host volume. */
         return !q->sticky && (q->read_only || !h->read_only);
     const struct volume *v = state_volume_on(f->snap, n, name);
     if (!v || !streq(v->ns, j->ns) || volume_refusal(v, q))
@@ -204,7 +204,7 @@ bool fsm_volumes_fit(struct fsm_apply *f, const struct job *j, const struct node
     return fit;
 }
 
-/* Every server makes the same ID. */
+/* The claim's ID is deterministic, so that all servers agree on it. */
 static void claim(struct fsm_apply *f, const struct allocation *a, const char *name,
                   const struct volume *v)
 {
@@ -237,9 +237,9 @@ void fsm_claim_volumes(struct fsm_apply *f, const struct job *j, const struct no
     }
 }
 
-/* --- what people do with them --- */
+/* --- volume commands --- */
 
-/* Like placements: what does not grow may be over its limit, since that can be lowered. */
+/* Only growth is checked, as for placements, because a limit can be lowered below the usage. */
 static bool quota_has_room(struct fsm_apply *f, const struct volume *old, const struct volume *v)
 {
     const struct quota *q = state_quota_of(f->snap, v->ns);
@@ -268,8 +268,8 @@ static bool name_is_free(struct fsm_apply *f, const struct node *n, const struct
     return !f->result->code;
 }
 
-/* It goes from one node to another, arrives there or returns. Whoever says so late, when something
- * else has become of it, is refused: somebody may write to it by now. */
+/* A move may start, complete or be rolled back. A stale command is rejected, because an allocation
+ * may be writing to the volume by now. */
 static bool may_go(const struct volume *old, const struct volume *v)
 {
     bool goes = streq(v->unfinished, VOLUME_MOVE);
@@ -279,7 +279,7 @@ static bool may_go(const struct volume *old, const struct volume *v)
                 : streq(old->unfinished, VOLUME_MOVE) && uuid_eq(&v->node_id, &old->from_node);
 }
 
-/* What its data were read from, or were on their way to, is of no more use. */
+/* When a move ends, records its source, or its abandoned target, as a copy to delete. */
 static void keep_copies(struct fsm_apply *f, const struct volume *old, struct volume *v)
 {
     bool there = old && uuid_eq(&v->node_id, &old->node_id);
@@ -335,7 +335,8 @@ int volume_displaced_users(struct arena *a, const struct snap *snap, const struc
     return 0;
 }
 
-/* They cannot start where the volume is not, and their failures there were not their own. */
+/* Replaces the users on the old node. They cannot start there, and their failures were not their
+ * fault. */
 static void displace_users(struct fsm_apply *f, const struct volume *old)
 {
     struct objs users = {0};
@@ -380,7 +381,7 @@ static void store_found(struct fsm_apply *f, const struct volume *old, struct vo
     fsm_put_evals(f);
 }
 
-/* Its node is about to delete it, or what is in it. */
+/* Records that the node is about to delete the volume or its contents. */
 static void doom(struct fsm_apply *f, const struct volume *old)
 {
     struct objs users = {0};
@@ -417,7 +418,7 @@ static void doom(struct fsm_apply *f, const struct volume *old)
 static void note_failure(struct fsm_apply *f, const struct volume *old)
 {
     struct volume now = *old;
-    if (isempty(old->unfinished)) /* it went well after all */
+    if (isempty(old->unfinished)) /* The operation has succeeded meanwhile. */
         return;
     now.failure = f->cmd->volume.object->failure;
     if (!now.failing_since)

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Volumes that nodes make: who uses them, and what follows for them from other entries. */
+/* Finds the users of dynamic host volumes, and updates volumes when nodes and plans change. The
+ * fsm_* functions are called while a log entry is applied. The others are pure. */
 #pragma once
 #include "server/apply/fsm_parts.h"
 
-/* The allocations that use it, or may: one that was lost with its node goes on there until its
- * client says that it ended. -ENOMEM. */
+/* Lists the allocations that may be using the volume. One that was lost with its node counts until
+ * its client reports that it has ended. Returns 0 or -ENOMEM. */
 int volume_users(struct arena *a, const struct snap *snap, const struct volume *v,
                  struct objs *ret);
 
@@ -13,7 +14,7 @@ int volume_users(struct arena *a, const struct snap *snap, const struct volume *
 int volume_displaced_users(struct arena *a, const struct snap *snap, const struct volume *v,
                            struct objs *ret);
 
-/* What the allocation asks of the volume that its node knows by this name; NULL: nothing. */
+/* Returns the allocation's request for the host volume of this name, or NULL. */
 const struct volume_request *volume_use_of(const struct allocation *x, const char *name);
 /* Returns whether the allocation is in that namespace and mounts a volume of that name. */
 static inline bool alloc_mounts(const struct allocation *x, const char *ns, const char *name)
@@ -22,15 +23,16 @@ static inline bool alloc_mounts(const struct allocation *x, const char *ns, cons
 }
 
 bool nodes_have_same_volumes(const struct node *a, const struct node *b);
-/* The node says what it has, or its status is another. */
+/* Updates the node's volumes after it has reported them or its status has changed. */
 void fsm_volumes_of_node(struct fsm_apply *f, const struct node *n);
-/* The node is gone for good: whoever has a claim there may have another volume. Its own are
- * forgotten if it wants that (client.gc_volumes_on_node_gc), else they may come back with it. */
+/* Releases the claims on the volumes of a deleted node, so that their jobs can use others. The
+ * volumes are removed if the node set client.gc_volumes_on_node_gc; otherwise they can return with
+ * it. */
 void fsm_forget_node_volumes(struct fsm_apply *f, const struct node *n);
 
-/* May `a`, which is not stored yet, use what its group asks for there? */
+/* Returns whether `a`, which is not stored yet, may use its group's volumes on the node. */
 bool fsm_volumes_fit(struct fsm_apply *f, const struct job *j, const struct node *n,
                      const struct allocation *a);
-/* It is placed: its sticky volumes are those that it found there. */
+/* Claims the sticky volumes of an allocation that has been placed on the node. */
 void fsm_claim_volumes(struct fsm_apply *f, const struct job *j, const struct node *n,
                        const struct allocation *a);

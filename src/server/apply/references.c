@@ -225,7 +225,7 @@ static bool node_has_volumes(const struct snap *snap, const void *object, struct
     return state_next(&it) && !n->gc_volumes && FOUND(why, "the node has volumes");
 }
 
-/* --- the rule --- */
+/* --- the table of references --- */
 
 static const struct {
     enum state_table table;

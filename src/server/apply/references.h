@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The rule for deletion: a stored object stays while something refers to it. Deletion on request,
- * garbage collection and replication between regions all use the table in references.c, and
- * docs/deletion.md describes it. The functions are pure. */
+/* Checks whether a stored object is still referenced and therefore must not be deleted. Deletion on
+ * request, garbage collection and replication between regions all use the table in references.c,
+ * and docs/deletion.md describes it. The functions are pure. */
 #pragma once
 #include "base/err.h"
 #include "state/state.h"

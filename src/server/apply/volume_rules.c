@@ -12,7 +12,7 @@ static struct budget loop_budget(void)
     return budget_make((struct budget_limits){"checking the constraints", .steps = 3000000}, NULL);
 }
 
-/* --- what is asked for --- */
+/* --- validation --- */
 
 static const char *refusal_of_capabilities(const struct volume *v)
 {
@@ -33,7 +33,7 @@ static const char *refusal_of_capabilities(const struct volume *v)
     return NULL;
 }
 
-/* The name is that of a directory on the node, and what jobs ask for. */
+/* The name is used for a directory on the node, and by jobs to request the volume. */
 static bool is_name(const char *z)
 {
     return !streq(z, ".") && !streq(z, "..") && !strchr(z, '/') && strlen(z) <= 128;
@@ -56,7 +56,7 @@ static int check_constraints(const struct volume *v, struct err *err)
     return 0;
 }
 
-/* Returns their size as a JSON object. */
+/* Returns the size of the parameters as a JSON object. */
 static size_t parameters_size(const struct volume *v)
 {
     cleanup_buf struct buf b = {0};
@@ -155,7 +155,7 @@ static int add_capability(struct arena *a, struct volume *v)
     return objs_add(a, &v->capabilities, c);
 }
 
-/* What nobody asks for. */
+/* Overwrites the fields that only the servers may set. */
 static void keep_history(struct volume *v, const struct volume *old)
 {
     v->snapshots = old->snapshots;
@@ -211,15 +211,15 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
     return check_place(snap, v, err);
 }
 
-/* --- where --- */
+/* --- placement --- */
 
 struct candidates {
     struct budget *budget;
-    struct compiled *constraints; /* the plugin's first */
+    struct compiled *constraints; /* The constraint for the plugin comes first. */
     size_t n;
     struct volume_needs needs;
     const struct node *best;
-    int64_t room; /* MB, of the best */
+    int64_t room; /* The free disk space of `best`. */
     size_t taken, infeasible, unfit;
 };
 
@@ -271,8 +271,8 @@ static bool has_name(const struct snap *snap, const struct node *n, const char *
     return v || omap_get(&n->host_volumes, name);
 }
 
-/* What allocations and volumes leave of its disk, as far as anybody can tell: a volume may be on
- * another one. So it only says which node comes first. */
+/* Estimates the node's free disk space. A volume may be on another disk, so this only ranks
+ * nodes. */
 static int64_t room_of(const struct snap *snap, const struct node *n)
 {
     struct state_iter it;

@@ -1,26 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a volume must be like to be made, and where: pure. Rules and texts are Nomad's. */
+/* Validates dynamic host volumes and chooses their nodes, for the volume RPC methods and for
+ * drains. The rules and error messages follow Nomad's. The functions are pure. */
 #pragma once
 #include "base/budget.h"
 #include "base/err.h"
 #include "state/state.h"
 
-/* A volume as somebody asks for it. `old`: the one that it changes; NULL: a new one. Fills in what
- * was not said: of a new one the defaults, of another what it was. -EINVAL with text, -ENOMEM. */
+/* Validates a submitted volume. `old` is the volume that it updates, or NULL for a new one. Omitted
+ * fields are filled in from `old` or from the defaults. Returns 0, -EINVAL with a message, or
+ * -ENOMEM. */
 int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
                  const struct volume *old, struct err *err);
 
-/* This is what a drain asks of the new node of a volume. */
+/* Additional requirements that a drain has for a volume's new node. */
 struct volume_needs {
-    struct objs companions; /* These volumes are to get the same node. */
-    struct feasible *user;  /* These are the rules of the group that waits for it, or NULL. */
+    struct objs companions; /* Volumes that must get the same node. */
+    struct feasible *user;  /* The constraints of the group that waits for the volume, or NULL. */
     bool (*has_room)(const void *ctx, const struct node *n);
     const void *ctx;
 };
 
-/* Gives a new volume its node, unless it names one: that with most room among those that have its
- * plugin, meet its constraints and have none of its name. `needs` may be NULL. On the event loop,
- * `budget` is NULL, which stands for a small one. -EINVAL with text, -ENOMEM. */
+/* Assigns a node to the volume, unless it names one. The node with the most free disk space wins
+ * among those that have the plugin, meet the constraints and have no volume of that name. `needs`
+ * may be NULL. On the event loop, pass NULL as `budget` to get a small work limit. Returns 0,
+ * -EINVAL with a message, or -ENOMEM. */
 int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
                  const struct volume_needs *needs, struct budget *budget, struct err *err);
 /* Checks that the node may get another volume of the namespace, after `pending` that are not stored
