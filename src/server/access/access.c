@@ -12,9 +12,9 @@
 
 struct access_cache {
     pthread_mutex_t lock;
-    struct map known;     /* A struct known for each accessor ID. */
-    struct map nodes;     /* A struct known_node for each node secret. */
-    uint64_t rules_index; /* The index of the policies and roles that `known` was built from. */
+    struct map known;     /* A struct cached_acl for each accessor ID. */
+    struct map nodes;     /* A struct cached_node for each node secret. */
+    uint64_t rules_index; /* The index of the policies and roles that `acls` was built from. */
 };
 
 struct access_cache *access_cache_new(struct arena *a)
@@ -36,7 +36,7 @@ struct known_node {
     struct uuid secret, id;
 };
 
-/* --- what was decided before --- */
+/* --- the cache --- */
 
 static void forget(struct access_cache *c)
 {
@@ -90,7 +90,7 @@ static void keep(struct access_cache *c, uint64_t rules, const struct acl_token 
     if (c->known.n >= KNOWN_MAX)
         forget(c);
     if (rules == c->rules_index && (old = map_get(&c->known, uuid_key(&k->accessor))))
-        map_del(&c->known, uuid_key(&k->accessor)); /* the key lives in it */
+        map_del(&c->known, uuid_key(&k->accessor)); /* The old entry owns the map key. */
     bool kept = rules == c->rules_index && map_put(&c->known, uuid_key(&k->accessor), k, NULL) == 0;
     pthread_mutex_unlock(&c->lock);
     if (!kept)
@@ -101,7 +101,7 @@ static void keep(struct access_cache *c, uint64_t rules, const struct acl_token 
     }
 }
 
-/* --- what a token allows --- */
+/* --- compiling a token's ACL --- */
 
 static int add_policy(struct arena *a, struct strs *l, const char *name)
 {
@@ -160,7 +160,7 @@ struct acl *server_acl_of(struct server *s, const struct snap *snap, const struc
     return acl;
 }
 
-/* --- who calls --- */
+/* --- authentication --- */
 
 static int refuse(struct rpc_call *call, const char *why)
 {
@@ -192,8 +192,7 @@ static void name_caller(struct rpc_call *call, const struct acl_token *t)
     call->who = arena_strdup(call->arena, text);
 }
 
-/* A node's agent asks for services with its secret. All nodes are looked at only for those who were
- * not seen before. */
+/* Clients query services with their node secret. Only a cache miss scans all nodes. */
 static const struct node *node_of_secret(struct access_cache *c, const struct snap *snap,
                                          const struct uuid *secret)
 {
@@ -299,7 +298,7 @@ static int identify(struct server *s, const struct snap *snap, struct rpc_call *
     return 0;
 }
 
-/* Returns the ID of the node whose secret or identity the call shows, or zero. */
+/* Returns the ID of the node whose secret or identity the call carries, or zero. */
 static struct uuid calling_node(struct server *s, const struct snap *snap, struct rpc_call *call)
 {
     const struct str token = str_of(nonull(rpc_common_of(call)->auth_token));
@@ -328,7 +327,7 @@ void server_name_token(struct server *s, struct rpc_call *call, struct token_nam
     }
 }
 
-/* --- the decision --- */
+/* --- authorization --- */
 
 static int admit_server(const struct server *s, struct rpc_call *call)
 {
@@ -339,8 +338,8 @@ static int admit_server(const struct server *s, struct rpc_call *call)
                : refuse(call, "Permission denied: it needs a server's certificate");
 }
 
-/* Nodes prove themselves with or without access control. The node of the first allocation is tried
- * first, because the signature of its identity is then verified only once. */
+/* Nodes authenticate even without ACLs. The node of the first allocation is tried first, because
+ * the signature of its identity is then verified only once. */
 static int admit_node(struct server *s, struct rpc_call *call)
 {
     const enum rpc_subject_kind kind = call->method->subject.kind;
@@ -357,7 +356,7 @@ static int admit_node(struct server *s, struct rpc_call *call)
     return subject_allows_node(snap, call) ? 0 : 403;
 }
 
-/* Without access control everybody may everything, but who says that it is a task has to be one. */
+/* Without ACLs everything is allowed, but a workload identity used for variables must be valid. */
 static int admit_all(struct server *s, struct rpc_call *call)
 {
     const char *token = nonull(rpc_common_of(call)->auth_token);
@@ -401,7 +400,7 @@ uint64_t server_access_index(const struct snap *snap)
     return MAX(rules_index(snap), state_key_index(snap, &tokens));
 }
 
-/* The seconds stand for tokens that expire and for tasks that end. */
+/* The epoch also advances every second, because tokens expire and tasks end. */
 uint64_t server_access_epoch(struct server *s)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);

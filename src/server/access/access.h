@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Who calls this server, by the state's tokens, policies and roles; and whether they may. */
+/* Authenticates and authorizes the RPC calls that reach this server, using the ACL tokens, policies
+ * and roles in the state. The RPC layer calls server_admit() before each handler, and handlers use
+ * the other functions for finer checks. Compiled ACLs are cached per token. Any thread may call the
+ * checks. */
 #pragma once
 #include "acl/acl.h"
 #include "base/hash.h"
@@ -10,37 +13,41 @@ struct server;
 
 struct access_cache;
 
-/* For a rpc_gate of an agent that is a server: see `admit` there. */
+/* Implements rpc_gate.admit. Returns 0 if the call is allowed, or an HTTP status with call->err
+ * set. */
 int server_admit(struct server *s, struct rpc_call *call);
-/* For the same gate: see `epoch` there. */
+/* Implements rpc_gate.epoch. The result changes whenever permissions may have changed. */
 uint64_t server_access_epoch(struct server *s);
 /* Returns the index of the last change to tokens, roles or policies. */
 uint64_t server_access_index(const struct snap *snap);
-/* What the token allows, with a reference; NULL: memory. */
+/* Returns the token's compiled ACL, which the caller must acl_unref(), or NULL if out of memory. */
 struct acl *server_acl_of(struct server *s, const struct snap *snap, const struct acl_token *t);
-/* The names of all policies that the token has, by itself and by its roles. -ENOMEM. */
+/* Lists the names of the token's policies, including those of its roles. Returns 0 or -ENOMEM. */
 int server_policies_of(const struct snap *snap, struct arena *a, const struct acl_token *t,
                        struct strs *ret);
-/* Policies (acl_policy) that are attached to a task, its group, its job or all jobs of its
- * namespace. -ENOMEM. */
 struct workload;
+/* Lists each acl_policy that is attached to the task, its group, its job or all jobs of its
+ * namespace. Returns 0 or -ENOMEM. */
 int server_policies_of_task(const struct snap *snap, struct arena *a, const struct workload *w,
                             struct objs *ret);
-/* Whom the call's token belongs to; NULL: it is no token, or over. */
+/* Returns the call's ACL token, or NULL if it is missing, unknown or expired. */
 const struct acl_token *server_token_of(struct server *s, const struct snap *snap,
                                         struct rpc_call *call);
-/* For a log: whose token the call shows, whatever it may. In the call's arena; NULL: nobody's. */
+/* Identifies a caller in logs. The strings are in the call's arena, and NULL without a valid
+ * token. */
 struct token_name {
     const char *accessor, *name;
-    bool node; /* it is an agent's own, of a node */
+    bool node; /* The caller is a node, using its own credentials. */
 };
+/* Describes the call's token, regardless of its permissions. */
 void server_name_token(struct server *s, struct rpc_call *call, struct token_name *ret);
-/* `object` is of the schema and belongs to a list that the call asks for: the caller may see it. */
+/* Returns whether the caller may see `object`, a row with schema `s` of the list that it
+ * requested. */
 bool server_may_see(const struct rpc_call *call, const struct schema *s, const void *object);
-/* There is access control; else the call has failed. */
+/* Returns true if ACLs are enabled. Otherwise fails the call. */
 bool access_is_on(const struct server *s, struct rpc_call *call);
 
-/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+/* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct access_cache *access_cache_new(struct arena *a);
 /* Frees the cached ACLs. The cache itself belongs to the arena. */
 void access_cache_clear(struct access_cache *c);

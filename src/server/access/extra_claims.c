@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Claims that a namespace adds to its tasks' identities: texts with ${references} to the job and
- * its place. What is not known stays as it is. */
+/* Adds a namespace's extra claims to workload identities. Their values can contain ${...}
+ * references to the job and its node. Unknown references are left as they are. */
 #include <errno.h>
 #include <jansson.h>
 
@@ -11,11 +11,11 @@ struct look {
     const struct allocation *al;
     const struct identity_handle *of;
     const struct node *node;
-    const struct vault_access *vault; /* of the task; all zero: it has none */
+    const struct vault_access *vault; /* The task's `vault` block, or an empty one. */
     size_t bytes;                     /* The size of the claims so far. */
 };
 
-/* False: there is no such reference. */
+/* Appends the value of a reference. Returns false if the name is unknown. */
 static bool add_value(const struct look *l, const char *name, struct buf *out)
 {
     const struct job *j = l->al->job;

@@ -32,7 +32,7 @@ static int add_role(const struct snap *snap, struct arena *a, const char *name, 
     return objs_add(a, &t->roles, l);
 }
 
-/* What the rules name and there is. */
+/* Adds those of the bound policies and roles that exist. */
 static int fill_token(const struct snap *snap, struct arena *a, const struct login_binding *b,
                       struct acl_token *t)
 {
@@ -66,7 +66,8 @@ static void log_claims(const struct auth_method *m, const struct login_claims *c
     log_info("login", "method \"%s\" knows of the caller: %s", m->name, nonull(b.p));
 }
 
-/* Its type, roles, policies and name. -EINVAL with a text, -ENOMEM. */
+/* Sets the token's type, roles, policies and name. Returns 0, -EINVAL with a message, or
+ * -ENOMEM. */
 static int make_token(struct server *s, struct arena *a, const struct auth_method *m,
                       const struct json_t *claims, struct acl_token *t, struct err *err)
 {

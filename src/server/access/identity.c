@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <jansson.h>
 
-/* The job that a user knows. */
+/* Returns the job's ID, or its parent's for a child job. */
 static const char *job_id_of(const struct job *j)
 {
     return isempty(j->parent_id) ? nonull(j->id) : j->parent_id;
 }
 
-/* ---- out ---- */
+/* ---- building claims ---- */
 
 static const struct identity *named(const struct objs *l, const char *name)
 {
@@ -76,7 +76,7 @@ static bool set_time(json_t *j, const char *key, nsec_t t)
     return !t || json_object_set_new(j, key, json_integer(t / NSEC_SEC)) == 0;
 }
 
-/* One alone is no list, as Nomad has it. */
+/* As in Nomad, a single audience is a string and not a list. */
 static bool set_audience(json_t *j, const struct strs *audience)
 {
     if (audience->n == 1)
@@ -157,7 +157,7 @@ int identity_claims(const struct allocation *al, const struct identity_handle *o
     return 0;
 }
 
-/* ---- in ---- */
+/* ---- reading claims ---- */
 
 static const char *text_of(const json_t *claims, const char *key)
 {

@@ -1,36 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Who a task is: what a signed token says of it, with the names of Nomad's claims, and whose token
- * one is. Pure. */
+/* Builds the JWT claims of workload identities, and maps verified claims back to their workload.
+ * The claim names are Nomad's. keys/signing.h signs and verifies the tokens. Any thread may call
+ * these functions. */
 #pragma once
 #include "jwt/jwt.h"
 #include "rpc/messages_identity.h"
 #include "state/state.h"
 
 struct identity_place {
-    const char *issuer;         /* NULL: none */
-    const struct namespace *ns; /* whose extra claims it has; NULL: none */
+    const char *issuer;         /* The `iss` claim, or NULL. */
+    const struct namespace *ns; /* The source of extra claims, or NULL. */
     const struct node *node;
 };
-/* What the identity `of` of this allocation says; *ret for json_decref(). *ret_end: when it
- * expires, 0: never. -ENOENT: there is no such task, service or identity (the text is Nomad's);
- * -EOWNERDEAD: the allocation has ended; -E2BIG: the extra claims exceed JWT_MAX; -ENOMEM. */
+/* Builds the claims of the allocation's identity `of`. The caller must json_decref() *ret. *ret_end
+ * is the expiry time, or 0 for none. Returns 0, -ENOENT with Nomad's message if the task, service
+ * or identity does not exist, -EOWNERDEAD if the allocation has ended, -E2BIG if the extra claims
+ * exceed JWT_MAX, or -ENOMEM. */
 int identity_claims(const struct allocation *al, const struct identity_handle *of,
                     const struct identity_place *at, nsec_t now, struct json_t **ret,
                     nsec_t *ret_end, struct err *err);
 /* Returns whether the task gets the token, in its environment or in a file. */
 bool identity_is_exposed(const struct allocation *al, const struct identity_handle *of);
-/* extra_claims.c: sets what the namespace adds. -E2BIG, -ENOMEM. */
+/* Adds the namespace's extra claims (extra_claims.c). Returns 0, -E2BIG or -ENOMEM. */
 int identity_add_extra(struct json_t *claims, const struct allocation *al,
                        const struct identity_handle *of, const struct identity *i,
                        const struct identity_place *at);
 
-/* A task, or a service of its group (`task` NULL), whose token was shown. */
+/* The owner of a workload identity: a task, or a group service if `task` is NULL. */
 struct workload {
-    const char *ns, *job, *group, *task; /* job: its parent, if it was made from one */
+    const char *ns, *job, *group, *task; /* For a child job, `job` is the parent's ID. */
     struct uuid alloc_id;
 };
 
-/* Of the claims of a verified token that was meant for this API; texts live as long as `snap` and
- * the claims. -EACCES: of no task, or one of an allocation that has ended. */
+/* Finds the workload for the claims of a verified token whose audience is this API. The strings
+ * borrow from `snap` and `claims`. Returns 0, or -EACCES if the token is not a workload identity or
+ * its allocation has ended. */
 int workload_of_claims(const struct snap *snap, const struct json_t *claims, struct workload *ret,
                        struct err *err);

@@ -28,19 +28,21 @@ typedef void (*login_next)(struct login *l, int r, struct str body, const struct
 struct login {
     struct list link;
     struct server *s;
-    struct rpc_call *call;      /* whose arena has this */
-    struct auth_method *method; /* its secrets open when the provider is to see them */
+    struct rpc_call *call; /* Its arena holds this struct. */
+    /* A copy, whose secrets are decrypted only when the provider needs them. */
+    struct auth_method *method;
     struct oidc_provider provider;
-    struct oidc_request request; /* of a browser: it has a nonce */
+    struct oidc_request request; /* Has a nonce only for an OIDC login in a browser. */
     const char *token, *access;
     json_t *claims;
     struct remote_call *web;
     const char *requested; /* The URL of that request. */
     login_next next;
-    const char *url, *ca; /* of the document that is asked for; NULL: it is none to keep */
+    /* The cache key of the requested document. `url` is NULL if it is not cached. */
+    const char *url, *ca;
 };
 
-/* --- the end of a login --- */
+/* --- finishing a login --- */
 
 static void forget(struct login *l)
 {
@@ -80,7 +82,7 @@ void login_end_all(struct server *s)
     s->logins = NULL;
 }
 
-/* The token was verified by the method as it was, but the rules that apply are today's. */
+/* The token was verified with a copy of the method, but the current binding rules apply. */
 static bool method_is_current(const struct login *l)
 {
     cleanup_snap struct snap *snap = state_pin(l->s->state);
@@ -103,14 +105,14 @@ static void make_token(struct login *l)
     json_decref(claims);
 }
 
-/* --- what providers are asked --- */
+/* --- requests to the provider --- */
 
 static void on_answer(void *ctx, int status, struct str body)
 {
     struct login *l = ctx;
     struct err err = {{0}};
     int r = 0;
-    l->web = NULL; /* frees itself */
+    l->web = NULL; /* The request frees itself. */
     if (status == 0)
         r = err_set(&err, -EIO, "%s: " STR_FMT, l->requested, STR_ARG(body));
     else if (status != 200)
@@ -134,7 +136,7 @@ static void ask(struct login *l, const struct remote_request *q, login_next next
     start(l, q, next);
 }
 
-/* What is the same for everybody who signs in there. */
+/* Fetches a document that is the same for all logins, using the cache. */
 static void read_document(struct login *l, const char *url, const char *ca, login_next next)
 {
     struct server *s = l->s;
@@ -177,7 +179,7 @@ static void verify(struct login *l, const struct jwt_keys *keys)
                         browser ? &l->request : NULL, now_wall(), &l->claims, &err);
     if (r == -ENOKEY && l->url &&
         documents_forget(&l->s->logins->known, l->url, l->ca, l->s->env->mono(l->s->env))) {
-        read_document(l, l->url, l->ca, on_keys); /* it may be a new key's */
+        read_document(l, l->url, l->ca, on_keys); /* The provider may have a new key. */
         return;
     }
     if (r < 0) {
@@ -213,7 +215,7 @@ static void ask_keys(struct login *l)
 
 static void ask_tokens(struct login *l);
 
-/* An error of the provider's has its reason in the body. */
+/* The body of an error response has the provider's reason. */
 static void on_tokens(struct login *l, int r, struct str body, const struct err *err)
 {
     struct err own = *err;
@@ -235,7 +237,7 @@ static void on_tokens(struct login *l, int r, struct str body, const struct err 
     ask_keys(l);
 }
 
-/* With the region's key where the method says so. */
+/* Signs with the region's key if the method's key source is "nomad". */
 static int sign_assertion(struct login *l, const char **ret, struct err *err)
 {
     const struct auth_config *c = l->method->config;
@@ -330,7 +332,7 @@ static void ask_provider(struct login *l)
     read_document(l, url, provider_ca(l), on_provider);
 }
 
-/* --- the beginning --- */
+/* --- starting a login --- */
 
 static struct logins *logins_of(struct server *s)
 {
@@ -366,7 +368,7 @@ static struct auth_method *method_of(struct server *s, struct rpc_call *call, co
     return copy;
 }
 
-/* NULL: the call has failed. */
+/* On error, fails the call and returns NULL. */
 static struct login *begin(struct server *s, struct rpc_call *call, const char *type)
 {
     struct auth_method *m = access_is_on(s, call) ? method_of(s, call, type) : NULL;
@@ -429,7 +431,7 @@ void login_with_token(void *server, struct rpc_call *call)
         rpc_fail(call, 400, "the login token is too long (the limit is %d KiB)", JWT_MAX >> 10);
         return;
     }
-    if (!jwt_is_token(str_of(args->token))) { /* nobody is asked about it */
+    if (!jwt_is_token(str_of(args->token))) { /* Reject it without contacting the provider. */
         rpc_fail(call, 401, "unable to validate provided token: it is no JSON Web Token");
         return;
     }
@@ -446,7 +448,7 @@ void login_with_token(void *server, struct rpc_call *call)
         ask_provider(l);
 }
 
-/* --- browsers --- */
+/* --- OIDC logins in a browser --- */
 
 static bool copy_request(struct login *l, const struct oidc_request *r)
 {
@@ -518,7 +520,7 @@ void login_complete(void *server, struct rpc_call *call)
     }
     bool same = streq(o->r.state, args->state) && streq(o->r.redirect, args->redirect);
     bool copied = copy_request(l, &o->r);
-    sent_drop(&s->logins->sent, o); /* a code is good for one try */
+    sent_drop(&s->logins->sent, o); /* A code may be tried only once. */
     if (!same)
         refuse(l, 400, "the browser's answer",
                "its state or redirect URI is not that of the login");

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Signing in: asks the provider that an auth method names, and makes the token. On the loop, and
- * none of it waits: a provider that does not answer holds up its own logins alone. */
+/* Implements JWT and OIDC logins: verifies the caller with the identity provider of an auth method,
+ * and issues an ACL token. The handlers run on the event loop. Requests to providers are
+ * asynchronous, so an unresponsive provider delays only its own logins. */
 #pragma once
 #include <stdbool.h>
 
 struct rpc_call;
 struct server;
 
-/* The handlers of ACL.Login, ACL.OIDCAuthURL and ACL.OIDCCompleteAuth. Who was sent to a provider
- * is remembered by the leader, for five minutes, in memory alone. */
+/* These handle ACL.Login, ACL.OIDCAuthURL and ACL.OIDCCompleteAuth, in that order. The leader keeps
+ * an unfinished OIDC login for five minutes, in memory only. */
 void login_with_token(void *server, struct rpc_call *call);
 void login_begin(void *server, struct rpc_call *call);
 void login_complete(void *server, struct rpc_call *call);
-/* The method that the call names makes tokens for all regions. Any thread. */
+/* Returns whether the call's auth method issues global tokens. Any thread may call it. */
 bool login_is_global(const struct server *s, const struct rpc_call *call);
-/* At the end: those that wait for a provider fail with 503. */
+/* Fails the logins that wait for a provider with status 503, and frees the module's state, at
+ * shutdown. */
 void login_end_all(struct server *s);

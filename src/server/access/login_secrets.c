@@ -6,7 +6,7 @@
 enum { SECRETS = 2 };
 static const char *const names[SECRETS] = {"client_secret", "private_key"};
 
-/* Where they are; NULL: the method has no place for it. */
+/* Returns pointers to the secret fields, with NULL for a field that the method lacks. */
 static void find_places(const struct auth_method *m, const char **ret[SECRETS])
 {
     struct auth_config *c = m->config;
@@ -15,7 +15,8 @@ static void find_places(const struct auth_method *m, const char **ret[SECRETS])
     ret[1] = k ? &k->pem : NULL;
 }
 
-/* Which one it is: the secrets of another do not open under its name. No namespace is called so. */
+/* Returns the associated data, which binds the ciphertext to this method. It cannot collide with a
+ * variable's, because no namespace has such a name. */
 static struct str about(struct arena *a, const struct auth_method *m)
 {
     return str_of(nonull(arena_printf(a, "auth method/%s", m->name)));

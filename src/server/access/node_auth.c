@@ -27,11 +27,11 @@ void node_auth_cache_clear(struct node_auth_cache *c)
     map_free_with_values(&c->proofs);
 }
 
-/* The identity that a node has shown last: a signature is checked once. */
+/* The identity that a node presented last, cached so that its signature is verified only once. */
 struct proof {
     struct uuid node_secret;
-    struct uuid node_id, key_id; /* key_id: while the region has that root key */
-    uint8_t digest[32];          /* of the token */
+    struct uuid node_id, key_id; /* The proof is valid only while the root key key_id exists. */
+    uint8_t digest[32];          /* The SHA-256 of the token. */
     nsec_t end;
 };
 
@@ -45,7 +45,7 @@ bool node_shows_identity(const struct rpc_call *call)
     return strlen(token_of(call)) > UUID_TEXT_LEN;
 }
 
-/* Fills in the rest of what was kept of that node and token. */
+/* Completes *p from the cache. Returns false if this node and token are not cached. */
 static bool was_seen(struct node_auth_cache *c, struct proof *p)
 {
     pthread_mutex_lock(&c->lock);
@@ -72,7 +72,7 @@ static void keep(struct node_auth_cache *c, const struct proof *p)
     pthread_mutex_unlock(&c->lock);
 }
 
-/* *ret_end: when it is over. */
+/* Sets *ret_end to the identity's expiry time. */
 static bool has_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
                          const struct node *n, nsec_t *ret_end)
 {
@@ -107,7 +107,7 @@ bool server_is_node(struct server *s, struct rpc_call *call, const struct node *
     }
     if (strlen(token) != UUID_TEXT_LEN)
         return false;
-    for (size_t i = 0; i < UUID_TEXT_LEN; i++) /* as long for a near miss as for a far one */
+    for (size_t i = 0; i < UUID_TEXT_LEN; i++) /* Compare in constant time. */
         differs |= (unsigned)(token[i] ^ secret[i]);
     return differs == 0;
 }
@@ -161,7 +161,7 @@ static bool is_due(nsec_t left, nsec_t ttl)
     return left <= MAX(ttl / 3, NSEC_MIN) || left > ttl + NSEC_MIN;
 }
 
-/* What it shows says of it what is true and will for a while. */
+/* Returns whether the node's identity still describes it and is not due for renewal. */
 static bool is_up_to_date(struct server *s, struct rpc_call *call, const struct snap *snap,
                           const struct node *n)
 {
@@ -173,7 +173,7 @@ static bool is_up_to_date(struct server *s, struct rpc_call *call, const struct 
            !is_due(end - s->env->now(s->env), identity_ttl(snap, n));
 }
 
-/* Without keys, and beside older servers, a node goes on with its secret. */
+/* Without keys, or while older servers remain, a node continues to use its secret. */
 const char *server_node_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
                                  const struct node *n, bool anyway)
 {

@@ -7,7 +7,7 @@
 
 #include "model/job.h"
 
-/* Takes `what`. */
+/* Takes ownership of `what`. */
 static json_t *complete(json_t *what, const char *subject, nsec_t now, nsec_t ttl)
 {
     struct uuid id;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which node one is, and which may become one: what signed tokens say of that, with the names of
- * Nomad's claims. Pure. */
+/* Builds and reads the JWT claims of node identities, which identify a registered node, and of
+ * introduction tokens, which allow a new node to register. The claim names are Nomad's.
+ * keys/signing.h signs and verifies the tokens. Any thread may call these functions. */
 #pragma once
 #include "base/err.h"
 #include "model/cluster.h"
@@ -8,24 +9,26 @@
 struct json_t;
 
 struct node_claims {
-    bool introduces;     /* a node to come; else it is the identity of one */
-    struct uuid node_id; /* of an identity */
+    bool introduces;     /* True for an introduction token, false for an identity. */
+    struct uuid node_id; /* Set only in an identity. */
     const char *pool;
-    const char *name;          /* "": whatever it is called */
-    const char *secret_digest; /* of an identity; "" in one from an earlier release */
-    nsec_t end;                /* 0: never */
+    const char *name; /* An empty name matches any node. */
+    /* Set only in an identity, and empty if an earlier release issued it. */
+    const char *secret_digest;
+    nsec_t end; /* The expiry time, or 0 for none. */
 };
 
-/* New ones, for json_decref(); NULL: memory. */
+/* Both return new claims, which the caller must json_decref(), or NULL if out of memory. */
 struct json_t *node_identity_claims(const struct node *n, const char *region, nsec_t now,
                                     nsec_t ttl);
 struct json_t *node_introduction_claims(const char *name, const char *pool, const char *region,
                                         nsec_t now, nsec_t ttl);
-/* Of a verified token; texts live as long as the claims. -EACCES: it is of no node. */
+/* Parses the claims of a verified token. The strings borrow from `claims`. Returns 0, or -EACCES if
+ * the token is neither a node identity nor an introduction. */
 int node_claims_read(const struct json_t *claims, struct node_claims *ret, struct err *err);
 
-/* It lets this node in: an introduction of its pool and name, or its own identity from before it
- * was forgotten. Else *err says why not. */
+/* Returns whether the claims allow the node to register: they are an introduction for its pool and
+ * name, or its own identity from before it was purged. Otherwise *err has the reason. */
 bool node_claims_welcome(const struct node_claims *c, const struct node *n, struct err *err);
 
 /* Returns whether the claims are the identity of this node, and not of an earlier one with its ID.

@@ -9,7 +9,7 @@ enum { KEPT_MAX = 64 };
 
 struct document {
     struct list link;
-    struct arena *arena; /* holds this */
+    struct arena *arena; /* Holds this struct. */
     const char *url, *ca;
     struct str text;
     nsec_t since;

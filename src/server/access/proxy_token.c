@@ -11,7 +11,8 @@
 
 #define PREFIX "proxy:"
 
-/* It is derived from the node's secret, so every server can verify it. Returns NULL on failure. */
+/* The token is derived from the node's secret, so every server can verify it. Returns NULL on
+ * failure. */
 static const char *derive_token(struct server *s, struct arena *a, const struct uuid *node_id)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -31,7 +32,7 @@ const char *proxy_token_for(struct server *s, struct rpc_call *call, const struc
 {
     const char *token = nonull(rpc_common_of(call)->auth_token);
     struct uuid secret;
-    if (s->settings->legacy_clients) /* They do not know ACL.WhoAmI. */
+    if (s->settings->legacy_clients) /* Legacy clients do not know ACL.WhoAmI. */
         return token;
     if (call->method->capability == CAP_NONE) /* The node itself checks a migration's token. */
         return jwt_is_token(str_of(token)) || uuid_parse(str_of(token), &secret) == 0 ? NULL

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A server checks a call before it forwards it to a node, and it keeps the caller's token, with
- * which root on that node could act as the caller.
+/* Creates and verifies proxy tokens, which replace the caller's token in calls that a server
+ * forwards to a node. The server authorizes the call itself and withholds the real token, because
+ * root on the node could use it to act as the caller.
  *
- * Our client agents trust the calls of their servers. Nomad's check each token again with
- * ACL.WhoAmI, so a forwarded call carries a proxy token instead. The gate does not accept that
- * token. ACL.WhoAmI reports full rights for it, but only over the node's own connection, so it is
- * of no use at another node. */
+ * Our clients trust the calls of their servers, but Nomad's clients check each token with
+ * ACL.WhoAmI. That method reports full permissions for a proxy token, but only over the node's own
+ * connection, so the token is useless on another node. The normal authorization check never accepts
+ * it. */
 #pragma once
 #include "rpc/rpc.h"
 

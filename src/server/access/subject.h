@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Finds the declared subject of a call (rpc/subject.h) in the state and checks the caller's rights
- * for it. Each function returns false with the reason in call->err. */
+/* Authorizes a call for its subject, the object that the method declares it acts on
+ * (rpc/subject.h). access.c calls these functions after authenticating the caller. The
+ * subject_allows_*() functions look the subject up in the state, and return false with the reason
+ * in call->err. */
 #pragma once
 #include "rpc/rpc.h"
 #include "state/state.h"
 
-/* The caller is identified already: call->acl is set. */
+/* Checks the permissions in call->acl, which must already be set. */
 bool subject_allows_caller(const struct snap *snap, struct rpc_call *call);
 
-/* The caller is the node call->node_id. It may act on itself, its allocations and its services, and
- * read the allocations that its own replace, and their nodes, in order to migrate their data. */
+/* Checks a call from the node call->node_id. A node may act on itself, its allocations and its
+ * services. To migrate data, it may also read the allocations that its own replace, and their
+ * nodes. */
 bool subject_allows_node(const struct snap *snap, struct rpc_call *call);
 
 /* Returns whether a node may read an allocation that has its ID. Anybody can take the ID of a

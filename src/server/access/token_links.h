@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A token never prevents the deletion of a role, because that deletion takes rights away. The
- * stored token keeps its link, which grants nothing, and callers see the links as they resolve
- * today. */
+/* Resolves the links from ACL tokens to roles. A role can be deleted while tokens link to it,
+ * because that only removes permissions. The stored token keeps the dangling link, which grants
+ * nothing, and the API hides it. The functions are pure. */
 #pragma once
 #include "state/state.h"
 
@@ -10,6 +10,6 @@
 struct acl_token *token_with_current_roles(struct arena *a, const struct snap *snap,
                                            const struct acl_token *t);
 
-/* Removes those links from an update that the stored token has to a deleted role. */
+/* Removes from `update` the links to deleted roles that the stored token already has. */
 void token_drop_deleted_roles(const struct snap *snap, struct acl_token *update,
                               const struct acl_token *stored);
