@@ -1,7 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The region's outer key among its servers. Who has it hands it to those of the log's configuration
- * that do not: the leader to all, and to a leader without it whoever can. It is asked for by
- * nobody, so no stranger can. */
 #include <errno.h>
 #include <openssl/crypto.h>
 
@@ -29,11 +26,12 @@ struct kek_sharing *kek_sharing_new(struct arena *a)
 
 #define HEARD_LATELY (5 * NSEC_SEC)
 
-/* What the state says of outer keys. */
+/* The KEKs that the root keys in the state require. */
 struct need {
-    struct uuid active; /* the one that its active root key is sealed with; zero: there is none */
-    struct uuid stray;  /* another one that some are sealed with, and this server has; or zero */
-    bool here;          /* `active` is here, or none is needed yet */
+    struct uuid active; /* The KEK of the active root key, or zero. */
+    /* Another KEK that wraps some root keys and that this server has, or zero. */
+    struct uuid stray;
+    bool here; /* This server has `active`, or no KEK is needed yet. */
 };
 
 static struct need find_need(struct server *s)
@@ -52,7 +50,7 @@ static struct need find_need(struct server *s)
     return need;
 }
 
-/* --- handing it on --- */
+/* --- sending --- */
 
 static void on_taken(void *ctx, int r unused_arg)
 {
@@ -93,7 +91,7 @@ static void offer(struct server *s, const struct server_intro *to, const struct 
         rpc_call_free(call);
         return;
     }
-    args->c.allow_stale = true; /* whoever is there answers for itself */
+    args->c.allow_stale = true; /* The recipient must not forward the call to the leader. */
     call->ctx = s;
     s->kek_sharing->recipient = to->id;
     s->kek_sharing->sent_id = *key;
@@ -111,8 +109,8 @@ static const struct server_intro *heard(const struct peer *seen, size_t n, const
     return NULL;
 }
 
-/* The leader gives the region's to all; others give it to a leader that lacks it, and what else is
- * lost to it. */
+/* The leader sends the region's KEK to all servers. Followers send it to a leader that lacks it,
+ * and then any stray KEK. */
 static void share_with(struct server *s, const struct server_intro *to, bool leads,
                        const struct need *need)
 {
@@ -149,7 +147,7 @@ void server_end_sharing(struct server *s)
     s->kek_sharing->call = rpc_call_free(s->kek_sharing->call);
 }
 
-/* --- taking it --- */
+/* --- receiving --- */
 
 struct taking {
     struct server *s;
@@ -165,8 +163,8 @@ static void keep(void *ctx)
     t->r = t->s->key_care->dir ? outer_key_store(t->s->key_care->dir, t->secret, &t->err) : 0;
 }
 
-/* What was lost with this key is sealed with the region's before the call ends: whoever saves and
- * exports then has all of it. */
+/* Rewraps the recovered root keys with the region's KEK before the call ends, so that a snapshot
+ * and a key export made afterwards are complete. */
 static void unite(struct server *s, struct rpc_call *call)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -182,7 +180,7 @@ static void unite(struct server *s, struct rpc_call *call)
     }
 }
 
-/* Before there are root keys, the leader's outer key is the one that all have. */
+/* Until there are root keys, all servers use the leader's KEK. */
 static void follow(struct server *s, struct rpc_call *call, const uint8_t secret[KEY_SIZE])
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -221,7 +219,8 @@ void server_keep_outer(struct server *s, struct rpc_call *call, const uint8_t se
     s->env->blocking_work(s->env, keep, kept, t);
 }
 
-/* Some root key is sealed with it, or there is none yet and the leader is about to make one. */
+/* A KEK is wanted if it wraps a root key, or if the leader is about to create the first root
+ * key. */
 static bool is_wanted(struct server *s, const struct uuid *id)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);

@@ -1,20 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Distributes the region's key-encryption key (KEK) among its servers. It runs on the event loop.
- */
+/* Distributes the region's key-encryption key (KEK, see keyring.h) among the servers of the Raft
+ * configuration. The leader sends it to all that lack it, and any server sends it to a leader that
+ * lacks it. The key is only pushed, so an outsider cannot request it. Everything runs on the event
+ * loop. */
 #pragma once
 #include "server/keys/keyring.h"
 #include "server/membership/peers.h"
 #include "server/server_internal.h"
 
-/* After each look at the other servers: who of them needs the region's outer key gets it. */
+/* Sends the KEK to a server that needs it. Call this after each poll of the peers. `leader` is the
+ * leader's RPC address. */
 void server_share_keys(struct server *s, const char *leader, const struct peer *seen, size_t n);
+/* Cancels the request in flight, at shutdown. */
 void server_end_sharing(struct server *s);
-void server_take_key(void *impl, struct rpc_call *call); /* Server.TakeKey */
-/* Puts an outer key on disk and into the ring, then finishes the call. */
+void server_take_key(void *impl, struct rpc_call *call); /* Handles Server.TakeKey. */
+/* Saves a KEK on disk, adds it to the keyring, and then finishes the call. */
 void server_keep_outer(struct server *s, struct rpc_call *call, const uint8_t secret[KEY_SIZE]);
 
 /* Returns the ID of the region's KEK, or zero if this server lacks that key. */
 struct uuid server_kek_id(const struct server *s);
 
-/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+/* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct kek_sharing *kek_sharing_new(struct arena *a);

@@ -43,7 +43,7 @@ int outer_key_parse(struct str text, uint8_t ret[KEY_SIZE], struct err *err)
 
 /* --- systemd-creds --- */
 
-/* Through `systemd-creds encrypt`, or with NULL `decrypt`. */
+/* Runs `systemd-creds encrypt`, or `systemd-creds decrypt` if `with_key` is NULL. */
 static int convert(const char *with_key, struct str input, struct buf *out)
 {
     /* Bound to no PCRs: an update of the firmware must not cost the region its secrets. */
@@ -64,7 +64,7 @@ static int convert(const char *with_key, struct str input, struct buf *out)
     return child_run(&spec, out, NULL, NULL);
 }
 
-/* Only what opens again counts as sealed. */
+/* Succeeds only if the result can be decrypted again. */
 static bool seal_with(const char *key, struct str text, struct buf *out)
 {
     cleanup_secret struct buf again = {0};
@@ -73,8 +73,8 @@ static bool seal_with(const char *key, struct str text, struct buf *out)
            str_eq(buf_str(&again), text);
 }
 
-/* systemd 252 does not open what it has sealed with a TPM but without PCRs: then by its key of the
- * host alone. Without systemd, as in a container, that may be gone before the data is. */
+/* systemd 252 cannot decrypt what it has encrypted with a TPM but without PCRs, so the host key is
+ * the fallback. Without systemd, as in a container, the host key may be lost before the data is. */
 static bool seal_text(struct str text, struct buf *out)
 {
     return access("/run/systemd/system", F_OK) == 0 &&
@@ -91,7 +91,7 @@ static int write_file(const char *dir, const char *path, struct str bytes)
     cleanup_fd int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || dir_fd < 0)
         return -errno;
-    errno = EIO; /* of a short write */
+    errno = EIO; /* A short write sets no errno. */
     if (write(fd, bytes.p, bytes.n) != (ssize_t)bytes.n || fsync(fd) < 0 || rename(tmp, path) < 0 ||
         fsync(dir_fd) < 0)
         return -errno;

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Outer keys on this machine's disk, a file each: sealed by systemd-creds, with the TPM where there
- * is one, or in clear for root alone (mode 0600) where systemd does not run or cannot. These
- * functions wait for disk and programs: not for the loop's thread once it runs. */
+/* Stores key-encryption keys (KEKs, see keyring.h) on the local disk, one file per key. A file is
+ * encrypted by systemd-creds, with the TPM if there is one. Where that is not possible, it is
+ * plaintext with mode 0600. Loading and saving block on the disk and on child processes, so do not
+ * call them on the running event loop. */
 #pragma once
 #include "server/keys/keyring.h"
 
-/* Adds what the directory has to the ring. One that does not open any more is logged and named, and
- * stays where it is. */
+/* Adds all keys in the directory to the keyring. A file that cannot be decrypted is logged and left
+ * in place. Returns 0 or a negative errno. */
 int outer_keys_load(const char *dir, struct region_keys *r, struct err *err);
-/* On disk for good when it returns. */
+/* Writes the key and syncs it to disk. Returns 0 or a negative errno. */
 int outer_key_store(const char *dir, const uint8_t secret[KEY_SIZE], struct err *err);
 
-/* As people keep them: 44 characters of base64. */
+/* These convert a key to and from the form that operators export: 44 characters of base64. */
 void outer_key_text(const uint8_t secret[KEY_SIZE], struct buf *out);
 int outer_key_parse(struct str text, uint8_t ret[KEY_SIZE], struct err *err);

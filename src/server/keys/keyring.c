@@ -17,13 +17,13 @@ struct outer_key {
 };
 struct region_keys {
     bool rsa;
-    pthread_mutex_t lock; /* guards all that follows */
+    pthread_mutex_t lock; /* Guards the following members. */
     VEC(struct outer_key) outer;
-    struct uuid own; /* of these; zero: there is none */
+    struct uuid own; /* The ID of one of `keks`, or zero. */
     VEC(struct ring_key *) opened;
 };
 
-/* --- opened keys --- */
+/* --- the cache of decrypted root keys --- */
 
 struct ring_key *ring_key_unref(struct ring_key *k)
 {
@@ -49,7 +49,7 @@ static struct ring_key *find_opened(struct region_keys *r, const struct uuid *id
     return found;
 }
 
-/* Kept for the next time, with a reference of the ring's; the oldest makes room. */
+/* The cache takes its own reference. When it is full, the oldest key is evicted. */
 static void keep_opened(struct region_keys *r, struct ring_key *k)
 {
     struct ring_key *old = NULL;
@@ -64,8 +64,8 @@ static void keep_opened(struct region_keys *r, struct ring_key *k)
     ring_key_unref(old);
 }
 
-/* --- what a root key is made of: a version, the secret, and private keys (PKCS #8, DER), each
- * behind its length --- */
+/* A root key's material is a version byte, the secret, and the length-prefixed private keys (PKCS
+ * #8, DER). */
 
 static void add_private(struct buf *b, EVP_PKEY *key)
 {
@@ -127,7 +127,7 @@ static int make_material(bool rsa, struct buf *out)
     return ok && !out->failed ? 0 : -ENOMEM;
 }
 
-/* --- outer keys --- */
+/* --- KEKs --- */
 
 struct uuid outer_key_id(const uint8_t secret[KEY_SIZE])
 {
@@ -137,7 +137,7 @@ struct uuid outer_key_id(const uint8_t secret[KEY_SIZE])
     memcpy(text, about, sizeof(about));
     memcpy(text + sizeof(about), secret, KEY_SIZE);
     if (EVP_Digest(text, sizeof(text), digest, NULL, EVP_sha256(), NULL) != 1)
-        abort(); /* it needs no memory */
+        abort(); /* Hashing is not expected to fail. */
     OPENSSL_cleanse(text, sizeof(text));
     memcpy(id.b, digest, sizeof(id.b));
     return id;
@@ -275,7 +275,7 @@ int keyring_unite(struct region_keys *r, const struct snap *snap, struct arena *
         struct err err;
         struct root_key *now;
         if (!is_stray(r, active, k) || (q = open_material(r, k, &material, &err)) < 0)
-            continue; /* one that is damaged stays as it is */
+            continue; /* A corrupt key is left unchanged. */
         now = arena_memdup(a, k, sizeof(*k));
         q = now ? seal_material(r, a, buf_str(&material), &active->outer_id, now, &err) : -ENOMEM;
         if (q == 0)
@@ -317,7 +317,7 @@ int keyring_find(struct region_keys *r, const struct snap *snap, const struct uu
              : err_set(err, -ENOENT, "there is no root key %s", UUID_Z(id));
 }
 
-/* --- texts --- */
+/* --- maps of strings --- */
 
 static void add_text(struct buf *b, const char *z)
 {
@@ -362,7 +362,7 @@ int ring_key_open(const struct ring_key *k, struct arena *a, struct str about, s
         const char *key, *value;
         q = read_text(&r, a, &key);
         if (q == 0 && (q = read_text(&r, a, &value)) == 0)
-            q = smap_push(a, &texts, key, value); /* they were in order */
+            q = smap_push(a, &texts, key, value); /* They were encrypted in sorted order. */
     }
     if (q == 0)
         *ret = texts;
@@ -371,7 +371,7 @@ int ring_key_open(const struct ring_key *k, struct arena *a, struct str about, s
 
 /* --- variables --- */
 
-/* Which one it is: sealed content of another does not open under its name. */
+/* Builds the associated data, which binds the ciphertext to the variable's namespace and path. */
 static void add_name(struct buf *b, const struct variable *v)
 {
     buf_add(b, v->ns, strlen(v->ns) + 1);
@@ -411,7 +411,7 @@ int keyring_open_variable(struct region_keys *r, const struct snap *snap, struct
     cleanup_ring_key struct ring_key *k = NULL;
     cleanup_buf struct buf name = {0};
     if (!v->sealed.n)
-        return 0; /* a mere lock */
+        return 0; /* The variable has only a lock. */
     int q = keyring_find(r, snap, &v->key_id, &k, err);
     if (q < 0)
         return q;
@@ -422,7 +422,7 @@ int keyring_open_variable(struct region_keys *r, const struct snap *snap, struct
                  : 0;
 }
 
-/* --- life --- */
+/* --- lifecycle --- */
 
 struct region_keys *keyring_new(bool rsa)
 {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The region's keys. A root key seals variables and signs identities. It is part of the replicated
- * state, sealed with an outer key, which the servers share and which is in no log, image or
- * snapshot (server/keys/kek_store.h). Who reads those without the outer key reads nothing secret.
+/* The region's keyring. A root key encrypts variables and signs identities. Root keys are part of
+ * the replicated state, wrapped (encrypted) with a key-encryption key (KEK). The servers share the
+ * KEK and keep it out of the log and all snapshots (server/keys/kek_store.h), so those reveal no
+ * encrypted data by themselves.
  *
- * Any thread may call. Errors: -ENOENT, there is no such root key, or none yet; -ENOKEY, this
- * server lacks the outer key that it is sealed with (the text names it); -EBADMSG, it is damaged;
+ * Any thread may call these functions. They return -ENOENT if the root key does not exist (yet),
+ * -ENOKEY if this server lacks its KEK (the message names it), -EBADMSG if data is corrupt, or
  * -ENOMEM. */
 #pragma once
 #include <openssl/evp.h>
@@ -16,73 +17,75 @@ enum { KEY_SIZE = 32 }; /* AES-256-GCM */
 
 struct region_keys;
 
-/* A root key, opened. Immutable and counted. */
+/* A decrypted root key. It is immutable and reference-counted. */
 struct ring_key {
     struct uuid id; /* This is also the `kid` of the RSA key; see signing_key_id(). */
     int64_t create_time;
     uint8_t secret[KEY_SIZE];
-    EVP_PKEY *ed25519, *rsa; /* private keys to sign with; rsa, of 2048 bits, may be NULL */
+    EVP_PKEY *ed25519, *rsa; /* The signing keys. `rsa` has 2048 bits and may be NULL. */
     _Atomic unsigned refs;
 };
-struct ring_key *ring_key_unref(struct ring_key *k); /* accepts NULL; returns NULL */
+struct ring_key *ring_key_unref(struct ring_key *k); /* Accepts and returns NULL. */
 static inline void ring_key_unref_p(struct ring_key **k)
 {
     ring_key_unref(*k);
 }
 #define cleanup_ring_key __attribute__((cleanup(ring_key_unref_p)))
 
-/* The key to sign and to seal with now; the caller's to unref. */
+/* Returns the active root key, for signing and encrypting. The caller must ring_key_unref() it. */
 int keyring_active(struct region_keys *r, const struct snap *snap, struct ring_key **ret,
                    struct err *err);
-/* The key of a `kid`, to check what it has signed; likewise. */
+/* Returns the root key with this ID. The caller must ring_key_unref() it. */
 int keyring_find(struct region_keys *r, const struct snap *snap, const struct uuid *id,
                  struct ring_key **ret, struct err *err);
 
-/* Seals texts, each with a name, into one, in `a`. `about` says what they belong to, as for seal().
- * -ENOMEM. */
+/* Encrypts a map of strings into one ciphertext in `a`. `aad` is the associated data, as for
+ * aead_encrypt(). Returns 0 or -ENOMEM. */
 int ring_key_seal(const struct ring_key *k, struct arena *a, struct str about,
                   const struct smap *texts, struct str *ret);
-/* -EBADMSG, -ENOMEM. */
+/* Reverses ring_key_encrypt(). Returns 0, -EBADMSG or -ENOMEM. */
 int ring_key_open(const struct ring_key *k, struct arena *a, struct str about, struct str sealed,
                   struct smap *ret);
 
 /* --- variables --- */
 
-/* Seals v->items, which stay as they are: sets key_id and sealed, in `a`. */
+/* Encrypts v->items with the active key, and sets v->key_id and v->sealed (in `a`). The items
+ * stay. */
 int keyring_seal_variable(struct region_keys *r, const struct snap *snap, struct arena *a,
                           struct variable *v, struct err *err);
-/* The same with a certain key. */
+/* Like keyring_encrypt_variable(), with the given root key. */
 int keyring_seal_variable_with(struct region_keys *r, const struct snap *snap, struct arena *a,
                                const struct uuid *key_id, struct variable *v, struct err *err);
-/* Sets v->items, in `a`, of a copy of a stored variable. */
+/* Decrypts v->sealed into v->items, allocated in `a`. Pass a copy of the stored variable. */
 int keyring_open_variable(struct region_keys *r, const struct snap *snap, struct arena *a,
                           struct variable *v, struct err *err);
 
-/* --- root keys and outer keys --- */
+/* --- root keys and KEKs --- */
 
-/* rsa: root keys come with an RSA key, which takes a tenth of a second to make. */
+/* With `rsa`, new root keys include an RSA key, which takes about 0.1 s to generate. */
 struct region_keys *keyring_new(bool rsa);
-struct region_keys *keyring_free(struct region_keys *r); /* accepts NULL; returns NULL */
-/* A fresh root key in `a`, sealed with that outer key. -ENOKEY: it is not here. */
+struct region_keys *keyring_free(struct region_keys *r); /* Accepts and returns NULL. */
+/* Generates a root key in `a`, wrapped with the given KEK. Returns -ENOKEY if that is missing. */
 int keyring_make(struct region_keys *r, struct arena *a, const struct uuid *id,
                  const struct uuid *outer, struct root_key *ret, struct err *err);
 
-/* What an outer key is called: a digest of it. */
+/* Returns the ID of a KEK, which is a digest of its secret. */
 struct uuid outer_key_id(const uint8_t secret[KEY_SIZE]);
-/* Root keys that are sealed with it can be opened from now on. */
+/* Adds a KEK, so that the root keys which it wraps can be decrypted. */
 int keyring_add_outer(struct region_keys *r, const uint8_t secret[KEY_SIZE]);
-/* False: it is not here. ret_secret may be NULL. */
+/* Returns whether this server has the KEK, and copies it to ret_secret unless that is NULL. */
 bool keyring_get_outer(struct region_keys *r, const struct uuid *id, uint8_t ret_secret[KEY_SIZE]);
 
-/* All root keys of a state are sealed with one outer key, the region's: that of the active one. A
- * restore may change it. Before there is a root key, and where its outer key is lost, new ones are
- * sealed with this server's own: the first that was added, or that keyring_adopt() named. False:
- * there is none. */
+/* Finds the ID of the KEK for new root keys, and returns false if there is none. All root keys are
+ * wrapped with the region's KEK, which is that of the active root key; a restore may change it. If
+ * there is no root key yet or its KEK is lost, the result is this server's default KEK. */
 bool keyring_region_outer(struct region_keys *r, const struct snap *snap, struct uuid *ret);
+/* Sets the default KEK, which is otherwise the first one that was added. */
 void keyring_adopt(struct region_keys *r, const struct uuid *outer);
-/* A root key that is sealed with another outer key than the region's, and opens here: that outer
- * key was lost, and came back. */
+/* Returns a stray root key, or NULL. A stray key is wrapped with a KEK that this server has but
+ * that is not the region's, because it was lost and later recovered. */
 const struct root_key *keyring_stray(struct region_keys *r, const struct snap *snap);
-/* All of them, sealed with the region's, in `a`: to be stored by one entry. -ENOMEM. */
+/* Rewraps all stray keys with the region's KEK. The copies are in `a`, and must be stored by one
+ * log entry. Returns 0 or -ENOMEM. */
 int keyring_unite(struct region_keys *r, const struct snap *snap, struct arena *a,
                   struct objs *ret);

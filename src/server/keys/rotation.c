@@ -12,7 +12,7 @@
 #define SOON (NSEC_SEC / 2)
 #define LATER (10 * NSEC_MIN)
 #define CLOSED_FOR (10 * NSEC_SEC)
-enum { PIECE = 500, PIECE_BYTES = 1 << 20 }; /* of variables, for one log entry */
+enum { PIECE = 500, PIECE_BYTES = 1 << 20 }; /* Limits on the variables in one log entry. */
 
 struct look {
     struct key_care *c;
@@ -100,14 +100,14 @@ static int have_outer(struct look *l)
 static int begin(struct look *l)
 {
     if (have_outer(l) < 0)
-        return -EIO; /* and again soon */
+        return -EIO; /* The controller retries soon. */
     if (l->c->ready)
         return make(l, ROOT_KEY_ACTIVE, 0);
     again_at(l, l->now + SOON);
     return 0;
 }
 
-/* --- one after the other --- */
+/* --- rotation --- */
 
 static const struct root_key *next_published(const struct look *l)
 {
@@ -121,8 +121,7 @@ static const struct root_key *next_published(const struct look *l)
     return first;
 }
 
-/* Whoever checks signatures keeps a list of keys for a while: the next one is in it long before it
- * signs. */
+/* Verifiers cache the key set, so the next key is published long before it signs anything. */
 static int rotate(struct look *l, const struct root_key *active)
 {
     const struct root_key *next = next_published(l);
@@ -139,7 +138,7 @@ static int rotate(struct look *l, const struct root_key *active)
     return 0;
 }
 
-/* --- sealing anew --- */
+/* --- re-encryption --- */
 
 static int reseal(struct look *l, const struct variable *v, struct objs *to)
 {
@@ -148,7 +147,7 @@ static int reseal(struct look *l, const struct variable *v, struct objs *to)
     int r = now ? keyring_open_variable(l->c->ring, l->snap, l->a, now, &err) : -ENOMEM;
     if (r == 0)
         r = keyring_seal_variable(l->c->ring, l->snap, l->a, now, &err);
-    if (r == -EBADMSG) { /* it stays as it is, and its key with it */
+    if (r == -EBADMSG) { /* A corrupt variable stays, and so does its key. */
         log_error("server", "%s", err.text);
         return 0;
     }
@@ -169,7 +168,7 @@ static int reseal_method(struct look *l, const struct auth_method *m, struct obj
     return r < 0 ? r : objs_add(l->a, to, now);
 }
 
-/* There are few, and each may be as large as an entry. */
+/* Handles one method per pass. There are few, and each may be as large as a log entry. */
 static int find_method(struct look *l, const struct root_key *k, struct objs *ret)
 {
     struct state_iter it;
@@ -214,7 +213,7 @@ static int rekey(struct look *l, const struct root_key *k)
     return 0;
 }
 
-/* --- the end of a key --- */
+/* --- deletion --- */
 
 static int forget(struct look *l, const struct root_key *k)
 {
@@ -227,7 +226,7 @@ static int forget(struct look *l, const struct root_key *k)
     return c ? uuids_add(l->a, &c->root_keys.deleted, &k->id) : -ENOMEM;
 }
 
-/* --- all of it --- */
+/* --- the controller --- */
 
 static int look_at_old(struct look *l)
 {
@@ -236,7 +235,7 @@ static int look_at_old(struct look *l)
     int r = 0;
     state_iter_all(&it, l->snap, TABLE_ROOT_KEYS);
     while (r == 0 && !l->out->commands.n && (k = state_next(&it)))
-        if (k->state == ROOT_KEY_REKEYING && has_outer_of(l, k)) /* else it waits for that */
+        if (k->state == ROOT_KEY_REKEYING && has_outer_of(l, k)) /* This needs the key's KEK. */
             r = rekey(l, k);
         else if (k->state == ROOT_KEY_INACTIVE || k->state == ROOT_KEY_DEPRECATED)
             r = forget(l, k);
@@ -254,9 +253,9 @@ static bool opens(struct look *l)
     return r == 0;
 }
 
-/* A restored state whose outer key is lost. Other servers that have it get time to hand it over.
- * Then, if it sealed nothing, nothing is lost with it. Else somebody has to decide: who
- * rotates the root key does without them, and needs another outer key. */
+/* Handles a restored state whose KEK is missing. Other servers first get time to send it. After
+ * that, new keys are created if nothing was encrypted. Otherwise the operator has to decide:
+ * rotating the root key gives up the encrypted data, and needs a new KEK. */
 static int go_on_without(struct look *l)
 {
     l->out->next = l->now + 5 * NSEC_SEC;
@@ -267,7 +266,7 @@ static int go_on_without(struct look *l)
     return state_is_sealed(l->snap, NULL) ? have_outer(l) : begin(l);
 }
 
-/* An outer key that was lost came back with this leader. */
+/* Rewraps the root keys whose lost KEK has come back with this leader. */
 static int unite(struct look *l)
 {
     struct objs strays = {0};
@@ -278,7 +277,7 @@ static int unite(struct look *l)
     return strays.n && !c ? -ENOMEM : r;
 }
 
-/* One thing a look: what comes of it brings the next. */
+/* Each pass makes one change, which triggers the next pass. */
 static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
                   struct duty_result *ret)
 {

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The leader's duty towards the root keys: makes the first one, replaces it when it is old, seals
- * variables and auth methods anew after a full rotation, a piece at a time, and forgets what nobody
- * needs. */
+/* The leader's controller for root keys (keyring.h). It creates the first key, rotates the active
+ * key when it is old, re-encrypts variables and auth methods in batches after a full rotation, and
+ * deletes unused keys. Its passes run outside the event loop. */
 #pragma once
 #include "server/controllers/controller.h"
 #include "server/keys/keyring.h"
 
 struct key_care {
     struct region_keys *ring;
-    const char *dir;     /* of outer keys; NULL: memory alone */
-    nsec_t rotate_after; /* age at which a key is replaced */
-    nsec_t keep_for;     /* beyond that, one that is not used any more */
-    /* So many servers have the outer key that it can only be lost with the log, and all of them
-     * read entries about keys. Set by the loop. */
+    const char *dir;     /* The directory of the KEK files, or NULL for memory only. */
+    nsec_t rotate_after; /* The age at which a key is rotated. */
+    nsec_t keep_for;     /* The additional time for which an unused key is kept. */
+    /* A majority of the voters has the KEK, so it is as durable as the log, and all servers can
+     * read log entries about keys. The event loop sets this. */
     _Atomic bool ready;
-    _Atomic bool may_publish_rsa_only; /* All servers store that field. Set by the loop. */
-    bool told;                         /* that a key does not open */
-    nsec_t closed_since;               /* when that was seen first; 0: it opens */
+    /* All servers store root_key.publishes_rsa_only. The event loop sets this. */
+    _Atomic bool may_publish_rsa_only;
+    bool told;           /* The failure to decrypt the active key has been logged. */
+    nsec_t closed_since; /* The time when that failure began, or 0. */
 };
 
-extern const struct duty_rules key_care_rules; /* for a struct key_care */
+extern const struct duty_rules key_care_rules; /* Its ctx is a struct key_rotation. */

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/* AES-256-GCM over short texts: nonce, text, tag. `about` is what the text belongs to: it is not
- * part of the result, and only with the same one does it open. */
+/* Authenticated encryption of short messages with AES-256-GCM, for the keyring. The output is a
+ * random nonce, the ciphertext and the tag. `aad` is the associated data, which names the message's
+ * owner: it is not stored, and decryption requires the same value. The functions are
+ * thread-safe. */
 #pragma once
 #include "base/buf.h"
 
 enum { SEAL_NONCE = 12, SEAL_TAG = 16 };
 
-/* Adds to `out`; -ENOMEM. */
+/* Appends the encrypted message to `out`. Returns 0 or -ENOMEM. */
 int seal(const uint8_t key[32], struct str about, struct str text, struct buf *out);
-/* -EBADMSG: another key, another `about`, or damaged. Wipe `out` when done. */
+/* Appends the plaintext to `out`, which the caller should free with buf_wipe(). Returns 0, -ENOMEM,
+ * or -EBADMSG if the key or `aad` is wrong or the data is corrupt. */
 int seal_open(const uint8_t key[32], struct str about, struct str sealed, struct buf *out);
-/* Frees a buffer that held a secret. */
+/* Zeroes and frees a buffer that held a secret. */
 void buf_wipe(struct buf *b);
 #define cleanup_secret __attribute__((cleanup(buf_wipe)))

@@ -41,9 +41,9 @@ int signing_root_of(const struct snap *snap, struct arena *a, struct str token, 
     return 0;
 }
 
-/* A region's own tokens are checked by its servers alone, and Ed25519 costs them least. For others
- * there may be an RSA key: some clouds know nothing else. Earlier releases gave both keys the root
- * key's ID (`shared_id`), and their servers accept no other. */
+/* Tokens for this API (`own`) use Ed25519, which is cheapest. Tokens for third parties use the RSA
+ * key if there is one, because some clouds support nothing else. Earlier releases gave both keys
+ * the root key's ID (`shared_id`), and their servers accept no other. */
 static int key_of(const struct ring_key *ring, bool own, bool shared_id, struct jwt_key **ret,
                   struct err *err)
 {
@@ -53,7 +53,7 @@ static int key_of(const struct ring_key *ring, bool own, bool shared_id, struct 
                         ret, err);
 }
 
-/* Takes the claims. own: for this API. */
+/* Takes ownership of `claims`. `own` selects the key for this API. */
 static int sign_claims(struct server *s, const struct snap *snap, struct arena *a, json_t *claims,
                        bool own, const char **ret, struct err *err)
 {
@@ -123,7 +123,7 @@ int server_sign_introduction(struct server *s, const struct snap *snap, struct a
     return sign_claims(s, snap, a, claims, publishes_own_key(snap), ret, err);
 }
 
-/* The RSA key, and the Ed25519 key under both of its IDs: the token says which has signed it. */
+/* Collects the RSA key, and the Ed25519 key under both of its IDs. */
 static int keys_of(const struct ring_key *ring, struct jwt_keys *ret, struct err *err)
 {
     int r = 0;
@@ -147,13 +147,13 @@ static int copy_texts(struct arena *a, struct workload *w)
     return w->ns && w->job && w->group && w->task ? 0 : -ENOMEM;
 }
 
-/* *ret: for json_decref(). -EACCES. */
+/* The caller must json_decref() *ret. Returns -EACCES for an invalid token. */
 static int check_token(struct server *s, const struct snap *snap, struct arena *a, struct str token,
                        json_t **ret, struct err *err)
 {
     static const char *const audience[] = {IDENTITY_AUDIENCE};
     const struct jwt_rules rules = {.now = s->env->now(s->env),
-                                    .leeway = NSEC_MIN, /* another server may have signed it */
+                                    .leeway = NSEC_MIN, /* The signer's clock may differ. */
                                     .allow_future = true,
                                     .audiences = audience,
                                     .n_audiences = 1};
