@@ -58,7 +58,7 @@ struct region_round *round_new(struct server *s, const struct multiregion *m, co
     return round_new_in(s, &(struct strs){names, m->regions.n}, method, ns, token);
 }
 
-/* A round is in the server's list while its timer runs. */
+/* A fan-out is in the server's list while its timer runs. */
 static void stop_timer(struct region_round *r)
 {
     if (!r->timer)

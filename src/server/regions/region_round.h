@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A round is one call to each of several regions, and all their answers. It runs on the loop. */
+/* Sends one RPC call to each of several regions in parallel, and collects the responses. Create a
+ * fan-out, fill in the arguments of its calls, and pass it to fanout_send(). Everything runs on the
+ * event loop. */
 #pragma once
 #include "model/multiregion.h"
 #include "server/server_internal.h"
@@ -11,24 +13,24 @@ struct region_round {
     void (*done)(void *ctx, struct region_round *r);
     void *ctx;
     size_t n, open;
-    struct rpc_call *calls[]; /* in the order of the regions */
+    struct rpc_call *calls[]; /* One call per region, in the given order. */
 };
 
-/* Calls with region, namespace and token; the rest of their arguments is the caller's to fill.
- * NULL: memory. */
+/* Creates a call for each region of `m`, with the region, namespace and token set. Returns NULL if
+ * out of memory. */
 struct region_round *round_new(struct server *s, const struct multiregion *m, const char *method,
                                const char *ns, const char *token);
 /* Like round_new(), but for a list of regions. */
 struct region_round *round_new_in(struct server *s, const struct strs *regions, const char *method,
                                   const char *ns, const char *token);
-/* `done` follows once, perhaps before this returns; the round is freed after it. A region that has
- * not answered after `patience` has failed. */
+/* Sends the calls. `done` is called once, possibly before this returns, and the fan-out is freed
+ * afterwards. A call without a response after `timeout` fails. */
 void round_ask(struct region_round *r, nsec_t patience,
                void (*done)(void *ctx, struct region_round *r), void *ctx);
-/* One that was not asked. */
+/* Frees a fan-out that was never sent. */
 void round_free(struct region_round *r);
-/* The server closes: other regions are not waited for. */
+/* Cancels all outstanding calls, at shutdown. */
 void rounds_end(struct server *s);
 
-/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+/* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct region_rounds *region_rounds_new(struct arena *a);

@@ -12,11 +12,11 @@
 #define PATIENCE (10 * NSEC_SEC)
 
 struct region_watch {
-    struct server *s; /* NULL: stopped; the last answer frees it */
+    struct server *s; /* NULL once stopped. The last response then frees the watch. */
     struct store_listener listener;
     struct env_timer *timer;
-    struct map asked;   /* struct question by deployment */
-    nsec_t quiet_until; /* monotonic: the log has told of a region that does not answer */
+    struct map asked;   /* A struct status_query for each deployment ID. */
+    nsec_t quiet_until; /* Warnings about unreachable regions pause until this monotonic time. */
 };
 
 struct question {
@@ -37,7 +37,7 @@ static int32_t status_in(struct region_watch *w, struct rpc_call *call, const st
     return peer ? peer->status : REGION_UNKNOWN;
 }
 
-/* NULL: the deployment is over, or of this region alone. */
+/* Returns NULL if the deployment has ended or is not a multi-region one. */
 static const struct job *job_of(const struct snap *snap, const struct deployment *d)
 {
     bool counts = d && d->multiregion && !deployment_terminal(d);
@@ -45,7 +45,7 @@ static const struct job *job_of(const struct snap *snap, const struct deployment
     return j && j->multiregion && deployment_is_of(d, j) ? j : NULL;
 }
 
-/* What cannot be written is found again by the next look. */
+/* A failed write is retried by the next poll. */
 static void move(struct region_watch *w, const struct uuid *id, struct region_round *r)
 {
     struct server *s = w->s;

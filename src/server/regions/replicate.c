@@ -28,20 +28,20 @@ struct replicator *replicator_new(struct arena *a)
 #define SHORT_PAUSE (200 * NSEC_MSEC)
 #define CATCH_UP_TIMEOUT (4 * NSEC_SEC) /* A call that waits for it gives up after RPC_HOLD. */
 
-/* These are the changes of one comparison that this region cannot apply yet. */
+/* The changes of one comparison that this region cannot apply yet. */
 struct postponed {
     size_t count;
-    uint64_t digest;    /* This identifies the objects. */
-    struct err reasons; /* This has the first few, as far as they fit. */
+    uint64_t digest;    /* A hash of the objects' keys. */
+    struct err reasons; /* The first few reasons. */
 };
 
 struct copier {
     struct replication *r;
     const struct object_kind *kind;
-    struct rpc_call *call; /* under way, or NULL */
-    struct rpc_call *list; /* It has been answered, and waits for on_confirmed(). */
+    struct rpc_call *call; /* The call in flight, or NULL. */
+    struct rpc_call *list; /* A finished list call that waits for on_confirmed(). */
     struct env_timer *timer;
-    uint64_t seen;      /* index over there */
+    uint64_t seen;      /* The last index seen in the authoritative region. */
     nsec_t wait;        /* This is the longest wait of the next blocking query. */
     uint64_t failure;   /* This is a hash of the failure that was logged last, or 0. */
     bool is_new_region; /* The other region has had no token since its first bootstrap. */
@@ -54,13 +54,13 @@ struct copier {
         size_t open_entries;
         bool was_refused; /* The state machine has refused an entry. */
         bool has_more;    /* Another comparison has to follow at once. */
-        int error;        /* The log has not taken an entry. */
+        int error;        /* The error of a failed proposal. */
     } pass;
 };
 struct replication {
     struct server *s;
     struct copier copiers[OBJECT_KINDS_MAX];
-    size_t calls; /* These calls and log entries are not answered yet, and keep this alive. */
+    size_t calls; /* Outstanding calls and proposals, which keep this struct alive. */
     bool stopped;
 };
 
@@ -122,7 +122,8 @@ static struct str key_of(const struct object_kind *k, const void *o)
     return k->has_id ? uuid_key(o) : str_of(object_key_of(k, o).name);
 }
 
-/* Secrets of auth methods come in clear, and are kept sealed. */
+/* The secrets of auth methods arrive in plaintext, so the local copy is decrypted for
+ * comparison. */
 static int open_own(struct server *s, const struct snap *snap, struct arena *a, const void **own)
 {
     struct auth_method *m = *own ? model_copy(&auth_method_schema, a, *own) : NULL;
@@ -130,7 +131,7 @@ static int open_own(struct server *s, const struct snap *snap, struct arena *a, 
     if (*own && !m)
         return -ENOMEM;
     if (m)
-        (void)login_open(s->keys, snap, a, m, &err); /* one that does not open is replaced */
+        (void)login_open(s->keys, snap, a, m, &err); /* On failure, the copy is replaced. */
     *own = m;
     return 0;
 }
@@ -140,9 +141,9 @@ static int open_own(struct server *s, const struct snap *snap, struct arena *a, 
 struct difference {
     struct copier *c;
     struct fsm_apply trial;  /* Its result says why the last object cannot be stored. */
-    struct objs fresh, dead; /* These objects are to be stored, and to be deleted. */
+    struct objs fresh, dead; /* The objects to store, and those to delete. */
     struct map listed;       /* The objects of the other region, by key. */
-    bool more;               /* The entries had no room for everything. */
+    bool more;               /* Not all changes fit into the entries. */
 };
 
 static void postpone(struct copier *c, struct str key, const char *reason)
@@ -186,7 +187,7 @@ static void displace_namesake(struct difference *d, const struct acl_role *role)
         map_del(&d->listed, uuid_key(&same->id));
 }
 
-/* Adds it to those that are to be stored, unless it is here. */
+/* Queues the object for storing, unless the local copy is equal. */
 static int compare(struct difference *d, void *o)
 {
     struct server *s = d->c->r->s;
@@ -236,8 +237,8 @@ static const struct acl_token *find_replication_token(const struct server *s,
 }
 
 /* A list of a table that was never written has index 0 or 1. That region has deleted nothing, and
- * it may have lost its state. Rights are kept only until it stores a second token. Its first token
- * is the replication token, whose old copy has to go because it has the same secret. */
+ * it may have lost its state. ACL objects are kept only until it stores a second token. Its first
+ * token is the replication token, whose old copy has to go because it has the same secret. */
 static bool can_delete(struct difference *d, const void *own, struct err *why)
 {
     const struct object_kind *k = d->c->kind;
@@ -279,7 +280,7 @@ static int find_dead(struct difference *d)
 
 static void end_pass(struct copier *c);
 
-/* Counts one answer. Returns false if replication was stopped meanwhile. */
+/* Counts one response. Returns false if replication was stopped meanwhile. */
 static bool is_still_wanted(struct replication *r)
 {
     r->calls--;
@@ -345,7 +346,7 @@ static void write_changes(struct copier *c, struct arena *a, struct objs objects
     }
 }
 
-/* Writes the difference to the log. end_pass() follows when all entries have been answered. */
+/* Writes the difference to the log. end_pass() follows when all proposals have completed. */
 static void start_pass(struct copier *c, struct arena *a, const struct objs *all)
 {
     struct server *s = c->r->s;
@@ -377,7 +378,7 @@ static void drop_replication_token(struct server *s, struct arena *a)
         (void)server_write_own(s, deletes);
 }
 
-/* --- asking --- */
+/* --- querying the authoritative region --- */
 
 static void ask_list(void *ctx);
 
@@ -413,7 +414,7 @@ static void ask(struct copier *c, struct rpc_call *call, void (*done)(struct rpc
     rpc_invoke(c->r->s->rpc, call);
 }
 
-/* Ours again. False: nobody wants the answer. */
+/* Returns false, after freeing the call, if replication was stopped meanwhile. */
 static bool came_back(struct copier *c, struct rpc_call *call)
 {
     c->call = NULL;
@@ -423,7 +424,7 @@ static bool came_back(struct copier *c, struct rpc_call *call)
     return false;
 }
 
-/* The log has a line whenever other objects are postponed than before. */
+/* Logs a message whenever the set of postponed objects changes. */
 static void report_success(struct copier *c)
 {
     struct server *s = c->r->s;
@@ -454,7 +455,7 @@ static void end_pass(struct copier *c)
         return;
     }
     report_success(c);
-    if (repeats) /* What is left must not wait for the next change over there. */
+    if (repeats) /* The remaining work must not wait for the next remote change. */
         c->seen = 0;
     look_later(c, repeats ? SHORT_PAUSE : 0);
 }
@@ -483,7 +484,7 @@ static void on_objects(struct rpc_call *call)
     finish(c, call, &all);
 }
 
-/* The keys of what was listed. */
+/* Adds the keys of the listed objects to the request. */
 static int fill_keys(const struct copier *c, const struct objs *all, struct rpc_call *get)
 {
     union object_keys *keys = &((struct object_keys_args *)get->args)->keys;
@@ -571,7 +572,7 @@ static void ask_list(void *ctx)
     ask(c, call, on_list);
 }
 
-/* --- life --- */
+/* --- lifecycle --- */
 
 void replication_start(struct server *s)
 {
@@ -597,7 +598,7 @@ void replication_stop(struct server *s)
     if (!r)
         return;
     r->stopped = true;
-    r->calls++; /* the last answer frees it, but not before this loop has ended */
+    r->calls++; /* Keep `r` alive until the loop below has ended. */
     for (size_t i = 0; i < ARRAY_LEN(r->copiers); i++) {
         struct copier *c = &r->copiers[i];
         if (c->timer)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What all regions share is made in one of them, the authoritative one: namespaces, node pools,
- * policies, roles and global tokens. The leader of every other region copies them from there. */
+/* Replicates the objects that all regions share, such as namespaces, node pools, ACL policies,
+ * roles and global tokens. They are written in the authoritative region, and the leader of every
+ * other region copies them with blocking queries. Replication runs on the event loop. */
 #pragma once
 
 #include "base/clock.h"
@@ -15,12 +16,13 @@ void replication_start(struct server *s);
 void replication_stop(struct server *s);
 
 struct replication_stats {
-    const char *kind; /* This is the label of the metrics. It is NULL if the kind is not copied. */
-    bool is_healthy;  /* The last attempt to read and compare the objects has succeeded. */
-    size_t postponed; /* This counts the changes that this region cannot apply yet. */
-    nsec_t last_success; /* This is wall-clock time, or 0. */
+    const char *kind;    /* The metrics label, or NULL if the kind is not replicated. */
+    bool is_healthy;     /* The last attempt to read and compare the objects has succeeded. */
+    size_t postponed;    /* The number of changes that this region cannot apply yet. */
+    nsec_t last_success; /* Wall-clock time, or 0. */
 };
-/* Fills in nothing while replication is stopped. */
+/* Fills in the statistics of each kind of object. Leaves `ret` unchanged while replication is
+ * stopped. */
 void replication_stats(const struct replicator *replicator,
                        struct replication_stats ret[OBJECT_KINDS_MAX]);
 
@@ -28,8 +30,9 @@ void replication_stats(const struct replicator *replicator,
  * count as outdated until the next replication_start() has compared them, or a few seconds later.
  */
 void replication_mark_outdated(struct server *s);
-/* Any thread may call this. It is meaningful only on the leader. */
+/* Returns whether the replicated ACL objects may be outdated. Any thread may call this, but the
+ * result is meaningful only on the leader. */
 bool replication_is_outdated(const struct server *s);
 
-/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+/* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct replicator *replicator_new(struct arena *a);
