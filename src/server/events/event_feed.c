@@ -10,13 +10,13 @@
 /* Beyond this size, the events of one entry continue in the next line. */
 #define LINE_BYTES (8 << 20)
 
-/* Of one entry of the log. */
+/* The events of one log entry. */
 struct batch {
     struct batch *next;
     uint64_t index;
-    size_t waiting;    /* readers whose next one it is */
-    struct buf *texts; /* of its events, while readers are being served; or NULL */
-    size_t bytes;      /* This is the memory of the objects that the entry has stored. */
+    size_t waiting;    /* The number of readers for which this batch is next. */
+    struct buf *texts; /* The encoded events while readers are being served, or NULL. */
+    size_t bytes;      /* The size of the objects that the entry has stored. */
     size_t n;
     struct event events[];
 };
@@ -24,13 +24,13 @@ struct batch {
 struct event_reader {
     struct list link;
     struct event_feed *feed;
-    struct arena *arena; /* holds this */
+    struct arena *arena; /* Holds this struct. */
     struct event_filter filter;
     const char *token;
     struct rpc_stream *stream;
-    struct batch *next;          /* NULL: it has had all */
-    size_t n_served;             /* of the events of `next` */
-    bool paused, beats, doubted; /* doubted: its rights may have changed */
+    struct batch *next;          /* NULL if the reader has caught up. */
+    size_t n_served;             /* The number of events of `next` that are done. */
+    bool paused, beats, doubted; /* With acl_stale, the permissions may have changed. */
 };
 
 struct event_feed {
@@ -39,9 +39,9 @@ struct event_feed {
     struct store_listener listener;
     event_rights_cb rights;
     void *ctx;
-    struct batch *oldest, *kept, *newest; /* those before `kept` only wait for slow readers */
+    struct batch *oldest, *kept, *newest; /* Batches before `kept` remain only for slow readers. */
     size_t size, n_kept, bytes_kept, events_behind, bytes_behind;
-    struct batch *written; /* the oldest with texts, or NULL */
+    struct batch *written; /* The oldest batch that has `texts`, or NULL. */
     struct list readers;
     size_t n_readers;
     struct env_timer *soon, *beat;
@@ -83,7 +83,7 @@ static void reader_end(struct event_reader *r, const char *why)
     stream->end(stream, &err);
 }
 
-/* Those whose next one it is; NULL: all. */
+/* Ends the readers whose next batch is `at`, or all readers if it is NULL. */
 static void end_readers(struct event_feed *f, const struct batch *at, const char *why)
 {
     for (struct list *l = f->readers.next, *next; l != &f->readers; l = next) {
@@ -123,7 +123,7 @@ static void trim(struct event_feed *f, size_t size)
     }
 }
 
-/* What has been lost must not be passed over in silence. */
+/* Readers must not miss events silently, so their streams end with an error. */
 static void begin_anew(struct event_feed *f, const char *why)
 {
     end_readers(f, NULL, why);
@@ -160,7 +160,7 @@ static bool may_go_on(struct event_reader *r)
     return r->filter.acl && event_filter_lacks(&r->filter) == CAP_NONE;
 }
 
-/* One line at most. */
+/* Writes at most one line. */
 static void serve(struct event_reader *r)
 {
     cleanup_buf struct buf line = {0};
@@ -198,7 +198,7 @@ static void pump_soon(struct event_feed *f)
         f->soon = f->env->timer(f->env, 0, pump, f);
 }
 
-/* In turns, and in slices that leave the loop to others. */
+/* Serves the readers round-robin, and yields to the event loop after each time slice. */
 static void pump(void *ctx)
 {
     struct event_feed *f = ctx;
@@ -222,7 +222,7 @@ static void pump(void *ctx)
     trim(f, f->size);
 }
 
-/* Tokens expire, too. */
+/* Also rechecks permissions, because tokens expire. */
 static void on_beat(void *ctx)
 {
     struct event_feed *f = ctx;
@@ -278,7 +278,7 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
         free(b);
 }
 
-/* --- life --- */
+/* --- lifecycle --- */
 
 static void on_resume(struct rpc_stream *s)
 {

@@ -1,25 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The events of the last changes, and who reads them. An event is a reference to an object of the
- * state until somebody wants it; then it is written once for all. Loop only. */
+/* Buffers the events of recent state changes and sends them to the subscribers ("readers") of the
+ * event stream. An event only references a stored object until a reader needs it; it is then
+ * encoded once for all readers. Everything runs on the event loop. */
 #pragma once
 #include "rpc/rpc.h"
 #include "server/controllers/env.h"
 #include "server/events/event_kinds.h"
 
-enum { EVENTS_BEHIND_MAX = 100000 };  /* a reader that is further behind the buffer is cut off */
-enum { EVENT_BYTES_MAX = 128 << 20 }; /* This limits the buffer, and also what waits behind it. */
+/* A reader that lags this many events behind the buffer is disconnected. */
+enum { EVENTS_BEHIND_MAX = 100000 };
+/* Limits the buffer, and separately the backlog of slow readers. */
+enum { EVENT_BYTES_MAX = 128 << 20 };
 
 struct event_feed;
 
-/* What the token allows by now, or NULL. Only asked of readers with rights of their own. */
+/* Returns a reference to the token's current ACL, or NULL. It is called only for readers that have
+ * an ACL. */
 typedef struct acl *(*event_rights_cb)(void *ctx, const char *token);
-/* size: how many changes are kept for who comes later. NULL: memory. */
+/* Creates a feed that buffers the last `size` changes for later readers. Returns NULL if out of
+ * memory. */
 struct event_feed *event_feed_new(struct server_env *env, struct state *st, size_t size,
                                   event_rights_cb rights, void *ctx);
-struct event_feed *event_feed_free(struct event_feed *f); /* ends the streams */
+struct event_feed *event_feed_free(struct event_feed *f); /* Also ends all streams. */
 
-/* From the first change kept that has at least that index; beyond the last, with the next. A line
- * a change, and "{}" first and every ten seconds. Writes nothing before it returns.
- * Takes over `a`, which holds filter and token, and the filter's acl, unless -ENOMEM. */
+/* Subscribes `stream`, starting at the first buffered change with at least `index`, or else at the
+ * next change. The stream gets one line per change, and a "{}" heartbeat first and every ten
+ * seconds. Nothing is written before this returns. On success the feed owns `a`, which holds the
+ * filter and the token, and the filter's ACL. Returns 0 or -ENOMEM. */
 int event_feed_read(struct event_feed *f, struct arena *a, const struct event_filter *filter,
                     const char *token, uint64_t index, struct rpc_stream *stream);

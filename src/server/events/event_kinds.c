@@ -121,9 +121,9 @@ bool event_of(const struct store_changes *all, const struct store_change *c, str
     return type;
 }
 
-/* --- who gets it --- */
+/* --- filtering --- */
 
-/* "" where there is no such field. */
+/* Returns "" if the object has no such field. */
 static const char *text_in(const struct event *e, const char *name, struct uuid_text *room)
 {
     const struct field *f = schema_field(e->kind->schema, str_of(name));
@@ -141,7 +141,7 @@ enum capability event_filter_lacks(const struct event_filter *f)
         return CAP_MANAGEMENT;
     for (const struct event_kind *k = event_kinds; k < event_kinds + STATE_TABLE_MAX; k++)
         if (k->topic && val_get(f->topics, str_of(k->topic)) &&
-            cap_about(k->needs) != ABOUT_VARIABLE && /* by each path */
+            cap_about(k->needs) != ABOUT_VARIABLE && /* Variables are checked per path. */
             !acl_may(f->acl, k->needs, f->ns, NULL))
             return k->needs;
     return CAP_NONE;
@@ -188,7 +188,7 @@ bool event_predates_namespace(const struct event_filter *f, const struct event *
     return ns && index < ns->create_index && !streq(ns->name, "default");
 }
 
-/* --- what it says --- */
+/* --- encoding --- */
 
 static void write_text(struct json_writer *w, const char *key, const char *text)
 {
@@ -196,7 +196,7 @@ static void write_text(struct json_writer *w, const char *key, const char *text)
     jw_val(w, val_str(str_of(text)));
 }
 
-/* Without what opens doors, and an allocation with its job's version instead of the job. */
+/* Omits secrets, and replaces an allocation's job by its version. */
 static void write_payload(struct json_writer *w, const struct event *e)
 {
     const struct schema *s = e->kind->schema;

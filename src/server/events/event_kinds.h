@@ -1,35 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the event stream says of a change of the state: topic, type, keys and payload are Nomad's.
- * Pure. */
+/* Converts state changes to the events of the event stream, filters them for a reader, and encodes
+ * them as JSON. Topics, types, keys and payloads follow Nomad's. event_feed.c uses these functions,
+ * which are pure. */
 #pragma once
 #include "acl/acl.h"
 #include "state/state.h"
 
+/* Describes the events of one table. */
 struct event_kind {
-    const char *topic, *payload; /* payload: the key of the object */
+    const char *topic, *payload; /* `payload` is the JSON key of the object. */
     const struct schema *schema;
     enum capability needs;
-    const char *keys[4];          /* fields: the key, then what else a topic's key may be */
-    const char *stored, *deleted; /* types; NULL: as the entry says; nobody is told */
+    const char *keys[4]; /* The names of the fields for the event's Key and its FilterKeys. */
+    /* The event types. If `stored` is NULL, the command determines the type. If `deleted` is NULL,
+     * a deletion has no event. */
+    const char *stored, *deleted;
 };
 
 struct event {
     const struct event_kind *kind;
     const char *type;
-    const void *object; /* of the state */
+    const void *object; /* The stored object. */
     bool deleted;
 };
 
-/* False: that change is no event. The object is borrowed. */
+/* Fills in the event for a change, borrowing its object. Returns false if the change has no
+ * event. */
 bool event_of(const struct store_changes *all, const struct store_change *c, struct event *ret);
 
 struct event_filter {
-    struct val topics; /* lists of keys by topic; either may be "*" */
-    const char *ns;    /* or "*" */
-    struct acl *acl;   /* NULL: may see all */
+    struct val topics; /* Lists of keys by topic. Topics and keys may be "*". */
+    const char *ns;    /* A namespace, or "*". */
+    struct acl *acl;   /* NULL allows everything. */
 };
-/* What its reader lacks for one of its topics; CAP_NONE: nothing. */
+/* Returns a capability that the reader lacks for one of its topics, or CAP_NONE. */
 enum capability event_filter_lacks(const struct event_filter *f);
+/* Returns whether the event matches the filter and the reader may see it. */
 bool event_passes(const struct event_filter *f, const struct event *e);
 /* Returns whether the event at `index` belongs to an earlier namespace of the same name, whose
  * owner may have been another team. It is false for readers who may see everything. */
