@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The leader's controller for volumes. It resumes the operations that the log shows as unfinished,
- * takes back moves that cannot succeed, deletes the copies that moves have left, and carries out
+ * rolls back moves that cannot succeed, deletes the copies that moves have left, and carries out
  * what volume_recovery.h decides after a restore. */
 #include <errno.h>
 
@@ -10,9 +10,9 @@
 #include "server/volumes/volume_recovery.h"
 #include "server/volumes/volume_work_internal.h"
 
-#define RETRY_AFTER (15 * NSEC_SEC) /* what a node has not finished */
+#define RETRY_AFTER (15 * NSEC_SEC) /* For operations that a node has not finished. */
 #define ADOPT_AGAIN_AFTER NSEC_MIN
-#define OTHER_NODE_TIMEOUT (5 * NSEC_MIN) /* for the source of a move, or a node with a copy */
+#define OTHER_NODE_TIMEOUT (5 * NSEC_MIN) /* For the source of a move, or a node with a copy. */
 
 struct unfinished {
     struct server *s;
@@ -41,8 +41,8 @@ static bool target_is_lost(const struct snap *snap, const struct volume *v)
     return !to || to->status == NODE_DOWN;
 }
 
-/* Who was to have its data is gone or cannot have them, or they may stay where they are after all:
- * the drain was canceled. *ret_vain: the second of these. */
+/* Returns whether a move should be rolled back, because its target is lost, its drain was canceled,
+ * or it keeps failing. *ret_failed is set in the last case. */
 static bool returns(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now,
                     bool *ret_vain)
 {
@@ -56,7 +56,7 @@ static bool returns(struct arena *a, const struct snap *snap, const struct volum
     return anyhow || *ret_vain;
 }
 
-/* What the other node has of it is to go. */
+/* Returns the volume to its source node. The target's copy is then deleted. */
 static void take_back(struct server *s, const struct volume *v, bool vain)
 {
     struct volume old = *v;
@@ -89,7 +89,7 @@ static void go_on(struct server *s, const struct volume *v)
     volume_work_continue(w);
 }
 
-/* A copy that can go now. One whose node is forgotten is gone, as far as anybody can tell. */
+/* Returns a node whose copy can be deleted now, or NULL. A copy on a purged node counts as gone. */
 static const struct uuid *old_copy_of(const struct snap *snap, const struct volume *v)
 {
     for (size_t i = 0; i < v->copies.n; i++) {
@@ -111,14 +111,14 @@ static void drop_copy(struct server *s, const struct snap *snap, const struct vo
     volume_work_continue(w);
 }
 
-/* Who is to do something for it. */
+/* Returns the node that can continue the volume's unfinished operation now, or NULL. */
 static const struct node *worker_of(const struct snap *snap, const struct volume *v)
 {
     const struct node *n = isempty(v->unfinished) ? NULL : state_get_node(snap, &v->node_id);
     return n && !node_is_away(n) ? n : NULL;
 }
 
-/* A node can keep its connection open and never answer, even after it has left the cluster. */
+/* A node can keep its connection open and never respond, even after it has left the cluster. */
 static bool waits_in_vain(const struct work *w, const struct snap *snap, const struct volume *v)
 {
     const struct node_volume_args *args = w->asked->args;
@@ -164,7 +164,7 @@ static void finish_all(void *arg)
 
 struct adoptions {
     struct server *s;
-    struct arena *arena; /* holds this */
+    struct arena *arena; /* Holds this struct. */
     struct objs volumes;
 };
 
@@ -251,7 +251,7 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
     return r;
 }
 
-/* Nodes matter once one has something to finish. What failed is tried again in its time. */
+/* Node changes matter while an operation is unfinished. A failed one waits for the retry timer. */
 static bool cares(const struct store_change *c, bool busy)
 {
     const struct volume *v = c->table == TABLE_VOLUMES ? state_data(c->now) : NULL,

@@ -13,9 +13,9 @@
  * The first time is for nodes that the snapshot does not know. */
 #define WAIT_FOR_NEW_NODES (5 * NSEC_SEC)
 #define WAIT_FOR_KNOWN_NODES NSEC_MIN
-enum { COMMANDS_MAX = 500 }; /* of one round; the changes that they make start the next one */
+enum { COMMANDS_MAX = 500 }; /* Per pass. Their changes trigger the next pass. */
 
-/* --- who holds what --- */
+/* --- collecting the nodes' reports --- */
 
 struct holder {
     const struct node *node;
@@ -60,7 +60,7 @@ static bool reports_all(const struct node *n)
     return n && !n->outdated && smap_get(&n->attributes, VOLUME_REPORTS_ATTRIBUTE);
 }
 
-/* Of an older agent, only the volumes that it offers to jobs are known. */
+/* An older agent reports only the volumes that it offers to jobs. */
 static int survey_node(struct survey *s, const struct node *n)
 {
     OBJS_FOR (const struct volume_report, r, n->volume_reports)
@@ -120,7 +120,7 @@ static bool is_recorded(const struct holder *h, const struct volume *v)
            (is_moving(v) && uuid_eq(&h->node->id, &v->from_node));
 }
 
-/* A move never leaves the pool, so a node outside it has no say. */
+/* A move never leaves the pool, so reports from nodes outside it are ignored. */
 static bool could_hold(const struct survey *s, const struct holder *h, const struct volume *v)
 {
     return (!h->report->ns || streq(h->report->ns, v->ns)) &&
@@ -246,7 +246,7 @@ static int confirm_move(const struct survey *s, struct volume *v)
         return from && (source || !reports_all(from)) ? add_copy(s->a, v, &from->id) : 0;
     }
     if (source && !target && to && !to->outdated) {
-        v->unconfirmed = false; /* The move goes on. */
+        v->unconfirmed = false; /* The move continues. */
     } else if (source && source->offered) {
         confirm_on(v, source);
         return target && target->report->since ? add_copy(s->a, v, &to->id) : 0;

@@ -18,22 +18,25 @@
 #include "server/controllers/controller.h"
 
 struct volume_recovery {
-    struct objs commands;  /* command */
-    struct objs adoptions; /* volume: only ID, namespace, name and node; the node knows the rest */
-    nsec_t next;           /* When to decide again even if nothing changes, or 0. */
+    struct objs commands; /* The commands to propose. */
+    /* The volumes to adopt, with only ID, namespace, name and node. The node supplies the rest. */
+    struct objs adoptions;
+    nsec_t next; /* When to decide again even if nothing changes, or 0. */
 };
 
-/* Does nothing if the state was never restored. Returns 0 or -ENOMEM. */
+/* Applies the rules to all volumes, for the volume controller. Does nothing if the state was never
+ * restored. Returns 0 or -ENOMEM. */
 int volume_recovery_decide(struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
                            struct volume_recovery *ret);
+/* Returns whether the change requires another volume_recovery_decide(). */
 bool volume_recovery_cares(const struct store_change *c);
 
 /* Returns whether the node's copy, which `v` lists, may be deleted now. */
 bool volume_copy_is_obsolete(const struct snap *snap, const struct volume *v, const struct node *n);
 
-/* Handles `volume register` for a volume that the node in `asked` holds without the servers having
- * it there. Returns 1 and the record to store, which has no modify_index if it is to be adopted; 0
- * if the request is an ordinary one; -EINVAL with a text; or -ENOMEM. */
+/* Handles `volume register` for a volume that the node in `wanted` holds, although the servers do
+ * not record it there. Returns 1 and the record to store, which has no modify_index if it is to be
+ * adopted; 0 if the request is an ordinary one; -EINVAL with a message; or -ENOMEM. */
 int volume_recovery_choose(struct arena *a, const struct snap *snap, const struct volume *asked,
                            nsec_t now, struct volume **ret, struct err *err);
 

@@ -61,16 +61,16 @@ static void end(struct work *w)
     } else if (w->o.job == VOLUME_ADOPT) {
         log_warn("server", "volume %s (%s) of node %s was not in the snapshot and is adopted",
                  w->v->name, UUID_Z(&w->v->id), UUID_Z(&w->v->node_id));
-    } else if (w->noted) { /* a reason that is new */
+    } else if (w->noted) { /* Each new reason is logged once. */
         log_warn("server", "volume %s (%s) on node %s is not finished yet: %s", w->v->name,
                  UUID_Z(&w->v->id), UUID_Z(&w->v->node_id), w->err.text);
     }
     arena_free(w->arena);
 }
 
-/* --- the log --- */
+/* --- log entries --- */
 
-/* Nobody may repeat a call whose volume is being made. */
+/* The messages must not make a caller retry a call whose volume is being created. */
 static const char *refusal(int r)
 {
     return r == -ENOTCONN || r == -ECANCELED
@@ -108,7 +108,7 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
         struct rpc_call *call = take_ptr(w->call);
         struct server *s = w->s;
         end(w);
-        rpc_invoke(s->rpc, call); /* to whoever leads now */
+        rpc_invoke(s->rpc, call); /* This forwards it to the new leader. */
         return;
     }
     if (r < 0) {
@@ -177,7 +177,7 @@ static int send_command(struct work *w, enum volume_op op, struct volume *v, env
         c->volume.op = (int32_t)op;
         c->volume.object = v;
         c->volume.region = s->o->region;
-        c->volume.force = w->o.force || w->code; /* nobody uses what was never made */
+        c->volume.force = w->o.force || w->code; /* A volume whose creation failed has no users. */
         const bool may_arrive = op == VOLUME_OP_SET && s->env->command_version >= 6;
         if ((op == VOLUME_OP_FOUND || may_arrive) && add_evals(w, c) < 0)
             return -ENOMEM;
@@ -192,7 +192,7 @@ static void propose(struct work *w, enum volume_op op, struct volume *v)
     const int r = send_command(w, op, v, on_applied);
     if (r == 0)
         return;
-    if (is_first_entry(w) && w->call) { /* nothing has happened yet */
+    if (is_first_entry(w) && w->call) { /* Nothing has happened yet. */
         struct rpc_call *call = take_ptr(w->call);
         end(w);
         server_refuse(call, r);
@@ -218,10 +218,10 @@ static void reserve(struct work *w)
     propose(w, VOLUME_OP_SET, &grown);
 }
 
-/* --- the node --- */
+/* --- requests to nodes --- */
 
-/* Snapshots share what is the same as in the one before: so each is made of the volume itself, in
- * their order, which knows no limit meanwhile. */
+/* Snapshots share unchanged data with their predecessor. So each is copied into the volume and
+ * snapshotted there, oldest first, and the volume has no size limit meanwhile. */
 static enum step take_next(struct work *w)
 {
     const struct objs *all = &w->v->snapshots;
@@ -349,7 +349,7 @@ static void on_answered(struct rpc_call *call)
         w->step = STEP_END; /* The node has not connected to a new leader yet. */
     } else if (call->code) {
         w->step = w->o.job == VOLUME_MAKE       ? STEP_DOOM
-                  : w->o.job == VOLUME_ROLLBACK ? STEP_SETTLE /* it may be used as it is */
+                  : w->o.job == VOLUME_ROLLBACK ? STEP_SETTLE /* The volume stays usable. */
                   : w->before                   ? STEP_RELEASE
                                                 : STEP_END;
     } else if (w->o.fill && w->o.fill(w->arena, w->v, &w->o, reply, server_stamp(w->s)) < 0) {
@@ -362,14 +362,14 @@ static void on_answered(struct rpc_call *call)
     volume_work_continue(w);
 }
 
-/* Where its data are. */
+/* Adds the address and token for reading the data from the source node. */
 static int add_origin(struct server *s, const struct volume *v, struct arena *arena,
                       struct node_volume_args *a)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct node *n = state_get_node(snap, &v->from_node);
     if (!n)
-        return 0; /* the node says that nobody answers */
+        return 0; /* The target then reports that the source is unreachable. */
     a->from_node = n->id;
     a->from_tls = n->tls_enabled;
     a->from_address = arena_strdup(arena, nonull(n->http_addr));
@@ -479,7 +479,7 @@ static void on_confirmed(void *ctx, int r)
     rpc_invoke(w->s->rpc, call);
 }
 
-/* Nodes obey every server, and one that was frozen does not know yet that another one leads. */
+/* Confirms the leadership first: nodes obey every server, even a former leader that was frozen. */
 static void ask_node(struct work *w, const char *method)
 {
     struct server_env *env = w->s->env;
@@ -489,7 +489,8 @@ static void ask_node(struct work *w, const char *method)
         on_confirmed(w, r);
 }
 
-/* People hear of it from the call; the duty's is for `volume status`, once for each reason. */
+/* A caller gets the error in its response. A controller's error is stored for `volume status`, once
+ * per reason. */
 static bool is_to_be_noted(const struct work *w)
 {
     return w->code && !w->call && !w->noted && !isempty(w->v->unfinished) &&
@@ -582,7 +583,7 @@ void volume_work_continue(struct work *w)
     }
 }
 
-/* --- begin --- */
+/* --- starting and aborting --- */
 
 struct work *volume_work_find(struct server *s, const struct uuid *id)
 {
@@ -698,7 +699,7 @@ int volume_propose_move(void *ctx, const struct command *c, env_proposed_cb cb, 
     if (!stored || stored->modify_index != v->modify_index || stored->unconfirmed ||
         volume_work_find(s, &v->id))
         return -EAGAIN;
-    /* The work keeps other changes away until the command is applied. */
+    /* The operation blocks other changes until the command is applied. */
     struct work *w = volume_work_new(s, v, &(struct volume_order){.job = VOLUME_TAKE});
     if (!w)
         return -ENOMEM;

@@ -1,53 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What servers and the node of a volume do together: to make it, to change it, to delete it. The
- * log knows what is to be done before the node is asked, and that it is done only once the node has
- * said so; nodes do nothing twice. So whoever dies, the leader's duty (volume_rules) goes on. On
- * the loop. */
+/* Runs the operations on a dynamic host volume that involve its node, such as create, update and
+ * delete. The intent is written to the Raft log before the node is called, and the completion only
+ * after the node has confirmed it. Node operations are idempotent, so volume_controller can resume
+ * after any crash. Everything runs on the leader's event loop. */
 #pragma once
 #include "rpc/messages_volume.h"
 #include "server/controllers/controller.h"
 #include "server/server_internal.h"
 
 enum volume_job {
-    VOLUME_MAKE,   /* of a new one: .Create or .Register */
-    VOLUME_CHANGE, /* of one that is there */
+    VOLUME_MAKE,   /* Creates or registers a new volume. */
+    VOLUME_CHANGE, /* Changes an existing volume. */
     VOLUME_REMOVE,
-    VOLUME_ROLLBACK, /* to a snapshot: nobody may use it meanwhile */
-    VOLUME_TAKE,     /* with its data, from another node */
+    VOLUME_ROLLBACK, /* Restores a snapshot. The volume must be unused meanwhile. */
+    VOLUME_TAKE,     /* Moves the volume and its data from another node. */
     VOLUME_ADOPT,    /* Its node describes a volume that the servers have no record of. */
     VOLUME_CHOOSE,   /* The record is replaced by what volume_recovery_choose() has returned. */
 };
+/* Describes an operation for volume_work_start(). */
 struct volume_order {
     enum volume_job job;
-    const char *method;   /* the node's: "Create" */
-    const char *snapshot; /* that it is about; or NULL */
-    bool force;           /* VOLUME_REMOVE: even if its node does not answer */
-    /* After the node has answered: what it means for the volume. -ENOMEM. */
+    const char *method;   /* The node's ClientHostVolume method, such as "Create". */
+    const char *snapshot; /* The name of the affected snapshot, or NULL. */
+    bool force;           /* VOLUME_REMOVE proceeds even if the node does not respond. */
+    /* Updates the volume from the node's response. It may be NULL. Returns 0 or -ENOMEM. */
     int (*fill)(struct arena *a, struct volume *v, const struct volume_order *o,
                 const struct node_volume_reply *reply, nsec_t now);
 };
 
-/* A `fill`: where the node has it, and how large. */
+/* A `fill` callback that stores the host path and the capacity that the node reports. */
 int volume_take_answer(struct arena *a, struct volume *v, const struct volume_order *o,
                        const struct node_volume_reply *reply, nsec_t now);
 
-/* `v` is copied. The call, which has its reply, ends with it: `done` fills the reply, unless it is
- * NULL. While others work on the volume, the call fails. */
+/* Starts an operation on a copy of `v`, and finishes the call when it ends. call->reply must exist;
+ * `done`, unless it is NULL, fills it in on success. The call fails if the volume already has an
+ * operation in progress. */
 void volume_work(struct server *s, struct rpc_call *call, const struct volume *v,
                  const struct volume_order *o,
                  void (*done)(struct rpc_call *call, const struct volume *v));
-/* Proposes a drain's command, which replaces the whole volume. Returns -EAGAIN if that has changed
- * since the drain looked at it, or is being changed. `ctx` is the server. */
+/* Proposes a drain's command, which replaces the whole volume. Returns -EAGAIN if the volume has
+ * changed since the drain read it, or is being changed. `ctx` is the server. */
 duty_proposer volume_propose_move;
-/* A call of the method `name` of the volume's node, still to be invoked. NULL: memory. */
+/* Builds a call of ClientHostVolume.<name> to the volume's node, for the caller to invoke. Returns
+ * NULL if out of memory. */
 struct rpc_call *volume_question(struct server *s, const struct volume *v, const char *name,
                                  const char *snapshot);
-/* Ends all work when the leadership is lost. The next leader goes on from what the log says. */
+/* Aborts all operations when leadership is lost. The next leader resumes them from the log. */
 void volume_works_depose(struct server *s);
-/* At the end: nobody waits for nodes any more. */
+/* Cancels all requests to nodes, at shutdown. */
 void server_end_volumes(struct server *s);
 
-extern const struct duty_rules volume_rules; /* ctx: the server */
+extern const struct duty_rules volume_rules; /* Its ctx is the server. */
 
-/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+/* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct volume_works *volume_works_new(struct arena *a);

@@ -4,54 +4,56 @@
 #pragma once
 #include "server/volumes/volume_work.h"
 
+/* Each step is either a log entry or a request to a node. */
 enum step {
-    STEP_STORE,   /* the log knows that it is to be made */
-    STEP_RESERVE, /* The quota counts the size that it is about to have. */
-    STEP_RELEASE, /* The node has failed, so the quota counts the old size again. */
-    STEP_CLEAR,   /* Its node deletes an unlisted snapshot of that name, left by a lost answer. */
-    STEP_ASK,     /* its node makes or changes it */
+    STEP_STORE,   /* The log records the new volume as pending. */
+    STEP_RESERVE, /* The log reserves the new size in the quota. */
+    STEP_RELEASE, /* The node has failed, so the log restores the previous record. */
+    STEP_CLEAR,   /* The node deletes an unlisted snapshot of that name, left by a lost response. */
+    STEP_ASK,     /* The node creates or changes the volume. */
     STEP_MARK,    /* The target of a move creates a marker in its directory. */
     STEP_SEEK,    /* The source looks for it: a shared directory must not be copied over itself. */
-    STEP_FILL,    /* the target takes the data of the one before: of each snapshot, then its own */
+    STEP_FILL,    /* The target copies the source's data: each snapshot, then the volume. */
     STEP_KEEP,    /* The target creates a snapshot of the copied data. */
     STEP_SIZE,    /* The target sets the volume's capacity. */
-    STEP_SETTLE,  /* the log knows that it is */
-    STEP_BACK,    /* the log knows that its data stay where they are */
-    STEP_VERIFY,  /* Its node confirms that it has it: the state may be from an old snapshot. */
+    STEP_SETTLE,  /* The log records that the operation is complete. */
+    STEP_BACK,    /* The log records that the volume stays on the source. */
+    STEP_VERIFY,  /* The node confirms that it has the volume, as the state may be outdated. */
     STEP_MATCH,   /* The node with the copy says which directory that is. */
-    STEP_LEAVE,   /* a node deletes its copy, which is of no more use */
-    STEP_LEFT,    /* the log knows that it has */
-    STEP_DOOM,    /* the log knows that it is to be deleted */
-    STEP_DELETE,  /* its node deletes it */
-    STEP_FORGET,  /* the log knows that it is gone */
-    STEP_FOUND,   /* The log records where the nodes' reports say that it is. */
-    STEP_NOTE,    /* the log knows what went wrong */
+    STEP_LEAVE,   /* A node deletes its obsolete copy. */
+    STEP_LEFT,    /* The log records that the copy is deleted. */
+    STEP_DOOM,    /* The log records the pending deletion or rollback. */
+    STEP_DELETE,  /* The node deletes the volume. */
+    STEP_FORGET,  /* The log removes the volume. */
+    STEP_FOUND,   /* The log records the location that the nodes report. */
+    STEP_NOTE,    /* The log records the error. */
     STEP_END,
 };
 
 struct work {
-    struct list link;      /* server.volume_works */
-    struct server *s;      /* NULL: it does not wait any more */
-    struct arena *arena;   /* holds this */
-    struct rpc_call *call; /* whose it is; NULL: the duty's */
+    struct list link;      /* In server.volume_works. */
+    struct server *s;      /* NULL after the server has shut down. */
+    struct arena *arena;   /* Holds this struct. */
+    struct rpc_call *call; /* The caller's request, or NULL for the controller. */
+    /* The request to a node that is in flight, or NULL. */
     struct rpc_call *asked;
     nsec_t asked_at;
     struct volume *v;
     struct volume_order o;
     void (*done)(struct rpc_call *call, const struct volume *v);
-    size_t snapshot;           /* of STEP_FILL: how many are there */
-    struct uuid copy_on;       /* of STEP_LEAVE; zero: nowhere */
-    struct volume *before;     /* This is the stored volume if a growth is reserved, or NULL. */
+    size_t snapshot;           /* The number of snapshots that STEP_FILL has copied. */
+    struct uuid copy_on;       /* The node with the copy to delete, or zero. */
+    struct volume *before;     /* The record that STEP_RELEASE restores, or NULL. */
     int64_t inode, birth_time; /* They identify the directory on the volume's own node. */
     bool keep_data;            /* The copy may be that same directory. */
     bool marked;               /* STEP_MARK has created the marker. */
     env_proposed_cb move_cb;   /* volume_propose_move() sets these two. */
     void *move_ctx;
     enum step step;
-    const char *method; /* The node is asked this once the leadership is confirmed. */
-    bool deposed;       /* Its term has ended, so what it knows about the volume may be outdated. */
+    const char *method; /* The node method to call once the leadership is confirmed. */
+    bool deposed;       /* Leadership was lost, so `v` may be outdated. */
     bool noted;
-    int code; /* the first thing that went wrong */
+    int code; /* The HTTP status of the first error, or 0. */
     struct err err;
 };
 
