@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Alloc.* */
+/* Implements the Alloc.* RPC methods. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -52,7 +52,7 @@ static void keep_wanted(struct objs *list, struct alloc_listing l)
     size_t kept = 0;
     for (size_t i = 0; i < list->n; i++) {
         const struct allocation *a = list->items[i];
-        /* Its namespace's name is the first thing behind a stored object. */
+        /* The namespace string directly follows the stored struct. */
         objs_fetch_ahead(list, i, offsetof(struct allocation, ns), 1);
         objs_fetch_ahead(list, i, sizeof(*a), 1);
         if ((!l.ns || streq(l.ns, a->ns)) &&
@@ -149,7 +149,8 @@ static bool job_exposes(const struct job *j, bool clear)
     return is_set;
 }
 
-/* A client of 0.1.0 cannot read `Expose = true`, and no client looks at it. NULL: out of memory. */
+/* A 0.1.0 client cannot read `Expose = true`, and no client uses it. Returns NULL if out of
+ * memory. */
 static struct allocation *for_client(struct rpc_call *call, const struct allocation *a,
                                      const struct node *n)
 {
@@ -161,7 +162,7 @@ static struct allocation *for_client(struct rpc_call *call, const struct allocat
         return NULL;
     job_exposes(job, true);
     copy->job = job;
-    call->shared = NULL; /* which knows objects of the state alone */
+    call->shared = NULL; /* That cache knows only stored objects. */
     return copy;
 }
 
@@ -175,7 +176,7 @@ static bool wants_identities(const struct node *n)
            (major > 1 || (major == 1 && minor >= 4));
 }
 
-/* Without the region's key it goes without them. NULL: memory. */
+/* An identity that cannot be signed is left out. Returns NULL if out of memory. */
 static struct allocation *with_identities(struct server *s, struct rpc_call *call,
                                           const struct snap *snap, const struct allocation *a)
 {
@@ -200,7 +201,7 @@ static struct allocation *with_identities(struct server *s, struct rpc_call *cal
     return copy;
 }
 
-/* What a client fetches: those of the wanted ones that exist, each once. */
+/* Returns each requested allocation that exists, once. Clients use this to fetch theirs. */
 static int read_allocs(struct server *s, struct rpc_call *call, const struct snap *snap,
                        struct state_key *ret_key)
 {
@@ -242,7 +243,7 @@ static void handle_get_many(void *impl, struct rpc_call *call)
     server_read(impl, call, read_allocs);
 }
 
-/* Stop means: let the scheduler replace it. */
+/* Marks the allocation for migration, so that the scheduler replaces it. */
 static void handle_stop(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -273,7 +274,7 @@ static void handle_stop(void *impl, struct rpc_call *call)
     c->alloc_transition.transition->migrate = 1;
     if (args->no_shutdown_delay)
         c->alloc_transition.transition->no_shutdown_delay = 1;
-    if (args->reschedule) /* it is replaced in any case; who reads the allocation is told */
+    if (args->reschedule) /* Informational only: it is replaced in any case. */
         c->alloc_transition.transition->reschedule = 1;
     reply->eval_id = e->id;
     server_write(s, call, c, NULL);

@@ -4,16 +4,16 @@
 #include "rpc/messages_stub.h"
 #include "server/query.h"
 
-/* Which allocations a list shows, and what of them. Zero: all, without resources. */
+/* Selects the allocations and fields of a list. The zero value lists all, without resources. */
 struct alloc_listing {
-    const char *ns;            /* only of this namespace */
-    uint64_t job_create_index; /* only of this job, not of others that had its name */
-    bool with_ending;          /* Those of the others are listed until they have ended. */
+    const char *ns;            /* If set, only this namespace is listed. */
+    uint64_t job_create_index; /* If set, earlier jobs of the same name are excluded. */
+    bool with_ending;          /* Allocations of earlier jobs are listed until they have ended. */
     enum page_order order;
     bool resources, no_task_states;
 };
-/* As lists show it; borrows from it. NULL: memory. */
+/* Returns the allocation's stub for lists, which borrows from `x`, or NULL if out of memory. */
 struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x);
-/* For read callbacks whose reply is a struct allocs_reply: adds the stubs of the allocations that
- * are left in `it`. Returns like the callback. */
+/* Adds the stubs of the remaining allocations of `it` to the call's struct allocs_reply. Call it
+ * from a server_read_cb. Returns 0 or an HTTP status. */
 int read_alloc_stubs(struct rpc_call *call, struct state_iter *it, struct alloc_listing l);

@@ -36,7 +36,7 @@ static void keep_secret(const char **secret, const char *old)
         *secret = old;
 }
 
-/* Those of the same client at the same provider. */
+/* Stored secrets are kept only for the same client at the same provider. */
 static void keep_secrets(struct auth_config *c, const struct auth_config *old)
 {
     struct client_key *k = c->assertion ? c->assertion->key : NULL;
@@ -47,7 +47,7 @@ static void keep_secrets(struct auth_config *c, const struct auth_config *old)
         keep_secret(&k->pem, old->assertion->key->pem);
 }
 
-/* What is not said stays, and so does a secret that was read here and comes back. */
+/* Omitted fields and redacted secrets keep their stored values. */
 static void merge(struct auth_method *m, const struct auth_method *old)
 {
     if (isempty(m->type))
@@ -85,7 +85,7 @@ static void *prepare_method(const struct object_upsert *u)
         merge(m, old);
     if (isempty(m->token_name))
         m->token_name = "${auth_method_type}-${auth_method_name}";
-    if (r < 0 && login_has_secret(m, true)) { /* one that nobody knows would be lost for good */
+    if (r < 0 && login_has_secret(m, true)) { /* The undecryptable secret would be lost. */
         rpc_fail(call, 500, "%s. Give them again to replace them", closed.text);
         return NULL;
     }

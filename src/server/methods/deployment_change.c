@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Deployment.*: what people and programs do to one that is under way. Whether it may happen, the
- * log decides (server/apply/fsm_deployment.c). */
+/* Implements the Deployment.* methods that change an active deployment. The state machine makes the
+ * final decision on each transition (server/apply/fsm_deployment.c). */
 #include <errno.h>
 
 #include "model/deployment.h"
@@ -47,7 +47,7 @@ static bool reverts_for(const struct snap *snap, const struct deployment_change_
     return false;
 }
 
-/* The caller is told what it got wrong about the call; the rest is the log's. */
+/* Validates the request and builds its command. On error, fails the call and returns NULL. */
 static struct command *begin(struct server *s, struct rpc_call *call, enum deployment_event event)
 {
     const struct deployment_change_args *args = call->args;
@@ -119,7 +119,7 @@ static void handle_fail(void *impl, struct rpc_call *call)
         server_write(impl, call, c, applied);
 }
 
-/* One that is not well ends the deployment. */
+/* An unhealthy allocation fails the deployment. */
 static void handle_health(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;

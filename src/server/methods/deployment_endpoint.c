@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Deployment.*, and lists of what this server has none of: others ask for them by the way. */
+/* Implements the methods that read deployments. It also returns empty lists of CSI volumes and
+ * plugins, which other programs request in passing. */
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_deployment.h"
 #include "rpc/messages_job.h"
@@ -83,7 +84,7 @@ static int read_allocations(struct server *s, struct rpc_call *call, const struc
     return read_alloc_stubs(call, &it, (struct alloc_listing){0});
 }
 
-/* Whoever waits for the first of them waits for a job without a name. */
+/* A blocking query waits on a key that never changes: a job without a name. */
 static int read_none(struct server *s, struct rpc_call *call, const struct snap *snap,
                      struct state_key *ret_key)
 {

@@ -18,7 +18,7 @@ struct planner {
     uint64_t seed[2];
 };
 
-/* An allocation of the node, with its job as that is now. */
+/* An allocation of the node, with the current version of its job. */
 struct resident {
     const struct allocation *alloc;
     struct job *job; /* It is NULL if the job was purged. */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Works out what a drain would do to the allocations and volumes of a node. The real placer
- * chooses the nodes, but on a private ledger, so each job sees the capacity that the jobs before it
- * have taken, and real evaluations neither wait for the dry run nor notice it. */
+/* Computes the dry run of a drain (Node.PlanDrain): what would happen to the node's allocations and
+ * volumes. It uses the real placement code on a private copy of the capacity ledger (sched/). Each
+ * job thus sees the capacity that earlier jobs have taken, and real evaluations are not
+ * affected. */
 #pragma once
 #include "base/budget.h"
 #include "rpc/messages_drain.h"

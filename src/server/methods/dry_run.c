@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Dry runs take turns here. That of `job plan` is the same reconcile and the same placer as an
- * evaluation, undone and never proposed. */
+/* Queues and runs dry runs. `job plan` uses the same reconciler and placer as an evaluation, but
+ * its result is undone and never proposed. */
 #include <errno.h>
 
 #include "model/diff.h"
@@ -8,7 +8,7 @@
 
 struct dry_run {
     struct eval_run run;
-    const struct job *submitted; /* NULL: no diff is wanted. */
+    const struct job *submitted; /* NULL if no diff is wanted. */
     struct job_diff *diff;
     int (*work)(void *ctx); /* If it is set, it runs instead of the plan of a job. */
     struct gate_ticket ticket;
@@ -69,7 +69,7 @@ static void answer(void *ctx)
     gate_leave(&d->ticket);
     r->plan_cb(r->plan_ctx, &a);
     state_unpin(r->snap);
-    free(d); /* the arena is the caller's */
+    free(d); /* The caller owns the arena. */
     scheduling_landed(s);
 }
 
@@ -117,7 +117,7 @@ static struct evaluation *plan_eval(struct arena *a, const struct job *j)
     return e;
 }
 
-/* `e` is NULL if memory was short. Its namespace decides whose turn the run takes. */
+/* `e` is NULL if memory was short. The run counts against the limit of its namespace. */
 static void enqueue(struct scheduling *s, struct evaluation *e, const struct dry_run *wanted)
 {
     struct dry_run *d = malloc(sizeof(*d));

@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Eval.Delete: for a flood of evaluations that the scheduler cannot cope with. It has to be paused,
- * and what allocations came from stays. */
 #include <errno.h>
 
 #include "filter/filter.h"
@@ -10,7 +8,7 @@
 #include "server/server_internal.h"
 #include "server/write.h"
 
-enum { IDS_MAX = 7281 /* in an entry, as in Nomad */ };
+enum { IDS_MAX = 7281 /* per log entry, as in Nomad */ };
 
 struct doomed {
     struct server *s;
@@ -25,7 +23,7 @@ static bool has_allocs(const struct snap *snap, const struct uuid *id)
     return state_next(&it);
 }
 
-/* What is not done is canceled first. */
+/* An unfinished evaluation is canceled first. */
 static int doom(struct doomed *d, const struct evaluation *e)
 {
     struct arena *a = d->call->arena;
@@ -39,7 +37,7 @@ static int doom(struct doomed *d, const struct evaluation *e)
     return uuids_add(a, &d->reap->reap.evals, &e->id);
 }
 
-/* 0, or an HTTP status with the error set. */
+/* Returns 0, or an HTTP status with the call's error set. */
 static int doom_named(struct doomed *d, const struct snap *snap)
 {
     const struct eval_delete_args *args = d->call->args;
@@ -108,7 +106,7 @@ void server_delete_evals(void *impl, struct rpc_call *call)
         return;
     }
     d.cancel->now = d.reap->now = server_stamp(d.s);
-    d.reap->reap.seen_index = UINT64_MAX; /* whatever it has become */
+    d.reap->reap.seen_index = UINT64_MAX; /* Delete them even if they change meanwhile. */
     int r = d.cancel->evals.n ? server_write_own(d.s, d.cancel) : 0;
     if (r < 0)
         server_refuse(call, r);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Eval.* */
+/* Implements the Eval.* RPC methods. */
 #include <errno.h>
 
 #include "rpc/messages_alloc.h"
@@ -17,8 +17,7 @@ static int add_once(struct arena *a, struct objs *l, const struct snap *snap, co
     return e ? objs_add(a, l, (void *)(uintptr_t)e) : 0;
 }
 
-/* All that can be reached from it by the links between evaluations. The first of the list is
- * itself. */
+/* Lists `e`, followed by all evaluations that are reachable through its links. */
 static int gather_related(struct arena *a, const struct snap *snap, const struct evaluation *e,
                           struct objs *ret)
 {
@@ -48,7 +47,7 @@ static int read_eval(struct server *s, struct rpc_call *call, const struct snap 
         return read_error(call, 503, "out of memory");
     own->related = (struct objs){all.items + 1, all.n - 1};
     reply->eval = own;
-    call->shared = NULL; /* which knows objects of the state alone */
+    call->shared = NULL; /* That cache knows only stored objects. */
     return 0;
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Event.Stream. Every server has the events of what it applies. */
+/* Implements Event.Stream. Every server serves the events of the entries that it applies. */
 #include <errno.h>
 
 #include "rpc/messages_monitor.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Identities of tasks: signed when a node asks for them, so that placing costs nothing more. */
+/* Implements the RPC methods for workload identities and introduction tokens. Identities are signed
+ * when a node requests them, so they add no cost to placement. */
 #include <errno.h>
 
 #include "base/budget.h"
@@ -25,7 +26,7 @@ static int reject(struct rpc_call *call, const struct identity_handle *of, const
     return objs_add(call->arena, &reply->rejections, x);
 }
 
-/* 0, or an HTTP status with a text. */
+/* Returns 0, or an HTTP status with the call's error set. */
 static int sign_one(struct server *s, struct rpc_call *call, const struct snap *snap,
                     const struct identity_handle *of)
 {
@@ -52,8 +53,8 @@ static int sign_one(struct server *s, struct rpc_call *call, const struct snap *
                : read_error(call, 500, "cannot sign an identity: %s", err.text);
 }
 
-/* The caller's index is that of before its allocation was made: whoever does not know that yet
- * waits. */
+/* The caller passes the index from before its allocation was created, so a server that lacks the
+ * allocation blocks until it arrives. */
 static int read_signed(struct server *s, struct rpc_call *call, const struct snap *snap,
                        struct state_key *ret_key)
 {
@@ -92,7 +93,8 @@ static void signed_all(void *ctx)
     free(t);
 }
 
-/* A signature with RSA takes a millisecond: heartbeats do not wait for a thousand of them. */
+/* Signs on a worker: an RSA signature takes a millisecond, and a thousand would delay
+ * heartbeats. */
 static void handle_sign(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -106,7 +108,8 @@ static void handle_sign(void *impl, struct rpc_call *call)
     s->env->work(s->env, sign, signed_all, t);
 }
 
-/* ACL.CreateClientIntroductionToken. No entry: the token says itself until when it is good. */
+/* ACL.CreateClientIntroductionToken writes no log entry, because the token carries its own
+ * expiry. */
 static int read_introduction(struct server *s, struct rpc_call *call, const struct snap *snap,
                              struct state_key *ret_key)
 {
@@ -136,7 +139,7 @@ static void handle_introduction(void *impl, struct rpc_call *call)
         server_await_root_key(s, call, handle_introduction);
 }
 
-/* ACL.GetClaimPolicies: for agents that are no servers, where a task's token was shown. */
+/* Client agents call ACL.GetClaimPolicies to authorize a request that has a workload identity. */
 static int read_policies(struct server *s, struct rpc_call *call, const struct snap *snap,
                          struct state_key *ret_key)
 {
@@ -169,7 +172,7 @@ static int fill_claims(struct arena *a, const struct workload *w, struct caller_
     return c ? 0 : -ENOMEM;
 }
 
-/* Who shows no token, or one that means nothing without access control. */
+/* Describes a caller without a token, or any caller while ACLs are disabled. */
 static int fill_unknown(struct arena *a, bool acl, struct caller_identity *ret)
 {
     struct acl_token *t = ret->token = model_new(&acl_token_schema, a);
@@ -190,8 +193,8 @@ static int fill_proxy(struct arena *a, struct caller_identity *ret)
     return 0;
 }
 
-/* ACL.WhoAmI: Nomad's client agents ask it about each token that they are shown, and for each
- * request of a task and of a template. They look for these very words where it is refused. */
+/* Nomad's clients call ACL.WhoAmI for each token that they receive, and for each request of a task
+ * or template. They match the exact text of the error. */
 static int read_caller(struct server *s, struct rpc_call *call, const struct snap *snap,
                        struct state_key *ret_key)
 {
@@ -219,14 +222,15 @@ static int read_caller(struct server *s, struct rpc_call *call, const struct sna
                           : read_error(call, 403, "Permission denied");
 }
 
-/* It has the index and the waiting time of the request that it is asked for. */
+/* The call inherits the index and wait time of the request being authorized, but must not block. */
 static void handle_whoami(void *impl, struct rpc_call *call)
 {
     rpc_common_of(call)->min_query_index = 0;
     server_read(impl, call, read_caller);
 }
 
-/* Keyring.GetConfig: how others find out what identities are checked with. */
+/* Keyring.GetConfig returns the OIDC discovery document, with which third parties verify
+ * identities. */
 static int fill_discovery(struct arena *a, const char *issuer, struct oidc_discovery *ret)
 {
     static const char *const algorithms[] = {"RS256", "EdDSA"};

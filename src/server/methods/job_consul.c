@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a `consul` block asks for besides itself: an identity that the task's node can show to
- * Consul.
- */
+/* Adds the default Consul workload identity to tasks that have a `consul` block. */
 #include <errno.h>
 
 #include "server/methods/job_endpoint.h"

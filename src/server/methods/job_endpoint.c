@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Job.*: what users ask of jobs. */
+/* Implements the Job.* methods that register, stop, validate and read jobs. */
 #include <errno.h>
 
 #include "jobspec/jobspec.h"
@@ -23,7 +23,7 @@
 
 /* --- writes --- */
 
-/* What runs under one scheduler cannot be judged by another. */
+/* A job cannot change its type, because one scheduler cannot manage another's allocations. */
 static int check_type(struct server *s, struct arena *a, const struct job *j, struct strs *errors)
 {
     struct snap *snap = state_pin(s->state);
@@ -38,7 +38,7 @@ static int check_type(struct server *s, struct arena *a, const struct job *j, st
     return text ? strs_add(a, errors, text) : -ENOMEM;
 }
 
-/* Nobody would look after the allocations of a job that only launches others. */
+/* If a plain job became periodic or parameterized, nothing would manage its allocations. */
 static int check_launches(struct server *s, struct arena *a, const struct job *j,
                           struct strs *errors)
 {
@@ -151,7 +151,7 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
 {
     struct arena *a = call->arena;
     int64_t count = 0, max = s->settings->job_max_count;
-    struct strs missing = {0}; /* job_validate() begins the list of errors */
+    struct strs missing = {0}; /* Kept apart, because job_validate() resets the error list. */
     if (!j->priority)
         j->priority =
             s->settings->job_default_priority ? s->settings->job_default_priority : JOB_PRIORITY;
@@ -187,7 +187,7 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
     return text ? strs_add(a, ret_errors, text) : -ENOMEM;
 }
 
-/* Canonical and valid, or the call is finished. */
+/* Canonicalizes and validates the job. On error, fails the call and returns false. */
 static bool prepare(struct server *s, struct rpc_call *call, struct job *j,
                     const char **ret_warnings)
 {
@@ -259,7 +259,7 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     if (!server_takes_jobs(s, call) || !prepare(s, call, j, &warnings) ||
         !bind_to_stored(s, call, j, &bound))
         return;
-    /* Scaling keeps the texts, so a change that they lack is still to be followed. */
+    /* Scaling keeps the old values, so a pending variable change must still be followed. */
     if (how->event)
         j->follows_index = followed_until;
     if (s->env->command_version < 6) /* Older servers would take it for a change of the job. */
@@ -281,7 +281,7 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     if (how->joint && j->multiregion && !j->stop &&
         (j->type == JOB_SERVICE || j->type == JOB_SYSTEM))
         env_uuid(s->env, &c->job_register.joint);
-    if (s->env->command_version >= 3) { /* older servers cannot read it */
+    if (s->env->command_version >= 3) { /* Older servers cannot read these fields. */
         c->job_register.submission = how->submission;
         c->job_register.event = how->event;
         if (how->event)
@@ -292,7 +292,7 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     (bound.derived ? server_write_derived : server_write)(s, call, c, registered);
 }
 
-/* 0: the job's. */
+/* A priority of 0 selects the job's. */
 static bool check_eval_priority(struct rpc_call *call, int64_t priority)
 {
     if (priority < 0 || priority > 100)
@@ -300,7 +300,7 @@ static bool check_eval_priority(struct rpc_call *call, int64_t priority)
     return priority >= 0 && priority <= 100;
 }
 
-/* A deploy that is not to undo what others have changed since the last one. */
+/* Copies counts and resources from the stored job, so that a deploy does not undo scaling. */
 static int preserve(struct server *s, struct rpc_call *call, struct job *j,
                     struct registration *how)
 {
@@ -336,7 +336,7 @@ static const char *decimal_size(struct arena *a, double bytes)
     return nonull(arena_printf(a, "%.*f %s", unit && bytes < 9.95, bytes, units[unit]));
 }
 
-/* A file that is too large is not worth refusing the job. */
+/* An oversized source file is dropped instead of failing the job. */
 static void drop_large_source(struct server *s, struct rpc_call *call, struct registration *how)
 {
     size_t n = how->submission ? source_size(how->submission) : 0;
@@ -426,7 +426,7 @@ static void handle_deregister(void *impl, struct rpc_call *call)
             : NULL;
     uint64_t index = state_index(snap);
     state_unpin(snap);
-    if (!j && reply) { /* no error in Nomad: it is gone already */
+    if (!j && reply) { /* As in Nomad, a missing job is not an error. */
         rpc_meta_of(call)->index = index;
         rpc_finish(call);
         return;
@@ -458,7 +458,7 @@ static void handle_validate(void *impl, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    reply->driver_config_validated = true; /* as Nomad says whenever a server has looked at it */
+    reply->driver_config_validated = true; /* Nomad sets this whenever a server has validated. */
     reply->error = nonull(job_errors_text(call->arena, &reply->validation_errors));
     reply->warnings = nonull(job_warnings_text(call->arena, &warnings));
     rpc_finish(call);
@@ -499,7 +499,7 @@ static void *stub_of(struct rpc_call *call, const void *job, const void *summary
     return b;
 }
 
-/* In the order of their keys. */
+/* Iterates in key order. */
 static void list_jobs(struct state_iter *it, const struct snap *snap, enum state_table table,
                       const struct rpc_common *c)
 {
@@ -514,7 +514,7 @@ static int summary_cmp(const struct job_summary *s, const struct job *j)
     return strcmp(s->ns, j->ns) ?: strcmp(s->job_id, j->id);
 }
 
-/* Both tables have the same order, and in step they can be fetched ahead. */
+/* Both tables have the same order, so a merge join works and allows prefetching. */
 static int find_summaries(struct rpc_call *call, const struct snap *snap, const struct objs *jobs,
                           struct objs *ret)
 {
@@ -529,7 +529,7 @@ static int find_summaries(struct rpc_call *call, const struct snap *snap, const 
         return -ENOMEM;
     for (size_t n = 0, k = 0; n < jobs->n && k < all.n;) {
         size_t i = c->reverse ? jobs->n - 1 - n : n;
-        objs_fetch_ahead(&all, k, sizeof(struct job_summary), 1); /* its names */
+        objs_fetch_ahead(&all, k, sizeof(struct job_summary), 1); /* Prefetch its strings. */
         objs_fetch_ahead(jobs, i, 0, 1);
         objs_fetch_ahead(jobs, i, sizeof(struct job), 1);
         int order = summary_cmp(all.items[k], jobs->items[i]);
@@ -547,7 +547,7 @@ static void keep_wanted(struct objs *jobs, const struct job_list_args *args)
         return;
     for (size_t i = 0; i < jobs->n; i++) {
         const struct job *j = jobs->items[i];
-        objs_fetch_ahead(jobs, i, sizeof(*j), 1); /* its names */
+        objs_fetch_ahead(jobs, i, sizeof(*j), 1); /* Prefetch its strings. */
         if (has_prefix(j->id, nonull(args->c.prefix)) &&
             (isempty(args->node_pool) || streq(j->node_pool, args->node_pool)))
             jobs->items[kept++] = jobs->items[i];
@@ -601,7 +601,7 @@ static int read_allocations(struct server *s, struct rpc_call *call, const struc
     *ret_key = state_key_text(TABLE_ALLOCS, ALLOCS_BY_JOB, args->c.ns, args->job_id);
     state_allocs_by_job(&it, snap, args->c.ns, args->job_id);
     read_skip_old(call, snap, ret_key, &it);
-    /* Those of a purged job of the same name are only shown when asked for. */
+    /* Allocations of a purged job of the same name are shown only on request. */
     const struct alloc_listing l = {.job_create_index = j ? j->create_index : 0,
                                     .with_ending = args->all};
     return read_alloc_stubs(call, &it, l);
@@ -641,7 +641,7 @@ static const struct job *find_base(const struct job_args *args, const struct obj
     return NULL;
 }
 
-/* Each version's difference to the one that is asked for, else to the one before it. */
+/* Compares each version with the requested base version, or else with its predecessor. */
 static int read_diffs(struct rpc_call *call, struct job_versions_reply *reply)
 {
     const struct job_args *args = call->args;

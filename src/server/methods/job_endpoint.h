@@ -1,35 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Validates, completes and registers jobs, for the RPC methods that create a job version. */
+/* Validates, completes and registers jobs, for the RPC methods that create a job version. Handlers
+ * call server_register_job() on the leader's event loop, or server_check_job() to validate only.
+ * Both apply the server_prepare_*() functions, which add what a job's blocks imply. */
 #pragma once
 #include "server/server_internal.h"
 
-/* Makes the job canonical and lists what its own rules, clients and this server's limits have
- * against it, and what it should be told. -ENOMEM. */
+/* Canonicalizes the job, and validates it against the job rules, the clients' checks and this
+ * server's limits. Findings go to the two lists. Returns 0, even for an invalid job, or -ENOMEM. */
 int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
                      struct strs *ret_errors, struct strs *ret_warnings);
-/* Who keeps its services, and a warning if that is nobody. -ENOMEM. */
+/* Chooses the provider of the job's services, and warns if they need Consul on nodes that lack it.
+ * Returns 0 or -ENOMEM. */
 int server_settle_services(struct server *s, struct arena *a, struct job *j, struct strs *warnings);
-/* job_consul.c: tasks with a consul block have an identity for it. -ENOMEM. */
+/* Adds the default Consul identity to tasks with a `consul` block. Returns 0 or -ENOMEM. */
 int server_settle_consul(const struct server *s, struct arena *a, struct job *j);
-/* Tasks with a `vault` block get the identity that they show there, groups what their nodes must
- * have; an error where no such Vault is known. -ENOMEM. */
+/* Adds the default Vault identity to tasks with a `vault` block, and a Vault constraint to their
+ * groups. An unknown Vault cluster adds to `errors`. Returns 0 or -ENOMEM. */
 int server_settle_vault(struct server *s, struct arena *a, struct job *j, struct strs *errors);
-/* Groups want nodes that have the programs their secrets come from. -ENOMEM. */
+/* Constrains groups to nodes that have their secret provider plugins. Returns 0 or -ENOMEM. */
 int server_settle_secrets(struct arena *a, struct job *j);
-/* Checks a job and registers it with an evaluation; the reply is a job_register_reply. `j` is in
- * the call's arena. */
+/* The options of server_register_job(). */
 struct registration {
-    uint64_t job_modify_index; /* the current job's, or UINT64_MAX: whatever it is */
-    int64_t eval_priority;     /* 0: the job's */
+    uint64_t job_modify_index; /* The expected index of the stored job, or UINT64_MAX for any. */
+    int64_t eval_priority;     /* 0 selects the job's priority. */
     const char *trigger;
-    bool derived;                      /* server_write_derived() */
-    bool joint;                        /* a new version, deployed together with other regions */
-    struct job_submission *submission; /* what the job was made from; NULL: not known */
-    struct scaling_event *event;       /* its evaluation is filled in */
-    const char *warning;               /* one more for the answer; or NULL */
+    bool derived; /* Write with server_write_derived(). */
+    bool joint;   /* Force a new version, deployed together with other regions. */
+    struct job_submission *submission; /* The job's source, or NULL. */
+    struct scaling_event *event;       /* May be NULL. Its evaluation ID is filled in. */
+    const char *warning;               /* An additional warning for the response, or NULL. */
 };
+/* Validates the job, registers it with an evaluation, and finishes the call with a
+ * job_register_reply. `j` must be in the call's arena. */
 void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
                          const struct registration *how);
-/* The scheduler configuration allows new work; else the call has failed. */
+/* Returns true if the scheduler configuration lets the caller submit work. Otherwise fails the
+ * call. */
 bool server_takes_jobs(struct server *s, struct rpc_call *call);
-void server_job_statuses(void *impl, struct rpc_call *call); /* Job.Statuses */
+void server_job_statuses(void *impl, struct rpc_call *call); /* Handles Job.Statuses. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A registration has three rounds: which version each region has, what each says of the job, and
- * the job itself, with a version that is new to all. */
+/* A registration has three rounds: read each region's version, plan the job in each region, and
+ * register it with a version that is new to all of them. */
 #include "server/methods/job_regions.h"
 
 #include "model/diff.h"
@@ -10,12 +10,12 @@
 #define PATIENCE (30 * NSEC_SEC)
 #define UNCHANGED "No region was changed"
 
-struct registering { /* in the call's arena */
+struct registering { /* Lives in the call's arena. */
     struct rpc_call *call;
     const struct job_register_args *args;
     uint64_t version;
-    uint64_t *indexes; /* of the job that each region has; 0: none */
-    bool unfinished;   /* its last deployment did not succeed everywhere: it is tried again */
+    uint64_t *indexes; /* The job's modify index in each region, or 0. */
+    bool unfinished;   /* The last deployment did not succeed everywhere, so it is repeated. */
 };
 
 static struct region_round *new_round(struct server *s, struct rpc_call *call,
@@ -34,7 +34,7 @@ static struct region_round *next_round(struct server *s, struct registering *g, 
     return new_round(s, g->call, j->multiregion, method, j->ns);
 }
 
-/* Then the call has, too. */
+/* If any region has failed, fails the call and returns true. */
 static bool has_failed(struct rpc_call *call, struct region_round *r, const char *outcome)
 {
     for (size_t i = 0; i < r->n; i++)

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Calls that go to all regions of a job, with the caller's token. Each finishes its call. */
+/* Registers and stops multi-region jobs by calling each of the job's regions with the caller's
+ * token. The handlers in job_endpoint.c pass their call to these functions, which finish it. They
+ * run on the event loop. */
 #pragma once
 #include "server/regions/region_round.h"
 
-/* Job.Register. No region is changed unless all of them answer and take the job. */
+/* Handles Job.Register. No region is changed unless all of them respond and accept the job's
+ * plan. */
 void register_in_regions(struct server *s, struct rpc_call *call);
-/* Job.Deregister. `m` is not kept. */
+/* Handles Job.Deregister. `m` need not outlive this function. */
 void stop_in_regions(struct server *s, struct rpc_call *call, const struct multiregion *m);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A `secret` block whose provider is a program goes to nodes that have the program. */
+/* Constrains groups whose `secret` blocks use a provider plugin to nodes that have the plugin. */
 #include <errno.h>
 
 #include "base/hash.h"

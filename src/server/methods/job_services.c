@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Who keeps a job's services. Most job files mean Consul, by not saying otherwise. */
+/* Chooses the provider of a job's services, which defaults to Consul, and warns if nodes lack
+ * it. */
 #include <errno.h>
 
 #include "model/job_services.h"
@@ -19,7 +20,7 @@ static void keep_here(const struct objs *services)
             s->provider = "nomad";
 }
 
-/* "a", "b"; a long list ends with an ellipsis. */
+/* Appends the quoted names of the Consul services to *names. A long list ends with an ellipsis. */
 static int name_them(struct arena *a, const struct objs *services, const char **names,
                      bool *has_checks)
 {

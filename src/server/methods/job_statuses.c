@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Job.Statuses: what a page of Nomad's web UI shows of its jobs, in one answer. */
+/* Implements Job.Statuses, which returns all that the job list of Nomad's web UI shows in one
+ * response. */
 #include "model/deployment.h"
 #include "rpc/messages_statuses.h"
 #include "server/methods/job_endpoint.h"
@@ -109,7 +110,7 @@ static struct job_overview *overview_of(struct arena *a, const struct job *j,
     return o;
 }
 
-/* Who names jobs gets those, whatever the namespace of the request. */
+/* Jobs that the request names are returned regardless of its namespace. */
 static bool is_wanted(const struct snap *snap, const struct job_statuses_args *args,
                       const struct job *j)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A job that comes from a caller: which of its fields are believed, and which capabilities its
- * content needs beyond the one of the method. */
+/* Sanitizes and authorizes a job that a caller has submitted. Handlers use job_copy_submitted() so
+ * that callers cannot forge the fields that only servers set (FF_ECHO). The other functions check
+ * the capabilities that the job's content needs beyond that of the RPC method. */
 #pragma once
 #include "model/job.h"
 #include "rpc/gate.h"
@@ -15,9 +16,9 @@ struct job *job_take_submitted(struct server *s, struct rpc_call *call);
 /* Returns whether the caller may mount the job's volumes, or false with the reason in call->err. */
 bool job_allows_mounts(struct rpc_call *call, const struct job *j);
 
-/* Returns whether the caller may set PolicyOverride, if `override` says that it has. */
+/* Returns true if `override` is false or the caller may set PolicyOverride. */
 bool allows_policy_override(struct rpc_call *call, bool override);
 
-/* The further conditions of Job.Register and Job.Plan (rpc_method.also). */
+/* The additional authorization checks of Job.Register and Job.Plan (rpc_method.also). */
 bool job_allows_submission(struct rpc_call *call, const struct allocation *alloc);
 bool job_allows_plan(struct rpc_call *call, const struct allocation *alloc);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a `vault` block asks for besides itself: the task's identity for that Vault, and nodes that
- * reach it. */
+/* Adds what a `vault` block implies: the task's workload identity for that Vault cluster, and a
+ * constraint for nodes that can reach it. */
 #include <errno.h>
 
 #include "server/methods/job_endpoint.h"
@@ -14,7 +14,7 @@ static const struct identity *find_identity(const struct objs *all, const char *
     return NULL;
 }
 
-/* As Nomad's servers write it; one of the user's own for that attribute stays alone. */
+/* Adds the same constraint as Nomad, unless the group already has one on that attribute. */
 static int want_nodes(struct arena *a, struct task_group *g, const struct vault_access *v)
 {
     bool main = streq(v->cluster, VAULT_CLUSTER);

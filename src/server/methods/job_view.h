@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A stored job as the API shows it, with the fields that Nomad stores and we derive. The results
- * are shallow copies in the arena, which borrow from the job. NULL means that memory is short. */
+/* Converts a stored job to the form that the API returns, by computing fields that Nomad stores and
+ * this server does not. The functions are pure. They return shallow copies in `a`, which borrow
+ * from the job, or NULL if out of memory. */
 #pragma once
 #include "model/job.h"
 
@@ -14,5 +15,5 @@ struct scaling_policy *job_scaling_view(struct arena *a, const struct job *j,
 /* Returns the job's own update block with Stagger and MaxParallel, and zero in the other fields. */
 struct update_strategy *job_update_summary(struct arena *a, const struct job *j);
 
-/* Returns the job with such policies and such an update block. */
+/* Returns the job with job_scaling_view() and job_update_summary() applied. */
 struct job *job_view(struct arena *a, const struct job *j);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Keyring.*: the region's root keys. What is secret of them leaves no server here. */
+/* Implements the Keyring.* methods, which manage the region's root keys and its key-encryption key
+ * (KEK). They never return the secret part of a root key. */
 #include <errno.h>
 #include <openssl/crypto.h>
 #include <openssl/x509.h>
@@ -13,9 +14,9 @@
 #include "server/keys/signing.h"
 #include "server/write.h"
 
-/* --- the public halves of what identities are signed with --- */
+/* --- public keys for verifying identities --- */
 
-/* As Nomad's: 32 bytes of Ed25519, PKCS #1 of RSA. */
+/* Uses Nomad's encoding: 32 raw bytes for Ed25519, and PKCS #1 for RSA. */
 static struct str public_half(struct arena *a, EVP_PKEY *key)
 {
     unsigned char raw[32], *der = NULL;
@@ -60,7 +61,7 @@ static int read_public(struct server *s, struct rpc_call *call, const struct sna
         struct err err;
         int r = keyring_find(s->keys, snap, &root->id, &k, &err);
         if (r == -ENOKEY && root->state != ROOT_KEY_ACTIVE)
-            continue; /* lost for good, maybe: the others go on */
+            continue; /* Its KEK may be lost, which must not hide the other keys. */
         if (r < 0)
             return read_error(call, 500, "%s", err.text);
         if (add_public(call, k, k->rsa, "RS256") < 0 ||
@@ -90,7 +91,7 @@ struct rotation {
     struct server *s;
     struct rpc_call *call;
     struct uuid id, outer;
-    struct uuid lost; /* as in the command */
+    struct uuid lost; /* See root_keys.lost in struct command. */
     struct root_key *key;
     int r;
     struct err err;
@@ -135,7 +136,7 @@ static void made(void *ctx)
         server_write_derived(t.s, t.call, c, on_rotated);
 }
 
-/* Only a new key that is used at once can take the place of one that is lost. */
+/* Only a key that becomes active at once can replace one whose KEK is lost. */
 static bool find_outer(struct server *s, struct rpc_call *call, struct rotation *t)
 {
     const struct key_rotate_args *args = call->args;
@@ -205,9 +206,9 @@ static void handle_delete(void *impl, struct rpc_call *call)
         server_write(impl, call, c, NULL);
 }
 
-/* --- the outer key, for a restore elsewhere --- */
+/* --- exporting and importing the KEK --- */
 
-/* The one that opens the state as it is: a restore may just have changed it. */
+/* Exports the KEK of the active root key, which a restore may just have changed. */
 static void handle_export(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -243,7 +244,7 @@ static void handle_import(void *impl, struct rpc_call *call)
         server_keep_outer(impl, call, (const uint8_t *)args->key.p);
 }
 
-/* Whoever restores a snapshot asks before. */
+/* A server calls this before it restores a snapshot. */
 static void handle_find(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -275,7 +276,7 @@ static const struct rpc_method methods[] = {
      handle_delete, ON(CLUSTER)},
     {"Keyring.FindOuter", &key_delete_args_schema, &empty_reply_schema, RPC_WRITE, CAP_SERVER,
      handle_find, ON(CLUSTER)},
-    /* Nothing is written, but nobody should read it who may not write. */
+    /* The export changes nothing, but must be restricted like a write. */
     {"Keyring.ExportOuter", &empty_args_schema, &outer_key_reply_schema, RPC_WRITE | RPC_SECRETS,
      CAP_MANAGEMENT, handle_export, ON(CLUSTER)},
     {"Keyring.ImportOuter", &outer_key_args_schema, &empty_reply_schema, RPC_WRITE, CAP_MANAGEMENT,

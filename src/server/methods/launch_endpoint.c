@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What people start on demand: Job.Dispatch, Periodic.Force, and the list of a job's actions. */
+/* Implements Job.Dispatch, Periodic.Force and Job.GetActions. */
 #include <errno.h>
 
 #include "jobspec/jobspec.h"
@@ -13,7 +13,7 @@
 
 enum { PREFIX_MAX = 128, ARRAY_MAX = 1000000 };
 
-/* The job is pinned. */
+/* The caller keeps the snapshot of `j` pinned. */
 static void propose(struct server *s, struct rpc_call *call, struct command *c, const struct job *j,
                     struct evaluation *e, server_applied_cb applied)
 {

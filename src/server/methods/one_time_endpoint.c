@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* ACL.*OneTimeToken*: a secret that can be passed on in an address, because it counts once and not
- * for long. */
+/* Implements the ACL methods for one-time tokens. Such a token can be passed in a URL, because it
+ * expires soon and can be exchanged only once. */
 #include "rpc/messages_access.h"
 #include "rpc/messages_object.h"
 #include "server/access/access.h"
@@ -26,7 +26,7 @@ static void handle_make(void *impl, struct rpc_call *call)
         return;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct acl_token *own = server_token_of(s, snap, call);
-    if (!own) { /* a task or a node has none */
+    if (!own) { /* Tasks and nodes have no ACL token. */
         rpc_fail(call, 403, "Permission denied");
         return;
     }
@@ -38,7 +38,7 @@ static void handle_make(void *impl, struct rpc_call *call)
     server_write(s, call, c, show_made);
 }
 
-/* The token itself, which the call has kept the accessor of. */
+/* Replaces the reply's placeholder, which has only the accessor ID, by the stored token. */
 static void show_token(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {
     struct object_reply *reply = call->reply;
@@ -60,7 +60,7 @@ static void handle_exchange(void *impl, struct rpc_call *call)
     const struct one_time_token *t =
         uuid_is_zero(&args->secret_id) ? NULL
                                        : state_get_one_time_token_by_secret(snap, &args->secret_id);
-    if (!t) { /* a guess costs no entry */
+    if (!t) { /* A wrong guess must not cost a log entry. */
         rpc_fail(call, 403, "Permission denied");
         return;
     }
@@ -78,7 +78,7 @@ static void handle_exchange(void *impl, struct rpc_call *call)
     server_write(s, call, c, show_token);
 }
 
-/* The leader collects them anyway. */
+/* Garbage collection also deletes expired tokens. */
 static void handle_expire(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;

@@ -27,8 +27,8 @@ static void planned(void *ctx, const struct plan_answer *answer)
     rpc_finish(call);
 }
 
-/* The indexes and version the job would get. A new one is younger than all that is left of a purged
- * one of its name. */
+/* Sets the indexes and version that a registration would assign. A new job is newer than any
+ * remains of a purged job of the same name. */
 static void as_registered(struct job *j, const struct job *old, uint64_t index)
 {
     bool same = old && model_equal(&job_schema, old, j, false);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Job.Plan and Node.PlanDrain: the dry runs of a registration and of a drain. */
+/* The handlers of Job.Plan and Node.PlanDrain, which predict the effect of a job registration and
+ * of a drain without changing anything. They are called on the leader's event loop, and finish the
+ * call once a worker thread has computed the plan. */
 #pragma once
 #include "rpc/messages_drain.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What is used of quotas in this region. The quotas themselves are named objects. */
+/* Reports this region's usage of quotas. object_endpoint.h serves the quotas themselves. */
 #include <errno.h>
 
 #include "base/base64.h"
@@ -7,7 +7,7 @@
 #include "server/query.h"
 #include "server/server_internal.h"
 
-/* Each limit of devices, with the number of those that are held in its stead. */
+/* Adds an entry for each device limit, with the number of devices in use as its count. */
 static int add_devices(struct arena *a, const struct quota_resources *limits,
                        const struct quota_use *used, struct objs *ret)
 {

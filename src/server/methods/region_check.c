@@ -7,7 +7,7 @@
 
 #define TIMEOUT (10 * NSEC_SEC)
 
-/* Regions that run Nomad or an older release lack the method, so they are asked for lists. */
+/* Regions that run Nomad or an older release lack the method, so they get list queries instead. */
 static const struct list_query {
     enum state_table table;
     const char *method, *filter;
@@ -34,7 +34,7 @@ struct progress { /* It lives in the call's arena. */
     size_t step;       /* This counts the pairs of a name and a list query that are done. */
 };
 
-/* Other regions do not know a local token, whose rights the gate has already checked here. */
+/* Other regions do not know a local token, and the call has already been authorized here. */
 static const char *token_for_regions(struct server *s, struct rpc_call *call)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Node.UpdateAlloc: what client agents report about their allocations. Thousands report within one
- * moment after a large job was placed, so the reports of a moment are one entry of the log. The
- * first after a quiet time does not wait for others. */
+/* Thousands of clients report at once after a large job is placed, so reports are batched into one
+ * log entry. The first report after an idle period is not delayed. */
 #include <errno.h>
 
 #include "base/hash.h"
@@ -28,7 +27,7 @@ struct alloc_reports *alloc_reports_new(struct arena *a)
     return self;
 }
 
-enum { ALLOCS_MAX = 1000 }; /* of one entry */
+enum { ALLOCS_MAX = 1000 }; /* Per log entry. */
 #define MOMENT (50 * NSEC_MSEC)
 
 struct report {
@@ -37,22 +36,22 @@ struct report {
     struct uuids unknown; /* The leader did not have these allocations when it made the entry. */
 };
 
-/* Reports on their way through the log together. */
+/* The reports that share one log entry. */
 struct batch {
     struct server *s;
     struct list reports;
     struct arena *arena;
     struct command *command;
-    struct map jobs; /* job -> struct seen_job */
+    struct map jobs; /* A struct seen_job for each job. */
 };
 
-/* What looking at all of a job's allocations told, once for all reports about it. */
+/* Caches has_waiting_allocs() for all reports about one job. */
 struct seen_job {
     const struct job *job;
     bool waits;
 };
 
-/* --- what follows from a report --- */
+/* --- evaluations that a report triggers --- */
 
 /* Returns whether the scheduler may be holding back the replacement or the stop of an allocation
  * until others serve. */
@@ -97,8 +96,8 @@ static struct allocation as_reported(const struct allocation *old, const struct 
     return now;
 }
 
-/* Returns whether the allocation begins to serve, or gets a verdict, by this report. Both can free
- * a place within max_parallel. */
+/* Returns whether this report makes the allocation serve or decides its health. Both can free a
+ * slot within max_parallel. */
 static bool has_settled(const struct snap *snap, const struct allocation *old,
                         const struct allocation *u)
 {
@@ -127,7 +126,8 @@ static const char *eval_trigger(struct batch *b, const struct snap *snap,
         return NULL;
     const bool has_changed = old->client_status != u->client_status;
     const bool everywhere = job_runs_everywhere(old->job);
-    /* What runs for good ends well only when it is told to: a restore has undone that. */
+    /* A long-running allocation completes only when it is stopped, so a restore has undone the
+     * stop. */
     if (has_changed && u->client_status == ALLOC_COMPLETE &&
         (old->job->type == JOB_SERVICE || old->job->type == JOB_SYSTEM))
         return TRIGGER_ALLOC_STOP;
@@ -153,8 +153,8 @@ static bool was_killed(const struct task_state *t)
     return false;
 }
 
-/* Batch work that its client was told to end counts as done. A restored state wants it to run, and
- * this report was on its way then: the client begins it anew. One of Nomad's would not. */
+/* A killed batch allocation reports itself as complete. If a restored state wants it to run, the
+ * report predates the restore and is ignored, because our client restarts it. Nomad's would not. */
 static bool is_of_a_lost_state(const struct snap *snap, const struct allocation *old,
                                const struct allocation *u)
 {
@@ -257,7 +257,7 @@ static int add(struct server *s, struct batch *b, const struct snap *snap, struc
     return r;
 }
 
-/* Back to the head of those that wait. */
+/* Returns the batch's reports to the front of the queue. */
 static void take_back(struct server *s, struct batch *b)
 {
     while (!list_empty(&b->reports)) {
@@ -268,15 +268,15 @@ static void take_back(struct server *s, struct batch *b)
     batch_free(b);
 }
 
-/* Of the waiting reports as many as one entry takes, at least one. False: the log does not take
- * what several of them say; they wait again. */
+/* Proposes as many queued reports as fit into one entry, and at least one. If Raft rejects an entry
+ * of several reports, requeues them and returns false. */
 static bool send_some(struct server *s, size_t most, size_t *ret_n)
 {
     struct batch *b = calloc(1, sizeof(*b));
     cleanup_snap struct snap *snap = state_pin(s->state);
     size_t n = 0;
     if (!b || !(b->arena = arena_new(0)) || !(b->command = command_new(b->arena, CMD_ALLOC_CLIENT)))
-        abort(); /* what is reported must not be lost, nor can it be refused to each caller */
+        abort(); /* The reports must not be lost, and cannot be failed without a batch. */
     b->s = s;
     list_init(&b->reports);
     b->command->now = server_stamp(s);
@@ -309,7 +309,7 @@ static void on_moment(void *ctx)
     s->reports->timer = NULL;
     pace_done(&s->reports->pace, s->env->mono(s->env), MOMENT);
     if (!send_some(s, SIZE_MAX, &n))
-        while (n-- > 0) /* only who sent it is refused */
+        while (n-- > 0) /* Retry singly, so that only the bad report fails. */
             send_some(s, 1, &one);
     if (!list_empty(&s->reports->queue))
         s->reports->timer = s->env->timer(s->env, 0, on_moment, s);

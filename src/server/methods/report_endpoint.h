@@ -4,9 +4,10 @@
 #pragma once
 #include "server/server_internal.h"
 
-/* Node.UpdateAlloc; at the end, what was not sent yet fails with 503. */
+/* The handler of Node.UpdateAlloc. */
 void server_take_report(void *impl, struct rpc_call *call);
+/* Fails the reports that are still queued with status 503, at shutdown. */
 void server_end_reports(struct server *s);
 
-/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+/* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct alloc_reports *alloc_reports_new(struct arena *a);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Scaling.*: the scaling policies of jobs. They are where the jobs are; an autoscaler reads them
- * here by IDs that follow from what each is for. */
+/* Implements the Scaling.* methods, with which an autoscaler reads scaling policies. The policies
+ * are stored inside their jobs, and their IDs are derived from their targets. */
 #include "rpc/gate.h"
 #include "rpc/messages_scaling.h"
 #include "server/methods/job_view.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Search.* */
+/* The method table of Search.*. */
 #include "rpc/messages_search.h"
 #include "server/methods/search.h"
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Search.FuzzySearch: names that have the text anywhere, whatever its case; what has no name by the
- * beginning of its ID. The best match comes first: the one that has the text at its begin, then the
- * shortest. */
+/* Implements Search.FuzzySearch, a case-insensitive substring search of names. Objects without a
+ * name match by ID prefix. Results are sorted by the position of the match, and then by length. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -10,7 +9,7 @@
 
 enum { FUZZY_MAX = 100, TEXT_MIN = 2, SCOPE_MAX = 4 };
 
-/* All that are named in the answer. */
+/* The contexts that a response can contain. */
 enum context {
     IN_JOBS,
     IN_GROUPS,
@@ -33,7 +32,7 @@ static const char *const by_prefix[] = {"deployment", "evals"};
 struct hit {
     const char *name;
     size_t at;
-    const char *scope[SCOPE_MAX]; /* IDs of what it is in, the outermost first */
+    const char *scope[SCOPE_MAX]; /* The IDs of the enclosing objects, outermost first. */
 };
 
 struct fuzzy {
@@ -66,9 +65,9 @@ static void look(struct fuzzy *f, enum context c, const char *name, const char *
     memcpy(h->scope, scope, sizeof(h->scope));
 }
 
-/* ---- what is looked at ---- */
+/* ---- matching ---- */
 
-/* What a task runs is in its driver's words. */
+/* Returns a string from the task's driver configuration, or NULL. */
 static const char *config_text(const struct task *t, const char *key)
 {
     const struct val *v = val_get(t->config, str_of(key));
@@ -120,7 +119,8 @@ static void look_at_node(struct fuzzy *f, const void *o)
 static const struct {
     enum context context;
     enum state_table table;
-    void (*look)(struct fuzzy *f, const void *o); /* NULL: it begins with its name */
+    /* NULL for kinds that are matched only by name. */
+    void (*look)(struct fuzzy *f, const void *o);
 } sources[] = {
     {IN_JOBS, TABLE_JOBS, look_at_job},      {IN_ALLOCS, TABLE_ALLOCS, look_at_alloc},
     {IN_NODES, TABLE_NODES, look_at_node},   {IN_NODE_POOLS, TABLE_NODE_POOLS, NULL},
@@ -151,7 +151,7 @@ static int look_at_all(struct fuzzy *f, const struct snap *snap, size_t source)
     return f->failed ? -ENOMEM : 0;
 }
 
-/* ---- the answer: {"jobs": [{"ID": …, "Scope": […]}]} ---- */
+/* ---- the response: {"jobs": [{"ID": …, "Scope": […]}]} ---- */
 
 static int best_first(const void *pa, const void *pb)
 {
@@ -185,7 +185,7 @@ static int match_val(struct arena *a, const char *id, const char *const *scope, 
     return 0;
 }
 
-/* The keys of both maps, and how much of them is filled. */
+/* The entries of the Matches and Truncations maps. */
 struct answer {
     struct val_entry *found, *cut;
     size_t n_found, n_cut;
@@ -235,7 +235,7 @@ static int collect(struct fuzzy *f, const struct snap *snap, const char *context
         const char *name = names[sources[i].context];
         if (!all && !streq(context, name))
             continue;
-        add_cut(r, name, false); /* the last of a key wins */
+        add_cut(r, name, false); /* A later entry for the key overrides this one. */
         if (look_at_all(f, snap, i) < 0)
             return -ENOMEM;
     }

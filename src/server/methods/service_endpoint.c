@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* ServiceRegistration.*, Alloc.GetServiceRegistrations, Job.GetServiceRegistrations: which
- * instances of services there are, as client agents say. */
+/* Implements the RPC methods with which clients register service instances, and callers list
+ * them. */
 #include <errno.h>
 
 #include "base/budget.h"
@@ -13,7 +13,7 @@
 #include "server/server_internal.h"
 #include "server/write.h"
 
-/* --- what client agents say --- */
+/* --- writes --- */
 
 static bool too_old(const struct server *s, struct rpc_call *call)
 {
@@ -33,7 +33,8 @@ static bool names_another_alloc(const struct service_registration *r)
     return n && uuid_parse(str_n(rest, n), &named) == 0 && !uuid_eq(&named, &r->alloc_id);
 }
 
-/* The gate has checked the allocations. An ID must not take the place of another node's. */
+/* The allocations are already authorized, but an ID must not overwrite another node's
+ * registration. */
 static bool replaces_anothers(const struct rpc_call *call, const struct snap *snap)
 {
     const struct services_upsert_args *args = call->args;
@@ -47,7 +48,7 @@ static bool replaces_anothers(const struct rpc_call *call, const struct snap *sn
     return false;
 }
 
-/* Agents say all of it again when they have doubts: what is known costs no entry. */
+/* Clients resend all registrations when in doubt. Unchanged ones cost no log entry. */
 static int take_news(struct rpc_call *call, const struct snap *snap, struct objs *ret)
 {
     const struct services_upsert_args *args = call->args;
@@ -131,7 +132,7 @@ static void handle_delete_of_node(void *impl, struct rpc_call *call)
         rpc_finish(call);
 }
 
-/* --- who asks --- */
+/* --- reads --- */
 
 static bool is_everywhere(const char *ns)
 {
@@ -141,7 +142,7 @@ static bool is_everywhere(const char *ns)
 /* The tags of the service that is being listed. */
 struct tag_set {
     struct map known;
-    struct strs previous; /* Those of the last instance, which mostly has the same ones. */
+    struct strs previous; /* The tags of the previous instance, which are usually the same. */
     struct budget budget; /* It covers the whole list. */
 };
 
@@ -163,7 +164,7 @@ static int add_tags(struct arena *a, struct strs *to, struct tag_set *set, const
     return 0;
 }
 
-/* They come by namespace and name. */
+/* Registrations arrive sorted by namespace and name. */
 static int add_to_list(struct arena *a, struct objs *list, struct tag_set *tags,
                        const struct service_registration *r)
 {
@@ -230,8 +231,8 @@ static int by_hash(const void *pa, const void *pb)
     return a->hash != b->hash ? (a->hash < b->hash ? -1 : 1) : 0;
 }
 
-/* "2|key": so many, for each key others, and the same ones as long as they are there (rendezvous
- * hashing). */
+/* Selects instances for a parameter such as "2|key" by rendezvous hashing: each key gets its own
+ * subset, which is stable as long as those instances exist. */
 static int choose(struct rpc_call *call, const char *text, struct objs *list)
 {
     const char *bar = strchr(text, '|');

@@ -12,9 +12,9 @@
 #include "server/access/token_links.h"
 #include "server/write.h"
 
-/* --- the first token --- */
+/* --- bootstrap --- */
 
-/* An operator who can write <data_dir>/server/acl-bootstrap-reset may begin anew. */
+/* An operator who can write <data_dir>/server/acl-bootstrap-reset may bootstrap again. */
 static uint64_t reset_index(const struct server *s)
 {
     char path[4096];
@@ -130,7 +130,7 @@ static void *prepare_token(const struct object_upsert *u)
     }
     if (old)
         token_drop_deleted_roles(snap, t, old);
-    if (old) { /* given once */
+    if (old) { /* These fields cannot change. */
         if (uuid_is_zero(&t->secret_id))
             t->secret_id = old->secret_id;
         t->create_time = old->create_time;

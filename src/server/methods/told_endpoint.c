@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What clients of Nomad tell that is not kept here: they would fail tasks, or say it again and
- * again, if nobody took it. */
+/* Implements Node.EmitEvents for Nomad's clients, which would otherwise fail tasks or keep
+ * retrying. The events are logged but not stored. */
 #include "rpc/messages_node.h"
 #include "server/server_internal.h"
 
@@ -12,7 +12,7 @@ static void take(struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
 }
 
-/* Each event is a write to the log from the event loop. */
+/* These limit the log messages that one call writes from the event loop. */
 enum { LOGGED_EVENTS_MAX = 100, LOGGED_BYTES_MAX = 512 };
 
 static void handle_events(void *impl, struct rpc_call *call)

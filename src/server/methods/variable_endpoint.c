@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Variables.*: a variable is sealed before it is proposed, and opened for each answer. */
+/* Implements the Variables.* methods. A variable is encrypted before it is proposed, and decrypted
+ * for each response. */
 #include <errno.h>
 
 #include "rpc/gate.h"
@@ -10,7 +11,7 @@
 #include "server/variable_rules.h"
 #include "server/write.h"
 
-/* A copy for an answer. Who knows the ID of a lock could end it. */
+/* Only management tokens see the lock, because its ID is enough to release it. */
 static struct variable *copy_of(struct rpc_call *call, const struct variable *stored)
 {
     struct variable *v = arena_memdup(call->arena, stored, sizeof(*stored));
@@ -21,8 +22,8 @@ static struct variable *copy_of(struct rpc_call *call, const struct variable *st
 
 /* --- changes --- */
 
-/* What stands there instead. Who may not read it learns when it was changed, and of one that is
- * locked everybody learns only that. */
+/* Returns the conflicting variable. A caller without read permission gets only its metadata. For a
+ * lock conflict, the result shows only that it is locked. */
 static struct variable *find_conflict(struct server *s, struct rpc_call *call,
                                       const struct variable *asked, bool locked)
 {
@@ -59,7 +60,7 @@ static void answer_conflict(struct server *s, struct rpc_call *call, const struc
     rpc_meta_of(call)->index = reply->conflict->modify_index;
 }
 
-/* It is the holder's to know. */
+/* Returns the stored lock only if the caller holds it. */
 static struct variable_lock *lock_now(struct server *s, struct rpc_call *call,
                                       const struct variable *v)
 {
@@ -75,7 +76,7 @@ static void close_written(struct server *s, struct rpc_call *call, struct variab
     struct err err;
     cleanup_snap struct snap *snap = state_pin(s->state);
     if (variable_close(s, call, snap, v, &err) < 0)
-        log_warn("server", "%s", err.text); /* it is written */
+        log_warn("server", "%s", err.text); /* The write itself has succeeded. */
 }
 
 static void on_applied(struct server *s, struct rpc_call *call, const struct fsm_result *res)
@@ -102,7 +103,7 @@ static void on_applied(struct server *s, struct rpc_call *call, const struct fsm
     v->lock = lock_now(s, call, v);
 }
 
-/* The variable that is asked for, as it came from its writer. NULL: the call has failed. */
+/* Returns a plaintext copy of the request's variable. On error, fails the call and returns NULL. */
 static struct variable *take_variable(struct server *s, struct rpc_call *call)
 {
     const struct variable *sent = ((struct variable_apply_args *)call->args)->var;
@@ -168,10 +169,10 @@ static void handle_apply(void *impl, struct rpc_call *call)
     c->variable.object = v;
     c->variable.region = s->o->region;
     ((struct variable_apply_reply *)call->reply)->output = v;
-    server_write_derived(s, call, c, on_applied); /* its root key may be gone by then */
+    server_write_derived(s, call, c, on_applied); /* The root key may be deleted meanwhile. */
 }
 
-/* Costs no entry: only the leader's clock ends a lock. */
+/* A renewal needs no log entry, because only the leader's timer expires a lock. */
 static void handle_renew(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -215,7 +216,7 @@ static int read_one(struct server *s, struct rpc_call *call, const struct snap *
     return 0;
 }
 
-/* Sealed anew, it says what it said. */
+/* Re-encryption keeps the modify index, and so wakes no blocking query. */
 static uint64_t digest_one(const struct rpc_call *call, const struct snap *snap)
 {
     const struct variable_read_args *args = call->args;

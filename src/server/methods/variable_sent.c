@@ -1,7 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Variables between servers of a region: whoever sends a call on to the leader seals what it says,
- * and names the key that the answer is to be sealed with. One that has no key yet sends it as it
- * came. */
 #include "server/methods/variable_sent.h"
 #include "server/keys/keyring.h"
 
@@ -11,7 +8,8 @@ void variable_forget_seal(struct variable *v)
     v->sealed = (struct str){0};
 }
 
-/* NULL: the call is about no variable's items. */
+/* Returns the field that names the response's key, or NULL if the call involves no variable
+ * items. */
 static struct uuid *answer_key(struct rpc_call *call)
 {
     if (call->method->reply == &variable_reply_schema)
@@ -22,7 +20,7 @@ static struct uuid *answer_key(struct rpc_call *call)
     return v ? &v->key_id : NULL;
 }
 
-/* --- who sends it on --- */
+/* --- the forwarding server --- */
 
 void server_seal_call(void *ctx, struct rpc_call *call)
 {
@@ -82,7 +80,7 @@ void server_open_answer(void *ctx, struct rpc_call *call)
     open_here(ctx, call, reply->output);
 }
 
-/* --- who answers --- */
+/* --- the responding server --- */
 
 int variable_close(struct server *s, struct rpc_call *call, const struct snap *snap,
                    struct variable *v, struct err *err)

@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What of a variable goes from server to server: variable_sent.c. */
+/* Encrypts variables in calls that one server forwards to the leader, and in the responses. The
+ * forwarding server encrypts the request's items and names the root key for the response. A server
+ * that has no key yet forwards the call unchanged. */
 #pragma once
 #include "rpc/messages_variable.h"
 #include "server/server_internal.h"
 
-/* As it is for callers: neither key nor sealed text. */
+/* Clears the key ID and the ciphertext, which callers never see. */
 void variable_forget_seal(struct variable *v);
-/* For an answer, of a variable that is open: seals it if another server asks for that. On failure
- * it says nothing secret. */
+/* Prepares a decrypted variable for the response, and encrypts it if the forwarding server named a
+ * key. Returns 0 or a keyring error; after an error the variable has no items. */
 int variable_close(struct server *s, struct rpc_call *call, const struct snap *snap,
                    struct variable *v, struct err *err);
 
-/* Variables travel sealed to the leader and back; see rpc_router. */
+/* The hooks of struct rpc_router that run before a call is forwarded and after its response
+ * arrives. */
 void server_seal_call(void *s, struct rpc_call *call);
 void server_open_answer(void *s, struct rpc_call *call);
-/* One that was sealed to be sent on is answered here after all. */
+/* Undoes server_encrypt_call() for a call that is handled locally after all. */
 void server_open_call(struct server *s, struct rpc_call *call);

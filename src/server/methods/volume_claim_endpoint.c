@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* TaskGroupHostVolumeClaim.*: which volumes belong to whom. */
+/* Implements the TaskGroupHostVolumeClaim.* methods, which list and delete claims on sticky
+ * volumes. */
 #include "rpc/messages_volume.h"
 #include "server/query.h"
 #include "server/server_internal.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* HostVolume.*: volumes that nodes make. */
+/* Implements the HostVolume.* methods for dynamic host volumes. */
 #include <errno.h>
 
 #include "rpc/gate.h"
@@ -17,7 +17,7 @@
 
 /* --- reads --- */
 
-/* NULL: there is none in the namespace that is asked for. */
+/* Returns NULL unless the volume exists in the request's namespace. */
 static const struct volume *find(const struct rpc_call *call, const struct snap *snap,
                                  const struct uuid *id)
 {
@@ -81,7 +81,7 @@ static void handle_list(void *impl, struct rpc_call *call)
     server_read(impl, call, read_list);
 }
 
-/* --- making and changing --- */
+/* --- create, register and update --- */
 
 static void fail(struct rpc_call *call, int r, const struct err *err)
 {
@@ -97,7 +97,7 @@ static void show(struct rpc_call *call, const struct volume *v)
     reply->volume = model_copy(&volume_schema, call->arena, stored ? stored : v);
 }
 
-/* It may grow while somebody uses it; nothing else may change then. */
+/* A volume in use may grow, but must not change otherwise. */
 static int check_users(struct rpc_call *call, const struct snap *snap, const struct volume *v,
                        const struct volume *old, struct err *err)
 {
@@ -148,7 +148,8 @@ static void begin(struct server *s, struct volume *v, bool registers)
     v->host_path = "";
 }
 
-/* What was not said, and what is to be done. -EINVAL with text, -ENOMEM. */
+/* Validates the volume, fills in omitted fields and chooses the action. Returns 0, -EINVAL with a
+ * message, or -ENOMEM. */
 static int complete(struct server *s, struct rpc_call *call, struct volume *v, bool registers,
                     struct volume_order *o, struct err *err)
 {
@@ -178,11 +179,11 @@ static int complete(struct server *s, struct rpc_call *call, struct volume *v, b
     const struct volume *own = model_copy(&volume_schema, call->arena, v);
     if (!own)
         return err_set(err, -ENOMEM, "out of memory");
-    *v = *own; /* some of it was the snapshot's, which goes */
+    *v = *own; /* Some fields borrowed from the snapshot, which is about to be unpinned. */
     return 0;
 }
 
-/* NULL: the call has failed. */
+/* On error, fails the call and returns NULL. */
 static struct volume *take_volume(struct server *s, struct rpc_call *call)
 {
     const struct volume_write_args *args = call->args;
@@ -273,9 +274,9 @@ static void handle_register(void *impl, struct rpc_call *call)
     write_volume(impl, call, true);
 }
 
-/* --- what is done with one that is there --- */
+/* --- delete and usage --- */
 
-/* A copy for the call; NULL: it has failed. */
+/* Returns a copy in the call's arena. On error, fails the call and returns NULL. */
 static struct volume *take_stored(struct server *s, struct rpc_call *call, const struct uuid *id)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
