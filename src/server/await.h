@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Holds a write on the event loop until a condition that is about to change has done so. */
+/* Lets an RPC handler postpone a write until a temporary condition in the state has cleared,
+ * instead of failing it. The call waits on the event loop without blocking it. */
 #pragma once
 #include "server/query.h"
 #include "server/server_internal.h"

@@ -15,5 +15,4 @@
 #define DECLARE(name) extern const struct rpc_endpoint name##_endpoint;
 SERVER_ENDPOINTS(DECLARE)
 #undef DECLARE
-extern struct rpc_endpoint
-    object_endpoint; /* This is built from model/kinds.def before main() runs. */
+extern struct rpc_endpoint object_endpoint; /* Built from model/kinds.def before main() runs. */

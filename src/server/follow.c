@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Jobs with a version that comes from a variable (jobspec/follow.h): the value when they are
- * registered, and a new version of the job when it changes. */
 #include <errno.h>
 
 #include "base/hash.h"
@@ -17,10 +15,10 @@ enum { OPENED_MIB_MAX = 8 };
 struct value_reader {
     struct server *s;
     const struct snap *snap;
-    struct rpc_call *call; /* who has to be allowed to read it; NULL: it is stored already */
+    struct rpc_call *call; /* The caller who needs read permission, or NULL for a stored job. */
     const char *ns;
-    struct arena *arena; /* It holds the decrypted variables. */
-    struct map opened;   /* These are indexed by path, so that each is decrypted once. */
+    struct arena *arena; /* Holds the decrypted variables. */
+    struct map opened;   /* Indexed by path, so that each variable is decrypted once. */
     size_t opened_bytes;
 };
 
@@ -112,7 +110,7 @@ static const char *value_of(void *ctx, struct arena *a, const char *path, const 
     const struct variable *stored = get(r, a, path, hidden);
     if (!stored && (stored = get(r, a, parent_of(a, path), hidden)))
         item = strrchr(path, '/') + 1;
-    if (!stored && !may_read(r, path)) /* The answer does not tell whether it exists. */
+    if (!stored && !may_read(r, path)) /* The error does not reveal whether it exists. */
         *ret_why = arena_printf(a, DENIED, path, cap_name(CAP_READ_VARIABLE));
     if (!stored)
         return NULL;
@@ -166,9 +164,9 @@ int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j
     return text ? strs_add(call->arena, errors, text) : -ENOMEM;
 }
 
-/* --- the leader's part --- */
+/* --- the controller --- */
 
-/* A value can make a text that no node takes: then the job stays as it is. */
+/* A new value can make the job invalid for all nodes. The job then stays unchanged. */
 static bool is_sound(const struct server *s, struct arena *a, const struct job *j)
 {
     struct strs errors = {0}, warnings = {0};

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What only the leader does, as one thing: scheduling, heartbeats, collection, draining. */
 #include <errno.h>
 
 #include "sched/sched.h"
@@ -34,7 +33,7 @@ struct controllers *controllers_new(struct arena *a)
     return arena_new_of(a, struct controllers);
 }
 
-/* --- nodes that fall silent --- */
+/* --- missed heartbeats --- */
 
 static const char *const verdicts[] = {
     [NODE_IS_LOST] = "Node heartbeat missed",
@@ -42,7 +41,7 @@ static const char *const verdicts[] = {
     [NODE_IS_RELEASED] = "Node is still missing while others are back: its work is moved",
 };
 
-/* Something there may go on without us for a while. */
+/* Returns whether an allocation on the node may keep running while it is disconnected. */
 static bool may_return(const struct snap *snap, const struct uuid *node_id)
 {
     struct state_iter it;
@@ -77,13 +76,13 @@ void server_node_expired(void *ctx, const struct uuid *node_id, enum heartbeat_v
             c->node_status.event->timestamp = c->now;
         }
         if (server_write_own(s, c) < 0)
-            heartbeat_reset(s->heartbeat, node_id); /* it will be missed again */
+            heartbeat_reset(s->heartbeat, node_id); /* Retry at the next expiry. */
     }
     state_unpin(snap);
     arena_free(a);
 }
 
-/* --- life --- */
+/* --- lifecycle --- */
 
 static nsec_t or_default(nsec_t given, nsec_t def)
 {
@@ -123,7 +122,7 @@ static struct heartbeat *new_heartbeat(struct server *s)
     return heartbeat_new(s->env, &ho, server_node_expired, s);
 }
 
-/* Its holder has been silent for too long. */
+/* Releases a lock that its holder has not renewed. */
 static bool release_lock(void *ctx, const struct variable *v)
 {
     struct server *s = ctx;

@@ -6,17 +6,18 @@
 #include "server/controllers/heartbeat.h"
 #include "server/server_internal.h"
 
-/* What only the leader does, for s->env, s->state and s->o-> -ENOMEM. */
+/* Creates the controllers, stopped. s->env, s->state and s->o must be set. Returns 0 or -ENOMEM. */
 int server_new_duties(struct server *s);
-void server_start_duties(struct server *s); /* all of the log is applied */
+void server_start_duties(struct server *s); /* Call this once the whole log is applied. */
 void server_stop_duties(struct server *s);
-/* Stopped before. Calls back once nothing of them is in flight. */
+/* Frees the stopped controllers. Calls `freed_cb` once none of their work is in flight. */
 void server_free_duties(struct server *s, void (*freed_cb)(void *ctx), void *ctx);
 
-/* heartbeat's callback: says in the log that the node is down. */
+/* The callback for missed heartbeats. Writes the node's new status to the Raft log. `ctx` is the
+ * server. */
 void server_node_expired(void *ctx, const struct uuid *node_id, enum heartbeat_verdict v);
 
-/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+/* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct controllers *controllers_new(struct arena *a);
 /* Returns the options of the deployment controller, which the simulations adjust. */
 struct deployment_options *server_deployment_options(struct server *s);

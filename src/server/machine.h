@@ -6,8 +6,8 @@
 #include "server/apply/restore.h"
 #include "server/server_internal.h"
 
-/* The log's state machine, for a struct server. Whoever hosts it says what a change of leader does.
- */
+/* The Raft callbacks, whose context is a struct server. The host adds its own callback for
+ * leadership changes. */
 extern const struct raft_host_callbacks server_machine;
 
 /* Returns the index of the last change to the state. After a restore it is ahead of the log. */
@@ -16,5 +16,5 @@ uint64_t machine_state_index(const struct machine *m);
  * none. */
 struct restoring *machine_restore(struct machine *m);
 
-/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+/* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct machine *machine_new(struct arena *a);

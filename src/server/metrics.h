@@ -4,8 +4,8 @@
 #pragma once
 #include "server/server_internal.h"
 
-/* Takes that copy. It runs on the event loop. */
+/* Updates the copy that other threads read. Call it on the event loop. */
 void server_publish_figures(struct server *s);
 
-/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+/* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct metrics_copy *metrics_copy_new(struct arena *a);

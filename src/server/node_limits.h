@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Limits on the record with which a node registers. The scheduler expands its ranges, searches its
- * lists and copies its names into allocations, for the jobs of all namespaces. */
+/* Checks the size of a node's registration before the server accepts it. The scheduler expands the
+ * node's ranges, searches its lists and copies its names into allocations, so one oversized node
+ * would slow down the jobs of all namespaces. The function is pure. */
 #pragma once
 #include "base/err.h"
 #include "model/node.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a call wants of a list: those that its filter means, in order, a page at a time. */
+/* Filters, sorts and paginates the results of list methods. query.h declares the functions. */
 #include <endian.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -130,7 +130,7 @@ static bool is_before_start(const struct pages *p, const void *o)
     return p->reverse ? order > 0 : order < 0;
 }
 
-/* --- the order --- */
+/* --- sorting --- */
 
 static int by_position(const void *pa, const void *pb, void *ctx)
 {
@@ -139,9 +139,9 @@ static int by_position(const void *pa, const void *pb, void *ctx)
                              position_of(ctx, *(void *const *)pb, &tb));
 }
 
-/* What decides about the order, close together: the objects are all over the memory. */
+/* A compact copy of an object's sort key, which avoids cache misses while sorting. */
 struct rank {
-    uint64_t created, id_head; /* id_head: its first bytes; 0 for a text */
+    uint64_t created, id_head; /* id_head has the first bytes of a UUID, or 0 for a string ID. */
     void *o;
 };
 
@@ -166,8 +166,7 @@ static int by_creation(const void *pa, const void *pb, void *ctx)
     return by_position(&a->o, &b->o, ctx);
 }
 
-/* By `created` alone, a byte at a time; equal ones keep their order. Returns which of the two
- * arrays has them. */
+/* A stable radix sort by `created`. Returns the one of the two arrays that holds the result. */
 static struct rank *sort_by_index(struct rank *from, struct rank *to, size_t n)
 {
     uint64_t differ = 0;
@@ -190,7 +189,7 @@ static struct rank *sort_by_index(struct rank *from, struct rank *to, size_t n)
     return from;
 }
 
-/* Most lists are read by id, and so are in order once their indexes are. */
+/* Most lists are read in ID order, so a stable sort by index is usually enough. */
 static int sort_by_creation(struct pages *p, struct objs *l)
 {
     cleanup_free struct rank *room = malloc(2 * l->n * sizeof(*room));
@@ -316,7 +315,7 @@ int read_page(struct rpc_call *call, const struct schema *s, enum page_order ord
 int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, struct row_maker m)
 {
     for (size_t i = 0; call->has_row && i < l->n; i++) {
-        objs_fetch_ahead(l, i, (size_t)-16, 1); /* about there is the serial number */
+        objs_fetch_ahead(l, i, (size_t)-16, 1); /* The serial number is near this offset. */
         const struct row_key key = {state_serial(l->items[i]),
                                     m.with ? state_serial(m.with->items[i]) : 0};
         if (call->has_row(call, key))
@@ -325,7 +324,7 @@ int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, str
     for (size_t i = 0; m.row && i < l->n; i++) {
         if (!l->items[i])
             continue;
-        objs_fetch_ahead(l, i, 0, s->size + 64); /* with its names */
+        objs_fetch_ahead(l, i, 0, s->size + 64); /* Include the strings that follow it. */
         if (!(l->items[i] = m.row(call, l->items[i], m.with ? m.with->items[i] : NULL, m.ctx)))
             return read_error(call, 503, "out of memory");
     }

@@ -35,7 +35,7 @@ struct server {
     struct kek_sharing *kek_sharing;   /* keys/kek_sharing.h */
     struct key_care *key_care;         /* keys/rotation.h */
     struct replicator *replicator;     /* regions/replicate.h */
-    struct region_rounds *rounds;      /* regions/region_round.h */
+    struct region_rounds *rounds;      /* regions/fanout.h */
     struct volume_works *volume_works; /* volumes/volume_work.h */
     struct alloc_reports *reports;     /* methods/report_endpoint.h */
     struct controllers *controllers;   /* leader.h */

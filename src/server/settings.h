@@ -10,14 +10,14 @@ struct server_settings {
     bool enabled, legacy_clients, services_without_consul, enable_event_broker;
     int64_t event_buffer_size;
     const char *data_dir, *encrypt, *authoritative_region;
-    int64_t bootstrap_expect, max_heartbeats_per_second; /* bootstrap_expect 0: not given */
+    int64_t bootstrap_expect, max_heartbeats_per_second; /* bootstrap_expect is 0 if not set. */
     nsec_t heartbeat_grace, min_heartbeat_ttl, failover_heartbeat_ttl, mass_loss_window;
     int64_t mass_loss_share;
     nsec_t eval_gc_threshold, batch_eval_gc_threshold, job_gc_threshold, job_gc_interval,
         deployment_gc_threshold, node_gc_threshold, acl_token_gc_threshold,
         root_key_rotation_threshold, root_key_gc_threshold;
     int64_t gc_max_ended, job_max_count, raft_multiplier;
-    const char *job_max_source_size; /* parse_size() */
+    const char *job_max_source_size; /* A size in the syntax of parse_size(). */
     const char *oidc_issuer;
     struct snapshot_options {
         const char *directory;

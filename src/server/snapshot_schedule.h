@@ -10,10 +10,10 @@ struct snapshot_schedule;
 
 /* Sets s->snapshots if the options name a directory. Returns 0 or -ENOMEM. */
 int snapshot_schedule_start(struct server *s);
-/* Begins no further snapshot. All of these functions accept NULL. */
+/* Stops scheduling snapshots. This function and the following ones accept NULL. */
 void snapshot_schedule_stop(struct snapshot_schedule *x);
 /* Returns whether a thread is still writing. The schedule must not be freed until it has ended. */
 bool snapshot_schedule_is_busy(const struct snapshot_schedule *x);
 struct snapshot_schedule *snapshot_schedule_free(struct snapshot_schedule *x);
-/* Any thread may call this. */
+/* Reports the failure count and, on the leader, the last snapshot's age. Any thread may call it. */
 void snapshot_schedule_metrics(const struct snapshot_schedule *x, metric_cb cb, void *ctx);

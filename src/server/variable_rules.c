@@ -21,7 +21,7 @@ int variable_op(const char *word)
     return -1;
 }
 
-/* Below "nomad" are places that mean something. */
+/* Paths below "nomad" are reserved. */
 static int check_reserved(const char *path, struct err *err)
 {
     const char *below = has_prefix(path, "nomad/") ? path + strlen("nomad/") : "";

@@ -6,32 +6,33 @@
 #include "server/apply/fsm.h"
 #include "server/server_internal.h"
 
-/* The later of now and all before: stamped into commands. */
+/* Returns the timestamp for a new command: the current time, but never less than an earlier one. */
 nsec_t server_stamp(struct server *s);
 
-/* Makes the call's reply and a command for it. NULL: the call has failed. */
+/* Allocates the call's reply and an empty command. On error, fails the call and returns NULL. */
 struct command *server_command(struct server *s, struct rpc_call *call, enum command_type type);
-/* Sends a command through the log for a call. `applied` (may be NULL) runs after a successful apply
- * and before the call is finished; it fills the reply. Errors finish the call. `reply` is made
- * already. */
+/* Fills in the reply after the command was applied successfully, before the call is finished. */
 typedef void (*server_applied_cb)(struct server *s, struct rpc_call *call,
                                   const struct fsm_result *res);
+/* Proposes the command, and finishes the call when it is applied or fails. call->reply must already
+ * exist. `applied` may be NULL. */
 void server_write(struct server *s, struct rpc_call *call, const struct command *c,
                   server_applied_cb applied);
-/* The same for what was made from the stored job: if that has changed by the time the entry is
- * applied, the call is handled once more instead of refused. */
+/* Like server_write(), for a command that was built from the stored job. If the job has changed by
+ * the time the entry is applied, the call is handled again instead of rejected. */
 void server_write_derived(struct server *s, struct rpc_call *call, const struct command *c,
                           server_applied_cb applied);
-/* Finishes a call whose entry was not applied (raft_host's codes), in the words clients know. */
+/* Fails a call whose entry was not applied. Translates the raft_host error `r` to the message that
+ * clients recognize. */
 void server_refuse(struct rpc_call *call, int r);
-/* Writes a command without a call: the server's own duties. Negative errno: the log refused it, try
- * again. */
+/* Proposes a command that belongs to no call, for the leader's controllers. Returns 0, or a
+ * negative errno if Raft rejected it and the caller should retry. */
 int server_write_own(struct server *s, const struct command *c);
 
-/* A pending evaluation in `a`. NULL: memory. */
+/* Creates a pending evaluation in `a`. Returns NULL if out of memory. */
 struct evaluation *server_new_eval(struct server *s, struct arena *a, const char *ns,
                                    const char *job_id, int32_t type, int64_t priority,
                                    const char *trigger);
 
-/* Allocates the state that the server keeps for this module. Returns NULL without memory. */
+/* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct writes *writes_new(struct arena *a);
