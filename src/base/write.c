@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -36,4 +37,14 @@ int write_file_atomic(int dir, const char *path, struct str bytes, const struct 
     if (r < 0)
         (void)unlinkat(dir, how->temporary, 0);
     return r;
+}
+
+int write_file_durable(const char *dir, const char *path, struct str bytes)
+{
+    char temporary[PATH_MAX + sizeof(".tmp")];
+    snprintf(temporary, sizeof(temporary), "%s.tmp", path);
+    const struct atomic_write how = {temporary, O_TRUNC | O_NOFOLLOW, .sync = fsync};
+    cleanup_fd int parent = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int r = parent < 0 ? -errno : write_file_atomic(AT_FDCWD, path, bytes, &how);
+    return r == 0 && fsync(parent) < 0 ? -errno : r;
 }

@@ -23,3 +23,7 @@ struct atomic_write {
  * paths are relative to `dir`, which may be AT_FDCWD. The directory is not synced. Returns 0, or a
  * negative errno after removing the temporary file if it was opened. */
 int write_file_atomic(int dir, const char *path, struct str bytes, const struct atomic_write *how);
+/* Atomically replaces `path`, which is in the directory `dir`, by a file of mode 0600, and syncs
+ * both to disk. The temporary file is `path` with ".tmp" appended. Returns 0 or a negative errno.
+ */
+int write_file_durable(const char *dir, const char *path, struct str bytes);

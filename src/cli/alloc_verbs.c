@@ -8,18 +8,6 @@
 #include "rpc/messages_launch.h"
 #include "rpc/messages_stub.h"
 
-bool to_stdout(void *ctx, const char *p, size_t n)
-{
-    FILE *to = ctx ? ctx : stdout;
-    return fwrite(p, 1, n, to) == n && fflush(to) == 0;
-}
-
-bool to_buf(void *ctx, const char *p, size_t n)
-{
-    buf_add(ctx, p, n);
-    return true;
-}
-
 int pick_task(struct cli *c, const struct allocation *a, const char *name, const char **ret)
 {
     const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;

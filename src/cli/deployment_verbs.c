@@ -49,7 +49,7 @@ static int print_deployment(struct cli *c, const struct deployment *d)
     return 0;
 }
 
-static int run_status(struct cli *c)
+int deployment_status_run(struct cli *c)
 {
     struct deployment *d;
     bool monitors = flag_on(c, "monitor");
@@ -244,7 +244,7 @@ const struct cli_command deployment_commands[] = {
     {"deployment list", "", 0, 0, list_flags, run_list, .synopsis = "List deployments",
      .help = "Lists the deployments in the namespace with their job versions and status.",
      .example = "nomad deployment list"},
-    {"deployment status", "[<deployment>]", 0, 1, status_flags, run_status,
+    {"deployment status", "[<deployment>]", 0, 1, status_flags, deployment_status_run,
      .synopsis = "Show the status of a deployment",
      .help = "Shows the progress of each task group, and the last log lines of unhealthy "
              "allocations. Without an argument, lists deployments.",

@@ -2,9 +2,11 @@
 /* fmt: job files and configurations in one form. */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/write.h"
 #include "cli/verbs.h"
 #include "hcl/hcl.h"
 
@@ -24,15 +26,12 @@ static int replace(struct cli *c, const char *path, const struct buf *text)
 {
     const char *new = arena_printf(c->arena, "%s.new", path);
     struct stat st;
-    FILE *f = stat(path, &st) == 0 ? fopen(new, "we") : NULL;
-    bool ok = f && fwrite(text->p, 1, text->n, f) == text->n;
-    ok = f && fclose(f) == 0 && ok && chmod(new, st.st_mode & 07777) == 0 && rename(new, path) == 0;
-    if (ok)
-        return 0;
-    int r = err_errno(&c->err, -errno, "%s", path);
-    if (f)
-        unlink(new);
-    return r;
+    if (stat(path, &st) < 0)
+        return err_errno(&c->err, -errno, "%s", path);
+    const struct atomic_write how = {new,       O_TRUNC,   .set_owner = true,
+                                     .uid = -1, .gid = -1, .mode = st.st_mode & 07777};
+    const int r = write_file_atomic(AT_FDCWD, path, buf_str(text), &how);
+    return r < 0 ? err_errno(&c->err, r, "%s", path) : 0;
 }
 
 static int one_text(struct formatting *f, const char *path)

@@ -346,3 +346,15 @@ int api_stream(struct cli *c, const char *path, bool (*cb)(void *ctx, const char
 {
     return api_each(c, &(struct api_source){.path = path, .cb = cb, .ctx = ctx}, 1, NULL);
 }
+
+bool to_stdout(void *ctx, const char *p, size_t n)
+{
+    FILE *to = ctx ? ctx : stdout;
+    return fwrite(p, 1, n, to) == n && fflush(to) == 0;
+}
+
+bool to_buf(void *ctx, const char *p, size_t n)
+{
+    buf_add(ctx, p, n);
+    return true;
+}

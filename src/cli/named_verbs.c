@@ -21,7 +21,6 @@ static void print_pool_meta(struct cli *c, const void *pool)
     print_meta(c, &((const struct node_pool *)pool)->meta);
 }
 
-const struct object_view quota_view = {&quota_kind, "Name|Description"};
 static const struct object_view namespace_view = {&namespace_kind, "Name|Description"};
 static const struct object_view node_pool_view = {&node_pool_kind, "Name|Description",
                                                   "Name|Description", .print_more = print_pool_meta,
@@ -55,7 +54,7 @@ static void print_pools(struct cli *c, const struct namespace_pools *p)
     say("%s", kv_format(c->arena, &t));
 }
 
-static int run_ns_status(struct cli *c)
+int namespace_status_run(struct cli *c)
 {
     static const struct namespace_capabilities all;
     struct namespace *n;
@@ -218,7 +217,7 @@ const struct cli_command named_commands[] = {
      .synopsis = "Print a namespace as JSON",
      .help = "Prints a namespace as JSON, which `nomad namespace apply` accepts as input.",
      .example = "nomad namespace inspect staging"},
-    {"namespace status", "<namespace>", 1, 1, json_flags, run_ns_status,
+    {"namespace status", "<namespace>", 1, 1, json_flags, namespace_status_run,
      .synopsis = "Show a namespace",
      .help = "Shows the settings of a namespace, and the usage of its quota if it has one.",
      .example = "nomad namespace status staging"},

@@ -3,6 +3,7 @@
 #include <curl/curl.h>
 #include <errno.h>
 
+#include "base/read.h"
 #include "cli/verbs.h"
 #include "rpc/messages_operator.h"
 
@@ -10,17 +11,9 @@
 
 static struct str read_stdin(struct cli *c)
 {
-    struct buf b = {0};
-    for (;;) {
-        char *to = buf_reserve(&b, 65536);
-        size_t n = to ? fread(to, 1, 65536, stdin) : 0;
-        if (n == 0)
-            break;
-        b.n += n;
-    }
-    struct str r = str_n(arena_strndup(c->arena, nonull(b.p), b.n), b.n);
-    buf_free(&b);
-    return r;
+    cleanup_buf struct buf b = {0};
+    (void)read_all(STDIN_FILENO, SIZE_MAX / 2, &b);
+    return str_n(arena_strndup(c->arena, nonull(b.p), b.n), b.n);
 }
 
 static void print_curl_option(struct cli *c, const char *option, const char *value)

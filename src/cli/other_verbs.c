@@ -126,21 +126,21 @@ static int run_info(struct cli *c)
 
 /* ---- status: whatever the prefix is ---- */
 
-static int run_with_id(struct cli *c, const struct cli_command *cmd, const char *id)
+static int run_with_id(struct cli *c, int (*run)(struct cli *c), const char *id)
 {
     c->args[0] = (char *)id;
     c->n_args = 1;
-    return cmd->run(c);
+    return run(c);
 }
 
 static int show_deployment(struct cli *c, const char *prefix)
 {
-    return run_with_id(c, command_named("deployment status"), prefix);
+    return run_with_id(c, deployment_status_run, prefix);
 }
 
 static int show_namespace(struct cli *c, const char *prefix)
 {
-    return run_with_id(c, command_named("namespace status"), prefix);
+    return run_with_id(c, namespace_status_run, prefix);
 }
 
 static const struct {

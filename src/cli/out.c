@@ -43,15 +43,10 @@ const char *colorize(struct cli *c, const char *text)
     return r;
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 void sort_texts(const struct strs *l)
 {
     if (l->n > 1)
-        qsort(l->items, l->n, sizeof(*l->items), by_text);
+        qsort(l->items, l->n, sizeof(*l->items), compare_string_pointers);
 }
 
 const char *strs_text(struct cli *c, const struct strs *l, const char *glue)

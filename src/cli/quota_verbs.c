@@ -4,6 +4,8 @@
 #include "cli/objects.h"
 #include "cli/spec.h"
 
+const struct object_view quota_view = {&quota_kind, "Name|Description"};
+
 /* Fetches the quota's usage in a region. Returns NULL with c->err set on failure. */
 static struct quota_usage *fetch_usage(struct cli *c, const struct quota *q, const char *region)
 {

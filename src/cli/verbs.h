@@ -40,3 +40,6 @@ const char *moment_text(struct cli *c, nsec_t t); /* as Nomad shows it there, in
 /* Returns what to add to the error of a step of disaster recovery with this HTTP status, or "". */
 const char *recovery_hint(long status);
 int setup_vault_check(struct cli *c); /* Returns the exit code. */
+/* `nomad status` also runs these two commands. */
+int deployment_status_run(struct cli *c);
+int namespace_status_run(struct cli *c);

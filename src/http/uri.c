@@ -1,15 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "http/uri.h"
+#include "base/hex.h"
 
 #include <errno.h>
-
-static int hex(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c = (char)(c | 0x20);
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
 
 /* A plus is a blank in the query only. */
 static int unescape(struct arena *a, struct str s, bool plus, const char **ret)
@@ -23,10 +16,10 @@ static int unescape(struct arena *a, struct str s, bool plus, const char **ret)
             out[w++] = plus && s.p[i] == '+' ? ' ' : s.p[i];
             continue;
         }
-        int high = i + 2 < s.n ? hex(s.p[i + 1]) : -1, low = i + 2 < s.n ? hex(s.p[i + 2]) : -1;
-        if (high < 0 || low < 0 || (high == 0 && low == 0))
+        uint32_t byte;
+        if (!hex_parse(s, i + 1, 2, &byte) || byte == 0)
             return -EINVAL;
-        out[w++] = (char)(high << 4 | low);
+        out[w++] = (char)byte;
         i += 2;
     }
     *ret = out;

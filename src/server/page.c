@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/hex.h"
 #include "base/name.h"
 #include "filter/filter.h"
 #include "server/access/access.h"
@@ -64,8 +65,7 @@ static void add_namespace(struct buf *token, struct str ns)
         return;
     }
     buf_addz(token, ".");
-    for (size_t i = 0; i < ns.n; i++)
-        buf_printf(token, "%02x", (unsigned char)ns.p[i]);
+    hex_encode(token, ns.p, ns.n);
     buf_addz(token, ".");
 }
 
@@ -101,8 +101,9 @@ static int take_namespace(struct arena *a, const char **token, struct str *ret)
     char *bytes = arena_alloc(a, hex.n / 2 + 1);
     if (!bytes)
         return -ENOMEM;
+    uint32_t byte;
     for (size_t i = 0; i < hex.n / 2; i++)
-        bytes[i] = (char)strtoul((char[]){hex.p[2 * i], hex.p[2 * i + 1], 0}, NULL, 16);
+        bytes[i] = (char)(hex_parse(hex, 2 * i, 2, &byte) ? byte : 0);
     *ret = str_n(bytes, hex.n / 2);
     return 0;
 }

@@ -4,6 +4,7 @@
 #include <openssl/evp.h>
 #include <stdio.h>
 
+#include "base/hex.h"
 #include "client/fetch/s3.h"
 
 bool fetch_is_cacheable(const struct fetch_spec *s)
@@ -48,8 +49,7 @@ int fetch_kept_name(const struct fetch_spec *s, char ret[FETCH_KEPT_NAME_MAX])
     for (int i = 0; i < n; i++)
         if (ret[i] >= 'A' && ret[i] <= 'F')
             ret[i] = (char)(ret[i] - 'A' + 'a');
-    for (unsigned i = 0; i < len; i++)
-        n += snprintf(ret + n, FETCH_KEPT_NAME_MAX - (size_t)n, "%02x", sum[i]);
+    hex_format(sum, len, ret + n);
     return 0;
 }
 

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/log.h"
+#include "base/write.h"
 #include "client/node/client_identity.h"
 
 enum { TOKEN_MAX = 16384 };
@@ -28,16 +29,8 @@ static int read_id(const char *path, struct uuid *ret, struct err *err)
 
 int client_write_text(const char *dir, const char *path, const char *text, struct err *err)
 {
-    ssize_t n = (ssize_t)strlen(text);
-    char tmp[4200];
-    snprintf(tmp, sizeof(tmp), "%s.tmp", path);
-    cleanup_fd int fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0 || write(fd, text, (size_t)n) != n || fsync(fd) < 0 || rename(tmp, path) < 0)
-        return err_errno(err, errno ? -errno : -EIO, "cannot write %s", path);
-    cleanup_fd int parent = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (parent < 0 || fsync(parent) < 0)
-        return err_errno(err, -errno, "cannot write %s", dir);
-    return 0;
+    const int r = write_file_durable(dir, path, str_of(text));
+    return r < 0 ? err_errno(err, r, "cannot write %s", path) : 0;
 }
 
 static int load_or_create_id(const char *dir, const char *name, struct uuid *ret, struct err *err)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/access/identity.h"
+#include "base/json_lookup.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -159,16 +160,11 @@ int identity_claims(const struct allocation *al, const struct identity_handle *o
 
 /* ---- reading claims ---- */
 
-static const char *text_of(const json_t *claims, const char *key)
-{
-    return json_string_value(json_object_get(claims, key));
-}
-
 int workload_of_claims(const struct snap *snap, const json_t *claims, struct workload *ret,
                        struct err *err)
 {
     struct uuid id;
-    const char *text = text_of(claims, "nomad_allocation_id");
+    const char *text = json_text_at(claims, "nomad_allocation_id");
     if (!text || uuid_parse(str_of(text), &id) < 0 || uuid_is_zero(&id))
         return err_set(err, -EACCES, "the token is of no task");
     const struct allocation *al = state_get_alloc(snap, &id);
@@ -177,7 +173,7 @@ int workload_of_claims(const struct snap *snap, const json_t *claims, struct wor
     *ret = (struct workload){.ns = al->ns,
                              .job = job_id_of(al->job),
                              .group = al->task_group,
-                             .task = text_of(claims, "nomad_task"),
+                             .task = json_text_at(claims, "nomad_task"),
                              .alloc_id = al->id};
     return 0;
 }

@@ -5,6 +5,7 @@
 #include <jansson.h>
 #include <openssl/sha.h>
 
+#include "base/json_lookup.h"
 #include "model/job.h"
 
 /* Takes ownership of `what`. */
@@ -68,7 +69,7 @@ json_t *node_introduction_claims(const char *name, const char *pool, const char 
 
 static const char *text_of(const json_t *claims, const char *key)
 {
-    return nonull(json_string_value(json_object_get(claims, key)));
+    return nonull(json_text_at(claims, key));
 }
 
 int node_claims_read(const json_t *claims, struct node_claims *ret, struct err *err)

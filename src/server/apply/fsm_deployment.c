@@ -238,17 +238,12 @@ static void fail(struct fsm_apply *f, struct deployment *d)
 
 /* --- promotion --- */
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* fsm_deployment() has sorted the names. */
 static bool is_asked_for(const struct fsm_apply *f, const char *group)
 {
     const struct strs *groups = &f->cmd->deployment.groups;
-    return groups->n == 0 ||
-           bsearch(&group, groups->items, groups->n, sizeof(*groups->items), by_text);
+    return groups->n == 0 || bsearch(&group, groups->items, groups->n, sizeof(*groups->items),
+                                     compare_string_pointers);
 }
 
 static bool is_good_canary(const struct fsm_apply *f, const struct allocation *x)
@@ -449,7 +444,8 @@ void fsm_deployment(struct fsm_apply *f)
         return;
     }
     if (c->deployment.groups.n > 1)
-        qsort(c->deployment.groups.items, c->deployment.groups.n, sizeof(char *), by_text);
+        qsort(c->deployment.groups.items, c->deployment.groups.n, sizeof(char *),
+              compare_string_pointers);
     if (!may_happen(f, d))
         return;
     set_health(f, d, &c->deployment.healthy, true);

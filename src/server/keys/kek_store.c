@@ -11,6 +11,7 @@
 #include "base/base64.h"
 #include "base/child.h"
 #include "base/log.h"
+#include "base/write.h"
 #include "server/keys/seal.h"
 
 #define SEALED ".cred"
@@ -83,21 +84,6 @@ static bool seal_text(struct str text, struct buf *out)
 
 /* --- files --- */
 
-static int write_file(const char *dir, const char *path, struct str bytes)
-{
-    char tmp[4300];
-    snprintf(tmp, sizeof(tmp), "%s.tmp", path);
-    cleanup_fd int fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    cleanup_fd int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 || dir_fd < 0)
-        return -errno;
-    errno = EIO; /* A short write sets no errno. */
-    if (write(fd, bytes.p, bytes.n) != (ssize_t)bytes.n || fsync(fd) < 0 || rename(tmp, path) < 0 ||
-        fsync(dir_fd) < 0)
-        return -errno;
-    return 0;
-}
-
 int outer_key_store(const char *dir, const uint8_t secret[KEY_SIZE], struct err *err)
 {
     char path[4200];
@@ -111,7 +97,7 @@ int outer_key_store(const char *dir, const uint8_t secret[KEY_SIZE], struct err 
         return err_errno(err, -errno, "%s", dir);
     bool safe = seal_text(buf_str(&text), &sealed);
     snprintf(path, sizeof(path), "%s/%s%s", dir, UUID_Z(&id), safe ? SEALED : CLEAR);
-    int r = write_file(dir, path, buf_str(safe ? &sealed : &text));
+    int r = write_file_durable(dir, path, buf_str(safe ? &sealed : &text));
     if (r < 0)
         return err_errno(err, r, "%s", path);
     log_info("server", "outer key %s is kept in %s, %s", UUID_Z(&id), path,

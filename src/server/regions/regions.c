@@ -314,11 +314,6 @@ const char *regions_server(struct regions *r, const char *region)
     return r->found;
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 int regions_all(const struct server *s, struct arena *a, struct strs *ret)
 {
     const struct pool *p = regions_pool(s);
@@ -329,7 +324,7 @@ int regions_all(const struct server *s, struct arena *a, struct strs *ret)
             r = strs_add(a, ret, arena_strdup(a, tag(m, "region")));
     }
     if (r == 0)
-        qsort(ret->items, ret->n, sizeof(*ret->items), by_text);
+        qsort(ret->items, ret->n, sizeof(*ret->items), compare_string_pointers);
     return r;
 }
 
