@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Access control as servers keep it: policies, tokens, roles. Field names are Nomad's. */
+/* Defines the ACL objects that servers store: policies, tokens and roles. These are plain data with
+ * schemas (model/schema.h) that use Nomad's field names. src/acl evaluates the policies. */
 #pragma once
 #include "model/schema.h"
 
-/* The task, group or job whose tasks a policy applies to. */
+/* Attaches a policy to the workload identities of a job, a group or a task. */
 struct job_acl {
     const char *ns, *job_id, *group, *task;
 };
 struct acl_policy {
     const char *name, *description;
-    const char *rules; /* as people write them: acl/rules.h */
+    const char *rules; /* The policy's source text, which acl/rules.h parses. */
     struct job_acl *job_acl;
     struct str hash;
     uint64_t create_index, modify_index;
 };
-struct acl_link { /* to a role by ID, to a policy by name */
+struct acl_link { /* Refers to a role by its ID, or to a policy by its name. */
     const char *id, *name;
 };
 struct acl_token {
@@ -23,14 +24,14 @@ struct acl_token {
     const char *type; /* "client", "management" */
     struct strs policies;
     struct objs roles; /* acl_link */
-    bool global;       /* of all regions */
+    bool global;       /* The token is valid in all regions. */
     struct str hash;
-    nsec_t create_time, expiration_time; /* 0: it stays */
+    nsec_t create_time, expiration_time; /* An expiration time of 0 means never. */
     nsec_t expiration_ttl;
     uint64_t create_index, modify_index;
 };
-/* Becomes the token of that accessor, once, for who cannot be handed its secret. A token has one at
- * most. */
+/* A short-lived secret that can be exchanged once for the ACL token with `accessor_id`, where that
+ * token's own secret cannot be passed on. Each ACL token has at most one. */
 struct one_time_token {
     struct uuid accessor_id, secret_id;
     nsec_t expires_at;
@@ -43,7 +44,7 @@ struct acl_role {
     struct str hash;
     uint64_t create_index, modify_index;
 };
-/* That there was a first token. */
+/* Records that the ACL system has been bootstrapped. */
 struct acl_bootstrap {
     uint64_t create_index, modify_index;
 };

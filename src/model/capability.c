@@ -24,7 +24,7 @@ uint64_t cap_find(enum cap_about about, struct str name)
 {
     if (!name.n || memchr(name.p, ' ', name.n) || memchr(name.p, ':', name.n))
         return 0;
-    for (unsigned i = CAPS_OF_A_KIND; i--;) { /* the last one of a name is its own */
+    for (unsigned i = CAPS_OF_A_KIND; i--;) { /* If two share a name, the last one wins. */
         const char *z = names[about * CAPS_OF_A_KIND + i];
         if (z && str_eqz(name, z))
             return 1ULL << i;

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What callers may be allowed to do. Every method of the RPC table names one of these; a policy
- * (src/acl) grants them. Names in policies are Nomad's. A capability's number says what it is
- * about, and which bit it has in a set of its kind. */
+/* Lists the ACL capabilities. Every RPC method requires one, and policies (src/acl) grant them
+ * under Nomad's names. Each CAP(ID, name) below defines the enumerator CAP_<ID>.
+ *
+ * A capability's scope is the kind of object that it applies to. Its number encodes both the scope
+ * and its bit in a 64-bit set of that scope's capabilities. All functions are pure. */
 #pragma once
 #include "base/str.h"
 
 enum cap_about {
-    ABOUT_CALLER, /* who calls, whatever policies say */
-    ABOUT_AREA,   /* the cluster as a whole */
+    ABOUT_CALLER, /* The caller's identity, regardless of policies. */
+    ABOUT_AREA,   /* An area of the whole cluster, such as its nodes. */
     ABOUT_NAMESPACE,
-    ABOUT_VARIABLE, /* a path within a namespace */
+    ABOUT_VARIABLE, /* A variable path within a namespace. */
     ABOUT_NODE_POOL,
     ABOUT_HOST_VOLUME,
     ABOUT_MAX
@@ -17,14 +19,14 @@ enum cap_about {
 
 /* clang-format off */
 #define CALLER_CAPABILITIES(CAP)                                                                   \
-    CAP(UNDECLARED, "a declared capability") /* nobody; a method that names none has this */      \
-    CAP(NONE, "") /* everybody; the method does not ask who it is */                               \
-    CAP(FILTERED, "") /* everybody; the answer leaves out what the caller may not see */           \
+    CAP(UNDECLARED, "a declared capability") /* The default, which denies everyone. */      \
+    CAP(NONE, "") /* Allows everyone, without identifying the caller. */                               \
+    CAP(FILTERED, "") /* Allows everyone; the response omits what they may not see. */           \
     CAP(SIGNED_IN, "a valid token")                                                                \
-    CAP(NODE_SELF, "a node's secret") /* a client agent about itself; the method looks which */    \
-    CAP(SERVER, "a server's certificate") /* servers of a region among themselves */               \
+    CAP(NODE_SELF, "a node's secret") /* A client about itself; the method checks which. */    \
+    CAP(SERVER, "a server's certificate") /* For calls between a region's servers. */               \
     CAP(MANAGEMENT, "a management token")
-/* Of the blocks agent, node, operator, quota and plugin. */
+/* The policy blocks agent, node, operator, quota and plugin grant these. */
 #define AREA_CAPABILITIES(CAP)                                                                     \
     CAP(AGENT_READ, "agent:read") CAP(AGENT_WRITE, "agent:write")                                  \
     CAP(NODE_READ, "node:read") CAP(NODE_WRITE, "node:write")                                      \
@@ -35,8 +37,8 @@ enum cap_about {
     CAP(KEYRING_READ, "keyring-read") CAP(KEYRING_ROTATE, "keyring-rotate")                        \
     CAP(KEYRING_DELETE, "keyring-delete")
 #define NAMESPACE_CAPABILITIES(CAP)                                                                \
-    CAP(ANY_IN_NAMESPACE, "any capability") /* whoever has one of those below */                   \
-    CAP(READ_SERVICES, "read-job") /* with read-job; nodes and tasks have it, too */               \
+    CAP(ANY_IN_NAMESPACE, "any capability") /* Implied by any capability below. */                   \
+    CAP(READ_SERVICES, "read-job") /* Implied by read-job; nodes and tasks have it too. */               \
     CAP(LIST_JOBS, "list-jobs") CAP(PARSE_JOB, "parse-job") CAP(READ_JOB, "read-job")              \
     CAP(SUBMIT_JOB, "submit-job") CAP(REGISTER_JOB, "register-job")                                \
     CAP(DEREGISTER_JOB, "deregister-job") CAP(PURGE_JOB, "purge-job")                              \
@@ -92,9 +94,10 @@ static inline uint64_t cap_bit(enum capability c)
 {
     return 1ULL << ((unsigned)c % CAPS_OF_A_KIND);
 }
-/* As a policy has it: "read-job"; "" for CAP_NONE. */
+/* Returns the name that policies use, such as "read-job", or "" for CAP_NONE. */
 const char *cap_name(enum capability c);
-/* What stands before it where the kind is not clear: "variables:", "node_pool:", "". */
+/* Returns the prefix that makes the name unambiguous in messages, such as "variables:", or "". */
 const char *cap_kind(enum capability c);
-/* The bit of that name; 0: there is none. Names with a blank or a colon are for people only. */
+/* Returns the bit of the named capability in that scope, or 0 if there is none. Names that contain
+ * a space or a colon are only for messages and are never found. */
 uint64_t cap_find(enum cap_about about, struct str name);

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-/* Its rows are the statuses. One more than the status after the move; 0: there is none. */
+/* Each cell holds the next status plus one, so that 0 marks a forbidden transition. */
 #define TO(status) (DEPLOYMENT_##status + 1)
 static const int8_t moves[DEPLOYMENT_STATUS_MAX][DEPLOYMENT_EVENT_MAX] = {
     [DEPLOYMENT_RUNNING] = {[DEPLOYMENT_PAUSE] = TO(PAUSED),

@@ -1,47 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What may become of a deployment: one table of moves, which every entry of the log keeps to. Who
- * makes them: people and the leader's duty (server/controllers/deployments.h) by an entry of their
- * own, the scheduler with the plan that finds the work done, and a change of the job, which
- * outdates the deployment in the same entry. Pure. */
+/* Defines the state machine of a deployment, and predicates on deployments and allocation health.
+ * Every Raft log entry that changes a deployment's status follows deployment_transition().
+ *
+ * Users and the leader's deployment controller (server/controllers/deployments.h) cause events with
+ * dedicated log entries. The scheduler completes a deployment with the plan that finds no work
+ * left, and a job update cancels it in the update's own entry. All functions are pure. */
 #pragma once
 #include "base/err.h"
 #include "model/eval.h"
 
-/* Numbers are part of the log. */
+/* The numeric values are stored in the Raft log and must not change. */
 enum deployment_event {
     DEPLOYMENT_PAUSE,
     DEPLOYMENT_RESUME,
     DEPLOYMENT_PROMOTE,
-    DEPLOYMENT_HEALTH, /* somebody says how allocations are */
+    DEPLOYMENT_HEALTH, /* The health of allocations is reported. */
     DEPLOYMENT_FAIL,
     DEPLOYMENT_SUCCEED,
     DEPLOYMENT_CANCEL,
-    DEPLOYMENT_START,   /* of several regions: this one's turn has come, */
-    DEPLOYMENT_BLOCK,   /* its part is done, */
-    DEPLOYMENT_UNBLOCK, /* and it waits for the others no more */
+    DEPLOYMENT_START,   /* Multi-region only: this region may start. */
+    DEPLOYMENT_BLOCK,   /* Multi-region only: this region is done and waits for the others. */
+    DEPLOYMENT_UNBLOCK, /* Multi-region only: the wait is over. */
     DEPLOYMENT_EVENT_MAX
 };
 
-/* The status after it; -1: it cannot happen to a deployment of that status. */
+/* Returns the status after the event, or -1 if the event is not allowed in `status`. */
 int deployment_move(int32_t status, enum deployment_event e);
-/* Why not, for a person; -EINVAL. */
+/* Explains in `err` that the event is not allowed for `d`, and returns -EINVAL. */
 int deployment_refuse(const struct deployment *d, enum deployment_event e, struct err *err);
-/* Of that version, running, without ID and groups. Borrows from it. NULL: memory. */
+/* Returns a running deployment for this version of the job, without an ID or groups, or NULL if out
+ * of memory. The deployment borrows strings from the job. */
 struct deployment *deployment_new(struct arena *a, const struct job *j);
-/* Does the job go back when that group fails? NULL: any group. */
+/* Returns whether the group has auto_revert set. If `group` is NULL, any group counts. */
 bool job_auto_reverts(const struct job *j, const char *group);
 
-/* Placements go on and health counts: neither over nor held up. */
+/* Returns whether the deployment is running, so that placements continue and health counts. */
 static inline bool deployment_runs(const struct deployment *d)
 {
     return d && d->status == DEPLOYMENT_RUNNING;
 }
-/* That of the job as it is. */
+/* Returns whether the deployment belongs to this version of the job. */
 static inline bool deployment_is_of(const struct deployment *d, const struct job *j)
 {
     return d->job_version == j->version && d->job_create_index == j->create_index;
 }
-/* Some of the group's canaries, or those to come, have to be promoted before anything else. */
+/* Returns whether the group has, or will have, canaries that must be promoted first. */
 static inline bool deployment_waits_for_promotion(const struct deployment_state *s)
 {
     return s->desired_canaries > 0 && !s->promoted;
@@ -53,13 +56,14 @@ static inline nsec_t deployment_next_deadline(const struct deployment *d,
     const nsec_t from = d->paused_at ? d->paused_at : now;
     return from > INT64_MAX - s->progress_deadline ? INT64_MAX : from + s->progress_deadline;
 }
-/* Has somebody said that it is well? TRI_UNSET: no, or there is no allocation. */
+/* Returns 1 if the allocation was reported healthy and 0 if unhealthy. Returns TRI_UNSET if there
+ * is no report or `a` is NULL. */
 static inline int8_t deployment_health_of(const struct allocation *a)
 {
     return a && a->deployment_status ? a->deployment_status->healthy : TRI_UNSET;
 }
-/* These two tell what the verdict means for the service. An allocation that has recovered works,
- * although its deployment still counts it as unhealthy. `s` may be NULL. */
+/* These two return whether an allocation is known to work, or known not to. One that has recovered
+ * works, although its deployment still counts it as unhealthy. `s` may be NULL. */
 static inline bool verdict_is_good(const struct alloc_deployment_status *s)
 {
     return s && (s->healthy == 1 || (s->healthy == 0 && s->recovered));
@@ -68,7 +72,8 @@ static inline bool verdict_is_bad(const struct alloc_deployment_status *s)
 {
     return s && s->healthy == 0 && !s->recovered;
 }
-/* A client reports such an allocation as failed only when its other tasks have ended too. */
+/* Returns whether any task has failed. A client reports the allocation itself as failed only when
+ * its other tasks have ended too. */
 static inline bool has_failed_task(const struct omap *task_states)
 {
     for (size_t i = 0; i < task_states->n; i++) {
@@ -78,9 +83,10 @@ static inline bool has_failed_task(const struct omap *task_states)
     }
     return false;
 }
-/* While it runs: what it waits for. */
+/* Returns the status description of a running deployment, which mentions a pending promotion. */
 const char *deployment_running_text(const struct deployment *d);
 
+/* These are the other status descriptions. */
 #define DEPLOYMENT_IS_PAUSED "Deployment is paused"
 #define DEPLOYMENT_IS_DONE "Deployment completed successfully"
 #define DEPLOYMENT_JOB_STOPPED "Cancelled because job is stopped"

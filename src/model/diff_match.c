@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 
-/* A new object in the list of those with its identity. */
+/* A new object, linked to the later ones that have the same identity. */
 struct candidate {
     struct candidate *next;
     struct str identity;
@@ -43,7 +43,7 @@ static void add_content(struct buf *b, const struct schema *s, const void *obj)
     buf_add_varint(b, 0);
 }
 
-/* The result has a NULL pointer when memory is short. */
+/* Returns the object's key, or else its encoded content. The pointer is NULL if out of memory. */
 static struct str identity_of(struct arena *a, const struct schema *s, const void *obj)
 {
     const struct field *key = schema_key_field(s);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The services of a job: whether a group or its tasks have any, and what they are named. */
+/* Provides pure helpers for the `service` blocks of a job: finding out whether there are any, and
+ * expanding their names. */
 #pragma once
 #include "model/job.h"
 
 bool services_have_checks(const struct objs *services);
+/* These two consider both the group's own services and those of its tasks. */
 bool group_has_services(const struct task_group *g);
 bool group_has_checks(const struct task_group *g);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The values that make up most of an answer, straight into memory with PLAIN_MAX bytes of room.
- * Each returns the end of what it wrote. */
+/* Provides the fast path of the JSON encoder for the most common values. Each put_*() function
+ * writes directly to `p`, which must have PLAIN_MAX bytes of space, and returns the end of its
+ * output. A character is "plain" if it is ASCII and needs no escaping. */
 #pragma once
 #include "base/digits.h"
 #include "model/schema.h"
@@ -15,7 +16,8 @@ static inline bool is_plain(unsigned char c)
 
 #define PUT(p, literal) ((char *)memcpy(p, literal, sizeof(literal)) + sizeof(literal) - 1)
 
-/* NULL: it is long, or has more than plain characters. */
+/* Writes a quoted string. Returns NULL if it is too long or not plain; the caller must then use the
+ * general encoder. */
 static inline char *put_text(char *p, const char *z)
 {
     size_t i = 0;
@@ -32,7 +34,7 @@ static inline char *put_id(char *p, const struct uuid *u)
     return PUT(uuid_is_zero(u) ? p : put_uuid(p, u), "\"");
 }
 
-/* No time is Go's first, or null. */
+/* Writes an RFC 3339 time. The time 0 becomes Go's zero time, or null with `or_null`. */
 static inline char *put_time(char *p, nsec_t t, bool or_null)
 {
     if (!t)
@@ -40,7 +42,7 @@ static inline char *put_time(char *p, nsec_t t, bool or_null)
     return PUT(put_rfc3339(PUT(p, "\""), t), "\"");
 }
 
-/* Needs room for the name and FIELD_NAME_STEP more. */
+/* Writes the field's name and a colon. Needs space for the name plus FIELD_NAME_STEP bytes. */
 static inline char *put_key(char *p, const struct field *f)
 {
     const char *name = f->name;

@@ -49,7 +49,7 @@ int schedule_is_open(struct arena *a, const struct task_schedule *s, nsec_t now,
     int r = timetable_load(a, texts, 2, isempty(c->time_zone) ? "Local" : c->time_zone, &both, err);
     if (r < 0)
         return r;
-    /* There is an end each day, unless a change of hour leaves it out. */
+    /* The schedule ends once a day, unless a daylight saving change skips that time. */
     const struct timetable starts = {&both.crons[0], 1, both.zone},
                            ends = {&both.crons[1], 1, both.zone};
     int64_t at = now / NSEC_SEC, ended = timetable_last(&ends, at - 2 * DAY_SECONDS, at),

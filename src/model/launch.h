@@ -1,43 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Work that starts by the clock or on demand: when, with what, and how it ended. */
+/* Implements the rules for periodic and parameterized jobs: when the next launch is due, whether a
+ * dispatch is valid, which child job is created, and how its run ended. Also evaluates a task's
+ * `schedule` block. The functions keep no state and allocate in the caller's arena. */
 #pragma once
 #include "calendar/cron.h"
 #include "model/eval.h"
 
-/* Between a job's ID and what tells its children apart. */
+/* A child job's ID is the parent's ID, one of these infixes, and a unique suffix. */
 #define PERIODIC_INFIX "/periodic-"
 #define DISPATCH_INFIX "/dispatch-"
-#define ALLOC_TIMED_OUT "allocation exceeded max_run_duration" /* its client_description */
+#define ALLOC_TIMED_OUT "allocation exceeded max_run_duration" /* A client_description. */
 enum { PAYLOAD_MAX = 16384 };
 
 static inline bool job_awaits_dispatch(const struct job *j)
 {
     return j->parameterized && !j->dispatched;
 }
-/* One that is parameterized, too, passes its times on to those that are dispatched. */
+/* Returns whether the job launches children periodically. A job that is also parameterized does
+ * not; its dispatched children inherit the schedule. */
 static inline bool job_follows_clock(const struct job *j)
 {
     return j && j->periodic && j->periodic->enabled && !j->stop && !job_awaits_dispatch(j);
 }
 
-/* These three read a time zone's file. -EINVAL, -ENOMEM. */
+/* Parses a `periodic` block. Returns 0, -EINVAL or -ENOMEM. This function and the next two read a
+ * time zone file. */
 int periodic_timetable(struct arena *a, const struct periodic_config *p, struct timetable *ret,
                        struct err *err);
-nsec_t job_next_launch(struct arena *a, const struct job *j, nsec_t now); /* 0: none */
-/* 1: the task is to run at that time, 0: not. *ret_until: ask again then; INT64_MAX: never. */
+/* Returns the first launch time after `now`, or 0 if there is none. */
+nsec_t job_next_launch(struct arena *a, const struct job *j, nsec_t now);
+/* Returns 1 if the task should run at `now`, 0 if not, or -EINVAL or -ENOMEM. *ret_until is the
+ * next time at which the result may change, or INT64_MAX. */
 int schedule_is_open(struct arena *a, const struct task_schedule *s, nsec_t now, nsec_t *ret_until,
                      struct err *err);
 
+/* The parameters of one dispatch. */
 struct dispatch {
     struct str payload;
     struct smap meta;
+    /* The idempotency token. */
     const char *token;
-    int64_t priority, count; /* 0: as the job says */
+    int64_t priority, count; /* 0 keeps the job's own value. */
 };
-int dispatch_check(const struct job *j, const struct dispatch *d, struct err *err); /* -EINVAL */
-/* What is launched; `d` NULL: by the clock. NULL: memory. */
+/* Returns 0 if the job accepts the dispatch, or -EINVAL. */
+int dispatch_check(const struct job *j, const struct dispatch *d, struct err *err);
+/* Returns the child job to register, or NULL if out of memory. `d` is NULL for a periodic
+ * launch. */
 struct job *job_child(struct arena *a, const struct job *parent, const char *id,
                       const struct dispatch *d);
 
-/* What an allocation that has ended, and was not replaced, says of its run. */
+/* Returns the outcome of a run, given the statuses of a terminal allocation that was not
+ * replaced. */
 enum run_outcome outcome_of(int32_t desired, int32_t client, const char *client_description);

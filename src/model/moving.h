@@ -1,20 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Data that go to another node: who still needs them where they are, and for how long that is worth
- * a try. An allocation that takes its data from another node says so in its description. */
+/* Provides pure predicates for allocations that migrate to another node: whether one must leave,
+ * whether its replacement still needs its ephemeral disk, and how long a failing transfer is
+ * retried. Servers, clients and the CLI share them, along with the status texts below. */
 #pragma once
 #include "model/alloc.h"
 
+/* The client_description of an allocation that is fetching its predecessor's data. */
 #define ALLOC_TAKES_DATA "Takes over its data from another node"
 /* The task event of a replacement that is held back begins with this text. */
 #define ALLOC_AWAITS_PREVIOUS "Waiting for previous allocation"
-#define ALLOC_WITHOUT_DATA "Starts without the data" /* how an event of its tasks begins */
-/* Details of a node's event that its drain is complete: "volume db (0a1b2c3d)" and why it stays;
- * "true": data that should have gone are still there. */
+#define ALLOC_WITHOUT_DATA "Starts without the data" /* The prefix of a task event. */
+/* Keys in the details of a node's "drain complete" event. A key such as "volume db (0a1b2c3d)"
+ * gives the reason why that volume stays. DRAIN_FAILED is "true" if data that should have moved is
+ * still on the node. */
 #define DRAIN_LEFT "volume "
 #define DRAIN_FAILED "transfer_failed"
 #define MOVE_PATIENCE (5 * NSEC_MIN)
 
-/* Did a task of it ever start? If not, the data that it was to have may be where they were. */
+/* Returns whether any task has ever started. If none has, the data that the allocation was to
+ * receive may still be on the previous node. */
 static inline bool alloc_has_begun(const struct allocation *a)
 {
     for (size_t i = 0; i < a->task_states.n; i++)
@@ -23,7 +27,7 @@ static inline bool alloc_has_begun(const struct allocation *a)
     return false;
 }
 
-/* A drain or `alloc stop` has asked for its replacement. */
+/* Returns whether a drain or `alloc stop` has requested a replacement. */
 static inline bool alloc_is_told_to_migrate(const struct allocation *a)
 {
     return a->desired_transition && a->desired_transition->migrate == 1;
@@ -51,29 +55,29 @@ static inline bool alloc_is_forced(const struct allocation *a)
     return a->desired_transition && a->desired_transition->force_reschedule == 1;
 }
 
-/* Returns whether a drain or a user has asked for its replacement, whether it runs or has failed.
- */
+/* Returns whether a drain or a user has requested the replacement of a running or failed
+ * allocation. */
 static inline bool alloc_is_told_to_leave(const struct allocation *a)
 {
     return alloc_is_told_to_migrate(a) || (a->client_status == ALLOC_FAILED && alloc_is_forced(a));
 }
 
-/* Its group wants the data of the one that it replaces, from other nodes too. */
+/* Returns whether the allocation's group sets ephemeral_disk.migrate. */
 static inline bool alloc_wants_data(const struct allocation *a)
 {
     const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
     return g && g->ephemeral_disk && g->ephemeral_disk->migrate;
 }
 
-/* It has ended, is to end, or is on a disconnected node, and no task of it is known to have
- * started. The one after it has to look further back. */
+/* Returns whether the allocation is terminal or disconnected and no task is known to have started.
+ * Its replacement must then take the data from an earlier allocation. */
 static inline bool alloc_passes_data(const struct allocation *a)
 {
     return (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN) && !alloc_has_begun(a);
 }
 
-/* May `next` still have to read what `before` has left on its node? It replaces it, or one after it
- * that passes the data. */
+/* Returns whether `next` may still have to fetch the data that `before` left on its node. `next`
+ * replaces `before`, directly or through allocations for which alloc_never_ran() is true. */
 static inline bool alloc_is_needed_by(const struct allocation *before,
                                       const struct allocation *next)
 {
@@ -82,14 +86,15 @@ static inline bool alloc_is_needed_by(const struct allocation *before,
            (isempty(next->client_description) || streq(next->client_description, ALLOC_TAKES_DATA));
 }
 
+/* Returns whether the node is draining and the deadline has not passed. */
 static inline bool drain_has_time(const struct node *n, nsec_t now)
 {
     const struct drain_strategy *d = n->drain;
     return d && d->deadline >= 0 && (!d->force_deadline || now < d->force_deadline);
 }
 
-/* What fails since then is tried as long as the drain of the node with the data has time, and at
- * least for MOVE_PATIENCE. since: 0: nothing fails. */
+/* Returns whether to give up a transfer that has been failing since `since` (0 if it is not
+ * failing). It is retried until the drain deadline of `from`, and for at least MOVE_RETRY_TIME. */
 static inline bool move_is_vain(const struct node *from, nsec_t since, nsec_t now)
 {
     return since && now >= since + MOVE_PATIENCE && !drain_has_time(from, now);

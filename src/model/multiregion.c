@@ -44,7 +44,8 @@ const struct deployment *multiregion_peer(const struct objs *theirs, const struc
     return NULL;
 }
 
-/* One that was cancelled keeps its turn: who stops a bad version there does not set it free. */
+/* A cancelled region keeps its slot, so that stopping a bad version there does not start the
+ * next. */
 int multiregion_next(const struct multiregion *m, const int32_t *statuses, size_t own)
 {
     const struct multiregion_strategy how =

@@ -13,7 +13,8 @@ bool provider_name_is_valid(const char *provider)
     return name_is_valid(str_of(nonull(provider)), "._-") && *provider != '.';
 }
 
-/* What sudo takes away, what ld.so(8) ignores in secure mode, and the same for newer languages. */
+/* The variables that sudo removes or ld.so(8) ignores in secure mode, and their equivalents for
+ * newer languages. */
 static const char *const obeyed[] = {
     "BASH*",       "CDPATH",   "CLASSPATH",     "CPI_OPERATION", "ENV",
     "GCONV_PATH",  "GETCONF*", "GLIBC_*",       "GLOBIGNORE",    "HOME",

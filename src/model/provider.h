@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Providers of `secret` blocks: "nomad", "vault", or a program that the operator of a node has put
- * there (client/template/plugin.h). */
+/* Validates the provider of a task's `secret` block. A provider is "nomad", "vault", or a plugin
+ * program that the operator has installed on the node (client/template/plugin.h). All functions are
+ * pure. */
 #pragma once
 #include "base/str.h"
 
-/* What a node says of each that it has; with the provider's name. */
+/* The format of the node attribute that advertises a provider; %s is its name. */
 #define PROVIDER_ATTRIBUTE "plugins.secrets.%s.version"
 
 bool provider_is_program(const char *provider);
-/* It is a file's name: letters, digits, '.', '_' and '-', and no '.' first. */
+/* Returns whether the name is a safe file name: letters, digits, '.', '_' and '-', with no leading
+ * '.'. */
 bool provider_name_is_valid(const char *provider);
-/* May a job set this variable for the program? Not what loaders, shells and interpreters obey
- * before its own first line: it runs as root, the job's author has fewer. */
+/* Returns whether a job may set this environment variable for the plugin. Variables that affect
+ * loaders, shells and interpreters are refused, because the plugin runs as root. */
 bool provider_takes_variable(const char *name);

@@ -80,7 +80,7 @@ SCHEMA(quota_usage_schema, "QuotaUsage", usage_fields);
 static const char *const dimension_texts[QUOTA_DIMENSIONS] = {"cpu", "cores", "memory",
                                                               "memory_max", "disk"};
 
-/* Of VENDOR/TYPE/MODEL; empty: any. */
+/* The parts of VENDOR/TYPE/MODEL. An empty part matches anything. */
 struct device_name {
     struct str vendor, type, model;
 };
@@ -208,7 +208,7 @@ static const struct requested_device *device_limit(const struct quota_resources 
     return i >= QUOTA_DIMENSIONS && k < limits->devices.n ? limits->devices.items[k] : NULL;
 }
 
-/* The limit that this growth would break; INT_UNSET: none. */
+/* Returns the limit of dimension `i` if the growth would exceed it, or else INT_UNSET. */
 static int64_t broken_limit(const struct quota_resources *limits, const struct quota_use *used,
                             const struct quota_use *growth, int i)
 {
@@ -260,7 +260,7 @@ static const char *refusal_of_devices(const struct objs *devices)
     return NULL;
 }
 
-/* Of what has a limit that nobody watches over. */
+/* Refuses limits that would not be enforced. */
 static const char *refusal_of_resources(const struct quota_resources *r)
 {
     if (r->node_pools.n)

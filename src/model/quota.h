@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Quotas: what the namespaces that name one may hold together, by region: their living allocations,
- * their variables, and their volumes. Field names are Nomad's. Pure. */
+/* Defines resource quotas and their arithmetic. For each region, a quota limits the total that all
+ * namespaces attached to it use for non-terminal allocations, variables and volumes. The state
+ * store keeps the totals; callers pass them to quota_allows() before adding more. The schemas use
+ * Nomad's field names. All functions are pure. */
 #pragma once
 #include "model/alloc.h"
 
@@ -13,14 +15,14 @@ enum quota_dimension {
     QUOTA_DIMENSIONS
 };
 enum {
-    QUOTA_DEVICES = 8, /* so many limits of devices may a region have */
+    QUOTA_DEVICES = 8, /* The maximum number of device limits per region. */
     QUOTA_FIGURES = QUOTA_DIMENSIONS + QUOTA_DEVICES,
 };
 struct quota_amounts {
-    int64_t of[QUOTA_DIMENSIONS]; /* MHz, processors, MB, MB, MB */
+    int64_t of[QUOTA_DIMENSIONS]; /* In MHz, cores, MB, MB and MB. */
 };
 struct quota_use {
-    /* the same; then devices, in the order of the quota's limits of them */
+    /* The amounts as in quota_amounts, followed by one count for each device limit of the quota. */
     int64_t of[QUOTA_FIGURES];
 };
 
@@ -32,10 +34,10 @@ struct node_pool_limit {
     struct quota_amounts limit;
 };
 struct quota_resources {
-    struct quota_amounts limit; /* INT_UNSET, 0: none; below 0: nothing is allowed */
-    struct objs devices;        /* requested_device; its count means the same */
+    struct quota_amounts limit; /* INT_UNSET or 0 is unlimited; a negative value allows nothing. */
+    struct objs devices;        /* requested_device, whose count is interpreted like `limit` */
     struct quota_storage *storage;
-    /* Refused when they limit anything: */
+    /* The remaining members are unsupported. A quota that sets them is refused. */
     int64_t secrets_mb;
     struct numa *numa;
     struct objs node_pools; /* node_pool_limit */
@@ -44,14 +46,14 @@ struct quota_limit {
     const char *region;
     struct quota_resources *region_limit;
     int64_t variables_limit; /* older form of region_limit->storage->variables_mb */
-    struct str hash;         /* names the limit in quota_usage.used */
+    struct str hash;         /* The key of this limit in quota_usage.used. */
 };
 struct quota {
     const char *name, *description;
-    struct objs limits; /* quota_limit, one a region */
+    struct objs limits; /* quota_limit, one per region */
     uint64_t create_index, modify_index;
 };
-/* As users see it. */
+/* The usage of a quota as the API reports it. */
 struct quota_usage {
     const char *name;
     struct omap used; /* quota_limit, by the limit's hash in base64 */
@@ -61,17 +63,18 @@ struct quota_usage {
 extern const struct schema quota_schema, quota_limit_schema, quota_resources_schema,
     quota_storage_schema, node_pool_limit_schema, quota_usage_schema;
 
-/* Might a device that a job asks for by this name be one that is limited by that? Both are TYPE,
- * VENDOR/TYPE or VENDOR/TYPE/MODEL. */
+/* Returns whether a device requested as `requested` may fall under the limit named `limited`. Both
+ * are TYPE, VENDOR/TYPE or VENDOR/TYPE/MODEL. */
 bool quota_counts_device(const char *limited, const char *asked);
-/* What the allocation holds of its namespace's quota: nothing once the servers want it gone, or it
- * is. Both may be NULL; devices count only with both and the allocation's job. */
+/* Returns the allocation's usage, which is zero once it is terminal on the server or the client.
+ * Either argument may be NULL. Devices are counted only if `q`, `a` and a->job are all set. */
 struct quota_use quota_use_of(const struct quota *q, const struct allocation *a);
 static inline void quota_use_add(struct quota_use *to, const struct quota_use *u, int sign)
 {
     for (int i = 0; i < QUOTA_FIGURES; i++)
         to->of[i] += sign * u->of[i];
 }
+/* Returns whether usage has decreased in any dimension. */
 static inline bool quota_use_fell(const struct quota_use *from, const struct quota_use *to)
 {
     for (int i = 0; i < QUOTA_FIGURES; i++)
@@ -80,26 +83,29 @@ static inline bool quota_use_fell(const struct quota_use *from, const struct quo
     return false;
 }
 
-/* The limits of that region; NULL: there are none. */
+/* Returns the limits for the region, or NULL if there are none. */
 const struct quota_resources *quota_limits(const struct quota *q, const char *region);
-/* May what is used grow by so much? What does not grow may be over its limit: that can be lowered.
- * NULL limits allow everything. */
+/* Returns whether usage may increase by `growth`. A dimension that does not grow may exceed its
+ * limit, because limits can be lowered. NULL limits allow everything. */
 bool quota_allows(const struct quota_resources *limits, const struct quota_use *used,
                   const struct quota_use *growth);
-/* Why not: "memory exhausted (768 needed > 512 limit)" for each dimension. -ENOMEM. */
+/* Appends a text such as "memory exhausted (768 needed > 512 limit)" for each exceeded dimension.
+ * Returns 0 or -ENOMEM. */
 int quota_reasons(struct arena *a, const struct quota_resources *limits,
                   const struct quota_use *used, const struct quota_use *growth, struct strs *ret);
 
-/* How much variables may take, in MB. INT_UNSET, 0: no limit; below 0: nothing is allowed. */
+/* Returns the limit for variables in MB. INT_UNSET or 0 is unlimited; a negative value allows
+ * nothing. */
 int64_t quota_variables_mb(const struct quota_limit *l);
-/* The same in bytes, 0: nothing is allowed; INT64_MAX: no limit. */
+/* Returns the limit for variables in bytes. 0 allows nothing, and INT64_MAX is unlimited. */
 int64_t quota_variables_max(const struct quota *q, const char *region);
-/* Likewise how much the volumes that nodes make for them may hold. */
+/* Returns the limit for dynamic host volumes in bytes. 0 allows nothing, and INT64_MAX is
+ * unlimited. */
 int64_t quota_volumes_max(const struct quota *q, const char *region);
-/* Does it limit devices, in any region? NULL allowed. */
+/* Returns whether the quota limits devices in any region. `q` may be NULL. */
 bool quota_has_devices(const struct quota *q);
 
-/* Why nobody could keep to this quota; NULL: everybody can. */
+/* Returns the reason why the quota is invalid or unsupported, or NULL if it is valid. */
 const char *quota_refusal(const struct quota *q);
-/* Names the limits. -ENOMEM. */
+/* Sets the `hash` of each limit. Returns 0 or -ENOMEM. */
 int quota_name_limits(struct arena *a, struct quota *q);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Matches the regular expressions of constraints and filters, with limits on a match's work. The
- * dialect is Go's (base/regex_syntax.h). A pattern that Go rejects, such as one with look-ahead,
- * goes to PCRE2 as written, because stored jobs may depend on it. */
+/* Compiles and matches the regular expressions of constraints and filters. All work is charged to
+ * the caller's budget (base/budget.h), so that a hostile pattern cannot occupy a thread. The caller
+ * frees a pattern with regexp_free().
+ *
+ * The dialect is Go's (base/regex_syntax.h). A pattern that Go rejects, such as one with
+ * look-ahead, goes to PCRE2 as written, because stored jobs may depend on it. */
 #pragma once
 #include "base/budget.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* One instance of a service, as the servers keep it and answer with it. It belongs to its
- * allocation and goes with it. */
+/* Defines a service registration: one instance of a service in Nomad's native service discovery.
+ * Clients register instances, and servers store and return them. A registration belongs to an
+ * allocation and is deleted with it. */
 #pragma once
 #include "model/schema.h"
 
@@ -10,13 +11,15 @@ struct service_registration {
     const char *datacenter, *job_id;
     struct strs tags;
     const char *address;
-    int64_t port;       /* 0: none */
-    const char *status; /* of its checks, REGISTRATION_...; "": it has none */
-    const char *phase;  /* Why a critical instance is expected to pass soon, or "". */
+    int64_t port;       /* 0 if the service has no port. */
+    const char *status; /* REGISTRATION_PASSING, REGISTRATION_CRITICAL, or "" without checks. */
+    /* REGISTRATION_STARTING or REGISTRATION_RESTARTING if a critical instance should pass soon, or
+     * "". */
+    const char *phase;
     struct smap meta, tagged_addresses;
     uint64_t create_index, modify_index;
 };
-/* The most bytes that the servers index: the namespace and the ID, each with its terminator. */
+/* The maximum size of the key: the namespace and the ID, each with its terminator. */
 enum { REGISTRATION_KEY_MAX = 480 };
 #define REGISTRATION_PASSING "passing"
 #define REGISTRATION_CRITICAL "critical"

@@ -62,8 +62,8 @@ const char *volume_source(struct arena *a, const struct volume_request *q, const
     return suffix ? arena_printf(a, "%s%s", nonull(q->source), suffix) : nonull(q->source);
 }
 
-/* Which one a job means that does not say it is known only here: the same name may stand for a
- * configured volume on another node. */
+/* The default access mode cannot be filled into the job, because on another node the same name may
+ * refer to a statically configured volume. */
 static const char *access_of(const struct volume_request *q)
 {
     if (!isempty(q->access_mode))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Volumes that `nomad` makes on nodes, or takes over there, and who has a claim on one. Field names
- * are Nomad's; what it does not have is named. */
+/* Defines dynamic host volumes, which are created or registered on a node through the API, and the
+ * claims that tie allocations to sticky volumes. The schemas use Nomad's field names; extensions
+ * are marked "Not in Nomad". All functions are pure. */
 #pragma once
 #include "model/job.h"
 
@@ -11,29 +12,31 @@ struct volume_capability {
 struct volume_snapshot {
     const char *name;
     int64_t create_time; /* ns since 1970 */
-    int64_t bytes;       /* -1: not known */
+    int64_t bytes;       /* -1 if unknown. */
 };
 struct volume {
     struct uuid id;
     const char *ns, *name, *plugin_id, *node_pool;
     struct uuid node_id;
-    struct objs constraints;                      /* constraint: where it may be made */
-    int64_t capacity_min, capacity_max, capacity; /* bytes; 0: any, not limited */
-    struct objs capabilities;                     /* volume_capability; one of them is enough */
-    struct smap parameters;                       /* of its plugin */
-    const char *host_path, *state;                /* VOLUME_... */
-    struct objs snapshots;                        /* volume_snapshot. Not in Nomad */
-    const char *unfinished; /* VOLUME_CREATE, ...: what its node has still to do. Not in Nomad */
-    struct uuid from_node;  /* of VOLUME_MOVE: where the data are. Not in Nomad */
-    struct uuids copies;    /* nodes with a copy that is to go. Not in Nomad */
-    /* The last thing that went wrong with what is unfinished, and since when nothing goes well.
-     * Then of a move that was given up: which node could not have the data. Not in Nomad */
+    struct objs constraints; /* constraint; selects the nodes that may create it */
+    int64_t capacity_min, capacity_max, capacity; /* In bytes; 0 is unspecified or unlimited. */
+    struct objs capabilities;                     /* volume_capability; a request must match one */
+    struct smap parameters;                       /* Passed to the plugin. */
+    /* The state is VOLUME_PENDING, VOLUME_READY or VOLUME_UNAVAILABLE. */
+    const char *host_path, *state;
+    struct objs snapshots; /* volume_snapshot. Not in Nomad */
+    /* The operation that the node has yet to finish, such as VOLUME_CREATE. Not in Nomad. */
+    const char *unfinished;
+    struct uuid from_node; /* The source node of a VOLUME_MOVE. Not in Nomad. */
+    struct uuids copies;   /* Nodes with a stale copy to delete. Not in Nomad. */
+    /* The last error of the unfinished operation, and the time of its first consecutive failure.
+     * `failed_node` is the target of a move that was abandoned. Not in Nomad. */
     const char *failure;
-    int64_t failing_since; /* ns since 1970; 0: nothing fails */
+    int64_t failing_since; /* ns since 1970, or 0 if nothing is failing */
     struct uuid failed_node;
     /* The next three are for server/volumes/volume_recovery.h, and not in Nomad. */
     bool unconfirmed;     /* This record is from a snapshot, and no node has confirmed it yet. */
-    const char *conflict; /* It tells the operator how the nodes' reports differ from the record. */
+    const char *conflict; /* Describes how the nodes' reports differ from this record. */
     int64_t chosen_time;  /* When an operator last chose this copy over others, in ns since 1970. */
     uint64_t create_index, modify_index;
     int64_t create_time, modify_time; /* ns since 1970 */
@@ -45,7 +48,7 @@ struct volume {
 #define VOLUME_CREATE "create"
 #define VOLUME_REGISTER "register"
 #define VOLUME_DELETE "delete"
-#define VOLUME_RESTORE "restore " /* and the snapshot's name */
+#define VOLUME_RESTORE "restore " /* Followed by the snapshot's name. */
 #define VOLUME_MOVE "move"
 
 #define VOLUME_FILESYSTEM "file-system"
@@ -55,7 +58,8 @@ struct volume {
 #define VOLUME_SINGLE_WRITER "single-node-single-writer"
 #define VOLUME_MULTI_WRITER "single-node-multi-writer"
 
-/* Of a sticky volume: whatever takes the allocation's place, and so its name, goes where it is. */
+/* A claim on a sticky volume. Any replacement with the same allocation name is placed on the
+ * volume's node. */
 struct volume_claim {
     struct uuid id;
     const char *ns, *job_id, *task_group;
@@ -68,7 +72,8 @@ struct volume_claim {
 extern const struct schema volume_capability_schema, volume_snapshot_schema, volume_schema,
     volume_claim_schema;
 
-/* The fields of a struct volume that is at `AT` of S: "", or "member.". */
+/* Expands to the schema fields of a struct volume. `AT` is empty if S is the volume itself, or
+ * "member." if S embeds it. */
 #define VOLUME_FIELDS(AT)                                                                          \
     F(1, AT id, "ID", "id", FT_UUID, CHG_NONE),                                                    \
         F(2, AT ns, "Namespace", "namespace", FT_STR, CHG_NONE),                                   \
@@ -120,15 +125,16 @@ bool volume_has_copy_on(const struct volume *v, const struct uuid *node);
 /* Appends the parameters as a plugin receives them. */
 void volume_parameters_json(const struct smap *parameters, struct buf *out);
 
-/* How nodes call what the allocation of that name asks for; with `per_alloc` each has its own:
- * "data[3]". Of `a` or borrowed; NULL: memory. */
+/* Returns the name of the volume that the allocation requests. With `per_alloc` it includes the
+ * allocation's index, as in "data[3]". The result is borrowed from `q` or allocated in `a`, and is
+ * NULL if out of memory. */
 const char *volume_source(struct arena *a, const struct volume_request *q, const char *alloc_name);
 /* Compares volume_source() with `name`, without building it. */
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name);
 
-/* May it be used like that, once it is there? NULL: yes; else why not, for people. */
+/* Returns NULL if the volume can satisfy the request, or else the reason for users. */
 const char *volume_refusal(const struct volume *v, const struct volume_request *q);
-/* Nobody else may write to it while this one does. */
+/* Returns whether the request excludes other writers. */
 bool volume_is_exclusive(const struct volume_request *q);
-/* What a quota counts of it, in bytes: all that it may grow to. */
+/* Returns the bytes that count against a quota, which is the size that the volume may grow to. */
 int64_t volume_quota_bytes(const struct volume *v);
