@@ -5,8 +5,9 @@
 #include "base/hash.h"
 #include "state/state.h"
 
-/* Fills `ret` with what is left of the iterator. The lists live in the arena and keep the
- * iterator's order; the caller frees the map. Returns 0 or -ENOMEM. */
+/* Consumes an iterator over allocations and fills `ret` with one list per group name. The lists are
+ * allocated in `a` and keep the iterator's order; the caller frees the map. Returns 0 or
+ * -ENOMEM. */
 int allocs_by_group(struct state_iter *it, struct arena *a, struct map *ret);
 /* Returns an empty list for a group without allocations. */
 struct objs allocs_of_group(const struct map *by_group, const char *group);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What is used of each quota: sums over the living allocations, the variables and the volumes of
- * the namespaces that have it. Only those are counted. A namespace may get another quota while its
- * allocations live. */
+/* Maintains the usage of each quota: the sums over the non-terminal allocations, variables and
+ * volumes of its namespaces. Namespaces without a quota are not counted. A namespace may change its
+ * quota while it has allocations. */
 #include <errno.h>
 
 #include "state/state_impl.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What every write is made of: objects put, replaced and deleted in the open transaction. */
+/* Provides the primitives of all writes: inserting, replacing and deleting objects in the open
+ * transaction. */
 #include <errno.h>
 
 #include "state/state_impl.h"

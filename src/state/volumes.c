@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Volumes that nodes made, and the claims on them. A claim lives as long as its job and its volume.
- */
+/* Reads and writes dynamic host volumes and their claims. A claim is deleted with its job or its
+ * volume. */
 #include <errno.h>
 
 #include "state/state_impl.h"
@@ -15,7 +15,7 @@ const struct volume *state_volume_on(const struct snap *v, const struct node *n,
 {
     const struct host_volume *h = omap_get(&n->host_volumes, name);
     const struct volume *found = h && !uuid_is_zero(&h->id) ? state_get_volume(v, &h->id) : NULL;
-    return found && uuid_eq(&found->node_id, &n->id) ? found : NULL; /* else a copy that is to go */
+    return found && uuid_eq(&found->node_id, &n->id) ? found : NULL; /* Ignores a stale copy. */
 }
 
 const struct volume_claim *state_get_volume_claim(const struct snap *v, const struct uuid *id)
@@ -60,7 +60,7 @@ int state_delete_volume(struct state *st, const struct uuid *id)
     if (!v)
         return -ENOENT;
     count_volumes(st, v->ns, -size_of(st, &k));
-    for (;;) { /* looked for anew after each: what is iterated must not change */
+    for (;;) { /* A deletion invalidates the iterator, so start again each time. */
         struct state_iter it;
         state_claims_by_volume(&it, state_txn(st), id);
         const struct volume_claim *c = state_next(&it);

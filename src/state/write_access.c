@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Writes the ACL state that model/kinds.def does not cover. */
 #include "state/state_impl.h"
 
 int state_upsert_one_time_token(struct state *st, const struct one_time_token *t)

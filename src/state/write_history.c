@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What is kept beside a job (model/job_history.h). */
+/* Writes job submissions and scaling events (model/job_history.h). */
 #include <errno.h>
 
 #include "state/state_impl.h"

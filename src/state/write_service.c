@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Writes and deletes service registrations. */
 #include "state/state_impl.h"
 
 _Static_assert((int)REGISTRATION_KEY_MAX == (int)STORE_KEY_MAX, "clients check this limit");
@@ -19,7 +20,7 @@ void forget_services(struct state *st, const struct uuid *alloc_id)
 {
     if (snap_count(state_txn(st), TABLE_SERVICES) == 0)
         return;
-    for (;;) { /* looked for anew after each: what is iterated must not change */
+    for (;;) { /* A deletion invalidates the iterator, so start again each time. */
         struct state_iter it;
         state_services_by_alloc(&it, state_txn(st), alloc_id);
         const struct service_registration *r = state_next(&it);

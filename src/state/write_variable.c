@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Writes and deletes variables and root keys. */
 #include <errno.h>
 
 #include "state/state_impl.h"
