@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Methods of Nomad's that nobody here answers, and what is missing for them. A name that ends with
- * a dot stands for all that begin with it. */
+/* Lists Nomad's RPC methods that are not implemented, with the feature to name in the error. A name
+ * that ends with a dot is a prefix. */
 #include "rpc/rpc.h"
 
 static const struct {

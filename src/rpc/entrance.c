@@ -16,8 +16,8 @@ bool rpc_enter(struct rpc_table *t, struct rpc_call *call, const struct rpc_visi
     return false;
 }
 
-/* Capabilities of methods that only show something. What shows all of the state, or belongs to
- * agents alone, is not among them. */
+/* The capabilities of harmless reads. Those that expose the whole state or are reserved for agents
+ * are not included. */
 static const enum capability looks[] = {
     CAP_NONE,
     CAP_FILTERED,
@@ -47,7 +47,7 @@ static const enum capability looks[] = {
     CAP_READ_NODE_POOL,
 };
 
-/* RPC_WRITE alone says little: the leader has to answer some questions, too. */
+/* RPC_WRITE alone does not decide, because it also marks reads that the leader must handle. */
 bool rpc_changes(const struct rpc_method *m)
 {
     size_t i = 0;

@@ -1,29 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Calls from outside of this process where they arrive, on HTTP, RPC and streams alike: before
- * anybody knows who will answer them. What a caller may do by its token is judged later, at the
- * gate. */
+/* Declares the hook for the local peer check, which can refuse a call because of the user or
+ * process that owns the connection. The agent installs it at startup. The HTTP and RPC listeners
+ * call rpc_check_peer() for every call or stream from outside the process, before it is routed. ACL
+ * tokens are checked later (rpc/authorize.h). */
 #pragma once
 #include "net/owner.h"
 #include "rpc/rpc.h"
 
+/* Describes the connection on which a call arrived. */
 struct rpc_visitor {
     const char *address; /* "10.0.0.1:53124"; "" for a Unix socket */
-    bool agents;         /* it came by the port on which only agents speak */
-    /* Who it is, kept with the connection. `cgroups` as for net_owner_of_tcp(). NULL: memory. */
+    bool agents;         /* The call arrived on the RPC port, which only agents use. */
+    /* Returns the owner of the peer's socket, which the connection caches, or NULL if out of
+     * memory. See net_owner_of_tcp() for `cgroups`. */
     struct net_owner *(*owner)(const struct rpc_visitor *v, const struct cgroup_tree *cgroups);
     void *ctx;
 };
 
 struct rpc_entrance {
     void *ctx;
-    /* Any thread; the loop's for `agents`. 0, or -EPERM with a text in call->err. */
+    /* Returns 0 to allow the call, or -EPERM with a message in call->err. Runs on the event loop
+     * for the RPC port, and on any thread otherwise. */
     int (*enter)(void *ctx, struct rpc_call *call, const struct rpc_visitor *v);
 };
 
-/* Borrowed; NULL: everybody enters. */
+/* Installs the check, which is borrowed. With NULL, every peer is allowed. */
 void rpc_table_open(struct rpc_table *t, const struct rpc_entrance *e);
-/* False: the call may go nowhere and has its error, a 403. */
+/* Returns whether the call may proceed. If not, sets its error and the status 403. */
 bool rpc_enter(struct rpc_table *t, struct rpc_call *call, const struct rpc_visitor *v);
 
-/* Does it change anything, make a machine do something, or show what is secret? */
+/* Returns whether the method changes state, makes a machine act, or reveals secrets. */
 bool rpc_changes(const struct rpc_method *m);

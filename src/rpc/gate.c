@@ -35,7 +35,7 @@ bool caller_require(struct rpc_call *call, enum capability c, const char *ns, co
         snprintf(need + n, sizeof(need) - n, " in some namespace");
     else if (!isempty(ns))
         snprintf(need + n, sizeof(need) - n, " in namespace \"%s\"", ns);
-    if (!call->screening || call->learned) /* Until then the refusal is not final. */
+    if (!call->screening || call->learned) /* A preliminary refusal is not logged. */
         log_info("acl", "%s may not call %s: it needs %s", call->who ? call->who : "a caller",
                  call->method->name, need);
     /* Terraform takes any error that contains "404" to mean that the object was deleted. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* How long calls take, under Nomad's names: Node.UpdateStatus is nomad.nomad.client.update_status.
- */
+/* Records call metrics under Nomad's names: Node.UpdateStatus is
+ * nomad.nomad.client.update_status. */
 #include <ctype.h>
 #include <stdio.h>
 

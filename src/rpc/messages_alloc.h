@@ -1,43 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The RPC messages of the servers' Alloc.* methods. */
+/* Defines the requests and responses of the servers' methods that list, read and stop allocations.
+ * The methods that clients handle are in rpc/messages_client.h. */
 #pragma once
 #include "rpc/messages.h"
 
-/* What lists show of their objects beyond the ordinary; NULL in the arguments: nothing. */
+/* Selects the optional fields of the stubs in a list. A request may leave it NULL for the
+ * defaults. */
 struct alloc_stub_fields {
-    bool resources, task_states; /* task_states: the one that is shown unless somebody says no */
+    bool resources, task_states; /* Only task_states is included by default. */
 };
-struct allocs_reply { /* Job.Allocations, Eval.Allocations, Alloc.List */
+/* The response of Alloc.List, Job.Allocations, Eval.Allocations and Deployment.Allocations. */
+struct allocs_reply {
     struct rpc_meta m;
     struct objs allocations; /* alloc_stub */
 };
+/* The request of Alloc.List. */
 struct alloc_list_args {
     struct rpc_common c;
     struct alloc_stub_fields *fields;
 };
+/* The request of methods that take one allocation ID, such as Alloc.GetAlloc. */
 struct alloc_args {
     struct rpc_common c;
     struct uuid alloc_id;
     bool own_group_only; /* The allocation's job may come without its other groups. */
 };
+/* The request of Alloc.GetAllocs. */
 struct alloc_ids_args {
     struct rpc_common c;
     struct uuids alloc_ids;
     bool own_group_only; /* See struct alloc_args. */
 };
+/* The request of Alloc.Stop. */
 struct alloc_stop_args {
     struct rpc_common c;
     struct uuid alloc_id;
     bool no_shutdown_delay, reschedule;
 };
+/* The response of Alloc.GetAlloc. */
 struct alloc_reply {
     struct rpc_meta m;
     struct allocation *alloc;
 };
-struct full_allocs_reply { /* Alloc.GetAllocs, Node.GetAllocs */
+/* The response of Alloc.GetAllocs and Node.GetAllocs, with whole allocations instead of stubs. */
+struct full_allocs_reply {
     struct rpc_meta m;
     struct objs allocs;
 };
+/* The response of Alloc.Stop. */
 struct eval_id_reply {
     struct rpc_meta m;
     struct uuid eval_id;

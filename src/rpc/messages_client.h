@@ -1,21 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The RPC messages that a client handles: FileSystem.*, Allocations.* and ClientStats.*. */
+/* Defines the requests and responses of the methods that a client agent handles: files and logs
+ * (FileSystem.*), control of running allocations (Allocations.*) and host statistics
+ * (ClientStats.*). Servers forward these calls to the node. */
 #pragma once
 #include "rpc/messages.h"
 
+/* The request of FileSystem.List, FileSystem.Stat and FileSystem.Stream. */
 struct fs_args {
     struct rpc_common c;
     struct uuid alloc_id;
-    const char *path, *origin; /* origin "start" or "end" */
+    const char *path, *origin; /* `offset` counts from the origin, "start" or "end". */
     int64_t offset, limit;
     bool plain_text, follow;
 };
+/* The request of FileSystem.Logs. */
 struct fs_logs_args {
     struct rpc_common c;
     struct uuid alloc_id;
-    const char *task, *log_type, *origin; /* log_type "stdout" or "stderr" */
+    const char *task, *log_type, *origin; /* The log type is "stdout" or "stderr". */
     int64_t offset;
-    int64_t lines; /* above 0: the last so many lines instead of origin and offset; not Nomad's */
+    /* If positive, selects that many final lines instead of origin and offset. Not in Nomad. */
+    int64_t lines;
     bool plain_text, follow;
 };
 struct file_info {
@@ -24,52 +29,59 @@ struct file_info {
     int64_t size;
     nsec_t mod_time;
 };
+/* The response of FileSystem.List. */
 struct fs_list_reply {
     struct rpc_meta m;
     struct objs files; /* file_info */
 };
+/* The response of FileSystem.Stat. */
 struct fs_stat_reply {
     struct rpc_meta m;
     struct file_info *info;
 };
+/* The request of Allocations.Restart. */
 struct alloc_restart_args {
     struct rpc_common c;
     struct uuid alloc_id;
-    const char *task_name; /* "": all that run */
+    const char *task_name; /* Empty for all running tasks. */
     bool all_tasks;
 };
+/* The request of Allocations.Signal. */
 struct alloc_signal_args {
     struct rpc_common c;
     struct uuid alloc_id;
     const char *task, *signal;
 };
-struct host_stats_reply { /* ClientStats.Stats */
+/* The response of ClientStats.Stats. */
+struct host_stats_reply {
     struct rpc_meta m;
-    struct host_stats *stats; /* of model/host_stats.h */
+    struct host_stats *stats; /* See model/host_stats.h. */
 };
+/* The request of Allocations.Stats. */
 struct alloc_stats_args {
     struct rpc_common c;
     struct uuid alloc_id;
-    const char *task; /* NULL: all */
+    const char *task; /* NULL for all tasks. */
 };
-struct check_result { /* of a health check, the last */
+struct check_result { /* The latest result of a health check. */
     const char *id, *mode, *status, *output, *group, *task, *service, *check;
-    int64_t status_code, timestamp; /* seconds since 1970 */
+    int64_t status_code, timestamp; /* The timestamp is in seconds since 1970. */
 };
+/* The response of Allocations.Checks. */
 struct alloc_checks_reply {
     struct rpc_meta m;
     struct omap results; /* id -> check_result */
 };
+/* The request of Allocations.Exec, which opens a stream of exec_frame messages. */
 struct alloc_exec_args {
     struct rpc_common c;
     struct uuid alloc_id;
     const char *task;
     struct strs cmd;
-    const char *job_id, *action; /* the command is that of this action of the task */
+    const char *job_id, *action; /* If set, the task's `action` block supplies the command. */
     bool tty;
 };
-/* What goes over an exec session's stream as JSON, one a message, in either direction: input and
- * window size in, output and exit code out. {} only says "still there". */
+/* Data or end-of-file for stdin, stdout or stderr. */
 struct exec_io {
     struct str data;
     bool close;
@@ -80,16 +92,20 @@ struct exec_tty_size {
 struct exec_result {
     int64_t exit_code;
 };
+/* One JSON message of an exec session. The caller sends input and the terminal size, and receives
+ * output and the exit code. An empty frame is a heartbeat. */
 struct exec_frame {
     struct exec_io *in, *out, *err;
     struct exec_tty_size *tty_size;
-    struct exec_result *result; /* with exited */
+    struct exec_result *result; /* Set together with `exited`. */
     bool exited;
-    const char *reason; /* why the session ends, where a close frame has no room for it */
+    /* Why the session ends, if that does not fit into a WebSocket close frame. */
+    const char *reason;
 };
+/* The response of Allocations.Stats. */
 struct alloc_stats_reply {
     struct rpc_meta m;
-    struct val stats; /* likewise */
+    struct val stats; /* The resource usage, as the HTTP API returns it. */
 };
 
 extern const struct schema fs_args_schema, fs_logs_args_schema, file_info_schema,

@@ -1,30 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The RPC messages that read and delete evaluations. */
+/* Defines the requests and responses of the methods that read and delete evaluations. */
 #pragma once
 #include "rpc/messages.h"
 
+/* The response of Eval.List and Job.Evaluations. */
 struct evals_reply {
     struct rpc_meta m;
     struct objs evaluations;
 };
+/* The request of Eval.GetEval and Eval.Allocations. */
 struct eval_args {
     struct rpc_common c;
     struct uuid eval_id;
-    bool related; /* with those before and after it */
+    bool related; /* Includes the evaluations that precede and follow this one. */
 };
+/* The request of Eval.List, with optional filters. */
 struct eval_list_args {
     struct rpc_common c;
     const char *job, *status;
 };
+/* The response of Eval.GetEval. */
 struct eval_reply {
     struct rpc_meta m;
     struct evaluation *eval;
 };
-struct eval_delete_args { /* by IDs or by c.filter */
+/* The request of Eval.Delete, which selects evaluations by ID or by c.filter. */
+struct eval_delete_args {
     struct rpc_common c;
     struct uuids eval_ids;
 };
-struct eval_delete_reply { /* Count, too */
+/* The response of Eval.Delete and Eval.Count. */
+struct eval_delete_reply {
     struct rpc_meta m;
     int64_t count;
 };

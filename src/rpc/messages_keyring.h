@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The RPC messages of the Keyring.* methods, which manage root keys. */
+/* Defines the requests and responses of the Keyring.* methods. They manage the root keys, which
+ * encrypt variables and sign workload identities, and the key-encryption key (KEK), which encrypts
+ * the root keys. The wire names call the KEK "Outer". */
 #pragma once
 #include "rpc/messages.h"
 
@@ -9,34 +11,42 @@ struct public_key {
     const char *algorithm, *use;
     int64_t create_time;
 };
+/* The response of Keyring.ListPublic. */
 struct public_keys_reply {
     struct rpc_meta m;
     struct objs keys; /* public_key */
     nsec_t rotation_threshold;
 };
+/* The response of Keyring.List. */
 struct root_keys_reply {
     struct rpc_meta m;
     struct objs keys; /* root_key */
 };
+/* The request of Keyring.Rotate. */
 struct key_rotate_args {
     struct rpc_common c;
     const char *algorithm;
-    bool full;            /* what is sealed with older keys is sealed anew */
-    int64_t publish_time; /* ns since 1970: known before, active from then on; 0: at once */
+    bool full; /* Re-encrypts everything that older keys have encrypted. */
+    /* The key is published now and activated at this time (ns since 1970), or at once if 0. */
+    int64_t publish_time;
 };
+/* The response of Keyring.Rotate. */
 struct root_key_reply {
     struct rpc_meta m;
     struct root_key *key;
 };
+/* The request of Keyring.Delete and Keyring.FindOuter. */
 struct key_delete_args {
     struct rpc_common c;
     struct uuid id;
-    bool force; /* even if variables are sealed with it */
+    bool force; /* Deletes the key even if variables are encrypted with it. */
 };
+/* The request of Keyring.ImportOuter and Server.TakeKey. */
 struct outer_key_args {
     struct rpc_common c;
     struct str key;
 };
+/* The response of Keyring.ExportOuter. */
 struct outer_key_reply {
     struct rpc_meta m;
     struct uuid id;

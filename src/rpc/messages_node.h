@@ -1,23 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The RPC messages of the Node.* methods. */
+/* Defines the requests and responses of the methods about nodes. Clients use them to register, send
+ * heartbeats, fetch their allocations and report on them. Operators use them to list and drain
+ * nodes and to change their metadata. */
 #pragma once
 #include "rpc/messages.h"
 
+/* Selects the optional fields of the stubs in a node list. */
 struct node_stub_fields {
     bool resources, os;
 };
+/* The request of Node.Register. */
 struct node_register_args {
     struct rpc_common c;
     struct node *node;
 };
+/* The request of Node.UpdateStatus, which is also the heartbeat. */
 struct node_status_args {
     struct rpc_common c;
     struct uuid node_id;
     const char *status; /* "ready", "down" */
     int64_t updated_at;
-    bool renew_identity; /* though it is not about to end */
+    bool renew_identity; /* Renews the node's identity even if it is not about to expire. */
 };
-struct node_identity_reply { /* NodeIdentity.Get */
+/* The response of NodeIdentity.Get. */
+struct node_identity_reply {
     struct rpc_meta m;
     struct val claims;
 };
@@ -25,6 +31,7 @@ struct server_info {
     const char *rpc_addr, *datacenter;
     int64_t rpc_major, rpc_minor;
 };
+/* The response of Node.Register, UpdateStatus, Deregister and Evaluate. */
 struct node_update_reply {
     struct rpc_meta m;
     nsec_t heartbeat_ttl;
@@ -32,71 +39,86 @@ struct node_update_reply {
     uint64_t eval_create_index, node_modify_index, features;
     const char *leader_rpc_addr;
     int64_t num_nodes;
-    struct objs servers;         /* server_info */
-    const char *eligibility;     /* "eligible", "ineligible" */
-    const char *signed_identity; /* shown by the client from now on, instead of its secret */
+    struct objs servers;     /* server_info */
+    const char *eligibility; /* "eligible", "ineligible" */
+    /* The client authenticates with this from now on, instead of its secret. */
+    const char *signed_identity;
 };
-struct node_args { /* GetNode, GetClientAllocs, GetAllocs, Evaluate */
+/* The request of methods that take one node ID, such as Node.GetNode, GetClientAllocs, GetAllocs,
+ * Evaluate and Deregister. */
+struct node_args {
     struct rpc_common c;
     struct uuid node_id, secret_id;
 };
-struct node_meta_args { /* NodeMeta.Apply */
+/* The request of NodeMeta.Apply. */
+struct node_meta_args {
     struct rpc_common c;
     struct uuid node_id;
-    struct val meta; /* text by key; null: unset */
+    struct val meta; /* Maps keys to strings; null unsets a key. */
 };
+/* The response of NodeMeta.Apply and NodeMeta.Read. */
 struct node_meta_reply {
     struct rpc_meta m;
-    struct smap meta, fixed; /* all of it; the configuration's */
-    struct val dynamic;      /* what was set while an agent ran */
+    struct smap meta, fixed; /* The effective metadata, and that from the configuration. */
+    struct val dynamic;      /* The metadata set with NodeMeta.Apply. */
 };
+/* The request of Node.UpdateEligibility. */
 struct node_eligibility_args {
     struct rpc_common c;
     struct uuid node_id;
     const char *eligibility;
 };
+/* The request of Node.UpdateDrain and Node.PlanDrain. */
 struct node_drain_args {
     struct rpc_common c;
     struct uuid node_id;
-    struct drain_strategy *strategy; /* NULL: ends the drain */
-    struct drain_strategy *spec;     /* the same in the HTTP API */
-    bool mark_eligible;              /* at the end of the drain */
+    struct drain_strategy *strategy; /* NULL cancels the drain. */
+    struct drain_strategy *spec;     /* The strategy under its name in the HTTP API. */
+    bool mark_eligible;              /* Makes the node eligible when the drain is ended. */
     struct smap meta;
 };
-struct node_change_reply { /* UpdateDrain, UpdateEligibility */
+/* The response of Node.UpdateDrain and Node.UpdateEligibility. */
+struct node_change_reply {
     struct rpc_meta m;
     struct uuids eval_ids;
     uint64_t eval_create_index, node_modify_index;
 };
-struct node_list_args { /* Node.List, and NodePool.ListNodes with a pool's name */
+/* The request of Node.List and NodePool.ListNodes. */
+struct node_list_args {
     struct rpc_common c;
     struct node_stub_fields *fields;
-    const char *node_pool; /* only nodes of this pool */
+    const char *node_pool; /* The pool for NodePool.ListNodes. */
 };
+/* The response of Node.GetNode. */
 struct node_reply {
     struct rpc_meta m;
     struct node *node;
 };
+/* The response of Node.List and NodePool.ListNodes. */
 struct node_list_reply {
     struct rpc_meta m;
     struct objs nodes; /* node_stub */
 };
+/* The response of Node.GetClientAllocs, with which a client watches its allocations. */
 struct client_allocs_reply {
     struct rpc_meta m;
-    struct imap allocs; /* id text -> alloc_modify_index */
+    struct imap allocs; /* Maps allocation IDs to their alloc_modify_index. */
     struct smap migrate_tokens;
     /* The time of the last restore of a snapshot in ms since 1970, or 1 if there was none. It is 0
      * from servers that do not send it. */
     uint64_t epoch;
 };
+/* The response of ClientAllocations.StopOrphans, which stops allocations that no server knows. */
 struct orphans_reply {
     struct rpc_meta m;
-    int64_t stopped; /* allocations that had not ended */
+    int64_t stopped; /* The number of allocations that had not ended yet. */
 };
+/* The request of Node.EmitEvents. */
 struct node_events_args {
     struct rpc_common c;
-    struct omap events; /* node id text -> struct objs * of node_event */
+    struct omap events; /* Maps node IDs to a struct objs of node_event. */
 };
+/* The request of Node.UpdateAlloc. */
 struct alloc_update_args {
     struct rpc_common c;
     struct objs allocs; /* allocation with the client's fields only */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The RPC messages of Job.Plan. */
+/* Defines the request and response of Job.Plan, the dry run of the scheduler behind `nomad job
+ * plan`. */
 #pragma once
 #include "rpc/messages.h"
 
@@ -11,10 +12,10 @@ struct job_plan_args {
 struct job_plan_reply {
     struct rpc_meta m;
     struct plan_annotations *annotations;
-    struct omap failed_tg_allocs; /* alloc_metric by group */
+    struct omap failed_tg_allocs; /* Maps each group that cannot be placed to its alloc_metric. */
     uint64_t job_modify_index;
     struct objs created_evals;
-    struct job_diff *diff; /* of model/diff.h */
+    struct job_diff *diff; /* Set if the request has `diff`; see model/diff.h. */
     nsec_t next_periodic_launch;
     const char *warnings;
 };

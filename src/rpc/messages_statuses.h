@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The RPC messages of Job.Statuses, which feeds the job list of the web UI. */
+/* Defines the request and response of Job.Statuses, which feeds the job list of the web UI. The
+ * method returns one page of jobs, most recently changed first, each with a summary of its
+ * allocations and latest deployment. */
 #pragma once
 #include "rpc/messages.h"
 
-/* Job.Statuses: what a page of jobs shows, those that changed last first. */
+/* Identifies a job in the request. */
 struct asked_job {
     const char *id, *ns;
 };
 struct job_statuses_args {
     struct rpc_common c;
-    struct objs jobs; /* asked_job; none: all */
+    struct objs jobs; /* namespaced_id; empty for all jobs */
     bool include_children;
 };
 struct alloc_overview {
@@ -31,10 +33,10 @@ struct job_overview {
     const char *id, *ns, *parent_id, *name, *node_pool;
     struct strs datacenters, child_statuses;
     int32_t type, status;
-    int64_t priority, submit_time, count;   /* of all groups */
+    int64_t priority, submit_time, count;   /* `count` is the sum over all groups. */
     struct objs allocs;                     /* alloc_overview */
-    struct deployment_overview *deployment; /* or NULL */
-    const struct run_record *runs;          /* NULL: it launches no others */
+    struct deployment_overview *deployment; /* The latest deployment, or NULL. */
+    const struct run_record *runs;          /* NULL unless the job launches child jobs. */
     bool stop, is_pack;
     uint64_t version, modify_index;
 };

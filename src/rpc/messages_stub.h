@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The stubs that lists show in place of whole jobs, allocations and nodes. */
+/* Defines the stubs, or summaries, that list methods such as Job.List, Alloc.List and Node.List
+ * return instead of whole objects. Most members mirror those of struct job, allocation and node. */
 #pragma once
 #include "rpc/messages.h"
 
@@ -11,7 +12,7 @@ struct job_stub {
     bool periodic, parameterized, stop;
     const struct multiregion *multiregion;
     const struct job_summary *summary;
-    struct smap meta; /* only when asked for */
+    struct smap meta; /* Set only on request. */
     uint64_t create_index, modify_index, job_modify_index;
 };
 struct alloc_stub {
@@ -26,20 +27,20 @@ struct alloc_stub {
     struct alloc_deployment_status *deployment_status;
     struct reschedule_tracker *reschedule_tracker;
     struct desired_transition *desired_transition;
-    struct allocated_resources *resources; /* only when asked for */
+    struct allocated_resources *resources; /* Set only on request. */
     int64_t create_time, modify_time;
 };
 struct node_stub {
     struct uuid id;
     const char *address, *datacenter, *name, *node_class, *node_pool, *status_description;
-    const char *version, *release; /* of Nomad, and ours */
+    const char *version, *release; /* The compatible Nomad version, and this program's version. */
     const char *rack;
     bool drain;
     int32_t eligibility, status;
     struct omap drivers, host_volumes;
-    struct node_resources *resources; /* only when asked for */
+    struct node_resources *resources; /* Set only on request. */
     struct reserved_resources *reserved;
-    struct smap attributes; /* only when asked for */
+    struct smap attributes; /* Set only on request. */
     const struct drain_metadata *last_drain;
     uint64_t create_index, modify_index;
 };

@@ -3,7 +3,7 @@
 
 #include "rpc/messages_table.h"
 
-/* Between servers of a region what is secret stays sealed: `Data` instead of `Items`. */
+/* Servers of one region exchange the encrypted `Data` instead of `Items`. */
 #define S struct variable
 static const struct field sent_variable_fields[] = {
     F(1, ns, "Namespace", NULL, FT_STR, CHG_NONE),

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Field tables: volumes. */
 #include "rpc/messages_volume.h"
 
 #include "rpc/messages_stub.h"

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What servers and the nodes that have them say to each other of volumes. */
+/* Defines the requests and responses for dynamic host volumes (model/volume.h). The first part has
+ * those that a node handles, and the rest those that users send to servers. */
 #pragma once
 #include "model/volume.h"
 #include "rpc/messages.h"
 
-/* To a node: HostVolume.Create, which also lets a volume grow, .Register, .Delete; beyond Nomad
- * .Snapshot, .SnapshotDelete, .Restore (`snapshot` names it), .Usage and .Fill: it becomes what the
- * same volume is on another node, or was when the snapshot was taken; one that is here already is
- * not asked for again. */
+/* The request of a node's HostVolume.Create (which also grows a volume), .Register and .Delete, and
+ * of the extensions .Snapshot, .SnapshotDelete, .Restore, .Usage and .Fill. `snapshot` names the
+ * snapshot to act on. Fill copies the volume, or that snapshot of it, from another node; a snapshot
+ * that is already present is not fetched again. */
 struct node_volume_args {
     struct rpc_common c;
     struct uuid id, node_id;
     const char *name, *plugin_id, *host_path, *snapshot;
     int64_t capacity_min, capacity_max, capacity; /* bytes */
     struct smap parameters;
-    const char *from_address, *from_token; /* .Fill: that node's HTTP API, rpc/move_token.h */
+    /* For .Fill, the source node's HTTP address and a token (rpc/move_token.h). */
+    const char *from_address, *from_token;
     bool from_tls;
     struct uuid from_node;
     bool keep_data;  /* .Delete removes only the record, because another node uses the directory. */
@@ -30,46 +32,51 @@ struct node_volume_args {
     bool arriving;
     bool describe; /* .Usage returns the node's record of the volume and measures nothing. */
 };
-/* To the node that has them: ClientHostVolume.Data, a stream. */
+/* The request of ClientHostVolume.Data, which streams a volume's content from its node, and of
+ * HostVolume.CheckMove. */
 struct volume_data_args {
     struct rpc_common c;
     struct uuid id, node_id;
     int64_t offset;
-    const char *snapshot; /* ... of that; empty: of the volume */
+    const char *snapshot; /* The snapshot to send, or empty for the volume itself. */
 };
+/* The response of the methods that take node_volume_args. */
 struct node_volume_reply {
-    struct rpc_meta m; /* It is not encoded. */
+    struct rpc_meta m; /* Not sent on the wire. */
     struct uuid id;
     const char *name, *host_path;
-    int64_t capacity; /* bytes; 0: not limited */
-    int64_t used;     /* bytes of it, or of the snapshot; -1: not known. Not in Nomad */
+    int64_t capacity; /* In bytes; 0 is unlimited. */
+    int64_t used;     /* Bytes used by the volume or snapshot, or -1 if unknown. Not in Nomad. */
     /* .Usage identifies a directory that other nodes may share. Each is 0 if it is not known. */
     int64_t inode, birth_time;
     bool marker_done;         /* .Usage has created or removed the marker. */
-    struct volume *described; /* This answers `describe`. */
+    struct volume *described; /* The node's record, if the request has `describe`. */
 };
 
 extern const struct schema node_volume_args_schema, node_volume_reply_schema,
     volume_data_args_schema;
 
-/* --- HostVolume.*, of the servers --- */
+/* --- The servers' HostVolume.* methods --- */
 
-struct volume_args { /* .Get; .Usage, which answers with the node's reply; .Delete */
+/* The request of HostVolume.Get, Delete and Usage. Usage responds with a node_volume_reply. */
+struct volume_args {
     struct rpc_common c;
     struct uuid id;
-    bool force; /* .Delete: its node is gone for good */
+    bool force; /* Deletes the volume although its node is permanently gone. */
 };
+/* The request of HostVolume.List, with optional filters. */
 struct volume_list_args {
     struct rpc_common c;
     struct uuid node_id;
     const char *node_pool;
 };
-struct volume_write_args { /* .Create and .Register; with an ID: a change */
+/* The request of HostVolume.Create and Register. A volume with an ID is updated. */
+struct volume_write_args {
     struct rpc_common c;
     struct volume *volume;
     bool policy_override;
 };
-/* .Snapshot, .SnapshotDelete, .Restore. Not in Nomad. */
+/* The request of HostVolume.Snapshot, SnapshotDelete and Restore. Not in Nomad. */
 struct volume_snapshot_args {
     struct rpc_common c;
     struct uuid id;
@@ -77,17 +84,20 @@ struct volume_snapshot_args {
 };
 struct volume_view {
     struct volume v;
-    struct objs allocations; /* alloc_stub: those that use it and have not ended */
+    struct objs allocations; /* alloc_stub of each non-terminal allocation that uses it */
 };
-struct volume_reply { /* .Get */
+/* The response of HostVolume.Get. */
+struct volume_reply {
     struct rpc_meta m;
     struct volume_view *volume;
 };
+/* The response of HostVolume.Create, Register, Snapshot, SnapshotDelete and Restore. */
 struct volume_write_reply {
     struct rpc_meta m;
     struct volume *volume;
     const char *warnings;
 };
+/* The response of HostVolume.List. */
 struct volume_list_reply {
     struct rpc_meta m;
     struct objs volumes; /* volume, as volume_stub_schema shows it */
@@ -95,14 +105,17 @@ struct volume_list_reply {
 
 /* --- TaskGroupHostVolumeClaim.* --- */
 
+/* The request of TaskGroupHostVolumeClaim.List. */
 struct volume_claims_args {
     struct rpc_common c;
-    const char *job_id, *task_group, *volume_name; /* empty: any */
+    const char *job_id, *task_group, *volume_name; /* An empty filter matches everything. */
 };
+/* The response of TaskGroupHostVolumeClaim.List. */
 struct volume_claims_reply {
     struct rpc_meta m;
     struct objs claims; /* volume_claim */
 };
+/* The request of TaskGroupHostVolumeClaim.Delete. */
 struct volume_claim_args {
     struct rpc_common c;
     struct uuid id;

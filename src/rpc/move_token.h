@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What lets a node read the data of an allocation on another one. The servers make it of what only
- * they and that node know, so nothing is kept. As Nomad has it. */
+/* Creates and verifies Nomad's migration tokens, which let one node fetch the data of an allocation
+ * or volume from another. A token is a MAC of the object's ID, keyed with the secret ID of the
+ * source node. Servers create it and that node verifies it, so nothing is stored. Both functions
+ * are pure. */
 #pragma once
 #include "base/arena.h"
 #include "base/uuid.h"
 
-/* NULL when memory is short. */
+/* Returns the token, allocated in `a`, or NULL if out of memory. */
 const char *move_token_new(struct arena *a, const struct uuid *alloc, const struct uuid *secret);
 bool move_token_is(const char *token, const struct uuid *alloc, const struct uuid *secret);

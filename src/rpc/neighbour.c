@@ -54,7 +54,7 @@ int neighbour_judge(const struct neighbour_rule *r, struct net_owner *o, struct 
     case OWNER_HIDDEN:
         break;
     }
-    /* An agent without rights starts no tasks. */
+    /* An unprivileged agent starts no tasks, so the caller cannot be one. */
     return all ? 0
                : refuse(err, "a caller whom the kernel does not name",
                         "the agent's log says at its start what it lacks");

@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What callers on the agent's own machine may do while there is no access control: who is on the
- * machine does not control it for that. */
+/* Implements the `local_operators` setting, which decides who on the agent's own machine may make
+ * changes while ACLs are disabled. Without it, every local user and task would control the cluster.
+ * The agent's local peer check (rpc/peer_check.h) calls this on any thread. Remote callers are not
+ * restricted. */
 #pragma once
 #include "base/err.h"
 #include "net/owner.h"
 
 struct neighbour_rule {
-    /* The group whose members may change things, as root may; "*": everybody who is no task; NULL
-     * or "": everybody. */
+    /* The group whose members may make changes, besides root. "*" allows everyone except tasks.
+     * NULL or "" allows everyone. */
     const char *group;
-    const char *tasks;  /* control group of all tasks */
-    const char *bridge; /* interface of their network */
-    uid_t agent;        /* whom the agent runs as: may what root may */
-    /* Asked only where it decides. NULL: membership does not count. */
+    const char *tasks;  /* The cgroup that contains all tasks. */
+    const char *bridge; /* The interface of the tasks' bridge network. */
+    uid_t agent;        /* The agent's own user, which is treated like root. */
+    /* Called only if the decision depends on it. If NULL, group membership grants nothing. */
     bool (*is_member)(const char *group, struct net_owner *o);
 };
 
-/* May that caller change anything? -EPERM: `err` says why not, and what it would need. */
+/* Returns 0 if the owner of a connection may make changes, or -EPERM with the reason and a remedy
+ * in `err`. */
 int neighbour_judge(const struct neighbour_rule *r, struct net_owner *o, struct err *err);

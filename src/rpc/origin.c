@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Checks what a call may claim by the connection on which it arrives. This has to happen on the
- * first server: once that has sent the call on, the next one sees a server as the caller. */
+/* Checks a call against the role that its connection has proved. This must happen on the first
+ * server, because after forwarding the next one sees a server as the caller. */
 #include <stdio.h>
 
 #include "rpc/entrance.h"
@@ -40,7 +40,8 @@ void rpc_peer_note_success(struct rpc_peer *peer, const struct rpc_call *call)
         peer->is_agent = true;
 }
 
-/* The other end has proved it by its certificate or by a call, or this agent has dialled it. */
+/* A peer is an agent if its certificate or an earlier call proves it, or if this agent dialled
+ * it. */
 static bool is_agent(const struct rpc_wire *w, const struct rpc_peer *peer,
                      const struct net_stream *s)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What other threads ask the loop to do. */
+/* Queues callbacks from any thread and runs them on the event loop in time slices. */
 #include <errno.h>
 
 #include "rpc/table.h"
@@ -113,7 +113,8 @@ int rpc_post_for(struct rpc_table *t, const struct rpc_call *call, void (*fn)(vo
     if (!p)
         return -ENOMEM;
     *p = (struct posted){.fn = fn, .arg = arg};
-    /* Each stage of a call has its own flow, so answers are consumed as fast as they are made. */
+    /* Each stage of a call has its own flow, so responses are consumed as fast as they are
+     * produced. */
     const uint64_t flow = hash_text(c->ns, hash_text(call->method->name, (uintptr_t)fn));
     const uint64_t owner = hash_text(c->auth_token, 0);
     pthread_mutex_lock(&t->lock);

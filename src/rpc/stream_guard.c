@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A stream outlives the check that opened it. The guard stands between the handler and the caller,
- * repeats the check every second and before data pass in either direction, and ends the stream once
- * the caller has lost the right to it. Everything here runs on the loop. */
+/* Reauthorizes open streams. A guard sits between the handler and the caller, repeats the
+ * authorization check every second and before data passes in either direction, and ends the stream
+ * once the caller has lost permission. Everything here runs on the event loop. */
 #include "rpc/table.h"
 
 enum { RECHECK_MS = 1000 };
@@ -11,7 +11,7 @@ struct stream_guard {
     struct rpc_table *table;
     struct rpc_stream inner;  /* The handler uses this one. */
     struct rpc_stream *outer; /* The caller's stream; NULL once it has ended. */
-    struct rpc_call *request; /* A copy of the call, for the gate. */
+    struct rpc_call *request; /* A copy of the call, for the authorizer. */
     void (*done)(struct rpc_call *call);
     void *done_ctx;
     rpc_again_fn check;
@@ -40,7 +40,8 @@ static struct rpc_stream *guard_close(struct stream_guard *g)
 
 /* ---- the check ---- */
 
-/* A handler must not be cancelled from within its own write, so this runs from the loop. */
+/* A handler must not be cancelled from within its own write, so this is posted to the event
+ * loop. */
 static void revoke_posted(void *arg)
 {
     struct stream_guard *g = arg;
@@ -89,8 +90,9 @@ static bool guard_allows(struct stream_guard *g)
     return !g->revoked;
 }
 
-/* A client agent has to ask the servers, and data pass until they answer. So an idle stream must
- * not wait for its next data. Event streams are many, and only servers answer them. */
+/* A client agent must query the servers, and data passes until they respond, so idle streams are
+ * checked ahead of time. Event streams are exempt: they are numerous, and only servers serve
+ * them. */
 static void recheck_cb(uv_timer_t *timer)
 {
     struct rpc_table *t = timer->data;

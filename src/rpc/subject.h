@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The subject of a method is the object that it acts on. Each row of the method table declares its
- * subject, and the gate checks the method's capability for that object (rpc/gate.h). Calls are
- * routed by the same declaration, so the object that was checked is the one that is reached. */
+/* The subject of an RPC method is the object that it acts on. Each row of the method table declares
+ * its subject with ON(), and the authorization check requires the method's capability for that
+ * object (rpc/authorize.h). Calls are routed by the same declaration, so the object that was
+ * checked is the one that is reached. */
 #pragma once
 #include "model/capability.h"
 #include "model/schema.h"
@@ -10,7 +11,7 @@ struct rpc_call;
 struct rpc_method;
 
 enum rpc_subject_kind {
-    SUBJECT_UNDECLARED, /* The gate refuses such a method. */
+    SUBJECT_UNDECLARED, /* Such a method is always refused. */
     SUBJECT_CLUSTER,    /* The cluster, this agent or the caller as a whole. */
     SUBJECT_NAMESPACE,  /* Objects of the request's namespace; the handler looks nowhere else. */
     SUBJECT_ROWS,       /* A list whose rows read_page() checks one by one. */
@@ -49,8 +50,8 @@ void *rpc_subject_of(const struct rpc_call *call);
 /* Returns the ID of the subject if it is of that kind and the ID is not zero, or else NULL. */
 const struct uuid *rpc_subject_id(const struct rpc_call *call, enum rpc_subject_kind kind);
 
-/* Brings a request into the one form that the gate checks and the handler applies. It fills in the
- * namespace, makes the request and its submitted object agree on it, and resets the fields that
- * callers may not set (FF_SERVER, and FF_RELAYED unless `from_server`). Only the first call has an
- * effect, so a handler that is run again keeps what it has filled in. */
+/* Normalizes a request, so that the authorization check and the handler see the same thing. It
+ * fills in the namespace, makes the request and its submitted object agree on it, and resets the
+ * fields that callers may not set (FF_SERVER, and FF_RELAYED unless `from_server`). Only the first
+ * call has an effect, so a handler that is run again keeps what it has filled in. */
 void rpc_normalize(struct rpc_call *call, bool from_server);

@@ -6,7 +6,7 @@
 struct noted {
     const struct rpc_witness *w;
     void *note;
-    void (*done)(struct rpc_call *call); /* the caller's, ... */
+    void (*done)(struct rpc_call *call); /* The call's original callback. */
     void *ctx;
 };
 
@@ -18,7 +18,7 @@ void rpc_table_witness(struct rpc_table *t, const struct rpc_witness *w)
 static void on_done(struct rpc_call *call)
 {
     const struct noted *n = call->ctx;
-    call->done = n->done; /* ... which has the call back */
+    call->done = n->done;
     call->ctx = n->ctx;
     n->w->answered(n->w->ctx, n->note, call);
     call->done(call);
@@ -50,7 +50,7 @@ bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_visit
     return true;
 }
 
-/* --- what a call is about --- */
+/* --- Finding the object of a call --- */
 
 static const char *name_in(const struct schema *s, const void *object)
 {
@@ -79,7 +79,7 @@ static const char *text_of(struct arena *a, const struct field *f, const void *p
     }
 }
 
-/* Others may hold what nobody is to see. */
+/* Only the listed fields are used, because others may hold secrets. */
 static const char *key_of(const struct rpc_call *call)
 {
     static const char *const keys[] = {

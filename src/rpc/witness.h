@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A log of changes that other agents bring. Who keeps one says so with every call to others, so
- * that a change is noted once on its way: by the first agent of each region that keeps a log.
- * Agents of Nomad never say so. */
+/* Declares the hook through which the audit log records changes that arrive by RPC from other
+ * agents. An agent with an audit log marks the calls that it forwards, so each change is logged
+ * once per region, by the first agent that has a log. Nomad's agents never set that mark. */
 #pragma once
 #include "rpc/entrance.h"
 
 struct rpc_witness {
     void *ctx;
-    /* On the loop: a call that changes something, and that nobody has noted. Reads, and what a node
-     * says of itself, are not shown. 0, with what `answered` gets, or NULL there if it does not
-     * matter; -errno: it cannot be noted, and goes no further. */
+    /* Runs on the event loop for a call that makes a change and has not been audited. Reads and a
+     * node's reports about itself are skipped. Returns 0 and stores a pointer for `completed` in
+     * the last argument, or NULL to skip that callback. A negative errno fails the call. */
     int (*came)(void *ctx, struct rpc_call *call, const struct rpc_visitor *v, void **ret_note);
-    /* Any thread: reply or error is in the call. */
+    /* Runs on any thread once the call has its response or error. */
     void (*answered)(void *ctx, void *note, const struct rpc_call *call);
 };
 
-/* Borrowed, for as long as the table; NULL: no log is kept. */
+/* Installs the hook, which must outlive the table. NULL disables auditing. */
 void rpc_table_witness(struct rpc_table *t, const struct rpc_witness *w);
 
-/* What a call is about, by its arguments: the name or ID of an object, in its arena; or NULL. */
+/* Returns the name or ID of the object in the call's arguments, or NULL. The call's arena owns
+ * it. */
 const char *rpc_object_of(const struct rpc_call *call);
