@@ -5,7 +5,7 @@
 
 static int prepare_bootstrap(struct http_request *req, void *args, struct http_response *resp)
 {
-    ((struct acl_bootstrap_args *)args)->c.auth_token = NULL; /* whatever the caller has */
+    ((struct acl_bootstrap_args *)args)->c.auth_token = NULL; /* Any token is ignored. */
     return 0;
 }
 

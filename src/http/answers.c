@@ -48,8 +48,8 @@ static uint64_t hash_of(const struct answer_key *k)
     return hash_bytes(k->uri, strlen(k->uri), who);
 }
 
-/* With the lock held. The one that has this answer, else of a few that might the one whose loss
- * costs least. */
+/* Returns the slot with this key, or else the candidate slot with the smallest response. The caller
+ * holds the lock. */
 static struct answer_slot *slot_of(struct answers *all, const struct answer_key *k)
 {
     enum { CHOICES = 4 };
@@ -64,7 +64,7 @@ static struct answer_slot *slot_of(struct answers *all, const struct answer_key 
     return least;
 }
 
-/* With the lock held. */
+/* The caller holds the lock. */
 static void forget(struct answers *all, struct answer_slot *slot)
 {
     all->bytes -= bytes_of(slot->answer);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Answers as they are sent, and those that are kept for whoever asks the same with the same rights.
- * Any thread. */
+/* Caches encoded and compressed HTTP responses, so that requests with the same URI, token and
+ * permissions share one body. http/cached_routes.c looks a response up with response_cache_find().
+ * If it is missing or outdated, it fills the one from response_cache_begin() and passes that to
+ * response_cache_store(). Responses are reference-counted, and any thread may call these
+ * functions. */
 #pragma once
 #include <pthread.h>
 
@@ -11,26 +14,26 @@ struct acl;
 struct MHD_Response;
 
 struct answer_key {
-    const char *uri, *token; /* token: or NULL */
+    const char *uri, *token; /* The token may be NULL. */
     struct acl *acl;
     enum http_coding coding;
 };
 
-/* Immutable while it is kept or sent. */
+/* A response must not be modified while it is cached or being sent. */
 struct kept_answer {
     int refs;
     struct answer_key key;
-    uint64_t version, index;  /* of the whole state, and X-Nomad-Index */
-    struct buf plain, packed; /* packed: empty where the plain one is sent */
-    struct rows rows;         /* of `plain`, if it is a list that has them */
-    /* Set once, by whoever sends it first with the usual headers; borrows the text. */
+    uint64_t version, index;  /* The version of the whole state, and X-Nomad-Index. */
+    struct buf plain, packed; /* The body. `compressed` is empty if `plain` is to be sent. */
+    struct rows rows;         /* The positions of the rows in `plain`, if it is a list. */
+    /* Set once, by the first request that sends it with the default headers. Borrows the body. */
     struct MHD_Response *_Atomic response;
 };
 
 enum {
     ANSWERS_SLOTS = 1024,
     ANSWERS_BYTES = 64 << 20,
-    ANSWERS_SWEEPS = 12, /* that an answer outlasts without being asked for */
+    ANSWERS_SWEEPS = 12, /* The number of sweeps that an unused response survives. */
 };
 
 struct answers {
@@ -39,21 +42,23 @@ struct answers {
     uint64_t sweeps;
     struct answer_slot {
         struct kept_answer *answer;
-        uint64_t hash;  /* of its key */
-        uint64_t asked; /* `sweeps` at that time */
+        uint64_t hash;  /* The hash of the key. */
+        uint64_t asked; /* The value of `sweeps` at the last use. */
     } slots[ANSWERS_SLOTS];
 };
 #define ANSWERS_NONE ((struct answers){.lock = PTHREAD_MUTEX_INITIALIZER})
 
-/* Of whatever version, with a reference; or NULL. */
+/* Returns a new reference to the cached response, or NULL. The caller must check its version. */
 struct kept_answer *answers_find(struct answers *all, const struct answer_key *key);
-/* One to write to. That is `old` itself, with one more reference and its content, if nobody else
- * reads it: fresh pages cost as much as writing them. Else, and for NULL, an empty one.
- * NULL: memory. */
+/* Returns a reference to a writable response, or NULL if out of memory. If nobody else uses `old`,
+ * it is reused with its content, which avoids page faults. Otherwise, or if `old` is NULL, the
+ * response is empty. */
 struct kept_answer *answers_begin(struct answers *all, const struct answer_key *key,
                                   struct kept_answer *old);
-/* Unless one at least as new is kept. Those that were not asked for longest make room. */
+/* Caches the response unless one at least as new is cached. Evicts the least recently used ones to
+ * make space. The caller keeps its reference. */
 void answers_keep(struct answers *all, struct kept_answer *a);
+/* Evicts responses that have not been used recently. Call it periodically. */
 void answers_sweep(struct answers *all);
 void answers_clear(struct answers *all);
 void answer_unref(struct kept_answer *a); /* accepts NULL */

@@ -1,29 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What an audit log is told of a request: when it has come, and when it is answered. */
+/* Declares the interface between the HTTP server and the audit log (agent/audit.h). The server
+ * passes the same http_event to the auditor twice: when a request arrives, and when its response is
+ * ready. The request's arena owns the event. */
 #pragma once
 #include "base/uuid.h"
 #include "rpc/entrance.h"
 
 struct http_event {
-    struct uuid id;        /* of the request: both events have it */
-    bool complete;         /* it is answered */
-    const char *operation; /* "PUT" */
-    const char *endpoint;  /* the path; what follows "?" may hold what nobody is to see */
+    struct uuid id;        /* The request ID, which is the same in both stages. */
+    bool complete;         /* Set in the second stage. */
+    const char *operation; /* The HTTP method, such as "PUT". */
+    const char *endpoint;  /* The path without the query, which may hold secrets. */
     const char *user_agent, *ns;
-    const char *method;             /* "Job.Register"; NULL: the request reaches none */
-    const char *object;             /* what it is about, as far as the request says; or NULL */
-    const char *token;              /* only to look up whose it is */
-    const struct rpc_visitor *from; /* NULL: it is answered */
-    struct arena *arena;            /* of the request, ... */
-    void *own;                      /* ... for what the auditor found out at its begin */
-    const char *who;                /* as the gate knows the caller; or NULL */
-    int status;                     /* of the answer */
-    const char *error;              /* its text; or NULL */
+    const char *method;             /* The RPC method, such as "Job.Register", or NULL. */
+    const char *object;             /* The name or ID of the object in the request, or NULL. */
+    const char *token;              /* The secret, only for looking up its owner. */
+    const struct rpc_visitor *from; /* The connection, or NULL in the second stage. */
+    struct arena *arena;            /* The request's arena. */
+    void *own;                      /* For the auditor's use between the two stages. */
+    const char *who;                /* The caller according to the authorization check, or NULL. */
+    int status;                     /* The status of the response. */
+    const char *error;              /* The response's error message, or NULL. */
 };
 
 struct http_auditor {
     void *ctx;
-    /* On one of the library's threads, which may wait, or the loop's. False: the request must not
-     * go on without the event, which could not be written. */
+    /* Logs the event. Runs on an HTTP thread, where it may block, or on the event loop. Returns
+     * false if the event could not be written and the request must therefore be refused. */
     bool (*note)(void *ctx, const struct http_event *e);
 };

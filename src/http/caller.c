@@ -54,7 +54,7 @@ void http_caller_address(struct MHD_Connection *conn, char ret[64])
     snprintf(ret, 64, v6 ? "[%s]:%u" : "%s:%u", ip, ntohs(v6 ? six->sin6_port : four->sin_port));
 }
 
-/* The kernel names the process that opened a Unix socket: that is asked while it is still there. */
+/* The peer of a Unix socket is looked up at once, while its process still exists. */
 struct http_caller *http_caller_new(struct MHD_Connection *conn)
 {
     struct http_caller *c = calloc(1, sizeof(*c));
@@ -78,7 +78,7 @@ static void look_up(const struct http_caller *c, const struct cgroup_tree *cgrou
         return;
     }
     const union http_ends *front = ours.ss_family == AF_UNIX ? (const void *)theirs : NULL;
-    if (front && front->of.certified) /* whoever has one may be anywhere */
+    if (front && front->of.certified) /* A peer with a certificate counts as remote. */
         ret->location = OWNER_REMOTE;
     else
         net_owner_of_tcp(cgroups, theirs, front ? (const void *)&front->of.ours : (void *)&ours,

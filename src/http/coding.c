@@ -5,7 +5,7 @@
 #include <zstd.h>
 
 enum {
-    WORTH_IT = 1400, /* bytes: less fits into one packet anyway */
+    WORTH_IT = 1400, /* A smaller body fits into one packet anyway. */
     GZIP_LEVEL = 5,
     ZSTD_LEVEL = 1,
 };
@@ -15,7 +15,7 @@ const char *coding_name(enum http_coding c)
     return c == CODING_ZSTD ? "zstd" : c == CODING_GZIP ? "gzip" : "identity";
 }
 
-/* "gzip;q=0" refuses it. */
+/* A weight of zero, as in "gzip;q=0", refuses the coding. */
 static bool accepts(const char *header, enum http_coding c)
 {
     const char *at = strcasestr(header, coding_name(c));

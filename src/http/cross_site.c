@@ -19,6 +19,6 @@ bool may_be_forged(const struct request_source *r, const char *allowed)
         return !streq(r->fetch_site, "same-origin") && !streq(r->fetch_site, "none");
     if (r->origin)
         return !origin_is_host(r->origin, r->host);
-    /* Without TLS a browser's GET, as for an image, has neither. */
+    /* Without TLS, a browser's GET, such as for an image, has neither of those headers. */
     return r->language && has_prefix(nonull(r->agent), "Mozilla/");
 }

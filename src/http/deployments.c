@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* /v1/deployments, /v1/deployment/..., and lists of what there is none of. */
+/* Defines the routes for deployments, and the list of CSI plugins, which is always empty. */
 #include "http/endpoints.h"
 
 const struct http_route http_deployment_routes[] = {

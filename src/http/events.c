@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* /v1/event/stream */
+/* Defines the route /v1/event/stream. */
 #include <errno.h>
 
 #include "http/endpoints.h"
 #include "rpc/messages.h"
 #include "rpc/messages_monitor.h"
 
-/* "Job:web"; "Job" is "Job:*". `topics` has room for as many as `most`, and so has each one. */
+/* Adds a filter such as "Job:web"; "Job" means "Job:*". Each topic gets space for `max_keys`
+ * keys. */
 static int add_topic(struct arena *a, struct val_entry *topics, size_t *n, size_t most,
                      const char *text)
 {
@@ -46,7 +47,7 @@ static int prepare_stream(struct http_request *req, void *args, struct http_resp
     if (r < 0 || (!uri_has(&req->uri, "topic") && add_topic(req->arena, topics, &n, most, "*") < 0))
         return http_error(resp, 503, "out of memory");
     a->topics = val_map_of(topics, n);
-    a->index = MIN(a->c.min_query_index, (uint64_t)INT64_MAX); /* signed for Nomad */
+    a->index = MIN(a->c.min_query_index, (uint64_t)INT64_MAX); /* Nomad's is signed. */
     a->c.min_query_index = 0;
     return 0;
 }

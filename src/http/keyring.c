@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* /.well-known/...: what others check identities with. */
+/* Defines the /.well-known routes, with which third parties verify workload identities. */
 #include <errno.h>
 
 #include "http/endpoints.h"
@@ -11,7 +11,7 @@ static int add_key(struct jwt_keys *l, const struct public_key *k)
 {
     struct jwt_key *key;
     int r = jwt_key_from_public(k->key, k->algorithm, UUID_Z(&k->id), &key, NULL);
-    if (r < 0) /* a kind that only other servers know */
+    if (r < 0) /* Skips a key type that only other servers support. */
         return r == -ENOMEM ? r : 0;
     r = vec_push(l, key);
     if (r < 0)

@@ -4,13 +4,14 @@
 #include "model/json.h"
 
 enum {
-    MISSES_MAX = 16, /* each takes a pass over the old rows */
-    SAMPLE = 64,     /* rows from which the size of all is guessed */
+    MISSES_MAX = 16, /* Each miss costs a pass over the old rows. */
+    SAMPLE = 64,     /* The total size is estimated from this many rows. */
 };
 
 struct row {
     struct row_key key;
-    size_t at, n; /* its text, with the comma or bracket behind it; n 0: there is none yet */
+    /* The text, including the following comma or bracket. n is 0 until it is encoded. */
+    size_t at, n;
 };
 
 static struct row *items_of(const struct rows *r)
@@ -35,7 +36,7 @@ void rows_free(struct rows *r)
     *r = (struct rows){0};
 }
 
-/* Rows that have not changed keep their order, and those that have are newer than all before. */
+/* Unchanged rows keep their order, and changed rows have keys newer than all old ones. */
 static const struct row *find(struct rows *r, const struct rows *old, struct row_key key)
 {
     if (!old || MAX(key.of, key.with) > old->newest || r->misses == MISSES_MAX)
@@ -61,7 +62,7 @@ bool rows_add(struct rows *r, const struct rows *old, struct row_key key)
     return known;
 }
 
-/* Those of `l` that are there, behind what `text` has. */
+/* Appends the items of `l` that are not NULL to `text`. */
 static void print_fresh(struct rows *r, const struct schema *s, const struct objs *l,
                         struct buf *text)
 {
@@ -87,8 +88,8 @@ static void move(char *to, const char *from, const struct row *row, size_t old_n
         to[row->n - 1] = ',';
 }
 
-/* Within one text nothing may be written over before it has moved: rows that go towards its
- * beginning do so first to last, the others last to first, and fresh ones fill the gaps. */
+/* When working in place, no row may be overwritten before it has moved. Rows that move towards the
+ * start go first to last, the others last to first, and new rows then fill the gaps. */
 static void join(struct rows *r, const struct objs *l, const struct buf *old, const char *fresh,
                  struct buf *out)
 {

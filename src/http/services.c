@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* /v1/services, /v1/service/..., and the services of a job or an allocation. */
+/* Defines the routes for service registrations, including those of a job or an allocation. */
 #include "http/endpoints.h"
 #include "rpc/messages.h"
 #include "rpc/messages_service.h"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* ROUTE_SHARED: an answer is read, written and compressed once for all who ask alike, and of a list
- * only the rows that have changed are written again. Each request still passes the gate and pins
- * the newest state. */
+/* Serves ROUTE_SHARED routes from the response cache. A response is built and compressed once for
+ * all identical requests, and only the changed rows of a list are encoded again. Each request is
+ * still authorized and pins the newest state. */
 #include "http/exchange.h"
 
-/* Without what says how long to wait, and for what. NULL: memory. */
+/* Returns the URI without the `index` and `wait` parameters, or NULL if out of memory. */
 static const char *uri_to_share(const struct http_exchange *x)
 {
     if (!x->req.uri.n_params)
@@ -36,7 +36,8 @@ static struct kept_answer *find(struct http_exchange *x)
     return answers_find(&x->server->answers, &key);
 }
 
-/* Who begins to wait has to learn what for, which only the read knows. */
+/* A query that has to block cannot use the cache, because only the read determines what to
+ * watch. */
 static bool is_the_answer(const struct kept_answer *a, struct rpc_call *call)
 {
     return a && a->version == call->version && a->index > rpc_common_of(call)->min_query_index;
@@ -49,7 +50,7 @@ static uint64_t known_index(struct rpc_call *call)
     answer_unref(x->known);
     if (is_the_answer(x->known = find(x), call))
         return x->known->index;
-    answer_unref(take_ptr(x->known)); /* who waits holds none */
+    answer_unref(take_ptr(x->known)); /* A blocked query must not pin a response. */
     return 0;
 }
 
@@ -80,7 +81,7 @@ static void answer_with(struct http_exchange *x, struct kept_answer *a)
     x->resp.content_type = "application/json";
 }
 
-/* The text of `a`, and how it is made up. False: the response says why there is none. */
+/* Fills in the body and rows of `a`. Returns false with the error in x->resp. */
 static bool write_text(struct http_exchange *x, struct kept_answer *a)
 {
     if (rows_any(&x->rows)) {
@@ -117,8 +118,9 @@ static void make_answer(struct http_exchange *x)
         return;
     }
     a->version = x->call->version;
-    /* 0 is the answer to nobody, but has rows for the next. A page has a header more, and 1 stands
-     * for "never" only where somebody waits. */
+    /* An entry with index 0 is never served, but its rows are reused. This applies to a page, which
+     * needs an extra header, and to index 1, which means "never written" only in blocking
+     * queries. */
     a->index = isempty(meta->next_token) && meta->index > 1 ? meta->index : 0;
     coding_pack(x->coding, buf_str(&a->plain), &a->packed);
     answers_keep(&x->server->answers, a);
@@ -133,7 +135,7 @@ void share_answer(struct http_exchange *x)
         return;
     }
     struct kept_answer *a = is_the_answer(x->known, call) ? take_ptr(x->known) : find(x);
-    if (is_the_answer(a, call)) { /* perhaps made since the read */
+    if (is_the_answer(a, call)) { /* Another request may have cached it since the read. */
         answer_with(x, a);
     } else {
         if (rows_any(&x->rows))

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* /ui: one page for every address below it, and its files. They hold nothing of the cluster. */
+/* Serves the web UI: the same page for every path below /ui, and its static assets. None of them
+ * contains cluster data. */
 #include "http/endpoints.h"
 #include "ui/assets.h"
 

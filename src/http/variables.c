@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* /v1/vars, /v1/var/..., /v1/operator/keyring/... */
+/* Defines the routes for variables and for the root keyring. */
 #include <errno.h>
 
 #include "http/endpoints.h"
@@ -22,7 +22,7 @@ static int read_variable(struct http_request *req, struct variable **ret,
     return 0;
 }
 
-/* "lock-acquire", "lock-release"; NULL: neither. */
+/* Sets *ret to "lock-acquire", "lock-release" or NULL. */
 static int lock_operation(struct http_request *req, const char **ret, struct http_response *resp)
 {
     bool acquire = uri_has(&req->uri, "lock-acquire"), release = uri_has(&req->uri, "lock-release"),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* /v1/volumes, /v1/volume/host/..., and who has a claim on one. */
+/* Defines the routes for volumes and volume claims. */
 #include "http/endpoints.h"
 
 const struct http_route http_volume_routes[] = {
