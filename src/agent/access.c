@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The gate before every call of this agent. A server knows tokens and policies from its state. An
- * agent without one answers for its own node only: to its servers, which have checked the call, and
- * to callers of its HTTP API, after it has asked a server what their tokens allow. */
+/* Implements the agent's authorizer (rpc/authorize.h). A server reads tokens and policies from its
+ * state. A client-only agent handles only calls about its own node. It trusts calls from its
+ * servers, which have checked them, and resolves the tokens of HTTP callers by querying a
+ * server. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -12,16 +13,16 @@
 #include "rpc/messages_object.h"
 #include "server/access/access.h"
 
-/* --- asking: the token, its roles, their policies --- */
+/* --- Resolving a token, its roles and their policies --- */
 
 struct question {
     struct agent *a;
-    struct rpc_call *call; /* whose caller is asked about */
+    struct rpc_call *call; /* The call whose token is being resolved. */
     struct rpc_call *ask;
     struct arena *arena;
-    struct caller who; /* as far as it is known by now */
+    struct caller who; /* The result so far. */
     struct strs policies;
-    const char *region; /* whose servers are asked */
+    const char *region; /* The region whose servers are queried. */
     void (*learned)(void *arg);
     void *arg;
 };
@@ -53,8 +54,8 @@ static void finish_known(struct question *q, struct acl *acl)
 
 static void ask(struct question *q, const char *method, void (*then)(struct question *q));
 
-/* The body may name another region, whose tokens are not known here, so it has to be read. The
- * call itself is checked where it is answered. */
+/* The body may name another region, whose tokens are unknown here, so it has to be read. The call
+ * itself is authorized where it is handled. */
 static void on_regions(struct question *q)
 {
     const struct texts_reply *reply = q->ask->reply;
@@ -160,7 +161,7 @@ static void take(void *arg)
     else if (ask_call->code)
         finish(x.q, NULL, ask_call->code, ask_call->err.text);
     else
-        x.then(x.q); /* frees the question, or asks the next one */
+        x.then(x.q); /* Frees the lookup or sends its next request. */
     rpc_call_free(ask_call);
 }
 
@@ -171,7 +172,7 @@ static void on_done(struct rpc_call *call)
         take(x);
 }
 
-/* The IDs of the roles that the token named, or the names of its policies. */
+/* Fills in the request's arguments: the token's secret, its role IDs or its policy names. */
 static int fill(struct question *q, struct rpc_call *call, const struct rpc_call *before)
 {
     const char *method = call->method->name;
@@ -245,9 +246,9 @@ static void learn(void *ctx, struct rpc_call *call, void (*learned)(void *arg), 
         finish(q, NULL, 503, "out of memory");
 }
 
-/* --- the gate --- */
+/* --- The authorizer --- */
 
-/* This agent answers only for itself, its node and its allocations. */
+/* A client handles only calls about itself, its node and its allocations. */
 static bool client_allows(const struct agent *a, struct rpc_call *call)
 {
     const struct allocation *alloc;
@@ -277,8 +278,8 @@ static int client_admit(struct agent *a, struct rpc_call *call)
     return client_allows(a, call) ? 0 : 403;
 }
 
-/* What this agent knows may be outdated, and a request that is screened has not reached the server
- * that would decide. So the leader is asked before such a request is refused. */
+/* Local ACL data may be stale, and a request under preauthorization has not reached the server that
+ * would decide. So the leader is queried before such a request is refused. */
 static int admit(void *ctx, struct rpc_call *call)
 {
     struct agent *a = ctx;

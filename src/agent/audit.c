@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Where audit events go, and whose requests they are about. */
+/* Identifies the caller of each audit event and writes the event to the configured sinks. */
 #include <errno.h>
 #include <pthread.h>
 #include <sys/stat.h>
@@ -19,7 +19,7 @@ struct sink {
 struct agent_audit {
     struct http_auditor http;
     struct agent *a;
-    pthread_mutex_t lock; /* of the sinks */
+    pthread_mutex_t lock; /* Protects the sinks. */
     struct sink *sinks;
     size_t n;
 };
@@ -35,7 +35,7 @@ static int to_journal(const struct http_event *e, const struct audit_caller *who
         e->status, NULL);
 }
 
-/* -errno: it is not there. */
+/* Returns a negative errno if the event was not written. */
 static int write_to(struct sink *s, const struct http_event *e, const struct audit_caller *who,
                     struct buf *line)
 {

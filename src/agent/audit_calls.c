@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a server notes of changes that agents bring which keep no log themselves, such as Nomad's.
- */
+/* Audits the changes that a server receives by RPC from agents without an audit log, such as
+ * Nomad's. */
 #include <errno.h>
 
 #include "agent/audit.h"
@@ -14,7 +14,7 @@ static int came(void *ctx, struct rpc_call *call, const struct rpc_visitor *v, v
     const struct http_auditor *to = agent_auditor(a);
     struct token_name token;
     if (!a->server)
-        return 0; /* its servers have noted what they send here */
+        return 0; /* A client's servers have audited the calls that they send to it. */
     server_name_token(a->server, call, &token);
     if (token.node)
         return 0;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Filters audit events and formats them as JSON. */
 #include <fnmatch.h>
 
 #include "agent/audit.h"

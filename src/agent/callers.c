@@ -63,7 +63,7 @@ void callers_keep(struct callers *c, const char *secret, const struct caller *wh
     if (!e)
         return;
     pthread_mutex_lock(&c->lock);
-    entry_free(map_del(&c->known, str_of(secret))); /* the key lives in it */
+    entry_free(map_del(&c->known, str_of(secret))); /* The old entry owns its map key. */
     if (c->known.n >= CALLERS_MAX)
         forget_all(c);
     if (map_put(&c->known, str_of(e->secret), e, NULL) < 0)
@@ -71,7 +71,7 @@ void callers_keep(struct callers *c, const char *secret, const struct caller *wh
     pthread_mutex_unlock(&c->lock);
 }
 
-/* Under the lock. */
+/* The caller holds the lock. */
 static const struct caller *find(struct callers *c, const char *secret)
 {
     struct entry *e = map_get(&c->known, str_of(secret));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whose a token is and what it allows, as servers said of it, for a while: for agents that have no
- * policies themselves. By the token's secret. Any thread. */
+/* Caches resolved ACL tokens by their secret, so that an agent need not query a server for every
+ * request. Client agents use it for authorization, and the audit log for token names. An entry
+ * lasts for the TTL or until its token expires. Any thread may look up and add entries. */
 #pragma once
 #include <pthread.h>
 
@@ -9,7 +10,7 @@
 #include "base/hash.h"
 #include "base/uuid.h"
 
-enum { CALLERS_MAX = 4096 }; /* then all are asked for again */
+enum { CALLERS_MAX = 4096 }; /* A full cache is emptied. */
 
 struct callers {
     pthread_mutex_t lock;
@@ -17,17 +18,18 @@ struct callers {
     nsec_t ttl;
 };
 struct caller {
-    struct uuid accessor; /* zero: it is no token that has a name */
+    struct uuid accessor; /* Zero unless the secret belongs to an ACL token. */
     const char *name;
-    nsec_t expires;  /* wall clock; 0: it does not */
-    struct acl *acl; /* NULL: nobody has asked for its rights yet */
+    nsec_t expires;  /* Wall-clock time, or 0 for never. */
+    struct acl *acl; /* NULL if the permissions have not been resolved. */
 };
 
 void callers_init(struct callers *c, nsec_t ttl);
 void callers_free(struct callers *c);
-/* Copies, as far as there is memory. */
+/* Stores a copy of `who`. Does nothing if out of memory. */
 void callers_keep(struct callers *c, const char *secret, const struct caller *who);
-/* A reference; NULL: not known, or no more. */
+/* Returns a new reference to the token's permissions, or NULL if they are unknown or expired. */
 struct acl *callers_rights(struct callers *c, const char *secret);
-/* The name is in `a`. False: likewise. */
+/* Sets the accessor and name of `ret`, with the name allocated in `a`. Returns false if the entry
+ * is missing or expired. */
 bool callers_name(struct callers *c, const char *secret, struct arena *a, struct caller *ret);

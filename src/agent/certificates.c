@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The certificates of the block `tls`: are they of use, and for how long. */
+/* Validates the certificates of the `tls` block and reports when they expire. */
 #include <stdio.h>
 
 #include "agent/config_parts.h"
@@ -21,8 +21,7 @@ struct tls_options agent_tls_options(const struct agent_config *c)
     };
 }
 
-/* With `rpc` the certificates of all agents are of one CA; that of the API alone may be anybody's.
- */
+/* With tls.rpc, all agents must share one CA. A certificate only for HTTP may come from any CA. */
 static int check(const struct agent_config *c, struct tls_config *tls, nsec_t now, struct err *err)
 {
     char name[256];
@@ -58,7 +57,7 @@ static int64_t days_left(nsec_t end, nsec_t now)
     return end >= now ? (end - now) / DAY : -1 - (now - end) / DAY;
 }
 
-/* "" as long as there is time. */
+/* Appends nothing unless the certificate expires within WARN_DAYS. */
 static void describe(struct buf *b, const char *what, const char *file, nsec_t end, nsec_t now)
 {
     int64_t days = days_left(end, now);

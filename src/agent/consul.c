@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* This agent and Consul: it registers itself there, and finds servers there when it knows none. */
+/* Registers the agent's own services in Consul, and discovers servers there when it knows none. */
 #include "consul/sync.h"
 
 #include "agent/listen.h"
@@ -17,10 +17,10 @@
 struct agent_consul {
     struct consul *consul;
     struct consul_sync *keeper;
-    struct agent_keys *keys; /* NULL: none are followed */
-    nsec_t asked;            /* for servers; monotonic */
-    struct arena *search;    /* It exists while a search for servers is under way. */
-    struct val datacenters;  /* Those that the search has still to query, once they are listed. */
+    struct agent_keys *keys; /* NULL unless consul.follow_keys is in effect. */
+    nsec_t asked;            /* The monotonic time of the last search for servers. */
+    struct arena *search;    /* Exists while a search for servers is in progress. */
+    struct val datacenters;  /* The datacenters left to query, once they are listed. */
 };
 
 /* ---- settings ---- */
@@ -73,14 +73,14 @@ const struct identity *agent_consul_identity(struct arena *a, const struct agent
     return i;
 }
 
-/* ---- itself ---- */
+/* ---- self-registration ---- */
 
-/* One of its ports. */
+/* The Consul service for one of the agent's ports. */
 struct port_service {
     const char *role, *tag, *name;
     const char *place, *local; /* The advertised address, and the one that the agent listens on. */
     const char *check;
-    const char *path; /* of an HTTP check; NULL: a connection is enough */
+    const char *path; /* The path of an HTTP check, or NULL for a TCP check. */
     int64_t failures_before_critical, failures_before_warning;
 };
 
@@ -159,9 +159,9 @@ static void advertise_all(struct agent *a)
         advertise(a, &of_client);
 }
 
-/* ---- servers ---- */
+/* ---- server discovery ---- */
 
-/* Of /v1/catalog/service/…: the service's own address, else its node's. */
+/* Parses a response of /v1/catalog/service. A service without an address uses its node's. */
 static int read_places(struct arena *m, struct str body, struct strs *ret)
 {
     struct val all;
@@ -293,7 +293,7 @@ void agent_consul_look(struct agent *a, nsec_t now)
         query_servers(a, str_of(""));
 }
 
-/* ---- life ---- */
+/* ---- start and stop ---- */
 
 int agent_consul_start(struct agent *a)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Keys of Consul that jobs follow: the leading server copies each key below `consul.follow_keys` to
- * a variable of the same path when it changes. The variable says which change it has, so another
- * leader goes on where this one was. */
+/* Mirrors Consul keys into variables, so that jobs can follow them. The leader copies each key
+ * below `consul.follow_keys` to the variable of the same path when it changes. The variable records
+ * the key's index, so a new leader continues where the old one stopped. */
 #include <stdio.h>
 
 #include "agent/parts.h"
@@ -22,25 +22,25 @@ struct agent_keys {
     struct agent *a;
     struct consul *consul;
     struct consul_query query;
-    struct consul_call *call; /* under way; NULL: none */
-    bool waits;               /* that call does, for news */
-    uint64_t index;           /* of the keys that were taken; 0: none */
-    uint64_t reported;        /* Unfit keys up to this index have been logged. */
+    struct consul_call *call; /* The query in flight, or NULL. */
+    bool waits;               /* `call` is a blocking query. */
+    uint64_t index;           /* The Consul index of the last keys processed, or 0. */
+    uint64_t reported;        /* Invalid keys up to this index have been logged. */
     nsec_t query_at;          /* No query is sent before this monotonic time. */
     nsec_t copy_at;           /* All keys are copied again at this time, unless it is 0. */
     unsigned query_failures, copy_failures;
     size_t copies; /* The number of calls to the server that are under way. */
 };
 
-/* One key on its way. */
+/* A key that is being copied. */
 struct copy {
     struct agent_keys *k;
     const char *path, *value, *index;
 };
 
-/* ---- a variable ---- */
+/* ---- writing variables ---- */
 
-/* The blocking query goes on, so the other keys are still followed. */
+/* The blocking query continues, so the other keys are still followed. */
 static void fail_copy(struct agent_keys *k, const char *path, const char *why)
 {
     static const struct retry_policy policy = {2 * NSEC_SEC, NSEC_MIN};
@@ -200,8 +200,8 @@ static void on_keys(void *user, int status, struct str body)
         ask(k, true);
 }
 
-/* Only straight after an answer may a question wait. In a pause Consul may have been restored, and
- * would say nothing until its index is back where it was. */
+/* A query may block only directly after a response. During a pause Consul may have been restored,
+ * and would then not respond until its index had caught up. */
 static void ask(struct agent_keys *k, bool waits)
 {
     cleanup_buf struct buf path = {0};
@@ -213,7 +213,7 @@ static void ask(struct agent_keys *k, bool waits)
     (void)consul_send(k->consul, &r, on_keys, k, &k->call);
 }
 
-/* ---- life ---- */
+/* ---- polling, start and stop ---- */
 
 void agent_keys_look(struct agent_keys *k, nsec_t now)
 {

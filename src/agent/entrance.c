@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Who may change things through this agent while there is no access control: on its own machine
- * that follows from whom the kernel knows the caller as (rpc/neighbour.h). */
+/* Implements the local peer check. While ACLs are disabled, the user and cgroup of a caller on this
+ * machine decide whether it may make changes (rpc/local_policy.h). */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
@@ -18,14 +18,14 @@
 
 struct agent_entrance {
     struct rpc_entrance rpc;
-    struct neighbour_rule people, agents; /* the same, but that groups are for people */
+    struct neighbour_rule people, agents; /* Group membership counts only for `people`. */
     struct cgroup_tree cgroups;
-    bool closed; /* there is access control */
+    bool closed;
 };
 
 enum { MEMBER_TIMED_OUT = -2 };
 
-/* An HTTP thread waits for the answer, and its other connections wait with it. */
+/* An HTTP thread blocks for the lookup, which delays its other connections. */
 #define MEMBER_TIMEOUT (2 * NSEC_SEC)
 
 static bool is_member(const char *group, struct net_owner *o)
@@ -60,7 +60,7 @@ static int judge(const struct agent_entrance *e, const struct rpc_visitor *v, st
                    o->uid, e->people.group);
 }
 
-/* A plan or a validation changes nothing, but its answer can quote the variables that the job
+/* A plan or a validation changes nothing, but its response can quote the variables that the job
  * follows. */
 static bool submits_following_job(const struct rpc_call *call)
 {
@@ -69,8 +69,8 @@ static bool submits_following_job(const struct rpc_call *call)
     return job && *job && follow_reads_variables(*job);
 }
 
-/* With access control tokens decide, but for the first one: who makes that has all rights. Without,
- * tasks read variables with their identity, which the server checks. */
+/* With ACLs, only bootstrapping is checked, because it yields a management token. Without ACLs,
+ * tasks may read variables with their workload identity, which the server verifies. */
 static bool matters(const struct agent_entrance *e, struct rpc_call *call)
 {
     const struct rpc_method *m = call->method;
@@ -114,8 +114,8 @@ void agent_take_raft(void *agent, struct net_stream *s, const void *p, size_t n)
 
 /* ---- start ---- */
 
-/* What the kernel says of a connection of our own: a unit with other settings, or a container, may
- * keep it from us. */
+/* Warns if the kernel does not identify the owner of a test connection. A modified unit or a
+ * container can prevent that. */
 static void try_out(const struct cgroup_tree *cgroups)
 {
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)},

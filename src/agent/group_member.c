@@ -19,7 +19,7 @@ static struct query {
     unsigned waiters;
     bool is_running, is_member;
     nsec_t deadline;    /* Callers wait until then. */
-    nsec_t valid_until; /* It is 0 unless the answer was late and nobody has used it. */
+    nsec_t valid_until; /* 0 unless the result arrived late and is still unused. */
 } queries[QUERIES_MAX];
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;

@@ -4,8 +4,10 @@
 
 #include "base/clock.h"
 
-/* Returns 1 if the user, or the group `gid` of its process, belongs to the group, and 0 if not. The
- * user database is queried on another thread. If that has not answered after `timeout`, this
- * returns -ETIMEDOUT, and so do further calls for the same IDs, without waiting, until it has. A
- * late answer serves the next call. Any thread may call it, always with the same group. */
+/* Checks membership in the `local_operators` group with a timeout, so that a slow user database
+ * (such as LDAP) cannot hang an HTTP thread. The lookup runs on its own thread.
+ *
+ * Returns 1 if the user belongs to `group` or `gid` is that group, and 0 if not. Returns -ETIMEDOUT
+ * after `timeout`; further calls for the same IDs then fail at once until the lookup ends, and its
+ * late result serves the next call. Any thread may call this, always with the same group. */
 int group_has_member(const char *group, uid_t uid, gid_t gid, nsec_t timeout);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* `retry_max`: an agent that finds no server may be told to end instead of going on. */
+/* Implements `retry_max`, which makes an agent exit if it cannot reach a server. */
 #include <signal.h>
 
 #include "agent/parts.h"

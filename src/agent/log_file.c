@@ -13,7 +13,7 @@ static void path_of(const struct log_file *f, char ret[PATH_MAX])
     snprintf(ret, PATH_MAX, "%s%s", f->path, has_suffix(f->path, "/") ? "nomad.log" : "");
 }
 
-/* Where `middle` stands before the name's last dot, which ".log" is without one. */
+/* Inserts `middle` before the file's extension, which defaults to ".log". */
 static void put_aside_as(const struct log_file *f, const char *middle, char ret[PATH_MAX])
 {
     char path[PATH_MAX];
@@ -58,7 +58,7 @@ static int rotate(struct log_file *f, nsec_t now)
     path_of(f, from);
     put_aside_as(f, time, to);
     if (!*to || (rename(from, to) < 0 && errno != ENOENT))
-        return 0; /* better too long than silent */
+        return 0; /* An oversized file is better than lost messages. */
     log_file_close(f);
     remove_oldest(f);
     int r = open_file(f, now);
@@ -66,7 +66,7 @@ static int rotate(struct log_file *f, nsec_t now)
     return r;
 }
 
-/* All of it or nothing: half a line would spoil the next one. */
+/* Writes all of the text or none, because a partial line would corrupt the next one. */
 static int append(struct log_file *f, struct str text)
 {
     size_t n = 0;
@@ -78,7 +78,7 @@ static int append(struct log_file *f, struct str text)
             int e = r < 0 ? -errno : -ENOSPC;
             off_t end = n ? lseek(f->fd, 0, SEEK_CUR) : -1;
             if (end >= (off_t)n && ftruncate(f->fd, end - (off_t)n) < 0)
-                f->size += (int64_t)n; /* no file, or no disk any more */
+                f->size += (int64_t)n; /* The partial line cannot be removed. */
             return e;
         }
         n += (size_t)r;

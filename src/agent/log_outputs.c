@@ -12,8 +12,8 @@
 #include "model/json.h"
 
 static struct {
-    pthread_mutex_t lock; /* of the file */
-    struct log_file file; /* path NULL: none */
+    pthread_mutex_t lock; /* Protects the file. */
+    struct log_file file; /* The path is NULL if there is no log file. */
     bool json, syslog, failing;
 } out = {.lock = PTHREAD_MUTEX_INITIALIZER, .file = {.fd = -1}};
 
@@ -55,7 +55,7 @@ static void add_text_line(struct buf *b, enum log_level level, const char *subsy
 {
     char head[200];
     log_begin_line(head, sizeof(head), level, subsystem);
-    buf_addz(b, head + strspn(head, " ")); /* the margin is for the terminal */
+    buf_addz(b, head + strspn(head, " ")); /* The indentation is only for terminals. */
     buf_addz(b, message);
 }
 

@@ -32,7 +32,7 @@ size_t metric_labels(const struct metric_rules *r, const struct metric *m, struc
     return m->n_labels + 1;
 }
 
-/* Labels point into what outlives only the call: copied. */
+/* The labels are copied because they are valid only during the call. */
 void metric_set_add(void *set, const struct metric *m)
 {
     struct metric_set *s = set;
@@ -110,7 +110,7 @@ static void add_line(struct buf *b, const struct metric *m, const char *suffix,
     buf_addc(b, '\n');
 }
 
-/* One TYPE line a name: all values of one name stand together. */
+/* The set is sorted, so each name gets a single TYPE line. */
 void metric_set_prometheus(const struct metric_set *s, struct buf *b)
 {
     static const char *const types[] = {" gauge\n", " counter\n", " summary\n"},
@@ -152,7 +152,7 @@ static void write_sum(struct json_writer *w, const struct metric_sum *s)
     double n = (double)s->count, mean = s->sum / n;
     double spread = s->count > 1 ? (s->squares - s->sum * mean) / (n - 1) : 0;
     put_num(w, "Count", n);
-    put_num(w, "Rate", s->sum / 10); /* of the ten seconds that they are from */
+    put_num(w, "Rate", s->sum / 10); /* The sum covers ten seconds. */
     put_num(w, "Sum", s->sum);
     put_num(w, "Min", s->min);
     put_num(w, "Max", s->max);

@@ -14,11 +14,11 @@
 enum { PACKET_MAX = 1400, PENDING_MAX = 1 << 20, SINKS = 3, LABELS_MAX = 80 };
 
 struct sink {
-    const char *address; /* NULL: none */
+    const char *address; /* NULL if the sink is not configured. */
     enum metric_form form;
     int type;            /* SOCK_DGRAM or SOCK_STREAM */
-    struct buf pending;  /* (lock) whole lines */
-    bool has_overflowed; /* (lock) Lines were dropped, and that was logged. */
+    struct buf pending;  /* Whole lines, protected by the lock. */
+    bool has_overflowed; /* Dropped lines have been logged. Protected by the lock. */
     int fd;
     nsec_t retry_at;
     unsigned failures;
@@ -30,7 +30,7 @@ struct metric_sinks {
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t cond;
-    bool stop; /* (lock) */
+    bool stop; /* Protected by the lock. */
     struct sink all[SINKS];
 };
 
@@ -143,7 +143,7 @@ static void deliver(struct sink *s, struct str text)
 {
     static const struct retry_policy policy = {NSEC_SEC, 8 * NSEC_SEC};
     nsec_t now = now_mono();
-    if (s->fd >= 0) { /* The connection has outlasted a delivery. */
+    if (s->fd >= 0) { /* The connection survived the previous send. */
         s->failures = 0;
     } else if (now >= s->retry_at) {
         s->retry_at = now + retry_delay(&policy, &s->failures);
@@ -155,7 +155,7 @@ static void deliver(struct sink *s, struct str text)
         if (s->type == SOCK_DGRAM && n > PACKET_MAX)
             for (n = PACKET_MAX; n > 0 && text.p[n - 1] != '\n'; n--)
                 ;
-        if (n == 0) /* a line that no packet takes */
+        if (n == 0) /* The line is longer than a packet. */
             n = strcspn(text.p, "\n") + 1;
         ssize_t w = send(s->fd, text.p, n, MSG_NOSIGNAL);
         if (w < 0 && errno != ECONNREFUSED && errno != EMSGSIZE) {
@@ -193,7 +193,7 @@ static void *run(void *arg)
     return NULL;
 }
 
-/* ---- life ---- */
+/* ---- start and stop ---- */
 
 int metric_sinks_new(const struct metric_rules *r, struct metric_sinks **ret)
 {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Agent.ParseJob: the text of a job file as a job, for /v1/jobs/parse. Never reads the agent's
- * files or environment. */
+/* The parser must never read the agent's files or environment on behalf of a caller. */
 #include "agent/parse.h"
 
 #include <errno.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The line of `systemctl status`: running, and what is wrong all the same. */
+/* Maintains the status line of `systemctl status`: "running", followed by any warnings. */
 #include <stdio.h>
 
 #include "agent/parts.h"
 
-/* What an election or a restart of the servers takes is no news. */
+/* An outage as short as an election or a server restart is not reported. */
 #define PATIENCE (10 * NSEC_SEC)
 #define REMIND (24 * NSEC_HOUR)
 

@@ -9,7 +9,7 @@
 
 enum { PATIENCE_S = 2 };
 
-/* Whoever asks may leave before the answer is there. */
+/* The waiting thread may time out before the response arrives. */
 struct question {
     struct rpc_call *call;
     pthread_mutex_t lock;
@@ -37,7 +37,7 @@ static void on_done(struct rpc_call *call)
         question_free(q);
 }
 
-/* False: it comes too late, and the question is its own. */
+/* Returns false on a timeout. The call's callback then frees the lookup. */
 static bool wait_for(struct question *q)
 {
     struct timespec until;
@@ -78,7 +78,7 @@ void token_owner_find(struct agent *a, const char *secret, struct arena *arena,
 {
     struct caller who;
     struct uuid id;
-    if (uuid_parse(str_of(secret), &id) < 0) /* a task's, or nobody's */
+    if (uuid_parse(str_of(secret), &id) < 0) /* A workload identity or an invalid token. */
         return;
     if (!callers_name(&a->access.callers, secret, arena, &who)) {
         struct question *q = ask(a, &id);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The configuration's `vault` blocks, as clients and servers want them. */
+/* Converts the `vault` blocks into connection settings for clients and default identities for
+ * servers. */
 #include "vault/vault.h"
 
 #include <errno.h>
@@ -9,7 +10,6 @@
 
 #define AUDIENCE "vault.io"
 
-/* Only those that are switched on. */
 static const struct vault_settings *next(const struct agent_config *c, size_t *at)
 {
     while (*at <= c->other_vaults.n) {
