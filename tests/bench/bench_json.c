@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* JSON from the field tables, beside a printer written by hand for the rows of /v1/jobs. */
+/* Compares the speed of the schema-driven JSON encoder with a hand-written one for /v1/jobs. */
 #include <stdio.h>
 
 #include "load.h"
@@ -42,7 +42,7 @@ static void by_table(const struct job_stub *j, struct buf *out)
     model_json(&job_stub_schema, j, out, JSONF_AGENT);
 }
 
-/* MB a second, of the best round. */
+/* Returns the throughput of the best round in MB/s. */
 static double rate(void (*print)(const struct job_stub *, struct buf *),
                    const struct job_stub *rows, struct buf *out)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The inputs of bench-limits, and the code that each is given to. */
+/* Declares the cases of bench-limits, which checks that parsers and validators scale linearly. Each
+ * case has a pattern for inputs of any size, and a function that processes one. */
 #pragma once
 #include "base/arena.h"
 #include "base/buf.h"
@@ -7,14 +8,16 @@
 struct limits_case {
     const char *name;
     size_t usual; /* The number of items in a large input of everyday use. */
-    int (*run)(struct arena *a, struct str input); /* A negative result is a refusal. */
+    /* Returns a negative value if it refuses the input. */
+    int (*run)(struct arena *a, struct str input);
     /* The input is these parts in order, with those at odd positions repeated for each item. In
      * them "#" stands for a number that differs from item to item, in no order. */
     const char *parts[5];
-    bool memory_only; /* Its time is known to grow faster, and is not judged. */
+    bool memory_only; /* The time is known to be superlinear and is not checked. */
 };
 
-/* The last one has no name. */
+/* The array ends with an entry whose name is NULL. */
 extern const struct limits_case limits_cases[];
 
+/* Appends the case's input with `n` items. */
 void limits_case_input(const struct limits_case *c, size_t n, struct buf *out);

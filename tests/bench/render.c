@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Renders the templates of a table in turn: render-templates TABLE TIMES. Each time is a whole one,
- * as on a node: read, answered, written. Prints the nanoseconds of one. */
+/* Measures template rendering: render-templates TABLE TIMES. Each iteration parses and renders the
+ * table's next template, as a node would. Prints the mean time in nanoseconds. */
 #include "base/clock.h"
 #include "template/template.h"
 #include "tests/unit/template/json_file.h"

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Speaks for the client agents of a fleet: each allocation is an instance of the service that has
- * its job's name. Once all are registered, each report changes one instance of every service.
+/* Generates service registrations on behalf of a simulated fleet. Each allocation is an instance of
+ * the service named after its job. Once all are registered, each report changes one instance of
+ * every service.
+ *
  *   services SERVER NODES */
 #include <stdio.h>
 
@@ -10,7 +12,7 @@
 #include "rpc/messages_node.h"
 #include "rpc/messages_service.h"
 
-enum { AT_ONCE = 16 }; /* nodes */
+enum { AT_ONCE = 16 }; /* The number of nodes that register concurrently. */
 
 struct speaker {
     struct uuid id;
@@ -64,7 +66,7 @@ static struct service_registration *instance_of(struct arena *a, const struct al
     return r;
 }
 
-/* Kept with the secret of its node, in `datacenter`'s stead. */
+/* Remembers each service's first instance, with its node's secret stored in `datacenter`. */
 static void keep_first(const struct service_registration *r, const struct speaker *m)
 {
     if (map_get(&first, str_of(r->name)))
