@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Cron expressions, files of zones and their rules: time goes forward in whatever parses. */
+/* Fuzzes cron expressions, time zone files and TZ rules. The next event must lie in the future. */
 #include <assert.h>
 
 #include "calendar/cron.h"

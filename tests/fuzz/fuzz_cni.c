@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Any bytes as the owner's file of a CNI network, as a plugin's answer, as its failure, and as
- * the output of iptables-save. */
+/* Fuzzes the parsers of CNI configuration files, plugin results and errors, and iptables-save
+ * output. */
 #include "helper/cni.h"
 #include "helper/cni_rules.h"
 

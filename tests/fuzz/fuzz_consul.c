@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Any JSON as what Consul's agent answers: of itself, of its services, of their checks, to
- * templates and to logins; and any text as what a template asks for. */
+/* Fuzzes the parsers of Consul's responses (agent, services, checks, template queries and logins),
+ * and of the arguments of template queries. */
 #include "consul/consul.h"
 #include "consul/login.h"
 #include "consul/query.h"

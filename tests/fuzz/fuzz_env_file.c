@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Variables of a template with `env = true`: whatever is read is read again from its quoted form.
- */
+/* Fuzzes the parser for templates with `env = true`. Parsed variables must survive a round trip
+ * through their quoted form. */
 #include <assert.h>
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* An expression that is accepted answers for any object, and its opposite answers the opposite;
- * what is refused has a reason. */
+/* Fuzzes filter expressions. The negation of an accepted expression must give the opposite result,
+ * and a refused one must have an error message. */
 #include "filter/filter.h"
 #include "model/job.h"
 

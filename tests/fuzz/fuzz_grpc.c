@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Any bytes as what a server answers to a health check of gRPC. */
+/* Fuzzes the parser of gRPC health check responses. */
 #include "client/check/grpc_health.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

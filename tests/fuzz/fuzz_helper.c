@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Any bytes as a request to nomad-helper: what it would act on is made of words that nft takes as
- * one each. The same bytes as nft's list of a map. */
+/* Fuzzes requests to nomad-helper, whose accepted values must each be a single nft token, and the
+ * parser of nft's map listings. */
 #include "helper/elements.h"
 #include "helper/rules.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* A text that ended its command would begin another. */
+/* A value that could end an nft command would allow injecting another. */
 static void check_rules(const struct helper_request *q)
 {
     struct subnet s;

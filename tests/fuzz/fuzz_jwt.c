@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Bytes as a token, as the header and claims of one that is really signed, as a key set and as a
- * key. What is read from a key set can be written and read again. */
+/* Fuzzes JWTs, the claims of a validly signed JWT, key sets and keys. A parsed key set must survive
+ * a round trip. */
 #include <jansson.h>
 
 #include "base/base64.h"
@@ -24,7 +24,7 @@ static void as_token(struct str bytes)
         abort();
 }
 
-/* The claims are the input's; whoever has the key may write anything. */
+/* Signs the input as claims, because a key's owner can sign anything. */
 static void as_claims(struct str bytes)
 {
     cleanup_buf struct buf b = {0};

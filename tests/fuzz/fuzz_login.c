@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whatever a provider answers, and whatever a binding rule says: names of roles and policies are
- * names, and what is refused has a reason. */
+/* Fuzzes OIDC provider responses and binding rules. Bound role and policy names must be valid, and
+ * every refusal must have an error message. */
 #include <jansson.h>
 
 #include "login/login.h"
@@ -39,7 +39,7 @@ static void are_names(const struct strs *l)
         need(*l->items[i] && !strpbrk(l->items[i], "/ .\n\"$"));
 }
 
-/* The text is a claim, the name of a role, and what the token is called. */
+/* Uses the text as a claim, a role name and a token name format. */
 static void as_rule(struct arena *a, const char *text)
 {
     struct skv value[] = {{"v", "x"}}, list[] = {{"/l", "x"}};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Any bytes as data from another node, into a directory that has something: nothing may appear or
- * change outside of it. */
+/* Fuzzes the unpacking of migrated data into a directory that is not empty. Nothing outside that
+ * directory may be created or changed. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/mman.h>

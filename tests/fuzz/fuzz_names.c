@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Any bytes as a question to the responder, the first one as the answer's size: what it says is a
- * DNS message within that size. */
+/* Fuzzes queries to the DNS responder. The first byte varies the size limit, and the response must
+ * be a valid DNS message within it. */
 #include "dns/zone.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Answers of programs that are providers of secrets. What is taken of one is an object with the
- * values as they came. */
+/* Fuzzes the output of secret provider plugins. An accepted secret must be valid JSON. */
 #include "base/arena.h"
 #include "client/template/plugin.h"
 #include "model/json.h"

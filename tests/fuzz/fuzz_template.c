@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What parses is rendered, waits for keys, or has a reason why not; and none of it takes long. */
+/* Fuzzes templates. One that parses must quickly render, report missing keys, or fail with a
+ * message. */
 #include "template/template.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -22,7 +23,7 @@ static void render(struct arena *a, const struct template *t, struct err *err)
         abort();
 }
 
-/* False: it ended at a limit, maybe. */
+/* Returns false if the template did not finish, possibly because it hit a limit. */
 static bool fill(struct arena *a, const struct template *t, struct err *err)
 {
     cleanup_buf struct buf out = {0};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Functions of templates that read a syntax of their own. The first byte chooses the template; the
- * rest are its texts a, b and c, ended by NUL. */
+/* Fuzzes the template functions that parse their arguments. The first byte selects the template,
+ * and the rest holds the strings a, b and c, separated by NUL. */
 #include <errno.h>
 #include <stdint.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Bytes as Vault's answers, of each kind; and as the path and pairs of a template. */
+/* Fuzzes every kind of Vault response, and the path and key=value arguments of template queries. */
 #include "vault/vault.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -24,7 +24,7 @@ static void as_answer(struct arena *a, struct str bytes)
     (void)vault_attributes(a, "x", x.all, &attributes);
 }
 
-/* Nothing ends the line of the request, and nothing leaves /v1/. */
+/* A path must not break the request line or leave /v1/. */
 static void as_path(struct arena *a, struct str bytes)
 {
     const char *text = arena_strndup(a, (const char *)bytes.p, bytes.n);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Any bytes as what a program that makes volumes prints, or LVM: an answer or an error, no crash.
- */
+/* Fuzzes the parsers for the output of host volume plugins and of LVM. */
 #include "client/volume/lvm_list.h"
 #include "client/volume/plugin.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* And as a snapshot's name, which LVM gets as one word that cannot be an option or a path. */
+/* Also uses the input as a snapshot name, which must reach LVM as one word that is neither an
+ * option nor a path. */
 static void read_lvm(struct arena *a, struct str out)
 {
     static const struct uuid id;
