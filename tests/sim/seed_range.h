@@ -15,7 +15,7 @@
 
 #include "tests/sim/digest.h"
 
-/* The streams of one run are derived from these two numbers. */
+/* The random number streams of one run are derived from these two numbers. */
 struct seed {
     uint64_t scenario; /* The seed of the command line: parameters, users' actions and faults. */
     uint64_t timing;   /* Delays, losses, and the random numbers that the product draws. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Time, chance, timers and threads. */
+/* Simulates clocks, random numbers, timers and threads. */
 #include "tests/sim/host/box.h"
 
 #include <time.h>

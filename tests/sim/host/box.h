@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A machine in virtual time for the client agent of src/client: its systemd, disk, threads, timers
- * and clock. The functions are those of client/env/, systemd/units.h and base/clock_random.c;
- * whoever links these files gets them instead of the real ones. What they ask for takes a while, so
- * an agent can die between any two of its steps. */
+/* A box is a simulated machine for the real client agent, with its own systemd, disk, thread pool
+ * and timers in virtual time. Linking this directory replaces the real functions of client/env,
+ * systemd/units.h and base/clock_random.c. Every operation takes virtual time, so an agent can die
+ * between any two steps.
+ *
+ * A simulator calls box_init() for each machine, and box_enter() before it calls that machine's
+ * agent. Everything runs on one thread. */
 #pragma once
 #include "base/vec.h"
 #include "client/env/env.h"
@@ -15,16 +18,20 @@ struct client;
 struct host;
 struct rpc_call;
 
+/* The callbacks with which a simulator controls and observes a box. */
 struct box_ops {
-    /* A task is to start: for how long its process will run, and its exit code then. 0: until it
-     * is stopped. */
+    /* Called when a task starts. Returns its run time, or 0 to run until stopped, and sets its exit
+     * code. */
     nsec_t (*life)(struct box *b, const struct unit_name_parts *task, int *ret_code);
-    void (*stopping)(struct box *b, const struct unit_name_parts *task);        /* one that runs */
-    void (*ended)(struct box *b, const struct unit_name_parts *task, int code); /* by itself */
-    void (*doubled)(struct box *b,
-                    const struct unit_name_parts *task); /* starts, and runs already */
-    void (*asked)(struct box *b); /* its agent wants something of it. May be NULL */
-    void (*send)(struct box *b, struct rpc_call *call); /* It takes a call to a server. */
+    /* A running task is being stopped. */
+    void (*stopping)(struct box *b, const struct unit_name_parts *task);
+    /* A task has exited by itself. */
+    void (*ended)(struct box *b, const struct unit_name_parts *task, int code);
+    /* A task that is running has been started again. */
+    void (*doubled)(struct box *b, const struct unit_name_parts *task);
+    /* The agent has requested a systemd or disk operation. May be NULL. */
+    void (*asked)(struct box *b);
+    void (*send)(struct box *b, struct rpc_call *call); /* Delivers an RPC call to a server. */
     /* The following members may be NULL. */
     void (*answered)(struct box *b, const struct rpc_call *call, bool is_wanted);
     void (*signalled)(struct box *b, const struct unit_name_parts *task);
@@ -33,13 +40,14 @@ struct box_ops {
 
 struct box_record {
     struct uuid alloc;
-    struct buf written, durable; /* the latter survives a power cut; empty: there is none */
+    /* Only `durable` survives a power cut. It is empty before a sync. */
+    struct buf written, durable;
 };
 
-/* Of an allocation whose group takes its data along. */
+/* The ephemeral disk data of an allocation whose group migrates it. */
 struct box_data {
     struct uuid alloc;
-    bool aside; /* on their way to it */
+    bool aside; /* The data is still in the staging directory of a transfer. */
 };
 
 struct box_file {
@@ -54,23 +62,24 @@ struct box {
     struct random_stream refusals; /* box_refuses() draws from it. */
     const struct box_ops *ops;
     struct host *host;
-    struct client *client; /* The agent that has started last. */
+    struct client *client; /* The most recently started agent. */
     struct map files;      /* box_file, by path */
-    unsigned fails;        /* of a thousand things that are asked of it */
+    unsigned fails;        /* The number of operations per thousand that fail. */
     VEC(struct box_unit *) units;
     VEC(struct box_record) records;
-    VEC(struct uuid) dirs;     /* of allocations */
-    VEC(struct uuid) networks; /* likewise */
+    VEC(struct uuid) dirs;     /* The allocations that have a directory. */
+    VEC(struct uuid) networks; /* The allocations that have a network. */
     VEC(struct box_data) data;
     nsec_t work_until;            /* When the last work that was queued so far is due. */
-    nsec_t dead_agent_work_until; /* The same at the last death of the agent. */
-    struct list asks;             /* on their way to systemd, or not answered yet */
+    nsec_t dead_agent_work_until; /* The value of work_until when the agent last died. */
+    struct list asks;             /* The pending requests to systemd. */
 };
 
 /* Sets the clocks and random numbers of all code that runs outside of a machine. With NULL, the
  * clocks are the real ones. */
 void box_set_outside(struct server_env *env);
-/* Whose client agent is called next. NULL: nobody's. */
+/* Selects the machine on which the following code runs, or none with NULL. box_current() returns
+ * it. */
 void box_enter(struct box *b);
 struct box *box_here(void);
 void box_init(struct box *b, struct server_env *world, const struct box_ops *ops, uint64_t seed,
@@ -78,19 +87,20 @@ void box_init(struct box *b, struct server_env *world, const struct box_ops *ops
 /* The agent's process has ended. Its queued work may still take effect, but not after any work of
  * the next agent: nomad-helper serves one request at a time, in the order of their arrival. */
 void box_agent_died(struct box *b);
-/* Nothing runs any more, and what was not synced is lost. Its agent is dead. */
+/* Ends all units and discards everything that was not synced. The agent must already be dead. */
 void box_cut_power(struct box *b);
-/* Everything is lost. */
+/* Frees the machine's contents, including its disk. */
 void box_free(struct box *b);
 
-/* Calls back with its processes: once for each task that runs. */
+/* Calls `cb` for each running task. */
 void box_each_task(struct box *b,
                    void (*cb)(struct box *b, const struct unit_name_parts *task, void *ctx),
                    void *ctx);
 
 bool box_has_data(const struct box *b, const struct uuid *alloc, bool aside);
 void box_set_data(struct box *b, const struct uuid *alloc, bool aside, bool there);
-/* The allocation that such a path below its directory is of. */
+/* Extracts the allocation ID from the path of a staging directory. Returns false for other
+ * paths. */
 bool box_parse_aside(const char *path, struct uuid *ret);
 bool box_has_network(const struct box *b, const struct uuid *alloc);
 
@@ -99,10 +109,11 @@ const char *box_data_dir(void);
 /* Returns the content of a file below an allocation's directory, or {0}. */
 struct str box_read_file(const struct box *b, const struct uuid *alloc, const char *rel);
 
-/* For the files of this directory. */
+/* The remaining functions are mainly for the files of this directory. */
 void box_remove_file(struct box *b, struct box_file *f);
-uint64_t box_roll(struct box *b, uint64_t n); /* 0 .. n-1 */
-nsec_t box_moment(struct box *b);             /* that something takes */
+uint64_t box_roll(struct box *b, uint64_t n); /* Returns a random number below `n`. */
+nsec_t box_moment(struct box *b);             /* Returns a random duration for one operation. */
+/* Decides at random whether the next operation fails. */
 bool box_refuses(struct box *b);
 struct env_timer *box_later(struct box *b, nsec_t delay, void (*cb)(void *ctx), void *ctx);
 void box_forget_records(struct box *b, bool all);

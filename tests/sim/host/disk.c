@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Records and directories of allocations. */
+/* Simulates the records and directories of allocations. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@ struct write {
     nsec_t at;
     struct uuid alloc;
     struct buf bytes;
-    record_encode_cb encode; /* If it is set, it has yet to fill `bytes`. */
+    record_encode_cb encode; /* If set, `bytes` has yet to be encoded. */
     void *owner;
     bool remove, sync;
     record_saved_cb cb;
@@ -29,7 +29,7 @@ struct write {
 
 struct record_store {
     struct box *b;
-    struct list writes; /* in the order of their time, for one allocation */
+    struct list writes; /* Each allocation's writes are ordered by time. */
 };
 
 static struct box_record *find(struct box *b, const struct uuid *alloc)
@@ -99,7 +99,7 @@ static void on_written(void *ctx)
         cb(user, refused ? -ENOSPC : 0);
 }
 
-/* After what is under way for this allocation. What nobody waits for is replaced by newer bytes. */
+/* Returns a time after the allocation's pending writes. Drops those that nobody waits for. */
 static nsec_t time_of(struct record_store *s, struct write *new)
 {
     nsec_t now = s->b->world->mono(s->b->world), at = now + (new->cb ? box_moment(s->b) : LAZY);
@@ -142,7 +142,7 @@ int record_store_save(struct record_store *s, const struct uuid *alloc, struct b
         s, (struct write){.alloc = *alloc, .bytes = taken, .sync = sync, .cb = cb, .user = user});
 }
 
-/* A write that somebody waits for begins at once, and any other one when its time has come. */
+/* A write with a callback is encoded at once, and any other when it is due. */
 int record_store_save_latest(struct record_store *s, const struct uuid *alloc,
                              record_encode_cb encode, void *owner, bool sync, record_saved_cb cb,
                              void *user)
@@ -188,7 +188,7 @@ int record_store_create(uv_loop_t *loop, const char *dir, struct record_store **
     return 0;
 }
 
-/* Its agent was killed: of what was under way a first part has been done. */
+/* The agent was killed, so only the first few pending writes take effect. */
 struct record_store *record_store_free(struct record_store *s)
 {
     if (!s)
@@ -246,7 +246,7 @@ void box_forget_records(struct box *b, bool all)
     }
 }
 
-/* ---- what tasks have written ---- */
+/* ---- ephemeral disk data ---- */
 
 static size_t find_data(const struct box *b, const struct uuid *alloc, bool aside)
 {
@@ -279,7 +279,7 @@ bool box_parse_aside(const char *path, struct uuid *ret)
            uuid_parse(str_n(end - UUID_TEXT_LEN, UUID_TEXT_LEN), ret) == 0;
 }
 
-/* Whose they are that are in that directory. */
+/* Finds the allocation whose data the directory holds. */
 static bool parse_dir(const struct alloc_dir *d, struct uuid *ret, bool *ret_aside)
 {
     const char *name = strrchr(d->path, '/');
@@ -369,7 +369,7 @@ int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *re
     struct uuid id;
     bool aside;
     if (streq(rel, "data") && parse_dir(d, &id, &aside) && box_has_data(box_here(), &id, aside))
-        return open("/", flags | O_CLOEXEC); /* something is in it */
+        return open("/", flags | O_CLOEXEC); /* Any non-empty directory will do. */
     return err_errno(err, -ENOENT, "%s/%s", dir, rel);
 }
 
@@ -416,7 +416,7 @@ int alloc_dir_destroy(const struct alloc_dir *d, struct err *err)
     return 0;
 }
 
-/* ---- client/env/secrets.c: all have theirs in the node's memory ---- */
+/* ---- client/env/secrets.c: all tasks use the node's tmpfs ---- */
 
 bool secrets_tmpfs_mounted(const struct client_env *env)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The whole files that the agent writes. Those below "memory/" do not survive a power cut. */
+/* Simulates the files that the agent reads and writes whole. Those below "memory/" do not survive a
+ * power cut. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>

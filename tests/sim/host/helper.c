@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* helper/message.h: networks of allocations in memory. Asked from the thread pool, so what an agent
- * asked for happens whether or not it lives to hear of it. */
+/* Simulates nomad-helper (helper/message.h) with allocation networks in memory. Requests come from
+ * the thread pool, so they take effect even if the agent dies first. */
 #include <errno.h>
 
 #include "client/env/network.h"

@@ -25,7 +25,7 @@ bool client_calls_new(struct client *c)
 struct pending {
     struct list node; /* client.calls */
     struct box *b;
-    struct client *c; /* It is NULL if nobody wants the answer. */
+    struct client *c; /* NULL if the call was dropped. */
     const struct rpc_call *call;
     client_call_cb cb;
     void *user;

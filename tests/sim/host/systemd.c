@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* systemd/units.h over units in memory. What was sent to systemd happens, whether or not the agent
- * that sent it lives to hear of it. */
+/* Implements systemd/units.h with units in memory. A request that was sent takes effect even if the
+ * agent dies before the response. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -13,10 +13,10 @@ struct box_unit {
     struct unit_name name;
     struct unit_name_parts parts;
     struct unit_state state;
-    struct unit_exit end; /* UNIT_END_NONE: it runs, or is a slice */
+    struct unit_exit end; /* UNIT_END_NONE for a running unit or a slice. */
     struct env_timer *life;
     bool stopping;
-    bool late; /* its agent died before systemd took the start up */
+    bool late; /* The agent died before systemd processed the start. */
 };
 
 struct units {
@@ -39,23 +39,23 @@ struct unit_watch {
     struct unit_exit end;
 };
 
-/* A verb on its way, or waiting for its unit to be gone. */
+/* A request that is in flight, or is waiting for its unit to stop. */
 struct ask {
-    struct list node; /* box.asks */
+    struct list node; /* box.requests */
     struct box *b;
-    struct units *u; /* NULL: nobody wants the answer */
+    struct units *u; /* NULL if the caller has cancelled or died. */
     struct env_timer *timer;
     struct unit_name name;
     struct uuid node_id;
-    nsec_t life; /* of what it starts */
+    nsec_t life; /* The run time of the unit to start. */
     int code;
-    void (*act)(struct ask *q); /* answers, or lets it wait */
+    void (*act)(struct ask *q); /* Completes the request or leaves it waiting. */
     units_done_cb done;
     units_started_cb started;
     units_list_cb list;
     void *user;
     bool waits;
-    bool late; /* its loss is told when the bus is back */
+    bool late; /* The loss is reported only once the bus is back. */
 };
 
 static struct box_unit *find(struct box *b, const char *name)
@@ -80,7 +80,7 @@ void box_each_task(struct box *b,
             cb(b, &b->units.items[i]->parts, ctx);
 }
 
-/* ---- answers ---- */
+/* ---- requests ---- */
 
 static void ask_free(struct ask *q)
 {
@@ -141,7 +141,7 @@ static struct unit_name name_of(const char *name)
     return n;
 }
 
-/* ---- ends ---- */
+/* ---- unit exits ---- */
 
 static void on_news(void *ctx)
 {
@@ -158,7 +158,7 @@ static void tell(struct unit_watch *w, const struct unit_exit *end)
     w->news = box_later(w->u->b, box_moment(w->u->b), on_news, w);
 }
 
-/* Whoever agent it is that lives by now. */
+/* Returns the unit manager of the machine's current agent, or NULL. */
 static struct units *manager_of(const struct box *b);
 
 static void tell_all(struct box_unit *unit)
@@ -186,7 +186,7 @@ static void unit_free(struct box_unit *unit)
     free(unit);
 }
 
-/* Those that wait for this look again. */
+/* Retries the requests that are waiting for a unit to stop. */
 static void go_on(struct box *b)
 {
     list_for_each (it, &b->asks) {
@@ -225,7 +225,7 @@ static void stop(struct box_unit *unit)
     unit->life = box_later(b, (nsec_t)box_roll(b, 2000) * NSEC_MSEC, on_end, unit);
 }
 
-/* ---- verbs ---- */
+/* ---- operations ---- */
 
 static struct box_unit *add(struct ask *q)
 {
@@ -248,7 +248,7 @@ static void act_start(struct ask *q)
     }
     struct box_unit *unit = add(q);
     struct uuid run;
-    /* The real one takes what was sent in its order, so the next agent would have found it. */
+    /* Real systemd handles requests in order, so the next agent would have found this unit. */
     unit->late = !q->u;
     for (size_t i = 0; i < b->units.n; i++)
         if (!unit->late && runs(b->units.items[i]) && !b->units.items[i]->stopping &&
@@ -304,7 +304,7 @@ int units_ensure_slice(struct units *u, const struct unit_spec *spec, units_done
         u, (struct ask){.act = act_slice, .name = name_of(spec->name), .done = cb, .user = user});
 }
 
-/* A slice ends once all that is in it has. */
+/* Stops the slice's units, and returns whether none of them is still running. */
 static bool is_empty(struct box *b, const struct box_unit *slice)
 {
     bool empty = true;
@@ -402,7 +402,7 @@ int unit_watch_create(struct units *u, const char *name, bool launched, unit_exi
     *w = (struct unit_watch){.u = u, .name = name_of(name), .cb = cb, .user = user};
     list_init(&w->node);
     list_add_tail(&u->watches, &w->node);
-    assert(!*ret); /* else that one is lost */
+    assert(!*ret); /* An existing watch would leak. */
     *ret = w;
     return 0;
 }
@@ -454,7 +454,7 @@ struct unit_watch *unit_watch_free(struct unit_watch *w)
 
 /* ---- the manager ---- */
 
-/* One agent a machine: the last one made. */
+/* Each machine has at most one manager. */
 static VEC(struct units *) managers;
 
 static struct units *manager_of(const struct box *b)
@@ -473,8 +473,8 @@ static void on_hello(void *ctx)
     u->ops->relist_cb(u->user);
 }
 
-/* As with the real ones, who asked for a start or a slice hears only afterwards that systemd has
- * not: the others at once. */
+/* As in the real manager, a lost start or slice request fails only after the reconnect, and any
+ * other at once. */
 static void act_lost(struct ask *q)
 {
     if (q->u && q->late && !units_is_up(q->u))
@@ -483,14 +483,15 @@ static void act_lost(struct ask *q)
         answer(q, -ECONNRESET);
 }
 
-/* For a while. What is on its way arrives, or is lost. */
+/* Disconnects the bus for a while. Each request in flight either arrives or is lost. */
 static void lose_bus(struct units *u)
 {
     struct box *b = u->b;
     u->hello = box_later(b, NSEC_MSEC + (nsec_t)box_roll(b, 500) * NSEC_MSEC, on_hello, u);
     list_for_each (it, &b->asks) {
         struct ask *q = list_item(it, struct ask, node);
-        if (q->u != u || q->waits || box_roll(b, 2) || !q->timer) /* the last: answered just now */
+        /* Without a timer, it is being completed. */
+        if (q->u != u || q->waits || box_roll(b, 2) || !q->timer)
             continue;
         q->late = q->act == act_start || q->act == act_slice;
         q->act = act_lost;

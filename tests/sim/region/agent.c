@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The region's machines (tests/sim/host), with the client agent of src/client on them. */
+/* Runs the real client agent on each of the region's simulated machines (tests/sim/host), and
+ * checks its invariants. */
 #include "client/node/client_internal.h"
 #include "drivers/raw_exec.h"
 #include "model/moving.h"
@@ -7,7 +8,7 @@
 #include "sched/sched.h"
 #include "tests/sim/region/region.h"
 
-#define LONG (10 * NSEC_SEC) /* between two heartbeats */
+#define LONG (10 * NSEC_SEC) /* The longest normal gap. */
 
 static nsec_t now_of(const struct agent *m)
 {
@@ -19,7 +20,7 @@ static struct agent *agent_of(struct box *b)
     return container_of(b, struct agent, box);
 }
 
-/* ---- its calls ---- */
+/* ---- RPC calls ---- */
 
 static void note_contact(struct agent *m, const struct rpc_call *call)
 {
@@ -38,13 +39,14 @@ static void note_contact(struct agent *m, const struct rpc_call *call)
 static void answered(struct box *b, const struct rpc_call *call, bool is_wanted)
 {
     struct agent *m = agent_of(b);
-    if (call->code >= 500) /* the next one may know more */
+    if (call->code >= 500) /* Tries another server. */
         m->server = random_stream_below(&m->server_choices, m->g->n);
     if (is_wanted)
         note_contact(m, call);
 }
 
-/* Now and then its connection has broken, and another server lags behind, or is ahead. */
+/* Occasionally switches to another server, which may be behind or ahead, as after a broken
+ * connection. */
 static void send_call(struct box *b, struct rpc_call *call)
 {
     struct agent *m = agent_of(b);
@@ -53,7 +55,7 @@ static void send_call(struct box *b, struct rpc_call *call)
     post_call(m->g, agent_end(m), m->server, call);
 }
 
-/* ---- what becomes of its tasks ---- */
+/* ---- task behaviour ---- */
 
 static uint64_t fate(const struct uuid *alloc)
 {
@@ -105,7 +107,7 @@ static void doubled(struct box *b, const struct unit_name_parts *task)
                task->task, UUID_Z(&task->alloc));
 }
 
-/* A restored state may want it again. */
+/* A completed task must not run again, unless a snapshot was restored. */
 static void check_done(const struct agent *m, const struct alloc_runner *ar)
 {
     for (size_t i = 0; i < m->done.n && !m->g->restored_at; i++)
@@ -123,7 +125,8 @@ static bool was_wiped(const struct agent *m, const struct uuid *alloc,
     return false;
 }
 
-/* Whose data it should have; NULL: nobody's, or they may be lost. */
+/* Returns the allocation whose data `ar` must inherit, or NULL if there is none or it may be
+ * lost. */
 static const struct allocation *bequeather(const struct snap *snap, const struct alloc_runner *ar)
 {
     const struct allocation *a = state_get_alloc(snap, &ar->ctx.alloc->previous_allocation);
@@ -140,7 +143,7 @@ static const struct allocation *bequeather(const struct snap *snap, const struct
                : NULL;
 }
 
-/* It begins. */
+/* Checks that a starting allocation has its predecessor's data. */
 static void check_data(struct agent *m, const struct alloc_runner *ar)
 {
     struct voter *leader = region_leader(m->g);
@@ -172,8 +175,8 @@ static void must_have_ended(struct box *b, const struct unit_name_parts *task, v
                    UUID_Z(&task->alloc));
 }
 
-/* No predecessor may still run that was told to stop by the time that its successor was placed,
- * unless the servers have lost sight of it since. */
+/* A predecessor that was stopped before its successor was placed must have ended, unless its node
+ * has been lost since. */
 static void check_predecessors(struct agent *m, const struct alloc_runner *ar)
 {
     struct voter *leader = region_leader(m->g);
@@ -215,7 +218,7 @@ static nsec_t life(struct box *b, const struct unit_name_parts *task, int *ret_c
     return life_of_main(m, ar, ret_code);
 }
 
-/* Nobody but a server that lags could have left it out. Of what is lost a copy may come back. */
+/* A client must not stop a live allocation just because a lagging server did not list it. */
 static void check_unlisted(struct agent *m, const struct alloc_runner *ar)
 {
     struct region *g = m->g;
@@ -247,7 +250,7 @@ static void stopping(struct box *b, const struct unit_name_parts *task)
         check_unlisted(m, ar);
 }
 
-/* ---- life of the agent ---- */
+/* ---- agent lifecycle ---- */
 
 static void die(struct agent *m)
 {
@@ -301,7 +304,7 @@ static void on_death(void *ctx)
     start_in(m, (nsec_t)random_stream_below(&m->crashes, 3000) * NSEC_MSEC);
 }
 
-/* It may die at each of its steps, before or after that has been done. */
+/* The agent may crash at any operation, before or after it takes effect. */
 static void asked(struct box *b)
 {
     struct agent *m = agent_of(b);
@@ -322,7 +325,7 @@ static void forget(struct agent *m, struct env_timer **t)
     *t = NULL;
 }
 
-/* What runs goes on without it. */
+/* Tasks keep running during the restart. */
 void host_restart_agent(struct host *h)
 {
     struct agent *m = machine(h);
@@ -347,7 +350,7 @@ void host_kill(struct host *h)
     forget(m, &m->start);
     die(m);
     box_cut_power(&m->box);
-    m->done.n = 0; /* what was not on disk yet is not known to have ended */
+    m->done.n = 0; /* A completion may not have reached the disk. */
 }
 
 size_t agent_end(const struct agent *m)
@@ -386,9 +389,9 @@ void agent_free(struct agent *m)
     box_free(&m->box);
 }
 
-/* ---- what must hold ---- */
+/* ---- invariants ---- */
 
-#define PATIENCE (25 * NSEC_SEC) /* a poll that was lost, clocks that differ, a slow end */
+#define PATIENCE (25 * NSEC_SEC) /* Allows for a lost poll, clock skew and a slow stop. */
 
 void agent_note_reaped(struct agent *m, const struct allocation *a)
 {
@@ -397,7 +400,7 @@ void agent_note_reaped(struct agent *m, const struct allocation *a)
         abort();
 }
 
-/* Its client has as long to hear of that as if the servers had kept it. */
+/* The client gets as much time to stop a collected allocation as if the servers had kept it. */
 static bool was_just_given_up(const struct agent *m, const struct uuid *alloc)
 {
     for (size_t i = 0; i < m->given_up.n; i++)
@@ -411,7 +414,7 @@ static const char *stray(const struct agent *m, const struct snap *snap,
 {
     const struct allocation *a = state_get_alloc(snap, &ar->ctx.id);
     if (m->g->chaos && ar->ctx.alloc->alloc_modify_index > state_index(snap))
-        return NULL; /* so may other servers be */
+        return NULL; /* This server may be lagging. */
     if (!a)
         return was_just_given_up(m, &ar->ctx.id) ? NULL : "nobody knows of it";
     if (a->desired_status != ALLOC_RUN && now_of(m) - a->modify_time > PATIENCE)
@@ -425,7 +428,7 @@ static bool is_in_touch(const struct agent *m)
            now_of(m) - m->heard < LONG;
 }
 
-/* A main task that runs, by its allocation; NULL for others. */
+/* Returns the allocation of a main task, or NULL for any other task. */
 static const struct alloc_runner *main_of(struct agent *m, const struct unit_name_parts *task)
 {
     const struct alloc_runner *ar = runner_of(m, &task->alloc);
@@ -468,12 +471,12 @@ static void must_be_wanted(struct box *b, const struct unit_name_parts *task, vo
                    UUID_Z(&ar->ctx.id), why);
 }
 
-/* Neither ready nor gone, and nobody will look at it. */
+/* Returns whether the allocation has work left that nothing will trigger. */
 static bool is_forgotten(const struct agent *m, const struct alloc_runner *ar)
 {
     const struct alloc_runner *before = runner_of(m, &ar->ctx.alloc->previous_allocation);
-    while (before && alloc_runner_is_gone(
-                         before)) /* one that never began has left the one before it to wait for */
+    while (before &&
+           alloc_runner_is_gone(before)) /* If it never started, its own predecessor is awaited. */
         before = runner_of(m, &before->ctx.alloc->previous_allocation);
     if (!ar->allocs->units_known || !units_is_up(ar->ctx.env->units) || ar->phase == PHASE_HELD ||
         !list_empty(&ar->dirty_node) || ar->hooks.phase != HOOKS_IDLE)
@@ -507,7 +510,7 @@ void agents_check(struct region *g)
             box_each_task(&g->agents[i].box, must_be_wanted, snap);
 }
 
-/* Whatever is left on a disk, its agent knows of: it will remove it. */
+/* The agent must know everything that is left on its disk, so that it will remove it. */
 static void check_disk(const struct agent *m)
 {
     const struct box *b = &m->box;
@@ -521,7 +524,7 @@ static void check_disk(const struct agent *m)
                        m->h->number, UUID_Z(&b->records.items[i].alloc));
 }
 
-/* Those of what runs, and no others. */
+/* Only live allocations may have a network. */
 static void check_networks(const struct agent *m)
 {
     const struct box *b = &m->box;
@@ -544,7 +547,7 @@ static void is_it(struct box *b, const struct unit_name_parts *task, void *ctx)
     s->found |= uuid_eq(&task->alloc, &s->alloc);
 }
 
-/* What the servers take for running does run; check_rest() has counted it. */
+/* Every allocation that the servers consider running must run. check_rest() has counted them. */
 void agents_rest(struct region *g)
 {
     cleanup_snap struct snap *snap = state_pin(g->w.v.state);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The client's steps, each of which fails now and then, at its begin or when it is undone. */
+/* Wraps the client's hooks so that each one occasionally fails when it runs or is undone. */
 #include <errno.h>
 
 #include "client/alloc/alloc_holder.h"
@@ -35,7 +35,7 @@ static int undo(size_t which, size_t row, void *of, struct err *err)
     return r || !box_refuses(box_here()) ? r : err_set(err, -EIO, "%s fails", s->name);
 }
 
-/* A row knows only its subject, so each has functions of its own. */
+/* A hook's callbacks receive no context, so each hook needs its own wrapper functions. */
 #define ROW(t, i)                                                                                  \
     static int begin_##t##_##i(void *of, struct hook_failure *f)                                   \
     {                                                                                              \
@@ -63,7 +63,7 @@ static const struct {
     {ROWS(PAIR, 1)},
 };
 
-/* These steps only wait or check, and do no I/O. Every step that may fail draws a random number, so
+/* These hooks only wait or check, and do no I/O. Every hook that may fail draws a random number, so
  * a new one changes all histories, and the seeds in seeds.txt must then be searched again. */
 static bool is_spared(const struct hook *s)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* client/env/fetch_unit.h: data of allocations that go from one machine to another. */
+/* Implements client/env/fetch_unit.h by moving allocation data between simulated machines. */
 #include <errno.h>
 
 #include "client/env/fetch_unit.h"
@@ -23,7 +23,7 @@ int fetch_unit_make_target(const struct client_env *env unused_arg, const char *
     return box_refuses(box_here()) ? err_set(err, -ENOSPC, "no room for data") : 0;
 }
 
-/* The machine that has them, while its agent gives them away. */
+/* Returns the machine whose agent can currently serve the data, or NULL. */
 static struct agent *giver(const struct fetch_unit *u)
 {
     struct region *g = container_of(u->b, struct agent, box)->g;
@@ -36,7 +36,7 @@ static struct agent *giver(const struct fetch_unit *u)
     return NULL;
 }
 
-/* An agent that is away may still have the allocation. */
+/* An agent that is down may still have the allocation. */
 static bool is_deleted(const struct fetch_unit *u)
 {
     struct region *g = container_of(u->b, struct agent, box)->g;

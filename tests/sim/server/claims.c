@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* No volume has two writers, and no claim lacks its job or its volume. */
+/* Checks that no single-writer volume has two writers, and that every claim has its job and
+ * volume. */
 #include "tests/sim/server/world.h"
 
 static bool writes_alone(const struct allocation *x)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* People with periodic and parameterized jobs. */
+/* Simulates users who run periodic and parameterized jobs. */
 #include "rpc/messages_job.h"
 #include "rpc/messages_launch.h"
 #include "tests/sim/server/world.h"

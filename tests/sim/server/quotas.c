@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Namespaces share a quota that comes, changes and goes. It is never exceeded: nothing lets what is
- * used of it grow beyond a limit, and what the state says is used is the sum of what lives. */
+/* Simulates users who create, change and delete a quota that namespaces share. Checks that usage
+ * never grows beyond a limit, and that the stored usage is the sum over the live allocations. */
 #include "rpc/messages_object.h"
 #include "tests/sim/server/world.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Deployments: people who update step by step, promote, pause and give up, and what must hold. */
+/* Simulates users who update jobs and promote, pause or fail deployments, and checks that
+ * deployments end. */
 #include "model/deployment.h"
 #include "rpc/messages_deployment.h"
 #include "rpc/messages_job.h"
@@ -35,7 +36,7 @@ bool group_is_bad(const struct task_group *g)
     return g && has_prefix(nonull(smap_get(&((struct task *)g->tasks.items[0])->env, "V")), "bad");
 }
 
-/* Another value of an environment variable, so that each allocation is replaced. */
+/* Changes an environment variable, so that every allocation is replaced. */
 static void update(struct world *w, const struct job *old, bool plain)
 {
     struct rpc_call *call = world_call("Job.Register");
@@ -144,7 +145,7 @@ void people_keep_deployments(struct world *w)
     acts[world_decide(w, "deployment action", ARRAY_LEN(acts))](w);
 }
 
-/* What waits for people or has failed is run once more, so that it comes to a good end. */
+/* Updates each job whose deployment is waiting or has failed, so that it can succeed. */
 void people_end_deployments(struct world *w)
 {
     struct snap *snap = state_pin(w->v.state);
@@ -162,7 +163,7 @@ void people_end_deployments(struct world *w)
     state_unpin(snap);
 }
 
-/* Nobody says how it is, so the deployment waits until its deadline. */
+/* No health is reported from such a node, so the deployment waits until its deadline. */
 static bool has_one_on_a_held_node(const struct snap *snap, const struct deployment *d)
 {
     struct state_iter it;
@@ -187,7 +188,7 @@ static bool waits_for_a_node(const struct snap *snap, const struct deployment *d
     return !a && streq(d->status_description, DEPLOYMENT_NEEDS_CAPACITY);
 }
 
-/* Of a job that has all it wants. */
+/* Checks that the deployment of a fully placed job has ended. */
 void rest_deployment(struct world *w, const struct snap *snap, const struct job *j)
 {
     const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);

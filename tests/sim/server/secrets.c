@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* People who keep variables, lock them and rotate keys; and what has to be true of those. */
+/* Simulates users who write and lock variables and rotate keys, and checks the stored variables. */
 #include "rpc/messages_access.h"
 #include "rpc/messages_keyring.h"
 #include "rpc/messages_object.h"
@@ -40,7 +40,6 @@ static void change_access(struct world *w)
     world_send(w, call);
 }
 
-/* For a browser. */
 static void show_token_once(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
@@ -57,7 +56,7 @@ static void show_token_once(struct world *w)
     world_send(w, call);
 }
 
-/* Its value says where it belongs. */
+/* Each variable's value is its own path, which check_secrets() verifies. */
 void people_keep_secrets(struct world *w)
 {
     static const char *const ops[] = {"set",    "set",        "set",          "cas",
@@ -85,7 +84,7 @@ void people_keep_secrets(struct world *w)
     world_send(w, call);
 }
 
-/* Whatever keys came and went meanwhile, each opens and says what it was given. */
+/* After any key rotations, every variable must decrypt to the value that was written. */
 void check_secrets(struct world *w, const struct snap *snap)
 {
     struct state_iter it;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The events of updates.h. */
+/* Implements the events of updates.h. Each function causes its event and returns true, or returns
+ * false if the event is impossible in the current state. */
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_deployment.h"
 #include "rpc/messages_job.h"
@@ -16,7 +17,7 @@ enum {
     IS_OLD = 1 << 3,
     NO_VERDICT = 1 << 4,
     IS_HEALTHY = 1 << 5,
-    IS_UNHEALTHY = 1 << 6, /* It has not recovered either. */
+    IS_UNHEALTHY = 1 << 6, /* Unhealthy and not recovered. */
     LAST = 1 << 7,         /* The last one by name is wanted instead of the first. */
 };
 
@@ -72,7 +73,7 @@ static bool is_judged(const struct moment *m, unsigned which)
     return true;
 }
 
-/* A client does not take a verdict back. */
+/* A client never retracts a health report. */
 static bool fails(const struct moment *m, unsigned which)
 {
     const struct allocation *a = choose(m, which);
@@ -172,7 +173,7 @@ static bool is_lost(const struct moment *m, unsigned which)
     return a;
 }
 
-/* The servers hear from the node first, and of its allocations afterwards. */
+/* Each node sends its heartbeat first, and reports its allocations afterwards. */
 static bool nodes_return(const struct moment *m)
 {
     struct state_iter it;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The nodes and the job of updates.h. */
+/* Implements the simulated nodes and the job of updates.h. */
 #include "rpc/messages_job.h"
 #include "rpc/messages_node.h"
 #include "server/controllers/deployments.h"
@@ -74,7 +74,8 @@ void update_report_recovery(struct world *w, const struct allocation *a)
     report(w, a, ALLOC_RUNNING, 0, RELAPSE_NONE, true);
 }
 
-/* Clients start what is new and end what is to end, at once. */
+/* Acts as the clients, which start and stop allocations at once. Returns whether anything
+ * changed. */
 static bool follow(struct world *w)
 {
     struct snap *snap = state_pin(w->v.state);
@@ -205,12 +206,12 @@ static void run_version(struct world *w, const struct setting *set, uint64_t num
 
 void update_lead(struct world *w, nsec_t now, struct state *st, uint64_t index)
 {
-    world_init(w, index + 1, now, st, index); /* other ids each time */
+    world_init(w, index + 1, now, st, index); /* A new seed gives new IDs. */
     w->quiet = true;
     w->v.delay_ms = 0;
     hosts_start(w, 0);
     world_lead(w);
-    /* The new leader only stands for the last one. An outage would restart the deadlines. */
+    /* The new leader stands in for the previous one. An outage would restart the deadlines. */
     assert(server_deployment_options(world_server())->leading_since);
     server_deployment_options(world_server())->leading_since = 0;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What docs/updates.md says of an update that something else happens to, row by row. */
+/* Tests the scenarios of docs/updates.md. Each story is a job, a sequence of events from
+ * update_events.c, and the expected final state. */
 #include <stdio.h>
 
 #include "base/log.h"

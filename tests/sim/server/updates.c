@@ -59,15 +59,15 @@ static const char *const missed[GOALS] = {
 };
 
 struct place {
-    struct buf image; /* The state, until the place has been explored. */
+    struct buf image; /* The serialized state, until it has been explored. */
     uint64_t index;
     nsec_t now;
     uint64_t actions_left;
-    bool is_repaired; /* The last action has run a good version, and there is room for it. */
+    bool is_repaired; /* The last action ran a good version, and there is capacity for it. */
     bool reached[GOALS];
     const char *key;
     uint32_t parent;
-    const struct update_event *event; /* It has led here from the parent. */
+    const struct update_event *event; /* The event that led here from the parent. */
 };
 
 struct edge {
@@ -78,7 +78,7 @@ struct edge {
 struct search {
     const struct setting *set;
     uint64_t seed;
-    struct map seen; /* It maps a key to the number of its place plus one. */
+    struct map seen; /* Maps a key to its position in `places` plus one. */
     struct arena *keys;
     VEC(struct place) places;
     VEC(struct edge) certain; /* These transitions happen without anybody's help. */
@@ -102,7 +102,7 @@ static void fail(struct search *s, uint32_t at, const char *why)
     print_history(s, at);
 }
 
-/* --- what a state is --- */
+/* --- state keys and goals --- */
 
 static const char *alloc_key(struct arena *arena, const struct snap *snap, const struct job *j,
                              const struct deployment *d, const struct allocation *a)
@@ -256,7 +256,7 @@ static void check_lateness(struct world *w, const struct snap *snap, nsec_t bega
             world_fail(w, "termination: the time spent waiting is charged to the deployment");
 }
 
-/* The other checks believe this field. */
+/* The other checks rely on healthy_before_update. */
 static void check_verdicts(struct world *w, const struct snap *snap)
 {
     struct state_iter it;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A region that runs one small job, and the events that may happen to it. Its clients start and
- * stop allocations at once; events decide how those fare. */
+/* The fixture of the rolling update tests (updates.c and update_stories.c): a simulated region with
+ * one small job. A test calls update_begin(), applies events such as a node failure with
+ * update_happen(), and inspects the result with update_state(). The simulated clients start and
+ * stop allocations at once, and events decide their health. */
 #pragma once
 #include "model/deployment.h"
 #include "tests/sim/server/world.h"
@@ -8,6 +10,7 @@
 #define UPDATE_DEADLINE (2 * NSEC_MIN)
 #define UPDATE_RESCHEDULE_DELAY (30 * NSEC_SEC)
 
+/* The parameters of the job and the region. */
 struct setting {
     int64_t count, canary, parallel;
     int64_t nodes; /* 0 means all six, or `count` for a system job. */
@@ -18,20 +21,21 @@ struct setting {
     bool system;           /* `canary` is the number of nodes that the percentage comes to. */
     nsec_t stagger;        /* 0 means that the job has none. */
     const char *reconcile; /* If it is set, allocations outlast the absence of their node. */
-    bool hangs;            /* A bad version goes on running, but is unhealthy. */
+    bool hangs;            /* A bad version keeps running, but is unhealthy. */
     bool start_first;      /* The option of the `migrate` block. */
     bool keeps_data;       /* The group has a sticky disk. */
     bool is_new;           /* update_begin() registers no second version. */
 };
 
-/* The first letter of the name of a version's content. */
+/* The behaviour of a job version. The value is the first letter of update_content(). */
 enum version_kind {
     VERSION_GOOD = 'g',
     VERSION_BAD = 'b',
-    VERSION_HUGE = 'h', /* It fits on no node. */
-    VERSION_TYPO = 't', /* It differs from the version before by a constraint that no node meets. */
+    VERSION_HUGE = 'h', /* Fits on no node. */
+    VERSION_TYPO = 't', /* Adds a constraint that no node meets. */
 };
 
+/* The state in which an event is attempted. */
 struct moment {
     struct world *w;
     const struct setting *set;
@@ -41,32 +45,34 @@ struct moment {
 };
 
 enum event_class {
-    EVENT_CERTAIN,  /* It happens sooner or later whenever it can. */
-    EVENT_OPTIONAL, /* It undoes an action, and may never happen. */
+    EVENT_CERTAIN,  /* Happens eventually whenever it is possible. */
+    EVENT_OPTIONAL, /* Undoes an action, and may never happen. */
     EVENT_ACTION,   /* A user or a fault causes it. A history has a limited number of these. */
-    EVENT_STORY,    /* Only stories use it. */
+    EVENT_STORY,    /* Used only by update_stories.c. */
 };
 
 struct update_event {
     const char *what;
     enum event_class class;
-    bool (*does)(const struct moment *m); /* It returns false if it cannot happen now. */
+    /* Causes the event, or returns false if it is impossible. */
+    bool (*does)(const struct moment *m);
 };
-/* The last row has no text. */
+/* The array ends with an entry whose `what` is NULL. */
 extern const struct update_event update_events[];
-/* Lets the event happen and the region settle. Returns false if it cannot happen. */
+/* Applies the event and calls update_settle(). Returns false if the event is impossible. */
 bool update_happen(struct world *w, const struct setting *set, const struct update_event *e);
 
 /* Returns whether an evaluation waits for a time within the reschedule delay. */
 bool update_has_timer(const struct snap *snap, nsec_t now);
 
-/* update_region.c */
+/* Registers the host as a ready node. */
 void update_join(struct world *w, const struct host *h);
 /* Lets time pass, while the nodes that are not away send their heartbeats. */
 void update_pass(struct world *w, nsec_t t);
-/* `health` is TRI_UNSET if there is no verdict. */
+/* Reports an allocation's client status and health, which is TRI_UNSET if it is not known yet. */
 void update_report(struct world *w, const struct allocation *a, int status, int8_t health);
-/* Reports that an allocation with a verdict does not serve, although its status stays `running`. */
+/* Reports that an allocation whose health was decided has stopped serving, because a task restarts
+ * or a check fails. Its status stays `running`. */
 enum relapse { RELAPSE_NONE, RELAPSE_RESTART, RELAPSE_CHECK };
 void update_report_relapse(struct world *w, const struct allocation *a, enum relapse how);
 /* Reports that an allocation which was found unhealthy has recovered. */

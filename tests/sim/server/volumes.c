@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Volumes that hosts make, and a job that wants them for itself: made, claimed, lost with their
- * host and deleted by chance. claims.c has what must hold. */
+/* Simulates host volumes and a job that needs exclusive access to them. Volumes are randomly
+ * created, claimed, lost with their host and deleted. claims.c checks the invariants. */
 #include "rpc/messages_job.h"
 #include "rpc/messages_volume.h"
 #include "server/endpoints.h"
@@ -10,8 +10,7 @@
 
 /* --- hosts --- */
 
-/* What a host has follows from the state, as all that it knows: nothing that is still to be made.
- */
+/* Derives the host's volumes from the state, except those that are yet to be created. */
 void host_add_volumes(const struct world *w, struct arena *a, struct node *n)
 {
     struct snap *snap = state_pin(w->v.state);
@@ -32,7 +31,7 @@ void host_add_volumes(const struct world *w, struct arena *a, struct node *n)
 
 static struct world *the_world;
 
-/* The host tells the servers of what it has made. */
+/* Restarts the host's agent, which then reports its volumes. */
 static void tell(const struct uuid *node)
 {
     for (size_t i = 0; i < the_world->n_hosts; i++)
@@ -40,7 +39,7 @@ static void tell(const struct uuid *node)
             host_restart_agent(&the_world->hosts[i]);
 }
 
-/* Some refuse. */
+/* Fails about one creation in five. */
 static void answer(void *impl unused_arg, struct rpc_call *call)
 {
     const struct node_volume_args *args = call->args;
@@ -73,10 +72,10 @@ void volumes_register(struct world *w)
         return;
     rpc_register_endpoint(t, &volume_endpoint, NULL);
     rpc_register_endpoint(t, &volume_claim_endpoint, NULL);
-    rpc_register(t, of_hosts, ARRAY_LEN(of_hosts), t); /* anybody: without one nobody answers */
+    rpc_register(t, of_hosts, ARRAY_LEN(of_hosts), t); /* Any non-NULL impl enables the handlers. */
 }
 
-/* --- people --- */
+/* --- users --- */
 
 static void make_volume(struct world *w)
 {
@@ -93,7 +92,7 @@ static void make_volume(struct world *w)
     world_send(w, call);
 }
 
-/* Any row of the table, by chance; NULL: there is none. */
+/* Returns a random row of the table, or NULL if it is empty. */
 static const void *any(struct world *w, const struct snap *snap, enum state_table t)
 {
     struct state_iter it;
@@ -184,10 +183,10 @@ void people_keep_volumes(struct world *w)
         make_volume, make_volume, make_volume,   run_store,    run_store,
         run_store,   stop_store,  delete_volume, delete_claim, delete_claim};
     acts[world_decide(w, "volume action", ARRAY_LEN(acts))](w);
-    world_turn(); /* the leader goes on with what is not finished */
+    world_turn(); /* Lets the leader continue unfinished operations. */
 }
 
-/* It may wait for a volume for ever. */
+/* Stops the job, which could otherwise wait for a volume forever. */
 void people_end_volumes(struct world *w)
 {
     stop_store(w);

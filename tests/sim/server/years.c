@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Periodic jobs through years, with leaders that change around each launch and clocks that jump:
- * the launches are those that docs/batch.md promises. The C library says when they are due. */
+/* Runs periodic jobs for years of virtual time, with leader changes and clock jumps, and checks the
+ * launches against docs/batch.md. The C library provides the expected times. */
 #include "rpc/messages_job.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -13,7 +13,7 @@
 #define START INT64_C(1672531200) /* 2023-01-01 */
 
 static struct world w;
-static VEC(int64_t) launched; /* seconds that children are named by */
+static VEC(int64_t) launched; /* The launch times in the children's IDs. */
 
 static void after_entry(void *ctx, const struct command *c, const struct fsm_result *r)
 {
@@ -33,7 +33,7 @@ static void set_clock(int64_t second)
     w.v.ahead = second * NSEC_SEC - w.v.now;
 }
 
-/* There are no nodes: with a count, a run never ends. */
+/* There are no nodes, so a run with a non-zero count never ends. */
 static void begin(struct periodic_config p, int64_t count)
 {
     p.enabled = true;
@@ -72,7 +72,7 @@ static nsec_t up_to_ms(uint64_t n)
     return (nsec_t)venv_roll(&w.v, n) * NSEC_MSEC;
 }
 
-/* Half past two is left out once a year, and comes twice once. */
+/* Each year, daylight saving time skips 02:30 once and repeats it once. */
 static void three_years_have_each_launch_once_whoever_leads(void **state)
 {
     size_t n = 0;
@@ -86,9 +86,9 @@ static void three_years_have_each_launch_once_whoever_leads(void **state)
         set_clock(t - 3);
         while (w.v.now + w.v.ahead < (t + 3) * NSEC_SEC) {
             change_leader(up_to_ms(300));
-            pass(up_to_ms(venv_roll(&w.v, 2) ? 100 : 1000)); /* often with an entry on its way */
+            pass(up_to_ms(venv_roll(&w.v, 2) ? 100 : 1000)); /* An entry is often in flight. */
         }
-        set_clock(t - 1); /* the next one's clock is slow */
+        set_clock(t - 1); /* The next leader's clock is slow. */
         change_leader(0);
         pass(2 * NSEC_SEC);
         assert_int_equal(launched.n, ++n);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The Consul agent of each machine, with its services and checks, a JWT method and two keys. */
+/* Simulates the Consul agent of each machine, with services, checks, a JWT auth method and two
+ * keys. */
 #include <inttypes.h>
 
 #include "base/base64.h"

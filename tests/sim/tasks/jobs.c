@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The jobs. Each has the task "main", whose process reads the files that process.c lists. */
+/* Defines the simulated jobs. Each has the task "main", which reads the files that process.c
+ * lists. */
 #include "jobspec/jobspec.h"
 #include "rpc/messages_job.h"
 #include "tests/sim/tasks/tasks.h"
@@ -73,7 +74,7 @@ static struct rpc_call *new_call(void)
     return call;
 }
 
-/* It has every kind of credential, and a service whose tag comes from a key of Consul. */
+/* This job has every kind of credential, and a service whose tag comes from a Consul key. */
 static void register_db(void)
 {
     struct rpc_call *call = new_call();

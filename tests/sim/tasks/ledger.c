@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Records every credential that the simulated server, Vault and Consul issue. */
 #include <stdio.h>
 
 #include "tests/sim/tasks/tasks.h"

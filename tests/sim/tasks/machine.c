@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A machine with its client agent, the agent's way to the server, and replacements for the renderer
- * process and for the thread that runs checks. */
+/* Simulates a machine with its client agent and its connection to the server, and replaces the
+ * renderer process and the health check thread. */
 #include <errno.h>
 
 #include "client/check/probe_thread.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The processes of tasks. One reads its files when it starts and when it gets a signal. */
+/* Simulates task processes. Each reads its files when it starts and when it gets a signal. */
 #include "client/node/client_internal.h"
 #include "client/task/attempt.h"
 #include "tests/sim/tasks/tasks.h"

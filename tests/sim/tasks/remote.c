@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Takes the agents' HTTP requests to the simulated Vault and Consul. */
+/* Delivers the agents' HTTP requests to the simulated Vault and Consul. */
 #include "tests/sim/tasks/tasks.h"
 
 struct remote {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What must hold for tasks, their credentials and their services. */
+/* Checks the invariants of tasks, their credentials and their services. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "tests/sim/tasks/tasks.h"
 
-/* It covers a request that times out, the longest pause between retries, and a restart. */
+/* Allows for a request that times out, the longest retry delay, and a restart. */
 #define RECOVERY (3 * NSEC_MIN)
 /* An agent also needs up to five minutes to learn of a revocation. */
 #define DISCOVERY (RECOVERY + 5 * NSEC_MIN)
@@ -169,7 +169,7 @@ static void check_reader(const struct snap *snap, const struct process *p)
             fail_process(p, "has an outdated list of peers", p->files.p);
 }
 
-/* A task that is restarted for a new credential is away for some seconds. */
+/* A task that is restarted for a new credential is down for a few seconds. */
 static void check_at_rest(const struct snap *snap, const struct machine *m, const struct process *p)
 {
     const struct allocation *a = state_get_alloc(snap, &p->alloc);
@@ -193,7 +193,7 @@ static void check_at_rest(const struct snap *snap, const struct machine *m, cons
         check_reader(snap, p);
 }
 
-/* ---- all the time ---- */
+/* ---- periodic checks ---- */
 
 static void check_process(const struct snap *snap, const struct process *p)
 {

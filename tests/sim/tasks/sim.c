@@ -198,7 +198,7 @@ static void begin(struct seed seed, struct identity *vault_identity)
     list_init(&scene.consul.blocked);
     world_init(&scene.w, seed.timing, START, NULL, 0);
     scene.w.v.choices = random_stream_named(seed.scenario, "scenario", 0);
-    scene.w.v.env.propose = scene.w.propose; /* Nobody spoils plans. */
+    scene.w.v.env.propose = scene.w.propose; /* No faults are injected into plans. */
     box_set_outside(&scene.w.v.env);
     choose_parameters();
     vault_identity->ttl = scene.life[IDENTITY];

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tasks with templates, checks, identities and tokens, over days. One real server and two real
- * client agents run beside a simulated Vault and Consul that expire, refuse, stall and lose state.
- * The rules look only at what a process, a peer or a user can see. */
+/* Declares the parts of the task simulator, which runs tasks with templates, checks, identities and
+ * tokens for days of virtual time on one thread. One real server and two real client agents use a
+ * simulated Vault and Consul (the "peers"), which expire credentials, refuse, stall and lose state.
+ * sim.c injects the faults, and rules.c checks invariants on what a process, a peer or a user can
+ * observe. */
 #pragma once
 #include "model/json.h"
 #include "net/remote.h"
@@ -19,14 +21,14 @@ enum credential_type { IDENTITY, VAULT_TOKEN, DB_LEASE, CERTIFICATE, CONSUL_TOKE
 struct issued {
     enum credential_type type;
     struct uuid owner;      /* The allocation. */
-    struct issued *parent;  /* It ends with that token. */
+    struct issued *parent;  /* The token with which this credential expires, or NULL. */
     struct issued *earlier; /* The allocation's previous credential of this type, or NULL. */
     nsec_t since, until, max_until, revoked_at;
     bool is_replaced;
     char id[24]; /* "cred-17." */
 };
 
-/* A `life` of 0 is unlimited. */
+/* Issues a credential, which the ledger owns. A `life` of 0 is unlimited. */
 struct issued *ledger_issue(enum credential_type type, const struct uuid *owner,
                             struct issued *parent, nsec_t life, nsec_t max_life);
 /* Returns the next credential that the text names, and advances the text. */
@@ -46,7 +48,7 @@ enum peer_mode {
     PEER_ABSENT,   /* Nothing listens. */
     PEER_STALLED,  /* Requests take effect, but no response arrives. */
     PEER_FAILING,  /* Vault is sealed, or Consul has no leader. */
-    PEER_REFUSING, /* It issues and registers nothing new. */
+    PEER_REFUSING, /* Refuses to issue or register anything new. */
     PEER_MODES
 };
 
@@ -81,25 +83,24 @@ struct val consul_registration(const struct machine *m, const struct uuid *alloc
 
 /* ---- machine.c and process.c ---- */
 
-/* It stays after its process has ended, until the next one of the allocation starts. */
+/* The latest process of an allocation. The record remains after the process has ended. */
 struct process {
     struct uuid alloc;
-    const char *job; /* A constant. */
+    const char *job; /* A static string from job_name(). */
     bool is_running, is_broken, has_shutdown_delay;
     nsec_t started_at, notified_at, earlier_notified_at;
-    nsec_t
-        withdrawn_at; /* It has lost its service then, so its shutdown_delay must be under way. */
-    /* It has read this many changes whose own signals may still follow. */
+    nsec_t withdrawn_at; /* When its service was deregistered for a shutdown_delay. */
+    /* The number of changes that it has read before their signals arrived. */
     unsigned early_changes;
-    struct buf files, env; /* What it has last read, and what it was started with. */
+    struct buf files, env; /* The files as last read, and the environment at the start. */
 };
 
 struct machine {
     struct box box;
-    struct client *c;        /* It is NULL while no agent runs. */
-    struct env_timer *crash; /* It ends the agent, or starts the next one. */
+    struct client *c;        /* NULL while no agent runs. */
+    struct env_timer *crash; /* Kills the agent or starts the next one. */
     VEC(struct process *) processes;
-    struct map services; /* Those of its Consul agent. */
+    struct map services; /* The services registered with its Consul agent. */
 };
 
 void machine_init(struct machine *m, unsigned number, uint64_t seed);
@@ -108,24 +109,25 @@ void machine_kill_agent(struct machine *m);
 void machine_cut_power(struct machine *m);
 void machine_free(struct machine *m);
 
-/* The allocation's ID may be anywhere in the text. Returns NULL if it has had no process there. */
+/* Returns the process of the allocation whose ID occurs in the text, or NULL. */
 struct process *process_named(const struct machine *m, const char *text);
 bool process_passes_checks(const struct process *p);
 /* Returns whether a file has changed since the process has read it. */
 bool process_has_news(const struct machine *m, const struct process *p);
+/* These three are callbacks of struct box_ops. */
 nsec_t process_start(struct box *b, const struct unit_name_parts *task, int *ret_code);
 void process_stop(struct box *b, const struct unit_name_parts *task);
 void process_signal(struct box *b, const struct unit_name_parts *task);
 
 /* ---- jobs.c ---- */
 
-/* Returns the name as a constant. */
+/* Returns a static copy of a job ID. */
 const char *job_name(const char *id);
 void jobs_register(void);
 /* Registers a new version of the job "web". The checks of a broken one never pass. */
 void jobs_deploy(bool is_broken);
 
-/* ---- rules.c ---- */
+/* ---- rules.c: each function fails the run if its invariant is violated ---- */
 
 void rule_credentials_are_valid(const struct process *p);
 void rule_replacement_is_due(const struct issued *c);
@@ -135,6 +137,7 @@ void rules_check(void);
 
 /* ---- sim.c ---- */
 
+/* The global state of one run. */
 struct scene {
     struct world w;
     struct machine machines[MACHINES];
@@ -143,20 +146,21 @@ struct scene {
     struct random_stream delays;
     nsec_t life[TYPES], max_life[TYPES];
     bool tokens_are_renewable;
-    bool agents_crash; /* They do so at the moments at which they act. */
+    bool agents_crash; /* Agents crash at random during their operations. */
     nsec_t template_wait;
     nsec_t warm_up;          /* A new process fails its checks for this long. */
-    bool readers_use_consul; /* This is the provider of the jobs that read services. */
+    bool readers_use_consul; /* The jobs that read services use Consul as their provider. */
     uint64_t health_index;
-    bool is_key_deleted; /* That is the key "extra", which the password's template reads. */
+    bool is_key_deleted; /* The key "extra", which the password's template reads, is deleted. */
     uint64_t extra_index;
     uint64_t word; /* The value of the key "word" in Consul, and its index. */
-    /* The last outage lasts or has ended then. */
+    /* The end of the last outage, which is far in the future while it lasts. */
     nsec_t trouble_until;
-    /* The same for anything that may change what runs. A short restart of an agent is neither. */
+    /* The end of the last change that may affect tasks. A short agent restart counts for
+     * neither. */
     nsec_t changes_until;
-    VEC(nsec_t) deaths;      /* Those of agents. */
-    nsec_t vault_away_since; /* It is 0 unless Vault alone is away. */
+    VEC(nsec_t) deaths;      /* The times at which agents died. */
+    nsec_t vault_away_since; /* 0 unless Vault alone is down. */
     uint64_t issued, starts, signals, faults;
 };
 extern struct scene scene;
@@ -167,5 +171,5 @@ static inline nsec_t scene_now(void)
 }
 
 struct env_timer *scene_later(nsec_t delay, void (*cb)(void *ctx), void *ctx);
-/* Returns the time that a message takes. */
+/* Returns a random network latency. */
 nsec_t scene_delay(void);

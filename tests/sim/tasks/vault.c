@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Vault with a JWT method, a database engine and a PKI engine. */
+/* Simulates Vault with a JWT auth method, a database engine and a PKI engine. */
 #include "tests/sim/tasks/tasks.h"
 
 static int refuse(struct request *q, int status, const char *text)
@@ -12,7 +12,7 @@ static long long seconds_left(const struct issued *c)
     return (c->until - scene_now()) / NSEC_SEC;
 }
 
-/* A token that is not renewable is a batch token, to whose life Vault cuts its leases. */
+/* A token that is not renewable is a batch token, and Vault caps its leases at the token's TTL. */
 static nsec_t cut(const struct issued *token, nsec_t life)
 {
     return token && !scene.tokens_are_renewable ? MIN(life, token->until - scene_now()) : life;
