@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Large inputs for the tests of limits. */
+/* Builds large inputs for the unit tests of size limits. */
 #pragma once
 #include "base/arena.h"
 #include "base/buf.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Lines of the audit log, and what is left out of it. */
+/* Tests the format and the filters of the audit log. */
 #include "tests/unit/cmocka_all.h"
 
 #include "agent/audit.h"

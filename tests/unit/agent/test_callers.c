@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What an agent without policies remembers of its callers, and for how long. */
+/* Tests the agent's token cache and its expiry. */
 #include "tests/unit/cmocka_all.h"
 
 #include <stdio.h>

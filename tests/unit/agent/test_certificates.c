@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Certificates that others would refuse, or soon will, and how that is told. */
+/* Tests the errors and warnings for invalid and expiring certificates. */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A driver that nobody outside knows has settings and limits like any other. This program's table
- * of drivers takes the place of drivers/table.c. */
+/* Tests that a new driver gets settings and limits without changes elsewhere. This file replaces
+ * drivers/table.c. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What leaves the agent besides the API: its log and its metrics. */
+/* Tests the agent's log outputs and metric sinks. */
 #include "tests/unit/cmocka_all.h"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What Nomad's command line (1.0 and 2.0) has is here, or says in one line that it is not. */
+/* Tests that everything in Nomad's CLI (1.0 and 2.0) exists or reports that it is unsupported. */
 #include <string.h>
 
 #include "cli/internal.h"

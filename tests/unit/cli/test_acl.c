@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* acl bootstrap, acl token, acl policy, acl role: what Nomad's own program prints for the same
- * answers. */
+/* Tests that acl bootstrap, token, policy and role print what Nomad prints for the same
+ * responses. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

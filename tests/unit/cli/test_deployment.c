@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* deployment ...: what is said of one, and when following it ends. */
+/* Tests the output of the deployment commands, and when monitoring ends. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* login, acl auth-method, acl binding-rule against canned answers; and the browser's way back. */
+/* Tests login, acl auth-method and acl binding-rule with canned responses, and the OIDC
+ * callback. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <pthread.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* An agent that does not answer: the command line says which of the reasons it is. */
+/* Tests how the CLI diagnoses an agent that does not respond. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

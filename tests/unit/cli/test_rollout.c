@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What `job run` waits for, and the commands that start and restart jobs. */
+/* Tests the commands that start and restart jobs, and how long `job run` waits. */
 #include <stdlib.h>
 #include <string.h>
 

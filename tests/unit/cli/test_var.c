@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* nomad var ..., nomad operator root keyring ... */
+/* Tests the commands `nomad var` and `nomad operator root keyring`. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* volume ...: specifications as people write them, and what is shown. */
+/* Tests the volume commands: parsing of specifications, and output. */
 #include "tests/unit/cmocka_all.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* nomad ui, and -ui: a browser of our own says which address it was given. */
+/* Tests `nomad ui` and -ui with a fake browser that reports its URL. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Health checks: what follows from their results, and single runs against a server in this process.
- */
+/* Tests how health check results are evaluated, and runs checks against an in-process server. */
 #include "tests/unit/cmocka_all.h"
 
 #include <arpa/inet.h>

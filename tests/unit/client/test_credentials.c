@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a client shows to servers of both kinds. */
+/* Tests the credentials that a client presents to our servers and to Nomad's. */
 #include "client/node/credentials.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -24,7 +24,8 @@ static void an_identity_replaces_the_secret_and_is_renewed(void **state)
     credentials_free(&c);
 }
 
-/* Other servers than those that signed it, or ours: they know the secret, or want a node anew. */
+/* Servers that did not sign the identity either know the node's secret or have it register
+ * again. */
 static void an_identity_that_is_refused_is_not_shown_again(void **state)
 {
     struct credentials c = {.secret = SECRET, .intro = "operator's"};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which changes of a list of services wait, and which ones are rendered at once. */
+/* Tests which changes to a service list are delayed and which are rendered at once. */
 #include "tests/unit/cmocka_all.h"
 
 #include "client/template/damping.h"

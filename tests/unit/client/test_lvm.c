@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What LVM says of its volumes, how ours are called, and the order to whom makes them. */
+/* Tests the parsing of LVM's output, the names of our volumes, and requests to the volume
+ * backend. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Data of an allocation that goes to another node: from a server in this process, over connections
- * that break. */
+/* Tests the migration of allocation data from an in-process server over connections that break. */
 #include <archive.h>
 #include <archive_entry.h>
 #include <arpa/inet.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What tasks read of their network. */
+/* Tests the network configuration files that are generated for tasks. */
 #include <errno.h>
 #include <signal.h>
 #include <sys/resource.h>

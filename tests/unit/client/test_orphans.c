@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* How long a client keeps the allocations that emptied servers do not know. */
+/* Tests how long a client keeps allocations after its servers have lost their state. */
 #include "client/node/client_internal.h"
 #include "client/node/client_orphans.h"
 #include "tests/unit/cmocka_all.h"

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Programs that are providers of secrets: which are taken, and what their answers mean.
- */
+/* Tests which secret provider plugins are accepted, and how their output is parsed. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

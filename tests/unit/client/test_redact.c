@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Secrets of a task in the texts of its events. */
+/* Tests that a task's secrets are redacted from its events. */
 #include "client/task/task_runner.h"
 #include "tests/unit/cmocka_all.h"
 

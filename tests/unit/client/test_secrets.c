@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Secrets of tasks in the node's memory, which is a temporary directory here: tests/cluster has the
- * mounts. */
+/* Tests the storage of task secrets, in a temporary directory instead of a tmpfs. tests/cluster
+ * covers the mounts. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

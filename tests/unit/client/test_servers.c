@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* When a client registers: client_servers.c with the timer and the servers of this file. */
+/* Tests when a client registers (client_servers.c). This file replaces the timer and the
+ * servers. */
 #include "client/dns/manager.h"
 #include "client/node/client_calls.h"
 #include "client/node/client_identity.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* When a provider is to be told of an allocation's services. */
+/* Tests when an allocation's service registrations are sent to their provider. */
 #include "client/service/alloc_services.h"
 #include "model/registration.h"
 #include "tests/unit/cmocka_all.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What an allocation's services are on its node. */
+/* Tests how a node resolves an allocation's services. */
 #include <errno.h>
 
 #include "client/service/instance.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What templates hear of a Consul that returns after an outage. */
+/* Tests the updates that templates receive when Consul returns after an outage. */
 #include "tests/unit/cmocka_all.h"
 
 #include "client/template/source.h"

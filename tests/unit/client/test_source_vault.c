@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Templates' secrets, without a Vault: what it is asked, when, and what templates hear. */
+/* Tests template secrets with a mock Vault: the requests, their timing and the resulting
+ * updates. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

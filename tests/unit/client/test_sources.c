@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What templates ask the servers for, and what they are told. */
+/* Tests the queries that templates send to the servers, and their results. */
 #include <errno.h>
 
 #include "client/template/nomad_query.h"

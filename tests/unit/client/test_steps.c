@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Steps around a task: whichever fails, at once or later, all that began is undone, once and the
- * other way round. */
+/* Tests task hooks. Whichever hook fails, at once or later, every started hook is undone exactly
+ * once, in reverse order. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -83,7 +83,7 @@ static void on_undone(void *of, bool all, bool broken)
     say(of, broken ? 'X' : 'U', all);
 }
 
-/* What waits ends as it was told to. */
+/* Completes each waiting hook with its scripted result. */
 static void go_on(struct life *l)
 {
     for (int i = 0; i < ROWS; i++) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Templates of tasks without any task: variables they write, when they are rendered, what follows
- * from it, and how keys are shared. */
+/* Tests templates without a running task: their environment variables, when they are rendered,
+ * their change actions, and shared watches. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which signed identities a task gets, when they are renewed, and where it finds them. */
+/* Tests which workload identities a task gets, when they are renewed, and where it finds them. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

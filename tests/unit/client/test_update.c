@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* When a client reports: client_update.c with the clock, the timer and the servers of this file. */
+/* Tests when a client sends allocation updates (client_update.c). This file replaces the clock, the
+ * timer and the servers. */
 #include "client/node/client_calls.h"
 #include "client/node/client_gc.h"
 #include "client/node/client_internal.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which directory a task gets for a volume that its group asks for. */
+/* Tests which directory a task gets for a volume that its group requests. */
 #include <errno.h>
 
 #include "client/task/attempt.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Who makes volumes, and what is kept of them. */
+/* Tests the volume backends and the node's volume records. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* One question however many want the answer, and news only when there are some. */
+/* Tests that watchers share one blocking query and are notified only of changes. */
 #include "client/watch/watch.h"
 #include "rpc/messages.h"
 #include "rpc/messages_job.h"
@@ -71,7 +71,6 @@ static int teardown(void **state)
     return 0;
 }
 
-/* Waits for the question. */
 static const struct job_args *question(struct client *x)
 {
     while (!x->call)
@@ -97,7 +96,7 @@ static void answer(struct client *x, uint64_t index, const char *source, int cod
 struct user {
     struct watcher w;
     size_t told;
-    struct watcher *ends; /* who is ended once this one is told */
+    struct watcher *ends; /* The watcher to end when this one is notified. */
 };
 
 static void on_news(struct watcher *w)
@@ -137,7 +136,7 @@ static void who_wants_the_same_shares_one_question(void **state)
     watch_end(&b.w);
     assert_non_null(x->call);
     watch_end(&late.w);
-    assert_null(x->call); /* nobody is left to tell */
+    assert_null(x->call); /* No watcher is left to notify. */
 }
 
 static void only_changes_are_news(void **state)

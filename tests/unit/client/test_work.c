@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Namespaces share the thread pool. The works here do nothing, and only their order is examined. */
+/* Tests how namespaces share the thread pool. The work items do nothing; only their order
+ * matters. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/socket.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What Consul's agent is told, and what is made of its answers. */
+/* Tests the requests to the Consul agent and the parsing of its responses. */
 #include "tests/unit/cmocka_all.h"
 
 #include "consul/consul.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* How a task gets a token of Consul's. */
+/* Tests how a task obtains a Consul token. */
 #include <errno.h>
 
 #include "consul/login.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What templates ask Consul for, and what they are told. */
+/* Tests the queries that templates send to Consul, and their results. */
 #include <errno.h>
 #include <stdio.h>
 

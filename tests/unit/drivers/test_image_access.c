@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The files about images: who may use one when dockerd gives odd answers, and who pulls it. */
+/* Tests who may use an image when dockerd gives unusual responses, and who pulls it. */
 #include <errno.h>
 #include <ftw.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What becomes of a volume in each driver, and whose links lead to one. */
+/* Tests how each driver mounts a volume, and which symbolic links to one are followed. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

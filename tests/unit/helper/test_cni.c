@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* CNI networks as the owner's files say, and what plugins read and answer. */
+/* Tests CNI configuration files, and the input and output of plugins. */
 #include <errno.h>
 
 #include "helper/cni_dir.h"

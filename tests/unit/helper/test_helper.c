@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What of the root helper is pure: requests, addresses, rules. */
+/* Tests the pure parts of nomad-helper: requests, addresses and firewall rules. */
 #include <errno.h>
 #include <stdio.h>
 

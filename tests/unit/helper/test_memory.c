@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Where memory is mounted for the secrets of tasks; mounting itself takes a host (tests/cluster).
- */
+/* Tests where the tmpfs for task secrets is mounted. tests/cluster covers the mounting itself. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whose quota is set; the quotas themselves take file systems that have them (tests/vm). */
+/* Tests which directories may get a disk quota. tests/vm covers the quotas themselves. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

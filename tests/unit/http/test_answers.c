@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Tests the HTTP response cache. */
 #include "acl/acl.h"
 #include "http/answers.h"
 #include "tests/unit/cmocka_all.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What clients say of a job before they get it. */
+/* Tests the checks that predict whether clients will accept a job. */
 #include <errno.h>
 #include <stdio.h>
 

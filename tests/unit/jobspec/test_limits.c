@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What large and hostile jobs and job files cost. */
+/* Tests the cost of large and hostile jobs and job files. */
 #include <errno.h>
 
 #include "tests/unit/jobspec/jobs.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Claims, binding rules, names, and what may be stored. */
+/* Tests claims, binding rules, token names, and the validation of stored objects. */
 #include <errno.h>
 #include <jansson.h>
 #include <string.h>

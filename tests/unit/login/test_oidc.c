@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a provider is asked, and which of its answers count. */
+/* Tests the requests to an OIDC provider and the validation of its responses. */
 #include <errno.h>
 #include <jansson.h>
 #include <string.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the JSON of an object is, said in the simplest way: a call of the writer for every value. */
+/* A simple reference JSON encoder that calls the writer once per value. Tests compare the output of
+ * slow_obj() with that of the optimized encoder. */
 #pragma once
 #include "base/base64.h"
 #include "model/json.h"
@@ -93,7 +94,8 @@ static void write_map(struct json_writer *w, const struct field *f, const void *
     jw_obj_end(w);
 }
 
-/* null where Go has a nil: pointers that are unset, lists, maps and bytes that are empty. */
+/* Returns whether Go would have nil here: an unset pointer, or an empty list, map or byte
+ * string. */
 static bool prints_null(const struct json_writer *w, const struct field *f, const void *obj)
 {
     switch ((enum ftype)f->type) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What large and hostile inputs cost the decoders, collections, constraints and the diff. */
+/* Tests the cost of large and hostile inputs to the decoders, collections, constraints and diff. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

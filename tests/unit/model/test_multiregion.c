@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Regions that each decide for themselves, in every order in which that can happen. */
+/* Tests multi-region rollouts in every order in which the regions can act. */
 #include "tests/unit/cmocka_all.h"
 
 #include "model/multiregion.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a quota's limits say of devices and variables. */
+/* Tests quota limits on devices and variables. */
 #include "tests/unit/cmocka_all.h"
 
 #include "model/quota.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whose a connection on this machine is, as the kernel says it. */
+/* Tests finding the owner of a local connection through the kernel. */
 #include "tests/unit/cmocka_all.h"
 
 #include <arpa/inet.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* When a server's state counts as too old: after a start, and after a silence of the leader. */
+/* Tests when a server's state counts as stale: after a start, and after losing the leader. */
 #include "tests/unit/raft/rig.h"
 
 static bool is_behind(const struct rig *g)

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Where our types are not Nomad's, on purpose or because something is missing. */
+/* Lists the known differences between our wire types and Nomad's. The test that compares our
+ * schemas with nomad_kinds.h accepts only these, so add a row when you add a field that Nomad
+ * lacks. */
 #pragma once
 
 struct difference {
-    const char *type, *fields; /* names, separated by blanks */
+    const char *type, *fields; /* The field names are separated by spaces. */
 };
 
-/* Only agents and programs of ours know them; Nomad's skip them. */
+/* Fields that only we have. Nomad ignores them. */
 static const struct difference ours_alone[] = {
     {"Job", "Follows FollowsIndex OmittedGroups"},
     {"AllocSpecificRequest", "OwnGroupOnly"},
@@ -45,9 +47,9 @@ static const struct difference ours_alone[] = {
     {NULL, NULL},
 };
 
-/* Of features that do not exist here yet, of Nomad Enterprise, or for Nomad's servers alone. Of the
- * rest: Node.Drain is written by http/legacy.c, JobUILink has Url for both spellings, and answers
- * add the allocations of a HostVolume (HostVolumeView). */
+/* Fields that only Nomad has. Most belong to unimplemented features, to Nomad Enterprise, or to
+ * calls between Nomad's servers. The exceptions: http/legacy.c writes Node.Drain, JobUILink uses
+ * Url for both spellings, and responses add the allocations of a HostVolume (HostVolumeView). */
 static const struct difference absent[] = {
     {"Job", "ConsulNamespace NomadTokenID"},
     {"ScalingPolicy", "Namespace"},
@@ -90,7 +92,7 @@ static const struct difference absent[] = {
     {NULL, NULL},
 };
 
-/* Never null in Nomad's JSON. */
+/* Fields that may be null here but never are in Nomad's JSON. */
 static const struct difference may_be_null[] = {
     {"JobEvaluateRequest", "EvalOptions"}, /* requests are not printed */
     {"AutopilotSetConfigRequest", "Config"},

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Which kind of value Nomad 2.0 has in each field of the types it shares with us, also of those
- * fields that we have not. [] is a list of, {} an object with values of; object! is never null;
- * rpc: between agents, http: in JSON, where the two differ. What all messages have is left out. */
+/* Lists the fields of the wire types that we share with Nomad 2.0, including fields that we lack,
+ * and the kind of value in each. A test compares our schemas with this table. The fields common to
+ * all messages are omitted.
+ *
+ * "[]x" is a list of x, "{}x" is a map with values of x, and "x!" is never null. Where RPC and JSON
+ * differ, the prefixes "rpc:" and "http:" distinguish them. */
 #pragma once
 
 static const struct {

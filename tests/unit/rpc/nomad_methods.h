@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The methods of Nomad 2.0: of its servers, and of its clients, which servers ask. With the types
- * of their arguments and replies; "stream" has no reply. */
+/* Lists the RPC methods of Nomad 2.0's servers and clients, with their request and response types,
+ * so that a test can compare our method table with them. "stream" marks a streaming method. */
 #pragma once
 
 static const struct {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Methods, messages and objects against Nomad's. */
+/* Compares our methods, messages and objects with Nomad's. */
 #include "rpc/messages_cluster.h"
 #include "rpc/messages_operator.h"
 #include "tests/unit/cmocka_all.h"
@@ -236,7 +236,7 @@ static void servers_are_told_of_as_serf_does_it(void **state)
     assert_int_equal(back->serf_status, SERF_FAILED);
 }
 
-/* Whom the agent's machine does not trust may call the rest (rpc/entrance.h). */
+/* Untrusted local callers may use all other methods (rpc/peer_check.h). */
 static void what_changes_something_is_known(void **state)
 {
     static const char *const looks[] = {"Job.Plan", "Operator.ServerHealth"};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Who on the agent's own machine may change things while there is no access control. */
+/* Tests which local callers may make changes while ACLs are disabled. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

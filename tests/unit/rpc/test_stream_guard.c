@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A stream ends when its caller loses the right to it, and no data pass after that. */
+/* Tests that a stream ends when its caller loses permission, and that no data passes afterwards. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>
@@ -14,7 +14,7 @@ struct world {
     struct rpc_gate gate;
     int verdict, checks;
     uint64_t epoch;
-    struct rpc_call *asked; /* The gate waits for the servers' answer about this call. */
+    struct rpc_call *asked; /* The call whose token the servers are resolving. */
     void (*learned)(void *arg);
     void *learned_arg;
     struct rpc_stream reader, *writer;

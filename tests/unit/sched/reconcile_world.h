@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A job with its allocations and sixteen nodes, on which tests run the reconciler. */
+/* The fixture of the reconciler tests: one job, its allocations and sixteen nodes. A test declares
+ * it with WORLD(), adds allocations, calls run(), and checks the counts with expect() or the full
+ * result in `r`. */
 #pragma once
 #include "tests/unit/cmocka_all.h"
 
@@ -14,7 +16,7 @@ struct world {
     struct node *nodes[64];
     size_t n_nodes;
     struct evaluation eval;
-    struct uuid open; /* another evaluation that is still to come */
+    struct uuid open; /* The ID of another evaluation that is still pending. */
     nsec_t planned;   /* Another evaluation is scheduled for this time. */
     bool deploys;
     const struct deployment *deployment;
@@ -59,6 +61,7 @@ static inline bool is_planned(void *ctx, nsec_t at)
     return ((const struct world *)ctx)->planned == at;
 }
 
+/* Adds the allocation of `j` with that name index on node number `node`. */
 static inline struct allocation *add(struct world *w, struct job *j, unsigned node, int64_t index)
 {
     struct allocation *x = fx_alloc(w->a, j, node, index);
@@ -66,6 +69,7 @@ static inline struct allocation *add(struct world *w, struct job *j, unsigned no
     return x;
 }
 
+/* Adds `count` allocations of the current job, spread over the nodes. */
 static inline void fill(struct world *w, int64_t count)
 {
     for (int64_t i = 0; i < count; i++)
@@ -98,6 +102,7 @@ static inline int try_run(struct world *w, struct err *err)
     return reconcile(w->a, &in, err, &w->r);
 }
 
+/* Runs the reconciler, which must succeed, and returns the counts of the first group or NULL. */
 static inline struct desired_updates *run(struct world *w)
 {
     assert_int_equal(try_run(w, NULL), 0);
@@ -114,6 +119,7 @@ static inline void expect(const struct desired_updates *u, struct desired_update
     assert_int_equal(u->ignore, e.ignore);
 }
 
+/* Returns whether the last run stops the allocation with that name. */
 static inline bool stops(const struct world *w, const char *name)
 {
     for (size_t i = 0; i < w->r->n_stop; i++)

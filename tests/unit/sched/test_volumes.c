@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Where allocations go that ask for volumes which nodes made. */
+/* Tests the placement of allocations that request dynamic host volumes. */
 #include "placing.h"
 #include "tests/unit/cmocka_all.h"
 

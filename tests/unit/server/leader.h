@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A fixture with a leader's scheduling on it, in virtual time. */
+/* A test fixture that runs the leader's scheduling (`s`) on a state store (`f`) in virtual time
+ * (`v`). Call leader_open(), apply commands, and advance the time with venv_run(). */
 #pragma once
 #include "server/controllers/scheduling.h"
 #include "tests/unit/server/fixture.h"
@@ -12,5 +13,5 @@ struct leader {
 
 void leader_open(struct leader *l);
 void leader_close(struct leader *l);
-/* What happens to the state beside the plans gets its own entry, too. */
+/* Applies a command as its own log entry, alongside the entries that plans create. */
 void leader_apply(struct leader *l, const struct command *c);

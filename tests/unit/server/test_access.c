@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Who may call what: every method of the table, asked by callers of each kind. access.txt holds
- * what comes out, for people to read and for this test to compare. */
+/* Calls every RPC method as every kind of caller, and compares the authorization results with
+ * access.txt, which also serves as documentation. */
 #include "jwt/jwt.h"
 #include "rpc/messages_keyring.h"
 #include "rpc/messages_node.h"
@@ -359,7 +359,7 @@ static struct rpc_call *who_am_i(struct srv *x, const char *token)
     int done = 0;
     struct rpc_call *call = rpc_call_new(x->rpc, "ACL.WhoAmI");
     rpc_common_of(call)->auth_token = token;
-    rpc_common_of(call)->min_query_index = UINT64_MAX; /* of what is asked for besides */
+    rpc_common_of(call)->min_query_index = UINT64_MAX; /* The call must not block. */
     call->done = on_done;
     call->ctx = &done;
     call->method->handle(&x->s, call);
@@ -367,7 +367,7 @@ static struct rpc_call *who_am_i(struct srv *x, const char *token)
     return call;
 }
 
-/* Nomad's client agents ask it for each request with a token. */
+/* Nomad's clients call ACL.WhoAmI for each request with a token. */
 static void a_token_says_at_once_whose_it_is(void **state)
 {
     struct srv *x = *state;

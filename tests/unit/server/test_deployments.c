@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Scheduler and duty together: a system job's deployment wants no more than its nodes can give. */
+/* Tests the scheduler with the deployment controller: a system job's deployment must not expect
+ * more allocations than its nodes can run. */
 #include "server/controllers/deployments.h"
 #include "tests/unit/server/leader.h"
 #include "tests/unit/cmocka_all.h"
@@ -95,7 +96,7 @@ static void register_job(struct lead *x, struct job *j)
     apply(x, c);
 }
 
-/* Clients do what they were told, and all goes well. */
+/* Acts as the clients, which start and stop all allocations successfully. */
 static void report(struct lead *x)
 {
     struct command *c = fx_command(x->l.f, CMD_ALLOC_CLIENT);

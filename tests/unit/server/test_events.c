@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The feed of events with readers that come late, and that are slow. */
+/* Tests the event stream with late and slow subscribers. */
 #include "server/events/event_feed.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/served.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What tokens say of tasks, and whose token one is. */
+/* Tests the claims of workload identities, and how a token's owner is identified. */
 #include "server/access/identity.h"
 #include "server/access/node_claims.h"
 #include "tests/unit/server/fixture.h"

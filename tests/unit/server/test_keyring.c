@@ -127,7 +127,7 @@ static void a_server_without_the_outer_key_names_it(void **state)
     keyring_free(stranger);
 }
 
-/* --- one outer key for all of a state --- */
+/* --- one key-encryption key (KEK) for the whole state --- */
 
 static bool region_has(struct fx *f, struct region_keys *r, const uint8_t *outer)
 {
@@ -195,13 +195,13 @@ static void what_a_lost_outer_key_sealed_is_sealed_anew_when_that_comes_back(voi
     assert_int_equal(c->root_keys.stored.n, 1);
     assert_int_equal(fx_apply(f, c)->code, 0);
     assert_null(keyring_stray(r, fx_snap(f)));
-    assert_int_equal(keyring_find(later, f->snap, &first, &k, &err), 0); /* with one outer key */
+    assert_int_equal(keyring_find(later, f->snap, &first, &k, &err), 0); /* with one KEK */
     keyring_free(before);
     keyring_free(r);
     keyring_free(later);
 }
 
-/* --- the leader's duty --- */
+/* --- the leader's key controller --- */
 
 static void freed(void *ctx)
 {
@@ -242,7 +242,7 @@ static void the_leader_makes_and_rotates_keys_and_seals_variables_anew(void **st
     struct duty *d = duty_new(&v.env, f->st, &key_care_rules, &care);
     duty_start(d);
     venv_run(&v, NOW + 10 * NSEC_SEC);
-    assert_null(state_active_root_key(fx_snap(f))); /* the others lack the outer key */
+    assert_null(state_active_root_key(fx_snap(f))); /* the others lack the KEK */
     care.ready = true;
     venv_run(&v, NOW + 20 * NSEC_SEC);
     care.may_publish_rsa_only = true; /* An upgrade does not change what the region publishes. */
@@ -284,7 +284,8 @@ static void the_leader_makes_and_rotates_keys_and_seals_variables_anew(void **st
     keyring_free(care.ring);
 }
 
-/* As after a restore elsewhere: the state has a key that an outer key of others seals. */
+/* As after a restore in another cluster, the state has a key that is encrypted with a foreign
+ * KEK. */
 static nsec_t until_another_key(struct fx *f, unsigned variables)
 {
     struct venv v;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Auth methods and binding rules in the log: what points to what. */
+/* Tests the log entries for auth methods and binding rules, and the references between them. */
 #include "rpc/messages_login.h"
 #include "server/access/provider_cache.h"
 #include "server/access/pending_logins.h"

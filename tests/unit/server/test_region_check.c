@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What one region asks of another before it deletes or replaces something. Both regions share one
- * method table, and a router hands each call to the server of its region. */
+/* Tests how one region checks with another before it deletes or replaces an object. Both regions
+ * share one method table, and a router hands each call to the server of its region. */
 #include "model/multiregion.h"
 #include "rpc/messages_job.h"
 #include "rpc/messages_object.h"
@@ -23,7 +23,7 @@ static bool here(void *ctx, const struct rpc_call *sent)
 {
     struct two_regions *r = ctx;
     struct rpc_call *call = (struct rpc_call *)(uintptr_t)sent;
-    call->own = !streq(rpc_common_of(call)->region, "us"); /* Only that region has a gate. */
+    call->own = !streq(rpc_common_of(call)->region, "us"); /* Only that region authorizes calls. */
     if (call->own)
         return true;
     r->calls_to_us++;

@@ -30,7 +30,7 @@ static void return_copy(struct rpc_call *call)
     caller->done(call);
 }
 
-/* As on the network, the gate checks the call's token, and the caller owns the reply. */
+/* As on the network, the call's token is checked, and the caller owns the response. */
 static bool answer_here(void *ctx, const struct rpc_call *sent)
 {
     struct rpc_call *call = (struct rpc_call *)(uintptr_t)sent;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What client agents report, on its way into the log. */
+/* Tests how reports from clients become log entries. */
 #include "rpc/messages_node.h"
 #include "server/endpoints.h"
 #include "server/methods/report_endpoint.h"

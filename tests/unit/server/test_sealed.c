@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What is secret of auth methods: sealed in the log and in the state, and never lost. */
+/* Tests that the secrets of auth methods are encrypted in the log and the state, and never lost. */
 #include "rpc/messages_object.h"
 #include "server/endpoints.h"
 #include "tests/unit/cmocka_all.h"
@@ -269,7 +269,7 @@ static void secrets_whose_key_is_lost_are_not_taken_for_others(void **state)
     assert_string_equal(given_to_servers(x), "battery -");
 }
 
-/* A key went between the call and its entry: the call is made anew. */
+/* If a key is deleted between a call and its log entry, the call is retried. */
 static void an_entry_whose_key_is_gone_changes_nothing(void **state)
 {
     struct srv *x = *state;

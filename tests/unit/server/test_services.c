@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Instances of services: as long as their allocation and its node, and how they are asked for. */
+/* Tests queries for service registrations, and their removal with their allocation or node. */
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_job.h"
 #include "rpc/messages_service.h"

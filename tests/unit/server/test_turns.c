@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Allocations of a group hear of changed templates in turns. */
+/* Tests the restart slots with which a group's allocations apply template changes one after
+ * another. */
 #include "server/controllers/turns.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/fixture.h"
@@ -24,7 +25,7 @@ static void set_up(struct fx *f, int64_t count, int64_t parallel)
     assert_int_equal(fx_apply(f, c)->dropped, 0);
 }
 
-/* asked: -1: it says nothing of turns. */
+/* A negative number omits the restart slot request. */
 static void report(struct fx *f, unsigned alloc, int32_t status, int8_t healthy, int asked)
 {
     struct command *c = fx_command(f, CMD_ALLOC_CLIENT);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Variables: what is refused, who may replace what, and locks that end. */
+/* Tests the validation of variables, conflicting writes, and the expiry of locks. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What servers add to jobs with `vault` and `secret` blocks. */
+/* Tests what servers add to jobs with `vault` and `secret` blocks. */
 #include "server/methods/job_endpoint.h"
 #include "server/server_internal.h"
 #include "tests/unit/cmocka_all.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Volumes that go to another node in a drain. The nodes are a mock. */
+/* Tests moving volumes to another node during a drain. The nodes are mocked. */
 #include <errno.h>
 
 #include "model/moving.h"
@@ -105,7 +105,7 @@ static void a_volume_whose_node_is_back_stays(void **state)
     assert_true(uuid_eq(&stored(x)->node_id, &here));
 }
 
-/* Both duties of the leader, while time passes. */
+/* Runs both of the leader's controllers while time passes. */
 static void lead_for(struct srv *x, nsec_t time)
 {
     const nsec_t end = x->v.now + time;
@@ -936,8 +936,8 @@ static void register_hosts(struct srv *x)
     begin(x);
 }
 
-/* Whoever is told to go has gone, and another is placed anywhere: the log takes it only where the
- * data are. */
+/* Stops a migrating allocation and places its replacement on any node. The plan is applied only if
+ * that node has the data. */
 static void work(struct srv *x, unsigned on)
 {
     const struct uuid last = fx_id('a', hosts.allocs), there = fx_id('n', on);

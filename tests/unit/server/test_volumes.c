@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Volumes that nodes make, from the call to the state. The node is a mock. */
+/* Tests dynamic host volumes from the RPC call to the state. The node is mocked. */
 #include "server/methods/job_submitted.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/volume_mock.h"
@@ -42,7 +42,7 @@ static void what_a_node_refuses_leaves_nothing(void **state)
     assert_int_equal(x->code, 500);
     assert_string_equal(x->text, "no room");
     assert_string_equal(node.asked, "Create Delete ");
-    /* The node did not say that it is gone: it is asked until it does. */
+    /* The deletion is retried until the node confirms it. */
     assert_string_equal(stored(x)->unfinished, VOLUME_DELETE);
     node.code = 0;
     struct uuid id = stored(x)->id;
@@ -206,7 +206,7 @@ static void a_quota_counts_volumes(void **state)
     assert_int_equal(x->code, 400);
     assert_string_equal(x->text,
                         "quota \"small\": host volumes exhausted (120 MB needed > 100 MB limit)");
-    assert_string_equal(node.asked, "Create "); /* no node was asked in vain */
+    assert_string_equal(node.asked, "Create "); /* No node was called needlessly. */
 
     /* The room for a growth is taken while the node works, and it is free again if that fails. */
     const struct uuid id = stored(x)->id;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tables of templates and worlds for them, for tests and benches. */
+/* Loads the JSON files that hold the cases and inputs of the template tests and benchmarks. */
 #pragma once
 #include <errno.h>
 #include <stdio.h>
 
 #include "model/json.h"
 
-/* lines: each is a value, and they are the items of a list. */
+/* Parses the file into `a`. With `lines`, each line is a JSON value and the result is their list.
+ * Returns 0 or a negative errno. */
 static inline int json_file_read(struct arena *a, const char *path, bool lines, struct val *ret,
                                  struct err *err)
 {

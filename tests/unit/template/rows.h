@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tables of templates and what Go makes of them: a line each, both quoted as Go does it. */
+/* Reads the tables of the template tests. Each line holds a template and the output that Go
+ * produces for it, both as quoted Go strings. */
 #pragma once
 #include "../cmocka_all.h"
 
@@ -7,6 +8,7 @@
 
 #include "base/quoted.h"
 
+/* Parses the quoted string at *at and advances *at. Fails the test if it is malformed. */
 static inline struct str row_field(struct arena *a, const char **at, const char *end)
 {
     const char *why = "";
@@ -16,7 +18,8 @@ static inline struct str row_field(struct arena *a, const char **at, const char 
     return s;
 }
 
-/* `check` says whether the row, whose text is read, has the result at `want`. */
+/* Calls `check` for each line, with the unquoted template in `text` and the rest of the line from
+ * `want` to `end`. Fails the test if any call returns false. */
 static inline void each_row(const char *path, void *with,
                             bool (*check)(void *with, struct arena *a, struct str text,
                                           const char *want, const char *end))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* consul-template's answers: fill.txt has a template and what its own library makes of it, when
- * Nomad, Consul and Vault say what answers.json has. "!" is an error, "?1" a template that waits
- * for one key. */
+/* Compares our output with consul-template's. fill.txt holds templates and their expected output,
+ * given the Nomad, Consul and Vault responses in answers.json. "!" marks an error, and "?1" a
+ * template that waits for one key. */
 #include <errno.h>
 
 #include "rows.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Go's answers: language.txt has a template and what it gives a line, both quoted as Go does it;
- * "!" is before the end of an error's text. */
+/* Compares our output with Go's. Each line of language.txt holds a template and its output as
+ * quoted Go strings. "!" precedes the expected end of an error message. */
 #include "rows.h"
 
 #include "model/json.h"

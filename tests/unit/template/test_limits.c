@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What large and hostile templates cost, and what their errors reveal. */
+/* Tests the cost of large and hostile templates, and what their errors reveal. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>

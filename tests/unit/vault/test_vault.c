@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What Vault is asked, and what is made of its answers. */
+/* Tests the requests to Vault and the parsing of its responses. */
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>
