@@ -19,12 +19,12 @@ enum cap_about {
 
 /* clang-format off */
 #define CALLER_CAPABILITIES(CAP)                                                                   \
-    CAP(UNDECLARED, "a declared capability") /* The default, which denies everyone. */      \
-    CAP(NONE, "") /* Allows everyone, without identifying the caller. */                               \
-    CAP(FILTERED, "") /* Allows everyone; the response omits what they may not see. */           \
+    CAP(UNDECLARED, "a declared capability") /* The default for a method; denies everyone. */      \
+    CAP(NONE, "") /* Allows everyone; the caller is not looked up */                               \
+    CAP(FILTERED, "") /* Allows everyone; the response omits what is hidden from them */           \
     CAP(SIGNED_IN, "a valid token")                                                                \
-    CAP(NODE_SELF, "a node's secret") /* A client about itself; the method checks which. */    \
-    CAP(SERVER, "a server's certificate") /* For calls between a region's servers. */               \
+    CAP(NODE_SELF, "a node's secret") /* A client about its own node; the handler checks it. */    \
+    CAP(SERVER, "a server's certificate") /* For calls between a region's servers */               \
     CAP(MANAGEMENT, "a management token")
 /* The policy blocks agent, node, operator, quota and plugin grant these. */
 #define AREA_CAPABILITIES(CAP)                                                                     \
@@ -37,8 +37,8 @@ enum cap_about {
     CAP(KEYRING_READ, "keyring-read") CAP(KEYRING_ROTATE, "keyring-rotate")                        \
     CAP(KEYRING_DELETE, "keyring-delete")
 #define NAMESPACE_CAPABILITIES(CAP)                                                                \
-    CAP(ANY_IN_NAMESPACE, "any capability") /* Implied by any capability below. */                   \
-    CAP(READ_SERVICES, "read-job") /* Implied by read-job; nodes and tasks have it too. */               \
+    CAP(ANY_IN_NAMESPACE, "any capability") /* Implied by any of those below. */                   \
+    CAP(READ_SERVICES, "read-job") /* Held with read-job, and by nodes and tasks. */               \
     CAP(LIST_JOBS, "list-jobs") CAP(PARSE_JOB, "parse-job") CAP(READ_JOB, "read-job")              \
     CAP(SUBMIT_JOB, "submit-job") CAP(REGISTER_JOB, "register-job")                                \
     CAP(DEREGISTER_JOB, "deregister-job") CAP(PURGE_JOB, "purge-job")                              \
