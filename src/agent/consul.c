@@ -256,7 +256,7 @@ static void on_servers(void *user, int status, struct str body)
         join_servers(a, &places);
     if (found && !a->server) {
         if (client_set_servers(a->client, &places) < 0)
-            log_warn("consul", "they are not asked: out of memory");
+            log_warn("consul", "the discovered servers are not used: out of memory");
         end_search(k);
     } else if (k->datacenters.type == VAL_LIST) {
         query_next_datacenter(a);

@@ -108,7 +108,7 @@ void agent_take_raft(void *agent, struct net_stream *s, const void *p, size_t n)
         server_take_raft(a->server, s, p, n);
         return;
     }
-    log_warn("agent", "no server: remote_addr=%s: %s", s->peer->text, err.text);
+    log_warn("agent", "refused a Raft connection: remote_addr=%s: %s", s->peer->text, err.text);
     net_reset(s);
 }
 

@@ -34,7 +34,7 @@ void agent_look_for_servers(struct agent *a, nsec_t now)
     if (a->joined || a->gave_up || (now - a->started) / p.interval < p.tries)
         return;
     a->gave_up = true;
-    log_error("agent", "no server has answered after %lld tries (retry_max): the agent ends",
+    log_error("agent", "no server has responded after %lld tries (retry_max): the agent exits",
               (long long)p.tries);
     kill(getpid(), SIGTERM);
 }

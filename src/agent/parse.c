@@ -53,7 +53,7 @@ static void handle_parse(void *impl unused_arg, struct rpc_call *call)
     if (reply->text)
         rpc_finish(call);
     else if (json.is_full)
-        rpc_fail(call, 400, "the answer is too large (the limit is %zu MiB)",
+        rpc_fail(call, 400, "the response is too large (the limit is %zu MiB)",
                  MODEL_JSON_BYTES >> 20);
     else
         rpc_fail(call, 503, "out of memory");

@@ -27,7 +27,7 @@ static void describe(struct agent *a, nsec_t now, struct buf *b)
     if (a->server && now - a->leader_seen > PATIENCE)
         warn(b, "region %s has no leader, so nothing is scheduled", a->config->region);
     if (trouble && now - heard > PATIENCE)
-        warn(b, "no server takes this node's heartbeats: %.*s", (int)strcspn(trouble, "\n"),
+        warn(b, "no server accepts this node's heartbeats: %.*s", (int)strcspn(trouble, "\n"),
              trouble);
     const char *const others[] = {
         a->client ? client_orphans_warning(a->client) : NULL,

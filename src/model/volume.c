@@ -92,11 +92,11 @@ const char *volume_refusal(const struct volume *v, const struct volume_request *
         return "is not ready";
     if (!has_capability(v, access,
                         isempty(q->attachment_mode) ? VOLUME_FILESYSTEM : q->attachment_mode))
-        return "lacks the capability that is asked for";
+        return "lacks the requested capability";
     if (streq(access, VOLUME_READER) && !q->read_only)
-        return "is asked for read-only and to be written";
+        return "is requested with a read-only access mode but without read_only";
     if (streq(access, VOLUME_WRITER) && q->read_only)
-        return "is asked for to be written and read-only";
+        return "is requested with a writable access mode and with read_only";
     return NULL;
 }
 

@@ -24,7 +24,7 @@ static int judge_here(const struct neighbour_rule *r, struct net_owner *o, struc
 {
     char who[64], remedy[256];
     if (is_task(r, o))
-        return refuse(err, "a task", "with that it could have a token");
+        return refuse(err, "a task", "enable ACLs and give it a token");
     if (streq(r->group, "*") || o->uid == 0 || o->uid == r->agent ||
         (r->is_member && r->is_member(r->group, o)))
         return 0;
@@ -50,12 +50,13 @@ int neighbour_judge(const struct neighbour_rule *r, struct net_owner *o, struct 
         return refuse(err, "a container of this machine",
                       "run it outside, as root or as a member of the group");
     case OWNER_GONE:
-        return refuse(err, "who has hung up", "keep the connection open until the answer is there");
+        return refuse(err, "a caller that has disconnected",
+                      "keep the connection open until the response arrives");
     case OWNER_HIDDEN:
         break;
     }
     /* An unprivileged agent starts no tasks, so the caller cannot be one. */
     return all ? 0
-               : refuse(err, "a caller whom the kernel does not name",
+               : refuse(err, "a caller that the kernel cannot identify",
                         "the agent's log says at its start what it lacks");
 }

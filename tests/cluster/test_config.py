@@ -116,7 +116,7 @@ def test_an_address_open_to_others_is_warned_about(agent):
 
 ALONE = 'data_dir = "/var/lib/nomad-alone"\n'
 LOST = {
-    "no server takes this node's heartbeats: 127.0.0.1:4747: Connection refused": ALONE
+    "no server accepts this node's heartbeats: 127.0.0.1:4747: Connection refused": ALONE
     + 'client {\n  enabled = true\n  servers = ["127.0.0.1:4747"]\n}\n',
     "region global has no leader": ALONE
     + 'server {\n  enabled = true\n  bootstrap_expect = 3\n  retry_join = ["127.0.0.1:4747"]\n}\n',

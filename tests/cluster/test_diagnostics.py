@@ -59,10 +59,10 @@ def test_the_journal_of_the_chosen_agent_is_exported_and_nothing_else(agents):
     assert "nomad-audit" in server.host.journal("nomad")
     assert "unknown Nomad server" in error_of(server, *JOURNAL, "-server-id=other")
     of_server = client.cli(*JOURNAL, "-server-id=leader").stdout
-    assert "[INFO] systemd[1]: Started" in of_server and "outer key" in of_server
+    assert "[INFO] systemd[1]: Started" in of_server and "key-encryption key" in of_server
     assert "forged" not in of_server and "nomad-audit" not in of_server
     of_client = server.cli(*JOURNAL, f"-node-id={node[:8]}").stdout
-    assert f"nomad[{pid_of(client)}]" in of_client and "outer key" not in of_client
+    assert f"nomad[{pid_of(client)}]" in of_client and "key-encryption key" not in of_client
     assert client.cli(*JOURNAL).stdout.startswith(of_client)
     assert "Returned no data" in error_of(client, *JOURNAL, "-logs-since=1us")
     for unit in client.host.units("nomad-*.service"):
@@ -155,7 +155,7 @@ def test_a_debug_archive_includes_past_logs(agents):
         return server.host.run("sh", "-c", f"cat {output}/*/{kind}/*/monitor_export.log").stdout
 
     server.cli(*debug, "-output=/tmp/journal", "-log-lookback=1h")
-    assert "outer key" in exported("/tmp/journal", "server")
+    assert "key-encryption key" in exported("/tmp/journal", "server")
     assert "No nomad log file" in server.cli(*debug, "-output=/tmp/file", "-log-file-export").stderr
     assert "[INFO]" in exported("/tmp/file", "client")
     assert "together" in error_of(server, *debug, "-log-lookback=1h", "-log-file-export")

@@ -129,7 +129,7 @@ def test_tokens_of_other_parties_are_taken_by_their_keys(agent):
     assert "has expired" in refused(agent, "ci", signed(agent, iat=1, exp=2))
     head, claims, _ = signed(agent).split(".")
     assert "validate" in refused(agent, "ci", f"{head}.{claims}.AAAA")
-    assert "no JSON Web Token" in refused(agent, "ci", "hello")
+    assert "not a JSON Web Token" in refused(agent, "ci", "hello")
     assert "the limit is 64 KiB" in refused(agent, "ci", "x" * 70000)
 
 

@@ -72,7 +72,7 @@ def test_a_restore_elsewhere_needs_the_key_and_names_it(servers):
     new.wait_leader()
     wait_until(lambda: new.get("/v1/operator/keyring/keys"), 60, "a root key")
     refused = new.cli("operator", "snapshot", "restore", "/srv/state.snap", check=False)
-    assert refused.returncode == 1 and "sealed with outer key" in refused.stderr
+    assert refused.returncode == 1 and "encrypted with key-encryption key" in refused.stderr
     new.cli("operator", "root", "keyring", "import", stdin=key)
     new.cli("operator", "snapshot", "restore", "/srv/state.snap")
     assert password(new) == SECRET
@@ -122,7 +122,7 @@ def test_each_snapshot_opens_with_what_is_exported_beside_it(servers):
     one.wait_leader()
     one.cli("operator", "snapshot", "restore", "-without-keys", "/srv/lost.snap")
     refused = one.cli("operator", "root", "keyring", "export", check=False)
-    assert refused.returncode == 1 and "sealed with outer key" in refused.stderr
+    assert refused.returncode == 1 and "encrypted with key-encryption key" in refused.stderr
     one.cli("operator", "root", "keyring", "rotate", "-now")
     one.cli("var", "put", "db/new", "password=x")
     assert one.get("/.well-known/jwks.json")["keys"] and password(one) == ""
@@ -156,7 +156,7 @@ def test_a_follower_brings_a_lost_key_back(servers):
 
 
 def test_after_a_disaster_keys_that_sealed_nothing_are_replaced(servers):
-    """No variable needs them, so nobody is asked for the outer key."""
+    """No variable needs them, so nobody is asked for the key-encryption key."""
     for again in range(2):
         lose(servers)
         for agent in servers:

@@ -63,7 +63,7 @@ static void log_claims(const struct auth_method *m, const struct login_claims *c
     if (!m->config->verbose)
         return;
     model_json(&login_claims_schema, c, &b, 0);
-    log_info("login", "method \"%s\" knows of the caller: %s", m->name, nonull(b.p));
+    log_info("login", "method \"%s\" received these claims: %s", m->name, nonull(b.p));
 }
 
 /* Sets the token's type, roles, policies and name. Returns 0, -EINVAL with a message, or

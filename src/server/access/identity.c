@@ -166,7 +166,7 @@ int workload_of_claims(const struct snap *snap, const json_t *claims, struct wor
     struct uuid id;
     const char *text = json_text_at(claims, "nomad_allocation_id");
     if (!text || uuid_parse(str_of(text), &id) < 0 || uuid_is_zero(&id))
-        return err_set(err, -EACCES, "the token is of no task");
+        return err_set(err, -EACCES, "the token is not a workload identity");
     const struct allocation *al = state_get_alloc(snap, &id);
     if (!al || !al->job || alloc_client_terminal(al))
         return err_set(err, -EACCES, "the token's allocation %s has ended", UUID_Z(&id));

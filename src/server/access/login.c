@@ -127,7 +127,7 @@ static void start(struct login *l, const struct remote_request *q, login_next ne
     l->next = next;
     l->requested = q->path;
     if (!q->path || remote_send(l->s->logins->web, q, on_answer, l, &l->web) < 0)
-        refuse(l, 503, "the provider cannot be asked", "out of memory");
+        refuse(l, 503, "cannot query the provider", "out of memory");
 }
 
 static void ask(struct login *l, const struct remote_request *q, login_next next)
@@ -275,13 +275,13 @@ static void ask_tokens(struct login *l)
     const struct auth_config *c = l->method->config;
     struct arena *a = l->call->arena;
     if (l->provider.sends_issuer && !streq(args->iss, l->provider.issuer)) {
-        refuse(l, 400, "the browser's answer", "invalid or missing issuer parameter in callback");
+        refuse(l, 400, "invalid OIDC callback", "invalid or missing issuer parameter in callback");
         return;
     }
     const char *assertion = NULL;
     struct err err;
     if (open_secrets(l, &err) < 0) {
-        refuse(l, 500, "the provider cannot be asked", err.text);
+        refuse(l, 500, "cannot query the provider", err.text);
         return;
     }
     if (c->assertion && sign_assertion(l, &assertion, &err) < 0) {
@@ -432,7 +432,7 @@ void login_with_token(void *server, struct rpc_call *call)
         return;
     }
     if (!jwt_is_token(str_of(args->token))) { /* Reject it without contacting the provider. */
-        rpc_fail(call, 401, "unable to validate provided token: it is no JSON Web Token");
+        rpc_fail(call, 401, "unable to validate provided token: it is not a JSON Web Token");
         return;
     }
     struct login *l = begin(server, call, "JWT");
@@ -522,10 +522,10 @@ void login_complete(void *server, struct rpc_call *call)
     bool copied = copy_request(l, &o->r);
     sent_drop(&s->logins->sent, o); /* A code may be tried only once. */
     if (!same)
-        refuse(l, 400, "the browser's answer",
+        refuse(l, 400, "invalid OIDC callback",
                "its state or redirect URI is not that of the login");
     else if (!copied)
-        refuse(l, 503, "the login cannot go on", "out of memory");
+        refuse(l, 503, "the login cannot continue", "out of memory");
     else
         ask_provider(l);
 }

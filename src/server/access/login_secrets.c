@@ -79,9 +79,9 @@ int login_open(struct region_keys *r, const struct snap *snap, struct arena *a,
         return 0;
     int q = keyring_find(r, snap, &m->key_id, &k, err);
     if (q < 0)
-        return err_wrap(err, q, "the secrets of auth method \"%s\" do not open", m->name);
+        return err_wrap(err, q, "the secrets of auth method \"%s\" cannot be decrypted", m->name);
     if ((q = ring_key_open(k, a, about(a, m), m->sealed, &secrets)) < 0)
-        return err_set(err, q, "the secrets of auth method \"%s\" do not open: %s", m->name,
+        return err_set(err, q, "the secrets of auth method \"%s\" cannot be decrypted: %s", m->name,
                        q == -ENOMEM ? "out of memory" : "they are damaged");
     find_places(m, places);
     for (size_t i = 0; i < SECRETS; i++)

@@ -123,7 +123,7 @@ static bool is_welcome(struct server *s, struct rpc_call *call, const struct sna
         if (!known || claims.introduces)
             return node_claims_welcome(&claims, n, why);
     }
-    err_set(why, 0, "it shows no introduction token");
+    err_set(why, 0, "it has no introduction token");
     return false;
 }
 
@@ -140,7 +140,7 @@ bool server_welcomes_node(struct server *s, struct rpc_call *call, const struct 
     bool refused = rule == INTRODUCTION_STRICT;
     log_warn("server", "node \"%s\" (%s) of pool \"%s\" %s and %s: %s", n->name, UUID_Z(&n->id),
              nonull(n->node_pool), old ? "has changed its name or pool" : "is new",
-             refused ? "was refused" : "was let in all the same", why.text);
+             refused ? "was refused" : "was admitted anyway", why.text);
     if (refused)
         rpc_fail(call, 403,
                  "Permission denied: this node %s, and %s. Make a token with "

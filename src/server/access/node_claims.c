@@ -86,7 +86,7 @@ int node_claims_read(const json_t *claims, struct node_claims *ret, struct err *
                     uuid_parse(str_of(id), &c.node_id) == 0 && !uuid_is_zero(&c.node_id);
     bool workload = json_object_get(claims, "nomad_allocation_id");
     if (workload || (!c.introduces && !identity))
-        return err_set(err, -EACCES, "the token is of no node");
+        return err_set(err, -EACCES, "the token does not belong to a node");
     *ret = c;
     return 0;
 }

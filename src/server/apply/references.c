@@ -146,7 +146,7 @@ static bool quota_has_namespaces(const struct snap *snap, const void *quota, str
     state_iter_all(&it, snap, TABLE_NAMESPACES);
     for (const struct namespace *n; (n = state_next(&it));)
         if (streq(n->quota, quota))
-            return FOUND(why, "quota \"%s\" is that of namespace \"%s\"", n->quota, n->name);
+            return FOUND(why, "quota \"%s\" is used by namespace \"%s\"", n->quota, n->name);
     return false;
 }
 

@@ -340,7 +340,7 @@ static const char *obstacle(const struct look *l, const struct volume *v, bool w
     if (is_busy(v))
         return "it is not ready";
     if (!smap_get(&l->n->attributes, "nomad.release"))
-        return "the node's agent is Nomad's, which does not give data away";
+        return "the node's agent is Nomad's, which cannot transfer volume data";
     if (volume_has_fixed_snapshots(v))
         return "its plugin cannot take snapshots along";
     return is_used ? "an allocation uses it" : NULL;

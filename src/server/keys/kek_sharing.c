@@ -60,7 +60,7 @@ static void on_taken(void *ctx, int r unused_arg)
     if (!call->code && uuid_eq(&s->kek_sharing->sent_id, &s->kek_sharing->kek_id))
         peers_note_key(s->peers, &s->kek_sharing->recipient, &s->kek_sharing->kek_id);
     else if (call->code)
-        log_warn("server", "another server did not take the region's outer key: %s",
+        log_warn("server", "another server did not accept the region's key-encryption key: %s",
                  call->err.text);
     OPENSSL_cleanse((void *)(uintptr_t)args->key.p, args->key.n);
     s->kek_sharing->ask = NULL;
@@ -77,7 +77,7 @@ static void offer(struct server *s, const struct server_intro *to, const struct 
         if (!uuid_eq(&s->kek_sharing->refused, &to->id))
             log_warn("server",
                      "%s has no certificate for server.%s.nomad: until it shows one, it does not "
-                     "get the region's outer key and can read no variables",
+                     "get the region's key-encryption key and cannot read variables",
                      to->name, s->o->region);
         s->kek_sharing->refused = to->id;
         return;
@@ -253,7 +253,8 @@ void server_take_key(void *impl, struct rpc_call *call)
     if (is_wanted(s, &id))
         server_keep_outer(s, call, secret);
     else
-        rpc_fail(call, 400, "nothing here is sealed with outer key %s", UUID_Z(&id));
+        rpc_fail(call, 400, "no root key here is encrypted with key-encryption key %s",
+                 UUID_Z(&id));
     OPENSSL_cleanse(secret, sizeof(secret));
 }
 

@@ -36,7 +36,7 @@ int outer_key_parse(struct str text, uint8_t ret[KEY_SIZE], struct err *err)
     if (!a)
         return err_set(err, -ENOMEM, "out of memory");
     if (base64_decode(a, text, &bytes) < 0 || bytes.n != KEY_SIZE)
-        return err_set(err, -EINVAL, "an outer key is 32 bytes in base64, 44 characters");
+        return err_set(err, -EINVAL, "a key-encryption key is 32 bytes in base64, 44 characters");
     memcpy(ret, bytes.p, KEY_SIZE);
     OPENSSL_cleanse((void *)(uintptr_t)bytes.p, bytes.n);
     return 0;
@@ -100,8 +100,8 @@ int outer_key_store(const char *dir, const uint8_t secret[KEY_SIZE], struct err 
     int r = write_file_durable(dir, path, buf_str(safe ? &sealed : &text));
     if (r < 0)
         return err_errno(err, r, "%s", path);
-    log_info("server", "outer key %s is kept in %s, %s", UUID_Z(&id), path,
-             safe ? "sealed by systemd-creds" : "in clear for root alone");
+    log_info("server", "key-encryption key %s is stored in %s, %s", UUID_Z(&id), path,
+             safe ? "sealed by systemd-creds" : "unencrypted and readable only by root");
     return 0;
 }
 
@@ -117,7 +117,7 @@ static int load_one(const char *dir, const char *name, struct region_keys *r, st
     if (q < 0)
         return err_errno(err, q, "%s", path);
     if (sealed && convert(NULL, buf_str(&text), &clear) < 0)
-        return err_set(err, -ENOKEY, "%s was sealed by systemd-creds, which does not open it here",
+        return err_set(err, -ENOKEY, "%s was sealed by systemd-creds, which cannot decrypt it here",
                        path);
     if (outer_key_parse(buf_str(sealed ? &clear : &text), secret, err) < 0)
         return err_wrap(err, -EINVAL, "%s", path);
@@ -138,7 +138,7 @@ int outer_keys_load(const char *dir, struct region_keys *r, struct err *err)
         if (!has_suffix(e->d_name, SEALED) && !has_suffix(e->d_name, CLEAR))
             continue;
         if ((q = load_one(dir, e->d_name, r, &why)) < 0)
-            log_error("server", "an outer key is missing: %s", why.text);
+            log_error("server", "cannot load a key-encryption key: %s", why.text);
     }
     closedir(d);
     return q == -ENOMEM ? err_set(err, q, "out of memory") : 0;

@@ -200,7 +200,7 @@ static int seal_material(struct region_keys *r, struct arena *a, struct str mate
     uint8_t secret[KEY_SIZE];
     cleanup_buf struct buf b = {0};
     if (!keyring_get_outer(r, outer, secret))
-        return err_set(err, -ENOKEY, "this server has no outer key yet");
+        return err_set(err, -ENOKEY, "this server has no key-encryption key yet");
     int q = seal(secret, uuid_key(&k->id), material, &b);
     OPENSSL_cleanse(secret, KEY_SIZE);
     const char *p = q == 0 ? arena_memdup(a, b.p, b.n) : NULL;
@@ -221,13 +221,14 @@ static int open_material(struct region_keys *r, const struct root_key *k, struct
             "root key %s is from a redacted snapshot, so nothing can be decrypted with it",
             UUID_Z(&k->id));
     if (!keyring_get_outer(r, &k->outer_id, secret))
-        return err_set(err, -ENOKEY,
-                       "root key %s is sealed with outer key %s, which this server does not have: "
-                       "`nomad operator root keyring import` takes it",
-                       UUID_Z(&k->id), UUID_Z(&k->outer_id));
+        return err_set(
+            err, -ENOKEY,
+            "root key %s is encrypted with key-encryption key %s, which this server does not have: "
+            "`nomad operator root keyring import` adds it",
+            UUID_Z(&k->id), UUID_Z(&k->outer_id));
     int q = seal_open(secret, uuid_key(&k->id), k->sealed, out);
     OPENSSL_cleanse(secret, KEY_SIZE);
-    return q < 0 ? err_set(err, q, "root key %s does not open: %s", UUID_Z(&k->id),
+    return q < 0 ? err_set(err, q, "root key %s cannot be decrypted: %s", UUID_Z(&k->id),
                            q == -ENOMEM ? "out of memory" : "it is damaged")
                  : 0;
 }
@@ -417,7 +418,7 @@ int keyring_open_variable(struct region_keys *r, const struct snap *snap, struct
         return q;
     add_name(&name, v);
     q = name.failed ? -ENOMEM : ring_key_open(k, a, buf_str(&name), v->sealed, &v->items);
-    return q < 0 ? err_set(err, q, "variable %s does not open: %s", v->path,
+    return q < 0 ? err_set(err, q, "variable %s cannot be decrypted: %s", v->path,
                            q == -ENOMEM ? "out of memory" : "it is damaged")
                  : 0;
 }

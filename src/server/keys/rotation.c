@@ -61,7 +61,7 @@ static int make(struct look *l, int state, nsec_t publish_time)
     (void)keyring_region_outer(l->c->ring, l->snap, &outer);
     int r = keyring_make(l->c->ring, l->a, &id, &outer, &k, &err);
     if (r < 0) {
-        log_error("server", "making a root key: %s", err.text);
+        log_error("server", "creating a root key: %s", err.text);
         return r;
     }
     const struct root_key *active = state_active_root_key(l->snap);
@@ -84,10 +84,11 @@ static int make_outer(struct key_care *c)
         err_set(&err, r, "out of memory");
     OPENSSL_cleanse(secret, sizeof(secret));
     if (r < 0)
-        log_error("server", "making the region's outer key: %s", err.text);
+        log_error("server", "creating the region's key-encryption key: %s", err.text);
     else if (c->dir)
-        log_info("server", "this region's variables need its outer key when a snapshot is restored "
-                           "elsewhere: `nomad operator root keyring export` prints it");
+        log_info("server",
+                 "this region's variables need its key-encryption key when a snapshot is restored "
+                 "elsewhere: `nomad operator root keyring export` prints it");
     return r;
 }
 

@@ -161,7 +161,7 @@ static int check_token(struct server *s, const struct snap *snap, struct arena *
     cleanup_jwt_keys struct jwt_keys keys = {0};
     struct uuid id;
     if (signing_root_of(snap, a, token, &id) < 0)
-        return err_set(err, -EACCES, "the token is not of this region");
+        return err_set(err, -EACCES, "the token was not issued by this region");
     int r = keyring_find(s->keys, snap, &id, &ring, err);
     if (r == 0)
         r = keys_of(ring, &keys, err);

@@ -45,7 +45,7 @@ typedef void (*peers_joined_cb)(void *ctx, const char *address, const char *why)
 int peers_join(struct peers *p, const char *address, peers_joined_cb cb, void *ctx);
 /* The others, each once. */
 size_t peers_all(const struct peers *p, struct peer *ret, size_t max);
-/* It has taken that outer key, which it says itself the next time it is asked. */
+/* It has taken that KEK, which it says itself the next time it is asked. */
 void peers_note_key(struct peers *p, const struct uuid *id, const struct uuid *outer_key);
 void peers_note_leaving(struct peers *p, const struct uuid *id);
 void peers_note_pruned(struct peers *p, const struct uuid *id);

@@ -121,7 +121,7 @@ static int read_introduction(struct server *s, struct rpc_call *call, const stru
     struct err err = {{0}};
     *ret_key = state_key_table(TABLE_ROOT_KEYS);
     if (ttl <= 0)
-        return read_error(call, 400, "the TTL of an introduction token is to be positive");
+        return read_error(call, 400, "the TTL of an introduction token must be positive");
     int r = server_sign_introduction(s, snap, call->arena, nonull(args->node_name), pool, ttl,
                                      &reply->jwt, &err);
     return r == 0         ? 0

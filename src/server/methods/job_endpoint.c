@@ -33,7 +33,7 @@ static int check_type(struct server *s, struct arena *a, const struct job *j, st
     if (before == j->type)
         return 0;
     const char *text = arena_printf(
-        a, "cannot update job from type \"%s\" to \"%s\" (job stop -purge makes room for it)",
+        a, "cannot update job from type \"%s\" to \"%s\" (job stop -purge removes the old job)",
         enum_text(&job_type_texts, before), enum_text(&job_type_texts, j->type));
     return text ? strs_add(a, errors, text) : -ENOMEM;
 }
@@ -50,7 +50,7 @@ static int check_launches(struct server *s, struct arena *a, const struct job *j
     if (old && job_is_template(j) && !job_is_template(old))
         return strs_add(a, errors,
                         "cannot update a plain job to being periodic or parameterized (job stop "
-                        "-purge makes room for it)");
+                        "-purge removes the old job)");
     return 0;
 }
 

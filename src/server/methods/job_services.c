@@ -73,7 +73,7 @@ static const char *describe_gap(struct arena *a, struct consul_count nodes, cons
 {
     if (!nodes.with)
         return arena_printf(a,
-                            "no node has Consul, so nobody is told of service %s%s: provider = "
+                            "no node has Consul, so service %s is not registered%s: provider = "
                             "\"nomad\" in the service "
                             "block, or services_without_consul = true in the servers' "
                             "configuration, registers it here",

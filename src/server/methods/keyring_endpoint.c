@@ -152,7 +152,8 @@ static bool find_outer(struct server *s, struct rpc_call *call, struct rotation 
         t->lost = state_active_root_key(snap)->outer_id;
     if (keyring_region_outer(s->keys, snap, &t->outer))
         return true;
-    rpc_fail(call, 500, "the leader makes an outer key first: try again in half a minute");
+    rpc_fail(call, 500,
+             "the leader must create a key-encryption key first: try again in half a minute");
     return false;
 }
 
@@ -239,7 +240,7 @@ static void handle_import(void *impl, struct rpc_call *call)
 {
     const struct outer_key_args *args = call->args;
     if (args->key.n != KEY_SIZE)
-        rpc_fail(call, 400, "an outer key is 32 bytes in base64, 44 characters");
+        rpc_fail(call, 400, "a key-encryption key is 32 bytes in base64, 44 characters");
     else
         server_keep_outer(impl, call, (const uint8_t *)args->key.p);
 }
@@ -250,7 +251,7 @@ static void handle_find(void *impl, struct rpc_call *call)
     struct server *s = impl;
     const struct key_delete_args *args = call->args;
     if (!keyring_get_outer(s->keys, &args->id, NULL))
-        rpc_fail(call, 404, "there is no outer key %s", UUID_Z(&args->id));
+        rpc_fail(call, 404, "there is no key-encryption key %s", UUID_Z(&args->id));
     else if (rpc_reply(call))
         rpc_finish(call);
     else

@@ -52,12 +52,12 @@ static bool is_unknown_method(const struct rpc_call *answer)
 static void fail_unanswered(struct progress *p, struct rpc_call *answer)
 {
     rpc_fail(p->check.call, 500,
-             "nothing was deleted, because region \"%s\" cannot be asked whether it uses \"%s\": "
+             "nothing was deleted, because region \"%s\" cannot be checked for uses of \"%s\": "
              "%s. %s",
              rpc_common_of(answer)->region, nonull(strs_join(p->check.call->arena, p->names)),
              answer->err.text,
              answer->code == 403 ? "Use a global token that the region knows"
-                                 : "If the region is gone for good, remove its servers with "
+                                 : "If the region is gone permanently, remove its servers with "
                                    "`nomad server force-leave`");
 }
 

@@ -159,7 +159,7 @@ static int open_upload(struct upload *u)
     return raft_source_bytes(&args->data, "snapshot", &u->info, &u->source, &u->err);
 }
 
-/* Its root keys open with an outer key that is in no snapshot. Where they seal nothing they are not
+/* Its root keys open with a KEK that is in no snapshot. Where they seal nothing they are not
  * missed: the leader makes others. */
 static void find_outer(struct upload *u, struct state_reader *r)
 {
@@ -284,7 +284,8 @@ static void on_key_found(struct rpc_call *call)
     rpc_call_free(call);
     if (code == 404)
         err_set(&err, 0,
-                "the snapshot's variables and keys are sealed with outer key %s, which this region "
+                "the snapshot's variables and keys are encrypted with key-encryption key %s, which "
+                "this region "
                 "does not have. Give it with `nomad operator root keyring import`, or do without "
                 "them: -without-keys",
                 UUID_Z(&u->outer));

@@ -26,7 +26,7 @@ static uint64_t reset_index(const struct server *s)
     if (!f)
         return 0;
     if (fscanf(f, "%llu", &index) != 1)
-        log_warn("acl", "%s is to hold the reset index and nothing else", path);
+        log_warn("acl", "%s must contain only the reset index", path);
     fclose(f);
     return index;
 }

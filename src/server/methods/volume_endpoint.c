@@ -191,7 +191,7 @@ static struct volume *take_volume(struct server *s, struct rpc_call *call)
     if (!args->volume)
         rpc_fail(call, 400, "missing volume definition");
     else if (s->env->command_version < command_kind(CMD_VOLUME)->since)
-        rpc_fail(call, 400, "volumes are made once all servers of the region are upgraded");
+        rpc_fail(call, 400, "volumes can be created once all servers of the region are upgraded");
     else if (!v || !rpc_reply(call))
         rpc_fail(call, 503, "out of memory");
     else

@@ -79,7 +79,7 @@ static void one_less(struct region_round *r)
 static void on_answer(struct rpc_call *call)
 {
     if (call->cancelled && call->code)
-        err_set(&call->err, 0, "it did not answer in time");
+        err_set(&call->err, 0, "the request timed out");
     one_less(take_ptr(call->ctx));
 }
 

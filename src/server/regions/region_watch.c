@@ -30,7 +30,7 @@ static int32_t status_in(struct region_watch *w, struct rpc_call *call, const st
     const struct deployment *peer = call->code ? NULL : multiregion_peer(&reply->deployments, d);
     nsec_t now = w->s->env->mono(w->s->env);
     if (call->code && now >= w->quiet_until) {
-        log_warn("server", "the deployment of job %s cannot ask region %s: %s", d->job_id,
+        log_warn("server", "the deployment of job %s cannot query region %s: %s", d->job_id,
                  rpc_common_of(call)->region, call->err.text);
         w->quiet_until = now + NSEC_MIN;
     }

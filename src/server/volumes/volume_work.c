@@ -76,7 +76,7 @@ static const char *refusal(int r)
     return r == -ENOTCONN || r == -ECANCELED
                ? "leadership lost while its node was at work: `nomad volume status` shows what "
                  "became of it"
-               : "the log did not take it";
+               : "the Raft log rejected the entry";
 }
 
 static enum step step_after(const struct work *w)
