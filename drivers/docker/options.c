@@ -113,7 +113,7 @@ static const struct setting rows[] = {
     DRIVER_FIXED(
         "config.container_exists_attempts", NULL,
         "a container of the same name is replaced if it is the task's own, and an error otherwise"),
-    DRIVER_KNOWN("config.windows_allow_insecure_container_admin", USE_MOOT, "Windows"),
+    DRIVER_KNOWN("config.windows_allow_insecure_container_admin", USE_IGNORED, "Windows"),
     DRIVER_ARGS,
 };
 const struct driver_settings docker_settings = DRIVER_SETTINGS(rows);

@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "model/access.h"
 
-#define BIT(ID) (1ULL << (CAP_##ID % CAPS_OF_A_KIND))
+#define BIT(ID) (1ULL << (CAP_##ID % CAPS_PER_SCOPE))
 
 struct acl {
     unsigned refs; /* 0 for a static object, which is never freed. */
@@ -172,7 +172,7 @@ static bool wins_tie(const struct acl_rule *r, const struct acl_rule *other)
 }
 
 /* Returns the rule that applies to the name, or NULL. */
-static const struct acl_rule *find_closest_rule(const struct acl *a, enum cap_about about,
+static const struct acl_rule *find_closest_rule(const struct acl *a, enum cap_scope about,
                                                 const char *name, const char *path)
 {
     const struct acl_rule *best = NULL;
@@ -191,7 +191,7 @@ static const struct acl_rule *find_closest_rule(const struct acl *a, enum cap_ab
     return best;
 }
 
-static bool any_rule_grants(const struct acl *a, enum cap_about about, uint64_t bit)
+static bool any_rule_grants(const struct acl *a, enum cap_scope about, uint64_t bit)
 {
     for (size_t i = 0; i < a->n; i++)
         if (a->rules[i].about == about && a->rules[i].caps & bit)
@@ -227,36 +227,36 @@ static bool may_as_task(const struct acl_task *t, enum capability c, const char 
 
 bool acl_may(const struct acl *a, enum capability c, const char *ns, const char *name)
 {
-    enum cap_about about = cap_about(c);
+    enum cap_scope about = cap_scope(c);
     uint64_t bit = cap_bit(c);
-    if (about == ABOUT_CALLER)
+    if (about == CAP_SCOPE_CALLER)
         return a->caller & bit;
-    if (about == ABOUT_AREA)
+    if (about == CAP_SCOPE_AREA)
         return a->area & bit;
-    if (acl_is_management(a) || (about == ABOUT_NAMESPACE && a->everywhere & bit))
+    if (acl_is_management(a) || (about == CAP_SCOPE_NAMESPACE && a->everywhere & bit))
         return true;
     const char *in =
-        about == ABOUT_NAMESPACE || about == ABOUT_VARIABLE ? nonull(ns) : nonull(name);
-    if (about <= ABOUT_VARIABLE && streq(in, "*"))
+        about == CAP_SCOPE_NAMESPACE || about == CAP_SCOPE_VARIABLE ? nonull(ns) : nonull(name);
+    if (about <= CAP_SCOPE_VARIABLE && streq(in, "*"))
         return any_rule_grants(a, about, bit) ||
                (a->task && may_as_task(a->task, c, a->task->ns, name));
     const struct acl_rule *r =
-        find_closest_rule(a, about, in, about == ABOUT_VARIABLE ? name : NULL);
+        find_closest_rule(a, about, in, about == CAP_SCOPE_VARIABLE ? name : NULL);
     bool exact = r && !wildcard_distance(r->name, in) && !wildcard_distance(r->path, name);
     if (!exact && may_as_task(a->task, c, ns, name))
         return true;
     if (!r || !(r->caps & bit))
         return false;
     const struct acl_rule *around =
-        about == ABOUT_VARIABLE ? find_closest_rule(a, ABOUT_NAMESPACE, in, NULL) : NULL;
+        about == CAP_SCOPE_VARIABLE ? find_closest_rule(a, CAP_SCOPE_NAMESPACE, in, NULL) : NULL;
     return !around || !around->deny;
 }
 
 bool acl_may_anywhere(const struct acl *a, enum capability c)
 {
-    if (cap_about(c) <= ABOUT_VARIABLE)
+    if (cap_scope(c) <= CAP_SCOPE_VARIABLE)
         return acl_may(a, c, "*", "nomad/jobs");
-    return acl_is_management(a) || any_rule_grants(a, cap_about(c), cap_bit(c));
+    return acl_is_management(a) || any_rule_grants(a, cap_scope(c), cap_bit(c));
 }
 
 bool acl_is_management(const struct acl *a)

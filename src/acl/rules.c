@@ -8,7 +8,7 @@
 #include "base/text_file.h"
 #include "hcl/hcl.h"
 
-#define N(ID) (1ULL << (CAP_##ID % CAPS_OF_A_KIND))
+#define N(ID) (1ULL << (CAP_##ID % CAPS_PER_SCOPE))
 
 struct policy_parser {
     struct arena *a;
@@ -69,16 +69,16 @@ static const struct {
     {N(HOST_VOLUME_CREATE), N(HOST_VOLUME_READ)},
 };
 
-static uint64_t with_implied(enum cap_about about, uint64_t caps)
+static uint64_t with_implied(enum cap_scope about, uint64_t caps)
 {
-    if (about == ABOUT_VARIABLE && caps & N(READ_VARIABLE))
+    if (about == CAP_SCOPE_VARIABLE && caps & N(READ_VARIABLE))
         return caps | N(LIST_VARIABLE);
-    if (about == ABOUT_HOST_VOLUME && caps & N(MOUNT_READWRITE))
+    if (about == CAP_SCOPE_HOST_VOLUME && caps & N(MOUNT_READWRITE))
         return caps | N(MOUNT_READONLY);
-    for (size_t i = 0; about == ABOUT_NAMESPACE && i < ARRAY_LEN(included); i++)
+    for (size_t i = 0; about == CAP_SCOPE_NAMESPACE && i < ARRAY_LEN(included); i++)
         if ((caps & included[i].has) == included[i].has)
             caps |= included[i].includes;
-    return about == ABOUT_NAMESPACE && caps ? caps | N(ANY_IN_NAMESPACE) : caps;
+    return about == CAP_SCOPE_NAMESPACE && caps ? caps | N(ANY_IN_NAMESPACE) : caps;
 }
 
 /* --- values: HCL's blocks are lists of maps, JSON's may be a map --- */
@@ -167,7 +167,7 @@ static int read_policy(struct policy_parser *r, const char *where, const struct 
 
 static int read_path(struct policy_parser *r, const char *ns, struct str path, struct val body)
 {
-    struct acl_rule rule = {.about = ABOUT_VARIABLE, .name = ns, .path = path.p};
+    struct acl_rule rule = {.about = CAP_SCOPE_VARIABLE, .name = ns, .path = path.p};
     if (!path.n || path.p[0] == '/')
         return policy_error(r, "namespace", ns,
                             "invalid variable path \"%s\": it is empty or starts with a '/'",
@@ -207,12 +207,12 @@ static int read_variables(struct policy_parser *r, const char *ns, struct val v)
 
 static const struct named_block {
     const char *name;
-    enum cap_about about;
+    enum cap_scope about;
     const struct shorthand *policies;
     const char *punctuation;
-} named_blocks[] = {{"namespace", ABOUT_NAMESPACE, ns_policies, "-*"},
-                    {"node_pool", ABOUT_NODE_POOL, pool_policies, "-_*"},
-                    {"host_volume", ABOUT_HOST_VOLUME, volume_policies, "-*"}};
+} named_blocks[] = {{"namespace", CAP_SCOPE_NAMESPACE, ns_policies, "-*"},
+                    {"node_pool", CAP_SCOPE_NODE_POOL, pool_policies, "-_*"},
+                    {"host_volume", CAP_SCOPE_HOST_VOLUME, volume_policies, "-*"}};
 
 static int read_settings(struct policy_parser *r, const struct named_block *b, struct val body,
                          struct acl_rule *rule)
@@ -224,7 +224,7 @@ static int read_settings(struct policy_parser *r, const struct named_block *b, s
             q = read_policy(r, b->name, b->policies, e->value, rule);
         else if (str_eqz(e->key, "capabilities"))
             q = read_caps(r, b->name, e->value, rule);
-        else if (str_eqz(e->key, "variables") && b->about == ABOUT_NAMESPACE)
+        else if (str_eqz(e->key, "variables") && b->about == CAP_SCOPE_NAMESPACE)
             q = read_variables(r, rule->name, e->value);
         else
             q = unknown_key(r, b->name, rule->name, e->key);
@@ -289,7 +289,7 @@ static int read_area(struct policy_parser *r, const struct area *area, struct va
                                          {"scale", 0},
                                          {area->list ? "list" : NULL, area->list},
                                          {NULL, 0}};
-    struct acl_rule rule = {.about = ABOUT_AREA};
+    struct acl_rule rule = {.about = CAP_SCOPE_AREA};
     bool sentinel = !area->write;
     for (size_t i = 0; i < value_count(v); i++) {
         struct val one = value_at(v, i);

@@ -9,9 +9,9 @@
 
 /* One block of a policy. `about` is the kind of object that it covers. */
 struct acl_rule {
-    enum cap_about about;
+    enum cap_scope about;
     const char *name; /* The namespace, node pool or host volume; `*` is a wildcard. */
-    const char *path; /* For ABOUT_VARIABLE, the path, with wildcards; otherwise NULL. */
+    const char *path; /* For CAP_SCOPE_VARIABLE, the path, with wildcards; otherwise NULL. */
     uint64_t caps;
     bool deny; /* Grants nothing for this name, whatever other policies grant. */
     /* The shorthand as written, or NULL, and the capabilities without the implied ones. */

@@ -17,8 +17,8 @@ static void write_capabilities(struct json_writer *w, const struct acl_rule *rul
     jw_arr_begin(w);
     if (rule->deny)
         jw_str(w, "deny");
-    for (unsigned bit = 0; !rule->deny && bit < CAPS_OF_A_KIND; bit++) {
-        const char *name = cap_name((enum capability)(rule->about * CAPS_OF_A_KIND + bit));
+    for (unsigned bit = 0; !rule->deny && bit < CAPS_PER_SCOPE; bit++) {
+        const char *name = cap_name((enum capability)(rule->about * CAPS_PER_SCOPE + bit));
         if (rule->written >> bit & 1 && cap_find(rule->about, str_of(name)))
             jw_str(w, name);
     }
@@ -29,7 +29,7 @@ static void write_capabilities(struct json_writer *w, const struct acl_rule *rul
 static void write_variables(struct json_writer *w, const struct acl_rules *rules, size_t namespace)
 {
     size_t first = namespace;
-    while (first && rules->items[first - 1].about == ABOUT_VARIABLE)
+    while (first && rules->items[first - 1].about == CAP_SCOPE_VARIABLE)
         first--;
     jw_key(w, "Variables");
     if (first == namespace) {
@@ -50,7 +50,7 @@ static void write_variables(struct json_writer *w, const struct acl_rules *rules
 }
 
 static void write_named(struct json_writer *w, const struct acl_rules *rules, const char *key,
-                        enum cap_about about)
+                        enum cap_scope about)
 {
     size_t count = 0;
     jw_key(w, key);
@@ -64,7 +64,7 @@ static void write_named(struct json_writer *w, const struct acl_rules *rules, co
         write_text(w, "Name", rule->name);
         write_text(w, "Policy", rule->policy);
         write_capabilities(w, rule);
-        if (about == ABOUT_NAMESPACE)
+        if (about == CAP_SCOPE_NAMESPACE)
             write_variables(w, rules, i);
         jw_obj_end(w);
     }
@@ -100,9 +100,9 @@ void acl_write_rules_json(struct json_writer *w, const char *text)
         return;
     }
     jw_obj_begin(w);
-    write_named(w, &rules, "Namespaces", ABOUT_NAMESPACE);
-    write_named(w, &rules, "NodePools", ABOUT_NODE_POOL);
-    write_named(w, &rules, "HostVolumes", ABOUT_HOST_VOLUME);
+    write_named(w, &rules, "Namespaces", CAP_SCOPE_NAMESPACE);
+    write_named(w, &rules, "NodePools", CAP_SCOPE_NODE_POOL);
+    write_named(w, &rules, "HostVolumes", CAP_SCOPE_HOST_VOLUME);
     for (size_t i = 0; i < ARRAY_LEN(areas); i++)
         write_area(w, &rules, areas[i]);
     write_text(w, "Raw", text);

@@ -15,69 +15,70 @@
 
 /* --- Resolving a token, its roles and their policies --- */
 
-struct question {
+struct token_lookup {
     struct agent *a;
     struct rpc_call *call; /* The call whose token is being resolved. */
-    struct rpc_call *ask;
+    struct rpc_call *request;
     struct arena *arena;
-    struct caller who; /* The result so far. */
+    struct cached_token who; /* The result so far. */
     struct strs policies;
     const char *region; /* The region whose servers are queried. */
-    void (*learned)(void *arg);
+    void (*resolved)(void *arg);
     void *arg;
 };
 
-static void finish(struct question *q, struct acl *acl, int code, const char *text)
+static void finish_lookup(struct token_lookup *q, struct acl *acl, int code, const char *text)
 {
     struct rpc_call *call = q->call;
     call->acl = acl;
     call->code = acl ? 0 : code;
     if (!acl)
         err_set(&call->err, 0, "%s", text);
-    void (*learned)(void *) = q->learned;
+    void (*resolved)(void *) = q->resolved;
     void *arg = q->arg;
     arena_free(q->arena);
     free(q);
-    learned(arg);
+    resolved(arg);
 }
 
-static void finish_known(struct question *q, struct acl *acl)
+static void finish_known(struct token_lookup *q, struct acl *acl)
 {
     q->who.acl = acl;
     if (acl && streq(q->region, q->a->config->region))
-        callers_keep(&q->a->access.callers, nonull(rpc_common_of(q->call)->auth_token), &q->who);
+        token_cache_put(&q->a->access.callers, nonull(rpc_common_of(q->call)->auth_token), &q->who);
     if (q->who.name && !q->call->who)
         q->call->who = arena_printf(q->call->arena, "token \"%s\" (%s)", q->who.name,
                                     UUID_Z(&q->who.accessor));
-    finish(q, acl, 503, "out of memory");
+    finish_lookup(q, acl, 503, "out of memory");
 }
 
-static void ask(struct question *q, const char *method, void (*then)(struct question *q));
+static void send_lookup(struct token_lookup *q, const char *method,
+                        void (*then)(struct token_lookup *q));
 
 /* The body may name another region, whose tokens are unknown here, so it has to be read. The call
  * itself is authorized where it is handled. */
-static void on_regions(struct question *q)
+static void on_regions(struct token_lookup *q)
 {
-    const struct texts_reply *reply = q->ask->reply;
+    const struct texts_reply *reply = q->request->reply;
     const struct err why = q->call->err;
-    finish(q, reply->texts.n > 1 ? &acl_management : NULL, 403, why.text);
+    finish_lookup(q, reply->texts.n > 1 ? &acl_management : NULL, 403, why.text);
 }
 
-static void finish_unknown(struct question *q, const char *why)
+static void finish_unknown(struct token_lookup *q, const char *why)
 {
     const struct rpc_call *call = q->call;
     if (!call->screening || call->method->flags & (RPC_SELF | RPC_AGENT) ||
-        streq(q->ask->method->name, "Region.List")) {
-        finish(q, NULL, 403, why);
+        streq(q->request->method->name, "Region.List")) {
+        finish_lookup(q, NULL, 403, why);
         return;
     }
     err_set(&q->call->err, 0, "%s", why);
-    ask(q, "Region.List", on_regions);
+    send_lookup(q, "Region.List", on_regions);
 }
 
-static void on_policies(struct question *q)
+static void on_policies(struct token_lookup *q)
 {
-    const struct object_map_reply *reply = q->ask->reply;
+    const struct object_map_reply *reply = q->request->reply;
     const bool known = !isempty(rpc_common_of(q->call)->auth_token);
     struct objs policies = {0};
     struct acl *acl = NULL;
@@ -89,12 +90,12 @@ static void on_policies(struct question *q)
     finish_known(q, acl);
 }
 
-static void ask_policies(struct question *q)
+static void fetch_policies(struct token_lookup *q)
 {
-    ask(q, "ACL.GetPolicies", on_policies);
+    send_lookup(q, "ACL.GetPolicies", on_policies);
 }
 
-static int add_all(struct question *q, const struct acl_role *r)
+static int add_role_policies(struct token_lookup *q, const struct acl_role *r)
 {
     int e = 0;
     for (size_t i = 0; e == 0 && i < r->policies.n; i++) {
@@ -104,30 +105,30 @@ static int add_all(struct question *q, const struct acl_role *r)
     return e;
 }
 
-static void on_roles(struct question *q)
+static void on_roles(struct token_lookup *q)
 {
-    const struct object_map_reply *reply = q->ask->reply;
+    const struct object_map_reply *reply = q->request->reply;
     for (size_t i = 0; i < reply->items.n; i++)
-        if (add_all(q, reply->items.items[i].value) < 0) {
-            finish(q, NULL, 503, "out of memory");
+        if (add_role_policies(q, reply->items.items[i].value) < 0) {
+            finish_lookup(q, NULL, 503, "out of memory");
             return;
         }
-    ask_policies(q);
+    fetch_policies(q);
 }
 
-static void on_token(struct question *q)
+static void on_token(struct token_lookup *q)
 {
-    const struct acl_token *t = ((const struct object_reply *)q->ask->reply)->object;
+    const struct acl_token *t = ((const struct object_reply *)q->request->reply)->object;
     int e = 0;
     if (!t) {
         finish_unknown(q, "Permission denied: ACL token not found");
         return;
     }
     if (t->expiration_time && t->expiration_time <= now_wall()) {
-        finish(q, NULL, 403, "Permission denied: ACL token expired");
+        finish_lookup(q, NULL, 403, "Permission denied: ACL token expired");
         return;
     }
-    q->who = (struct caller){
+    q->who = (struct cached_token){
         .accessor = t->accessor_id,
         .name = arena_strdup(q->arena, nonull(t->name)),
         .expires = t->expiration_time,
@@ -139,41 +140,42 @@ static void on_token(struct question *q)
     for (size_t i = 0; e == 0 && i < t->policies.n; i++)
         e = strs_add(q->arena, &q->policies, arena_strdup(q->arena, t->policies.items[i]));
     if (e < 0)
-        finish(q, NULL, 503, "out of memory");
+        finish_lookup(q, NULL, 503, "out of memory");
     else if (t->roles.n)
-        ask(q, "ACL.GetRolesByID", on_roles);
+        send_lookup(q, "ACL.GetRolesByID", on_roles);
     else
-        ask_policies(q);
+        fetch_policies(q);
 }
 
-struct answered {
-    struct question *q;
-    void (*then)(struct question *q);
+struct lookup_step {
+    struct token_lookup *q;
+    void (*then)(struct token_lookup *q);
 };
 
-static void take(void *arg)
+static void handle_lookup_reply(void *arg)
 {
-    struct answered x = *(struct answered *)arg;
-    struct rpc_call *ask_call = x.q->ask;
+    struct lookup_step x = *(struct lookup_step *)arg;
+    struct rpc_call *request = x.q->request;
     free(arg);
-    if (ask_call->code == 403)
-        finish_unknown(x.q, ask_call->err.text);
-    else if (ask_call->code)
-        finish(x.q, NULL, ask_call->code, ask_call->err.text);
+    if (request->code == 403)
+        finish_unknown(x.q, request->err.text);
+    else if (request->code)
+        finish_lookup(x.q, NULL, request->code, request->err.text);
     else
         x.then(x.q); /* Frees the lookup or sends its next request. */
-    rpc_call_free(ask_call);
+    rpc_call_free(request);
 }
 
-static void on_done(struct rpc_call *call)
+static void on_lookup_done(struct rpc_call *call)
 {
-    struct answered *x = call->ctx;
-    if (rpc_post(x->q->a->rpc, take, x) < 0)
-        take(x);
+    struct lookup_step *x = call->ctx;
+    if (rpc_post(x->q->a->rpc, handle_lookup_reply, x) < 0)
+        handle_lookup_reply(x);
 }
 
 /* Fills in the request's arguments: the token's secret, its role IDs or its policy names. */
-static int fill(struct question *q, struct rpc_call *call, const struct rpc_call *before)
+static int fill_lookup_args(struct token_lookup *q, struct rpc_call *call,
+                            const struct rpc_call *before)
 {
     const char *method = call->method->name;
     if (streq(method, "ACL.GetClaimPolicies") || streq(method, "Region.List"))
@@ -196,54 +198,55 @@ static int fill(struct question *q, struct rpc_call *call, const struct rpc_call
     return 0;
 }
 
-static void ask(struct question *q, const char *method, void (*then)(struct question *q))
+static void send_lookup(struct token_lookup *q, const char *method,
+                        void (*then)(struct token_lookup *q))
 {
-    struct rpc_call *call = rpc_call_new(q->a->rpc, method), *before = q->ask;
-    struct answered *x = malloc(sizeof(*x));
-    int r = call && x ? fill(q, call, before) : -ENOMEM;
+    struct rpc_call *call = rpc_call_new(q->a->rpc, method), *before = q->request;
+    struct lookup_step *x = malloc(sizeof(*x));
+    int r = call && x ? fill_lookup_args(q, call, before) : -ENOMEM;
     if (r < 0) {
         rpc_call_free(call);
         free(x);
-        finish(q, NULL, r == -EINVAL ? 403 : 503,
-               r == -EINVAL ? "Permission denied: ACL token is invalid" : "out of memory");
+        finish_lookup(q, NULL, r == -EINVAL ? 403 : 503,
+                      r == -EINVAL ? "Permission denied: ACL token is invalid" : "out of memory");
         return;
     }
-    *x = (struct answered){q, then};
+    *x = (struct lookup_step){q, then};
     struct rpc_common *c = rpc_common_of(call);
     c->region = q->region;
     c->allow_stale = !q->call->screening; /* A token or policy may be only a moment old. */
     c->auth_token = rpc_common_of(q->call)->auth_token;
     call->own = true;
     call->ctx = x;
-    call->done = on_done;
-    q->ask = call;
+    call->done = on_lookup_done;
+    q->request = call;
     rpc_invoke(q->a->rpc, call);
 }
 
-static void learn(void *ctx, struct rpc_call *call, void (*learned)(void *arg), void *arg)
+static void resolve_token(void *ctx, struct rpc_call *call, void (*resolved)(void *arg), void *arg)
 {
-    struct question *q = calloc(1, sizeof(*q));
+    struct token_lookup *q = calloc(1, sizeof(*q));
     const char *secret = nonull(rpc_common_of(call)->auth_token);
     if (q)
-        *q = (struct question){.a = ctx, .call = call, .learned = learned, .arg = arg};
+        *q = (struct token_lookup){.a = ctx, .call = call, .resolved = resolved, .arg = arg};
     if (!q || !(q->arena = arena_new(0))) {
         free(q);
         call->code = 503;
         err_set(&call->err, 0, "out of memory");
-        learned(arg);
+        resolved(arg);
         return;
     }
-    const bool may_be_abroad = call->screening && !(call->method->flags & RPC_AGENT) &&
+    const bool may_be_remote = call->screening && !(call->method->flags & RPC_AGENT) &&
                                !isempty(rpc_common_of(call)->region);
-    q->region = may_be_abroad ? rpc_common_of(call)->region : q->a->config->region;
+    q->region = may_be_remote ? rpc_common_of(call)->region : q->a->config->region;
     if (jwt_is_token(str_of(secret)))
-        ask(q, "ACL.GetClaimPolicies", on_policies);
+        send_lookup(q, "ACL.GetClaimPolicies", on_policies);
     else if (*secret)
-        ask(q, "ACL.ResolveToken", on_token);
+        send_lookup(q, "ACL.ResolveToken", on_token);
     else if (strs_add(q->arena, &q->policies, "anonymous") == 0)
-        ask_policies(q);
+        fetch_policies(q);
     else
-        finish(q, NULL, 503, "out of memory");
+        finish_lookup(q, NULL, 503, "out of memory");
 }
 
 /* --- The authorizer --- */
@@ -268,22 +271,22 @@ static bool client_allows(const struct agent *a, struct rpc_call *call)
     }
 }
 
-static int client_admit(struct agent *a, struct rpc_call *call)
+static int authorize_on_client(struct agent *a, struct rpc_call *call)
 {
     if (!a->config->acl.enabled || call->from || call->method->capability == CAP_NONE)
         return 0;
-    if (!call->acl &&
-        !(call->acl = callers_rights(&a->access.callers, nonull(rpc_common_of(call)->auth_token))))
+    if (!call->acl && !(call->acl = token_cache_get_acl(&a->access.callers,
+                                                        nonull(rpc_common_of(call)->auth_token))))
         return -EAGAIN;
     return client_allows(a, call) ? 0 : 403;
 }
 
 /* Local ACL data may be stale, and a request under preauthorization has not reached the server that
  * would decide. So the leader is queried before such a request is refused. */
-static int admit(void *ctx, struct rpc_call *call)
+static int authorize_call(void *ctx, struct rpc_call *call)
 {
     struct agent *a = ctx;
-    int r = !a->config->server.enabled ? client_admit(a, call)
+    int r = !a->config->server.enabled ? authorize_on_client(a, call)
             : a->server                ? server_admit(a->server, call)
                                        : 503;
     if (r != 403 || !call->screening || call->learned || !a->config->acl.enabled)
@@ -292,7 +295,7 @@ static int admit(void *ctx, struct rpc_call *call)
     return -EAGAIN;
 }
 
-static uint64_t epoch(void *ctx)
+static uint64_t access_epoch(void *ctx)
 {
     struct agent *a = ctx;
     return a->server ? server_access_epoch(a->server) : (uint64_t)(now_mono() / NSEC_SEC);
@@ -300,6 +303,9 @@ static uint64_t epoch(void *ctx)
 
 void agent_guard(struct agent *a)
 {
-    a->access.gate = (struct rpc_gate){.ctx = a, .admit = admit, .learn = learn, .epoch = epoch};
-    rpc_table_guard(a->rpc, &a->access.gate);
+    a->access.gate = (struct rpc_authorizer){.ctx = a,
+                                             .authorize = authorize_call,
+                                             .resolve_token = resolve_token,
+                                             .epoch = access_epoch};
+    rpc_set_authorizer(a->rpc, &a->access.gate);
 }

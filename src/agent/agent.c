@@ -435,8 +435,8 @@ int agent_start(uv_loop_t *loop, const struct agent_config *c, struct agent **re
         return err_set(err, -ENOMEM, "out of memory");
     }
     *a = (struct agent){.loop = loop, .config = c, .arena = a->arena, .rpc = a->rpc, .lock_fd = -1};
-    callers_init(&a->access.callers,
-                 MIN(MIN(c->acl.token_ttl, c->acl.policy_ttl), c->acl.role_ttl));
+    token_cache_init(&a->access.callers,
+                     MIN(MIN(c->acl.token_ttl, c->acl.policy_ttl), c->acl.role_ttl));
     *ret = a; /* half-built: the caller frees it on error too */
     a->started = now_mono();
     a->now = c;
@@ -545,7 +545,7 @@ struct agent *agent_free(struct agent *a)
         close(a->lock_fd);
     arena_free(a->now_arena);
     arena_free(a->arena);
-    callers_free(&a->access.callers);
+    token_cache_free(&a->access.callers);
     free(a->metrics);
     free(a);
     return NULL;

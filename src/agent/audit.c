@@ -24,7 +24,8 @@ struct agent_audit {
     size_t n;
 };
 
-static int to_journal(const struct http_event *e, const struct audit_caller *who, const char *line)
+static int write_to_journal(const struct http_event *e, const struct audit_caller *who,
+                            const char *line)
 {
     return sd_journal_send(
         "MESSAGE=%s", line, "PRIORITY=5", "SYSLOG_IDENTIFIER=nomad-audit", "NOMAD_STAGE=%s",
@@ -36,13 +37,13 @@ static int to_journal(const struct http_event *e, const struct audit_caller *who
 }
 
 /* Returns a negative errno if the event was not written. */
-static int write_to(struct sink *s, const struct http_event *e, const struct audit_caller *who,
-                    struct buf *line)
+static int write_to_sink(struct sink *s, const struct http_event *e, const struct audit_caller *who,
+                         struct buf *line)
 {
     int r;
     if (s->journal) {
         line->p[line->n - 1] = '\0';
-        r = to_journal(e, who, line->p);
+        r = write_to_journal(e, who, line->p);
         line->p[line->n - 1] = '\n';
     } else {
         r = log_file_write(&s->file, buf_str(line), now_wall());
@@ -53,7 +54,7 @@ static int write_to(struct sink *s, const struct http_event *e, const struct aud
     return r;
 }
 
-struct audit_caller *audit_visitor(struct arena *a, const struct rpc_visitor *from)
+struct audit_caller *audit_caller_new(struct arena *a, const struct rpc_origin *from)
 {
     struct audit_caller *who = arena_new_of(a, struct audit_caller);
     if (!who)
@@ -71,20 +72,20 @@ struct audit_caller *audit_visitor(struct arena *a, const struct rpc_visitor *fr
 
 static struct audit_caller *find_caller(struct agent_audit *x, const struct http_event *e)
 {
-    struct audit_caller *who = audit_visitor(e->arena, e->from);
+    struct audit_caller *who = audit_caller_new(e->arena, e->from);
     if (who && !isempty(e->token) && x->a->config->acl.enabled)
         token_owner_find(x->a, e->token, e->arena, &who->accessor, &who->name);
     return who;
 }
 
-static bool note(void *ctx, const struct http_event *e)
+static bool record_event(void *ctx, const struct http_event *e)
 {
     struct agent_audit *x = ctx;
     cleanup_buf struct buf line = {0};
     bool written = true;
-    struct audit_caller *who = e->own;
+    struct audit_caller *who = e->auditor_data;
     if (!who && !e->complete)
-        ((struct http_event *)(uintptr_t)e)->own = who = find_caller(x, e);
+        ((struct http_event *)(uintptr_t)e)->auditor_data = who = find_caller(x, e);
     if (audit_skips(&x->a->config->audit.filter, e))
         return true;
     if (who)
@@ -93,7 +94,7 @@ static bool note(void *ctx, const struct http_event *e)
         return false;
     pthread_mutex_lock(&x->lock);
     for (size_t i = 0; i < x->n; i++)
-        if (write_to(&x->sinks[i], e, who, &line) < 0 && x->sinks[i].enforced)
+        if (write_to_sink(&x->sinks[i], e, who, &line) < 0 && x->sinks[i].enforced)
             written = false;
     pthread_mutex_unlock(&x->lock);
     return written;
@@ -150,7 +151,7 @@ int agent_start_audit(struct agent *a, struct err *err)
         return err_set(err, -ENOMEM, "out of memory");
     pthread_mutex_init(&x->lock, NULL);
     x->a = a;
-    x->http = (struct http_auditor){x, note};
+    x->http = (struct http_auditor){x, record_event};
     for (size_t i = 0; r == 0 && i < all->n; i++)
         r = open_sink(a, &x->sinks[x->n++], all->items[i].key, all->items[i].value, err);
     if (r == 0 && all->n == 0)

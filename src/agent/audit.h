@@ -31,7 +31,7 @@ struct audit_caller {
 };
 
 /* Returns the caller's address, user and cgroup, allocated in `a`, or NULL if out of memory. */
-struct audit_caller *audit_visitor(struct arena *a, const struct rpc_visitor *from);
+struct audit_caller *audit_caller_new(struct arena *a, const struct rpc_origin *from);
 
 /* Returns whether any audit_filter in `filters` excludes the event. */
 bool audit_skips(const struct omap *filters, const struct http_event *e);

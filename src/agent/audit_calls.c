@@ -8,18 +8,19 @@
 #include "rpc/witness.h"
 #include "server/access/access.h"
 
-static int came(void *ctx, struct rpc_call *call, const struct rpc_visitor *v, void **ret_note)
+static int audit_call_received(void *ctx, struct rpc_call *call, const struct rpc_origin *v,
+                               void **ret_event)
 {
     struct agent *a = ctx;
     const struct http_auditor *to = agent_auditor(a);
     struct token_name token;
     if (!a->server)
         return 0; /* A client's servers have audited the calls that they send to it. */
-    server_name_token(a->server, call, &token);
+    server_describe_token(a->server, call, &token);
     if (token.node)
         return 0;
     struct http_event *e = arena_new_of(call->arena, struct http_event);
-    struct audit_caller *who = audit_visitor(call->arena, v);
+    struct audit_caller *who = audit_caller_new(call->arena, v);
     if (!e || !who)
         return -ENOMEM;
     who->accessor = token.accessor;
@@ -30,31 +31,31 @@ static int came(void *ctx, struct rpc_call *call, const struct rpc_visitor *v, v
                              .object = rpc_object_of(call),
                              .ns = rpc_common_of(call)->ns,
                              .arena = call->arena,
-                             .own = who};
+                             .auditor_data = who};
     uuid_random(&e->id);
-    *ret_note = e;
-    return to->note(to->ctx, e) ? 0 : -EIO;
+    *ret_event = e;
+    return to->record(to->ctx, e) ? 0 : -EIO;
 }
 
-static void answered(void *ctx, void *note, const struct rpc_call *call)
+static void audit_call_completed(void *ctx, void *event, const struct rpc_call *call)
 {
     const struct http_auditor *to = agent_auditor(ctx);
-    struct http_event *e = note;
+    struct http_event *e = event;
     e->complete = true;
     e->status = call->code ? call->code : 200;
     e->error = call->code ? call->err.text : NULL;
     e->who = call->who;
-    to->note(to->ctx, e);
+    to->record(to->ctx, e);
 }
 
 int agent_audit_calls(struct agent *a)
 {
     if (!a->audit)
         return 0;
-    struct rpc_witness *w = arena_new_of(a->arena, struct rpc_witness);
+    struct rpc_audit_hook *w = arena_new_of(a->arena, struct rpc_audit_hook);
     if (!w)
         return -ENOMEM;
-    *w = (struct rpc_witness){a, came, answered};
-    rpc_table_witness(a->rpc, w);
+    *w = (struct rpc_audit_hook){a, audit_call_received, audit_call_completed};
+    rpc_set_audit_hook(a->rpc, w);
     return 0;
 }

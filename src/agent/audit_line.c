@@ -38,7 +38,7 @@ static const char *stage_of(const struct http_event *e)
     return e->complete ? "OperationComplete" : "OperationReceived";
 }
 
-static bool among(const struct strs *patterns, const char *text)
+static bool matches_any(const struct strs *patterns, const char *text)
 {
     for (size_t i = 0; i < patterns->n; i++)
         if (fnmatch(patterns->items[i], text, 0) == 0)
@@ -50,14 +50,14 @@ bool audit_skips(const struct omap *filters, const struct http_event *e)
 {
     for (size_t i = 0; i < filters->n; i++) {
         const struct audit_filter *f = filters->items[i].value;
-        if (among(&f->endpoints, e->endpoint) && among(&f->stages, stage_of(e)) &&
-            among(&f->operations, e->operation))
+        if (matches_any(&f->endpoints, e->endpoint) && matches_any(&f->stages, stage_of(e)) &&
+            matches_any(&f->operations, e->operation))
             return true;
     }
     return false;
 }
 
-static void put(struct json_writer *w, const char *key, const char *text)
+static void write_text_field(struct json_writer *w, const char *key, const char *text)
 {
     if (isempty(text))
         return;
@@ -71,12 +71,12 @@ static void write_auth(struct json_writer *w, const struct http_event *e,
 {
     jw_key(w, "auth");
     jw_obj_begin(w);
-    put(w, "accessor_id", who->accessor);
-    put(w, "name", who->name ? who->name : e->who);
+    write_text_field(w, "accessor_id", who->accessor);
+    write_text_field(w, "name", who->name ? who->name : e->who);
     if (who->local) {
         jw_key(w, "uid");
         jw_int(w, who->uid);
-        put(w, "cgroup", who->cgroup);
+        write_text_field(w, "cgroup", who->cgroup);
     }
     jw_obj_end(w);
 }
@@ -86,19 +86,19 @@ static void write_request(struct json_writer *w, const struct http_event *e,
 {
     jw_key(w, "request");
     jw_obj_begin(w);
-    put(w, "id", UUID_Z(&e->id));
-    put(w, "operation", e->operation);
-    put(w, "endpoint", e->endpoint);
-    put(w, "method", e->method);
-    put(w, "object", e->object);
+    write_text_field(w, "id", UUID_Z(&e->id));
+    write_text_field(w, "operation", e->operation);
+    write_text_field(w, "endpoint", e->endpoint);
+    write_text_field(w, "method", e->method);
+    write_text_field(w, "object", e->object);
     jw_key(w, "namespace");
     jw_obj_begin(w);
-    put(w, "id", e->ns);
+    write_text_field(w, "id", e->ns);
     jw_obj_end(w);
     jw_key(w, "request_meta");
     jw_obj_begin(w);
-    put(w, "remote_address", isempty(who->address) ? "unix socket" : who->address);
-    put(w, "user_agent", e->user_agent);
+    write_text_field(w, "remote_address", isempty(who->address) ? "unix socket" : who->address);
+    write_text_field(w, "user_agent", e->user_agent);
     jw_obj_end(w);
     jw_obj_end(w);
 }
@@ -111,7 +111,7 @@ static void write_response(struct json_writer *w, const struct http_event *e)
     jw_int(w, e->status);
     jw_key(w, "allowed");
     jw_bool(w, e->status != 401 && e->status != 403);
-    put(w, "error", e->error);
+    write_text_field(w, "error", e->error);
     jw_obj_end(w);
 }
 
@@ -124,12 +124,12 @@ void audit_line(struct buf *b, const struct http_event *e, const struct audit_ca
     jw_obj_begin(&w);
     jw_key(&w, "created_at");
     jw_time(&w, now);
-    put(&w, "event_type", "audit");
+    write_text_field(&w, "event_type", "audit");
     jw_key(&w, "payload");
     jw_obj_begin(&w);
-    put(&w, "id", UUID_Z(&id));
-    put(&w, "stage", stage_of(e));
-    put(&w, "type", "audit");
+    write_text_field(&w, "id", UUID_Z(&id));
+    write_text_field(&w, "stage", stage_of(e));
+    write_text_field(&w, "type", "audit");
     jw_key(&w, "timestamp");
     jw_time(&w, now);
     jw_key(&w, "version");

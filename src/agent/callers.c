@@ -7,7 +7,7 @@
 
 struct entry {
     char *secret, *name;
-    struct caller who;
+    struct cached_token who;
     nsec_t until; /* monotonic */
 };
 
@@ -21,29 +21,29 @@ static void entry_free(struct entry *e)
     free(e);
 }
 
-static void forget_all(struct callers *c)
+static void clear_entries(struct token_cache *c)
 {
     struct map_slot *slot;
-    for (size_t i = 0; (slot = map_next(&c->known, &i));)
+    for (size_t i = 0; (slot = map_next(&c->entries, &i));)
         entry_free(slot->value);
-    map_free(&c->known);
-    c->known = (struct map){0};
+    map_free(&c->entries);
+    c->entries = (struct map){0};
 }
 
-void callers_init(struct callers *c, nsec_t ttl)
+void token_cache_init(struct token_cache *c, nsec_t ttl)
 {
-    *c = (struct callers){.ttl = ttl};
+    *c = (struct token_cache){.ttl = ttl};
     pthread_mutex_init(&c->lock, NULL);
 }
 
-void callers_free(struct callers *c)
+void token_cache_free(struct token_cache *c)
 {
-    forget_all(c);
+    clear_entries(c);
     pthread_mutex_destroy(&c->lock);
 }
 
-static struct entry *entry_new(const struct callers *c, const char *secret,
-                               const struct caller *who)
+static struct entry *entry_new(const struct token_cache *c, const char *secret,
+                               const struct cached_token *who)
 {
     struct entry *e = calloc(1, sizeof(*e));
     nsec_t life = who->expires ? MIN(who->expires - now_wall(), c->ttl) : c->ttl;
@@ -57,45 +57,46 @@ static struct entry *entry_new(const struct callers *c, const char *secret,
     return NULL;
 }
 
-void callers_keep(struct callers *c, const char *secret, const struct caller *who)
+void token_cache_put(struct token_cache *c, const char *secret, const struct cached_token *who)
 {
     struct entry *e = entry_new(c, secret, who);
     if (!e)
         return;
     pthread_mutex_lock(&c->lock);
-    entry_free(map_del(&c->known, str_of(secret))); /* The old entry owns its map key. */
-    if (c->known.n >= CALLERS_MAX)
-        forget_all(c);
-    if (map_put(&c->known, str_of(e->secret), e, NULL) < 0)
+    entry_free(map_del(&c->entries, str_of(secret))); /* The old entry owns its map key. */
+    if (c->entries.n >= TOKEN_CACHE_MAX)
+        clear_entries(c);
+    if (map_put(&c->entries, str_of(e->secret), e, NULL) < 0)
         entry_free(e);
     pthread_mutex_unlock(&c->lock);
 }
 
 /* The caller holds the lock. */
-static const struct caller *find(struct callers *c, const char *secret)
+static const struct cached_token *find_unexpired(struct token_cache *c, const char *secret)
 {
-    struct entry *e = map_get(&c->known, str_of(secret));
+    struct entry *e = map_get(&c->entries, str_of(secret));
     if (!e || e->until > now_mono())
         return e ? &e->who : NULL;
-    entry_free(map_del(&c->known, str_of(secret)));
+    entry_free(map_del(&c->entries, str_of(secret)));
     return NULL;
 }
 
-struct acl *callers_rights(struct callers *c, const char *secret)
+struct acl *token_cache_get_acl(struct token_cache *c, const char *secret)
 {
     pthread_mutex_lock(&c->lock);
-    const struct caller *who = find(c, secret);
+    const struct cached_token *who = find_unexpired(c, secret);
     struct acl *acl = who ? acl_ref(who->acl) : NULL;
     pthread_mutex_unlock(&c->lock);
     return acl;
 }
 
-bool callers_name(struct callers *c, const char *secret, struct arena *a, struct caller *ret)
+bool token_cache_get_name(struct token_cache *c, const char *secret, struct arena *a,
+                          struct cached_token *ret)
 {
     pthread_mutex_lock(&c->lock);
-    const struct caller *who = find(c, secret);
+    const struct cached_token *who = find_unexpired(c, secret);
     if (who)
-        *ret = (struct caller){.accessor = who->accessor, .name = arena_strdup(a, who->name)};
+        *ret = (struct cached_token){.accessor = who->accessor, .name = arena_strdup(a, who->name)};
     pthread_mutex_unlock(&c->lock);
     return who;
 }

@@ -10,26 +10,27 @@
 #include "base/hash.h"
 #include "base/uuid.h"
 
-enum { CALLERS_MAX = 4096 }; /* A full cache is emptied. */
+enum { TOKEN_CACHE_MAX = 4096 }; /* A full cache is emptied. */
 
-struct callers {
+struct token_cache {
     pthread_mutex_t lock;
-    struct map known; /* secret -> struct entry */
+    struct map entries; /* secret -> struct entry */
     nsec_t ttl;
 };
-struct caller {
+struct cached_token {
     struct uuid accessor; /* Zero unless the secret belongs to an ACL token. */
     const char *name;
     nsec_t expires;  /* Wall-clock time, or 0 for never. */
     struct acl *acl; /* NULL if the permissions have not been resolved. */
 };
 
-void callers_init(struct callers *c, nsec_t ttl);
-void callers_free(struct callers *c);
+void token_cache_init(struct token_cache *c, nsec_t ttl);
+void token_cache_free(struct token_cache *c);
 /* Stores a copy of `who`. Does nothing if out of memory. */
-void callers_keep(struct callers *c, const char *secret, const struct caller *who);
+void token_cache_put(struct token_cache *c, const char *secret, const struct cached_token *who);
 /* Returns a new reference to the token's permissions, or NULL if they are unknown or expired. */
-struct acl *callers_rights(struct callers *c, const char *secret);
+struct acl *token_cache_get_acl(struct token_cache *c, const char *secret);
 /* Sets the accessor and name of `ret`, with the name allocated in `a`. Returns false if the entry
  * is missing or expired. */
-bool callers_name(struct callers *c, const char *secret, struct arena *a, struct caller *ret);
+bool token_cache_get_name(struct token_cache *c, const char *secret, struct arena *a,
+                          struct cached_token *ret);

@@ -22,7 +22,8 @@ struct tls_options agent_tls_options(const struct agent_config *c)
 }
 
 /* With tls.rpc, all agents must share one CA. A certificate only for HTTP may come from any CA. */
-static int check(const struct agent_config *c, struct tls_config *tls, nsec_t now, struct err *err)
+static int check_certificate(const struct agent_config *c, struct tls_config *tls, nsec_t now,
+                             struct err *err)
 {
     char name[256];
     struct err why = {{0}};
@@ -45,7 +46,7 @@ int agent_config_check_tls(const struct agent_config *c, nsec_t now, struct err 
     int r = tls_config_new(&o, &tls, err);
     if (r < 0)
         return err_wrap(err, r, "tls");
-    r = check(c, tls, now, err);
+    r = check_certificate(c, tls, now, err);
     tls_config_free(tls);
     return r;
 }
@@ -58,7 +59,8 @@ static int64_t days_left(nsec_t end, nsec_t now)
 }
 
 /* Appends nothing unless the certificate expires within WARN_DAYS. */
-static void describe(struct buf *b, const char *what, const char *file, nsec_t end, nsec_t now)
+static void describe_expiry(struct buf *b, const char *what, const char *file, nsec_t end,
+                            nsec_t now)
 {
     int64_t days = days_left(end, now);
     if (!end || days > WARN_DAYS)
@@ -77,8 +79,8 @@ void agent_describe_certificates(struct agent *a, nsec_t now, struct buf *b)
     if (!a->tls)
         return;
     tls_config_ends(a->tls, &own, &ca);
-    describe(b, "the certificate", a->now->tls.cert_file, own, now);
-    describe(b, "the CA", a->now->tls.ca_file, ca, now);
+    describe_expiry(b, "the certificate", a->now->tls.cert_file, own, now);
+    describe_expiry(b, "the CA", a->now->tls.ca_file, ca, now);
 }
 
 void agent_certificate_metrics(struct agent *a, nsec_t now, metric_cb cb, void *ctx)
@@ -103,6 +105,6 @@ void agent_warn_of_certificates(struct agent *a, nsec_t now)
     agent_describe_certificates(a, now, &b);
     if (b.n)
         log_warn("agent", "%s; put new files in their place and reload the agent", b.p);
-    if (a->tls && check(a->now, a->tls, now, &err) < 0)
+    if (a->tls && check_certificate(a->now, a->tls, now, &err) < 0)
         log_error("agent", "other agents will refuse this one: %s", err.text);
 }

@@ -157,7 +157,7 @@ static int take_note(struct reading *r, const struct setting *s, const char *pat
                (v.type == VAL_STR && (v.s.n == 0 || str_eqz(v.s, "false")));
     if (s->use == USE_REFUSED && !off)
         return hcl_error(r->d.err, range, "%s: %s", path, s->text);
-    if (s->use == USE_MOOT || s->use == USE_REFUSED)
+    if (s->use == USE_IGNORED || s->use == USE_REFUSED)
         return 0;
     if (at && s->fixed && hcl_eval(r->d.ctx, at, &v, NULL) == 0 && setting_matches_fixed(s, v))
         return 0;

@@ -196,7 +196,7 @@ static void add_reason(const struct setting *first, struct buf *out)
                 buf_printf(out, " (no warning for `%s`)", *s->fixed ? s->fixed : "[]");
             sep = ", ";
         }
-    buf_printf(out, " | %s |\n", first->use == USE_MOOT ? "" : "yes");
+    buf_printf(out, " | %s |\n", first->use == USE_IGNORED ? "" : "yes");
 }
 
 static bool has_row(const struct setting *s)
@@ -209,7 +209,7 @@ static bool has_row(const struct setting *s)
 
 void settings_reference(struct buf *out)
 {
-    static const enum setting_use uses[] = {USE_LATER, USE_NEVER, USE_FIXED, USE_MOOT};
+    static const enum setting_use uses[] = {USE_LATER, USE_NEVER, USE_FIXED, USE_IGNORED};
     buf_addz(out, "## Settings\n\n| setting | type | default | what it does |\n"
                   "| --- | --- | --- | --- |\n");
     for (size_t i = 0; i < n_settings; i++)

@@ -16,26 +16,26 @@
 
 struct agent_consul {
     struct consul *consul;
-    struct consul_sync *keeper;
+    struct consul_sync *sync;
     struct agent_keys *keys; /* NULL unless consul.follow_keys is in effect. */
-    nsec_t asked;            /* The monotonic time of the last search for servers. */
+    nsec_t last_search;      /* The monotonic time of the last search for servers. */
     struct arena *search;    /* Exists while a search for servers is in progress. */
     struct val datacenters;  /* The datacenters left to query, once they are listed. */
 };
 
 /* ---- settings ---- */
 
-static const char *or_env(const struct agent_config *c, const char *path, const char *value,
-                          const char *variable)
+static const char *setting_or_env(const struct agent_config *c, const char *path, const char *value,
+                                  const char *variable)
 {
     const char *env = agent_config_names(c, path) ? NULL : getenv(variable);
     return isempty(env) ? value : env;
 }
 
-static bool or_env_bool(const struct agent_config *c, const char *path, bool value,
+static bool bool_or_env(const struct agent_config *c, const char *path, bool value,
                         const char *variable)
 {
-    const char *text = or_env(c, path, NULL, variable);
+    const char *text = setting_or_env(c, path, NULL, variable);
     bool b;
     return text && parse_bool(str_of(text), &b) == 0 ? b : value;
 }
@@ -43,16 +43,17 @@ static bool or_env_bool(const struct agent_config *c, const char *path, bool val
 struct consul_config agent_consul_config(const struct agent_config *c)
 {
     return (struct consul_config){
-        .address = or_env(c, "consul.address", c->consul.address, "CONSUL_HTTP_ADDR"),
-        .token = or_env(c, "consul.token", c->consul.token, "CONSUL_HTTP_TOKEN"),
-        .auth = or_env(c, "consul.auth", c->consul.auth, "CONSUL_HTTP_AUTH"),
-        .ns = or_env(c, "consul.namespace", c->consul.namespace, "CONSUL_NAMESPACE"),
-        .ca_file = or_env(c, "consul.ca_file", c->consul.ca_file, "CONSUL_CACERT"),
-        .cert_file = or_env(c, "consul.cert_file", c->consul.cert_file, "CONSUL_CLIENT_CERT"),
-        .key_file = or_env(c, "consul.key_file", c->consul.key_file, "CONSUL_CLIENT_KEY"),
-        .ssl = or_env_bool(c, "consul.ssl", c->consul.ssl, "CONSUL_HTTP_SSL"),
+        .address = setting_or_env(c, "consul.address", c->consul.address, "CONSUL_HTTP_ADDR"),
+        .token = setting_or_env(c, "consul.token", c->consul.token, "CONSUL_HTTP_TOKEN"),
+        .auth = setting_or_env(c, "consul.auth", c->consul.auth, "CONSUL_HTTP_AUTH"),
+        .ns = setting_or_env(c, "consul.namespace", c->consul.namespace, "CONSUL_NAMESPACE"),
+        .ca_file = setting_or_env(c, "consul.ca_file", c->consul.ca_file, "CONSUL_CACERT"),
+        .cert_file =
+            setting_or_env(c, "consul.cert_file", c->consul.cert_file, "CONSUL_CLIENT_CERT"),
+        .key_file = setting_or_env(c, "consul.key_file", c->consul.key_file, "CONSUL_CLIENT_KEY"),
+        .ssl = bool_or_env(c, "consul.ssl", c->consul.ssl, "CONSUL_HTTP_SSL"),
         .skip_verify =
-            !or_env_bool(c, "consul.verify_ssl", c->consul.verify_ssl, "CONSUL_HTTP_SSL_VERIFY"),
+            !bool_or_env(c, "consul.verify_ssl", c->consul.verify_ssl, "CONSUL_HTTP_SSL_VERIFY"),
         .timeout = c->consul.timeout,
         .is_configured =
             agent_config_names(c, "consul.address") || agent_config_names(c, "consul.token"),
@@ -78,23 +79,25 @@ const struct identity *agent_consul_identity(struct arena *a, const struct agent
 /* The Consul service for one of the agent's ports. */
 struct port_service {
     const char *role, *tag, *name;
-    const char *place, *local; /* The advertised address, and the one that the agent listens on. */
+    const char *advertised,
+        *local; /* The advertised address, and the one that the agent listens on. */
     const char *check;
     const char *path; /* The path of an HTTP check, or NULL for a TCP check. */
     int64_t failures_before_critical, failures_before_warning;
 };
 
-static void advertise(struct agent *a, const struct port_service *p)
+static void advertise_port(struct agent *a, const struct port_service *p)
 {
     const struct agent_config *c = a->config;
     cleanup_arena struct arena *m = arena_new(0);
     cleanup_buf struct buf body = {0};
     struct consul_service s = {.name = p->name};
-    const struct address place = address_split(p->place);
-    if (!m || parse_i64(place.port, &s.port) < 0 ||
-        !(s.address = arena_strndup(m, place.host.p, place.host.n)))
+    const struct address advertised = address_split(p->advertised);
+    if (!m || parse_i64(advertised.port, &s.port) < 0 ||
+        !(s.address = arena_strndup(m, advertised.host.p, advertised.host.n)))
         return;
-    uint64_t hash = hash_bytes(p->place, strlen(p->place), hash_bytes(p->tag, strlen(p->tag), 0));
+    uint64_t hash =
+        hash_bytes(p->advertised, strlen(p->advertised), hash_bytes(p->tag, strlen(p->tag), 0));
     s.id = arena_printf(m, "_nomad-%s-%016llx", p->role, (unsigned long long)hash);
     const struct service_check k = {.name = p->check,
                                     .type = p->path ? "http" : "tcp",
@@ -105,7 +108,8 @@ static void advertise(struct agent *a, const struct port_service *p)
                                     .timeout = 2 * NSEC_SEC,
                                     .failures_before_critical = p->failures_before_critical,
                                     .failures_before_warning = p->failures_before_warning};
-    const struct address checked = c->consul.checks_use_advertise ? place : address_split(p->local);
+    const struct address checked =
+        c->consul.checks_use_advertise ? advertised : address_split(p->local);
     struct consul_check check = {.id = arena_printf(m, "%s%s-%016llx", CONSUL_CHECK_PREFIX, p->role,
                                                     (unsigned long long)hash),
                                  .check = &k,
@@ -119,7 +123,7 @@ static void advertise(struct agent *a, const struct port_service *p)
     for (size_t i = 0; i < c->consul.tags.n; i++)
         (void)strs_add(m, &s.tags, c->consul.tags.items[i]);
     consul_service_write(&s, &body);
-    if (body.failed || consul_register(a->consul->keeper, s.id, buf_str(&body)) < 0)
+    if (body.failed || consul_register(a->consul->sync, s.id, buf_str(&body)) < 0)
         log_warn("consul", "this agent is not registered: out of memory");
 }
 
@@ -128,12 +132,12 @@ static void advertise_all(struct agent *a)
     const struct agent_config *c = a->config;
     const char *rpc = isempty(c->addresses.rpc) ? c->bind_addr : c->addresses.rpc;
     const char *serf = isempty(c->addresses.serf) ? c->bind_addr : c->addresses.serf;
-    const bool asks_who = c->tls.http && c->tls.verify_https_client;
+    const bool needs_cert = c->tls.http && c->tls.verify_https_client;
     const int64_t critical = c->consul.server_failures_before_critical,
                   warning = c->consul.server_failures_before_warning;
     const struct port_service of_server[] = {
         {"server", "http", c->consul.server_service_name, a->http_addr, a->http_local_addr,
-         c->consul.server_http_check_name, asks_who ? NULL : "/v1/agent/health?type=server",
+         c->consul.server_http_check_name, needs_cert ? NULL : "/v1/agent/health?type=server",
          critical, warning},
         {"server", "rpc", c->consul.server_service_name, a->rpc_addr,
          listen_advertised(a->arena, NULL, rpc, c->ports.rpc), c->consul.server_rpc_check_name,
@@ -149,20 +153,20 @@ static void advertise_all(struct agent *a)
                                            a->http_addr,
                                            a->http_local_addr,
                                            c->consul.client_http_check_name,
-                                           asks_who ? NULL : "/v1/agent/health?type=client",
+                                           needs_cert ? NULL : "/v1/agent/health?type=client",
                                            c->consul.client_failures_before_critical,
                                            c->consul.client_failures_before_warning};
     for (size_t i = 0; a->server && i < ARRAY_LEN(of_server); i++)
         if (i < 2 || c->ports.serf)
-            advertise(a, &of_server[i]);
+            advertise_port(a, &of_server[i]);
     if (a->client)
-        advertise(a, &of_client);
+        advertise_port(a, &of_client);
 }
 
 /* ---- server discovery ---- */
 
 /* Parses a response of /v1/catalog/service. A service without an address uses its node's. */
-static int read_places(struct arena *m, struct str body, struct strs *ret)
+static int parse_addresses(struct arena *m, struct str body, struct strs *ret)
 {
     struct val all;
     struct err err;
@@ -186,12 +190,13 @@ static void on_joined(struct rpc_call *call)
     rpc_call_free(call);
 }
 
-static void join_servers(struct agent *a, const struct strs *places)
+static void join_servers(struct agent *a, const struct strs *addresses)
 {
     struct rpc_call *call = rpc_call_new(a->rpc, "Server.Join");
     struct join_args *args = call ? call->args : NULL;
-    for (size_t i = 0; args && i < places->n; i++)
-        (void)strs_add(call->arena, &args->addresses, arena_strdup(call->arena, places->items[i]));
+    for (size_t i = 0; args && i < addresses->n; i++)
+        (void)strs_add(call->arena, &args->addresses,
+                       arena_strdup(call->arena, addresses->items[i]));
     if (!call)
         return;
     call->own = true;
@@ -248,14 +253,15 @@ static void on_servers(void *user, int status, struct str body)
 {
     struct agent *a = user;
     struct agent_consul *k = a->consul;
-    struct strs places = {0};
-    const bool found = status == 200 && read_places(k->search, body, &places) == 0 && places.n;
+    struct strs addresses = {0};
+    const bool found =
+        status == 200 && parse_addresses(k->search, body, &addresses) == 0 && addresses.n;
     if (found)
-        log_info("consul", "Consul knows %zu server%s", places.n, places.n > 1 ? "s" : "");
+        log_info("consul", "Consul knows %zu server%s", addresses.n, addresses.n > 1 ? "s" : "");
     if (found && a->server)
-        join_servers(a, &places);
+        join_servers(a, &addresses);
     if (found && !a->server) {
-        if (client_set_servers(a->client, &places) < 0)
+        if (client_set_servers(a->client, &addresses) < 0)
             log_warn("consul", "the discovered servers are not used: out of memory");
         end_search(k);
     } else if (k->datacenters.type == VAL_LIST) {
@@ -285,9 +291,10 @@ void agent_consul_look(struct agent *a, nsec_t now)
 {
     struct agent_consul *k = a->consul;
     agent_keys_look(k ? k->keys : NULL, now);
-    if (!k || k->search || (k->asked && now - k->asked < JOIN_EVERY) || !needs_servers(a))
+    if (!k || k->search || (k->last_search && now - k->last_search < JOIN_EVERY) ||
+        !needs_servers(a))
         return;
-    k->asked = now;
+    k->last_search = now;
     k->search = arena_new(0);
     if (k->search)
         query_servers(a, str_of(""));
@@ -307,19 +314,19 @@ int agent_consul_start(struct agent *a)
         k->keys = agent_keys_new(a, k->consul);
     if (!a->config->consul.auto_advertise)
         return 0;
-    k->keeper = consul_sync_new(
+    k->sync = consul_sync_new(
         a->loop, &(struct consul_sync_options){.consul = k->consul, .is_quiet = a->client});
-    if (!k->keeper)
+    if (!k->sync)
         return -ENOMEM;
     advertise_all(a);
-    consul_sync_start(k->keeper);
+    consul_sync_start(k->sync);
     return 0;
 }
 
 void agent_consul_leave(struct agent *a, void (*left)(void *agent))
 {
-    if (a->consul && a->consul->keeper)
-        consul_deregister_all(a->consul->keeper, left, a);
+    if (a->consul && a->consul->sync)
+        consul_deregister_all(a->consul->sync, left, a);
     else
         left(a);
 }
@@ -332,7 +339,7 @@ void agent_consul_stop(struct agent *a)
     agent_keys_stop(k->keys);
     end_search(k);
     k->consul = consul_free(k->consul);
-    k->keeper = consul_sync_free(k->keeper);
+    k->sync = consul_sync_free(k->sync);
     free(k);
     a->consul = NULL;
 }

@@ -23,7 +23,7 @@ struct agent_keys {
     struct consul *consul;
     struct consul_query query;
     struct consul_call *call; /* The query in flight, or NULL. */
-    bool waits;               /* `call` is a blocking query. */
+    bool blocking;            /* `call` is a blocking query. */
     uint64_t index;           /* The Consul index of the last keys processed, or 0. */
     uint64_t reported;        /* Invalid keys up to this index have been logged. */
     nsec_t query_at;          /* No query is sent before this monotonic time. */
@@ -50,7 +50,7 @@ static void fail_copy(struct agent_keys *k, const char *path, const char *why)
         k->copy_at = now_mono() + retry_delay(&policy, &k->copy_failures);
 }
 
-static void end_call(struct rpc_call *call)
+static void finish_copy_call(struct rpc_call *call)
 {
     const struct copy *c = call->ctx;
     if (call->code)
@@ -60,16 +60,16 @@ static void end_call(struct rpc_call *call)
     rpc_call_free(call);
 }
 
-static void on_written(struct rpc_call *call)
+static void on_variable_written(struct rpc_call *call)
 {
     const struct copy *c = call->ctx;
     if (!call->code)
         log_info("consul", "variable %s has the new value of its key", c->path);
-    end_call(call);
+    finish_copy_call(call);
 }
 
-static struct rpc_call *call_for(const struct copy *from, const char *method,
-                                 void (*done)(struct rpc_call *))
+static struct rpc_call *new_copy_call(const struct copy *from, const char *method,
+                                      void (*done)(struct rpc_call *))
 {
     struct rpc_call *call = rpc_call_new(from->k->a->rpc, method);
     struct copy *c = call ? arena_memdup(call->arena, from, sizeof(*from)) : NULL;
@@ -90,7 +90,7 @@ static struct rpc_call *call_for(const struct copy *from, const char *method,
 }
 
 /* Returns NULL if memory is short. */
-static struct variable *variable_of(struct arena *a, const struct copy *c)
+static struct variable *build_variable(struct arena *a, const struct copy *c)
 {
     struct variable *v = arena_new_of(a, struct variable);
     if (!v)
@@ -104,12 +104,12 @@ static struct variable *variable_of(struct arena *a, const struct copy *c)
 
 static void write_variable(const struct copy *from)
 {
-    struct rpc_call *call = call_for(from, "Variables.Apply", on_written);
+    struct rpc_call *call = new_copy_call(from, "Variables.Apply", on_variable_written);
     if (!call)
         return;
     struct variable_apply_args *args = call->args;
     args->op = "set";
-    args->var = variable_of(call->arena, call->ctx);
+    args->var = build_variable(call->arena, call->ctx);
     rpc_invoke(from->k->a->rpc, call);
 }
 
@@ -120,13 +120,13 @@ static bool is_up_to_date(const struct variable *v, const struct copy *c)
            streq(smap_get(&v->items, "value"), c->value);
 }
 
-static void on_read(struct rpc_call *call)
+static void on_variable_read(struct rpc_call *call)
 {
     const struct copy *c = call->ctx;
     const struct variable_reply *reply = call->reply;
     if (!call->code && !is_up_to_date(reply->data, c))
         write_variable(c);
-    end_call(call);
+    finish_copy_call(call);
 }
 
 /* ---- Consul ---- */
@@ -134,14 +134,14 @@ static void on_read(struct rpc_call *call)
 /* Returns -EINVAL with text if no retry could turn the key into a variable. */
 static int check_key(struct arena *m, const struct copy *c, struct val key, struct err *err)
 {
-    struct variable *v = c->value ? variable_of(m, c) : NULL;
+    struct variable *v = c->value ? build_variable(m, c) : NULL;
     if (!c->value || val_has_nul(key))
         return err_set(err, -EINVAL, "it is not UTF-8 text without NUL bytes");
     return v ? variable_check(m, VARIABLE_SET, v, NULL, err) : -ENOMEM;
 }
 
 /* A key that cannot be a variable is logged once for each of its values. */
-static void take(struct agent_keys *k, struct arena *m, struct val one)
+static void copy_key(struct agent_keys *k, struct arena *m, struct val one)
 {
     const struct val *key = val_get(one, str_of("Key")), *value = val_get(one, str_of("Value")),
                      *index = val_get(one, str_of("ModifyIndex"));
@@ -157,14 +157,14 @@ static void take(struct agent_keys *k, struct arena *m, struct val one)
             log_warn("consul", "%s is not followed: %s", c.path, err.text);
         return;
     }
-    struct rpc_call *call = call_for(&c, "Variables.Read", on_read);
+    struct rpc_call *call = new_copy_call(&c, "Variables.Read", on_variable_read);
     if (!call)
         return;
     ((struct variable_args *)call->args)->path = ((const struct copy *)call->ctx)->path;
     rpc_invoke(k->a->rpc, call);
 }
 
-static void ask(struct agent_keys *k, bool waits);
+static void query_keys(struct agent_keys *k, bool blocking);
 
 static void on_keys(void *user, int status, struct str body)
 {
@@ -189,27 +189,27 @@ static void on_keys(void *user, int status, struct str body)
     if (k->query_failures)
         log_info("consul", "%s is followed again", prefix);
     const bool leads = server_is_leader(k->a->server);
-    const bool news = leads && (index != k->index || !index);
+    const bool changed = leads && (index != k->index || !index);
     k->index = leads ? index : 0;
     k->query_failures = 0;
-    for (size_t i = 0; news && all.type == VAL_LIST && i < all.list.n; i++)
-        take(k, m, all.list.items[i]);
-    if (news)
+    for (size_t i = 0; changed && all.type == VAL_LIST && i < all.list.n; i++)
+        copy_key(k, m, all.list.items[i]);
+    if (changed)
         k->reported = index;
-    if (!k->waits && k->index)
-        ask(k, true);
+    if (!k->blocking && k->index)
+        query_keys(k, true);
 }
 
 /* A query may block only directly after a response. During a pause Consul may have been restored,
  * and would then not respond until its index had caught up. */
-static void ask(struct agent_keys *k, bool waits)
+static void query_keys(struct agent_keys *k, bool blocking)
 {
     cleanup_buf struct buf path = {0};
-    if (consul_query_path(&k->query, NULL, waits ? k->index : 0, WAIT, &path) < 0)
+    if (consul_query_path(&k->query, NULL, blocking ? k->index : 0, WAIT, &path) < 0)
         return;
     const struct consul_request r = {
-        .method = "GET", .path = path.p, .wait = waits ? WAIT + WAIT_MORE : 0};
-    k->waits = waits;
+        .method = "GET", .path = path.p, .wait = blocking ? WAIT + WAIT_MORE : 0};
+    k->blocking = blocking;
     (void)consul_send(k->consul, &r, on_keys, k, &k->call);
 }
 
@@ -225,7 +225,7 @@ void agent_keys_look(struct agent_keys *k, nsec_t now)
     if (!k || k->call || now < k->query_at)
         return;
     if (server_is_leader(k->a->server))
-        ask(k, false);
+        query_keys(k, false);
     else
         k->index = 0;
 }

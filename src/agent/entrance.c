@@ -17,10 +17,10 @@
 #include "client/env/user.h"
 
 struct agent_entrance {
-    struct rpc_entrance rpc;
-    struct neighbour_rule people, agents; /* Group membership counts only for `people`. */
+    struct rpc_peer_check rpc;
+    struct local_policy people, agents; /* Group membership counts only for `people`. */
     struct cgroup_tree cgroups;
-    bool closed;
+    bool acls_enabled;
 };
 
 enum { MEMBER_TIMED_OUT = -2 };
@@ -42,7 +42,7 @@ struct cgroup_tree agent_cgroups(void)
     return (struct cgroup_tree){units_cgroup_root(), UNIT_ROOT_SLICE};
 }
 
-static int judge(const struct agent_entrance *e, const struct rpc_visitor *v, struct err *err)
+static int check_owner(const struct agent_entrance *e, const struct rpc_origin *v, struct err *err)
 {
     struct net_owner *o = v->owner(v, &e->cgroups);
     if (!o)
@@ -50,7 +50,7 @@ static int judge(const struct agent_entrance *e, const struct rpc_visitor *v, st
     /* A check acts for a task, although its socket is in the control group of an agent. */
     if (o->uid == OWNER_UID_HEALTH_CHECK)
         return err_set(err, -EPERM, "Permission denied: a health check may not change anything");
-    const int r = neighbour_judge(v->agents ? &e->agents : &e->people, o, err);
+    const int r = local_policy_check(v->via_rpc_port ? &e->agents : &e->people, o, err);
     if (o->member != MEMBER_TIMED_OUT)
         return r;
     o->member = 0;
@@ -71,28 +71,28 @@ static bool submits_following_job(const struct rpc_call *call)
 
 /* With ACLs, only bootstrapping is checked, because it yields a management token. Without ACLs,
  * tasks may read variables with their workload identity, which the server verifies. */
-static bool matters(const struct agent_entrance *e, struct rpc_call *call)
+static bool needs_peer_check(const struct agent_entrance *e, struct rpc_call *call)
 {
     const struct rpc_method *m = call->method;
-    if (e->closed)
+    if (e->acls_enabled)
         return streq(m->name, "ACL.Bootstrap");
     if (m->capability == CAP_READ_VARIABLE)
         return !jwt_is_token(str_of(nonull(rpc_common_of(call)->auth_token)));
-    return rpc_changes(m) || submits_following_job(call);
+    return rpc_is_privileged(m) || submits_following_job(call);
 }
 
-static int enter(void *ctx, struct rpc_call *call, const struct rpc_visitor *v)
+static int check_call(void *ctx, struct rpc_call *call, const struct rpc_origin *v)
 {
-    if (!matters(ctx, call))
+    if (!needs_peer_check(ctx, call))
         return 0;
-    int r = judge(ctx, v, &call->err);
+    int r = check_owner(ctx, v, &call->err);
     if (r < 0)
         log_info("agent", "refused: method=%s remote_addr=%s: %s", call->method->name, v->address,
                  call->err.text);
     return r;
 }
 
-static struct net_owner *owner_of_stream(const struct rpc_visitor *v,
+static struct net_owner *owner_of_stream(const struct rpc_origin *v,
                                          const struct cgroup_tree *cgroups)
 {
     return net_peer_owner(((const struct net_stream *)v->ctx)->peer, cgroups);
@@ -101,10 +101,10 @@ static struct net_owner *owner_of_stream(const struct rpc_visitor *v,
 void agent_take_raft(void *agent, struct net_stream *s, const void *p, size_t n)
 {
     struct agent *a = agent;
-    const struct rpc_visitor v = {
-        .address = s->peer->text, .agents = true, .owner = owner_of_stream, .ctx = s};
+    const struct rpc_origin v = {
+        .address = s->peer->text, .via_rpc_port = true, .owner = owner_of_stream, .ctx = s};
     struct err err;
-    if (!a->entrance || judge(a->entrance, &v, &err) == 0) {
+    if (!a->entrance || check_owner(a->entrance, &v, &err) == 0) {
         server_take_raft(a->server, s, p, n);
         return;
     }
@@ -116,7 +116,7 @@ void agent_take_raft(void *agent, struct net_stream *s, const void *p, size_t n)
 
 /* Warns if the kernel does not identify the owner of a test connection. A modified unit or a
  * container can prevent that. */
-static void try_out(const struct cgroup_tree *cgroups)
+static void probe_owner_lookup(const struct cgroup_tree *cgroups)
 {
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)},
                        from;
@@ -163,21 +163,21 @@ int agent_watch_entrance(struct agent *a)
     if (!e)
         return -ENOMEM;
     e->cgroups = agent_cgroups();
-    e->people = e->agents = (struct neighbour_rule){
+    e->people = e->agents = (struct local_policy){
         .group = c->local_operators,
-        .tasks = "/" UNIT_ROOT_SLICE,
+        .task_cgroup = "/" UNIT_ROOT_SLICE,
         .bridge = c->client.bridge_network_name,
-        .agent = geteuid(),
+        .agent_uid = geteuid(),
     };
     e->people.is_member = is_member;
-    e->closed = c->acl.enabled;
-    e->rpc = (struct rpc_entrance){e, enter};
-    rpc_table_open(a->rpc, &e->rpc);
+    e->acls_enabled = c->acl.enabled;
+    e->rpc = (struct rpc_peer_check){e, check_call};
+    rpc_set_peer_check(a->rpc, &e->rpc);
     if (streq(c->local_operators, "*"))
         return 0;
     if (!group_exists(c->local_operators))
         log_warn("agent", "local_operators: there is no group \"%s\": only root may change things",
                  c->local_operators);
-    try_out(&e->cgroups);
+    probe_owner_lookup(&e->cgroups);
     return 0;
 }

@@ -89,7 +89,7 @@ static int without_value(struct arena *a, struct agent_config *c, const struct g
     const struct setting *s = g->setting;
     if (s->use == USE_REFUSED && !streq(g->value, "false"))
         return err_set(err, -EINVAL, "-%s: %s", g->name, s->text);
-    if (s->use == USE_REFUSED || s->use == USE_MOOT ||
+    if (s->use == USE_REFUSED || s->use == USE_IGNORED ||
         setting_matches_fixed(s, val_str(str_of(g->value ? g->value : "true"))))
         return 0;
     return strs_add(a, &c->warnings,

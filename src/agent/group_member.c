@@ -7,7 +7,7 @@
 
 #include "client/env/user.h"
 
-#define LATE_ANSWER_LIFETIME (10 * NSEC_SEC)
+#define LATE_RESULT_LIFETIME (10 * NSEC_SEC)
 
 enum { QUERIES_MAX = 16 };
 
@@ -22,7 +22,7 @@ static struct query {
     nsec_t valid_until; /* 0 unless the result arrived late and is still unused. */
 } queries[QUERIES_MAX];
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
+static pthread_cond_t query_done = PTHREAD_COND_INITIALIZER;
 
 static bool query_database(const struct query *q)
 {
@@ -50,8 +50,8 @@ static void *query_main(void *arg)
     pthread_mutex_lock(&lock);
     q->is_member = is_member;
     q->is_running = false;
-    q->valid_until = q->waiters ? 0 : now_mono() + LATE_ANSWER_LIFETIME;
-    pthread_cond_broadcast(&answered);
+    q->valid_until = q->waiters ? 0 : now_mono() + LATE_RESULT_LIFETIME;
+    pthread_cond_broadcast(&query_done);
     pthread_mutex_unlock(&lock);
     return NULL;
 }
@@ -87,7 +87,7 @@ int group_has_member(const char *group, uid_t uid, gid_t gid, nsec_t timeout)
         const struct timespec until = {q->deadline / NSEC_SEC, q->deadline % NSEC_SEC};
         q->waiters++;
         while (q->is_running &&
-               pthread_cond_clockwait(&answered, &lock, CLOCK_MONOTONIC, &until) == 0)
+               pthread_cond_clockwait(&query_done, &lock, CLOCK_MONOTONIC, &until) == 0)
             ;
         q->waiters--;
         q->valid_until = 0;

@@ -5,19 +5,19 @@
 #include "agent/parts.h"
 #include "base/log.h"
 
-struct patience {
+struct join_limit {
     int64_t tries;
     nsec_t interval;
 };
 
-static struct patience patience_of(const struct agent_config *c)
+static struct join_limit get_join_limit(const struct agent_config *c)
 {
     const struct join_settings *j =
         c->server.enabled ? &c->server.server_join : &c->client.server_join;
-    return (struct patience){j->retry_max, j->retry_interval};
+    return (struct join_limit){j->retry_max, j->retry_interval};
 }
 
-static bool has_met_a_server(const struct agent *a)
+static bool has_reached_server(const struct agent *a)
 {
     nsec_t last = 0;
     if (a->server)
@@ -28,9 +28,9 @@ static bool has_met_a_server(const struct agent *a)
 
 void agent_look_for_servers(struct agent *a, nsec_t now)
 {
-    struct patience p = patience_of(a->config);
+    struct join_limit p = get_join_limit(a->config);
     agent_consul_look(a, now);
-    a->joined = a->joined || !p.tries || has_met_a_server(a);
+    a->joined = a->joined || !p.tries || has_reached_server(a);
     if (a->joined || a->gave_up || (now - a->started) / p.interval < p.tries)
         return;
     a->gave_up = true;

@@ -12,7 +12,7 @@ struct log_file {
     mode_t mode; /* 0 means 0640. */
     int fd;      /* -1 while the file is closed. */
     int64_t size;
-    nsec_t born;
+    nsec_t created;
 };
 
 /* Appends the text, after opening or rotating the file if necessary. On failure, drops the text and

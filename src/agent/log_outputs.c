@@ -59,22 +59,22 @@ static void add_text_line(struct buf *b, enum log_level level, const char *subsy
     buf_addz(b, message);
 }
 
-static void to_file(struct str line)
+static void write_to_file(struct str line)
 {
     pthread_mutex_lock(&out.lock);
     int r = log_file_write(&out.file, line, now_wall());
-    bool news = r < 0 && !out.failing;
+    bool first_failure = r < 0 && !out.failing;
     out.failing = r < 0;
     pthread_mutex_unlock(&out.lock);
-    if (news) {
+    if (first_failure) {
         char text[LOG_LINE_MAX];
         snprintf(text, sizeof(text), "log_file %s: %s", out.file.path, strerror(-r));
         log_to_stderr(LOGL_ERROR, "agent", text);
     }
 }
 
-static void to_syslog(enum log_level level, const char *subsystem, const char *message,
-                      const char *json)
+static void write_to_syslog(enum log_level level, const char *subsystem, const char *message,
+                            const char *json)
 {
     static const int priorities[LOGL_MAX] = {[LOGL_TRACE] = LOG_DEBUG,
                                              [LOGL_DEBUG] = LOG_INFO,
@@ -87,7 +87,7 @@ static void to_syslog(enum log_level level, const char *subsystem, const char *m
         syslog(priorities[level], "%s: %s", subsystem, message);
 }
 
-static void on_line(enum log_level level, const char *subsystem, const char *message)
+static void write_log_line(enum log_level level, const char *subsystem, const char *message)
 {
     cleanup_buf struct buf line = {0};
     if (out.json)
@@ -95,14 +95,14 @@ static void on_line(enum log_level level, const char *subsystem, const char *mes
     else if (out.file.path)
         add_text_line(&line, level, subsystem, message);
     if (out.syslog)
-        to_syslog(level, subsystem, message, out.json ? nonull(line.p) : NULL);
+        write_to_syslog(level, subsystem, message, out.json ? nonull(line.p) : NULL);
     buf_addc(&line, '\n');
     if (out.json && !line.failed)
         log_line_to_stderr(level, line.p);
     else
         log_to_stderr(level, subsystem, message);
     if (out.file.path && !line.failed)
-        to_file(buf_str(&line));
+        write_to_file(buf_str(&line));
 }
 
 void log_outputs_start(const struct agent_config *c)
@@ -117,7 +117,7 @@ void log_outputs_start(const struct agent_config *c)
     if (out.syslog)
         openlog("nomad", LOG_PID, log_facility(c->syslog_facility));
     if (out.json || out.syslog || out.file.path)
-        log_set_output(on_line);
+        log_set_output(write_log_line);
 }
 
 void log_outputs_reopen(void)

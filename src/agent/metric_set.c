@@ -53,7 +53,7 @@ void metric_set_add(void *set, const struct metric *m)
     s->failed |= vec_push(&s->all, own) < 0;
 }
 
-static int by_name(const void *x, const void *y)
+static int compare_metrics(const void *x, const void *y)
 {
     const struct metric *a = x, *b = y;
     int r = strcmp(a->name, b->name);
@@ -65,7 +65,7 @@ static int by_name(const void *x, const void *y)
 void metric_set_sort(struct metric_set *s)
 {
     if (s->all.n)
-        qsort(s->all.items, s->all.n, sizeof(*s->all.items), by_name);
+        qsort(s->all.items, s->all.n, sizeof(*s->all.items), compare_metrics);
 }
 
 /* ---- for Prometheus ---- */

@@ -36,7 +36,7 @@ struct metric_sinks {
 
 /* ---- lines ---- */
 
-static void add_clean(struct buf *b, const char *text)
+static void add_sanitized(struct buf *b, const char *text)
 {
     for (const char *p = nonull(text); *p; p++)
         buf_addc(b, strchr(": |\n", *p) ? '_' : *p);
@@ -47,10 +47,10 @@ static void add_tags(struct buf *b, const struct metric *m, const struct strs *t
     const char *sep = "|#";
     for (size_t i = 0; i < m->n_labels; i++, sep = ",") {
         buf_addz(b, sep);
-        add_clean(b, m->labels[i].key);
+        add_sanitized(b, m->labels[i].key);
         if (!isempty(m->labels[i].value))
             buf_addc(b, ':');
-        add_clean(b, m->labels[i].value);
+        add_sanitized(b, m->labels[i].value);
     }
     for (size_t i = 0; tags && i < tags->n; i++, sep = ",") {
         buf_addz(b, sep);
@@ -62,10 +62,10 @@ void metric_line(struct buf *b, enum metric_form form, const struct metric *m,
                  const struct strs *tags)
 {
     static const char *const types[] = {"g", "c", "ms"};
-    add_clean(b, m->name);
+    add_sanitized(b, m->name);
     for (size_t i = 0; form == METRIC_STATSD && i < m->n_labels; i++) {
         buf_addc(b, '.');
-        add_clean(b, m->labels[i].value);
+        add_sanitized(b, m->labels[i].value);
     }
     if (form == METRIC_DATADOG && m->kind == METRIC_COUNTER)
         buf_printf(b, ":%lld|c", (long long)m->value);
@@ -106,7 +106,7 @@ void metric_sinks_send(void *sinks, const struct metric *m)
 
 /* ---- the thread ---- */
 
-static int dial(struct sink *s)
+static int connect_sink(struct sink *s)
 {
     char host[256];
     const struct address to = address_split(s->address);
@@ -117,10 +117,10 @@ static int dial(struct sink *s)
     int r = -EHOSTUNREACH;
     for (struct addrinfo *a = found; a && r < 0; a = a->ai_next) {
         int fd = socket(a->ai_family, a->ai_socktype | SOCK_CLOEXEC, 0);
-        struct timeval patience = {.tv_sec = 5};
+        struct timeval timeout = {.tv_sec = 5};
         if (fd < 0)
             continue;
-        setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
+        setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
         if (connect(fd, a->ai_addr, a->ai_addrlen) == 0) {
             r = fd;
         } else {
@@ -132,14 +132,14 @@ static int dial(struct sink *s)
     return r;
 }
 
-static void complain(struct sink *s, int r)
+static void report_sink_status(struct sink *s, int r)
 {
     if (r < 0 && !s->failing)
         log_warn("agent", "metrics do not reach %s: %s", s->address, strerror(-r));
     s->failing = r < 0;
 }
 
-static void deliver(struct sink *s, struct str text)
+static void send_lines(struct sink *s, struct str text)
 {
     static const struct retry_policy policy = {NSEC_SEC, 8 * NSEC_SEC};
     nsec_t now = now_mono();
@@ -147,8 +147,8 @@ static void deliver(struct sink *s, struct str text)
         s->failures = 0;
     } else if (now >= s->retry_at) {
         s->retry_at = now + retry_delay(&policy, &s->failures);
-        s->fd = dial(s);
-        complain(s, MIN(s->fd, 0));
+        s->fd = connect_sink(s);
+        report_sink_status(s, MIN(s->fd, 0));
     }
     while (s->fd >= 0 && text.n) {
         size_t n = text.n;
@@ -159,7 +159,7 @@ static void deliver(struct sink *s, struct str text)
             n = strcspn(text.p, "\n") + 1;
         ssize_t w = send(s->fd, text.p, n, MSG_NOSIGNAL);
         if (w < 0 && errno != ECONNREFUSED && errno != EMSGSIZE) {
-            complain(s, -errno);
+            report_sink_status(s, -errno);
             close(take_fd(&s->fd));
             return;
         }
@@ -168,7 +168,7 @@ static void deliver(struct sink *s, struct str text)
     }
 }
 
-static void *run(void *arg)
+static void *sender_main(void *arg)
 {
     struct metric_sinks *s = arg;
     struct timespec until;
@@ -179,7 +179,7 @@ static void *run(void *arg)
             s->all[i].pending = (struct buf){0};
             pthread_mutex_unlock(&s->lock);
             if (text.n && !text.failed)
-                deliver(&s->all[i], buf_str(&text));
+                send_lines(&s->all[i], buf_str(&text));
             pthread_mutex_lock(&s->lock);
         }
         clock_gettime(CLOCK_REALTIME, &until);
@@ -216,7 +216,7 @@ int metric_sinks_new(const struct metric_rules *r, struct metric_sinks **ret)
             s->all[i].address = NULL;
     pthread_mutex_init(&s->lock, NULL);
     pthread_cond_init(&s->cond, NULL);
-    if (pthread_create(&s->thread, NULL, run, s) != 0) {
+    if (pthread_create(&s->thread, NULL, sender_main, s) != 0) {
         free(s);
         return -ENOMEM;
     }

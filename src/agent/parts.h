@@ -16,8 +16,8 @@
 
 /* access.c */
 struct agent_access {
-    struct rpc_gate gate;
-    struct callers callers;
+    struct rpc_authorizer gate;
+    struct token_cache callers;
 };
 
 struct agent {

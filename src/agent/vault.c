@@ -10,7 +10,7 @@
 
 #define AUDIENCE "vault.io"
 
-static const struct vault_settings *next(const struct agent_config *c, size_t *at)
+static const struct vault_settings *next_enabled_vault(const struct agent_config *c, size_t *at)
 {
     while (*at <= c->other_vaults.n) {
         const struct vault_settings *v = *at ? c->other_vaults.items[*at - 1].value : &c->vault;
@@ -24,7 +24,7 @@ static const struct vault_settings *next(const struct agent_config *c, size_t *a
 int agent_vaults(struct arena *a, const struct agent_config *c, struct objs *ret)
 {
     const struct vault_settings *v;
-    for (size_t i = 0; (v = next(c, &i));) {
+    for (size_t i = 0; (v = next_enabled_vault(c, &i));) {
         struct vault_config *cf = arena_new_of(a, struct vault_config);
         if (!cf || objs_add(a, ret, cf) < 0)
             return -ENOMEM;
@@ -52,7 +52,7 @@ int agent_vaults(struct arena *a, const struct agent_config *c, struct objs *ret
 int agent_vault_identities(struct arena *a, const struct agent_config *c, struct objs *ret)
 {
     const struct vault_settings *v;
-    for (size_t i = 0; (v = next(c, &i));) {
+    for (size_t i = 0; (v = next_enabled_vault(c, &i));) {
         struct identity *id = model_new(&identity_schema, a);
         if (!id || !(id->name = arena_printf(a, IDENTITY_VAULT "%s", v->name)) ||
             objs_add(a, ret, id) < 0)

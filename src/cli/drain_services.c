@@ -24,7 +24,7 @@ static bool is_affected(const struct allocation *a, nsec_t since)
     const bool is_recent = since && a->modify_time >= since;
     if (!a->job || a->job->type != JOB_SERVICE)
         return false;
-    if (alloc_is_told_to_leave(a) && alloc_terminal(a))
+    if (alloc_should_leave(a) && alloc_terminal(a))
         return is_recent || uuid_is_zero(&a->next_allocation);
     return !alloc_terminal(a) || (is_recent && a->client_status == ALLOC_LOST);
 }
@@ -96,8 +96,8 @@ static void keep_newest(const struct alloc_stub **newest, const struct alloc_stu
 static void count_instance(struct instances *found, const struct alloc_stub *a,
                            const struct task_group *g, nsec_t since)
 {
-    const bool is_good = verdict_is_good(a->deployment_status);
-    const bool is_bad = verdict_is_bad(a->deployment_status);
+    const bool is_good = health_is_good(a->deployment_status);
+    const bool is_bad = health_is_bad(a->deployment_status);
     const bool runs = runs_main_tasks(a, g);
     const bool lives = a->client_status == ALLOC_RUNNING || a->client_status == ALLOC_PENDING;
     const bool is_new = since && a->create_time >= since;
@@ -185,7 +185,7 @@ static bool volume_is_arriving(struct cli *c, const struct node *drained, const 
 
 static bool was_found_unhealthy(const struct alloc_stub *a)
 {
-    return a->checks_failing || verdict_is_bad(a->deployment_status);
+    return a->checks_failing || health_is_bad(a->deployment_status);
 }
 
 static const char *describe_alloc(struct cli *c, const struct alloc_stub *a,
@@ -214,7 +214,7 @@ static const char *describe_alloc(struct cli *c, const struct alloc_stub *a,
 
 static bool is_down(const struct alloc_stub *a, const struct task_group *g)
 {
-    const bool is_restarting = verdict_is_good(a->deployment_status) &&
+    const bool is_restarting = health_is_good(a->deployment_status) &&
                                a->client_status != ALLOC_COMPLETE && !runs_main_tasks(a, g);
     const bool is_unhealthy = was_found_unhealthy(a) || is_restarting;
     return !is_canary(a) && a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next) &&
@@ -249,7 +249,7 @@ void drained_services_add_blocked(struct cli *c, const struct objs *allocs, stru
     struct drained_services seen = {.arena = c->arena};
     OBJS_FOR (struct allocation, a, *allocs) {
         const size_t n = seen.all.n;
-        if (!alloc_terminal(a) && verdict_is_good(a->deployment_status))
+        if (!alloc_terminal(a) && health_is_good(a->deployment_status))
             drained_services_record(&seen, &(struct objs){(void *[]){a}, 1}, 0);
         if (seen.all.n > n)
             add_if_blocked(c, a, &seen.all.items[n], out);

@@ -8,7 +8,7 @@
 static bool must_move(const struct allocation *a, const struct evaluation *e)
 {
     /* A running allocation counts even with a replacement, which may have been lost since. */
-    bool evicted = alloc_is_told_to_leave(a) && alloc_terminal(a);
+    bool evicted = alloc_should_leave(a) && alloc_terminal(a);
     return streq(a->ns, e->ns) && streq(a->job_id, e->job_id) &&
            (evicted ? uuid_is_zero(&a->next_allocation) : !alloc_client_terminal(a));
 }
@@ -80,7 +80,7 @@ static bool add_held_volumes(struct cli *c, const struct objs *allocs,
 {
     OBJS_FOR (const struct allocation, a, *allocs)
         if (is_service_with_volumes(a) && uuid_is_zero(&a->next_allocation) &&
-            (!alloc_terminal(a) || alloc_is_told_to_leave(a)))
+            (!alloc_terminal(a) || alloc_should_leave(a)))
             return drain_add_held_volumes(c, &a->node_id, strategy, out);
     return false;
 }
@@ -148,7 +148,8 @@ static void add_waiting_disks(struct cli *c, const struct objs *allocs,
                               const struct evaluation *blocked, struct strs *out)
 {
     OBJS_FOR (const struct allocation, a, *allocs)
-        if (must_move(a, blocked) && alloc_terminal(a) && alloc_wants_data(a) && alloc_has_begun(a))
+        if (must_move(a, blocked) && alloc_terminal(a) && alloc_wants_data(a) &&
+            alloc_has_started(a))
             strs_add(
                 c->arena, out,
                 arena_printf(c->arena,
@@ -221,7 +222,7 @@ static const struct allocation *find_successor(struct cli *c, const struct alloc
         const char *path = arena_printf(c->arena, "/v1/allocation/%s?namespace=%s",
                                         UUID_Z(&last->next_allocation), nonull(a->ns));
         last = api_get(c, &allocation_schema, path, (void **)&next) ? NULL : next;
-        if (last && !alloc_passes_data(last))
+        if (last && !alloc_never_ran(last))
             return last;
     }
     return NULL;
@@ -279,7 +280,7 @@ static bool disk_is_awaited(struct cli *c, const struct allocation *a)
 {
     struct job *j = NULL;
     const bool has_failed = a->client_status == ALLOC_FAILED && a->desired_status == ALLOC_RUN;
-    if (!alloc_wants_data(a) || !(has_failed || alloc_is_told_to_migrate(a)) || !alloc_has_begun(a))
+    if (!alloc_wants_data(a) || !(has_failed || alloc_should_migrate(a)) || !alloc_has_started(a))
         return false;
     const char *path =
         arena_printf(c->arena, "/v1/job/%s?namespace=%s", url_escape(c, a->job_id), nonull(a->ns));

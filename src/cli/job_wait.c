@@ -67,11 +67,11 @@ static int8_t health_of(struct cli *c, struct wait *w, const struct job *j,
         return 0;
     if (a->client_status != ALLOC_RUNNING)
         return a->client_status == ALLOC_PENDING ? TRI_UNSET : 0;
-    if (verdict_is_bad(verdict) && !j->stable)
+    if (health_is_bad(verdict) && !j->stable)
         return 0;
     if (a->checks_failing || group_awaits_main_task(g, &a->task_states))
         return TRI_UNSET;
-    const bool is_good = verdict_is_good(verdict);
+    const bool is_good = health_is_good(verdict);
     if (is_good && last_start(a, g) <= verdict->timestamp)
         return 1;
     if (!is_good && !j->stable && j->type == JOB_SERVICE)
@@ -81,7 +81,7 @@ static int8_t health_of(struct cli *c, struct wait *w, const struct job *j,
         !is_good && group_has_checks(g) && (!g->update || streq(g->update->health_check, "checks"));
     if (now_wall() >= last_start(a, g) + least && (!by_checks || passes_checks(c, w, a)))
         return 1;
-    return verdict_is_bad(verdict) ? 0 : TRI_UNSET;
+    return health_is_bad(verdict) ? 0 : TRI_UNSET;
 }
 
 static struct tally count_healthy(struct cli *c, struct wait *w, const struct job *j,

@@ -139,7 +139,7 @@ static void follow_job(struct cli *c, const struct job *j)
     if (!isempty(j->region))
         c->region = streq(j->region, "global") ? "" : j->region;
     if (job_spans_regions(j))
-        c->region = multiregion_home(j->multiregion, c->region);
+        c->region = multiregion_primary(j->multiregion, c->region);
     if (!isempty(j->ns))
         c->ns = j->ns;
 }

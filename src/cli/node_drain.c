@@ -47,7 +47,7 @@ static int tell(struct following *f, const char *color, const char *text)
 static void report_alloc(struct following *f, const struct allocation *a)
 {
     struct arena *arena = f->c->arena;
-    struct seen now = {a->id, a->client_status, a->desired_status, alloc_is_told_to_migrate(a)};
+    struct seen now = {a->id, a->client_status, a->desired_status, alloc_should_migrate(a)};
     struct seen *was = NULL;
     const char *what = NULL;
     for (size_t i = 0; i < f->allocs.n && !was; i++)

@@ -104,9 +104,9 @@ static const struct flag_def remove_flags[] = {
 
 static int run_export(struct cli *c)
 {
-    struct outer_key_reply *reply;
+    struct kek_reply *reply;
     struct buf b = {0};
-    if (api_get(c, &outer_key_reply_schema, "/v1/operator/keyring/outer", (void **)&reply))
+    if (api_get(c, &kek_reply_schema, "/v1/operator/keyring/outer", (void **)&reply))
         return fail(c, "error: %s", c->err.text);
     struct stat to; /* The shell has created the file of a redirection with the user's umask. */
     if (fstat(STDOUT_FILENO, &to) == 0 && S_ISREG(to.st_mode) && to.st_mode & 077 &&
@@ -133,8 +133,8 @@ static int run_import(struct cli *c)
         return fail(
             c, "A key-encryption key is one line of 44 characters, as `nomad operator root keyring "
                "export` prints it");
-    const struct outer_key_args args = {.key = key};
-    model_json(&outer_key_args_schema, &args, &body, JSONF_SECRETS);
+    const struct kek_args args = {.key = key};
+    model_json(&kek_args_schema, &args, &body, JSONF_SECRETS);
     int r = api_send(c, "PUT", "/v1/operator/keyring/outer", body.p, NULL, NULL);
     buf_free(&body);
     if (r)

@@ -6,43 +6,43 @@
 #include "acl/acl.h"
 #include "base/hash.h"
 
-static void drop_response(struct kept_answer *a)
+static void drop_mhd_response(struct cached_response *a)
 {
     if (a->response)
         MHD_destroy_response(a->response);
     a->response = NULL;
 }
 
-void answer_unref(struct kept_answer *a)
+void cached_response_unref(struct cached_response *a)
 {
     if (!a || __atomic_sub_fetch(&a->refs, 1, __ATOMIC_ACQ_REL) > 0)
         return;
-    drop_response(a);
+    drop_mhd_response(a);
     acl_unref(a->key.acl);
     buf_free(&a->plain);
-    buf_free(&a->packed);
+    buf_free(&a->compressed);
     rows_free(&a->rows);
     free(a);
 }
 
-static struct kept_answer *answer_ref(struct kept_answer *a)
+static struct cached_response *response_ref(struct cached_response *a)
 {
     __atomic_add_fetch(&a->refs, 1, __ATOMIC_RELAXED);
     return a;
 }
 
-static size_t bytes_of(const struct kept_answer *a)
+static size_t response_size(const struct cached_response *a)
 {
-    return a ? a->plain.cap + a->packed.n + a->rows.items.cap : 0;
+    return a ? a->plain.cap + a->compressed.n + a->rows.items.cap : 0;
 }
 
-static bool is_for(const struct kept_answer *a, const struct answer_key *k)
+static bool has_key(const struct cached_response *a, const struct response_key *k)
 {
     return a && a->key.acl == k->acl && a->key.coding == k->coding && streq(a->key.uri, k->uri) &&
            streq(a->key.token, nonull(k->token));
 }
 
-static uint64_t hash_of(const struct answer_key *k)
+static uint64_t hash_key(const struct response_key *k)
 {
     uint64_t who = hash_bytes(nonull(k->token), strlen(nonull(k->token)), k->coding);
     return hash_bytes(k->uri, strlen(k->uri), who);
@@ -50,108 +50,111 @@ static uint64_t hash_of(const struct answer_key *k)
 
 /* Returns the slot with this key, or else the candidate slot with the smallest response. The caller
  * holds the lock. */
-static struct answer_slot *slot_of(struct answers *all, const struct answer_key *k)
+static struct response_slot *find_slot(struct response_cache *cache, const struct response_key *k)
 {
     enum { CHOICES = 4 };
-    uint64_t hash = hash_of(k);
-    struct answer_slot *first = &all->slots[hash % (ANSWERS_SLOTS - CHOICES + 1)], *least = first;
-    for (struct answer_slot *s = first; s < first + CHOICES; s++)
-        if (s->hash == hash && is_for(s->answer, k))
+    uint64_t hash = hash_key(k);
+    struct response_slot *first = &cache->slots[hash % (RESPONSE_CACHE_SLOTS - CHOICES + 1)],
+                         *least = first;
+    for (struct response_slot *s = first; s < first + CHOICES; s++)
+        if (s->hash == hash && has_key(s->entry, k))
             return s;
-    for (struct answer_slot *s = first; s < first + CHOICES; s++)
-        if (bytes_of(s->answer) < bytes_of(least->answer))
+    for (struct response_slot *s = first; s < first + CHOICES; s++)
+        if (response_size(s->entry) < response_size(least->entry))
             least = s;
     return least;
 }
 
 /* The caller holds the lock. */
-static void forget(struct answers *all, struct answer_slot *slot)
+static void evict_slot(struct response_cache *cache, struct response_slot *slot)
 {
-    all->bytes -= bytes_of(slot->answer);
-    answer_unref(take_ptr(slot->answer));
+    cache->bytes -= response_size(slot->entry);
+    cached_response_unref(take_ptr(slot->entry));
 }
 
-struct kept_answer *answers_find(struct answers *all, const struct answer_key *key)
+struct cached_response *response_cache_find(struct response_cache *cache,
+                                            const struct response_key *key)
 {
-    pthread_mutex_lock(&all->lock);
-    struct answer_slot *slot = slot_of(all, key);
-    struct kept_answer *a = is_for(slot->answer, key) ? answer_ref(slot->answer) : NULL;
+    pthread_mutex_lock(&cache->lock);
+    struct response_slot *slot = find_slot(cache, key);
+    struct cached_response *a = has_key(slot->entry, key) ? response_ref(slot->entry) : NULL;
     if (a)
-        slot->asked = all->sweeps;
-    pthread_mutex_unlock(&all->lock);
+        slot->last_used = cache->sweeps;
+    pthread_mutex_unlock(&cache->lock);
     return a;
 }
 
-static struct kept_answer *answer_new(const struct answer_key *key)
+static struct cached_response *response_new(const struct response_key *key)
 {
     size_t uri_n = strlen(key->uri) + 1, token_n = strlen(nonull(key->token)) + 1;
-    struct kept_answer *a = malloc(sizeof(*a) + uri_n + token_n);
+    struct cached_response *a = malloc(sizeof(*a) + uri_n + token_n);
     if (!a)
         return NULL;
     char *texts = (char *)(a + 1);
-    *a = (struct kept_answer){.refs = 1,
-                              .key = {texts, texts + uri_n, acl_ref(key->acl), key->coding}};
+    *a = (struct cached_response){.refs = 1,
+                                  .key = {texts, texts + uri_n, acl_ref(key->acl), key->coding}};
     memcpy(texts, key->uri, uri_n);
     memcpy(texts + uri_n, nonull(key->token), token_n);
     return a;
 }
 
-struct kept_answer *answers_begin(struct answers *all, const struct answer_key *key,
-                                  struct kept_answer *old)
+struct cached_response *response_cache_begin(struct response_cache *cache,
+                                             const struct response_key *key,
+                                             struct cached_response *old)
 {
-    pthread_mutex_lock(&all->lock);
-    struct answer_slot *slot = slot_of(all, key);
-    bool is_free = old && slot->answer == old && __atomic_load_n(&old->refs, __ATOMIC_ACQUIRE) == 2;
+    pthread_mutex_lock(&cache->lock);
+    struct response_slot *slot = find_slot(cache, key);
+    bool is_free = old && slot->entry == old && __atomic_load_n(&old->refs, __ATOMIC_ACQUIRE) == 2;
     if (is_free)
-        forget(all, slot);
-    pthread_mutex_unlock(&all->lock);
+        evict_slot(cache, slot);
+    pthread_mutex_unlock(&cache->lock);
     if (is_free)
-        drop_response(old);
-    return is_free ? answer_ref(old) : answer_new(key);
+        drop_mhd_response(old);
+    return is_free ? response_ref(old) : response_new(key);
 }
 
-static struct answer_slot *least_asked(struct answers *all)
+static struct response_slot *least_recently_used(struct response_cache *cache)
 {
-    struct answer_slot *least = NULL;
-    for (struct answer_slot *s = all->slots; s < all->slots + ANSWERS_SLOTS; s++)
-        if (s->answer && (!least || s->asked < least->asked))
+    struct response_slot *least = NULL;
+    for (struct response_slot *s = cache->slots; s < cache->slots + RESPONSE_CACHE_SLOTS; s++)
+        if (s->entry && (!least || s->last_used < least->last_used))
             least = s;
     return least;
 }
 
-void answers_keep(struct answers *all, struct kept_answer *a)
+void response_cache_store(struct response_cache *cache, struct cached_response *a)
 {
-    pthread_mutex_lock(&all->lock);
-    struct answer_slot *slot = slot_of(all, &a->key);
-    if (!is_for(slot->answer, &a->key) || slot->answer->version < a->version)
-        forget(all, slot);
-    if (!slot->answer && bytes_of(a) <= ANSWERS_BYTES) {
-        while (all->bytes + bytes_of(a) > ANSWERS_BYTES)
-            forget(all, least_asked(all));
-        *slot = (struct answer_slot){answer_ref(a), hash_of(&a->key), all->sweeps};
-        all->bytes += bytes_of(a);
+    pthread_mutex_lock(&cache->lock);
+    struct response_slot *slot = find_slot(cache, &a->key);
+    if (!has_key(slot->entry, &a->key) || slot->entry->version < a->version)
+        evict_slot(cache, slot);
+    if (!slot->entry && response_size(a) <= RESPONSE_CACHE_BYTES) {
+        while (cache->bytes + response_size(a) > RESPONSE_CACHE_BYTES)
+            evict_slot(cache, least_recently_used(cache));
+        *slot = (struct response_slot){response_ref(a), hash_key(&a->key), cache->sweeps};
+        cache->bytes += response_size(a);
     }
-    pthread_mutex_unlock(&all->lock);
+    pthread_mutex_unlock(&cache->lock);
 }
 
-static void forget_before(struct answers *all, uint64_t sweeps)
+static void evict_unused_since(struct response_cache *cache, uint64_t sweeps)
 {
-    for (struct answer_slot *s = all->slots; s < all->slots + ANSWERS_SLOTS; s++)
-        if (s->asked < sweeps)
-            forget(all, s);
+    for (struct response_slot *s = cache->slots; s < cache->slots + RESPONSE_CACHE_SLOTS; s++)
+        if (s->last_used < sweeps)
+            evict_slot(cache, s);
 }
 
-void answers_sweep(struct answers *all)
+void response_cache_sweep(struct response_cache *cache)
 {
-    pthread_mutex_lock(&all->lock);
-    if (++all->sweeps > ANSWERS_SWEEPS)
-        forget_before(all, all->sweeps - ANSWERS_SWEEPS);
-    pthread_mutex_unlock(&all->lock);
+    pthread_mutex_lock(&cache->lock);
+    if (++cache->sweeps > RESPONSE_CACHE_SWEEPS)
+        evict_unused_since(cache, cache->sweeps - RESPONSE_CACHE_SWEEPS);
+    pthread_mutex_unlock(&cache->lock);
 }
 
-void answers_clear(struct answers *all)
+void response_cache_clear(struct response_cache *cache)
 {
-    pthread_mutex_lock(&all->lock);
-    forget_before(all, UINT64_MAX);
-    pthread_mutex_unlock(&all->lock);
+    pthread_mutex_lock(&cache->lock);
+    evict_unused_since(cache, UINT64_MAX);
+    pthread_mutex_unlock(&cache->lock);
 }

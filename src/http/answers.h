@@ -13,52 +13,54 @@
 struct acl;
 struct MHD_Response;
 
-struct answer_key {
+struct response_key {
     const char *uri, *token; /* The token may be NULL. */
     struct acl *acl;
     enum http_coding coding;
 };
 
 /* A response must not be modified while it is cached or being sent. */
-struct kept_answer {
+struct cached_response {
     int refs;
-    struct answer_key key;
-    uint64_t version, index;  /* The version of the whole state, and X-Nomad-Index. */
-    struct buf plain, packed; /* The body. `compressed` is empty if `plain` is to be sent. */
-    struct rows rows;         /* The positions of the rows in `plain`, if it is a list. */
+    struct response_key key;
+    uint64_t version, index;      /* The version of the whole state, and X-Nomad-Index. */
+    struct buf plain, compressed; /* The body. `compressed` is empty if `plain` is to be sent. */
+    struct rows rows;             /* The positions of the rows in `plain`, if it is a list. */
     /* Set once, by the first request that sends it with the default headers. Borrows the body. */
     struct MHD_Response *_Atomic response;
 };
 
 enum {
-    ANSWERS_SLOTS = 1024,
-    ANSWERS_BYTES = 64 << 20,
-    ANSWERS_SWEEPS = 12, /* The number of sweeps that an unused response survives. */
+    RESPONSE_CACHE_SLOTS = 1024,
+    RESPONSE_CACHE_BYTES = 64 << 20,
+    RESPONSE_CACHE_SWEEPS = 12, /* The number of sweeps that an unused response survives. */
 };
 
-struct answers {
+struct response_cache {
     pthread_mutex_t lock;
     size_t bytes;
     uint64_t sweeps;
-    struct answer_slot {
-        struct kept_answer *answer;
-        uint64_t hash;  /* The hash of the key. */
-        uint64_t asked; /* The value of `sweeps` at the last use. */
-    } slots[ANSWERS_SLOTS];
+    struct response_slot {
+        struct cached_response *entry;
+        uint64_t hash;      /* The hash of the key. */
+        uint64_t last_used; /* The value of `sweeps` at the last use. */
+    } slots[RESPONSE_CACHE_SLOTS];
 };
-#define ANSWERS_NONE ((struct answers){.lock = PTHREAD_MUTEX_INITIALIZER})
+#define RESPONSE_CACHE_INIT ((struct response_cache){.lock = PTHREAD_MUTEX_INITIALIZER})
 
 /* Returns a new reference to the cached response, or NULL. The caller must check its version. */
-struct kept_answer *answers_find(struct answers *all, const struct answer_key *key);
+struct cached_response *response_cache_find(struct response_cache *cache,
+                                            const struct response_key *key);
 /* Returns a reference to a writable response, or NULL if out of memory. If nobody else uses `old`,
  * it is reused with its content, which avoids page faults. Otherwise, or if `old` is NULL, the
  * response is empty. */
-struct kept_answer *answers_begin(struct answers *all, const struct answer_key *key,
-                                  struct kept_answer *old);
+struct cached_response *response_cache_begin(struct response_cache *cache,
+                                             const struct response_key *key,
+                                             struct cached_response *old);
 /* Caches the response unless one at least as new is cached. Evicts the least recently used ones to
  * make space. The caller keeps its reference. */
-void answers_keep(struct answers *all, struct kept_answer *a);
+void response_cache_store(struct response_cache *cache, struct cached_response *a);
 /* Evicts responses that have not been used recently. Call it periodically. */
-void answers_sweep(struct answers *all);
-void answers_clear(struct answers *all);
-void answer_unref(struct kept_answer *a); /* accepts NULL */
+void response_cache_sweep(struct response_cache *cache);
+void response_cache_clear(struct response_cache *cache);
+void cached_response_unref(struct cached_response *a); /* accepts NULL */

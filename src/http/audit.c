@@ -5,12 +5,12 @@
 #include "http/exchange.h"
 #include "rpc/witness.h"
 
-static const char *header(struct http_exchange *x, const char *name)
+static const char *copy_header(struct http_exchange *x, const char *name)
 {
     return arena_strdup(x->req.arena, MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, name));
 }
 
-bool exchange_note_begin(struct http_exchange *x, const struct rpc_visitor *from)
+bool exchange_note_begin(struct http_exchange *x, const struct rpc_origin *from)
 {
     const struct http_auditor *a = x->server->auditor;
     struct http_event *e = a ? arena_new_of(x->req.arena, struct http_event) : NULL;
@@ -19,7 +19,7 @@ bool exchange_note_begin(struct http_exchange *x, const struct rpc_visitor *from
     uuid_random(&e->id);
     e->operation = nonull(x->operation);
     e->endpoint = nonull(x->req.uri.path);
-    e->user_agent = header(x, "User-Agent");
+    e->user_agent = copy_header(x, "User-Agent");
     e->ns = x->call ? rpc_common_of(x->call)->ns : uri_param(&x->req.uri, "namespace");
     e->method = x->call ? x->call->method->name : NULL;
     e->object = arena_strdup(x->req.arena,
@@ -29,7 +29,7 @@ bool exchange_note_begin(struct http_exchange *x, const struct rpc_visitor *from
     e->arena = x->req.arena;
     e->from = from;
     x->event = e;
-    bool written = a->note(a->ctx, e);
+    bool written = a->record(a->ctx, e);
     e->from = NULL;
     return written;
 }
@@ -43,5 +43,5 @@ void exchange_note_end(struct http_exchange *x, int status, const char *error)
     e->status = status;
     e->error = error;
     e->who = x->call ? x->call->who : NULL;
-    x->server->auditor->note(x->server->auditor->ctx, e);
+    x->server->auditor->record(x->server->auditor->ctx, e);
 }

@@ -12,20 +12,20 @@ struct http_event {
     const char *operation; /* The HTTP method, such as "PUT". */
     const char *endpoint;  /* The path without the query, which may hold secrets. */
     const char *user_agent, *ns;
-    const char *method;             /* The RPC method, such as "Job.Register", or NULL. */
-    const char *object;             /* The name or ID of the object in the request, or NULL. */
-    const char *token;              /* The secret, only for looking up its owner. */
-    const struct rpc_visitor *from; /* The connection, or NULL in the second stage. */
-    struct arena *arena;            /* The request's arena. */
-    void *own;                      /* For the auditor's use between the two stages. */
-    const char *who;                /* The caller according to the authorization check, or NULL. */
-    int status;                     /* The status of the response. */
-    const char *error;              /* The response's error message, or NULL. */
+    const char *method;            /* The RPC method, such as "Job.Register", or NULL. */
+    const char *object;            /* The name or ID of the object in the request, or NULL. */
+    const char *token;             /* The secret, only for looking up its owner. */
+    const struct rpc_origin *from; /* The connection, or NULL in the second stage. */
+    struct arena *arena;           /* The request's arena. */
+    void *auditor_data;            /* For the auditor's use between the two stages. */
+    const char *who;               /* The caller according to the authorization check, or NULL. */
+    int status;                    /* The status of the response. */
+    const char *error;             /* The response's error message, or NULL. */
 };
 
 struct http_auditor {
     void *ctx;
     /* Logs the event. Runs on an HTTP thread, where it may block, or on the event loop. Returns
      * false if the event could not be written and the request must therefore be refused. */
-    bool (*note)(void *ctx, const struct http_event *e);
+    bool (*record)(void *ctx, const struct http_event *e);
 };

@@ -11,17 +11,17 @@ struct http_caller {
     struct net_owner owner;
 };
 
-void http_ends_fill(union http_ends *e, const struct net_peer *from)
+void http_endpoints_fill(union http_endpoints *e, const struct net_peer *from)
 {
     struct sockaddr_storage ours;
-    *e = (union http_ends){0};
+    *e = (union http_endpoints){0};
     memcpy(&e->of.theirs, &from->addr, sizeof(e->of.theirs));
     if (net_peer_local(from, &ours) == 0)
         memcpy(&e->of.ours, &ours, sizeof(e->of.ours));
     e->of.certified = from->certificate;
 }
 
-static const struct sockaddr *address_of(struct MHD_Connection *conn)
+static const struct sockaddr *peer_address(struct MHD_Connection *conn)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
@@ -42,7 +42,7 @@ int http_fd_of(struct MHD_Connection *conn)
 
 void http_caller_address(struct MHD_Connection *conn, char ret[64])
 {
-    const struct sockaddr *sa = address_of(conn);
+    const struct sockaddr *sa = peer_address(conn);
     char ip[INET6_ADDRSTRLEN];
     *ret = '\0';
     if (!sa)
@@ -61,23 +61,23 @@ struct http_caller *http_caller_new(struct MHD_Connection *conn)
     if (!c)
         return NULL;
     c->conn = conn;
-    c->known = !address_of(conn);
+    c->known = !peer_address(conn);
     if (c->known)
         net_owner_of_unix(http_fd_of(conn), &c->owner);
     return c;
 }
 
-static void look_up(const struct http_caller *c, const struct cgroup_tree *cgroups,
-                    struct net_owner *ret)
+static void find_tcp_owner(const struct http_caller *c, const struct cgroup_tree *cgroups,
+                           struct net_owner *ret)
 {
-    const struct sockaddr *theirs = address_of(c->conn);
+    const struct sockaddr *theirs = peer_address(c->conn);
     struct sockaddr_storage ours = {0};
     socklen_t n = sizeof(ours);
     if (getsockname(http_fd_of(c->conn), (void *)&ours, &n) < 0) {
         ret->location = OWNER_GONE;
         return;
     }
-    const union http_ends *front = ours.ss_family == AF_UNIX ? (const void *)theirs : NULL;
+    const union http_endpoints *front = ours.ss_family == AF_UNIX ? (const void *)theirs : NULL;
     if (front && front->of.certified) /* A peer with a certificate counts as remote. */
         ret->location = OWNER_REMOTE;
     else
@@ -90,7 +90,7 @@ struct net_owner *http_caller_owner(struct http_caller *c, const struct cgroup_t
     if (!c)
         return NULL;
     if (!c->known)
-        look_up(c, cgroups, &c->owner);
+        find_tcp_owner(c, cgroups, &c->owner);
     c->known = true;
     return &c->owner;
 }

@@ -11,14 +11,14 @@
 /* HTTPS connections are decrypted by a front end and reach libmicrohttpd through a Unix socket,
  * which hides the real peer. This union is passed as their client address, and carries both ends of
  * the original TCP connection. */
-union http_ends {
-    struct sockaddr_storage room;
+union http_endpoints {
+    struct sockaddr_storage storage;
     struct {
         struct sockaddr_in6 theirs, ours; /* Each may also hold a sockaddr_in. */
         bool certified;                   /* The peer presented a certificate from our CA. */
     } of;
 };
-void http_ends_fill(union http_ends *e, const struct net_peer *from);
+void http_endpoints_fill(union http_endpoints *e, const struct net_peer *from);
 
 /* Returns the connection's socket, which libmicrohttpd owns, or -1. */
 int http_fd_of(struct MHD_Connection *conn);

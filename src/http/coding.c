@@ -5,7 +5,7 @@
 #include <zstd.h>
 
 enum {
-    WORTH_IT = 1400, /* A smaller body fits into one packet anyway. */
+    COMPRESS_MIN_BYTES = 1400, /* A smaller body fits into one packet anyway. */
     GZIP_LEVEL = 5,
     ZSTD_LEVEL = 1,
 };
@@ -16,7 +16,7 @@ const char *coding_name(enum http_coding c)
 }
 
 /* A weight of zero, as in "gzip;q=0", refuses the coding. */
-static bool accepts(const char *header, enum http_coding c)
+static bool accepts_coding(const char *header, enum http_coding c)
 {
     const char *at = strcasestr(header, coding_name(c));
     const char *weight = at ? memchr(at, '=', strcspn(at, ",")) : NULL;
@@ -25,15 +25,15 @@ static bool accepts(const char *header, enum http_coding c)
 
 enum http_coding coding_accepted(const char *header)
 {
-    if (header && accepts(header, CODING_ZSTD))
+    if (header && accepts_coding(header, CODING_ZSTD))
         return CODING_ZSTD;
-    return header && accepts(header, CODING_GZIP) ? CODING_GZIP : CODING_NONE;
+    return header && accepts_coding(header, CODING_GZIP) ? CODING_GZIP : CODING_NONE;
 }
 
-void coding_pack(enum http_coding c, struct str body, struct buf *out)
+void coding_compress(enum http_coding c, struct str body, struct buf *out)
 {
     buf_reset(out);
-    if (c == CODING_NONE || body.n < WORTH_IT || !buf_reserve(out, body.n))
+    if (c == CODING_NONE || body.n < COMPRESS_MIN_BYTES || !buf_reserve(out, body.n))
         return;
     if (c == CODING_ZSTD) {
         size_t n = ZSTD_compress(out->p, body.n, body.p, body.n, ZSTD_LEVEL);

@@ -11,4 +11,4 @@ enum http_coding coding_accepted(const char *header);
 const char *coding_name(enum http_coding c);
 /* Compresses `body` into `out`. Leaves `out` empty if compression is not worthwhile or memory runs
  * out; the caller then sends the body as it is. */
-void coding_pack(enum http_coding c, struct str body, struct buf *out);
+void coding_compress(enum http_coding c, struct str body, struct buf *out);

@@ -13,7 +13,7 @@ bool origin_is_host(const char *origin, const char *host)
 
 bool may_be_forged(const struct request_source *r, const char *allowed)
 {
-    if (r->own_header || streq(allowed, "*") || (allowed && streq(allowed, r->origin)))
+    if (r->has_custom_header || streq(allowed, "*") || (allowed && streq(allowed, r->origin)))
         return false;
     if (r->fetch_site)
         return !streq(r->fetch_site, "same-origin") && !streq(r->fetch_site, "none");

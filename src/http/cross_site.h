@@ -9,7 +9,7 @@
  * NULL. */
 struct request_source {
     const char *origin, *host, *fetch_site, *agent, *language;
-    bool own_header; /* The request has a token header or X-Requested-With. */
+    bool has_custom_header; /* The request has a token header or X-Requested-With. */
 };
 
 /* Returns whether the origin, without its scheme, equals the Host header. */

@@ -8,7 +8,7 @@
 
 /* Adds a filter such as "Job:web"; "Job" means "Job:*". Each topic gets space for `max_keys`
  * keys. */
-static int add_topic(struct arena *a, struct val_entry *topics, size_t *n, size_t most,
+static int add_topic(struct arena *a, struct val_entry *topics, size_t *n, size_t max_keys,
                      const char *text)
 {
     struct str name = str_n(text, strcspn(text, ":"));
@@ -17,7 +17,7 @@ static int add_topic(struct arena *a, struct val_entry *topics, size_t *n, size_
         i++;
     if (i == *n)
         topics[(*n)++] = (struct val_entry){
-            name, {.type = VAL_LIST, .list = {arena_array(a, struct val, most), 0}}};
+            name, {.type = VAL_LIST, .list = {arena_array(a, struct val, max_keys), 0}}};
     struct val *keys = &topics[i].value;
     if (!keys->list.items)
         return -ENOMEM;
@@ -30,7 +30,7 @@ static int prepare_stream(struct http_request *req, void *args, struct http_resp
     enum { TOPICS_MAX = 32 };
     struct event_stream_args *a = args;
     struct val_entry *topics = arena_array(req->arena, struct val_entry, TOPICS_MAX);
-    size_t n = 0, most = req->uri.n_params + 1;
+    size_t n = 0, max_keys = req->uri.n_params + 1;
     int r = topics ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < req->uri.n_params; i++) {
         if (n == TOPICS_MAX)
@@ -42,9 +42,10 @@ static int prepare_stream(struct http_request *req, void *args, struct http_resp
             return http_error(resp, 400,
                               "Invalid topic query: Invalid key value pair for topic, topic: %s",
                               topic);
-        r = add_topic(req->arena, topics, &n, most, topic);
+        r = add_topic(req->arena, topics, &n, max_keys, topic);
     }
-    if (r < 0 || (!uri_has(&req->uri, "topic") && add_topic(req->arena, topics, &n, most, "*") < 0))
+    if (r < 0 ||
+        (!uri_has(&req->uri, "topic") && add_topic(req->arena, topics, &n, max_keys, "*") < 0))
         return http_error(resp, 503, "out of memory");
     a->topics = val_map_of(topics, n);
     a->index = MIN(a->c.min_query_index, (uint64_t)INT64_MAX); /* Nomad's is signed. */

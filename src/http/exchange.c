@@ -14,7 +14,7 @@
 struct http_server *server_unref(struct http_server *s)
 {
     if (__atomic_sub_fetch(&s->refs, 1, __ATOMIC_ACQ_REL) == 0) {
-        answers_clear(&s->answers);
+        response_cache_clear(&s->answers);
         arena_free(s->headers_arena);
         pthread_cond_destroy(&s->ended);
         pthread_mutex_destroy(&s->lock);
@@ -87,8 +87,8 @@ void exchange_unref(struct http_exchange *x)
     drop_body(x);
     upload_free(&x->upload);
     buf_free(&x->data);
-    answer_unref(x->known);
-    answer_unref(x->kept);
+    cached_response_unref(x->known);
+    cached_response_unref(x->kept);
     rows_free(&x->rows);
     buf_free(&x->resp.body);
     arena_free(x->req.arena);
@@ -203,9 +203,9 @@ static struct MHD_Response *body_of(struct http_exchange *x)
 {
     cleanup_buf struct buf fresh = {0};
     struct buf *plain = x->kept ? &x->kept->plain : &x->resp.body,
-               *packed = x->kept ? &x->kept->packed : &fresh;
+               *packed = x->kept ? &x->kept->compressed : &fresh;
     if (!x->kept)
-        coding_pack(x->coding, buf_str(plain), packed);
+        coding_compress(x->coding, buf_str(plain), packed);
     struct buf *sent = packed->n ? packed : plain;
     struct MHD_Response *m = MHD_create_response_from_buffer_with_free_callback(
         sent->failed ? 0 : sent->n, sent->p, x->kept ? NULL : free);
@@ -330,7 +330,7 @@ static enum MHD_Result invoke_there(struct http_exchange *x)
     return MHD_YES;
 }
 
-static struct net_owner *find_owner(const struct rpc_visitor *v, const struct cgroup_tree *cgroups)
+static struct net_owner *find_owner(const struct rpc_origin *v, const struct cgroup_tree *cgroups)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(v->ctx, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
@@ -344,7 +344,7 @@ static const char *header(const struct http_exchange *x, const char *name)
 
 static bool is_forged(const struct http_exchange *x)
 {
-    if (x->route->methods == HTTP_GET || !rpc_changes(x->call->method))
+    if (x->route->methods == HTTP_GET || !rpc_is_privileged(x->call->method))
         return false;
     const struct request_source r = {
         header(x, "Origin"),          header(x, "Host"),
@@ -360,26 +360,26 @@ static bool is_forged(const struct http_exchange *x)
     return forged;
 }
 
-static struct rpc_visitor visitor_of(const struct http_exchange *x, char address[64])
+static struct rpc_origin visitor_of(const struct http_exchange *x, char address[64])
 {
     *address = '\0';
     if (x->server->names_callers)
         http_caller_address(x->conn, address);
-    return (struct rpc_visitor){.address = address, .owner = find_owner, .ctx = x->conn};
+    return (struct rpc_origin){.address = address, .owner = find_owner, .ctx = x->conn};
 }
 
 bool exchange_enter(struct http_exchange *x, struct rpc_call *call)
 {
     char address[64];
-    const struct rpc_visitor v = visitor_of(x, address);
-    return rpc_enter(x->server->api.rpc, call, &v);
+    const struct rpc_origin v = visitor_of(x, address);
+    return rpc_check_peer(x->server->api.rpc, call, &v);
 }
 
 static bool note_begin(struct http_exchange *x)
 {
     char address[64];
-    const struct rpc_visitor v =
-        x->server->auditor ? visitor_of(x, address) : (struct rpc_visitor){0};
+    const struct rpc_origin v =
+        x->server->auditor ? visitor_of(x, address) : (struct rpc_origin){0};
     if (exchange_note_begin(x, &v))
         return true;
     http_error(&x->resp, 500, "the audit log cannot be written, so nothing was done");

@@ -43,7 +43,7 @@ struct http_server {
     struct arena *headers_arena;
     struct smap headers; /* (lock) of every answer */
     pthread_cond_t ended;
-    struct answers answers;
+    struct response_cache answers;
 };
 
 struct http_listener {
@@ -58,7 +58,7 @@ uint16_t http_port_of(int fd); /* 0: no IP socket */
 /* The file of a Unix socket's address; NULL: it is none. */
 const char *http_socket_path(const char *address);
 
-struct rpc_visitor;
+struct rpc_origin;
 struct http_websocket;
 
 struct http_exchange {
@@ -86,12 +86,12 @@ struct http_exchange {
     int upload_error;
     struct http_request req;
     struct http_response resp;
-    struct kept_answer *kept; /* instead of its body; or NULL */
+    struct cached_response *kept; /* instead of its body; or NULL */
     const struct http_route *route;
     struct rpc_call *call;
     /* Of a shared answer; the handler's until it is finished. */
     const char *shared_uri;
-    struct kept_answer *known; /* instead of the reply, or of some of its rows */
+    struct cached_response *known; /* instead of the reply, or of some of its rows */
     struct rows rows;
 
     struct list link; /* (lock) in server->waiting or woken */
@@ -131,7 +131,7 @@ void share_answer(struct http_exchange *x);
 
 /* For the auditor, if there is one (http/audit.h). Begin: false, the request may not go on. End:
  * what comes first counts. */
-bool exchange_note_begin(struct http_exchange *x, const struct rpc_visitor *from);
+bool exchange_note_begin(struct http_exchange *x, const struct rpc_origin *from);
 void exchange_note_end(struct http_exchange *x, int status, const char *error);
 
 /* A message to the loop with a reference. */
@@ -142,7 +142,7 @@ enum MHD_Result exchange_run(struct http_exchange *x);
 enum MHD_Result exchange_refuse(struct http_exchange *x, int status, const char *text);
 /* Answers with the error of a call that was not run, and takes over the call. */
 enum MHD_Result exchange_refuse_call(struct http_exchange *x, struct rpc_call *call);
-/* Applies rpc_enter() to the caller of this request. */
+/* Applies rpc_check_peer() to the caller of this request. */
 bool exchange_enter(struct http_exchange *x, struct rpc_call *call);
 /* Keeps the next part of the body in memory, unless the bodies of tasks already take too much. */
 void exchange_add_body(struct http_exchange *x, const char *data, size_t n);

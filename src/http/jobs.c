@@ -40,7 +40,7 @@ static int place_job(struct http_request *req, struct rpc_common *c, struct job 
     if (isempty(region))
         region = req->api->region;
     if (job_spans_regions(j))
-        region = multiregion_home(j->multiregion, region);
+        region = multiregion_primary(j->multiregion, region);
     c->region = j->region = region;
     if (isempty(ns))
         ns = !isempty(j->ns) && !streq(j->ns, "default") ? j->ns : nonull(c->ns);

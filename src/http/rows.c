@@ -14,12 +14,12 @@ struct row {
     size_t at, n;
 };
 
-static struct row *items_of(const struct rows *r)
+static struct row *row_array(const struct rows *r)
 {
     return (struct row *)(void *)r->items.p;
 }
 
-static size_t count(const struct rows *r)
+static size_t row_count(const struct rows *r)
 {
     return r->items.n / sizeof(struct row);
 }
@@ -37,12 +37,12 @@ void rows_free(struct rows *r)
 }
 
 /* Unchanged rows keep their order, and changed rows have keys newer than all old ones. */
-static const struct row *find(struct rows *r, const struct rows *old, struct row_key key)
+static const struct row *find_old_row(struct rows *r, const struct rows *old, struct row_key key)
 {
     if (!old || MAX(key.of, key.with) > old->newest || r->misses == MISSES_MAX)
         return NULL;
-    for (size_t i = r->next; i < count(old); i++) {
-        const struct row *row = &items_of(old)[i];
+    for (size_t i = r->next; i < row_count(old); i++) {
+        const struct row *row = &row_array(old)[i];
         if (row->key.of == key.of && row->key.with == key.with) {
             r->next = i + 1;
             return row;
@@ -54,7 +54,7 @@ static const struct row *find(struct rows *r, const struct rows *old, struct row
 
 bool rows_add(struct rows *r, const struct rows *old, struct row_key key)
 {
-    const struct row *known = find(r, old, key), fresh = {key, 0, 0};
+    const struct row *known = find_old_row(r, old, key), fresh = {key, 0, 0};
     if (old && !r->items.cap)
         buf_reserve(&r->items, old->items.n + old->items.n / 8);
     buf_add(&r->items, known ?: &fresh, sizeof(fresh));
@@ -63,14 +63,14 @@ bool rows_add(struct rows *r, const struct rows *old, struct row_key key)
 }
 
 /* Appends the items of `l` that are not NULL to `text`. */
-static void print_fresh(struct rows *r, const struct schema *s, const struct objs *l,
-                        struct buf *text)
+static void encode_new_rows(struct rows *r, const struct schema *s, const struct objs *l,
+                            struct buf *text)
 {
     for (size_t i = 0; i < l->n; i++) {
         json_fetch_ahead(s, l, i);
         if (!l->items[i])
             continue;
-        struct row *row = &items_of(r)[i];
+        struct row *row = &row_array(r)[i];
         row->at = text->n;
         model_json(s, l->items[i], text, JSONF_AGENT);
         buf_addc(text, ',');
@@ -80,7 +80,7 @@ static void print_fresh(struct rows *r, const struct schema *s, const struct obj
     }
 }
 
-static void move(char *to, const char *from, const struct row *row, size_t old_n)
+static void move_row(char *to, const char *from, const struct row *row, size_t old_n)
 {
     if (to != from + row->at)
         memmove(to, from + row->at, row->n);
@@ -90,10 +90,10 @@ static void move(char *to, const char *from, const struct row *row, size_t old_n
 
 /* When working in place, no row may be overwritten before it has moved. Rows that move towards the
  * start go first to last, the others last to first, and new rows then fill the gaps. */
-static void join(struct rows *r, const struct objs *l, const struct buf *old, const char *fresh,
-                 struct buf *out)
+static void merge_rows(struct rows *r, const struct objs *l, const struct buf *old,
+                       const char *fresh, struct buf *out)
 {
-    struct row *rows = items_of(r);
+    struct row *rows = row_array(r);
     size_t old_n = old->n, size = 1, at = 1;
     for (size_t i = 0; i < l->n; i++)
         size += rows[i].n;
@@ -103,10 +103,10 @@ static void join(struct rows *r, const struct objs *l, const struct buf *old, co
         return;
     for (size_t i = 0; i < l->n; at += rows[i++].n)
         if (!l->items[i] && at <= rows[i].at)
-            move(out->p + at, old->p, &rows[i], old_n);
+            move_row(out->p + at, old->p, &rows[i], old_n);
     for (size_t i = l->n; i-- > 0;)
         if ((at -= rows[i].n) > rows[i].at && !l->items[i])
-            move(out->p + at, old->p, &rows[i], old_n);
+            move_row(out->p + at, old->p, &rows[i], old_n);
     for (size_t i = 0; i < l->n; at += rows[i++].n) {
         if (l->items[i])
             memcpy(out->p + at, fresh + rows[i].at, rows[i].n);
@@ -124,17 +124,17 @@ void rows_write(struct rows *r, const struct schema *s, const struct objs *l, co
         out->failed = true;
         return;
     }
-    assert(l->n && count(r) == l->n);
+    assert(l->n && row_count(r) == l->n);
     if (r->next) {
-        print_fresh(r, s, l, &fresh);
+        encode_new_rows(r, s, l, &fresh);
         if (fresh.failed)
             out->failed = true;
         else
-            join(r, l, old, fresh.p, out);
+            merge_rows(r, l, old, fresh.p, out);
     } else {
         buf_reset(out);
         buf_addc(out, '[');
-        print_fresh(r, s, l, out);
+        encode_new_rows(r, s, l, out);
     }
     if (!out->failed)
         out->p[out->n - 1] = ']';

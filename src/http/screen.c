@@ -7,9 +7,9 @@
 #include "http/exchange.h"
 #include "rpc/gate.h"
 
-#define SCREEN_TIMEOUT (60 * NSEC_SEC)
+#define PREAUTHORIZE_TIMEOUT (60 * NSEC_SEC)
 
-static void on_screened(struct rpc_call *call)
+static void on_preauthorized(struct rpc_call *call)
 {
     struct http_exchange *x = call->ctx;
     pthread_mutex_lock(&x->server->lock);
@@ -19,15 +19,15 @@ static void on_screened(struct rpc_call *call)
     exchange_unref(x);
 }
 
-static void screen_start(struct http_exchange *x)
+static void start_preauthorization(struct http_exchange *x)
 {
     struct rpc_common *c = rpc_common_of(x->screen);
     http_place_call(&x->req, c);
-    x->deadline = now_mono() + SCREEN_TIMEOUT;
-    x->screen->done = on_screened;
+    x->deadline = now_mono() + PREAUTHORIZE_TIMEOUT;
+    x->screen->done = on_preauthorized;
     x->screen->ctx = exchange_ref(x);
     if (exchange_enter(x, x->screen))
-        rpc_screen(x->server->api.rpc, x->screen);
+        rpc_preauthorize(x->server->api.rpc, x->screen);
     else
         rpc_finish(x->screen);
 }
@@ -41,7 +41,7 @@ enum MHD_Result exchange_screen(struct http_exchange *x)
         return MHD_YES;
     }
     if (first)
-        screen_start(x);
+        start_preauthorization(x);
     pthread_mutex_lock(&x->server->lock);
     const bool finished = x->screen_finished, waits = !finished && first && exchange_suspend(x);
     pthread_mutex_unlock(&x->server->lock);

@@ -229,7 +229,7 @@ static void on_sweep(uv_timer_t *t)
 {
     struct http_server *s = t->data;
     nsec_t now = now_mono();
-    answers_sweep(&s->answers);
+    response_cache_sweep(&s->answers);
     pthread_mutex_lock(&s->lock);
     list_for_each_safe (it, &s->waiting) {
         struct http_exchange *x = list_item(it, struct http_exchange, link);
@@ -261,8 +261,8 @@ static int join_loop(struct http_server *s, struct err *err)
 static void on_secured(void *ctx, int fd, const struct net_peer *from)
 {
     struct http_listener *l = ctx;
-    union http_ends ends;
-    http_ends_fill(&ends, from);
+    union http_endpoints ends;
+    http_endpoints_fill(&ends, from);
     if (MHD_add_connection(l->mhd, fd, (const void *)&ends, sizeof(ends)) != MHD_YES)
         log_debug("http", "a connection was refused: %m");
 }
@@ -363,7 +363,7 @@ int http_server_set_headers(struct http_server *s, const struct smap *headers)
     s->headers = copy;
     pthread_mutex_unlock(&s->lock);
     arena_free(old);
-    answers_clear(&s->answers); /* they have the old ones */
+    response_cache_clear(&s->answers); /* they have the old ones */
     return 0;
 }
 
@@ -384,7 +384,7 @@ struct http_server *http_server_start(uv_loop_t *loop, const struct http_config 
     s->idle_s = (unsigned)((config->idle_timeout ? config->idle_timeout : DEFAULT_IDLE) / NSEC_SEC);
     s->max_per_ip = config->max_per_ip;
     s->refs = 1;
-    s->answers = ANSWERS_NONE;
+    s->answers = RESPONSE_CACHE_INIT;
     pthread_mutex_init(&s->lock, NULL);
     pthread_cond_init(&s->ended, NULL);
     list_init(&s->waiting);

@@ -5,7 +5,7 @@
 #include "http/exchange.h"
 
 /* Returns the URI without the `index` and `wait` parameters, or NULL if out of memory. */
-static const char *uri_to_share(const struct http_exchange *x)
+static const char *cache_uri(const struct http_exchange *x)
 {
     if (!x->req.uri.n_params)
         return x->raw_uri;
@@ -25,32 +25,32 @@ static const char *uri_to_share(const struct http_exchange *x)
     return uri;
 }
 
-static struct answer_key key_of(const struct http_exchange *x)
+static struct response_key cache_key(const struct http_exchange *x)
 {
-    return (struct answer_key){x->shared_uri, x->req.token, x->call->acl, x->coding};
+    return (struct response_key){x->shared_uri, x->req.token, x->call->acl, x->coding};
 }
 
-static struct kept_answer *find(struct http_exchange *x)
+static struct cached_response *find_cached(struct http_exchange *x)
 {
-    const struct answer_key key = key_of(x);
-    return answers_find(&x->server->answers, &key);
+    const struct response_key key = cache_key(x);
+    return response_cache_find(&x->server->answers, &key);
 }
 
 /* A query that has to block cannot use the cache, because only the read determines what to
  * watch. */
-static bool is_the_answer(const struct kept_answer *a, struct rpc_call *call)
+static bool satisfies_call(const struct cached_response *a, struct rpc_call *call)
 {
     return a && a->version == call->version && a->index > rpc_common_of(call)->min_query_index;
 }
 
-static uint64_t known_index(struct rpc_call *call)
+static uint64_t cached_index(struct rpc_call *call)
 {
     struct http_exchange *x = call->ctx;
     rows_reset(&x->rows);
-    answer_unref(x->known);
-    if (is_the_answer(x->known = find(x), call))
+    cached_response_unref(x->known);
+    if (satisfies_call(x->known = find_cached(x), call))
         return x->known->index;
-    answer_unref(take_ptr(x->known)); /* A blocked query must not pin a response. */
+    cached_response_unref(take_ptr(x->known)); /* A blocked query must not pin a response. */
     return 0;
 }
 
@@ -58,7 +58,7 @@ static bool has_row(struct rpc_call *call, struct row_key key)
 {
     struct http_exchange *x = call->ctx;
     if (!rows_any(&x->rows))
-        x->known = find(x);
+        x->known = find_cached(x);
     return rows_add(&x->rows, x->known ? &x->known->rows : NULL, key);
 }
 
@@ -66,14 +66,14 @@ void share_prepare(struct http_exchange *x)
 {
     const struct http_route *r = x->route;
     if (!(r->flags & ROUTE_SHARED) || x->req.method != HTTP_GET || x->req.body.n ||
-        !(x->shared_uri = uri_to_share(x)))
+        !(x->shared_uri = cache_uri(x)))
         return;
-    x->call->known = known_index;
+    x->call->known = cached_index;
     if (r->show && !r->more && !r->print && http_json_flags(&x->req) == JSONF_AGENT)
         x->call->has_row = has_row;
 }
 
-static void answer_with(struct http_exchange *x, struct kept_answer *a)
+static void respond_from_cache(struct http_exchange *x, struct cached_response *a)
 {
     x->kept = a;
     http_answer_head(x->call, &x->resp);
@@ -82,7 +82,7 @@ static void answer_with(struct http_exchange *x, struct kept_answer *a)
 }
 
 /* Fills in the body and rows of `a`. Returns false with the error in x->resp. */
-static bool write_text(struct http_exchange *x, struct kept_answer *a)
+static bool encode_body(struct http_exchange *x, struct cached_response *a)
 {
     if (rows_any(&x->rows)) {
         const struct field *f = schema_field(x->call->method->reply, str_of(x->route->show));
@@ -106,15 +106,15 @@ static bool write_text(struct http_exchange *x, struct kept_answer *a)
     return true;
 }
 
-static void make_answer(struct http_exchange *x)
+static void build_response(struct http_exchange *x)
 {
-    const struct answer_key key = key_of(x);
+    const struct response_key key = cache_key(x);
     const struct rpc_meta *meta = rpc_meta_of(x->call);
-    struct kept_answer *a = answers_begin(&x->server->answers, &key, x->known);
+    struct cached_response *a = response_cache_begin(&x->server->answers, &key, x->known);
     if (!a)
         http_error(&x->resp, 500, "out of memory");
-    if (!a || !write_text(x, a)) {
-        answer_unref(a);
+    if (!a || !encode_body(x, a)) {
+        cached_response_unref(a);
         return;
     }
     a->version = x->call->version;
@@ -122,9 +122,9 @@ static void make_answer(struct http_exchange *x)
      * needs an extra header, and to index 1, which means "never written" only in blocking
      * queries. */
     a->index = isempty(meta->next_token) && meta->index > 1 ? meta->index : 0;
-    coding_pack(x->coding, buf_str(&a->plain), &a->packed);
-    answers_keep(&x->server->answers, a);
-    answer_with(x, a);
+    coding_compress(x->coding, buf_str(&a->plain), &a->compressed);
+    response_cache_store(&x->server->answers, a);
+    respond_from_cache(x, a);
 }
 
 void share_answer(struct http_exchange *x)
@@ -134,15 +134,16 @@ void share_answer(struct http_exchange *x)
         http_answer(x->route, &x->req, call, &x->resp);
         return;
     }
-    struct kept_answer *a = is_the_answer(x->known, call) ? take_ptr(x->known) : find(x);
-    if (is_the_answer(a, call)) { /* Another request may have cached it since the read. */
-        answer_with(x, a);
+    struct cached_response *a =
+        satisfies_call(x->known, call) ? take_ptr(x->known) : find_cached(x);
+    if (satisfies_call(a, call)) { /* Another request may have cached it since the read. */
+        respond_from_cache(x, a);
     } else {
         if (rows_any(&x->rows))
-            answer_unref(a);
+            cached_response_unref(a);
         else
             x->known = a;
-        make_answer(x);
+        build_response(x);
     }
-    answer_unref(take_ptr(x->known));
+    cached_response_unref(take_ptr(x->known));
 }

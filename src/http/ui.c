@@ -39,12 +39,12 @@ static void send_asset(const struct http_request *req, struct http_response *res
     buf_add(&resp->body, a->bytes, a->n);
 }
 
-static void page(struct http_request *req, struct http_response *resp)
+static void serve_page(struct http_request *req, struct http_response *resp)
 {
     send_asset(req, resp, ui_assets);
 }
 
-static void asset(struct http_request *req, struct http_response *resp)
+static void serve_asset(struct http_request *req, struct http_response *resp)
 {
     const struct ui_asset *a = ui_assets;
     while (a->path && !streq(a->path, req->uri.path))
@@ -56,10 +56,10 @@ static void asset(struct http_request *req, struct http_response *resp)
 }
 
 const struct http_route http_ui_routes[] = {
-    {HTTP_GET, "/", .local = page},
-    {HTTP_GET, "/ui", .local = page},
-    {HTTP_GET, "/ui/", .local = page},
-    {HTTP_GET, "/ui/*", .local = page},
-    {HTTP_GET, "/ui/assets/*", .local = asset},
+    {HTTP_GET, "/", .local = serve_page},
+    {HTTP_GET, "/ui", .local = serve_page},
+    {HTTP_GET, "/ui/", .local = serve_page},
+    {HTTP_GET, "/ui/*", .local = serve_page},
+    {HTTP_GET, "/ui/assets/*", .local = serve_asset},
     {0},
 };

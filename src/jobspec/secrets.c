@@ -23,7 +23,7 @@ static void validate_program(struct findings *f, const struct secret_source *s)
              "secret \"%s\": config is for the providers \"nomad\" and \"vault\"; \"%s\" has env",
              nonull(s->name), nonull(s->provider));
     for (size_t i = 0; i < s->env.n; i++)
-        if (!provider_takes_variable(s->env.items[i].key))
+        if (!provider_allows_env(s->env.items[i].key))
             find(f, "secret \"%s\": a job may not set the variable %s of its provider",
                  nonull(s->name), s->env.items[i].key);
 }

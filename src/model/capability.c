@@ -12,20 +12,20 @@ const char *cap_name(enum capability c)
     return nonull(names[c]);
 }
 
-const char *cap_kind(enum capability c)
+const char *cap_prefix(enum capability c)
 {
-    static const char *const kinds[ABOUT_MAX] = {[ABOUT_VARIABLE] = "variables:",
-                                                 [ABOUT_NODE_POOL] = "node_pool:",
-                                                 [ABOUT_HOST_VOLUME] = "host_volume:"};
-    return nonull(kinds[cap_about(c)]);
+    static const char *const kinds[CAP_SCOPE_MAX] = {[CAP_SCOPE_VARIABLE] = "variables:",
+                                                     [CAP_SCOPE_NODE_POOL] = "node_pool:",
+                                                     [CAP_SCOPE_HOST_VOLUME] = "host_volume:"};
+    return nonull(kinds[cap_scope(c)]);
 }
 
-uint64_t cap_find(enum cap_about about, struct str name)
+uint64_t cap_find(enum cap_scope scope, struct str name)
 {
     if (!name.n || memchr(name.p, ' ', name.n) || memchr(name.p, ':', name.n))
         return 0;
-    for (unsigned i = CAPS_OF_A_KIND; i--;) { /* If two share a name, the last one wins. */
-        const char *z = names[about * CAPS_OF_A_KIND + i];
+    for (unsigned i = CAPS_PER_SCOPE; i--;) { /* If two share a name, the last one wins. */
+        const char *z = names[scope * CAPS_PER_SCOPE + i];
         if (z && str_eqz(name, z))
             return 1ULL << i;
     }

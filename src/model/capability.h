@@ -7,14 +7,14 @@
 #pragma once
 #include "base/str.h"
 
-enum cap_about {
-    ABOUT_CALLER, /* The caller's identity, regardless of policies. */
-    ABOUT_AREA,   /* An area of the whole cluster, such as its nodes. */
-    ABOUT_NAMESPACE,
-    ABOUT_VARIABLE, /* A variable path within a namespace. */
-    ABOUT_NODE_POOL,
-    ABOUT_HOST_VOLUME,
-    ABOUT_MAX
+enum cap_scope {
+    CAP_SCOPE_CALLER, /* The caller's identity, regardless of policies. */
+    CAP_SCOPE_AREA,   /* An area of the whole cluster, such as its nodes. */
+    CAP_SCOPE_NAMESPACE,
+    CAP_SCOPE_VARIABLE, /* A variable path within a namespace. */
+    CAP_SCOPE_NODE_POOL,
+    CAP_SCOPE_HOST_VOLUME,
+    CAP_SCOPE_MAX
 };
 
 /* clang-format off */
@@ -73,31 +73,31 @@ enum cap_about {
     CAP(MOUNT_READONLY, "mount-readonly") CAP(MOUNT_READWRITE, "mount-readwrite")
 /* clang-format on */
 
-enum { CAPS_OF_A_KIND = 64 };
+enum { CAPS_PER_SCOPE = 64 };
 enum capability {
 #define CAP(ID, text) CAP_##ID,
-    CALLER_CAPABILITIES(CAP) CAP_AREA_ = ABOUT_AREA * CAPS_OF_A_KIND - 1,
-    AREA_CAPABILITIES(CAP) CAP_NAMESPACE_ = ABOUT_NAMESPACE * CAPS_OF_A_KIND - 1,
-    NAMESPACE_CAPABILITIES(CAP) CAP_VARIABLE_ = ABOUT_VARIABLE * CAPS_OF_A_KIND - 1,
-    VARIABLE_CAPABILITIES(CAP) CAP_NODE_POOL_ = ABOUT_NODE_POOL * CAPS_OF_A_KIND - 1,
-    NODE_POOL_CAPABILITIES(CAP) CAP_HOST_VOLUME_ = ABOUT_HOST_VOLUME * CAPS_OF_A_KIND - 1,
+    CALLER_CAPABILITIES(CAP) CAP_AREA_ = CAP_SCOPE_AREA * CAPS_PER_SCOPE - 1,
+    AREA_CAPABILITIES(CAP) CAP_NAMESPACE_ = CAP_SCOPE_NAMESPACE * CAPS_PER_SCOPE - 1,
+    NAMESPACE_CAPABILITIES(CAP) CAP_VARIABLE_ = CAP_SCOPE_VARIABLE * CAPS_PER_SCOPE - 1,
+    VARIABLE_CAPABILITIES(CAP) CAP_NODE_POOL_ = CAP_SCOPE_NODE_POOL * CAPS_PER_SCOPE - 1,
+    NODE_POOL_CAPABILITIES(CAP) CAP_HOST_VOLUME_ = CAP_SCOPE_HOST_VOLUME * CAPS_PER_SCOPE - 1,
     HOST_VOLUME_CAPABILITIES(CAP)
 #undef CAP
-        CAP_MAX = ABOUT_MAX * CAPS_OF_A_KIND
+        CAP_MAX = CAP_SCOPE_MAX * CAPS_PER_SCOPE
 };
 
-static inline enum cap_about cap_about(enum capability c)
+static inline enum cap_scope cap_scope(enum capability c)
 {
-    return (enum cap_about)((unsigned)c / CAPS_OF_A_KIND);
+    return (enum cap_scope)((unsigned)c / CAPS_PER_SCOPE);
 }
 static inline uint64_t cap_bit(enum capability c)
 {
-    return 1ULL << ((unsigned)c % CAPS_OF_A_KIND);
+    return 1ULL << ((unsigned)c % CAPS_PER_SCOPE);
 }
 /* Returns the name that policies use, such as "read-job", or "" for CAP_NONE. */
 const char *cap_name(enum capability c);
 /* Returns the prefix that makes the name unambiguous in messages, such as "variables:", or "". */
-const char *cap_kind(enum capability c);
+const char *cap_prefix(enum capability c);
 /* Returns the bit of the named capability in that scope, or 0 if there is none. Names that contain
  * a space or a colon are only for messages and are never found. */
-uint64_t cap_find(enum cap_about about, struct str name);
+uint64_t cap_find(enum cap_scope scope, struct str name);

@@ -5,7 +5,7 @@
 
 /* Each cell holds the next status plus one, so that 0 marks a forbidden transition. */
 #define TO(status) (DEPLOYMENT_##status + 1)
-static const int8_t moves[DEPLOYMENT_STATUS_MAX][DEPLOYMENT_EVENT_MAX] = {
+static const int8_t transitions[DEPLOYMENT_STATUS_MAX][DEPLOYMENT_EVENT_MAX] = {
     [DEPLOYMENT_RUNNING] = {[DEPLOYMENT_PAUSE] = TO(PAUSED),
                             [DEPLOYMENT_RESUME] = TO(RUNNING),
                             [DEPLOYMENT_PROMOTE] = TO(RUNNING),
@@ -29,12 +29,13 @@ static const int8_t moves[DEPLOYMENT_STATUS_MAX][DEPLOYMENT_EVENT_MAX] = {
                             [DEPLOYMENT_CANCEL] = TO(CANCELLED)},
 };
 
-int deployment_move(int32_t status, enum deployment_event e)
+int deployment_transition(int32_t status, enum deployment_event e)
 {
-    return moves[status][e] - 1;
+    return transitions[status][e] - 1;
 }
 
-int deployment_refuse(const struct deployment *d, enum deployment_event e, struct err *err)
+int deployment_transition_error(const struct deployment *d, enum deployment_event e,
+                                struct err *err)
 {
     static const char *const texts[DEPLOYMENT_EVENT_MAX] = {
         "pause", "resume", "promote", "set health of allocations for a", "fail", "end", "cancel",
@@ -69,13 +70,13 @@ bool job_auto_reverts(const struct job *j, const char *group)
 
 const char *deployment_running_text(const struct deployment *d)
 {
-    bool waits = false, by_itself = true;
+    bool waits = false, automatic = true;
     for (size_t i = 0; i < d->task_groups.n; i++) {
         const struct deployment_state *s = d->task_groups.items[i].value;
         waits |= deployment_waits_for_promotion(s);
-        by_itself &= s->desired_canaries == 0 || s->auto_promote;
+        automatic &= s->desired_canaries == 0 || s->auto_promote;
     }
     return !waits      ? "Deployment is running"
-           : by_itself ? "Deployment is running pending automatic promotion"
+           : automatic ? "Deployment is running pending automatic promotion"
                        : "Deployment is running but requires manual promotion";
 }

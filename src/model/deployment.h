@@ -25,9 +25,10 @@ enum deployment_event {
 };
 
 /* Returns the status after the event, or -1 if the event is not allowed in `status`. */
-int deployment_move(int32_t status, enum deployment_event e);
+int deployment_transition(int32_t status, enum deployment_event e);
 /* Explains in `err` that the event is not allowed for `d`, and returns -EINVAL. */
-int deployment_refuse(const struct deployment *d, enum deployment_event e, struct err *err);
+int deployment_transition_error(const struct deployment *d, enum deployment_event e,
+                                struct err *err);
 /* Returns a running deployment for this version of the job, without an ID or groups, or NULL if out
  * of memory. The deployment borrows strings from the job. */
 struct deployment *deployment_new(struct arena *a, const struct job *j);
@@ -64,11 +65,11 @@ static inline int8_t deployment_health_of(const struct allocation *a)
 }
 /* These two return whether an allocation is known to work, or known not to. One that has recovered
  * works, although its deployment still counts it as unhealthy. `s` may be NULL. */
-static inline bool verdict_is_good(const struct alloc_deployment_status *s)
+static inline bool health_is_good(const struct alloc_deployment_status *s)
 {
     return s && (s->healthy == 1 || (s->healthy == 0 && s->recovered));
 }
-static inline bool verdict_is_bad(const struct alloc_deployment_status *s)
+static inline bool health_is_bad(const struct alloc_deployment_status *s)
 {
     return s && s->healthy == 0 && !s->recovered;
 }

@@ -68,8 +68,8 @@ static int index_candidates(struct arena *a, const struct schema *s, const struc
     return all ? 0 : -ENOMEM;
 }
 
-static int pair_up(const struct schema *s, const struct objs *old, const struct objs *new,
-                   struct matching *m)
+static int pair_objects(const struct schema *s, const struct objs *old, const struct objs *new,
+                        struct matching *m)
 {
     cleanup_arena struct arena *scratch = arena_new(0);
     cleanup_map struct map index = {0};
@@ -92,7 +92,7 @@ int diff_match(struct arena *a, const struct schema *s, const struct objs *old,
                const struct objs *new, struct matching *ret)
 {
     struct matching m = {arena_array(a, const void *, old->n), arena_array(a, bool, new->n)};
-    if (!m.partners || !m.taken || (old->n && new->n &&pair_up(s, old, new, &m) < 0))
+    if (!m.partners || !m.taken || (old->n && new->n &&pair_objects(s, old, new, &m) < 0))
         return -ENOMEM;
     *ret = m;
     return 0;

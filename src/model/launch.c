@@ -22,7 +22,7 @@ int periodic_timetable(struct arena *a, const struct periodic_config *p, struct 
 nsec_t job_next_launch(struct arena *a, const struct job *j, nsec_t now)
 {
     struct timetable t;
-    if (!job_follows_clock(j) || periodic_timetable(a, j->periodic, &t, NULL) < 0)
+    if (!job_launches_periodically(j) || periodic_timetable(a, j->periodic, &t, NULL) < 0)
         return 0;
     int64_t next = timetable_next(&t, now / NSEC_SEC);
     return next == CRON_NEVER ? 0 : next * NSEC_SEC;

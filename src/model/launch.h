@@ -18,7 +18,7 @@ static inline bool job_awaits_dispatch(const struct job *j)
 }
 /* Returns whether the job launches children periodically. A job that is also parameterized does
  * not; its dispatched children inherit the schedule. */
-static inline bool job_follows_clock(const struct job *j)
+static inline bool job_launches_periodically(const struct job *j)
 {
     return j && j->periodic && j->periodic->enabled && !j->stop && !job_awaits_dispatch(j);
 }

@@ -15,11 +15,11 @@
  * still on the node. */
 #define DRAIN_LEFT "volume "
 #define DRAIN_FAILED "transfer_failed"
-#define MOVE_PATIENCE (5 * NSEC_MIN)
+#define MOVE_RETRY_TIME (5 * NSEC_MIN)
 
 /* Returns whether any task has ever started. If none has, the data that the allocation was to
  * receive may still be on the previous node. */
-static inline bool alloc_has_begun(const struct allocation *a)
+static inline bool alloc_has_started(const struct allocation *a)
 {
     for (size_t i = 0; i < a->task_states.n; i++)
         if (((const struct task_state *)a->task_states.items[i].value)->started_at)
@@ -28,15 +28,15 @@ static inline bool alloc_has_begun(const struct allocation *a)
 }
 
 /* Returns whether a drain or `alloc stop` has requested a replacement. */
-static inline bool alloc_is_told_to_migrate(const struct allocation *a)
+static inline bool alloc_should_migrate(const struct allocation *a)
 {
     return a->desired_transition && a->desired_transition->migrate == 1;
 }
 
 static inline enum migrate_mode alloc_migrate_mode(const struct allocation *a)
 {
-    return alloc_is_told_to_migrate(a) ? (enum migrate_mode)a->desired_transition->migrate_mode
-                                       : MIGRATE_NOW;
+    return alloc_should_migrate(a) ? (enum migrate_mode)a->desired_transition->migrate_mode
+                                   : MIGRATE_NOW;
 }
 
 /* Returns whether the allocation runs only until its replacement is healthy. Meanwhile its name and
@@ -57,9 +57,9 @@ static inline bool alloc_is_forced(const struct allocation *a)
 
 /* Returns whether a drain or a user has requested the replacement of a running or failed
  * allocation. */
-static inline bool alloc_is_told_to_leave(const struct allocation *a)
+static inline bool alloc_should_leave(const struct allocation *a)
 {
-    return alloc_is_told_to_migrate(a) || (a->client_status == ALLOC_FAILED && alloc_is_forced(a));
+    return alloc_should_migrate(a) || (a->client_status == ALLOC_FAILED && alloc_is_forced(a));
 }
 
 /* Returns whether the allocation's group sets ephemeral_disk.migrate. */
@@ -71,9 +71,9 @@ static inline bool alloc_wants_data(const struct allocation *a)
 
 /* Returns whether the allocation is terminal or disconnected and no task is known to have started.
  * Its replacement must then take the data from an earlier allocation. */
-static inline bool alloc_passes_data(const struct allocation *a)
+static inline bool alloc_never_ran(const struct allocation *a)
 {
-    return (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN) && !alloc_has_begun(a);
+    return (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN) && !alloc_has_started(a);
 }
 
 /* Returns whether `next` may still have to fetch the data that `before` left on its node. `next`
@@ -95,7 +95,7 @@ static inline bool drain_has_time(const struct node *n, nsec_t now)
 
 /* Returns whether to give up a transfer that has been failing since `since` (0 if it is not
  * failing). It is retried until the drain deadline of `from`, and for at least MOVE_RETRY_TIME. */
-static inline bool move_is_vain(const struct node *from, nsec_t since, nsec_t now)
+static inline bool move_has_timed_out(const struct node *from, nsec_t since, nsec_t now)
 {
-    return since && now >= since + MOVE_PATIENCE && !drain_has_time(from, now);
+    return since && now >= since + MOVE_RETRY_TIME && !drain_has_time(from, now);
 }

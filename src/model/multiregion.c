@@ -11,17 +11,17 @@ int multiregion_find(const struct multiregion *m, const char *region)
     return -1;
 }
 
-const char *multiregion_home(const struct multiregion *m, const char *region)
+const char *multiregion_primary(const struct multiregion *m, const char *region)
 {
     return multiregion_find(m, region) >= 0 ? region : multiregion_name(m, 0);
 }
 
-int job_settle_region(struct arena *a, struct job *j, const char *region)
+int job_apply_region(struct arena *a, struct job *j, const char *region)
 {
     if (!job_spans_regions(j))
         return 0;
-    int turn = multiregion_find(j->multiregion, region);
-    const struct job_region *r = j->multiregion->regions.items[MAX(turn, 0)];
+    int position = multiregion_find(j->multiregion, region);
+    const struct job_region *r = j->multiregion->regions.items[MAX(position, 0)];
     j->region = r->name;
     if (r->datacenters.n)
         j->datacenters = r->datacenters;
@@ -52,7 +52,7 @@ int multiregion_next(const struct multiregion *m, const int32_t *statuses, size_
         m->strategy ? *m->strategy : (struct multiregion_strategy){0};
     bool all_known = true, all_done = true;
     int64_t ahead = 0;
-    if (deployment_move(statuses[own], DEPLOYMENT_FAIL) < 0)
+    if (deployment_transition(statuses[own], DEPLOYMENT_FAIL) < 0)
         return -1;
     for (size_t i = 0; i < m->regions.n; i++) {
         bool failed = statuses[i] == DEPLOYMENT_FAILED,

@@ -34,10 +34,10 @@ static inline const char *multiregion_name(const struct multiregion *m, size_t i
 int multiregion_find(const struct multiregion *m, const char *region);
 /* Returns the region that handles a request for the whole job: `region` if listed, else the
  * first. */
-const char *multiregion_home(const struct multiregion *m, const char *region);
+const char *multiregion_primary(const struct multiregion *m, const char *region);
 /* Turns a newly submitted multi-region job into the copy for multiregion_primary(), by applying
  * that region's overrides. Leaves other jobs unchanged. Returns 0 or -ENOMEM. */
-int job_settle_region(struct arena *a, struct job *j, const char *region);
+int job_apply_region(struct arena *a, struct job *j, const char *region);
 
 /* Returns the counterpart of `ours` among the job's deployments in another region, or NULL. */
 const struct deployment *multiregion_peer(const struct objs *theirs, const struct deployment *ours);

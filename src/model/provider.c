@@ -15,7 +15,7 @@ bool provider_name_is_valid(const char *provider)
 
 /* The variables that sudo removes or ld.so(8) ignores in secure mode, and their equivalents for
  * newer languages. */
-static const char *const obeyed[] = {
+static const char *const unsafe_variables[] = {
     "BASH*",       "CDPATH",   "CLASSPATH",     "CPI_OPERATION", "ENV",
     "GCONV_PATH",  "GETCONF*", "GLIBC_*",       "GLOBIGNORE",    "HOME",
     "HOSTALIASES", "IFS",      "JAVA_*",        "JDK_JAVA_*",    "LD_*",
@@ -26,12 +26,12 @@ static const char *const obeyed[] = {
     "XDG_*",       "ZDOTDIR",  "_JAVA_OPTIONS",
 };
 
-bool provider_takes_variable(const char *name)
+bool provider_allows_env(const char *name)
 {
     if (isempty(name) || strchr(name, '='))
         return false;
-    for (size_t i = 0; i < ARRAY_LEN(obeyed); i++)
-        if (glob_matches(obeyed[i], name))
+    for (size_t i = 0; i < ARRAY_LEN(unsafe_variables); i++)
+        if (glob_matches(unsafe_variables[i], name))
             return false;
     return true;
 }

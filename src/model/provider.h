@@ -14,4 +14,4 @@ bool provider_is_program(const char *provider);
 bool provider_name_is_valid(const char *provider);
 /* Returns whether a job may set this environment variable for the plugin. Variables that affect
  * loaders, shells and interpreters are refused, because the plugin runs as root. */
-bool provider_takes_variable(const char *name);
+bool provider_allows_env(const char *name);

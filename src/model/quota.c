@@ -106,9 +106,9 @@ static bool may_be_same(struct str a, struct str b)
     return !a.n || !b.n || str_eq(a, b);
 }
 
-bool quota_counts_device(const char *limited, const char *asked)
+bool quota_counts_device(const char *limited, const char *requested)
 {
-    struct device_name l = device_name(limited), a = device_name(asked);
+    struct device_name l = device_name(limited), a = device_name(requested);
     return may_be_same(l.vendor, a.vendor) && may_be_same(l.type, a.type) &&
            may_be_same(l.model, a.model);
 }
@@ -151,7 +151,7 @@ struct quota_use quota_use_of(const struct quota *q, const struct allocation *a)
     return u;
 }
 
-static const struct quota_limit *limit_in(const struct quota *q, const char *region)
+static const struct quota_limit *find_region_limit(const struct quota *q, const char *region)
 {
     OBJS_FOR (const struct quota_limit, l, q->limits)
         if (streq(l->region, region))
@@ -161,7 +161,7 @@ static const struct quota_limit *limit_in(const struct quota *q, const char *reg
 
 const struct quota_resources *quota_limits(const struct quota *q, const char *region)
 {
-    const struct quota_limit *l = limit_in(q, region);
+    const struct quota_limit *l = find_region_limit(q, region);
     return l ? l->region_limit : NULL;
 }
 
@@ -185,21 +185,21 @@ int64_t quota_variables_mb(const struct quota_limit *l)
     return s && is_limit(s->variables_mb) ? s->variables_mb : l->variables_limit;
 }
 
-static int64_t most_bytes(int64_t mb)
+static int64_t limit_to_bytes(int64_t mb)
 {
     return !is_limit(mb) || mb > INT64_MAX >> 20 ? INT64_MAX : MAX(mb, (int64_t)0) << 20;
 }
 
 int64_t quota_variables_max(const struct quota *q, const char *region)
 {
-    const struct quota_limit *l = limit_in(q, region);
-    return most_bytes(l ? quota_variables_mb(l) : 0);
+    const struct quota_limit *l = find_region_limit(q, region);
+    return limit_to_bytes(l ? quota_variables_mb(l) : 0);
 }
 
 int64_t quota_volumes_max(const struct quota *q, const char *region)
 {
     const struct quota_resources *r = quota_limits(q, region);
-    return most_bytes(r && r->storage ? r->storage->host_volumes_mb : 0);
+    return limit_to_bytes(r && r->storage ? r->storage->host_volumes_mb : 0);
 }
 
 static const struct requested_device *device_limit(const struct quota_resources *limits, int i)
@@ -209,8 +209,8 @@ static const struct requested_device *device_limit(const struct quota_resources 
 }
 
 /* Returns the limit of dimension `i` if the growth would exceed it, or else INT_UNSET. */
-static int64_t broken_limit(const struct quota_resources *limits, const struct quota_use *used,
-                            const struct quota_use *growth, int i)
+static int64_t exceeded_limit(const struct quota_resources *limits, const struct quota_use *used,
+                              const struct quota_use *growth, int i)
 {
     const struct requested_device *d = device_limit(limits, i);
     int64_t limit = d ? d->count : i < QUOTA_DIMENSIONS ? limits->limit.of[i] : 0;
@@ -223,8 +223,8 @@ static int64_t broken_limit(const struct quota_resources *limits, const struct q
 bool quota_allows(const struct quota_resources *limits, const struct quota_use *used,
                   const struct quota_use *growth)
 {
-    for (int i = 0; limits && i < QUOTA_FIGURES; i++)
-        if (broken_limit(limits, used, growth, i) != INT_UNSET)
+    for (int i = 0; limits && i < QUOTA_COUNTERS; i++)
+        if (exceeded_limit(limits, used, growth, i) != INT_UNSET)
             return false;
     return true;
 }
@@ -232,9 +232,9 @@ bool quota_allows(const struct quota_resources *limits, const struct quota_use *
 int quota_reasons(struct arena *a, const struct quota_resources *limits,
                   const struct quota_use *used, const struct quota_use *growth, struct strs *ret)
 {
-    for (int i = 0; i < QUOTA_FIGURES; i++) {
+    for (int i = 0; i < QUOTA_COUNTERS; i++) {
         const struct requested_device *d = device_limit(limits, i);
-        int64_t limit = broken_limit(limits, used, growth, i);
+        int64_t limit = exceeded_limit(limits, used, growth, i);
         if (limit == INT_UNSET)
             continue;
         int64_t needed = used->of[i] + growth->of[i];
@@ -247,7 +247,7 @@ int quota_reasons(struct arena *a, const struct quota_resources *limits,
     return 0;
 }
 
-static const char *refusal_of_devices(const struct objs *devices)
+static const char *validate_devices(const struct objs *devices)
 {
     if (devices->n > QUOTA_DEVICES)
         return "not supported: more than 8 limits of devices (\"device\") in a region";
@@ -261,7 +261,7 @@ static const char *refusal_of_devices(const struct objs *devices)
 }
 
 /* Refuses limits that would not be enforced. */
-static const char *refusal_of_resources(const struct quota_resources *r)
+static const char *validate_resources(const struct quota_resources *r)
 {
     if (r->node_pools.n)
         return "not supported: quotas of single node pools (\"node_pool\")";
@@ -269,10 +269,10 @@ static const char *refusal_of_resources(const struct quota_resources *r)
         return "not supported: quotas of the size of secrets directories (\"secrets\")";
     if (r->numa)
         return "not supported: quotas of NUMA nodes (\"numa\")";
-    return refusal_of_devices(&r->devices);
+    return validate_devices(&r->devices);
 }
 
-const char *quota_refusal(const struct quota *q)
+const char *quota_validate(const struct quota *q)
 {
     for (size_t i = 0; i < q->limits.n; i++) {
         const struct quota_limit *l = q->limits.items[i];
@@ -281,14 +281,14 @@ const char *quota_refusal(const struct quota *q)
         for (size_t k = 0; k < i; k++)
             if (streq(((const struct quota_limit *)q->limits.items[k])->region, l->region))
                 return "a quota has one limit for each region";
-        const char *refusal = l->region_limit ? refusal_of_resources(l->region_limit) : NULL;
+        const char *refusal = l->region_limit ? validate_resources(l->region_limit) : NULL;
         if (refusal)
             return refusal;
     }
     return NULL;
 }
 
-int quota_name_limits(struct arena *a, struct quota *q)
+int quota_hash_limits(struct arena *a, struct quota *q)
 {
     OBJS_FOR (struct quota_limit, l, q->limits) {
         cleanup_buf struct buf b = {0};

@@ -16,14 +16,14 @@ enum quota_dimension {
 };
 enum {
     QUOTA_DEVICES = 8, /* The maximum number of device limits per region. */
-    QUOTA_FIGURES = QUOTA_DIMENSIONS + QUOTA_DEVICES,
+    QUOTA_COUNTERS = QUOTA_DIMENSIONS + QUOTA_DEVICES,
 };
 struct quota_amounts {
     int64_t of[QUOTA_DIMENSIONS]; /* In MHz, cores, MB, MB and MB. */
 };
 struct quota_use {
     /* The amounts as in quota_amounts, followed by one count for each device limit of the quota. */
-    int64_t of[QUOTA_FIGURES];
+    int64_t of[QUOTA_COUNTERS];
 };
 
 struct quota_storage {
@@ -65,19 +65,19 @@ extern const struct schema quota_schema, quota_limit_schema, quota_resources_sch
 
 /* Returns whether a device requested as `requested` may fall under the limit named `limited`. Both
  * are TYPE, VENDOR/TYPE or VENDOR/TYPE/MODEL. */
-bool quota_counts_device(const char *limited, const char *asked);
+bool quota_counts_device(const char *limited, const char *requested);
 /* Returns the allocation's usage, which is zero once it is terminal on the server or the client.
  * Either argument may be NULL. Devices are counted only if `q`, `a` and a->job are all set. */
 struct quota_use quota_use_of(const struct quota *q, const struct allocation *a);
 static inline void quota_use_add(struct quota_use *to, const struct quota_use *u, int sign)
 {
-    for (int i = 0; i < QUOTA_FIGURES; i++)
+    for (int i = 0; i < QUOTA_COUNTERS; i++)
         to->of[i] += sign * u->of[i];
 }
 /* Returns whether usage has decreased in any dimension. */
 static inline bool quota_use_fell(const struct quota_use *from, const struct quota_use *to)
 {
-    for (int i = 0; i < QUOTA_FIGURES; i++)
+    for (int i = 0; i < QUOTA_COUNTERS; i++)
         if (to->of[i] < from->of[i])
             return true;
     return false;
@@ -106,6 +106,6 @@ int64_t quota_volumes_max(const struct quota *q, const char *region);
 bool quota_has_devices(const struct quota *q);
 
 /* Returns the reason why the quota is invalid or unsupported, or NULL if it is valid. */
-const char *quota_refusal(const struct quota *q);
+const char *quota_validate(const struct quota *q);
 /* Sets the `hash` of each limit. Returns 0 or -ENOMEM. */
-int quota_name_limits(struct arena *a, struct quota *q);
+int quota_hash_limits(struct arena *a, struct quota *q);

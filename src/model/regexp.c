@@ -32,7 +32,7 @@ struct match {
 };
 
 /* Returns the allocated code points. As in Go, an invalid byte becomes U+FFFD. */
-static PCRE2_UCHAR *decode(struct str text, size_t *ret_length)
+static PCRE2_UCHAR *decode_utf8(struct str text, size_t *ret_length)
 {
     PCRE2_UCHAR *points = malloc((text.n + 1) * sizeof(*points));
     size_t n = 0;
@@ -51,7 +51,7 @@ static void *allocate_limited(size_t size, void *max_kib)
     return size <= *(size_t *)max_kib * 1024 ? malloc(size) : NULL;
 }
 
-static void release(void *memory, void *data unused_arg)
+static void free_memory(void *memory, void *data unused_arg)
 {
     free(memory);
 }
@@ -79,11 +79,11 @@ static int compile_pcre2(struct str pattern, uint32_t options, pcre2_code **ret,
     size_t length, at = 0;
     if (utf8_bad(pattern) < pattern.n)
         return err_set(err, -EINVAL, "the regular expression is not valid UTF-8");
-    cleanup_free PCRE2_UCHAR *points = decode(pattern, &length);
+    cleanup_free PCRE2_UCHAR *points = decode_utf8(pattern, &length);
     const bool refers = regex_may_refer_to_groups(pattern);
     size_t max_kib = refers ? COMPILED_WITH_REFERENCES_MAX_KIB : COMPILED_MAX_KIB;
     pcre2_general_context *memory =
-        pcre2_general_context_create(allocate_limited, release, &max_kib);
+        pcre2_general_context_create(allocate_limited, free_memory, &max_kib);
     pcre2_compile_context *context = memory ? pcre2_compile_context_create(memory) : NULL;
     options |= OPTIONS | REGEX_METERED_OPTIONS(pattern);
     *ret = points && context ? pcre2_compile(points, length, options, &code, &at, context) : NULL;
@@ -92,7 +92,7 @@ static int compile_pcre2(struct str pattern, uint32_t options, pcre2_code **ret,
     return *ret ? 0 : compile_error(nonull(pattern.p), code, at, max_kib, err);
 }
 
-static int compile(const char *text, pcre2_code **ret, struct err *err)
+static int compile_pattern(const char *text, pcre2_code **ret, struct err *err)
 {
     cleanup_buf struct buf translated = {0}, names = {0};
     const char *why;
@@ -112,7 +112,7 @@ struct regexp *regexp_new(const char *text, struct budget *budget, struct err *e
         return NULL;
     }
     budget_start_timing();
-    if (budget_step(budget, steps) && compile(text, &re->code, err) == 0)
+    if (budget_step(budget, steps) && compile_pattern(text, &re->code, err) == 0)
         pcre2_pattern_info(re->code, PCRE2_INFO_SIZE, &size);
     /* Each code unit costs at least one step, which limits the memory of many patterns. */
     const uint64_t units = size / sizeof(PCRE2_UCHAR);
@@ -151,7 +151,7 @@ bool regexp_matches(const struct regexp *re, struct str subject, struct budget *
     if (!budget_step(budget, MATCH_SETUP_STEPS + subject.n / BUDGET_STEP_BYTES))
         return false;
     budget_start_timing();
-    cleanup_free PCRE2_UCHAR *points = decode(subject, &length);
+    cleanup_free PCRE2_UCHAR *points = decode_utf8(subject, &length);
     pcre2_match_data *data = pcre2_match_data_create(1, NULL);
     pcre2_match_context *limits = pcre2_match_context_create(NULL);
     int rc = PCRE2_ERROR_NOMEMORY;

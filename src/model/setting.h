@@ -8,7 +8,7 @@
 enum setting_use {
     USE_START,   /* Read when the agent starts. */
     USE_LIVE,    /* Also applied on reload. */
-    USE_MOOT,    /* Accepted silently, because it disables something that is never done. */
+    USE_IGNORED, /* Accepted silently, because it disables something that is never done. */
     USE_FIXED,   /* The behaviour cannot be changed; a value other than `fixed` gets a warning. */
     USE_LATER,   /* Accepted with a warning that it has no effect yet. */
     USE_NEVER,   /* Accepted with a warning that it is not supported. */

@@ -46,7 +46,7 @@ static const struct field root_key_fields[] = {
     F(5, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(6, state, "State", NULL, FT_ENUM, B, .texts = &root_key_state_texts),
     F(7, publish_time, "PublishTime", NULL, FT_INT, B),
-    F(8, outer_id, "OuterKeyID", NULL, FT_UUID, B, .flags = FF_LOCAL),
+    F(8, kek_id, "OuterKeyID", NULL, FT_UUID, B, .flags = FF_LOCAL),
     F(9, sealed, "Data", NULL, FT_BYTES, B, .flags = FF_LOCAL),
     F(10, publishes_rsa_only, "PublishesRSAOnly", NULL, FT_BOOL, B, .flags = FF_LOCAL),
 };

@@ -35,7 +35,7 @@ struct root_key {
     int64_t create_time, publish_time; /* ns since 1970 */
     uint64_t create_index, modify_index;
     int32_t state;
-    struct uuid outer_id; /* The key-encryption key (KEK) that encrypted `sealed`. */
+    struct uuid kek_id; /* The key-encryption key (KEK) that encrypted `sealed`. */
     /* The encrypted key material. This and kek_id exist only in the state store. */
     struct str sealed;
     /* Only the RSA key is published, and it signs every token that a task can read. Regions created

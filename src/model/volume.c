@@ -44,7 +44,7 @@ static const struct field claim_fields[] = {
 SCHEMA(volume_claim_schema, "TaskGroupHostVolumeClaim", claim_fields);
 #undef S
 
-static const char *suffix_of(const struct volume_request *q, const char *alloc_name)
+static const char *per_alloc_suffix(const struct volume_request *q, const char *alloc_name)
 {
     return q->per_alloc ? strrchr(nonull(alloc_name), '[') : NULL;
 }
@@ -53,18 +53,18 @@ bool volume_source_is(const struct volume_request *q, const char *alloc_name, co
 {
     const size_t n = strlen(nonull(q->source));
     return strncmp(name, nonull(q->source), n) == 0 &&
-           streq(name + n, nonull(suffix_of(q, alloc_name)));
+           streq(name + n, nonull(per_alloc_suffix(q, alloc_name)));
 }
 
 const char *volume_source(struct arena *a, const struct volume_request *q, const char *alloc_name)
 {
-    const char *suffix = suffix_of(q, alloc_name);
+    const char *suffix = per_alloc_suffix(q, alloc_name);
     return suffix ? arena_printf(a, "%s%s", nonull(q->source), suffix) : nonull(q->source);
 }
 
 /* The default access mode cannot be filled into the job, because on another node the same name may
  * refer to a statically configured volume. */
-static const char *access_of(const struct volume_request *q)
+static const char *effective_access_mode(const struct volume_request *q)
 {
     if (!isempty(q->access_mode))
         return q->access_mode;
@@ -81,7 +81,7 @@ static bool has_capability(const struct volume *v, const char *access, const cha
 
 const char *volume_refusal(const struct volume *v, const struct volume_request *q)
 {
-    const char *access = access_of(q);
+    const char *access = effective_access_mode(q);
     if (!isempty(v->unfinished))
         return streq(v->unfinished, VOLUME_DELETE) ? "is being deleted"
                : streq(v->unfinished, VOLUME_MOVE) ? "is on its way from another node"

@@ -3,14 +3,14 @@
 
 #include "rpc/table.h"
 
-void rpc_table_open(struct rpc_table *t, const struct rpc_entrance *e)
+void rpc_set_peer_check(struct rpc_table *t, const struct rpc_peer_check *e)
 {
     t->entrance = e;
 }
 
-bool rpc_enter(struct rpc_table *t, struct rpc_call *call, const struct rpc_visitor *v)
+bool rpc_check_peer(struct rpc_table *t, struct rpc_call *call, const struct rpc_origin *v)
 {
-    if (!t->entrance || t->entrance->enter(t->entrance->ctx, call, v) == 0)
+    if (!t->entrance || t->entrance->check(t->entrance->ctx, call, v) == 0)
         return true;
     call->code = 403;
     return false;
@@ -18,7 +18,7 @@ bool rpc_enter(struct rpc_table *t, struct rpc_call *call, const struct rpc_visi
 
 /* The capabilities of harmless reads. Those that expose the whole state or are reserved for agents
  * are not included. */
-static const enum capability looks[] = {
+static const enum capability read_capabilities[] = {
     CAP_NONE,
     CAP_FILTERED,
     CAP_SIGNED_IN,
@@ -48,12 +48,12 @@ static const enum capability looks[] = {
 };
 
 /* RPC_WRITE alone does not decide, because it also marks reads that the leader must handle. */
-bool rpc_changes(const struct rpc_method *m)
+bool rpc_is_privileged(const struct rpc_method *m)
 {
     size_t i = 0;
-    if (cap_about(m->capability) == ABOUT_CALLER && m->flags & RPC_WRITE)
+    if (cap_scope(m->capability) == CAP_SCOPE_CALLER && m->flags & RPC_WRITE)
         return true;
-    while (i < ARRAY_LEN(looks) && looks[i] != m->capability)
+    while (i < ARRAY_LEN(read_capabilities) && read_capabilities[i] != m->capability)
         i++;
-    return i == ARRAY_LEN(looks);
+    return i == ARRAY_LEN(read_capabilities);
 }

@@ -8,26 +8,26 @@
 #include "rpc/rpc.h"
 
 /* Describes the connection on which a call arrived. */
-struct rpc_visitor {
+struct rpc_origin {
     const char *address; /* "10.0.0.1:53124"; "" for a Unix socket */
-    bool agents;         /* The call arrived on the RPC port, which only agents use. */
+    bool via_rpc_port;   /* The call arrived on the RPC port, which only agents use. */
     /* Returns the owner of the peer's socket, which the connection caches, or NULL if out of
      * memory. See net_owner_of_tcp() for `cgroups`. */
-    struct net_owner *(*owner)(const struct rpc_visitor *v, const struct cgroup_tree *cgroups);
+    struct net_owner *(*owner)(const struct rpc_origin *v, const struct cgroup_tree *cgroups);
     void *ctx;
 };
 
-struct rpc_entrance {
+struct rpc_peer_check {
     void *ctx;
     /* Returns 0 to allow the call, or -EPERM with a message in call->err. Runs on the event loop
      * for the RPC port, and on any thread otherwise. */
-    int (*enter)(void *ctx, struct rpc_call *call, const struct rpc_visitor *v);
+    int (*check)(void *ctx, struct rpc_call *call, const struct rpc_origin *v);
 };
 
 /* Installs the check, which is borrowed. With NULL, every peer is allowed. */
-void rpc_table_open(struct rpc_table *t, const struct rpc_entrance *e);
+void rpc_set_peer_check(struct rpc_table *t, const struct rpc_peer_check *e);
 /* Returns whether the call may proceed. If not, sets its error and the status 403. */
-bool rpc_enter(struct rpc_table *t, struct rpc_call *call, const struct rpc_visitor *v);
+bool rpc_check_peer(struct rpc_table *t, struct rpc_call *call, const struct rpc_origin *v);
 
 /* Returns whether the method changes state, makes a machine act, or reveals secrets. */
-bool rpc_changes(const struct rpc_method *m);
+bool rpc_is_privileged(const struct rpc_method *m);

@@ -7,13 +7,13 @@
 #include "base/log.h"
 #include "rpc/table.h"
 
-struct visitor {
+struct pending_call {
     struct rpc_table *table;
     struct rpc_call *call;
     rpc_again_fn again;
 };
 
-void rpc_table_guard(struct rpc_table *t, const struct rpc_gate *g)
+void rpc_set_authorizer(struct rpc_table *t, const struct rpc_authorizer *g)
 {
     t->gate = g;
 }
@@ -28,7 +28,7 @@ bool caller_require(struct rpc_call *call, enum capability c, const char *ns, co
     char need[512];
     if (caller_may(call, c, ns, name))
         return true;
-    size_t n = (size_t)snprintf(need, sizeof(need), "%s%s", cap_kind(c), cap_name(c));
+    size_t n = (size_t)snprintf(need, sizeof(need), "%s%s", cap_prefix(c), cap_name(c));
     if (!isempty(name))
         n += (size_t)snprintf(need + n, sizeof(need) - n, " for \"%.200s\"", name);
     if (streq(ns, "*"))
@@ -40,7 +40,7 @@ bool caller_require(struct rpc_call *call, enum capability c, const char *ns, co
                  call->method->name, need);
     /* Terraform takes any error that contains "404" to mean that the object was deleted. */
     if (strstr(need, "404"))
-        snprintf(need, sizeof(need), "%s%s", cap_kind(c), cap_name(c));
+        snprintf(need, sizeof(need), "%s%s", cap_prefix(c), cap_name(c));
     err_set(&call->err, 0, "Permission denied: it needs %s", need);
     return false;
 }
@@ -56,18 +56,18 @@ bool caller_require_anywhere(struct rpc_call *call)
 {
     const struct rpc_method *m = call->method;
     const enum capability c = m->capability;
-    if (cap_about(c) <= ABOUT_AREA)
+    if (cap_scope(c) <= CAP_SCOPE_AREA)
         return caller_require(call, c, NULL, NULL);
     if (!call->acl || m->subject.kind == SUBJECT_ROWS || acl_may_anywhere(call->acl, c) ||
         (c == CAP_WRITE_VARIABLE && acl_may_anywhere(call->acl, CAP_DESTROY_VARIABLE)))
         return true;
-    return caller_require(call, c, cap_about(c) > ABOUT_VARIABLE ? NULL : rpc_common_of(call)->ns,
-                          NULL);
+    return caller_require(call, c,
+                          cap_scope(c) > CAP_SCOPE_VARIABLE ? NULL : rpc_common_of(call)->ns, NULL);
 }
 
-static int judge(struct rpc_table *t, struct rpc_call *call)
+static int authorize_call(struct rpc_table *t, struct rpc_call *call)
 {
-    const struct rpc_gate *g = t->gate;
+    const struct rpc_authorizer *g = t->gate;
     if (!g || call->own)
         return 0;
     if (!call->declared) {
@@ -75,7 +75,7 @@ static int judge(struct rpc_table *t, struct rpc_call *call)
                 call->method->name);
         return 403;
     }
-    int r = g->admit(g->ctx, call);
+    int r = g->authorize(g->ctx, call);
     if (r == 0 && call->stream && call->acl && call->method->capability != CAP_NONE &&
         !rpc_guard_stream(t, call, rpc_check)) {
         err_set(&call->err, 0, "out of memory");
@@ -86,7 +86,7 @@ static int judge(struct rpc_table *t, struct rpc_call *call)
 
 bool rpc_may(struct rpc_table *t, struct rpc_call *call)
 {
-    int r = judge(t, call);
+    int r = authorize_call(t, call);
     if (r)
         call->code = r > 0 ? r : 403;
     return r == 0;
@@ -98,9 +98,9 @@ bool rpc_still_allowed(struct rpc_table *t, struct rpc_call *call)
     return rpc_may(t, call);
 }
 
-static void on_learned(void *arg)
+static void on_token_resolved(void *arg)
 {
-    struct visitor v = *(struct visitor *)arg;
+    struct pending_call v = *(struct pending_call *)arg;
     free(arg);
     v.call->learned = true;
     if (v.call->code)
@@ -109,28 +109,28 @@ static void on_learned(void *arg)
         v.again(v.table, v.call);
 }
 
-static void learn(void *arg)
+static void resolve_token(void *arg)
 {
-    struct visitor *v = arg;
-    const struct rpc_gate *g = v->table->gate;
-    if (g && g->learn && !v->table->closing) {
-        g->learn(g->ctx, v->call, on_learned, v);
+    struct pending_call *v = arg;
+    const struct rpc_authorizer *g = v->table->gate;
+    if (g && g->resolve_token && !v->table->closing) {
+        g->resolve_token(g->ctx, v->call, on_token_resolved, v);
         return;
     }
     err_set(&v->call->err, 0, "agent is shutting down");
     v->call->code = 503;
-    on_learned(v);
+    on_token_resolved(v);
 }
 
 bool rpc_admit(struct rpc_table *t, struct rpc_call *call, rpc_again_fn again)
 {
-    int r = judge(t, call);
-    struct visitor *v = r == -EAGAIN ? malloc(sizeof(*v)) : NULL;
+    int r = authorize_call(t, call);
+    struct pending_call *v = r == -EAGAIN ? malloc(sizeof(*v)) : NULL;
     if (v) {
-        *v = (struct visitor){t, call, again};
+        *v = (struct pending_call){t, call, again};
         if (rpc_on_loop(t))
-            learn(v);
-        else if (rpc_post(t, learn, v) < 0)
+            resolve_token(v);
+        else if (rpc_post(t, resolve_token, v) < 0)
             free(take_ptr(v));
     }
     if (r == -EAGAIN && !v) {
@@ -148,7 +148,7 @@ void rpc_check(struct rpc_table *t, struct rpc_call *call)
         rpc_finish(call);
 }
 
-void rpc_screen(struct rpc_table *t, struct rpc_call *call)
+void rpc_preauthorize(struct rpc_table *t, struct rpc_call *call)
 {
     call->screening = true;
     rpc_normalize(call, false);

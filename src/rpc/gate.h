@@ -8,29 +8,29 @@
 #include "acl/acl.h"
 #include "rpc/rpc.h"
 
-struct rpc_gate {
+struct rpc_authorizer {
     void *ctx;
     /* Runs on any thread. Sets call->acl and call->who unless they are set. Returns 0 if the call
      * is allowed, an HTTP status with a message in call->err if not, or -EAGAIN if the servers must
      * resolve the token first. A call from rpc_preauthorize() has `screening` set and carries only
      * its method, token and region; it is allowed if the caller has the capability for any
      * object. */
-    int (*admit)(void *ctx, struct rpc_call *call);
+    int (*authorize)(void *ctx, struct rpc_call *call);
     /* Runs on the event loop after -EAGAIN. Queries the servers, sets call->acl or else call->code
      * and call->err, and then calls the callback. May be NULL if `authorize` never returns
      * -EAGAIN. */
-    void (*learn)(void *ctx, struct rpc_call *call, void (*learned)(void *arg), void *arg);
+    void (*resolve_token)(void *ctx, struct rpc_call *call, void (*learned)(void *arg), void *arg);
     /* Returns a number that changes whenever a decision may have become outdated. */
     uint64_t (*epoch)(void *ctx);
 };
 
 /* Installs the authorizer, which is borrowed. Without one, every call is allowed. */
-void rpc_table_guard(struct rpc_table *t, const struct rpc_gate *g);
+void rpc_set_authorizer(struct rpc_table *t, const struct rpc_authorizer *g);
 
 /* Checks a caller before the arguments of its call are read. The call needs its token, its region
  * and `done`, which is called as for rpc_invoke(), with code 0 if the arguments should be read. The
  * call cannot be reused afterwards. Any thread may call this. */
-void rpc_screen(struct rpc_table *t, struct rpc_call *call);
+void rpc_preauthorize(struct rpc_table *t, struct rpc_call *call);
 
 /* Identifies the caller again and repeats the check, for a call that has waited. Returns false with
  * the error in the call. Only servers may use this, because they resolve tokens locally. */

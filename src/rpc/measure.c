@@ -16,7 +16,7 @@ static const struct {
 };
 
 /* "GetClientAllocs" -> "get_client_allocs", up to the dot or the end. */
-static size_t add_words(char *to, size_t size, const char *from)
+static size_t to_snake_case(char *to, size_t size, const char *from)
 {
     size_t n = 0;
     for (const char *p = from; *p && *p != '.' && n + 2 < size; p++) {
@@ -28,7 +28,7 @@ static size_t add_words(char *to, size_t size, const char *from)
     return n;
 }
 
-static void name_of(const struct rpc_method *m, char ret[128])
+static void format_metric_name(const struct rpc_method *m, char ret[128])
 {
     const char *dot = strchr(m->name, '.');
     int n = snprintf(ret, 128, "nomad.nomad.");
@@ -36,9 +36,9 @@ static void name_of(const struct rpc_method *m, char ret[128])
     while (i < ARRAY_LEN(renamed) && !has_prefix(m->name, renamed[i].service))
         i++;
     n += i < ARRAY_LEN(renamed) ? snprintf(ret + n, 128 - (size_t)n, "%s", renamed[i].name)
-                                : (int)add_words(ret + n, 64, m->name);
+                                : (int)to_snake_case(ret + n, 64, m->name);
     ret[n++] = '.';
-    add_words(ret + n, 128 - (size_t)n, dot ? dot + 1 : "");
+    to_snake_case(ret + n, 128 - (size_t)n, dot ? dot + 1 : "");
 }
 
 void rpc_measure(const struct rpc_call *call)
@@ -46,7 +46,7 @@ void rpc_measure(const struct rpc_call *call)
     char name[128];
     if (call->method->flags & RPC_AGENT)
         return;
-    name_of(call->method, name);
+    format_metric_name(call->method, name);
     metric_time(name, call->began);
     if (call->from)
         metric_count("nomad.nomad.rpc.request", 1);

@@ -50,9 +50,9 @@ static const struct field server_intro_fields[] = {
     F(10, leaving, "Leaving", NULL, FT_BOOL, CHG_NONE),
     F(11, gossip_addr, "GossipAddr", NULL, FT_STR, CHG_NONE),
     F(12, command_version, "CommandVersion", NULL, FT_INT, CHG_NONE),
-    F(13, full, "Full", NULL, FT_BOOL, CHG_NONE),
+    F(13, disk_full, "Full", NULL, FT_BOOL, CHG_NONE),
     F(14, release, "Release", NULL, FT_STR, CHG_NONE),
-    F(15, outer_key, "OuterKey", NULL, FT_UUID, CHG_NONE),
+    F(15, kek_id, "OuterKey", NULL, FT_UUID, CHG_NONE),
     F(16, distinct_key_ids, "DistinctKeyIDs", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(server_intro_schema, "ServerIntroduction", server_intro_fields);

@@ -34,9 +34,9 @@ struct server_intro {
     struct uuids cluster; /* The servers in its Raft configuration; empty if it is in no cluster. */
     bool leaving;
     bool distinct_key_ids;   /* The server accepts tokens whose Ed25519 key has its own ID. */
-    bool full;               /* The disk is nearly full, so the server cannot lead. */
+    bool disk_full;          /* The disk is nearly full, so the server cannot lead. */
     int64_t command_version; /* The newest log format that it can read; 0 means the first. */
-    struct uuid outer_key; /* The ID of its key-encryption key (server/keys/keyring.h), or zero. */
+    struct uuid kek_id; /* The ID of its key-encryption key (server/keys/keyring.h), or zero. */
 };
 /* The request of Server.Hello and Server.Leave. */
 struct server_hello_args {

@@ -45,13 +45,13 @@ MESSAGE(key_delete_args_schema, "KeyringDeleteRootKeyRequest", RPC_COMMON_FIELDS
         F(1, id, "KeyID", NULL, FT_UUID, CHG_NONE), F(2, force, "Force", NULL, FT_BOOL, CHG_NONE));
 #undef S
 
-#define S struct outer_key_args
-MESSAGE(outer_key_args_schema, "OuterKeyRequest", RPC_COMMON_FIELDS,
+#define S struct kek_args
+MESSAGE(kek_args_schema, "OuterKeyRequest", RPC_COMMON_FIELDS,
         F(1, key, "Key", NULL, FT_BYTES, CHG_NONE, .flags = FF_SECRET));
 #undef S
 
-#define S struct outer_key_reply
-MESSAGE(outer_key_reply_schema, "OuterKeyResponse", RPC_META_FIELDS,
+#define S struct kek_reply
+MESSAGE(kek_reply_schema, "OuterKeyResponse", RPC_META_FIELDS,
         F(1, id, "KeyID", NULL, FT_UUID, CHG_NONE),
         F(2, key, "Key", NULL, FT_BYTES, CHG_NONE, .flags = FF_SECRET));
 #undef S

@@ -42,17 +42,17 @@ struct key_delete_args {
     bool force; /* Deletes the key even if variables are encrypted with it. */
 };
 /* The request of Keyring.ImportOuter and Server.TakeKey. */
-struct outer_key_args {
+struct kek_args {
     struct rpc_common c;
     struct str key;
 };
 /* The response of Keyring.ExportOuter. */
-struct outer_key_reply {
+struct kek_reply {
     struct rpc_meta m;
     struct uuid id;
     struct str key;
 };
 
 extern const struct schema public_key_schema, public_keys_reply_schema, root_keys_reply_schema,
-    key_rotate_args_schema, root_key_reply_schema, key_delete_args_schema, outer_key_args_schema,
-    outer_key_reply_schema;
+    key_rotate_args_schema, root_key_reply_schema, key_delete_args_schema, kek_args_schema,
+    kek_reply_schema;

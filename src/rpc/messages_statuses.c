@@ -3,17 +3,17 @@
 
 #include "rpc/messages_table.h"
 
-#define S struct asked_job
-static const struct field asked_job_fields[] = {
+#define S struct namespaced_id
+static const struct field namespaced_id_fields[] = {
     F(1, id, "ID", NULL, FT_STR, CHG_NONE),
     F(2, ns, "Namespace", NULL, FT_STR, CHG_NONE, .def = "default"),
 };
-static SCHEMA(asked_job_schema, "NamespacedID", asked_job_fields);
+static SCHEMA(namespaced_id_schema, "NamespacedID", namespaced_id_fields);
 #undef S
 
 #define S struct job_statuses_args
 MESSAGE(job_statuses_args_schema, "JobStatusesRequest", RPC_COMMON_FIELDS,
-        F(1, jobs, "Jobs", NULL, FT_OBJS, CHG_NONE, .sub = &asked_job_schema),
+        F(1, jobs, "Jobs", NULL, FT_OBJS, CHG_NONE, .sub = &namespaced_id_schema),
         F(2, include_children, "IncludeChildren", NULL, FT_BOOL, CHG_NONE));
 #undef S
 

@@ -6,7 +6,7 @@
 #include "rpc/messages.h"
 
 /* Identifies a job in the request. */
-struct asked_job {
+struct namespaced_id {
     const char *id, *ns;
 };
 struct job_statuses_args {

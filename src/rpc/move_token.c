@@ -9,7 +9,8 @@
 
 #define MAC_LEN 64
 
-static bool sign(const struct uuid *alloc, const struct uuid *secret, unsigned char ret[MAC_LEN])
+static bool compute_mac(const struct uuid *alloc, const struct uuid *secret,
+                        unsigned char ret[MAC_LEN])
 {
     const struct uuid_text text = uuid_text(alloc), key = uuid_text(secret);
     EVP_MAC *mac = EVP_MAC_fetch(NULL, "BLAKE2BMAC", NULL);
@@ -27,14 +28,14 @@ const char *move_token_new(struct arena *a, const struct uuid *alloc, const stru
 {
     unsigned char mac[MAC_LEN];
     cleanup_buf struct buf b = {0};
-    if (!sign(alloc, secret, mac))
+    if (!compute_mac(alloc, secret, mac))
         return NULL;
     base64url_encode(&b, str_n((const char *)mac, MAC_LEN));
     buf_addz(&b, "==");
     return b.failed ? NULL : arena_strdup(a, b.p);
 }
 
-bool move_token_is(const char *token, const struct uuid *alloc, const struct uuid *secret)
+bool move_token_is_valid(const char *token, const struct uuid *alloc, const struct uuid *secret)
 {
     cleanup_arena struct arena *a = arena_new(0);
     const char *right = a ? move_token_new(a, alloc, secret) : NULL;

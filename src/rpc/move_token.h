@@ -9,4 +9,4 @@
 
 /* Returns the token, allocated in `a`, or NULL if out of memory. */
 const char *move_token_new(struct arena *a, const struct uuid *alloc, const struct uuid *secret);
-bool move_token_is(const char *token, const struct uuid *alloc, const struct uuid *secret);
+bool move_token_is_valid(const char *token, const struct uuid *alloc, const struct uuid *secret);

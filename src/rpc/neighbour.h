@@ -7,17 +7,17 @@
 #include "base/err.h"
 #include "net/owner.h"
 
-struct neighbour_rule {
+struct local_policy {
     /* The group whose members may make changes, besides root. "*" allows everyone except tasks.
      * NULL or "" allows everyone. */
     const char *group;
-    const char *tasks;  /* The cgroup that contains all tasks. */
-    const char *bridge; /* The interface of the tasks' bridge network. */
-    uid_t agent;        /* The agent's own user, which is treated like root. */
+    const char *task_cgroup; /* The cgroup that contains all tasks. */
+    const char *bridge;      /* The interface of the tasks' bridge network. */
+    uid_t agent_uid;         /* The agent's own user, which is treated like root. */
     /* Called only if the decision depends on it. If NULL, group membership grants nothing. */
     bool (*is_member)(const char *group, struct net_owner *o);
 };
 
 /* Returns 0 if the owner of a connection may make changes, or -EPERM with the reason and a remedy
  * in `err`. */
-int neighbour_judge(const struct neighbour_rule *r, struct net_owner *o, struct err *err);
+int local_policy_check(const struct local_policy *r, struct net_owner *o, struct err *err);

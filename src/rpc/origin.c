@@ -72,16 +72,18 @@ static const char *missing_role(const struct rpc_wire *w, const struct net_peer 
     return NULL;
 }
 
-static struct net_owner *find_owner(const struct rpc_visitor *v, const struct cgroup_tree *cgroups)
+static struct net_owner *find_owner(const struct rpc_origin *v, const struct cgroup_tree *cgroups)
 {
     const struct net_stream *s = v->ctx;
     return net_peer_owner(s->peer, cgroups);
 }
 
-bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call *call, bool noted)
+bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call *call, bool audited)
 {
-    const struct rpc_visitor v = {
-        .address = s->peer->text, .agents = true, .owner = find_owner, .ctx = (void *)(uintptr_t)s};
+    const struct rpc_origin v = {.address = s->peer->text,
+                                 .via_rpc_port = true,
+                                 .owner = find_owner,
+                                 .ctx = (void *)(uintptr_t)s};
     const bool from_server = rpc_wire_is_server(w, s->peer, nonull(w->o.region));
     const char *role = missing_role(w, s->peer, call->method, from_server);
     /* Servers of other regions relay requests, too. */
@@ -91,8 +93,8 @@ bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call 
                  nonull(w->o.region));
         return false;
     }
-    if (((noted && is_agent(w, call->from, s)) || rpc_note(w->o.table, call, &v)) &&
-        rpc_enter(w->o.table, call, &v))
+    if (((audited && is_agent(w, call->from, s)) || rpc_note(w->o.table, call, &v)) &&
+        rpc_check_peer(w->o.table, call, &v))
         return true;
     rpc_finish(call);
     return false;

@@ -21,7 +21,7 @@ static struct list *next_message(struct rpc_table *t)
     return first;
 }
 
-static struct list *next_of(struct rpc_table *t, struct fair_queue *q)
+static struct list *pop_locked(struct rpc_table *t, struct fair_queue *q)
 {
     pthread_mutex_lock(&t->lock);
     struct list *first = fair_queue_pop(q);
@@ -31,12 +31,12 @@ static struct list *next_of(struct rpc_table *t, struct fair_queue *q)
 
 static struct list *next_read(struct rpc_table *t)
 {
-    return next_of(t, &t->reads);
+    return pop_locked(t, &t->reads);
 }
 
 static struct list *next_write(struct rpc_table *t)
 {
-    return next_of(t, &t->writes);
+    return pop_locked(t, &t->writes);
 }
 
 static void run_slice(struct rpc_table *t, struct list *(*next)(struct rpc_table *t))

@@ -110,8 +110,8 @@ struct rpc_call {
     const struct field *subject; /* The argument that method->subject names, or NULL. */
     bool declared;               /* The method's row is complete: rpc_subject_resolve(). */
     bool normalized;             /* See rpc_normalize(). */
-    bool screening;              /* The arguments are not read yet: rpc_screen(). */
-    bool learned;                /* Servers were asked who the caller is: rpc_gate.learn. */
+    bool screening;              /* The arguments are not read yet: rpc_preauthorize(). */
+    bool learned;                /* Servers were asked who the caller is: rpc_authorizer.learn. */
     bool subject_missing;        /* The gate did not find the subject, which may appear later. */
     struct uuid node_id;         /* The caller is this node; zero if it is none. */
     struct arena *arena;         /* owns args and reply */

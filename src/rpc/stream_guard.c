@@ -70,7 +70,7 @@ static void on_checked(struct rpc_call *request)
 
 static bool guard_allows(struct stream_guard *g)
 {
-    const struct rpc_gate *gate = g->table->gate;
+    const struct rpc_authorizer *gate = g->table->gate;
     if (g->revoked || g->checking || g->done || !gate)
         return !g->revoked;
     uint64_t epoch = gate->epoch(gate->ctx);
@@ -163,7 +163,7 @@ static void on_cancel(struct rpc_stream *outer)
 
 /* ---- the call ---- */
 
-static void on_done(struct rpc_call *call)
+static void on_guarded_call_done(struct rpc_call *call)
 {
     struct stream_guard *g = call->ctx;
     call->done = take_ptr(g->done);
@@ -178,7 +178,7 @@ static void on_done(struct rpc_call *call)
 
 bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call, rpc_again_fn check)
 {
-    if (call->done == on_done)
+    if (call->done == on_guarded_call_done)
         return true;
     struct stream_guard *g = malloc(sizeof(*g));
     struct rpc_call *request = g ? rpc_call_copy(call) : NULL;
@@ -202,7 +202,7 @@ bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call, rpc_again_fn c
     g->outer->input = on_input;
     g->outer->cancel = on_cancel;
     call->stream = &g->inner;
-    call->done = on_done;
+    call->done = on_guarded_call_done;
     call->ctx = g;
     return true;
 }

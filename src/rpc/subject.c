@@ -4,7 +4,7 @@
 #include "rpc/rpc.h"
 
 #define BIT(N) (1U << (N))
-#define GLOBAL (BIT(ABOUT_CALLER) | BIT(ABOUT_AREA))
+#define GLOBAL (BIT(CAP_SCOPE_CALLER) | BIT(CAP_SCOPE_AREA))
 
 /* For each kind of subject: the types that its argument may have, and the kinds of capabilities
  * that can be checked for it. */
@@ -12,21 +12,21 @@ static const struct {
     unsigned types, capabilities;
 } rules[SUBJECT_KIND_MAX] = {
     [SUBJECT_CLUSTER] = {0, GLOBAL},
-    [SUBJECT_NAMESPACE] = {0, BIT(ABOUT_NAMESPACE)},
-    [SUBJECT_ROWS] = {0,
-                      GLOBAL | BIT(ABOUT_NAMESPACE) | BIT(ABOUT_VARIABLE) | BIT(ABOUT_NODE_POOL)},
-    [SUBJECT_SUBMITTED] = {BIT(FT_OBJ), BIT(ABOUT_NAMESPACE) | BIT(ABOUT_VARIABLE)},
+    [SUBJECT_NAMESPACE] = {0, BIT(CAP_SCOPE_NAMESPACE)},
+    [SUBJECT_ROWS] = {0, GLOBAL | BIT(CAP_SCOPE_NAMESPACE) | BIT(CAP_SCOPE_VARIABLE) |
+                             BIT(CAP_SCOPE_NODE_POOL)},
+    [SUBJECT_SUBMITTED] = {BIT(FT_OBJ), BIT(CAP_SCOPE_NAMESPACE) | BIT(CAP_SCOPE_VARIABLE)},
     [SUBJECT_NAMED] = {BIT(FT_STR) | BIT(FT_STRS) | BIT(FT_OBJS),
-                       GLOBAL | BIT(ABOUT_NAMESPACE) | BIT(ABOUT_NODE_POOL)},
-    [SUBJECT_VARIABLE] = {BIT(FT_STR), BIT(ABOUT_VARIABLE)},
-    [SUBJECT_SERVICE] = {BIT(FT_STR), BIT(ABOUT_NAMESPACE)},
-    [SUBJECT_ALLOC] = {BIT(FT_UUID), GLOBAL | BIT(ABOUT_NAMESPACE)},
-    [SUBJECT_EVAL] = {BIT(FT_UUID), BIT(ABOUT_NAMESPACE)},
-    [SUBJECT_DEPLOYMENT] = {BIT(FT_UUID), BIT(ABOUT_NAMESPACE)},
+                       GLOBAL | BIT(CAP_SCOPE_NAMESPACE) | BIT(CAP_SCOPE_NODE_POOL)},
+    [SUBJECT_VARIABLE] = {BIT(FT_STR), BIT(CAP_SCOPE_VARIABLE)},
+    [SUBJECT_SERVICE] = {BIT(FT_STR), BIT(CAP_SCOPE_NAMESPACE)},
+    [SUBJECT_ALLOC] = {BIT(FT_UUID), GLOBAL | BIT(CAP_SCOPE_NAMESPACE)},
+    [SUBJECT_EVAL] = {BIT(FT_UUID), BIT(CAP_SCOPE_NAMESPACE)},
+    [SUBJECT_DEPLOYMENT] = {BIT(FT_UUID), BIT(CAP_SCOPE_NAMESPACE)},
     [SUBJECT_NODE] = {BIT(FT_UUID), GLOBAL},
-    [SUBJECT_NODE_SESSION] = {BIT(FT_UUID) | BIT(FT_OBJ), BIT(ABOUT_CALLER)},
-    [SUBJECT_OWN_ALLOCS] = {BIT(FT_UUIDS) | BIT(FT_OBJS), BIT(ABOUT_CALLER)},
-    [SUBJECT_OWN_NODE] = {BIT(FT_OLMAP), BIT(ABOUT_CALLER)},
+    [SUBJECT_NODE_SESSION] = {BIT(FT_UUID) | BIT(FT_OBJ), BIT(CAP_SCOPE_CALLER)},
+    [SUBJECT_OWN_ALLOCS] = {BIT(FT_UUIDS) | BIT(FT_OBJS), BIT(CAP_SCOPE_CALLER)},
+    [SUBJECT_OWN_NODE] = {BIT(FT_OLMAP), BIT(CAP_SCOPE_CALLER)},
 };
 
 static bool has_field(const struct schema *s, const char *name, enum ftype type)
@@ -51,7 +51,7 @@ bool rpc_subject_resolve(const struct rpc_method *m, const struct field **ret_fi
     const struct field *f = subject->field ? schema_field(m->args, str_of(subject->field)) : NULL;
     const bool valid =
         m->capability != CAP_UNDECLARED &&
-        rules[subject->kind].capabilities & BIT(cap_about(m->capability)) &&
+        rules[subject->kind].capabilities & BIT(cap_scope(m->capability)) &&
         (m->capability == CAP_NODE_SELF) == (subject->kind >= SUBJECT_NODE_SESSION) &&
         (rules[subject->kind].types ? argument_fits(subject, f) : !subject->field);
     *ret_field = valid ? f : NULL;

@@ -23,9 +23,9 @@ struct rpc_table {
     struct list guards;              /* stream_guard.c: the streams that guard_timer checks */
     uv_timer_t *guard_timer;
     const struct rpc_router *router;
-    const struct rpc_gate *gate;
-    const struct rpc_entrance *entrance;
-    const struct rpc_witness *witness;
+    const struct rpc_authorizer *gate;
+    const struct rpc_peer_check *entrance;
+    const struct rpc_audit_hook *witness;
     bool closing;
     bool gone; /* freed from within a call that is being drained: the drain frees the table */
     unsigned draining; /* drains that are under way, one within the other */
@@ -67,6 +67,6 @@ void rpc_check(struct rpc_table *t, struct rpc_call *call);
 bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call, rpc_again_fn check);
 /* witness.c: a call that came from another agent, and that nobody has noted. False: it may go
  * nowhere and has its error. */
-bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_visitor *v);
+bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_origin *v);
 /* Takes a call that is not answered here. Loop only. */
 void rpc_forward(struct rpc_table *t, struct rpc_call *call);

@@ -3,56 +3,56 @@
 
 #include "rpc/table.h"
 
-struct noted {
-    const struct rpc_witness *w;
-    void *note;
+struct audited_call {
+    const struct rpc_audit_hook *hook;
+    void *event;
     void (*done)(struct rpc_call *call); /* The call's original callback. */
     void *ctx;
 };
 
-void rpc_table_witness(struct rpc_table *t, const struct rpc_witness *w)
+void rpc_set_audit_hook(struct rpc_table *t, const struct rpc_audit_hook *w)
 {
     t->witness = w;
 }
 
-static void on_done(struct rpc_call *call)
+static void on_audited_call_done(struct rpc_call *call)
 {
-    const struct noted *n = call->ctx;
+    const struct audited_call *n = call->ctx;
     call->done = n->done;
     call->ctx = n->ctx;
-    n->w->answered(n->w->ctx, n->note, call);
+    n->hook->completed(n->hook->ctx, n->event, call);
     call->done(call);
 }
 
-static bool matters(const struct rpc_method *m)
+static bool needs_audit(const struct rpc_method *m)
 {
-    return rpc_changes(m) && !(m->flags & (RPC_ANY_THREAD | RPC_NODE)) &&
+    return rpc_is_privileged(m) && !(m->flags & (RPC_ANY_THREAD | RPC_NODE)) &&
            m->capability != CAP_NODE_SELF && m->capability != CAP_SERVER;
 }
 
-bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_visitor *v)
+bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_origin *v)
 {
-    const struct rpc_witness *w = t->witness;
-    void *note = NULL;
-    if (!w || !matters(call->method))
+    const struct rpc_audit_hook *w = t->witness;
+    void *event = NULL;
+    if (!w || !needs_audit(call->method))
         return true;
-    struct noted *n = arena_new_of(call->arena, struct noted);
-    if (!n || w->came(w->ctx, call, v, &note) < 0) {
+    struct audited_call *n = arena_new_of(call->arena, struct audited_call);
+    if (!n || w->received(w->ctx, call, v, &event) < 0) {
         err_set(&call->err, 0, "the audit log cannot be written, so nothing was done");
         call->code = 500;
         return false;
     }
-    if (!note)
+    if (!event)
         return true;
-    *n = (struct noted){w, note, call->done, call->ctx};
-    call->done = on_done;
+    *n = (struct audited_call){w, event, call->done, call->ctx};
+    call->done = on_audited_call_done;
     call->ctx = n;
     return true;
 }
 
 /* --- Finding the object of a call --- */
 
-static const char *name_in(const struct schema *s, const void *object)
+static const char *find_object_name(const struct schema *s, const void *object)
 {
     static const char *const names[] = {"ID", "Name", "Path"};
     for (size_t i = 0; object && i < ARRAY_LEN(names); i++) {
@@ -63,7 +63,7 @@ static const char *name_in(const struct schema *s, const void *object)
     return NULL;
 }
 
-static const char *text_of(struct arena *a, const struct field *f, const void *p)
+static const char *format_key_field(struct arena *a, const struct field *f, const void *p)
 {
     switch ((enum ftype)f->type) {
     case FT_STR:
@@ -80,7 +80,7 @@ static const char *text_of(struct arena *a, const struct field *f, const void *p
 }
 
 /* Only the listed fields are used, because others may hold secrets. */
-static const char *key_of(const struct rpc_call *call)
+static const char *find_key_argument(const struct rpc_call *call)
 {
     static const char *const keys[] = {
         "JobID", "AllocID",     "NodeID",     "DeploymentID",     "KeyID", "ID", "Name",
@@ -88,7 +88,7 @@ static const char *key_of(const struct rpc_call *call)
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         const struct field *f = schema_field(call->method->args, str_of(keys[i]));
         if (f && !(f->flags & FF_SECRET) && !field_is_empty(f, call->args))
-            return text_of(call->arena, f, field_ptr(f, call->args));
+            return format_key_field(call->arena, f, field_ptr(f, call->args));
     }
     return NULL;
 }
@@ -99,11 +99,12 @@ const char *rpc_object_of(const struct rpc_call *call)
         const struct field *f = &call->method->args->fields[i];
         const void *p = field_ptr(f, call->args);
         const struct objs *list = p;
-        const char *name = f->type == FT_OBJ               ? name_in(f->sub, *(void *const *)p)
-                           : f->type == FT_OBJS && list->n ? name_in(f->sub, list->items[0])
-                                                           : NULL;
+        const char *name = f->type == FT_OBJ ? find_object_name(f->sub, *(void *const *)p)
+                           : f->type == FT_OBJS && list->n
+                               ? find_object_name(f->sub, list->items[0])
+                               : NULL;
         if (name)
             return name;
     }
-    return key_of(call);
+    return find_key_argument(call);
 }

@@ -5,18 +5,18 @@
 #pragma once
 #include "rpc/entrance.h"
 
-struct rpc_witness {
+struct rpc_audit_hook {
     void *ctx;
     /* Runs on the event loop for a call that makes a change and has not been audited. Reads and a
      * node's reports about itself are skipped. Returns 0 and stores a pointer for `completed` in
      * the last argument, or NULL to skip that callback. A negative errno fails the call. */
-    int (*came)(void *ctx, struct rpc_call *call, const struct rpc_visitor *v, void **ret_note);
+    int (*received)(void *ctx, struct rpc_call *call, const struct rpc_origin *v, void **ret_event);
     /* Runs on any thread once the call has its response or error. */
-    void (*answered)(void *ctx, void *note, const struct rpc_call *call);
+    void (*completed)(void *ctx, void *event, const struct rpc_call *call);
 };
 
 /* Installs the hook, which must outlive the table. NULL disables auditing. */
-void rpc_table_witness(struct rpc_table *t, const struct rpc_witness *w);
+void rpc_set_audit_hook(struct rpc_table *t, const struct rpc_audit_hook *w);
 
 /* Returns the name or ID of the object in the call's arguments, or NULL. The call's arena owns
  * it. */

@@ -55,11 +55,11 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
 {
     const struct node *n = r->in->node_cb(r->in->ctx, &x->node_id);
     struct absence a = absence_of(x);
-    bool asked = alloc_is_told_to_migrate(x);
+    bool asked = alloc_should_migrate(x);
     bool replaced = !uuid_is_zero(&x->next_allocation);
     /* An allocation that never started must not return to displace its replacement, and a
      * deployment cannot wait for a service's canary. */
-    bool dispensable = a.replace && ((x->client_status == ALLOC_PENDING && !alloc_has_begun(x)) ||
+    bool dispensable = a.replace && ((x->client_status == ALLOC_PENDING && !alloc_has_started(x)) ||
                                      (alloc_is_canary(x) && !r->everywhere));
     nsec_t until = 0;
     if (n && !asked && !dispensable && a.wait &&

@@ -5,7 +5,7 @@
 
 bool alloc_was_healthy(const struct allocation *x)
 {
-    return verdict_is_good(x->deployment_status) ||
+    return health_is_good(x->deployment_status) ||
            (deployment_health_of(x) == TRI_UNSET && x->healthy_before_update);
 }
 
@@ -41,7 +41,7 @@ bool alloc_has_relapsed(const struct allocation *x)
 
 bool alloc_is_stuck(const struct allocation *x)
 {
-    return !alloc_terminal(x) && verdict_is_bad(x->deployment_status) &&
+    return !alloc_terminal(x) && health_is_bad(x->deployment_status) &&
            (x->client_status == ALLOC_PENDING || awaits_main_task(x));
 }
 
@@ -54,7 +54,7 @@ static bool gets_verdict(const struct allocation *x)
 enum standing alloc_standing(const struct allocation *x, const struct node *node)
 {
     if (alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN || !node || node_is_away(node) ||
-        verdict_is_bad(x->deployment_status) || has_failed_task(&x->task_states))
+        health_is_bad(x->deployment_status) || has_failed_task(&x->task_states))
         return STANDING_UNHEALTHY;
     if (alloc_has_relapsed(x))
         return STANDING_RELAPSED;

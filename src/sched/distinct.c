@@ -84,7 +84,7 @@ static int count_allocation(struct reconciler *r, const struct task_group *g, co
 static bool is_out_of_reach(const struct reconciler *r, const struct allocation *x,
                             const struct node *n)
 {
-    bool moves = alloc_is_told_to_migrate(x);
+    bool moves = alloc_should_migrate(x);
     return r->everywhere && !node_is_ready(n) && !node_is_lost(n) && !moves;
 }
 

@@ -84,7 +84,7 @@ static int find_successors(struct reconciler *r, const struct outgoing *o,
         const struct task_group *own = x->job ? job_find_group(x->job, x->task_group) : NULL;
         const bool is_substitute = is_proven(r, x) && !is_partial_successor(r, o, g, x);
         const bool is_wanted = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
-        ret->have_written |= alloc_has_begun(x) && own && group_writes_for(own, g);
+        ret->have_written |= alloc_has_started(x) && own && group_writes_for(own, g);
         if ((o->is_held_back ? is_substitute : is_wanted) &&
             map_put(&ret->nodes, uuid_key(&x->node_id), ret, NULL) < 0)
             return -ENOMEM;

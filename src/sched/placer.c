@@ -162,7 +162,7 @@ static bool makes_way(const struct place_request *q)
 {
     const struct allocation *prev = q->previous;
     const bool stops = prev->desired_status != ALLOC_RUN ||
-                       (alloc_is_told_to_migrate(prev) && !alloc_is_handing_over(prev));
+                       (alloc_should_migrate(prev) && !alloc_is_handing_over(prev));
     return q->stop_description || (stops && disk_is_taken_over(q->group->ephemeral_disk));
 }
 

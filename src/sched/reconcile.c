@@ -41,8 +41,8 @@ static const struct allocation *pick_one(const struct reconciler *r, const struc
 {
     if (alloc_terminal(a) || alloc_terminal(b))
         return alloc_terminal(a) ? a : b;
-    if (alloc_is_told_to_migrate(a) != alloc_is_told_to_migrate(b))
-        return alloc_is_told_to_migrate(a) ? b : a;
+    if (alloc_should_migrate(a) != alloc_should_migrate(b))
+        return alloc_should_migrate(a) ? b : a;
     return pick_returned(r, a, b);
 }
 
@@ -86,7 +86,7 @@ static int classify_failed(struct reconciler *r, struct group_sets *s, const str
 /* Done with its node, by itself or because a person stopped it. */
 static bool sysbatch_is_done(const struct allocation *x)
 {
-    bool asked = alloc_is_told_to_migrate(x);
+    bool asked = alloc_should_migrate(x);
     return asked || (x->client_status != ALLOC_LOST && x->desired_status == ALLOC_RUN);
 }
 
@@ -181,11 +181,11 @@ static int classify(struct reconciler *r, struct group_sets *s, const struct all
     if (alloc_is_handing_over(x))
         return alloc_list_add(r->a, &s->handing_over, x);
     if (is_surplus(r, x)) {
-        const char *why = alloc_is_told_to_migrate(x) ? STOP_MIGRATING : STOP_RECONNECTED;
+        const char *why = alloc_should_migrate(x) ? STOP_MIGRATING : STOP_RECONNECTED;
         s->ignored += x->client_status == ALLOC_UNKNOWN;
         return x->client_status == ALLOC_UNKNOWN ? 0 : add_stop(r, x, why, -1);
     }
-    return alloc_list_add(r->a, alloc_is_told_to_migrate(x) ? &s->migrate : &s->keep, x);
+    return alloc_list_add(r->a, alloc_should_migrate(x) ? &s->migrate : &s->keep, x);
 }
 
 /* A stopping allocation whose node died will never report its end. */

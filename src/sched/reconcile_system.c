@@ -167,7 +167,7 @@ static int see_living(struct everywhere *e, const struct host *h, const struct a
         e->out->updates.ignore += a > ABSENT_OVER;
         return a > ABSENT_OVER ? 0 : stop_here(e, x, STOP_LOST, ALLOC_LOST);
     }
-    if (alloc_is_told_to_migrate(x))
+    if (alloc_should_migrate(x))
         return migrate(e, h, x);
     if (!node_is_ready(h->node)) { /* it stays as it is until the node may be used again */
         e->out->updates.ignore++;

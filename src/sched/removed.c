@@ -47,7 +47,7 @@ int stop_needless(struct reconciler *r, const struct allocation *x, struct recon
 
 bool may_outlive_group(const struct reconciler *r, const struct allocation *x)
 {
-    return !alloc_terminal(x) && x->job && !node_lost(r, x) && !alloc_is_told_to_migrate(x) &&
+    return !alloc_terminal(x) && x->job && !node_lost(r, x) && !alloc_should_migrate(x) &&
            (r->everywhere || !alloc_is_canary(x));
 }
 

@@ -83,7 +83,7 @@ bool node_lost(const struct reconciler *r, const struct allocation *x)
 int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client)
 {
     struct stop_request s = {.alloc = x, .description = why, .client_status = client};
-    bool asked = alloc_is_told_to_migrate(x);
+    bool asked = alloc_should_migrate(x);
     if (r->frozen && streq(why, STOP_NOT_NEEDED) && !asked && !alloc_is_canary(x) &&
         !is_of_purged_job(r->in->job, x))
         return 0; /* The new version may not be deployed yet. */

@@ -65,7 +65,7 @@ bool has_only_failed_trials(struct reconciler *r, const struct group_sets *s)
     for (size_t i = 0; i < s->older.n; i++) {
         const struct allocation *x = s->older.items[i];
         if (!is_of_purged_job(r->in->job, x) && !alloc_is_canary(x) &&
-            verdict_is_bad(x->deployment_status))
+            health_is_bad(x->deployment_status))
             newest_bad = MAX(newest_bad, x->job_version);
     }
     for (size_t i = 0; newest_bad && i < s->keep.n; i++)

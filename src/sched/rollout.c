@@ -150,7 +150,7 @@ int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct 
                                : add_stop(r, x, STOP_NOT_NEEDED, -1);
     if (node_lost(r, x))
         return classify_absent_canary(r, s, x);
-    if (alloc_is_told_to_migrate(x))
+    if (alloc_should_migrate(x))
         return add_stop(r, x, STOP_MIGRATING, -1); /* The shortfall then causes a new canary. */
     return alloc_list_add(r->a, &s->canaries, x);
 }

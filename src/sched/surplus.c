@@ -28,7 +28,7 @@ static int rank_of(const struct reconciler *r, const struct task_group *g,
     if (alloc_terminal(x))
         return -1;
     const int standing = r->batch ? 0 : (int)standing_of(r, x);
-    return 2 * standing + !alloc_is_told_to_migrate(x);
+    return 2 * standing + !alloc_should_migrate(x);
 }
 
 /* Batch work that is done cannot be stopped. */

@@ -138,7 +138,7 @@ static void offer_to(const struct reconciler *r, const struct task_group *g,
     if (!streq(p->group->name, g->name) || p->canary || (r->everywhere && !p->node))
         return;
     /* An allocation that moves must stay the predecessor, for its disk and as a single writer. */
-    if (p->previous && alloc_is_told_to_migrate(p->previous) && !alloc_client_terminal(p->previous))
+    if (p->previous && alloc_should_migrate(p->previous) && !alloc_client_terminal(p->previous))
         return;
     const struct vacancy_list *l =
         map_get(places, key_of(r, g, p->name, p->node ? &p->node->id : NULL));

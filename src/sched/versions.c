@@ -122,8 +122,8 @@ static bool may_have_converted_data(struct reconciler *r, const struct allocatio
     const bool shares_data =
         (disk_is_taken_over(reader->ephemeral_disk) && disk_is_taken_over(g->ephemeral_disk)) ||
         group_writes_for(g, reader);
-    if (!shares_data || alloc_has_begun(x) || uuid_is_zero(&x->previous_allocation))
-        return shares_data && alloc_has_begun(x);
+    if (!shares_data || alloc_has_started(x) || uuid_is_zero(&x->previous_allocation))
+        return shares_data && alloc_has_started(x);
     const struct allocation *before = predecessor_of(r, x);
     return !before || before->job_version > earlier->version;
 }

@@ -58,9 +58,9 @@ struct server_intro *cluster_introduce(const struct server *s, struct arena *a)
     i->expect = s->o->bootstrap_expect;
     i->founder = s->cluster->named;
     i->leaving = s->cluster->leaving;
-    i->full = raft_host_is_full(s->raft);
+    i->disk_full = raft_host_is_full(s->raft);
     i->command_version = COMMAND_VERSION;
-    i->outer_key = server_kek_id(s);
+    i->kek_id = server_kek_id(s);
     i->distinct_key_ids = true;
     for (size_t k = 0; k < c->n; k++)
         if (uuids_add(a, &i->cluster, &c->servers[k].id) < 0)
@@ -253,7 +253,7 @@ static void lead_with_room(struct server *s, const struct peer *seen, size_t n, 
     for (size_t i = 0; i < n; i++) {
         const struct server_intro *said = seen[i].said;
         const struct raft_server *r = raft_config_find(c, &said->id);
-        if (r && r->voter && !said->full && now - seen[i].heard < HEARD_LATELY &&
+        if (r && r->voter && !said->disk_full && now - seen[i].heard < HEARD_LATELY &&
             server_transfer(s, &said->id, on_handed_over, s) == 0) {
             log_warn("server", "the disk is nearly full: %s is to lead", said->name);
             return;
@@ -424,7 +424,7 @@ static void on_looked(void *ctx)
     else if (s->leader)
         lead(s, seen, n, now);
     choose_command_version(s);
-    server_share_keys(s, cluster_leader(s), seen, n);
+    server_share_kek(s, cluster_leader(s), seen, n);
     cluster_warn_of_strangers(s, raft_host_configuration(s->raft), seen, n);
 }
 
@@ -435,7 +435,7 @@ static void keep_autopilot(struct server *s, const struct snap *snap, struct com
         model_equal(&autopilot_config_schema, now, &s->o->autopilot, false))
         return;
     c->autopilot_config.config = (struct autopilot_config *)&s->o->autopilot;
-    (void)server_write_own(s, c); /* has said why not; the next leader tries again */
+    (void)server_write_internal(s, c); /* has said why not; the next leader tries again */
 }
 
 static void keep_scheduler(struct server *s, const struct snap *snap, struct command *c)
@@ -450,7 +450,7 @@ static void keep_scheduler(struct server *s, const struct snap *snap, struct com
         return;
     }
     c->scheduler_config.config = (struct scheduler_config *)&s->o->scheduler;
-    (void)server_write_own(s, c);
+    (void)server_write_internal(s, c);
 }
 
 /* What the first leader's configuration says becomes everybody's. */
@@ -470,7 +470,7 @@ static void keep_settings(struct server *s)
 void cluster_reset(struct server *s)
 {
     choose_command_version(s);
-    server_share_keys(s, cluster_leader(s), NULL, 0);
+    server_share_kek(s, cluster_leader(s), NULL, 0);
     if (s->leader)
         keep_settings(s);
     s->cluster->n_tracks = 0;

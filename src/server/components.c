@@ -34,9 +34,9 @@ int server_components_new(struct server *s, struct arena *a, const struct server
         (s->metrics = metrics_copy_new(a)) && (s->access = access_cache_new(a)) &&
         (s->node_auth = node_auth_cache_new(a)) && (s->signer = signer_new(a)) &&
         (s->kek_sharing = kek_sharing_new(a)) && (s->replicator = replicator_new(a)) &&
-        (s->rounds = region_rounds_new(a)) && (s->volume_works = volume_works_new(a)) &&
+        (s->fanouts = fanouts_new(a)) && (s->volume_works = volume_works_new(a)) &&
         (s->reports = alloc_reports_new(a)) && (s->controllers = controllers_new(a)) &&
-        (s->key_care = arena_new_of(a, struct key_care));
+        (s->key_rotation = arena_new_of(a, struct key_rotation));
     return created ? 0 : -ENOMEM;
 }
 

@@ -28,7 +28,7 @@ static void reader_free(struct value_reader *r)
     arena_free(r->arena);
 }
 
-static const char *parent_of(struct arena *a, const char *path)
+static const char *parent_path(struct arena *a, const char *path)
 {
     const char *slash = strrchr(path, '/');
     return slash ? arena_strndup(a, path, (size_t)(slash - path)) : NULL;
@@ -41,7 +41,7 @@ static bool may_read(const struct value_reader *r, const char *path)
 
 static const char *find_unreadable(void *ctx, struct arena *a, const char *path)
 {
-    const char *parent = parent_of(a, path);
+    const char *parent = parent_path(a, path);
     const char *found = !may_read(ctx, path)               ? path
                         : parent && !may_read(ctx, parent) ? parent
                                                            : NULL;
@@ -49,16 +49,16 @@ static const char *find_unreadable(void *ctx, struct arena *a, const char *path)
     return found && strlen(found) <= VARIABLE_PATH_MAX ? found : NULL;
 }
 
-static const struct variable *get(const struct value_reader *r, struct arena *a, const char *path,
-                                  const char *hidden)
+static const struct variable *find_variable(const struct value_reader *r, struct arena *a,
+                                            const char *path, const char *hidden)
 {
     const struct variable *v = path ? state_get_variable(r->snap, r->ns, path) : NULL;
     const char *word = v ? arena_printf(a, " %s ", path) : NULL;
     return word && !strstr(hidden, word) && may_read(r, path) ? v : NULL;
 }
 
-static const struct variable *open_once(struct value_reader *r, const struct variable *stored,
-                                        struct err *err)
+static const struct variable *decrypt_once(struct value_reader *r, const struct variable *stored,
+                                           struct err *err)
 {
     struct variable *v = map_get(&r->opened, str_of(stored->path));
     if (v)
@@ -72,18 +72,19 @@ static const struct variable *open_once(struct value_reader *r, const struct var
     if (!r->arena && !(r->arena = arena_new(0)))
         return NULL;
     v = arena_memdup(r->arena, stored, sizeof(*v));
-    return v && keyring_open_variable(r->s->keys, r->snap, r->arena, v, err) >= 0 &&
+    return v && keyring_decrypt_variable(r->s->keys, r->snap, r->arena, v, err) >= 0 &&
                    map_put(&r->opened, str_of(stored->path), v, NULL) == 0
                ? v
                : NULL;
 }
 
 /* Returns the item, or the variable's only value. Both the result and *ret_why are in `a`. */
-static const char *open_value(struct value_reader *r, struct arena *a,
-                              const struct variable *stored, const char *item, const char **ret_why)
+static const char *decrypt_value(struct value_reader *r, struct arena *a,
+                                 const struct variable *stored, const char *item,
+                                 const char **ret_why)
 {
     struct err err = {"out of memory"};
-    const struct variable *v = open_once(r, stored, &err);
+    const struct variable *v = decrypt_once(r, stored, &err);
     if (!v) {
         *ret_why = arena_strdup(a, err.text);
         return NULL;
@@ -102,20 +103,20 @@ static const char *open_value(struct value_reader *r, struct arena *a,
     return value ? arena_strdup(a, value) : NULL;
 }
 
-static const char *value_of(void *ctx, struct arena *a, const char *path, const char *hidden,
-                            uint64_t *ret_index, const char **ret_why)
+static const char *lookup_value(void *ctx, struct arena *a, const char *path, const char *hidden,
+                                uint64_t *ret_index, const char **ret_why)
 {
     struct value_reader *r = ctx;
     const char *item = NULL;
-    const struct variable *stored = get(r, a, path, hidden);
-    if (!stored && (stored = get(r, a, parent_of(a, path), hidden)))
+    const struct variable *stored = find_variable(r, a, path, hidden);
+    if (!stored && (stored = find_variable(r, a, parent_path(a, path), hidden)))
         item = strrchr(path, '/') + 1;
     if (!stored && !may_read(r, path)) /* The error does not reveal whether it exists. */
         *ret_why = arena_printf(a, DENIED, path, cap_name(CAP_READ_VARIABLE));
     if (!stored)
         return NULL;
     *ret_index = stored->modify_index;
-    return open_value(r, a, stored, item, ret_why);
+    return decrypt_value(r, a, stored, item, ret_why);
 }
 
 struct path_check {
@@ -128,16 +129,16 @@ static int check_path(void *ctx, const char *path, const char *hidden)
 {
     const struct path_check *c = ctx;
     struct arena *a = c->call->arena;
-    const struct variable *v = get(&c->stored, a, path, hidden);
+    const struct variable *v = find_variable(&c->stored, a, path, hidden);
     if (!v)
-        v = get(&c->stored, a, parent_of(a, path), hidden);
+        v = find_variable(&c->stored, a, parent_path(a, path), hidden);
     if (caller_may(c->call, CAP_READ_VARIABLE, c->stored.ns, v ? v->path : path))
         return 0;
     return err_set(c->err, -EPERM, DENIED, path, cap_name(CAP_READ_VARIABLE));
 }
 
-int server_check_follower(const struct snap *snap, struct rpc_call *call, const struct job *j,
-                          struct err *err)
+int server_authorize_follows(const struct snap *snap, struct rpc_call *call, const struct job *j,
+                             struct err *err)
 {
     const struct job *current = state_get_job(snap, j->ns, nonull(j->id));
     struct path_check c = {{.snap = snap, .ns = j->ns}, call, err};
@@ -147,17 +148,17 @@ int server_check_follower(const struct snap *snap, struct rpc_call *call, const 
                                       check_path, &c);
 }
 
-int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j,
-                          struct strs *errors)
+int server_resolve_follows(struct server *s, struct rpc_call *call, struct job *j,
+                           struct strs *errors)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct value_reader r = {s, snap, call, j->ns};
-    const struct follow_values v = {value_of, find_unreadable, &r, state_index(snap)};
+    const struct follow_values v = {lookup_value, find_unreadable, &r, state_index(snap)};
     struct err err = {0};
     int e = follow_resolve(call->arena, j, &v, errors);
     reader_free(&r);
     if (e == 0 && !errors->n)
-        e = server_check_follower(snap, call, j, &err);
+        e = server_authorize_follows(snap, call, j, &err);
     if (e != -EPERM)
         return e;
     const char *text = arena_strdup(call->arena, err.text);
@@ -167,7 +168,7 @@ int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j
 /* --- the controller --- */
 
 /* A new value can make the job invalid for all nodes. The job then stays unchanged. */
-static bool is_sound(const struct server *s, struct arena *a, const struct job *j)
+static bool is_valid_job(const struct server *s, struct arena *a, const struct job *j)
 {
     struct strs errors = {0}, warnings = {0};
     if (s->o->check_job && s->o->check_job(a, j, &errors, &warnings) < 0)
@@ -178,12 +179,12 @@ static bool is_sound(const struct server *s, struct arena *a, const struct job *
     return errors.n == 0;
 }
 
-static int propose(struct server *s, struct arena *a, const struct snap *snap, struct job *j,
-                   uint64_t seed[2], struct duty_result *ret)
+static int add_job_update(struct server *s, struct arena *a, const struct snap *snap, struct job *j,
+                          uint64_t seed[2], struct controller_result *ret)
 {
     const struct job_submission *source = state_get_job_submission(snap, j->ns, j->id, j->version);
     struct command *c = command_new(a, CMD_JOB_REGISTER);
-    struct evaluation *e = duty_eval(a, seed, j, TRIGGER_JOB_REGISTER);
+    struct evaluation *e = controller_new_eval(a, seed, j, TRIGGER_JOB_REGISTER);
     if (!c || !e || objs_add(a, &c->evals, e) < 0)
         return -ENOMEM;
     c->job_register.job_modify_index = j->job_modify_index;
@@ -204,8 +205,8 @@ static int propose(struct server *s, struct arena *a, const struct snap *snap, s
     return objs_add(a, &ret->commands, c);
 }
 
-static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
-                  struct duty_result *ret)
+static int reconcile_follows(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,
+                             uint64_t seed[2], struct controller_result *ret)
 {
     struct server *s = ctx;
     struct state_iter it;
@@ -217,23 +218,23 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
             continue;
         ret->busy = true;
         struct value_reader reader = {s, snap, NULL, j->ns};
-        const struct follow_values v = {value_of, find_unreadable, &reader, snap_index(snap)};
+        const struct follow_values v = {lookup_value, find_unreadable, &reader, snap_index(snap)};
         struct job *fresh;
         r = follow_refresh(a, j, &v, &fresh);
         reader_free(&reader);
-        if (r == 0 && fresh && is_sound(s, a, fresh)) {
+        if (r == 0 && fresh && is_valid_job(s, a, fresh)) {
             fresh->submit_time = now;
-            r = propose(s, a, snap, fresh, seed, ret);
+            r = add_job_update(s, a, snap, fresh, seed, ret);
         }
     }
     return r;
 }
 
 /* Variables matter once some job follows one. */
-static bool cares(const struct store_change *c, bool busy)
+static bool is_relevant_change(const struct store_change *c, bool busy)
 {
     const struct job *j = c->table == TABLE_JOBS ? state_data(c->now) : NULL;
     return (busy && c->table == TABLE_VARIABLES) || (j && j->follows.n);
 }
 
-const struct duty_rules follow_rules = {cares, decide};
+const struct controller_ops follow_controller = {is_relevant_change, reconcile_follows};

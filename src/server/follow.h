@@ -7,10 +7,10 @@
 
 /* Inserts the values of the followed variables into the job. Problems, such as a variable that the
  * caller may not read, are added to `errors`. Returns 0 or -ENOMEM. */
-int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j,
-                          struct strs *errors);
+int server_resolve_follows(struct server *s, struct rpc_call *call, struct job *j,
+                           struct strs *errors);
 /* Checks that the caller may read each variable which `j` follows, unless the running job follows
  * it already. Returns 0, -EPERM with the reason, or -ENOMEM. */
-int server_check_follower(const struct snap *snap, struct rpc_call *call, const struct job *j,
-                          struct err *err);
-extern const struct duty_rules follow_rules; /* Its ctx is the server. */
+int server_authorize_follows(const struct snap *snap, struct rpc_call *call, const struct job *j,
+                             struct err *err);
+extern const struct controller_ops follow_controller; /* Its ctx is the server. */

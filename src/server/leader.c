@@ -20,7 +20,7 @@ enum { STATE_CONTROLLERS = 7 };
 
 struct controllers {
     /* These controllers decide from the state alone (controllers/controller.h). */
-    struct duty *of_state[STATE_CONTROLLERS];
+    struct controller *reconcilers[STATE_CONTROLLERS];
     struct deployment_options deployment_options;
     struct region_watch *region_watch;
     size_t n_freed;
@@ -42,7 +42,7 @@ static const char *const verdicts[] = {
 };
 
 /* Returns whether an allocation on the node may keep running while it is disconnected. */
-static bool may_return(const struct snap *snap, const struct uuid *node_id)
+static bool tolerates_disconnect(const struct snap *snap, const struct uuid *node_id)
 {
     struct state_iter it;
     const struct allocation *a;
@@ -61,13 +61,14 @@ void server_node_expired(void *ctx, const struct uuid *node_id, enum heartbeat_v
     const struct node *n = state_get_node(snap, node_id);
     if (v == NODE_IS_HELD && n && n->drain)
         v = NODE_IS_LOST;
-    bool news = n && (v == NODE_IS_RELEASED ? n->held : !node_is_away(n));
-    if (c && news) {
+    bool changed = n && (v == NODE_IS_RELEASED ? n->held : !node_is_away(n));
+    if (c && changed) {
         log_warn("server", "%s: node_id=%s name=%s", verdicts[v], UUID_Z(node_id), n->name);
         c->now = server_stamp(s);
         c->node_status.id = *node_id;
-        c->node_status.status =
-            v != NODE_IS_HELD && may_return(snap, node_id) ? NODE_DISCONNECTED : NODE_DOWN;
+        c->node_status.status = v != NODE_IS_HELD && tolerates_disconnect(snap, node_id)
+                                    ? NODE_DISCONNECTED
+                                    : NODE_DOWN;
         c->node_status.held = v == NODE_IS_HELD;
         c->node_status.event = model_new(&node_event_schema, a);
         if (c->node_status.event) {
@@ -75,7 +76,7 @@ void server_node_expired(void *ctx, const struct uuid *node_id, enum heartbeat_v
             c->node_status.event->subsystem = "Cluster";
             c->node_status.event->timestamp = c->now;
         }
-        if (server_write_own(s, c) < 0)
+        if (server_write_internal(s, c) < 0)
             heartbeat_reset(s->heartbeat, node_id); /* Retry at the next expiry. */
     }
     state_unpin(snap);
@@ -134,43 +135,43 @@ static bool release_lock(void *ctx, const struct variable *v)
     c->now = server_stamp(s);
     c->variable.op = VARIABLE_RELEASE;
     c->variable.object = &named;
-    return server_write_own(s, c) == 0;
+    return server_write_internal(s, c) == 0;
 }
 
-int server_new_duties(struct server *s)
+int server_new_controllers(struct server *s)
 {
     struct controllers *c = s->controllers;
     const struct {
-        const struct duty_rules *rules;
+        const struct controller_ops *rules;
         void *ctx;
     } rows[STATE_CONTROLLERS] = {
-        {&drain_rules, s},
-        {&turn_rules},
-        {&deployment_rules, &c->deployment_options},
-        {&periodic_rules},
-        {&key_care_rules, s->key_care},
-        {&follow_rules, s},
-        {&volume_rules, s},
+        {&drain_controller, s},
+        {&restart_slot_controller},
+        {&deployment_controller, &c->deployment_options},
+        {&periodic_controller},
+        {&key_rotation_controller, s->key_rotation},
+        {&follow_controller, s},
+        {&volume_controller, s},
     };
     c->deployment_options.versions_kept = (uint64_t)s->settings->job_tracked_versions;
-    s->key_care->ring = s->keys;
-    s->key_care->rotate_after =
+    s->key_rotation->ring = s->keys;
+    s->key_rotation->rotate_after =
         or_default(s->settings->root_key_rotation_threshold, 720 * NSEC_HOUR);
-    s->key_care->keep_for = or_default(s->settings->root_key_gc_threshold, NSEC_HOUR);
+    s->key_rotation->keep_for = or_default(s->settings->root_key_gc_threshold, NSEC_HOUR);
     if (!(s->scheduling = scheduling_new(s->env, s->state)) || !(s->collector = new_collector(s)))
         return -ENOMEM;
     for (size_t i = 0; i < STATE_CONTROLLERS; i++) {
-        if (!(c->of_state[i] = duty_new(s->env, s->state, rows[i].rules, rows[i].ctx)))
+        if (!(c->reconcilers[i] = controller_new(s->env, s->state, rows[i].rules, rows[i].ctx)))
             return -ENOMEM;
-        if (rows[i].rules == &drain_rules)
-            duty_delegate(c->of_state[i], CMD_VOLUME, volume_propose_move);
+        if (rows[i].rules == &drain_controller)
+            controller_delegate(c->reconcilers[i], CMD_VOLUME, volume_propose_move);
     }
     s->locks = locks_new(s->env, s->state, release_lock, s);
     s->heartbeat = new_heartbeat(s);
     return s->locks && s->heartbeat ? 0 : -ENOMEM;
 }
 
-void server_start_duties(struct server *s)
+void server_start_controllers(struct server *s)
 {
     struct controllers *c = s->controllers;
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -178,20 +179,20 @@ void server_start_duties(struct server *s)
     scheduling_start(s->scheduling);
     collector_start(s->collector);
     for (size_t i = 0; i < STATE_CONTROLLERS; i++)
-        duty_start(c->of_state[i]);
+        controller_start(c->reconcilers[i]);
     locks_start(s->locks, snap);
     heartbeat_start(s->heartbeat, snap);
     c->region_watch = region_watch_start(s);
 }
 
-void server_stop_duties(struct server *s)
+void server_stop_controllers(struct server *s)
 {
     struct controllers *c = s->controllers;
     scheduling_stop(s->scheduling);
     collector_stop(s->collector);
     for (size_t i = 0; i < STATE_CONTROLLERS; i++)
-        duty_stop(c->of_state[i]);
-    volume_works_depose(s);
+        controller_stop(c->reconcilers[i]);
+    volume_works_abort(s);
     locks_stop(s->locks);
     heartbeat_stop(s->heartbeat);
     c->region_watch = region_watch_stop(c->region_watch);
@@ -208,8 +209,8 @@ static void free_next_controller(void *ctx)
         scheduling_free(s->scheduling, free_next_controller, s);
     } else if (i == 1 && s->collector) {
         collector_free(s->collector, free_next_controller, s);
-    } else if (i >= 2 && i - 2 < STATE_CONTROLLERS && c->of_state[i - 2]) {
-        duty_free(c->of_state[i - 2], free_next_controller, s);
+    } else if (i >= 2 && i - 2 < STATE_CONTROLLERS && c->reconcilers[i - 2]) {
+        controller_free(c->reconcilers[i - 2], free_next_controller, s);
     } else {
         s->locks = locks_free(s->locks);
         s->heartbeat = heartbeat_free(s->heartbeat);
@@ -217,7 +218,7 @@ static void free_next_controller(void *ctx)
     }
 }
 
-void server_free_duties(struct server *s, void (*freed_cb)(void *ctx), void *ctx)
+void server_free_controllers(struct server *s, void (*freed_cb)(void *ctx), void *ctx)
 {
     s->controllers->freed_cb = freed_cb;
     s->controllers->freed_ctx = ctx;

@@ -7,11 +7,11 @@
 #include "server/server_internal.h"
 
 /* Creates the controllers, stopped. s->env, s->state and s->o must be set. Returns 0 or -ENOMEM. */
-int server_new_duties(struct server *s);
-void server_start_duties(struct server *s); /* Call this once the whole log is applied. */
-void server_stop_duties(struct server *s);
+int server_new_controllers(struct server *s);
+void server_start_controllers(struct server *s); /* Call this once the whole log is applied. */
+void server_stop_controllers(struct server *s);
 /* Frees the stopped controllers. Calls `freed_cb` once none of their work is in flight. */
-void server_free_duties(struct server *s, void (*freed_cb)(void *ctx), void *ctx);
+void server_free_controllers(struct server *s, void (*freed_cb)(void *ctx), void *ctx);
 
 /* The callback for missed heartbeats. Writes the node's new status to the Raft log. `ctx` is the
  * server. */

@@ -31,8 +31,8 @@ static struct fsm_result *apply_restore(struct server *s, uint64_t index, const 
         return res;
     log_info("server", "the state was restored from a snapshot");
     if (s->leader) { /* they know of what is no more */
-        server_stop_duties(s);
-        server_start_duties(s);
+        server_stop_controllers(s);
+        server_start_controllers(s);
         replication_stop(s);
         replication_start(s);
     }

@@ -32,7 +32,7 @@ struct metrics_copy *metrics_copy_new(struct arena *a)
     return self;
 }
 
-void server_publish_figures(struct server *s)
+void server_publish_metrics(struct server *s)
 {
     struct server_figures f = {.nodes = heartbeat_active(s->heartbeat), .leader = s->leader};
     scheduling_stats(s->scheduling, &f.scheduling);

@@ -5,7 +5,7 @@
 #include "server/server_internal.h"
 
 /* Updates the copy that other threads read. Call it on the event loop. */
-void server_publish_figures(struct server *s);
+void server_publish_metrics(struct server *s);
 
 /* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct metrics_copy *metrics_copy_new(struct arena *a);

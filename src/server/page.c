@@ -28,7 +28,7 @@ struct pages {
     bool prefers_numbers; /* The token is the index alone unless that would repeat rows. */
 };
 
-static uint64_t created(const struct pages *p, const void *o)
+static uint64_t sort_index(const struct pages *p, const void *o)
 {
     return p->created ? *(const uint64_t *)field_ptr(p->created, o) : 0;
 }
@@ -39,7 +39,7 @@ static struct position position_of(const struct pages *p, const void *o, struct 
     if (p->id->type != FT_STR)
         *scratch = uuid_text(id);
     return (struct position){
-        .index = created(p, o),
+        .index = sort_index(p, o),
         .ns = str_of(p->ns ? nonull(*(const char *const *)field_ptr(p->ns, o)) : ""),
         .id = p->id->type == FT_STR ? nonull(*(const char *const *)id) : scratch->z};
 }
@@ -70,11 +70,11 @@ static void add_namespace(struct buf *token, struct str ns)
 }
 
 /* `previous` is the last row of the page before. Returns NULL if memory is short. */
-static const char *token_of(struct pages *p, const void *o, const void *previous)
+static const char *format_token(struct pages *p, const void *o, const void *previous)
 {
     struct uuid_text scratch;
     const struct position at = position_of(p, o, &scratch);
-    const bool is_number = p->prefers_numbers && created(p, previous) != at.index;
+    const bool is_number = p->prefers_numbers && sort_index(p, previous) != at.index;
     if (p->created)
         buf_printf(&p->token, "%llu%s", (unsigned long long)at.index, is_number ? "" : ".");
     if (p->ns && !is_number)
@@ -85,19 +85,19 @@ static const char *token_of(struct pages *p, const void *o, const void *previous
 }
 
 /* Returns the text up to the next dot, and moves behind that dot. */
-static struct str take_part(const char **token)
+static struct str next_token_part(const char **token)
 {
     const struct str part = str_n(*token, strcspn(*token, "."));
     *token += part.n + ((*token)[part.n] == '.');
     return part;
 }
 
-static int take_namespace(struct arena *a, const char **token, struct str *ret)
+static int parse_namespace(struct arena *a, const char **token, struct str *ret)
 {
-    *ret = take_part(token);
+    *ret = next_token_part(token);
     if (ret->n)
         return 0;
-    const struct str hex = take_part(token);
+    const struct str hex = next_token_part(token);
     char *bytes = arena_alloc(a, hex.n / 2 + 1);
     if (!bytes)
         return -ENOMEM;
@@ -114,11 +114,11 @@ static int set_start(struct pages *p, struct arena *a, const char *token)
     if (isempty(token))
         return 0;
     const bool is_number = p->created && !strchr(token, '.');
-    if (p->created && parse_u64(take_part(&token), &p->from.index) < 0)
+    if (p->created && parse_u64(next_token_part(&token), &p->from.index) < 0)
         return 0;
     p->has_from = true;
     p->from.ns = str_of("");
-    if (p->ns && !is_number && take_namespace(a, &token, &p->from.ns) < 0)
+    if (p->ns && !is_number && parse_namespace(a, &token, &p->from.ns) < 0)
         return -ENOMEM;
     p->from.id = is_number ? NULL : token;
     return 0;
@@ -151,7 +151,7 @@ static struct rank rank_of(const struct pages *p, void *o)
     uint64_t head = 0;
     if (p->id->type != FT_STR)
         memcpy(&head, field_ptr(p->id, o), sizeof(head));
-    return (struct rank){created(p, o), be64toh(head), o};
+    return (struct rank){sort_index(p, o), be64toh(head), o};
 }
 
 static int by_creation(const void *pa, const void *pb, void *ctx)
@@ -193,15 +193,15 @@ static struct rank *sort_by_index(struct rank *from, struct rank *to, size_t n)
 /* Most lists are read in ID order, so a stable sort by index is usually enough. */
 static int sort_by_creation(struct pages *p, struct objs *l)
 {
-    cleanup_free struct rank *room = malloc(2 * l->n * sizeof(*room));
-    if (!room)
+    cleanup_free struct rank *buffer = malloc(2 * l->n * sizeof(*buffer));
+    if (!buffer)
         return -ENOMEM;
     for (size_t i = 0; i < l->n; i++) {
         objs_fetch_ahead(l, i, p->id->offset, 1);
         objs_fetch_ahead(l, i, p->created->offset, 1);
-        room[i] = rank_of(p, l->items[i]);
+        buffer[i] = rank_of(p, l->items[i]);
     }
-    struct rank *ranks = sort_by_index(room, room + l->n, l->n);
+    struct rank *ranks = sort_by_index(buffer, buffer + l->n, l->n);
     size_t sorted = 1;
     while (sorted < l->n && by_creation(&ranks[sorted - 1], &ranks[sorted], p) <= 0)
         sorted++;
@@ -212,7 +212,7 @@ static int sort_by_creation(struct pages *p, struct objs *l)
     return 0;
 }
 
-static int put_in_order(struct pages *p, struct objs *l)
+static int sort_rows(struct pages *p, struct objs *l)
 {
     if (p->created && l->n > 1 && sort_by_creation(p, l) < 0)
         return -ENOMEM;
@@ -228,8 +228,8 @@ static int put_in_order(struct pages *p, struct objs *l)
 }
 
 /* Keeps the rows of the page. Returns the first row of the next page, or NULL. */
-static const void *cut(const struct rpc_call *call, struct pages *p, const struct filter *f,
-                       size_t per_page, struct objs *l)
+static const void *select_page(const struct rpc_call *call, struct pages *p, const struct filter *f,
+                               size_t per_page, struct objs *l)
 {
     size_t kept = 0, i = 0;
     const void *more = NULL;
@@ -295,15 +295,15 @@ int read_page(struct rpc_call *call, const struct schema *s, enum page_order ord
     }
     if (order == PAGE_BY_NAMESPACE || order == PAGE_BY_CHANGE)
         p.ns = schema_field(s, str_of("Namespace"));
-    if (put_in_order(&p, l) < 0 || set_start(&p, call->arena, c->next_token) < 0)
+    if (sort_rows(&p, l) < 0 || set_start(&p, call->arena, c->next_token) < 0)
         return read_error(call, 503, "out of memory");
     struct budget budget = filter_budget();
     budget.cancel = (struct budget_cancel){rpc_is_abandoned, call};
     int code = read_filter(call, s, &budget, &f);
     if (code)
         return code;
-    const void *next = cut(call, &p, f, c->per_page > 0 ? (size_t)c->per_page : 0, l);
-    const char *token = next ? token_of(&p, next, l->items[l->n - 1]) : NULL;
+    const void *next = select_page(call, &p, f, c->per_page > 0 ? (size_t)c->per_page : 0, l);
+    const char *token = next ? format_token(&p, next, l->items[l->n - 1]) : NULL;
     filter_free(f);
     if (budget.state != BUDGET_OK)
         code = refuse_costly_filter(call, &budget);
@@ -313,7 +313,7 @@ int read_page(struct rpc_call *call, const struct schema *s, enum page_order ord
     return code;
 }
 
-int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, struct row_maker m)
+int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, struct row_builder m)
 {
     for (size_t i = 0; call->has_row && i < l->n; i++) {
         objs_fetch_ahead(l, i, (size_t)-16, 1); /* The serial number is near this offset. */

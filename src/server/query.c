@@ -84,8 +84,8 @@ static bool has_to_wait(struct rpc_call *call, uint64_t index)
     return call->may_wait && min && index <= min;
 }
 
-void read_skip_old(struct rpc_call *call, const struct snap *snap, const struct state_key *key,
-                   struct state_iter *it)
+void read_skip_unchanged(struct rpc_call *call, const struct snap *snap,
+                         const struct state_key *key, struct state_iter *it)
 {
     if (has_to_wait(call, index_of(call, snap, key)))
         state_iter_none(it);
@@ -216,7 +216,7 @@ static void on_deadline(void *ctx)
     wake(w);
 }
 
-void server_end_waiting(struct server *s)
+void server_cancel_queries(struct server *s)
 {
     while (!list_empty(&s->queries->waiting))
         give_up(list_item(s->queries->waiting.next, struct waiting, link)->call);
@@ -325,7 +325,7 @@ static void on_confirmed(void *ctx, int r)
     free(ctx);
     if (r == 0) {
         rpc_common_of(q.call)->consistent = false;
-        server_read_news(q.s, q.call, q.read, q.digest);
+        server_read_digest(q.s, q.call, q.read, q.digest);
     } else if (r == -ENOTCONN || r == -ECANCELED) {
         rpc_invoke(q.s->rpc, q.call); /* to whoever leads now */
     } else {
@@ -355,8 +355,8 @@ static void confirm(struct server *s, struct rpc_call *call, server_read_cb read
     }
 }
 
-void server_read_news(struct server *s, struct rpc_call *call, server_read_cb read,
-                      server_digest_cb digest)
+void server_read_digest(struct server *s, struct rpc_call *call, server_read_cb read,
+                        server_digest_cb digest)
 {
     const struct rpc_common *c = rpc_common_of(call);
     if (c->consistent && !c->allow_stale && s->env->confirm) {
@@ -390,7 +390,7 @@ void server_read_news(struct server *s, struct rpc_call *call, server_read_cb re
 
 void server_read(struct server *s, struct rpc_call *call, server_read_cb read)
 {
-    server_read_news(s, call, read, NULL);
+    server_read_digest(s, call, read, NULL);
 }
 
 void queries_set_leader_contact(struct queries *q, nsec_t when)

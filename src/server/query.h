@@ -12,8 +12,8 @@ typedef int (*server_read_cb)(struct server *s, struct rpc_call *call, const str
                               struct state_key *ret_key);
 /* Empties the iterator if the call is going to block on `key`. A read callback calls this to avoid
  * building a long list that would be discarded. */
-void read_skip_old(struct rpc_call *call, const struct snap *snap, const struct state_key *key,
-                   struct state_iter *it);
+void read_skip_unchanged(struct rpc_call *call, const struct snap *snap,
+                         const struct state_key *key, struct state_iter *it);
 /* Returns the key of whichever table changed last. */
 struct state_key read_newer_table(const struct snap *snap, enum state_table one,
                                   enum state_table other);
@@ -29,7 +29,7 @@ enum page_order {
 int read_page(struct rpc_call *call, const struct schema *s, enum page_order order, struct objs *l);
 /* Describes how read_rows() converts a stored object to a row of the response. A row must depend
  * only on the object and on the element of `with` at the same position. */
-struct row_maker {
+struct row_builder {
     /* Returns the row, or NULL if out of memory. If `row` is NULL, the object is its own row. */
     void *(*row)(struct rpc_call *call, const void *object, const void *with, const void *ctx);
     const void *ctx;
@@ -37,17 +37,17 @@ struct row_maker {
 };
 /* Replaces each object of the finished list by its row, or by NULL if the caller has that row
  * cached. Returns 0 or an HTTP status. */
-int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, struct row_maker m);
+int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, struct row_builder m);
 /* Responds at once, or when the key's index exceeds min_query_index. Any thread may call it. */
 void server_read(struct server *s, struct rpc_call *call, server_read_cb read);
 /* Returns a hash of the data that the response would contain. */
 typedef uint64_t (*server_digest_cb)(const struct rpc_call *call, const struct snap *snap);
 /* Like server_read(), for responses that change less often than their key. A change that leaves the
  * digest the same does not wake the query. */
-void server_read_news(struct server *s, struct rpc_call *call, server_read_cb read,
-                      server_digest_cb digest);
+void server_read_digest(struct server *s, struct rpc_call *call, server_read_cb read,
+                        server_digest_cb digest);
 /* Fails all blocking queries with status 503, at shutdown. */
-void server_end_waiting(struct server *s);
+void server_cancel_queries(struct server *s);
 /* Sets the call's error message and returns `code`, for use in read callbacks. */
 int read_error(struct rpc_call *call, int code, const char *fmt, ...) printf_like(3, 4);
 

@@ -263,7 +263,7 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
         return to_region(s, call, region_of(s, call), ret);
     const bool outdated = tokens_are_outdated(s, call); /* Time alone can end that. */
     if (!outdated && here(ctx, call)) {
-        server_open_call(s, call);
+        server_decrypt_call(s, call);
         return RPC_HERE;
     }
     if (outdated && (flags & (RPC_AGENT | RPC_SELF | RPC_CLIENT) || !isempty(server_meant(call)))) {
@@ -322,8 +322,8 @@ void server_route(struct server *s, struct rpc_wire *wire)
                                              .ctx = s,
                                              .here = here,
                                              .find = find,
-                                             .leaves = server_seal_call,
-                                             .answered = server_open_answer,
+                                             .leaves = server_encrypt_call,
+                                             .answered = server_decrypt_reply,
                                              .served = served};
     rpc_table_route(s->rpc, &s->routing->router);
 }

@@ -63,10 +63,10 @@ static void on_leader_changed(void *ctx, bool is_leader, uint64_t term)
     log_info("server", is_leader ? "cluster leadership acquired" : "cluster leadership lost");
     replication_stop(s);
     if (is_leader) {
-        server_start_duties(s);
+        server_start_controllers(s);
         replication_start(s);
     } else {
-        server_stop_duties(s);
+        server_stop_controllers(s);
     }
 }
 
@@ -125,7 +125,7 @@ static void reclaim(void *ctx)
 {
     struct server *s = ctx;
     bool more = state_reclaim(s->state);
-    server_publish_figures(s);
+    server_publish_metrics(s);
     if (!more)
         tidy_when_quiet(s);
     host_of(s)->reclaim_timer = s->env->timer(s->env, more ? 0 : NSEC_SEC / 10, reclaim, s);
@@ -233,7 +233,7 @@ static void duties_freed(void *ctx)
 static void raft_closed(void *ctx)
 {
     struct server *s = ctx;
-    server_free_duties(s, duties_freed, s);
+    server_free_controllers(s, duties_freed, s);
 }
 
 void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx)
@@ -245,19 +245,19 @@ void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx)
         s->env->cancel(s->env, host_of(s)->reclaim_timer);
     host_of(s)->close_timer = s->env->timer(s->env, NSEC_HOUR, closing_took_an_hour, s);
     snapshot_schedule_stop(s->snapshots);
-    server_end_waiting(s);
-    server_end_reports(s);
-    server_end_volumes(s);
-    rounds_end(s);
+    server_cancel_queries(s);
+    server_cancel_reports(s);
+    volume_works_shutdown(s);
+    fanouts_cancel(s);
     s->events = event_feed_free(s->events);
-    login_end_all(s);
+    login_shutdown(s);
     regions_stop(s);
-    server_end_sharing(s);
+    server_stop_kek_sharing(s);
     cluster_stop(s);
     node_paths_free(s);
     if (s->leader) {
         s->leader = false;
-        server_stop_duties(s);
+        server_stop_controllers(s);
         replication_stop(s);
     }
     if (!s->raft) { /* half-built */
@@ -277,9 +277,9 @@ static int open_keys(struct server *s, struct err *err)
     if (!s->o->data_dir)
         return 0;
     snprintf(dir, sizeof(dir), "%s/keys", s->o->data_dir);
-    s->key_care->dir = arena_strdup(host_of(s)->arena, dir);
-    return s->key_care->dir ? outer_keys_load(dir, s->keys, err)
-                            : err_set(err, -ENOMEM, "out of memory");
+    s->key_rotation->dir = arena_strdup(host_of(s)->arena, dir);
+    return s->key_rotation->dir ? kek_store_load(dir, s->keys, err)
+                                : err_set(err, -ENOMEM, "out of memory");
 }
 
 static int make_parts(struct server *s, struct err *err)
@@ -291,7 +291,8 @@ static int make_parts(struct server *s, struct err *err)
     int r = open_keys(s, err);
     if (r < 0)
         return r;
-    return (server_new_duties(s) < 0 || server_new_events(s) < 0 || snapshot_schedule_start(s) < 0)
+    return (server_new_controllers(s) < 0 || server_new_events(s) < 0 ||
+            snapshot_schedule_start(s) < 0)
                ? err_set(err, -ENOMEM, "out of memory")
                : open_raft(s, err);
 }

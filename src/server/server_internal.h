@@ -33,9 +33,9 @@ struct server {
     struct node_auth_cache *node_auth; /* access/node_auth.h */
     struct signer *signer;             /* keys/signing.h */
     struct kek_sharing *kek_sharing;   /* keys/kek_sharing.h */
-    struct key_care *key_care;         /* keys/rotation.h */
+    struct key_rotation *key_rotation; /* keys/rotation.h */
     struct replicator *replicator;     /* regions/replicate.h */
-    struct region_rounds *rounds;      /* regions/fanout.h */
+    struct fanouts *fanouts;           /* regions/fanout.h */
     struct volume_works *volume_works; /* volumes/volume_work.h */
     struct alloc_reports *reports;     /* methods/report_endpoint.h */
     struct controllers *controllers;   /* leader.h */

@@ -21,7 +21,7 @@ struct file_name {
     char z[NAME_MAX + 1];
 };
 
-static struct file_name name_of(const struct snapshot_dir *d, time_t time, const char *server)
+static struct file_name format_name(const struct snapshot_dir *d, time_t time, const char *server)
 {
     struct file_name name;
     char stamp[32] = "";
@@ -36,7 +36,7 @@ static struct file_name name_of(const struct snapshot_dir *d, time_t time, const
 
 static struct raft_path own_path(const struct snapshot_dir *d, time_t time)
 {
-    return raft_path_of(d->path, name_of(d, time, UUID_Z(&d->server_id)).z);
+    return raft_path_of(d->path, format_name(d, time, UUID_Z(&d->server_id)).z);
 }
 
 static struct raft_path temporary_path(const struct snapshot_dir *d)
@@ -54,24 +54,24 @@ struct listing {
     int error;
 };
 
-/* A name counts only if name_of() gives exactly the same for its time and this server. */
-static void on_name(void *arg, const char *name)
+/* A name counts only if format_name() gives exactly the same for its time and this server. */
+static void on_dir_entry(void *arg, const char *name)
 {
     struct listing *l = arg;
     const size_t n = strlen(name), tail = strlen("20260131T120000Z-0a1b2c3d.snap");
     struct tm tm = {0};
     const char *rest = n > tail ? strptime(name + n - tail, TIME_FORMAT "-", &tm) : NULL;
     const time_t time = rest ? timegm(&tm) : 0;
-    if (!rest || !streq(name, name_of(l->d, time, UUID_Z(&l->d->server_id)).z))
+    if (!rest || !streq(name, format_name(l->d, time, UUID_Z(&l->d->server_id)).z))
         return;
     if (vec_push(&l->own, time) < 0)
         l->error = -ENOMEM;
 }
 
-static int list(struct listing *l, struct err *err)
+static int list_own_files(struct listing *l, struct err *err)
 {
     const struct snapshot_dir *d = l->d;
-    int r = d->fs->list(d->fs->ctx, d->path, on_name, l);
+    int r = d->fs->list(d->fs->ctx, d->path, on_dir_entry, l);
     r = r < 0 ? r : l->error;
     return r < 0 ? err_errno(err, r, "cannot list %s", d->path) : 0;
 }
@@ -97,7 +97,7 @@ int snapshot_dir_scan(const struct snapshot_dir *d, nsec_t now, nsec_t *ret_newe
     int r = make_directories(d, err);
     if (r == 0) {
         (void)d->fs->unlink(d->fs->ctx, temporary_path(d).z);
-        r = list(&l, err);
+        r = list_own_files(&l, err);
     }
     for (size_t i = 0; i < l.own.n; i++)
         if (l.own.items[i] <= now / NSEC_SEC)
@@ -117,7 +117,7 @@ static int compare_times(const void *a, const void *b)
 int snapshot_dir_prune(const struct snapshot_dir *d, nsec_t now, struct err *err)
 {
     struct listing l = {.d = d};
-    int r = list(&l, err);
+    int r = list_own_files(&l, err);
     if (l.own.n)
         qsort(l.own.items, l.own.n, sizeof(time_t), compare_times);
     for (size_t i = 0, left = l.own.n; r == 0 && i < l.own.n && left > d->retain; i++) {
@@ -137,11 +137,11 @@ int snapshot_dir_prune(const struct snapshot_dir *d, nsec_t now, struct err *err
 struct output {
     const struct snapshot_dir *d;
     struct raft_sink *sink;
-    uint64_t room; /* The bytes that may still be written. */
-    bool is_out_of_room;
+    uint64_t space; /* The bytes that may still be written. */
+    bool is_out_of_space;
 };
 
-static uint64_t room_of(const struct snapshot_dir *d)
+static uint64_t writable_bytes(const struct snapshot_dir *d)
 {
     struct stat here, data;
     uint64_t bytes;
@@ -151,13 +151,13 @@ static uint64_t room_of(const struct snapshot_dir *d)
     return bytes - MIN(bytes, (uint64_t)DATA_DIR_RESERVE);
 }
 
-static int write_some(void *arg, const void *p, size_t n)
+static int write_chunk(void *arg, const void *p, size_t n)
 {
     struct output *o = arg;
-    o->is_out_of_room |= n > o->room;
-    if (o->is_out_of_room)
+    o->is_out_of_space |= n > o->space;
+    if (o->is_out_of_space)
         return -ENOSPC;
-    o->room -= n;
+    o->space -= n;
     return raft_sink_write(o->sink, p, n);
 }
 
@@ -165,13 +165,13 @@ static int write_file(const struct snapshot_dir *d, const struct raft_path *path
                       const struct snap *snap, const struct raft_snapshot_info *info,
                       struct err *err)
 {
-    struct output o = {.d = d, .room = room_of(d)};
+    struct output o = {.d = d, .space = writable_bytes(d)};
     uint64_t bytes;
     int r = raft_sink_open_path(d->fs, path, info, &o.sink, err);
     if (r < 0)
         return r;
-    r = state_write(snap, write_some, &o);
-    if (o.is_out_of_room)
+    r = state_write(snap, write_chunk, &o);
+    if (o.is_out_of_space)
         r = err_set(err, -ENOSPC, "it would leave less than %d MiB free for %s",
                     DATA_DIR_RESERVE >> 20, d->data_dir);
     else if (r < 0)

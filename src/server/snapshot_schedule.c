@@ -56,7 +56,7 @@ static void run_attempt(uv_work_t *work)
     t->error = snapshot_dir_prune(&x->dir, t->now, &t->err);
 }
 
-static void report(struct snapshot_schedule *x, const struct attempt *t)
+static void report_attempt(struct snapshot_schedule *x, const struct attempt *t)
 {
     x->warning.text[0] = '\0';
     if (t->saved)
@@ -82,7 +82,7 @@ static void on_attempt_done(uv_work_t *work, int status unused_arg)
     struct server_env *env = x->s->env;
     nsec_t wait = MIN(x->interval, RETRY_AFTER);
     state_unpin(t->snap);
-    report(x, t);
+    report_attempt(x, t);
     if (t->newest || t->error == 0)
         __atomic_store_n(&x->newest, t->newest, __ATOMIC_RELAXED);
     if (t->saved || (t->error == 0 && !t->skipped))

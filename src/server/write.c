@@ -231,7 +231,7 @@ void server_write_derived(struct server *s, struct rpc_call *call, const struct 
         refuse(s, call, r);
 }
 
-int server_write_own(struct server *s, const struct command *c)
+int server_write_internal(struct server *s, const struct command *c)
 {
     int r = propose(&(struct writing){.s = s}, c);
     if (r < 0)

@@ -27,7 +27,7 @@ void server_write_derived(struct server *s, struct rpc_call *call, const struct 
 void server_refuse(struct rpc_call *call, int r);
 /* Proposes a command that belongs to no call, for the leader's controllers. Returns 0, or a
  * negative errno if Raft rejected it and the caller should retry. */
-int server_write_own(struct server *s, const struct command *c);
+int server_write_internal(struct server *s, const struct command *c);
 
 /* Creates a pending evaluation in `a`. Returns NULL if out of memory. */
 struct evaluation *server_new_eval(struct server *s, struct arena *a, const char *ns,

@@ -24,7 +24,7 @@ void state_reader_redact_keys(struct state_reader *r)
         /* A server that still caches the key must not encrypt new data with it. */
         k->state = ROOT_KEY_INACTIVE;
         /* A server that had the named KEK would try to decrypt the missing material. */
-        memset(&k->outer_id, 0xff, sizeof(k->outer_id));
+        memset(&k->kek_id, 0xff, sizeof(k->kek_id));
     }
 }
 

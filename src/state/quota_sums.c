@@ -81,7 +81,7 @@ static void add_allocs(const struct snap *txn, const char *ns, struct quota_sum 
     }
 }
 
-static struct quota_sum sum_of(const struct snap *txn, const char *ns, const char *quota)
+static struct quota_sum sum_namespace(const struct snap *txn, const char *ns, const char *quota)
 {
     struct quota_sum sum = {.quota = quota};
     struct state_iter it;
@@ -107,7 +107,7 @@ void move_quota(struct state *st, const char *ns, const char *quota)
     for (int i = 0; i < 2; i++) {
         if (isempty(both[i]))
             continue;
-        struct quota_sum sum = sum_of(txn, ns, both[i]);
+        struct quota_sum sum = sum_namespace(txn, ns, both[i]);
         if (sum.allocs || sum.variables || sum.volumes)
             add_sum(st, &sum, i ? -1 : 1);
     }

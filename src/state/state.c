@@ -183,7 +183,7 @@ const struct allocation *state_last_passing_data(const struct snap *v, const str
 {
     for (; limit > 0; limit--) {
         const struct allocation *next = state_get_alloc(v, &a->next_allocation);
-        if (!next || !alloc_passes_data(next))
+        if (!next || !alloc_never_ran(next))
             break;
         a = next;
     }

@@ -37,7 +37,7 @@ const struct volume_claim *state_volume_claim_of(const struct snap *v, const str
 
 /* --- writes --- */
 
-static int64_t size_of(struct state *st, const struct key *k)
+static int64_t stored_volume_bytes(struct state *st, const struct key *k)
 {
     const struct volume *v = table_data(state_txn(st), TABLE_VOLUMES, k);
     return v ? volume_quota_bytes(v) : 0;
@@ -46,7 +46,7 @@ static int64_t size_of(struct state *st, const struct key *k)
 int state_upsert_volume(struct state *st, const struct volume *v)
 {
     struct key k = key_of_uuid(&v->id);
-    int64_t growth = volume_quota_bytes(v) - size_of(st, &k);
+    int64_t growth = volume_quota_bytes(v) - stored_volume_bytes(st, &k);
     int r = upsert_plain(st, TABLE_VOLUMES, &k, v);
     if (r == 0)
         count_volumes(st, v->ns, growth);
@@ -59,7 +59,7 @@ int state_delete_volume(struct state *st, const struct uuid *id)
     const struct volume *v = state_get_volume(state_txn(st), id);
     if (!v)
         return -ENOENT;
-    count_volumes(st, v->ns, -size_of(st, &k));
+    count_volumes(st, v->ns, -stored_volume_bytes(st, &k));
     for (;;) { /* A deletion invalidates the iterator, so start again each time. */
         struct state_iter it;
         state_claims_by_volume(&it, state_txn(st), id);

@@ -4,7 +4,7 @@
 
 #include "state/state_impl.h"
 
-static int64_t size_of(struct state *st, const struct key *k)
+static int64_t stored_variable_bytes(struct state *st, const struct key *k)
 {
     const struct variable *v = table_data(state_txn(st), TABLE_VARIABLES, k);
     return v ? (int64_t)v->sealed.n : 0;
@@ -13,7 +13,7 @@ static int64_t size_of(struct state *st, const struct key *k)
 int state_upsert_variable(struct state *st, const struct variable *v)
 {
     struct key k = key_of_id(v->ns, v->path);
-    int64_t growth = (int64_t)v->sealed.n - size_of(st, &k);
+    int64_t growth = (int64_t)v->sealed.n - stored_variable_bytes(st, &k);
     int r = upsert_plain(st, TABLE_VARIABLES, &k, v);
     if (r == 0)
         count_variables(st, v->ns, growth);
@@ -36,7 +36,7 @@ int state_reseal_variable(struct state *st, const struct variable *v)
 int state_delete_variable(struct state *st, const char *ns, const char *path)
 {
     struct key k = key_of_id(ns, path);
-    count_variables(st, ns, -size_of(st, &k));
+    count_variables(st, ns, -stored_variable_bytes(st, &k));
     return delete_plain(st, TABLE_VARIABLES, &k);
 }
 

@@ -14,7 +14,7 @@ enum { ROWS = 1000, ROUNDS = 200 };
 #define NUMBER(name, n) p = put_decimal(KEY(name), (uint64_t)(n))
 #define TRUTH(name, b) p = (b) ? PUT(KEY(name), "true") : PUT(KEY(name), "false")
 
-static void by_hand(const struct job_stub *j, struct buf *out)
+static void encode_by_hand(const struct job_stub *j, struct buf *out)
 {
     char *p = put_text(PUT(buf_reserve(out, 4096), "{\"ID\":"), j->id);
     TEXT("ParentID", j->parent_id);
@@ -37,14 +37,14 @@ static void by_hand(const struct job_stub *j, struct buf *out)
     out->n = (size_t)(PUT(KEY("Multiregion"), "null}") - out->p);
 }
 
-static void by_table(const struct job_stub *j, struct buf *out)
+static void encode_by_schema(const struct job_stub *j, struct buf *out)
 {
     model_json(&job_stub_schema, j, out, JSONF_AGENT);
 }
 
 /* Returns the throughput of the best round in MB/s. */
-static double rate(void (*print)(const struct job_stub *, struct buf *),
-                   const struct job_stub *rows, struct buf *out)
+static double measure_rate(void (*print)(const struct job_stub *, struct buf *),
+                           const struct job_stub *rows, struct buf *out)
 {
     nsec_t best = INT64_MAX;
     for (int round = 0; round < ROUNDS; round++) {
@@ -77,7 +77,8 @@ int main(void)
                                     .job_modify_index = 18 * i,
                                     .submit_time = now_wall()};
     }
-    double tables = rate(by_table, rows, &one), hand = rate(by_hand, rows, &other);
+    double tables = measure_rate(encode_by_schema, rows, &one),
+           hand = measure_rate(encode_by_hand, rows, &other);
     printf("from the tables %.0f MB/s, by hand %.0f MB/s: %.1f times that\n", tables, hand,
            hand / tables);
     return !str_eq(buf_str(&one), buf_str(&other));

@@ -61,7 +61,7 @@ static bool is_refused(const struct limits_case *c, struct str input, double *re
     return r < 0;
 }
 
-static void measure(const struct limits_case *c, size_t n, struct sample *s)
+static void measure_case(const struct limits_case *c, size_t n, struct sample *s)
 {
     cleanup_buf struct buf input = {0}, smallest = {0};
     limits_case_input(c, 1, &smallest);
@@ -89,15 +89,15 @@ static void measure_in_child(const struct limits_case *c, size_t n, struct sampl
     pid_t pid = fork();
     if (pid == 0) {
         alarm(SECONDS_MAX);
-        measure(c, n, shared);
+        measure_case(c, n, shared);
         _exit(0);
     }
     if (pid < 0 || waitpid(pid, NULL, 0) < 0)
         abort();
 }
 
-static const char *verdict(const struct limits_case *c, const struct sample *before,
-                           const struct sample *last, bool *ret_good)
+static const char *classify_growth(const struct limits_case *c, const struct sample *before,
+                                   const struct sample *last, bool *ret_good)
 {
     bool slow = last->microseconds > MAX(RATIO_MAX * before->microseconds, RELEVANT_MICROSECONDS);
     bool large = last->kib > RATIO_MAX * MAX(before->kib, RELEVANT_KIB / 10.0);
@@ -109,7 +109,7 @@ static const char *verdict(const struct limits_case *c, const struct sample *bef
     return !*ret_good ? "NOT LINEAR" : c->memory_only ? "linear memory" : "linear";
 }
 
-static bool report(const struct limits_case *c, size_t factor, struct sample *s)
+static bool report_case(const struct limits_case *c, size_t factor, struct sample *s)
 {
     bool good;
     for (size_t i = 0, n = c->usual * factor; i < SIZES; i++, n *= 10)
@@ -119,7 +119,7 @@ static bool report(const struct limits_case *c, size_t factor, struct sample *s)
            c->name, c->usual * factor, (double)last->input_bytes / 1024, s[0].microseconds / 1e3,
            before->microseconds / 1e3, last->microseconds / 1e3,
            last->microseconds / MAX(before->microseconds, 1), s[0].kib, before->kib, last->kib,
-           last->kib / MAX(before->kib, 4), verdict(c, before, last, &good));
+           last->kib / MAX(before->kib, 4), classify_growth(c, before, last, &good));
     fflush(stdout);
     return good;
 }
@@ -138,6 +138,6 @@ int main(int argc, char **argv)
     fflush(stdout);
     for (const struct limits_case *c = limits_cases; c->name; c++)
         if (argc < 3 || strstr(c->name, argv[2]))
-            good &= report(c, factor, shared);
+            good &= report_case(c, factor, shared);
     return !good;
 }

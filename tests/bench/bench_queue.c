@@ -15,7 +15,7 @@ static void on_applied(void *ctx, int r, const struct fsm_result *result)
         abort();
 }
 
-static void apply(struct leader *l, struct command *c)
+static void apply_command(struct leader *l, struct command *c)
 {
     cleanup_buf struct buf entry = {0};
     c->now = l->v.now;
@@ -33,11 +33,11 @@ static void register_node_and_parent(struct leader *l)
     j->type = JOB_BATCH;
     j->parameterized = model_new(&parameterized_schema, l->f->a);
     node->node_register.node = fx_node(l->f, 1);
-    apply(l, node);
-    apply(l, job);
+    apply_command(l, node);
+    apply_command(l, job);
 }
 
-static void dispatch(struct leader *l, size_t n)
+static void dispatch_job(struct leader *l, size_t n)
 {
     struct command *c = fx_command(l->f, CMD_DISPATCH);
     struct evaluation *e = fx_eval(l->f, 1, arena_printf(l->f->a, "work/dispatch-%zu", n));
@@ -48,24 +48,24 @@ static void dispatch(struct leader *l, size_t n)
     c->launch.job_modify_index = state_get_job(fx_snap(l->f), "default", "work")->job_modify_index;
     c->launch.with.payload = str_of(e->job_id);
     objs_add(l->f->a, &c->evals, e);
-    apply(l, c);
+    apply_command(l, c);
 }
 
-static void report(struct leader *l, struct uuid id, int32_t status)
+static void report_alloc_status(struct leader *l, struct uuid id, int32_t status)
 {
     struct command *c = fx_command(l->f, CMD_ALLOC_CLIENT);
     struct allocation *u = model_new(&allocation_schema, l->f->a);
     u->id = id;
     u->client_status = status;
     objs_add(l->f->a, &c->alloc_client.allocs, u);
-    apply(l, c);
+    apply_command(l, c);
 }
 
 struct placements {
     VEC(struct uuid) ids;
 };
 
-static void note_placements(void *ctx, const struct command *c, const struct fsm_result *r)
+static void record_placements(void *ctx, const struct command *c, const struct fsm_result *r)
 {
     struct placements *placed = ctx;
     if (c->type == CMD_PLAN && !r->code && !r->dropped)
@@ -75,21 +75,21 @@ static void note_placements(void *ctx, const struct command *c, const struct fsm
 }
 
 /* Returns whether every run has completed. Each start and each end is a report of its own. */
-static bool measure(size_t runs)
+static bool measure_queue(size_t runs)
 {
     struct leader l;
     struct placements placed = {0};
     const clock_t start = clock();
     size_t done = 0, bytes = 0;
     leader_open(&l);
-    l.v.after = note_placements;
+    l.v.after = record_placements;
     l.v.ctx = &placed;
     register_node_and_parent(&l);
     for (size_t i = 0; i < runs; i++)
-        dispatch(&l, i);
+        dispatch_job(&l, i);
     for (; done < placed.ids.n; done++) {
-        report(&l, placed.ids.items[done], ALLOC_RUNNING);
-        report(&l, placed.ids.items[done], ALLOC_COMPLETE);
+        report_alloc_status(&l, placed.ids.items[done], ALLOC_RUNNING);
+        report_alloc_status(&l, placed.ids.items[done], ALLOC_COMPLETE);
     }
     for (size_t i = 0; i < l.v.log.n; i++)
         bytes += l.v.log.items[i].n;
@@ -103,10 +103,10 @@ static bool measure(size_t runs)
 
 int main(int argc, char **argv)
 {
-    bool ok = argc > 1 || (measure(400) && measure(4000));
+    bool ok = argc > 1 || (measure_queue(400) && measure_queue(4000));
     for (int i = 1; ok && i < argc; i++) {
         uint64_t runs;
-        ok = parse_u64(str_of(argv[i]), &runs) == 0 && runs > 0 && measure(runs);
+        ok = parse_u64(str_of(argv[i]), &runs) == 0 && runs > 0 && measure_queue(runs);
     }
     return ok ? 0 : 1;
 }

@@ -5,7 +5,7 @@
 #include "template/template.h"
 #include "tests/unit/template/json_file.h"
 
-static int render(const struct template_inputs *w, struct str text, struct err *err)
+static int render_once(const struct template_inputs *w, struct str text, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf out = {0};
@@ -33,7 +33,7 @@ int main(int argc, char **argv)
                                           .responses = *val_get(world, str_of("answers"))};
         nsec_t started = now_mono();
         for (long i = 0; i < times && r == 0; i++)
-            r = render(&w, rows.list.items[(size_t)i % rows.list.n].list.items[0].s, &err);
+            r = render_once(&w, rows.list.items[(size_t)i % rows.list.n].list.items[0].s, &err);
         printf("%lld\n", (long long)((now_mono() - started) / times));
     }
     if (r < 0)

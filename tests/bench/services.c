@@ -14,7 +14,7 @@
 
 enum { AT_ONCE = 16 }; /* The number of nodes that register concurrently. */
 
-struct speaker {
+struct fake_client {
     struct uuid id;
     const char *secret;
 };
@@ -22,12 +22,12 @@ struct speaker {
 static struct load load;
 static struct rpc_wire *wire;
 static struct arena *arena;
-static size_t n_members, next, n_told, n_registered, n_errors;
+static size_t n_members, next, n_nodes_done, n_registered, n_errors;
 static struct map first; /* service -> its first instance */
 
-static void tell_next(void);
+static void register_next_node(void);
 
-static struct rpc_call *call_of(const struct speaker *m, const char *method)
+static struct rpc_call *new_node_call(const struct fake_client *m, const char *method)
 {
     struct rpc_call *call = load_call(&load, method);
     rpc_common_of(call)->region = "global";
@@ -35,7 +35,7 @@ static struct rpc_call *call_of(const struct speaker *m, const char *method)
     return call;
 }
 
-static void note(const struct rpc_call *call)
+static void count_error(const struct rpc_call *call)
 {
     if (call->code && n_errors++ < 5)
         fprintf(stderr, "services: %s: %s\n", call->method->name, call->err.text);
@@ -44,14 +44,14 @@ static void note(const struct rpc_call *call)
 static void on_registered(void *ctx, struct rpc_call *call)
 {
     const struct services_upsert_args *args = call->args;
-    note(call);
+    count_error(call);
     n_registered += args->services.n;
-    n_told++;
-    tell_next();
+    n_nodes_done++;
+    register_next_node();
 }
 
-static struct service_registration *instance_of(struct arena *a, const struct allocation *alloc,
-                                                const struct speaker *m)
+static struct service_registration *new_instance(struct arena *a, const struct allocation *alloc,
+                                                 const struct fake_client *m)
 {
     struct service_registration *r = model_new(&service_registration_schema, a);
     load_check(r, "out of memory");
@@ -67,7 +67,7 @@ static struct service_registration *instance_of(struct arena *a, const struct al
 }
 
 /* Remembers each service's first instance, with its node's secret stored in `datacenter`. */
-static void keep_first(const struct service_registration *r, const struct speaker *m)
+static void keep_first(const struct service_registration *r, const struct fake_client *m)
 {
     if (map_get(&first, str_of(r->name)))
         return;
@@ -78,26 +78,26 @@ static void keep_first(const struct service_registration *r, const struct speake
 
 static void on_fetched(void *ctx, struct rpc_call *call)
 {
-    const struct speaker *m = ctx;
+    const struct fake_client *m = ctx;
     const struct full_allocs_reply *reply = call->reply;
-    struct rpc_call *tell = call_of(m, "ServiceRegistration.Upsert");
-    struct services_upsert_args *args = tell->args;
-    note(call);
+    struct rpc_call *upsert = new_node_call(m, "ServiceRegistration.Upsert");
+    struct services_upsert_args *args = upsert->args;
+    count_error(call);
     if (!call->code)
         OBJS_FOR (const struct allocation, a, reply->allocs) {
-            struct service_registration *r = instance_of(tell->arena, a, m);
+            struct service_registration *r = new_instance(upsert->arena, a, m);
             keep_first(r, m);
-            objs_add(tell->arena, &args->services, r);
+            objs_add(upsert->arena, &args->services, r);
         }
-    load_ask(&load, wire, tell, on_registered, ctx);
+    load_ask(&load, wire, upsert, on_registered, ctx);
 }
 
 static void on_listed(void *ctx, struct rpc_call *call)
 {
     const struct client_allocs_reply *reply = call->reply;
-    struct rpc_call *fetch = call_of(ctx, "Alloc.GetAllocs");
+    struct rpc_call *fetch = new_node_call(ctx, "Alloc.GetAllocs");
     struct alloc_ids_args *args = fetch->args;
-    note(call);
+    count_error(call);
     for (size_t i = 0; !call->code && i < reply->allocs.n; i++) {
         struct uuid id;
         if (uuid_parse(str_of(reply->allocs.items[i].key), &id) == 0)
@@ -106,14 +106,14 @@ static void on_listed(void *ctx, struct rpc_call *call)
     load_ask(&load, wire, fetch, on_fetched, ctx);
 }
 
-static void tell_next(void)
+static void register_next_node(void)
 {
     if (next == n_members)
         return;
-    struct speaker *m = arena_new_of(arena, struct speaker);
+    struct fake_client *m = arena_new_of(arena, struct fake_client);
     const struct node *n = load_node(arena, next++);
-    *m = (struct speaker){n->id, arena_strdup(arena, UUID_Z(&n->secret_id))};
-    struct rpc_call *call = call_of(m, "Node.GetClientAllocs");
+    *m = (struct fake_client){n->id, arena_strdup(arena, UUID_Z(&n->secret_id))};
+    struct rpc_call *call = new_node_call(m, "Node.GetClientAllocs");
     struct node_args *args = call->args;
     args->node_id = n->id;
     args->secret_id = n->secret_id;
@@ -122,7 +122,7 @@ static void tell_next(void)
 
 static void on_changed(void *ctx, struct rpc_call *call)
 {
-    note(call);
+    count_error(call);
 }
 
 static void change_all(void)
@@ -130,36 +130,36 @@ static void change_all(void)
     struct map_slot *slot;
     for (size_t i = 0; (slot = map_next(&first, &i));) {
         struct service_registration *r = slot->value;
-        struct rpc_call *call =
-            call_of(&(struct speaker){r->node_id, r->datacenter}, "ServiceRegistration.Upsert");
+        struct rpc_call *call = new_node_call(&(struct fake_client){r->node_id, r->datacenter},
+                                              "ServiceRegistration.Upsert");
         r->port++;
         objs_add(call->arena, &((struct services_upsert_args *)call->args)->services, r);
         load_ask(&load, wire, call, on_changed, NULL);
     }
 }
 
-static void report(struct load *l)
+static void print_report(struct load *l)
 {
     printf("{\"registered\": %zu, \"errors\": %zu, \"services\": %zu}\n", n_registered, n_errors,
-           n_told == n_members ? first.n : 0);
-    if (n_told == n_members)
+           n_nodes_done == n_members ? first.n : 0);
+    if (n_nodes_done == n_members)
         change_all();
 }
 
-static void start(struct load *l)
+static void start_load(struct load *l)
 {
     wire = load_wire(l);
     for (size_t i = 0; i < AT_ONCE; i++)
-        tell_next();
+        register_next_node();
 }
 
 int main(int argc, char **argv)
 {
     load_check(argc == 3, "usage: services SERVER NODES");
     load.server = argv[1];
-    load.report = report;
+    load.report = print_report;
     n_members = strtoul(argv[2], NULL, 10);
     arena = arena_new(0);
     load_check(arena, "out of memory");
-    load_run(&load, start);
+    load_run(&load, start_load);
 }

@@ -6,7 +6,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void use(json_t *list, struct str bytes)
+static void exercise_config(json_t *list, struct str bytes)
 {
     struct helper_network w = {.alloc = {{1}}};
     struct helper_plugins p = {.name = cni_list_name(list), .config_dir = "/", .path = "/"};
@@ -33,9 +33,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct err err;
     cleanup_json json_t *list = NULL, *usual = NULL;
     if (cni_list_read(bytes, &list, &err) == 0)
-        use(list, bytes);
+        exercise_config(list, bytes);
     if (cni_list_read(str_of(any), &usual, &err) == 0)
-        use(usual, bytes);
+        exercise_config(usual, bytes);
     cni_failure(bytes, 256, &err);
     cleanup_buf struct buf own = {0}, missing = {0};
     cni_rules_select(bytes, "a", "10.0.0.2", &own);

@@ -9,28 +9,28 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void ask(struct arena *a, const char *function, const char *text, struct str body)
+static void fuzz_query(struct arena *a, const char *function, const char *text, struct str body)
 {
     const char *words[] = {function, text};
     struct consul_query q;
     struct err err;
-    cleanup_buf struct buf path = {0}, answer = {0};
+    cleanup_buf struct buf path = {0}, result = {0};
     if (consul_query_parse(a, &(struct strs){words, 2}, &q, &err) < 0)
         return;
     if (consul_query_path(&q, "self", 1, NSEC_SEC, &path) < 0 || strpbrk(path.p, " \r\n"))
         abort();
-    (void)consul_query_result(&q, 200, body, &answer, &err);
+    (void)consul_query_result(&q, 200, body, &result, &err);
 }
 
-static void ask_all(struct arena *a, struct str data)
+static void fuzz_all_queries(struct arena *a, struct str data)
 {
     const char *text = arena_strndup(a, data.p, data.n), *token;
     nsec_t until;
     struct err err;
     for (const char *const *f = consul_query_functions; text && *f; f++) {
-        ask(a, *f, text, data);
-        ask(a, *f, "web", data);
-        ask(a, *f, "", data);
+        fuzz_query(a, *f, text, data);
+        fuzz_query(a, *f, "web", data);
+        fuzz_query(a, *f, "", data);
     }
     (void)consul_login_read(a, 200, data, &token, &until, &err);
 }
@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct val v, body;
     struct err err;
     if (a)
-        ask_all(a, str_n((const char *)data, size));
+        fuzz_all_queries(a, str_n((const char *)data, size));
     if (!a || val_from_json(a, str_n((const char *)data, size), &v, &err) < 0)
         return 0;
     (void)consul_attributes(a, v, &attributes);

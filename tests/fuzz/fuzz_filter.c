@@ -8,7 +8,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum { FUZZ_STEPS = 200000 }; /* The full budget would slow the search down. */
 
-static struct filter *parse(struct arena *a, struct str text, struct budget *budget)
+static struct filter *parse_filter(struct arena *a, struct str text, struct budget *budget)
 {
     struct err err = {{0}};
     struct filter *f = NULL;
@@ -27,7 +27,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct str text = str_n((const char *)data, size);
     struct budget budget = filter_budget();
     budget_step(&budget, FILTER_STEPS - FUZZ_STEPS);
-    struct filter *f = parse(a, text, &budget);
+    struct filter *f = parse_filter(a, text, &budget);
     if (!f)
         return 0;
     j->id = "web";
@@ -37,7 +37,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     strs_add(a, &j->datacenters, "dc2");
     objs_add(a, &j->task_groups, g);
     const char *opposite = arena_printf(a, "not (" STR_FMT ")", STR_ARG(text));
-    struct filter *other = memchr(text.p, 0, text.n) ? NULL : parse(a, str_of(opposite), &budget);
+    struct filter *other =
+        memchr(text.p, 0, text.n) ? NULL : parse_filter(a, str_of(opposite), &budget);
     int yes = filter_matches(f, &job_schema, j);
     if (other && yes >= 0 && filter_matches(other, &job_schema, j) == yes)
         abort();

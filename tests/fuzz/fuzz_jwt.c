@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static struct jwt_keys ours;
 
-static void as_token(struct str bytes)
+static void fuzz_token(struct str bytes)
 {
     cleanup_arena struct arena *a = arena_new(0);
     json_t *claims = NULL;
@@ -25,7 +25,7 @@ static void as_token(struct str bytes)
 }
 
 /* Signs the input as claims, because a key's owner can sign anything. */
-static void as_claims(struct str bytes)
+static void fuzz_claims(struct str bytes)
 {
     cleanup_buf struct buf b = {0};
     json_error_t e;
@@ -41,7 +41,7 @@ static void as_claims(struct str bytes)
     json_decref(out);
 }
 
-static void as_keys(struct str bytes)
+static void fuzz_key_set(struct str bytes)
 {
     cleanup_jwt_keys struct jwt_keys keys = {0}, again = {0};
     cleanup_buf struct buf b = {0};
@@ -59,9 +59,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct err err;
     if (!ours.n && (jwt_key_new("EdDSA", "a", &k, &err) < 0 || vec_push(&ours, k) < 0))
         abort();
-    as_token(bytes);
-    as_claims(bytes);
-    as_keys(bytes);
+    fuzz_token(bytes);
+    fuzz_claims(bytes);
+    fuzz_key_set(bytes);
     if (jwt_key_read(bytes, NULL, NULL, &k, &err) == 0)
         jwt_key_unref(k);
     if (jwt_key_from_public(bytes, "RS256", NULL, &k, &err) == 0)

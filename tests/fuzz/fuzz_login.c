@@ -8,13 +8,13 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void need(bool is_so)
+static void require(bool is_so)
 {
     if (!is_so)
         abort();
 }
 
-static void as_answers(struct arena *a, struct str text)
+static void fuzz_responses(struct arena *a, struct str text)
 {
     const struct auth_config c = {.client_id = "nomad", .client_secret = "s"};
     const struct oidc_request r = {"n", "s", "http://localhost/", NULL};
@@ -23,24 +23,24 @@ static void as_answers(struct arena *a, struct str text)
     struct err err = {{0}};
     json_t *claims = json_pack("{s:s}", "sub", "x");
     if (oidc_read_provider(a, "x", text, &p, &err) == 0)
-        need(oidc_auth_url(a, &p, &c, &r) && oidc_code_form(a, &p, &c, &r, "c", NULL));
+        require(oidc_auth_url(a, &p, &c, &r) && oidc_code_form(a, &p, &c, &r, "c", NULL));
     else
-        need(*err.text);
+        require(*err.text);
     if (oidc_read_tokens(a, text, &t, &err) == 0)
-        need(*t.id && !strpbrk(t.access, " \r\n"));
+        require(*t.id && !strpbrk(t.access, " \r\n"));
     (void)oidc_merge_userinfo(claims, text, &err);
-    need(streq(json_string_value(json_object_get(claims, "sub")), "x"));
+    require(streq(json_string_value(json_object_get(claims, "sub")), "x"));
     json_decref(claims);
 }
 
-static void are_names(const struct strs *l)
+static void require_valid_names(const struct strs *l)
 {
     for (size_t i = 0; i < l->n; i++)
-        need(*l->items[i] && !strpbrk(l->items[i], "/ .\n\"$"));
+        require(*l->items[i] && !strpbrk(l->items[i], "/ .\n\"$"));
 }
 
 /* Uses the text as a claim, a role name and a token name format. */
-static void as_rule(struct arena *a, const char *text)
+static void fuzz_binding_rule(struct arena *a, const char *text)
 {
     struct skv value[] = {{"v", "x"}}, list[] = {{"/l", "x"}};
     struct auth_config c = {.claims = {value, 1}, .list_claims = {list, 1}};
@@ -56,10 +56,10 @@ static void as_rule(struct arena *a, const char *text)
     by_value.bind_name = "${value.x}";
     if (claims && login_read_claims(a, &c, claims, &read, &err) == 0) {
         if (login_bind(a, &(struct objs){rules, 2}, &m, &read, &b, &err) == 0) {
-            are_names(&b.roles);
-            are_names(&b.policies);
+            require_valid_names(&b.roles);
+            require_valid_names(&b.policies);
         } else {
-            need(*err.text);
+            require(*err.text);
         }
         (void)login_token_name(a, &m, &read, &name, &err);
     }
@@ -70,7 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct str text = str_n((const char *)data, size);
-    as_answers(a, text);
-    as_rule(a, arena_str(a, text));
+    fuzz_responses(a, text);
+    fuzz_binding_rule(a, arena_str(a, text));
     return 0;
 }

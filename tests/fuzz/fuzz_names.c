@@ -5,7 +5,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void answer(ldns_pkt *response, size_t max, uint8_t seed)
+static void fill_response(ldns_pkt *response, size_t max, uint8_t seed)
 {
     static const char *tags[] = {"v1", "v2"};
     struct dns_instance all[] = {{"10.0.0.1", 80, {tags, 1}},
@@ -34,7 +34,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     max += data[0];
     if (!dns_has_error(response))
-        answer(response, max, data[0]);
+        fill_response(response, max, data[0]);
     ldns_buffer *wire = ldns_buffer_new(DNS_UDP_MIN);
     if (dns_message_encode(response, max, wire) < 0 || ldns_buffer_position(wire) > max ||
         ldns_wire2pkt(&again, ldns_buffer_begin(wire), ldns_buffer_position(wire)) !=

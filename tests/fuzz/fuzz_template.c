@@ -10,7 +10,7 @@ static struct val object(struct val_entry *entries, size_t n)
     return val_map_of(entries, n);
 }
 
-static void render(struct arena *a, const struct template *t, struct err *err)
+static void fuzz_render(struct arena *a, const struct template *t, struct err *err)
 {
     cleanup_buf struct buf out = {0};
     struct val items[] = {val_int(7), val_bool(true), val_null()};
@@ -24,7 +24,7 @@ static void render(struct arena *a, const struct template *t, struct err *err)
 }
 
 /* Returns false if the template did not finish, possibly because it hit a limit. */
-static bool fill(struct arena *a, const struct template *t, struct err *err)
+static bool fuzz_fill(struct arena *a, const struct template *t, struct err *err)
 {
     cleanup_buf struct buf out = {0};
     struct val_entry items[] = {{str_of("k"), val_str(str_of("v"))}};
@@ -53,7 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             abort();
         return 0;
     }
-    if (fill(a, t, &err))
-        render(a, t, &err);
+    if (fuzz_fill(a, t, &err))
+        fuzz_render(a, t, &err);
     return 0;
 }

@@ -4,7 +4,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void as_answer(struct arena *a, struct str bytes)
+static void fuzz_response(struct arena *a, struct str bytes)
 {
     struct vault_response x;
     struct smap attributes = {0};
@@ -25,7 +25,7 @@ static void as_answer(struct arena *a, struct str bytes)
 }
 
 /* A path must not break the request line or leave /v1/. */
-static void as_path(struct arena *a, struct str bytes)
+static void fuzz_path(struct arena *a, struct str bytes)
 {
     const char *text = arena_strndup(a, (const char *)bytes.p, bytes.n);
     const struct vault_mount m = {"kv/", true};
@@ -42,8 +42,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_arena struct arena *a = arena_new(0);
     struct str bytes = str_n((const char *)data, size);
     if (a) {
-        as_answer(a, bytes);
-        as_path(a, bytes);
+        fuzz_response(a, bytes);
+        fuzz_path(a, bytes);
     }
     return 0;
 }

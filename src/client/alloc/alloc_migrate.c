@@ -3,7 +3,7 @@
  * allocation has ended, the fetcher (client/fetch/fetch_migrate.c) downloads its data into a
  * staging directory, from which it is moved like a local allocation's. If the previous allocation
  * never started, the data may still be with the one before it. Failures are retried while the
- * source node is alive, until move_is_vain() says to give up. */
+ * source node is alive, until move_has_timed_out() says to give up. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -309,7 +309,7 @@ static void on_node(struct client *c unused_arg, struct rpc_call *call, void *us
         try_older_source(m, "its node is down");
     } else if (m->is_lost && node_is_away(reply->node)) {
         try_older_source(m, "its node is lost");
-    } else if (move_is_vain(reply->node, failing_since(m), now_wall())) {
+    } else if (move_has_timed_out(reply->node, failing_since(m), now_wall())) {
         m->skipped = (struct uuid){0}; /* Going back would try this source for ever. */
         try_older_source(m, m->failure);
     } else if (!token) {
@@ -346,9 +346,9 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
 {
     struct migration *m = container_of(watch, struct migration, watch);
     struct alloc_runner *here = allocs_find(m->ar->allocs, &m->source);
-    m->older = before && alloc_passes_data(before) ? before->previous_allocation : (struct uuid){0};
+    m->older = before && alloc_never_ran(before) ? before->previous_allocation : (struct uuid){0};
     m->is_lost = state == WATCHED_LOST;
-    if (m->is_lost && !alloc_has_begun(before)) {
+    if (m->is_lost && !alloc_has_started(before)) {
         if (uuid_is_zero(&m->skipped))
             m->skipped = m->source;
         try_older_source(m, "its node is lost");

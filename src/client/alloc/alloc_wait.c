@@ -58,7 +58,8 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
         watch->ar->previous_is_gone = watched
                                           ? uuid_eq(&watched->node_id, &watch->ar->ctx.env->node_id)
                                           : state == WATCHED_FORGOTTEN;
-        const bool never_started = watched && state != WATCHED_RUNNING && !alloc_has_begun(watched);
+        const bool never_started =
+            watched && state != WATCHED_RUNNING && !alloc_has_started(watched);
         await_next(w, never_started ? &watched->previous_allocation : NULL);
     }
     w->changed_cb(watch->ar->allocs, watch->ar);

@@ -102,7 +102,7 @@ static void on_confirmation(struct client *c, struct rpc_call *check, void *user
     s->confirmed_until = now_mono() + RECHECK_AFTER;
     /* Servers of earlier releases sign the volume's ID alone, and confirm nothing. */
     if (rpc_failed_with(check, "rpc: can't find method")) {
-        check->code = move_token_is(s->token, &s->volume, &c->facts.secret_id) ? 0 : 403;
+        check->code = move_token_is_valid(s->token, &s->volume, &c->facts.secret_id) ? 0 : 403;
         err_set(&check->err, 0, "Permission denied");
     }
     if (check->code || !s->to)
@@ -221,7 +221,7 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
     struct strs roots = {0};
     const struct alloc_runner *taker;
     struct sender *s;
-    if (!move_token_is(args->c.auth_token, &args->alloc_id, &c->facts.secret_id))
+    if (!move_token_is_valid(args->c.auth_token, &args->alloc_id, &c->facts.secret_id))
         rpc_fail(call, 403, "Permission denied: it needs the token of this allocation's migration");
     else if (!ar || (ar->removed && !alloc_runner_keeps_disk(ar)))
         rpc_fail(call, 404, PACK_GONE " \"%s\"", UUID_Z(&args->alloc_id));

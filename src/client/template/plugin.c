@@ -55,7 +55,7 @@ static int matches_any(const char *patterns, const char *name)
 
 static int check_variable(const char *name, const struct smap *options, struct err *err)
 {
-    if (!provider_takes_variable(name))
+    if (!provider_allows_env(name))
         return err_set(err, -EINVAL, "a job may not set the variable %s of its provider", name);
     int r = matches_any(smap_get(options, PLUGIN_ENV_ALLOWLIST), name);
     if (r != 0)

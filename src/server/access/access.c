@@ -12,7 +12,7 @@
 
 struct access_cache {
     pthread_mutex_t lock;
-    struct map known;     /* A struct cached_acl for each accessor ID. */
+    struct map acls;      /* A struct cached_acl for each accessor ID. */
     struct map nodes;     /* A struct cached_node for each node secret. */
     uint64_t rules_index; /* The index of the policies and roles that `acls` was built from. */
 };
@@ -25,36 +25,36 @@ struct access_cache *access_cache_new(struct arena *a)
     return self;
 }
 
-enum { KNOWN_MAX = 10000 };
+enum { CACHED_ACLS_MAX = 10000 };
 
-struct known {
+struct cached_acl {
     struct uuid accessor;
     uint64_t token_index;
     struct acl *acl;
 };
-struct known_node {
+struct cached_node {
     struct uuid secret, id;
 };
 
 /* --- the cache --- */
 
-static void forget(struct access_cache *c)
+static void flush_acls(struct access_cache *c)
 {
     size_t i = 0;
     struct map_slot *slot;
-    while ((slot = map_next(&c->known, &i))) {
-        struct known *k = slot->value;
+    while ((slot = map_next(&c->acls, &i))) {
+        struct cached_acl *k = slot->value;
         acl_unref(k->acl);
         free(k);
     }
-    map_free(&c->known);
-    c->known = (struct map){0};
+    map_free(&c->acls);
+    c->acls = (struct map){0};
 }
 
 void access_cache_clear(struct access_cache *c)
 {
     map_free_with_values(&c->nodes);
-    forget(c);
+    flush_acls(c);
 }
 
 static uint64_t rules_index(const struct snap *snap)
@@ -64,34 +64,36 @@ static uint64_t rules_index(const struct snap *snap)
     return MAX(state_key_index(snap, &policies), state_key_index(snap, &roles));
 }
 
-static struct acl *look_up(struct access_cache *c, uint64_t rules, const struct acl_token *t)
+static struct acl *find_cached_acl(struct access_cache *c, uint64_t rules,
+                                   const struct acl_token *t)
 {
     struct acl *found = NULL;
     pthread_mutex_lock(&c->lock);
     if (rules > c->rules_index) {
-        forget(c);
+        flush_acls(c);
         c->rules_index = rules;
     }
-    struct known *k =
-        rules == c->rules_index ? map_get(&c->known, uuid_key(&t->accessor_id)) : NULL;
+    struct cached_acl *k =
+        rules == c->rules_index ? map_get(&c->acls, uuid_key(&t->accessor_id)) : NULL;
     if (k && k->token_index == t->modify_index)
         found = acl_ref(k->acl);
     pthread_mutex_unlock(&c->lock);
     return found;
 }
 
-static void keep(struct access_cache *c, uint64_t rules, const struct acl_token *t, struct acl *acl)
+static void cache_acl(struct access_cache *c, uint64_t rules, const struct acl_token *t,
+                      struct acl *acl)
 {
-    struct known *k = malloc(sizeof(*k)), *old = NULL;
+    struct cached_acl *k = malloc(sizeof(*k)), *old = NULL;
     if (!k)
         return;
-    *k = (struct known){t->accessor_id, t->modify_index, acl_ref(acl)};
+    *k = (struct cached_acl){t->accessor_id, t->modify_index, acl_ref(acl)};
     pthread_mutex_lock(&c->lock);
-    if (c->known.n >= KNOWN_MAX)
-        forget(c);
-    if (rules == c->rules_index && (old = map_get(&c->known, uuid_key(&k->accessor))))
-        map_del(&c->known, uuid_key(&k->accessor)); /* The old entry owns the map key. */
-    bool kept = rules == c->rules_index && map_put(&c->known, uuid_key(&k->accessor), k, NULL) == 0;
+    if (c->acls.n >= CACHED_ACLS_MAX)
+        flush_acls(c);
+    if (rules == c->rules_index && (old = map_get(&c->acls, uuid_key(&k->accessor))))
+        map_del(&c->acls, uuid_key(&k->accessor)); /* The old entry owns the map key. */
+    bool kept = rules == c->rules_index && map_put(&c->acls, uuid_key(&k->accessor), k, NULL) == 0;
     pthread_mutex_unlock(&c->lock);
     if (!kept)
         old = k;
@@ -124,8 +126,8 @@ int server_policies_of(const struct snap *snap, struct arena *a, const struct ac
     return r;
 }
 
-static struct acl *compile(const struct snap *snap, struct arena *a, const struct strs *names,
-                           bool known)
+static struct acl *compile_policies(const struct snap *snap, struct arena *a,
+                                    const struct strs *names, bool known)
 {
     struct objs policies = {0};
     for (size_t i = 0; i < names->n; i++) {
@@ -136,7 +138,7 @@ static struct acl *compile(const struct snap *snap, struct arena *a, const struc
     return acl_of_policies(&policies, NULL, known);
 }
 
-static const struct acl_token *nobody(void)
+static const struct acl_token *anonymous_token(void)
 {
     static const char *names[] = {"anonymous"};
     static const struct acl_token t = {.name = "anonymous", .policies = {names, 1}};
@@ -149,26 +151,26 @@ struct acl *server_acl_of(struct server *s, const struct snap *snap, const struc
     struct strs names = {0};
     if (streq(t->type, "management"))
         return &acl_management;
-    struct acl *acl = look_up(s->access, rules, t);
+    struct acl *acl = find_cached_acl(s->access, rules, t);
     if (acl)
         return acl;
     cleanup_arena struct arena *a = arena_new(0);
     if (!a || server_policies_of(snap, a, t, &names) < 0 ||
-        !(acl = compile(snap, a, &names, !uuid_is_zero(&t->accessor_id))))
+        !(acl = compile_policies(snap, a, &names, !uuid_is_zero(&t->accessor_id))))
         return NULL;
-    keep(s->access, rules, t, acl);
+    cache_acl(s->access, rules, t, acl);
     return acl;
 }
 
 /* --- authentication --- */
 
-static int refuse(struct rpc_call *call, const char *why)
+static int deny_call(struct rpc_call *call, const char *why)
 {
     err_set(&call->err, 0, "%s", why);
     return 403;
 }
 
-static bool is_over(struct server *s, const struct acl_token *t)
+static bool is_expired(struct server *s, const struct acl_token *t)
 {
     return t->expiration_time && t->expiration_time <= s->env->now(s->env);
 }
@@ -181,7 +183,7 @@ const struct acl_token *server_token_of(struct server *s, const struct snap *sna
     const struct acl_token *t = uuid_parse(str_of(text), &secret) == 0 && !uuid_is_zero(&secret)
                                     ? state_get_token_by_secret(snap, &secret)
                                     : NULL;
-    return t && !is_over(s, t) ? t : NULL;
+    return t && !is_expired(s, t) ? t : NULL;
 }
 
 static void name_caller(struct rpc_call *call, const struct acl_token *t)
@@ -199,7 +201,7 @@ static const struct node *node_of_secret(struct access_cache *c, const struct sn
     struct state_iter it;
     const struct node *n;
     pthread_mutex_lock(&c->lock);
-    struct known_node *k = map_get(&c->nodes, uuid_key(secret));
+    struct cached_node *k = map_get(&c->nodes, uuid_key(secret));
     struct uuid id = k ? k->id : (struct uuid){{0}};
     pthread_mutex_unlock(&c->lock);
     if (k && (n = state_get_node(snap, &id)) && uuid_eq(&n->secret_id, secret))
@@ -208,7 +210,7 @@ static const struct node *node_of_secret(struct access_cache *c, const struct sn
     while ((n = state_next(&it)) && !uuid_eq(&n->secret_id, secret))
         ;
     if (n && !k && (k = malloc(sizeof(*k)))) {
-        *k = (struct known_node){*secret, n->id};
+        *k = (struct cached_node){*secret, n->id};
         pthread_mutex_lock(&c->lock);
         if (map_get(&c->nodes, uuid_key(secret)) ||
             map_put(&c->nodes, uuid_key(&k->secret), k, NULL) < 0)
@@ -218,7 +220,7 @@ static const struct node *node_of_secret(struct access_cache *c, const struct sn
     return n;
 }
 
-static bool is_for(const struct job_acl *j, const struct workload *w)
+static bool applies_to_workload(const struct job_acl *j, const struct workload *w)
 {
     return j && streq(j->ns, w->ns) && (isempty(j->job_id) || streq(j->job_id, w->job)) &&
            (isempty(j->group) || streq(j->group, w->group)) &&
@@ -233,12 +235,12 @@ int server_policies_of_task(const struct snap *snap, struct arena *a, const stru
     int r = 0;
     state_iter_all(&it, snap, TABLE_ACL_POLICIES);
     while (r == 0 && (p = state_next(&it)))
-        if (is_for(p->job_acl, w))
+        if (applies_to_workload(p->job_acl, w))
             r = objs_add(a, ret, (void *)p);
     return r;
 }
 
-static int take_node(struct rpc_call *call, const struct uuid *id)
+static int accept_node(struct rpc_call *call, const struct uuid *id)
 {
     call->acl = &acl_of_nodes;
     call->who = "a node";
@@ -255,7 +257,7 @@ static int identify_bearer(struct server *s, const struct snap *snap, struct rpc
     struct uuid node;
     int r = server_find_bearer(s, snap, call->arena, str_of(token), &w, &node, &err);
     if (!uuid_is_zero(&node))
-        return take_node(call, &node);
+        return accept_node(call, &node);
     if (r == -EACCES || r == -ENOENT) {
         err_set(&call->err, 0, "Permission denied: %s", err.text);
         return 403;
@@ -272,23 +274,23 @@ static int identify_bearer(struct server *s, const struct snap *snap, struct rpc
     return 0;
 }
 
-static int identify(struct server *s, const struct snap *snap, struct rpc_call *call)
+static int identify_caller(struct server *s, const struct snap *snap, struct rpc_call *call)
 {
     const char *text = nonull(rpc_common_of(call)->auth_token);
-    const struct acl_token *t = nobody();
+    const struct acl_token *t = anonymous_token();
     struct uuid secret;
     if (jwt_is_token(str_of(text)))
         return identify_bearer(s, snap, call, text);
     if (*text) {
         if (uuid_parse(str_of(text), &secret) < 0)
-            return refuse(call, "Permission denied: ACL token is invalid");
+            return deny_call(call, "Permission denied: ACL token is invalid");
         if (!(t = state_get_token_by_secret(snap, &secret))) {
             const struct node *n = node_of_secret(s->access, snap, &secret);
-            return n ? take_node(call, &n->id)
-                     : refuse(call, "Permission denied: ACL token not found");
+            return n ? accept_node(call, &n->id)
+                     : deny_call(call, "Permission denied: ACL token not found");
         }
-        if (is_over(s, t))
-            return refuse(call, "Permission denied: ACL token expired");
+        if (is_expired(s, t))
+            return deny_call(call, "Permission denied: ACL token expired");
     }
     if (!(call->acl = server_acl_of(s, snap, t))) {
         err_set(&call->err, 0, "out of memory");
@@ -313,7 +315,7 @@ static struct uuid calling_node(struct server *s, const struct snap *snap, struc
     return id;
 }
 
-void server_name_token(struct server *s, struct rpc_call *call, struct token_name *ret)
+void server_describe_token(struct server *s, struct rpc_call *call, struct token_name *ret)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct acl_token *t = server_token_of(s, snap, call);
@@ -335,7 +337,7 @@ static int admit_server(const struct server *s, struct rpc_call *call)
     call->acl = acl_unref(call->acl);
     return peer && rpc_wire_is_server(s->o->wire, peer, s->o->region)
                ? 0
-               : refuse(call, "Permission denied: it needs a server's certificate");
+               : deny_call(call, "Permission denied: it needs a server's certificate");
 }
 
 /* Nodes authenticate even without ACLs. The node of the first allocation is tried first, because
@@ -352,15 +354,15 @@ static int admit_node(struct server *s, struct rpc_call *call)
     const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
     call->node_id = n && server_is_node(s, call, n) ? n->id : calling_node(s, snap, call);
     if (uuid_is_zero(&call->node_id))
-        return refuse(call, "Permission denied");
+        return deny_call(call, "Permission denied");
     return subject_allows_node(snap, call) ? 0 : 403;
 }
 
 /* Without ACLs everything is allowed, but a workload identity used for variables must be valid. */
-static int admit_all(struct server *s, struct rpc_call *call)
+static int admit_without_acls(struct server *s, struct rpc_call *call)
 {
     const char *token = nonull(rpc_common_of(call)->auth_token);
-    if (cap_about(call->method->capability) != ABOUT_VARIABLE || !jwt_is_token(str_of(token)))
+    if (cap_scope(call->method->capability) != CAP_SCOPE_VARIABLE || !jwt_is_token(str_of(token)))
         return 0;
     cleanup_snap struct snap *snap = state_pin(s->state);
     int r = identify_bearer(s, snap, call, token);
@@ -375,7 +377,7 @@ int server_admit(struct server *s, struct rpc_call *call)
     if (c == CAP_NODE_SELF)
         return admit_node(s, call);
     if (!s->o->acl)
-        return admit_all(s, call);
+        return admit_without_acls(s, call);
     if (c == CAP_SERVER)
         return admit_server(s, call);
     if (c == CAP_NONE) {
@@ -384,7 +386,7 @@ int server_admit(struct server *s, struct rpc_call *call)
         return 0;
     }
     cleanup_snap struct snap *snap = state_pin(s->state);
-    int r = call->acl ? 0 : identify(s, snap, call);
+    int r = call->acl ? 0 : identify_caller(s, snap, call);
     if (r)
         return r;
     if (call->acl == &acl_of_nodes && call->method->flags & RPC_NODE_TOO)
@@ -407,7 +409,7 @@ uint64_t server_access_epoch(struct server *s)
     return server_access_index(snap) + (uint64_t)(s->env->mono(s->env) / NSEC_SEC);
 }
 
-bool access_is_on(const struct server *s, struct rpc_call *call)
+bool require_acls(const struct server *s, struct rpc_call *call)
 {
     if (!s->o->acl)
         rpc_fail(call, 400, "ACL support disabled");

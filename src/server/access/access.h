@@ -13,10 +13,10 @@ struct server;
 
 struct access_cache;
 
-/* Implements rpc_gate.admit. Returns 0 if the call is allowed, or an HTTP status with call->err
- * set. */
+/* Implements rpc_authorizer.admit. Returns 0 if the call is allowed, or an HTTP status with
+ * call->err set. */
 int server_admit(struct server *s, struct rpc_call *call);
-/* Implements rpc_gate.epoch. The result changes whenever permissions may have changed. */
+/* Implements rpc_authorizer.epoch. The result changes whenever permissions may have changed. */
 uint64_t server_access_epoch(struct server *s);
 /* Returns the index of the last change to tokens, roles or policies. */
 uint64_t server_access_index(const struct snap *snap);
@@ -40,12 +40,12 @@ struct token_name {
     bool node; /* The caller is a node, using its own credentials. */
 };
 /* Describes the call's token, regardless of its permissions. */
-void server_name_token(struct server *s, struct rpc_call *call, struct token_name *ret);
+void server_describe_token(struct server *s, struct rpc_call *call, struct token_name *ret);
 /* Returns whether the caller may see `object`, a row with schema `s` of the list that it
  * requested. */
 bool server_may_see(const struct rpc_call *call, const struct schema *s, const void *object);
 /* Returns true if ACLs are enabled. Otherwise fails the call. */
-bool access_is_on(const struct server *s, struct rpc_call *call);
+bool require_acls(const struct server *s, struct rpc_call *call);
 
 /* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct access_cache *access_cache_new(struct arena *a);

@@ -7,7 +7,7 @@
 #include "jwt/jwt.h"
 #include "server/access/identity.h"
 
-struct look {
+struct claim_scope {
     const struct allocation *al;
     const struct identity_handle *of;
     const struct node *node;
@@ -16,7 +16,7 @@ struct look {
 };
 
 /* Appends the value of a reference. Returns false if the name is unknown. */
-static bool add_value(const struct look *l, const char *name, struct buf *out)
+static bool add_value(const struct claim_scope *l, const char *name, struct buf *out)
 {
     const struct job *j = l->al->job;
     const struct node *n = l->node;
@@ -50,7 +50,7 @@ static bool add_value(const struct look *l, const char *name, struct buf *out)
     return value;
 }
 
-static void replace(const struct look *l, const char *text, struct buf *out)
+static void expand_references(const struct claim_scope *l, const char *text, struct buf *out)
 {
     char name[256];
     for (const char *p = text; *p;) {
@@ -67,10 +67,10 @@ static void replace(const struct look *l, const char *text, struct buf *out)
     }
 }
 
-static int add(json_t *to, struct look *l, const char *name, const char *text)
+static int add_claim(json_t *to, struct claim_scope *l, const char *name, const char *text)
 {
     cleanup_buf struct buf b = {0};
-    replace(l, nonull(text), &b);
+    expand_references(l, nonull(text), &b);
     l->bytes += strlen(name) + b.n;
     if (l->bytes > JWT_MAX)
         return -E2BIG;
@@ -79,22 +79,22 @@ static int add(json_t *to, struct look *l, const char *name, const char *text)
 
 int identity_add_extra(json_t *claims, const struct allocation *al,
                        const struct identity_handle *of, const struct identity *i,
-                       const struct identity_place *at)
+                       const struct identity_context *at)
 {
     static const struct vault_access none;
     const struct task_group *g = job_find_group(al->job, al->task_group);
     const struct task *t = g && of->type == WORKLOAD_TASK ? group_find_task(g, of->workload) : NULL;
-    struct look l = {al, of, at->node, t && t->vault ? t->vault : &none, 0};
+    struct claim_scope l = {al, of, at->node, t && t->vault ? t->vault : &none, 0};
     if (!at->ns || (!at->ns->required_extra_claims.n && !i->extra_claims.n))
         return 0;
     json_t *extra = json_object();
     int r = extra ? 0 : -ENOMEM;
     for (size_t k = 0; r == 0 && k < at->ns->required_extra_claims.n; k++)
-        r = add(extra, &l, at->ns->required_extra_claims.items[k].key,
-                at->ns->required_extra_claims.items[k].value);
+        r = add_claim(extra, &l, at->ns->required_extra_claims.items[k].key,
+                      at->ns->required_extra_claims.items[k].value);
     for (size_t k = 0; r == 0 && k < i->extra_claims.n; k++) {
         const char *text = smap_get(&at->ns->optional_extra_claims, i->extra_claims.items[k]);
-        r = text ? add(extra, &l, i->extra_claims.items[k], text) : 0;
+        r = text ? add_claim(extra, &l, i->extra_claims.items[k], text) : 0;
     }
     if (r == 0 && json_object_size(extra))
         return json_object_set_new(claims, "extra_claims", extra) < 0 ? -ENOMEM : 0;

@@ -11,7 +11,7 @@
 #include "server/server_internal.h"
 #include "server/write.h"
 
-static void show_token(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+static void reply_with_token(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {
     struct login_reply *reply = call->reply;
     struct snap *snap = state_pin(s->state);
@@ -46,7 +46,7 @@ static int fill_token(const struct snap *snap, struct arena *a, const struct log
     return r;
 }
 
-static int rules_of(const struct snap *snap, struct arena *a, struct objs *ret)
+static int list_binding_rules(const struct snap *snap, struct arena *a, struct objs *ret)
 {
     struct state_iter it;
     const void *rule;
@@ -68,14 +68,14 @@ static void log_claims(const struct auth_method *m, const struct login_claims *c
 
 /* Sets the token's type, roles, policies and name. Returns 0, -EINVAL with a message, or
  * -ENOMEM. */
-static int make_token(struct server *s, struct arena *a, const struct auth_method *m,
-                      const struct json_t *claims, struct acl_token *t, struct err *err)
+static int build_token(struct server *s, struct arena *a, const struct auth_method *m,
+                       const struct json_t *claims, struct acl_token *t, struct err *err)
 {
     struct login_claims read;
     struct login_binding binding;
     struct objs rules = {0};
     cleanup_snap struct snap *snap = state_pin(s->state);
-    int r = rules_of(snap, a, &rules);
+    int r = list_binding_rules(snap, a, &rules);
     if (r < 0 || (r = login_read_claims(a, m->config, claims, &read, err)) < 0)
         return r;
     log_claims(m, &read);
@@ -96,7 +96,7 @@ void grant_token(struct server *s, struct rpc_call *call, const struct auth_meth
 {
     struct acl_token *t = model_new(&acl_token_schema, call->arena);
     struct err err = {"out of memory"};
-    int r = t ? make_token(s, call->arena, m, claims, t, &err) : -ENOMEM;
+    int r = t ? build_token(s, call->arena, m, claims, t, &err) : -ENOMEM;
     if (r < 0) {
         log_info("login", "method \"%s\": %s", m->name, err.text);
         rpc_fail(call, r == -ENOMEM ? 503 : 400, "%s", err.text);
@@ -116,5 +116,5 @@ void grant_token(struct server *s, struct rpc_call *call, const struct auth_meth
         return;
     }
     ((struct login_reply *)call->reply)->token = t;
-    server_write(s, call, c, show_token);
+    server_write(s, call, c, reply_with_token);
 }

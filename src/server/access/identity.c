@@ -13,7 +13,7 @@ static const char *job_id_of(const struct job *j)
 
 /* ---- building claims ---- */
 
-static const struct identity *named(const struct objs *l, const char *name)
+static const struct identity *identity_by_name(const struct objs *l, const char *name)
 {
     const struct identity *found = NULL;
     OBJS_FOR (const struct identity, i, *l)
@@ -57,7 +57,7 @@ static int find_identity(const struct allocation *al, const struct identity_hand
         t = g ? group_find_task(g, of->workload) : NULL;
         if (!t)
             return err_set(err, -ENOENT, "task not found");
-        i = !streq(of->identity, IDENTITY_DEFAULT) ? named(&t->identities, of->identity)
+        i = !streq(of->identity, IDENTITY_DEFAULT) ? identity_by_name(&t->identities, of->identity)
             : t->identity                          ? t->identity
                                                    : &plain;
     }
@@ -132,7 +132,7 @@ bool identity_is_exposed(const struct allocation *al, const struct identity_hand
 }
 
 int identity_claims(const struct allocation *al, const struct identity_handle *of,
-                    const struct identity_place *at, nsec_t now, json_t **ret, nsec_t *ret_end,
+                    const struct identity_context *at, nsec_t now, json_t **ret, nsec_t *ret_end,
                     struct err *err)
 {
     struct identity_block block = {0};

@@ -7,7 +7,7 @@
 #include "rpc/messages_identity.h"
 #include "state/state.h"
 
-struct identity_place {
+struct identity_context {
     const char *issuer;         /* The `iss` claim, or NULL. */
     const struct namespace *ns; /* The source of extra claims, or NULL. */
     const struct node *node;
@@ -17,14 +17,14 @@ struct identity_place {
  * or identity does not exist, -EOWNERDEAD if the allocation has ended, -E2BIG if the extra claims
  * exceed JWT_MAX, or -ENOMEM. */
 int identity_claims(const struct allocation *al, const struct identity_handle *of,
-                    const struct identity_place *at, nsec_t now, struct json_t **ret,
+                    const struct identity_context *at, nsec_t now, struct json_t **ret,
                     nsec_t *ret_end, struct err *err);
 /* Returns whether the task gets the token, in its environment or in a file. */
 bool identity_is_exposed(const struct allocation *al, const struct identity_handle *of);
 /* Adds the namespace's extra claims (extra_claims.c). Returns 0, -E2BIG or -ENOMEM. */
 int identity_add_extra(struct json_t *claims, const struct allocation *al,
                        const struct identity_handle *of, const struct identity *i,
-                       const struct identity_place *at);
+                       const struct identity_context *at);
 
 /* The owner of a workload identity: a task, or a group service if `task` is NULL. */
 struct workload {

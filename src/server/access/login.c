@@ -14,12 +14,12 @@
 #include "server/access/pending_logins.h"
 #include "server/server_internal.h"
 
-enum { AT_ONCE = 64, SENT_OUT = 1000 };
+enum { RUNNING_MAX = 64, PENDING_MAX = 1000 };
 
 struct logins {
     struct remote *web;
-    struct documents known;
-    struct sent_list sent;
+    struct provider_cache cache;
+    struct pending_logins pending;
     struct list running;
     size_t n_running;
 };
@@ -44,7 +44,7 @@ struct login {
 
 /* --- finishing a login --- */
 
-static void forget(struct login *l)
+static void release_login(struct login *l)
 {
     l->web = remote_cancel(l->web);
     json_decref(l->claims);
@@ -54,29 +54,29 @@ static void forget(struct login *l)
     l->call->cancel = NULL;
 }
 
-static void refuse(struct login *l, int code, const char *what, const char *why)
+static void fail_login(struct login *l, int code, const char *what, const char *why)
 {
     struct rpc_call *call = l->call;
     log_info("login", "method \"%s\": %s: %s", l->method->name, what, why);
-    forget(l);
+    release_login(l);
     rpc_fail(call, code, "%s: %s", what, why);
 }
 
-static void give_up(struct rpc_call *call)
+static void cancel_login(struct rpc_call *call)
 {
-    forget(call->waiter);
+    release_login(call->waiter);
     rpc_fail(call, 503, "agent is shutting down");
 }
 
-void login_end_all(struct server *s)
+void login_shutdown(struct server *s)
 {
     struct logins *all = s->logins;
     if (!all)
         return;
     while (!list_empty(&all->running))
-        give_up(list_item(all->running.next, struct login, link)->call);
-    sent_free(&all->sent);
-    documents_free(&all->known);
+        cancel_login(list_item(all->running.next, struct login, link)->call);
+    pending_logins_free(&all->pending);
+    provider_cache_free(&all->cache);
     remote_free(all->web);
     free(all);
     s->logins = NULL;
@@ -90,24 +90,24 @@ static bool method_is_current(const struct login *l)
     return m && m->modify_index == l->method->modify_index;
 }
 
-static void make_token(struct login *l)
+static void issue_token(struct login *l)
 {
     if (!method_is_current(l)) {
-        refuse(l, 409, "the auth method was changed or deleted during the login", "try again");
+        fail_login(l, 409, "the auth method was changed or deleted during the login", "try again");
         return;
     }
     struct server *s = l->s;
     struct rpc_call *call = l->call;
     const struct auth_method *m = l->method;
     json_t *claims = take_ptr(l->claims);
-    forget(l);
+    release_login(l);
     grant_token(s, call, m, claims);
     json_decref(claims);
 }
 
 /* --- requests to the provider --- */
 
-static void on_answer(void *ctx, int status, struct str body)
+static void on_response(void *ctx, int status, struct str body)
 {
     struct login *l = ctx;
     struct err err = {{0}};
@@ -118,36 +118,36 @@ static void on_answer(void *ctx, int status, struct str body)
     else if (status != 200)
         r = err_set(&err, -EPROTO, "%s: HTTP status %d", l->requested, status);
     if (r == 0 && l->url)
-        documents_keep(&l->s->logins->known, l->url, l->ca, body, l->s->env->mono(l->s->env));
+        provider_cache_put(&l->s->logins->cache, l->url, l->ca, body, l->s->env->mono(l->s->env));
     l->next(l, r, status ? body : str_of(""), &err);
 }
 
-static void start(struct login *l, const struct remote_request *q, login_next next)
+static void send_request(struct login *l, const struct remote_request *q, login_next next)
 {
     l->next = next;
     l->requested = q->path;
-    if (!q->path || remote_send(l->s->logins->web, q, on_answer, l, &l->web) < 0)
-        refuse(l, 503, "cannot query the provider", "out of memory");
+    if (!q->path || remote_send(l->s->logins->web, q, on_response, l, &l->web) < 0)
+        fail_login(l, 503, "cannot query the provider", "out of memory");
 }
 
-static void ask(struct login *l, const struct remote_request *q, login_next next)
+static void send_uncached(struct login *l, const struct remote_request *q, login_next next)
 {
     l->url = NULL;
-    start(l, q, next);
+    send_request(l, q, next);
 }
 
 /* Fetches a document that is the same for all logins, using the cache. */
-static void read_document(struct login *l, const char *url, const char *ca, login_next next)
+static void fetch_document(struct login *l, const char *url, const char *ca, login_next next)
 {
     struct server *s = l->s;
     const struct str *known =
-        url ? documents_find(&s->logins->known, url, ca, s->env->mono(s->env)) : NULL;
+        url ? provider_cache_find(&s->logins->cache, url, ca, s->env->mono(s->env)) : NULL;
     l->url = url;
     l->ca = ca;
     if (known)
         next(l, 0, *known, &(struct err){{0}});
     else
-        start(l, &(struct remote_request){.method = "GET", .path = url, .ca = ca}, next);
+        send_request(l, &(struct remote_request){.method = "GET", .path = url, .ca = ca}, next);
 }
 
 static const char *provider_ca(const struct login *l)
@@ -159,18 +159,18 @@ static const char *provider_ca(const struct login *l)
     return all;
 }
 
-static void on_user(struct login *l, int r, struct str body, const struct err *err)
+static void on_user_info(struct login *l, int r, struct str body, const struct err *err)
 {
     struct err own = *err;
     if (r < 0 || oidc_merge_userinfo(l->claims, body, &own) < 0)
-        refuse(l, 500, "failed to retrieve the user info claims", own.text);
+        fail_login(l, 500, "failed to retrieve the user info claims", own.text);
     else
-        make_token(l);
+        issue_token(l);
 }
 
 static void on_keys(struct login *l, int r, struct str body, const struct err *err);
 
-static void verify(struct login *l, const struct jwt_keys *keys)
+static void verify_token(struct login *l, const struct jwt_keys *keys)
 {
     const struct auth_config *c = l->method->config;
     bool browser = l->request.nonce;
@@ -178,16 +178,16 @@ static void verify(struct login *l, const struct jwt_keys *keys)
     int r = oidc_verify(keys, l->token, c, l->provider.issuer ? &l->provider : NULL,
                         browser ? &l->request : NULL, now_wall(), &l->claims, &err);
     if (r == -ENOKEY && l->url &&
-        documents_forget(&l->s->logins->known, l->url, l->ca, l->s->env->mono(l->s->env))) {
-        read_document(l, l->url, l->ca, on_keys); /* The provider may have a new key. */
+        provider_cache_evict(&l->s->logins->cache, l->url, l->ca, l->s->env->mono(l->s->env))) {
+        fetch_document(l, l->url, l->ca, on_keys); /* The provider may have a new key. */
         return;
     }
     if (r < 0) {
-        refuse(l, r == -ENOMEM ? 503 : 401, "unable to validate provided token", err.text);
+        fail_login(l, r == -ENOMEM ? 503 : 401, "unable to validate provided token", err.text);
         return;
     }
     if (!browser || c->no_user_info || isempty(l->provider.user_info) || isempty(l->access)) {
-        make_token(l);
+        issue_token(l);
         return;
     }
     struct remote_request q = {
@@ -195,7 +195,7 @@ static void verify(struct login *l, const struct jwt_keys *keys)
         .path = l->provider.user_info,
         .ca = provider_ca(l),
         .headers = {{"Authorization", arena_printf(l->call->arena, "Bearer %s", l->access)}}};
-    ask(l, &q, on_user);
+    send_uncached(l, &q, on_user_info);
 }
 
 static void on_keys(struct login *l, int r, struct str body, const struct err *err)
@@ -203,38 +203,38 @@ static void on_keys(struct login *l, int r, struct str body, const struct err *e
     cleanup_jwt_keys struct jwt_keys keys = {0};
     struct err own = *err;
     if (r < 0 || jwt_keys_read(body, &keys, &own) < 0)
-        refuse(l, 500, "unable to get validation keys", own.text);
+        fail_login(l, 500, "unable to get validation keys", own.text);
     else
-        verify(l, &keys);
+        verify_token(l, &keys);
 }
 
-static void ask_keys(struct login *l)
+static void fetch_keys(struct login *l)
 {
-    read_document(l, l->provider.keys, provider_ca(l), on_keys);
+    fetch_document(l, l->provider.keys, provider_ca(l), on_keys);
 }
 
-static void ask_tokens(struct login *l);
+static void exchange_code(struct login *l);
 
 /* The body of an error response has the provider's reason. */
 static void on_tokens(struct login *l, int r, struct str body, const struct err *err)
 {
     struct err own = *err;
     struct oidc_tokens tokens;
-    bool said = r == 0 || (r == -EPROTO && body.n && body.p[0] == '{');
-    if (said)
+    bool has_body = r == 0 || (r == -EPROTO && body.n && body.p[0] == '{');
+    if (has_body)
         r = oidc_read_tokens(l->call->arena, body, &tokens, &own);
     if (r == -EACCES && !l->provider.secret_in_body && !l->method->config->assertion) {
         l->provider.secret_in_body = true;
-        ask_tokens(l);
+        exchange_code(l);
         return;
     }
     if (r < 0) {
-        refuse(l, 500, "failed to exchange token with provider", own.text);
+        fail_login(l, 500, "failed to exchange token with provider", own.text);
         return;
     }
     l->token = tokens.id;
     l->access = tokens.access;
-    ask_keys(l);
+    fetch_keys(l);
 }
 
 /* Signs with the region's key if the method's key source is "nomad". */
@@ -263,29 +263,30 @@ static int sign_assertion(struct login *l, const char **ret, struct err *err)
     return r;
 }
 
-static int open_secrets(struct login *l, struct err *err)
+static int decrypt_secrets(struct login *l, struct err *err)
 {
     cleanup_snap struct snap *snap = state_pin(l->s->state);
-    return login_open(l->s->keys, snap, l->call->arena, l->method, err);
+    return login_decrypt(l->s->keys, snap, l->call->arena, l->method, err);
 }
 
-static void ask_tokens(struct login *l)
+static void exchange_code(struct login *l)
 {
     const struct login_args *args = l->call->args;
     const struct auth_config *c = l->method->config;
     struct arena *a = l->call->arena;
     if (l->provider.sends_issuer && !streq(args->iss, l->provider.issuer)) {
-        refuse(l, 400, "invalid OIDC callback", "invalid or missing issuer parameter in callback");
+        fail_login(l, 400, "invalid OIDC callback",
+                   "invalid or missing issuer parameter in callback");
         return;
     }
     const char *assertion = NULL;
     struct err err;
-    if (open_secrets(l, &err) < 0) {
-        refuse(l, 500, "cannot query the provider", err.text);
+    if (decrypt_secrets(l, &err) < 0) {
+        fail_login(l, 500, "cannot query the provider", err.text);
         return;
     }
     if (c->assertion && sign_assertion(l, &assertion, &err) < 0) {
-        refuse(l, 500, "failed to build client_assertion jwt", err.text);
+        fail_login(l, 500, "failed to build client_assertion jwt", err.text);
         return;
     }
     const char *form = oidc_code_form(a, &l->provider, c, &l->request, args->code, assertion);
@@ -294,15 +295,15 @@ static void ask_tokens(struct login *l)
                                .ca = provider_ca(l),
                                .body = str_of(nonull(form)),
                                .headers = {{"Authorization", oidc_basic_auth(a, &l->provider, c)}}};
-    ask(l, &q, on_tokens);
+    send_uncached(l, &q, on_tokens);
 }
 
-static void tell_url(struct login *l)
+static void reply_with_url(struct login *l)
 {
     struct rpc_call *call = l->call;
     const char *url = oidc_auth_url(call->arena, &l->provider, l->method->config, &l->request);
     struct auth_url_reply *reply = rpc_reply(call);
-    forget(l);
+    release_login(l);
     if (!url || !reply) {
         rpc_fail(call, 503, "out of memory");
         return;
@@ -311,25 +312,25 @@ static void tell_url(struct login *l)
     rpc_finish(call);
 }
 
-static void on_provider(struct login *l, int r, struct str body, const struct err *err)
+static void on_discovery(struct login *l, int r, struct str body, const struct err *err)
 {
     const struct login_args *args = l->call->args;
     const char *url = l->method->config->discovery_url;
     struct err own = *err;
     if (r < 0 || oidc_read_provider(l->call->arena, url, body, &l->provider, &own) < 0)
-        refuse(l, 500, "failed to generate OIDC provider", own.text);
+        fail_login(l, 500, "failed to generate OIDC provider", own.text);
     else if (!l->request.nonce)
-        ask_keys(l);
+        fetch_keys(l);
     else if (isempty(args->code))
-        tell_url(l);
+        reply_with_url(l);
     else
-        ask_tokens(l);
+        exchange_code(l);
 }
 
-static void ask_provider(struct login *l)
+static void discover_provider(struct login *l)
 {
     const char *url = oidc_discovery_url(l->call->arena, l->method->config->discovery_url);
-    read_document(l, url, provider_ca(l), on_provider);
+    fetch_document(l, url, provider_ca(l), on_discovery);
 }
 
 /* --- starting a login --- */
@@ -342,8 +343,8 @@ static struct logins *logins_of(struct server *s)
     if (s->logins || !all)
         return all;
     list_init(&all->running);
-    sent_init(&all->sent);
-    documents_init(&all->known);
+    pending_logins_init(&all->pending);
+    provider_cache_init(&all->cache);
     if (!(all->web = remote_new(s->loop, &providers))) {
         free(all);
         return NULL;
@@ -351,7 +352,8 @@ static struct logins *logins_of(struct server *s)
     return s->logins = all;
 }
 
-static struct auth_method *method_of(struct server *s, struct rpc_call *call, const char *type)
+static struct auth_method *copy_auth_method(struct server *s, struct rpc_call *call,
+                                            const char *type)
 {
     const struct login_args *args = call->args;
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -369,9 +371,9 @@ static struct auth_method *method_of(struct server *s, struct rpc_call *call, co
 }
 
 /* On error, fails the call and returns NULL. */
-static struct login *begin(struct server *s, struct rpc_call *call, const char *type)
+static struct login *start_login(struct server *s, struct rpc_call *call, const char *type)
 {
-    struct auth_method *m = access_is_on(s, call) ? method_of(s, call, type) : NULL;
+    struct auth_method *m = require_acls(s, call) ? copy_auth_method(s, call, type) : NULL;
     if (!m)
         return NULL;
     struct logins *all = s->closing ? NULL : logins_of(s);
@@ -380,19 +382,20 @@ static struct login *begin(struct server *s, struct rpc_call *call, const char *
         rpc_fail(call, 503, s->closing ? "agent is shutting down" : "out of memory");
         return NULL;
     }
-    if (all->n_running >= AT_ONCE) {
-        rpc_fail(call, 429, "%d others are signing in; try again", AT_ONCE);
+    if (all->n_running >= RUNNING_MAX) {
+        rpc_fail(call, 429, "%d others are signing in; try again", RUNNING_MAX);
         return NULL;
     }
     *l = (struct login){.s = s, .call = call, .method = m};
     list_add_tail(&all->running, &l->link);
     all->n_running++;
     call->waiter = l;
-    call->cancel = give_up;
+    call->cancel = cancel_login;
     return l;
 }
 
-static bool has_all(struct rpc_call *call, const char *what, const char *const (*args)[2], size_t n)
+static bool require_args(struct rpc_call *call, const char *what, const char *const (*args)[2],
+                         size_t n)
 {
     for (size_t i = 0; i < n; i++)
         if (isempty(args[i][0])) {
@@ -402,7 +405,7 @@ static bool has_all(struct rpc_call *call, const char *what, const char *const (
     return true;
 }
 
-static void use_own_keys(struct login *l)
+static void verify_with_static_keys(struct login *l)
 {
     const struct strs *texts = &l->method->config->public_keys;
     cleanup_jwt_keys struct jwt_keys keys = {0};
@@ -415,9 +418,9 @@ static void use_own_keys(struct login *l)
             jwt_key_unref(k);
     }
     if (r < 0)
-        refuse(l, 500, "unable to parse public key for JWT auth", err.text);
+        fail_login(l, 500, "unable to parse public key for JWT auth", err.text);
     else
-        verify(l, &keys);
+        verify_token(l, &keys);
 }
 
 void login_with_token(void *server, struct rpc_call *call)
@@ -425,7 +428,7 @@ void login_with_token(void *server, struct rpc_call *call)
     const struct login_args *args = call->args;
     const char *const need[][2] = {{args->method, "auth method name"},
                                    {args->token, "login token"}};
-    if (!has_all(call, "login", need, ARRAY_LEN(need)))
+    if (!require_args(call, "login", need, ARRAY_LEN(need)))
         return;
     if (strlen(args->token) > JWT_MAX) {
         rpc_fail(call, 400, "the login token is too long (the limit is %d KiB)", JWT_MAX >> 10);
@@ -435,17 +438,17 @@ void login_with_token(void *server, struct rpc_call *call)
         rpc_fail(call, 401, "unable to validate provided token: it is not a JSON Web Token");
         return;
     }
-    struct login *l = begin(server, call, "JWT");
+    struct login *l = start_login(server, call, "JWT");
     if (!l)
         return;
     const struct auth_config *c = l->method->config;
     l->token = args->token;
     if (c->public_keys.n)
-        use_own_keys(l);
+        verify_with_static_keys(l);
     else if (!isempty(c->jwks_url))
-        read_document(l, c->jwks_url, c->jwks_ca, on_keys);
+        fetch_document(l, c->jwks_url, c->jwks_ca, on_keys);
     else
-        ask_provider(l);
+        discover_provider(l);
 }
 
 /* --- OIDC logins in a browser --- */
@@ -473,30 +476,32 @@ void login_begin(void *server, struct rpc_call *call)
                  "too long (the limit is 2048 bytes)");
         return;
     }
-    struct login *l =
-        has_all(call, "OIDC auth-url", need, ARRAY_LEN(need)) ? begin(s, call, "OIDC") : NULL;
+    struct login *l = require_args(call, "OIDC auth-url", need, ARRAY_LEN(need))
+                          ? start_login(s, call, "OIDC")
+                          : NULL;
     if (!l)
         return;
-    struct sent_out *o = sent_find(&s->logins->sent, args->nonce, s->env->mono(s->env));
+    struct pending_login *o =
+        pending_logins_find(&s->logins->pending, args->nonce, s->env->mono(s->env));
     if (!oidc_may_redirect(l->method->config, args->redirect)) {
-        refuse(l, 400, "redirect URI is not one of AllowedRedirectURIs", args->redirect);
+        fail_login(l, 400, "redirect URI is not one of AllowedRedirectURIs", args->redirect);
         return;
     }
     if (o && (!streq(o->method, args->method) || !streq(o->r.redirect, args->redirect))) {
-        refuse(l, 400, "invalid OIDC auth-url request", "the client nonce was used before");
+        fail_login(l, 400, "invalid OIDC auth-url request", "the client nonce was used before");
         return;
     }
-    if (!o && s->logins->sent.n >= SENT_OUT) {
-        refuse(l, 429, "too many auth requests", "try again in a few minutes");
+    if (!o && s->logins->pending.n >= PENDING_MAX) {
+        fail_login(l, 429, "too many auth requests", "try again in a few minutes");
         return;
     }
     if (!o)
-        o = sent_add(&s->logins->sent, args->method, args->nonce, args->redirect,
-                     l->method->config->pkce, s->env->mono(s->env));
+        o = pending_logins_add(&s->logins->pending, args->method, args->nonce, args->redirect,
+                               l->method->config->pkce, s->env->mono(s->env));
     if (o && copy_request(l, &o->r))
-        ask_provider(l);
+        discover_provider(l);
     else
-        refuse(l, 503, "the login cannot begin", "out of memory");
+        fail_login(l, 503, "the login cannot begin", "out of memory");
 }
 
 void login_complete(void *server, struct rpc_call *call)
@@ -508,26 +513,29 @@ void login_complete(void *server, struct rpc_call *call)
                                    {args->state, "state"},
                                    {args->code, "code"},
                                    {args->redirect, "redirect URI"}};
-    struct login *l =
-        has_all(call, "OIDC complete-auth", need, ARRAY_LEN(need)) ? begin(s, call, "OIDC") : NULL;
+    struct login *l = require_args(call, "OIDC complete-auth", need, ARRAY_LEN(need))
+                          ? start_login(s, call, "OIDC")
+                          : NULL;
     if (!l)
         return;
-    struct sent_out *o = sent_find(&s->logins->sent, args->nonce, s->env->mono(s->env));
+    struct pending_login *o =
+        pending_logins_find(&s->logins->pending, args->nonce, s->env->mono(s->env));
     if (!o || !streq(o->method, args->method)) {
-        refuse(l, 400, "no OIDC request found for client nonce",
-               "it began more than five minutes ago, or another server leads now; sign in again");
+        fail_login(
+            l, 400, "no OIDC request found for client nonce",
+            "it began more than five minutes ago, or another server leads now; sign in again");
         return;
     }
     bool same = streq(o->r.state, args->state) && streq(o->r.redirect, args->redirect);
     bool copied = copy_request(l, &o->r);
-    sent_drop(&s->logins->sent, o); /* A code may be tried only once. */
+    pending_logins_drop(&s->logins->pending, o); /* A code may be tried only once. */
     if (!same)
-        refuse(l, 400, "invalid OIDC callback",
-               "its state or redirect URI is not that of the login");
+        fail_login(l, 400, "invalid OIDC callback",
+                   "its state or redirect URI is not that of the login");
     else if (!copied)
-        refuse(l, 503, "the login cannot continue", "out of memory");
+        fail_login(l, 503, "the login cannot continue", "out of memory");
     else
-        ask_provider(l);
+        discover_provider(l);
 }
 
 bool login_is_global(const struct server *s, const struct rpc_call *call)

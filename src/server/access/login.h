@@ -17,4 +17,4 @@ void login_complete(void *server, struct rpc_call *call);
 bool login_is_global(const struct server *s, const struct rpc_call *call);
 /* Fails the logins that wait for a provider with status 503, and frees the module's state, at
  * shutdown. */
-void login_end_all(struct server *s);
+void login_shutdown(struct server *s);

@@ -7,7 +7,7 @@ enum { SECRETS = 2 };
 static const char *const names[SECRETS] = {"client_secret", "private_key"};
 
 /* Returns pointers to the secret fields, with NULL for a field that the method lacks. */
-static void find_places(const struct auth_method *m, const char **ret[SECRETS])
+static void find_secret_fields(const struct auth_method *m, const char **ret[SECRETS])
 {
     struct auth_config *c = m->config;
     struct client_key *k = c && c->assertion ? c->assertion->key : NULL;
@@ -17,82 +17,82 @@ static void find_places(const struct auth_method *m, const char **ret[SECRETS])
 
 /* Returns the associated data, which binds the ciphertext to this method. It cannot collide with a
  * variable's, because no namespace has such a name. */
-static struct str about(struct arena *a, const struct auth_method *m)
+static struct str method_aad(struct arena *a, const struct auth_method *m)
 {
     return str_of(nonull(arena_printf(a, "auth method/%s", m->name)));
 }
 
-bool login_has_secret(const struct auth_method *m, bool hidden)
+bool login_has_secret(const struct auth_method *m, bool redacted)
 {
-    const char **places[SECRETS];
-    find_places(m, places);
+    const char **fields[SECRETS];
+    find_secret_fields(m, fields);
     for (size_t i = 0; i < SECRETS; i++)
-        if (places[i] && !isempty(*places[i]) && streq(*places[i], LOGIN_HIDDEN) == hidden)
+        if (fields[i] && !isempty(*fields[i]) && streq(*fields[i], LOGIN_REDACTED) == redacted)
             return true;
     return false;
 }
 
-void login_hide(struct auth_method *m)
+void login_redact(struct auth_method *m)
 {
-    const char **places[SECRETS];
-    find_places(m, places);
+    const char **fields[SECRETS];
+    find_secret_fields(m, fields);
     for (size_t i = 0; i < SECRETS; i++)
-        if (places[i] && !isempty(*places[i]))
-            *places[i] = LOGIN_HIDDEN;
+        if (fields[i] && !isempty(*fields[i]))
+            *fields[i] = LOGIN_REDACTED;
     m->key_id = (struct uuid){{0}};
     m->sealed = (struct str){0};
 }
 
-int login_seal(struct region_keys *r, const struct snap *snap, struct arena *a,
-               struct auth_method *m, struct err *err)
+int login_encrypt(struct region_keys *r, const struct snap *snap, struct arena *a,
+                  struct auth_method *m, struct err *err)
 {
     cleanup_ring_key struct ring_key *k = NULL;
-    const char **places[SECRETS];
+    const char **fields[SECRETS];
     struct smap secrets = {0};
     struct str sealed;
     int q = 0;
-    find_places(m, places);
+    find_secret_fields(m, fields);
     for (size_t i = 0; q == 0 && i < SECRETS; i++)
-        if (places[i] && !isempty(*places[i]))
-            q = smap_push(a, &secrets, names[i], *places[i]);
+        if (fields[i] && !isempty(*fields[i]))
+            q = smap_push(a, &secrets, names[i], *fields[i]);
     if (q == 0 && !secrets.n) {
-        login_hide(m);
+        login_redact(m);
         return 0;
     }
     if (q == 0 && (q = keyring_active(r, snap, &k, err)) < 0)
         return q;
-    if (q < 0 || (q = ring_key_seal(k, a, about(a, m), &secrets, &sealed)) < 0)
+    if (q < 0 || (q = ring_key_encrypt(k, a, method_aad(a, m), &secrets, &sealed)) < 0)
         return err_set(err, q, "out of memory");
-    login_hide(m);
+    login_redact(m);
     m->key_id = k->id;
     m->sealed = sealed;
     return 0;
 }
 
-int login_open(struct region_keys *r, const struct snap *snap, struct arena *a,
-               struct auth_method *m, struct err *err)
+int login_decrypt(struct region_keys *r, const struct snap *snap, struct arena *a,
+                  struct auth_method *m, struct err *err)
 {
     cleanup_ring_key struct ring_key *k = NULL;
-    const char **places[SECRETS];
+    const char **fields[SECRETS];
     struct smap secrets;
     if (!m->sealed.n)
         return 0;
     int q = keyring_find(r, snap, &m->key_id, &k, err);
     if (q < 0)
         return err_wrap(err, q, "the secrets of auth method \"%s\" cannot be decrypted", m->name);
-    if ((q = ring_key_open(k, a, about(a, m), m->sealed, &secrets)) < 0)
+    if ((q = ring_key_decrypt(k, a, method_aad(a, m), m->sealed, &secrets)) < 0)
         return err_set(err, q, "the secrets of auth method \"%s\" cannot be decrypted: %s", m->name,
                        q == -ENOMEM ? "out of memory" : "they are damaged");
-    find_places(m, places);
+    find_secret_fields(m, fields);
     for (size_t i = 0; i < SECRETS; i++)
-        if (places[i])
-            *places[i] = smap_get(&secrets, names[i]);
+        if (fields[i])
+            *fields[i] = smap_get(&secrets, names[i]);
     m->key_id = (struct uuid){{0}};
     m->sealed = (struct str){0};
     return 0;
 }
 
-bool login_is_due(const struct auth_method *m, const struct root_key *k)
+bool login_needs_rekey(const struct auth_method *m, const struct root_key *k)
 {
     return m->sealed.n ? uuid_eq(&m->key_id, &k->id) : login_has_secret(m, false);
 }

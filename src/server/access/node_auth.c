@@ -40,13 +40,13 @@ static const char *token_of(const struct rpc_call *call)
     return nonull(((const struct rpc_common *)call->args)->auth_token);
 }
 
-bool node_shows_identity(const struct rpc_call *call)
+bool node_sends_identity(const struct rpc_call *call)
 {
     return strlen(token_of(call)) > UUID_TEXT_LEN;
 }
 
 /* Completes *p from the cache. Returns false if this node and token are not cached. */
-static bool was_seen(struct node_auth_cache *c, struct proof *p)
+static bool find_cached_proof(struct node_auth_cache *c, struct proof *p)
 {
     pthread_mutex_lock(&c->lock);
     const struct proof *k = map_get(&c->proofs, uuid_key(&p->node_id));
@@ -58,7 +58,7 @@ static bool was_seen(struct node_auth_cache *c, struct proof *p)
     return same;
 }
 
-static void keep(struct node_auth_cache *c, const struct proof *p)
+static void cache_proof(struct node_auth_cache *c, const struct proof *p)
 {
     pthread_mutex_lock(&c->lock);
     struct proof *k = map_get(&c->proofs, uuid_key(&p->node_id));
@@ -73,8 +73,8 @@ static void keep(struct node_auth_cache *c, const struct proof *p)
 }
 
 /* Sets *ret_end to the identity's expiry time. */
-static bool has_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
-                         const struct node *n, nsec_t *ret_end)
+static bool verify_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
+                            const struct node *n, nsec_t *ret_end)
 {
     struct str token = str_of(token_of(call));
     struct proof p = {.node_id = n->id, .node_secret = n->secret_id};
@@ -82,13 +82,13 @@ static bool has_identity(struct server *s, struct rpc_call *call, const struct s
     struct err err;
     if (EVP_Digest(token.p, token.n, p.digest, NULL, EVP_sha256(), NULL) != 1)
         return false;
-    if (!was_seen(s->node_auth, &p)) {
+    if (!find_cached_proof(s->node_auth, &p)) {
         if (server_find_node_claims(s, snap, call->arena, token, &c, &err) < 0 ||
             !node_claims_identify(&c, n) ||
             signing_root_of(snap, call->arena, token, &p.key_id) < 0)
             return false;
         p.end = c.end;
-        keep(s->node_auth, &p);
+        cache_proof(s->node_auth, &p);
     }
     *ret_end = p.end;
     return p.end > s->env->now(s->env) && state_get_root_key(snap, &p.key_id);
@@ -101,9 +101,9 @@ bool server_is_node(struct server *s, struct rpc_call *call, const struct node *
     nsec_t end;
     if (isempty(token))
         return s->settings->legacy_clients;
-    if (node_shows_identity(call)) {
+    if (node_sends_identity(call)) {
         cleanup_snap struct snap *snap = state_pin(s->state);
-        return has_identity(s, call, snap, n, &end);
+        return verify_identity(s, call, snap, n, &end);
     }
     if (strlen(token) != UUID_TEXT_LEN)
         return false;
@@ -113,29 +113,29 @@ bool server_is_node(struct server *s, struct rpc_call *call, const struct node *
 }
 
 /* An introduction is for a pool and perhaps a name, so a node that changes either needs another. */
-static bool is_welcome(struct server *s, struct rpc_call *call, const struct snap *snap,
-                       const struct node *n, bool known, struct err *why)
+static bool is_introduced(struct server *s, struct rpc_call *call, const struct snap *snap,
+                          const struct node *n, bool known, struct err *why)
 {
     struct node_claims claims;
-    if (node_shows_identity(call)) {
+    if (node_sends_identity(call)) {
         if (server_find_node_claims(s, snap, call->arena, str_of(token_of(call)), &claims, why) < 0)
             return false;
         if (!known || claims.introduces)
-            return node_claims_welcome(&claims, n, why);
+            return node_claims_admit(&claims, n, why);
     }
     err_set(why, 0, "it has no introduction token");
     return false;
 }
 
-bool server_welcomes_node(struct server *s, struct rpc_call *call, const struct snap *snap,
-                          const struct node *n)
+bool server_accepts_node(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         const struct node *n)
 {
     const struct node *old = state_get_node(snap, &n->id);
     int32_t rule = s->o->introduction;
     struct err why = {{0}};
     if (rule == INTRODUCTION_NONE ||
         (old && streq(old->name, n->name) && streq(node_pool_of(old), node_pool_of(n))) ||
-        is_welcome(s, call, snap, n, old, &why))
+        is_introduced(s, call, snap, n, old, &why))
         return true;
     bool refused = rule == INTRODUCTION_STRICT;
     log_warn("server", "node \"%s\" (%s) of pool \"%s\" %s and %s: %s", n->name, UUID_Z(&n->id),
@@ -156,7 +156,7 @@ static nsec_t identity_ttl(const struct snap *snap, const struct node *n)
 }
 
 /* An identity has to outlast the next heartbeat, and follows a TTL that was shortened. */
-static bool is_due(nsec_t left, nsec_t ttl)
+static bool needs_renewal(nsec_t left, nsec_t ttl)
 {
     return left <= MAX(ttl / 3, NSEC_MIN) || left > ttl + NSEC_MIN;
 }
@@ -167,23 +167,23 @@ static bool is_up_to_date(struct server *s, struct rpc_call *call, const struct 
 {
     const struct node *old = state_get_node(snap, &n->id);
     nsec_t end;
-    return has_identity(s, call, snap, n, &end) && old && streq(old->name, n->name) &&
+    return verify_identity(s, call, snap, n, &end) && old && streq(old->name, n->name) &&
            streq(old->node_pool, n->node_pool) && streq(old->node_class, n->node_class) &&
            streq(old->datacenter, n->datacenter) &&
-           !is_due(end - s->env->now(s->env), identity_ttl(snap, n));
+           !needs_renewal(end - s->env->now(s->env), identity_ttl(snap, n));
 }
 
 /* Without keys, or while older servers remain, a node continues to use its secret. */
 const char *server_node_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
-                                 const struct node *n, bool anyway)
+                                 const struct node *n, bool force)
 {
     const char *jwt;
     struct err err;
     if (s->env->command_version >= 5) {
-        if (!anyway && node_shows_identity(call) && is_up_to_date(s, call, snap, n))
+        if (!force && node_sends_identity(call) && is_up_to_date(s, call, snap, n))
             return NULL;
         if (server_sign_node(s, snap, call->arena, n, identity_ttl(snap, n), &jwt, &err) == 0)
             return jwt;
     }
-    return node_shows_identity(call) ? arena_strdup(call->arena, UUID_Z(&n->secret_id)) : NULL;
+    return node_sends_identity(call) ? arena_strdup(call->arena, UUID_Z(&n->secret_id)) : NULL;
 }

@@ -9,15 +9,15 @@ struct node_auth_cache;
 
 /* Returns whether the call carries a signed token, from these servers or Nomad's, rather than a
  * secret ID. */
-bool node_shows_identity(const struct rpc_call *call);
+bool node_sends_identity(const struct rpc_call *call);
 /* Returns whether the node may register as it describes itself. A new node, and one that changes
  * its name or pool, may need an introduction. If this returns false, the call has failed. */
-bool server_welcomes_node(struct server *s, struct rpc_call *call, const struct snap *snap,
-                          const struct node *n);
+bool server_accepts_node(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         const struct node *n);
 /* Returns the credential that the node should use from now on, or NULL if it should keep its
  * current one. `force` renews an identity that is still up to date. */
 const char *server_node_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
-                                 const struct node *n, bool anyway);
+                                 const struct node *n, bool force);
 
 /* Returns whether the call carries the node's secret or identity. A call without a token is
  * accepted if legacy_clients is set, because old agents send none. */

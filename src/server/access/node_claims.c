@@ -9,7 +9,7 @@
 #include "model/job.h"
 
 /* Takes ownership of `what`. */
-static json_t *complete(json_t *what, const char *subject, nsec_t now, nsec_t ttl)
+static json_t *add_standard_claims(json_t *what, const char *subject, nsec_t now, nsec_t ttl)
 {
     struct uuid id;
     uuid_random(&id);
@@ -53,7 +53,7 @@ json_t *node_identity_claims(const struct node *n, const char *region, nsec_t no
                   "nomad_node_name", nonull(n->name), "nomad_node_secret_digest", UUID_Z(&digest),
                   "nomad_node_pool", nonull(n->node_pool), "nomad_node_class",
                   nonull(n->node_class), "nomad_node_datacenter", nonull(n->datacenter));
-    return j ? complete(j, sub.p, now, ttl) : NULL;
+    return j ? add_standard_claims(j, sub.p, now, ttl) : NULL;
 }
 
 json_t *node_introduction_claims(const char *name, const char *pool, const char *region, nsec_t now,
@@ -64,25 +64,25 @@ json_t *node_introduction_claims(const char *name, const char *pool, const char 
     if (sub.failed)
         return NULL;
     json_t *j = json_pack("{s:s, s:s}", "nomad_node_pool", pool, "nomad_node_name", name);
-    return j ? complete(j, sub.p, now, ttl) : NULL;
+    return j ? add_standard_claims(j, sub.p, now, ttl) : NULL;
 }
 
-static const char *text_of(const json_t *claims, const char *key)
+static const char *string_claim(const json_t *claims, const char *key)
 {
     return nonull(json_text_at(claims, key));
 }
 
 int node_claims_read(const json_t *claims, struct node_claims *ret, struct err *err)
 {
-    const char *id = text_of(claims, "nomad_node_id");
+    const char *id = string_claim(claims, "nomad_node_id");
     struct node_claims c = {
-        .introduces = has_prefix(text_of(claims, "sub"), "node-introduction:"),
-        .pool = text_of(claims, "nomad_node_pool"),
-        .name = text_of(claims, "nomad_node_name"),
-        .secret_digest = text_of(claims, "nomad_node_secret_digest"),
+        .introduces = has_prefix(string_claim(claims, "sub"), "node-introduction:"),
+        .pool = string_claim(claims, "nomad_node_pool"),
+        .name = string_claim(claims, "nomad_node_name"),
+        .secret_digest = string_claim(claims, "nomad_node_secret_digest"),
         .end = json_integer_value(json_object_get(claims, "exp")) * NSEC_SEC,
     };
-    bool identity = has_prefix(text_of(claims, "sub"), "node:") &&
+    bool identity = has_prefix(string_claim(claims, "sub"), "node:") &&
                     uuid_parse(str_of(id), &c.node_id) == 0 && !uuid_is_zero(&c.node_id);
     bool workload = json_object_get(claims, "nomad_allocation_id");
     if (workload || (!c.introduces && !identity))
@@ -91,7 +91,7 @@ int node_claims_read(const json_t *claims, struct node_claims *ret, struct err *
     return 0;
 }
 
-bool node_claims_welcome(const struct node_claims *c, const struct node *n, struct err *err)
+bool node_claims_admit(const struct node_claims *c, const struct node *n, struct err *err)
 {
     const char *pool = node_pool_of(n);
     if (!c->introduces && !node_claims_identify(c, n)) {

@@ -29,7 +29,7 @@ int node_claims_read(const struct json_t *claims, struct node_claims *ret, struc
 
 /* Returns whether the claims allow the node to register: they are an introduction for its pool and
  * name, or its own identity from before it was purged. Otherwise *err has the reason. */
-bool node_claims_welcome(const struct node_claims *c, const struct node *n, struct err *err);
+bool node_claims_admit(const struct node_claims *c, const struct node *n, struct err *err);
 
 /* Returns whether the claims are the identity of this node, and not of an earlier one with its ID.
  */

@@ -3,35 +3,35 @@
 
 #include "base/uuid.h"
 
-#define REMEMBERED (5 * NSEC_MIN)
+#define LOGIN_TTL (5 * NSEC_MIN)
 
-void sent_init(struct sent_list *l)
+void pending_logins_init(struct pending_logins *l)
 {
     list_init(&l->all);
     l->n = 0;
 }
 
-void sent_drop(struct sent_list *l, struct sent_out *o)
+void pending_logins_drop(struct pending_logins *l, struct pending_login *o)
 {
     list_del(&o->link);
     l->n--;
     arena_free(o->arena);
 }
 
-void sent_free(struct sent_list *l)
+void pending_logins_free(struct pending_logins *l)
 {
     while (!list_empty(&l->all))
-        sent_drop(l, list_item(l->all.next, struct sent_out, link));
+        pending_logins_drop(l, list_item(l->all.next, struct pending_login, link));
 }
 
-struct sent_out *sent_find(struct sent_list *l, const char *nonce, nsec_t now)
+struct pending_login *pending_logins_find(struct pending_logins *l, const char *nonce, nsec_t now)
 {
-    struct sent_out *found = NULL;
+    struct pending_login *found = NULL;
     for (struct list *p = l->all.next, *next; p != &l->all; p = next) {
-        struct sent_out *o = list_item(p, struct sent_out, link);
+        struct pending_login *o = list_item(p, struct pending_login, link);
         next = p->next;
         if (o->until <= now)
-            sent_drop(l, o);
+            pending_logins_drop(l, o);
         else if (streq(o->r.nonce, nonce))
             found = o;
     }
@@ -47,19 +47,20 @@ static const char *random_text(struct arena *a)
     return first ? arena_printf(a, "%s-%s", first, UUID_Z(&u[1])) : NULL;
 }
 
-struct sent_out *sent_add(struct sent_list *l, const char *method, const char *nonce,
-                          const char *redirect, bool pkce, nsec_t now)
+struct pending_login *pending_logins_add(struct pending_logins *l, const char *method,
+                                         const char *nonce, const char *redirect, bool pkce,
+                                         nsec_t now)
 {
     struct arena *a = arena_new(0);
-    struct sent_out *o = a ? arena_new_of(a, struct sent_out) : NULL;
+    struct pending_login *o = a ? arena_new_of(a, struct pending_login) : NULL;
     if (o)
-        *o = (struct sent_out){.arena = a,
-                               .method = arena_strdup(a, method),
-                               .r = {.nonce = arena_strdup(a, nonce),
-                                     .state = random_text(a),
-                                     .redirect = arena_strdup(a, redirect),
-                                     .verifier = pkce ? random_text(a) : NULL},
-                               .until = now + REMEMBERED};
+        *o = (struct pending_login){.arena = a,
+                                    .method = arena_strdup(a, method),
+                                    .r = {.nonce = arena_strdup(a, nonce),
+                                          .state = random_text(a),
+                                          .redirect = arena_strdup(a, redirect),
+                                          .verifier = pkce ? random_text(a) : NULL},
+                                    .until = now + LOGIN_TTL};
     if (!o || !o->method || !o->r.nonce || !o->r.state || !o->r.redirect ||
         (pkce && !o->r.verifier)) {
         arena_free(a);

@@ -6,24 +6,25 @@
 #include "base/list.h"
 #include "login/oidc.h"
 
-struct sent_out {
+struct pending_login {
     struct list link;
     struct arena *arena; /* Holds this struct. */
     const char *method;
     struct oidc_request r;
     nsec_t until;
 };
-struct sent_list {
+struct pending_logins {
     struct list all;
     size_t n;
 };
 
-void sent_init(struct sent_list *l);
-void sent_free(struct sent_list *l);
+void pending_logins_init(struct pending_logins *l);
+void pending_logins_free(struct pending_logins *l);
 /* Returns the login with this client nonce, or NULL. Also removes the expired entries. */
-struct sent_out *sent_find(struct sent_list *l, const char *nonce, nsec_t now);
+struct pending_login *pending_logins_find(struct pending_logins *l, const char *nonce, nsec_t now);
 /* Adds a login with a random state and, if `pkce` is set, a random verifier. The strings are
  * copied. Returns NULL if out of memory. */
-struct sent_out *sent_add(struct sent_list *l, const char *method, const char *nonce,
-                          const char *redirect, bool pkce, nsec_t now);
-void sent_drop(struct sent_list *l, struct sent_out *o);
+struct pending_login *pending_logins_add(struct pending_logins *l, const char *method,
+                                         const char *nonce, const char *redirect, bool pkce,
+                                         nsec_t now);
+void pending_logins_drop(struct pending_logins *l, struct pending_login *o);

@@ -3,9 +3,9 @@
 
 #include "base/arena.h"
 
-enum { KEPT_MAX = 64 };
-#define KEPT_FOR (5 * NSEC_MIN)
-#define NEW_FOR (10 * NSEC_SEC)
+enum { ENTRIES_MAX = 64 };
+#define CACHE_TTL (5 * NSEC_MIN)
+#define REFETCH_AFTER (10 * NSEC_SEC)
 
 struct document {
     struct list link;
@@ -15,31 +15,31 @@ struct document {
     nsec_t since;
 };
 
-void documents_init(struct documents *d)
+void provider_cache_init(struct provider_cache *d)
 {
     list_init(&d->all);
     d->n = 0;
 }
 
-static void drop(struct documents *d, struct document *one)
+static void remove_document(struct provider_cache *d, struct document *one)
 {
     list_del(&one->link);
     d->n--;
     arena_free(one->arena);
 }
 
-static struct document *oldest(struct documents *d)
+static struct document *oldest_document(struct provider_cache *d)
 {
     return list_empty(&d->all) ? NULL : list_item(d->all.next, struct document, link);
 }
 
-void documents_free(struct documents *d)
+void provider_cache_free(struct provider_cache *d)
 {
-    while (oldest(d))
-        drop(d, oldest(d));
+    while (oldest_document(d))
+        remove_document(d, oldest_document(d));
 }
 
-static struct document *find(struct documents *d, const char *url, const char *ca)
+static struct document *find_document(struct provider_cache *d, const char *url, const char *ca)
 {
     for (struct list *p = d->all.next; p != &d->all; p = p->next) {
         struct document *one = list_item(p, struct document, link);
@@ -49,22 +49,23 @@ static struct document *find(struct documents *d, const char *url, const char *c
     return NULL;
 }
 
-const struct str *documents_find(struct documents *d, const char *url, const char *ca, nsec_t now)
+const struct str *provider_cache_find(struct provider_cache *d, const char *url, const char *ca,
+                                      nsec_t now)
 {
-    while (oldest(d) && now - oldest(d)->since > KEPT_FOR)
-        drop(d, oldest(d));
-    const struct document *one = find(d, url, ca);
+    while (oldest_document(d) && now - oldest_document(d)->since > CACHE_TTL)
+        remove_document(d, oldest_document(d));
+    const struct document *one = find_document(d, url, ca);
     return one ? &one->text : NULL;
 }
 
-void documents_keep(struct documents *d, const char *url, const char *ca, struct str text,
-                    nsec_t now)
+void provider_cache_put(struct provider_cache *d, const char *url, const char *ca, struct str text,
+                        nsec_t now)
 {
-    struct document *old = find(d, url, ca);
+    struct document *old = find_document(d, url, ca);
     if (old)
-        drop(d, old);
-    if (d->n >= KEPT_MAX)
-        drop(d, oldest(d));
+        remove_document(d, old);
+    if (d->n >= ENTRIES_MAX)
+        remove_document(d, oldest_document(d));
     struct arena *a = arena_new(text.n);
     struct document *one = a ? arena_new_of(a, struct document) : NULL;
     if (one)
@@ -81,11 +82,11 @@ void documents_keep(struct documents *d, const char *url, const char *ca, struct
     d->n++;
 }
 
-bool documents_forget(struct documents *d, const char *url, const char *ca, nsec_t now)
+bool provider_cache_evict(struct provider_cache *d, const char *url, const char *ca, nsec_t now)
 {
-    struct document *one = find(d, url, ca);
-    if (!one || now - one->since < NEW_FOR)
+    struct document *one = find_document(d, url, ca);
+    if (!one || now - one->since < REFETCH_AFTER)
         return false;
-    drop(d, one);
+    remove_document(d, one);
     return true;
 }

@@ -8,18 +8,19 @@
 #include "base/list.h"
 #include "base/str.h"
 
-struct documents {
+struct provider_cache {
     struct list all;
     size_t n;
 };
 
-void documents_init(struct documents *d);
-void documents_free(struct documents *d);
+void provider_cache_init(struct provider_cache *d);
+void provider_cache_free(struct provider_cache *d);
 /* Returns the cached document, or NULL if it has to be fetched. */
-const struct str *documents_find(struct documents *d, const char *url, const char *ca, nsec_t now);
+const struct str *provider_cache_find(struct provider_cache *d, const char *url, const char *ca,
+                                      nsec_t now);
 /* Stores a copy of the document. If memory is short, it is not cached. */
-void documents_keep(struct documents *d, const char *url, const char *ca, struct str text,
-                    nsec_t now);
+void provider_cache_put(struct provider_cache *d, const char *url, const char *ca, struct str text,
+                        nsec_t now);
 /* Evicts a document that may be outdated. Returns false if it is not cached, or is so recent that
  * fetching it again would not help. */
-bool documents_forget(struct documents *d, const char *url, const char *ca, nsec_t now);
+bool provider_cache_evict(struct provider_cache *d, const char *url, const char *ca, nsec_t now);

@@ -19,7 +19,7 @@ static bool allows_stored(struct rpc_call *call, const char *ns, const struct al
 
 static bool allows_name(struct rpc_call *call, const char *name)
 {
-    bool is_namespace = cap_about(call->method->capability) == ABOUT_NAMESPACE;
+    bool is_namespace = cap_scope(call->method->capability) == CAP_SCOPE_NAMESPACE;
     return caller_require_method(call, is_namespace ? nonull(name) : NULL,
                                  is_namespace ? NULL : nonull(name), NULL);
 }
@@ -27,7 +27,7 @@ static bool allows_name(struct rpc_call *call, const char *name)
 static bool allows_names(struct rpc_call *call)
 {
     const void *subject = rpc_subject_of(call);
-    if (cap_about(call->method->capability) <= ABOUT_AREA)
+    if (cap_scope(call->method->capability) <= CAP_SCOPE_AREA)
         return caller_require_method(call, NULL, NULL, NULL);
     if (call->subject->type == FT_STR)
         return allows_name(call, *(const char *const *)subject);
@@ -51,7 +51,7 @@ static bool allows_variable_change(struct rpc_call *call)
 
 bool subject_allows_caller(const struct snap *snap, struct rpc_call *call)
 {
-    const enum cap_about about = cap_about(call->method->capability);
+    const enum cap_scope about = cap_scope(call->method->capability);
     const char *ns = rpc_common_of(call)->ns;
     const void *subject = rpc_subject_of(call);
     switch (call->method->subject.kind) {
@@ -59,10 +59,10 @@ bool subject_allows_caller(const struct snap *snap, struct rpc_call *call)
     case SUBJECT_NODE:
         return caller_require_method(call, NULL, NULL, NULL);
     case SUBJECT_ROWS:
-        return about > ABOUT_AREA || caller_require_method(call, NULL, NULL, NULL);
+        return about > CAP_SCOPE_AREA || caller_require_method(call, NULL, NULL, NULL);
     case SUBJECT_SUBMITTED:
-        return about == ABOUT_VARIABLE ? allows_variable_change(call)
-                                       : caller_require_method(call, ns, NULL, NULL);
+        return about == CAP_SCOPE_VARIABLE ? allows_variable_change(call)
+                                           : caller_require_method(call, ns, NULL, NULL);
     case SUBJECT_NAMESPACE:
     case SUBJECT_SERVICE:
         return caller_require_method(call, ns, NULL, NULL);
@@ -159,7 +159,7 @@ static bool migrates_from(const struct snap *snap, const struct uuid *node,
     state_allocs_by_node(&it, snap, node);
     while ((own = state_next(&it)))
         for (const struct allocation *a = state_get_alloc(snap, &own->previous_allocation); a;
-             a = alloc_passes_data(a) ? state_get_alloc(snap, &a->previous_allocation) : NULL)
+             a = alloc_never_ran(a) ? state_get_alloc(snap, &a->previous_allocation) : NULL)
             if ((uuid_eq(&a->id, source) || uuid_eq(&a->node_id, source)) &&
                 subject_node_may_read(state_get_node(snap, node), own))
                 return true;
@@ -210,7 +210,7 @@ bool subject_allows_node(const struct snap *snap, struct rpc_call *call)
 
 /* ---- rows of lists ---- */
 
-static const char *text_of(const struct schema *s, const char *name, const void *object)
+static const char *string_field(const struct schema *s, const char *name, const void *object)
 {
     const struct field *f = schema_field(s, str_of(name));
     return f && f->type == FT_STR ? nonull(*(const char *const *)field_ptr(f, object)) : NULL;
@@ -221,14 +221,16 @@ bool server_may_see(const struct rpc_call *call, const struct schema *s, const v
     enum capability c = call->method->capability;
     if (!call->acl || acl_is_management(call->acl))
         return true;
-    switch (cap_about(c)) {
-    case ABOUT_NAMESPACE:
+    switch (cap_scope(c)) {
+    case CAP_SCOPE_NAMESPACE:
         return acl_may(call->acl, c,
-                       text_of(s, c == CAP_ANY_IN_NAMESPACE ? "Name" : "Namespace", object), NULL);
-    case ABOUT_NODE_POOL:
-        return acl_may(call->acl, c, NULL, text_of(s, "Name", object));
-    case ABOUT_VARIABLE:
-        return acl_may(call->acl, c, text_of(s, "Namespace", object), text_of(s, "Path", object));
+                       string_field(s, c == CAP_ANY_IN_NAMESPACE ? "Name" : "Namespace", object),
+                       NULL);
+    case CAP_SCOPE_NODE_POOL:
+        return acl_may(call->acl, c, NULL, string_field(s, "Name", object));
+    case CAP_SCOPE_VARIABLE:
+        return acl_may(call->acl, c, string_field(s, "Namespace", object),
+                       string_field(s, "Path", object));
     default:
         return true;
     }

@@ -47,8 +47,12 @@ static const char *const variable_op_texts[VARIABLE_OP_MAX] = {
 };
 static const struct enum_def variable_ops = {variable_op_texts, VARIABLE_OP_MAX};
 static const char *const volume_op_texts[VOLUME_OP_MAX] = {
-    [VOLUME_OP_NEW] = "new",       [VOLUME_OP_SET] = "set",       [VOLUME_OP_DOOM] = "mark-deleted",
-    [VOLUME_OP_FORGET] = "forget", [VOLUME_OP_FAILED] = "failed", [VOLUME_OP_LEFT] = "left",
+    [VOLUME_OP_NEW] = "new",
+    [VOLUME_OP_SET] = "set",
+    [VOLUME_OP_MARK_DELETED] = "mark-deleted",
+    [VOLUME_OP_FORGET] = "forget",
+    [VOLUME_OP_FAILED] = "failed",
+    [VOLUME_OP_LEFT] = "left",
     [VOLUME_OP_FOUND] = "found",
 };
 static const struct enum_def volume_ops = {volume_op_texts, VOLUME_OP_MAX};
@@ -291,7 +295,7 @@ struct command *command_new(struct arena *a, enum command_type type)
 }
 
 /* The type is an entry's first field. */
-static int64_t type_of(struct reader r)
+static int64_t peek_type(struct reader r)
 {
     uint64_t tag, v;
     bool there = reader_varint(&r, &tag) == 0 && tag == 1 << 3 && reader_varint(&r, &v) == 0;
@@ -312,7 +316,7 @@ int command_decode(struct arena *a, const void *p, size_t n, struct command **re
         return -EBADMSG;
     if (version > COMMAND_VERSION)
         return -EPROTONOSUPPORT;
-    int q = model_decode(command_kind(type_of(r))->record, a, &r, (void **)ret);
+    int q = model_decode(command_kind(peek_type(r))->record, a, &r, (void **)ret);
     if (q == 0) {
         (*ret)->version = version;
         (*ret)->record = command_kind((*ret)->type)->record;

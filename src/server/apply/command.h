@@ -94,7 +94,7 @@ enum variable_op {
 enum volume_op {
     VOLUME_OP_NEW,
     VOLUME_OP_SET,
-    VOLUME_OP_DOOM, /* Marks the data for deletion, unless it is in use. */
+    VOLUME_OP_MARK_DELETED, /* Marks the data for deletion, unless it is in use. */
     VOLUME_OP_FORGET,
     VOLUME_OP_FAILED, /* Records another failed attempt, described by `failure`. */
     VOLUME_OP_LEFT,   /* The copy on `from_node` has been deleted. */

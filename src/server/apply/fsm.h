@@ -24,7 +24,7 @@ struct fsm_result {
     uint64_t dropped; /* The number of rejected placements. The plan's evaluation is retried. */
     bool reverted;    /* A failed deployment reverted its job to reverted_version. */
     uint64_t reverted_version;
-    uint64_t no_room; /* Placements dropped for lack of capacity, which is a scheduler bug. */
+    uint64_t no_capacity; /* Placements dropped for lack of capacity, which is a scheduler bug. */
 };
 
 /* Applies the command at the log index. The caller keeps the command and must free() *ret. */
@@ -35,17 +35,17 @@ void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct
 bool fsm_node_differs_within_class(const struct node *a, const struct node *b);
 
 /* Returns whether the registration is new or differs from the stored one. */
-bool fsm_service_is_news(const struct snap *snap, const struct service_registration *r);
+bool fsm_service_changed(const struct snap *snap, const struct service_registration *r);
 
 /* Checks that the job's namespace and node pool exist, and that the namespace allows its node pool,
  * drivers and network modes. Returns 0, or -EINVAL with a message. */
-int fsm_check_home(const struct snap *snap, const struct job *j, struct err *err);
+int fsm_check_namespace(const struct snap *snap, const struct job *j, struct err *err);
 /* Returns the node pool for jobs of the namespace that do not name one. */
-const char *fsm_preset_pool(const struct snap *snap, const char *ns);
+const char *fsm_default_pool(const struct snap *snap, const char *ns);
 /* Checks that the stored job's modify index, `found`, equals `wanted`. An index of 0 means no job,
  * and a `wanted` of UINT64_MAX matches any. Returns 0 or -ESTALE. */
 int fsm_check_job_index(uint64_t wanted, uint64_t found, struct err *err);
 /* Returns the child that was dispatched from job `id` with the idempotency token. Returns NULL if
  * there is none or the token is empty. */
-const struct job *fsm_dispatched_with(struct arena *a, const struct snap *snap, const char *ns,
+const struct job *fsm_find_dispatched(struct arena *a, const struct snap *snap, const char *ns,
                                       const char *id, const char *token);

@@ -2,7 +2,7 @@
 /* Applies the ACL bootstrap and one-time tokens. fsm_object.c stores the other ACL objects. */
 #include "server/apply/fsm_parts.h"
 
-static bool may_begin(struct fsm_apply *f)
+static bool check_bootstrap(struct fsm_apply *f)
 {
     uint64_t done = state_acl_bootstrap_index(f->snap), reset = f->cmd->access.reset_index;
     if (!f->cmd->access.bootstrap || !done || reset == done)
@@ -18,7 +18,7 @@ static bool may_begin(struct fsm_apply *f)
 
 void fsm_access(struct fsm_apply *f)
 {
-    if (may_begin(f))
+    if (check_bootstrap(f))
         fsm_object(f);
     if (!f->result->code && f->cmd->access.bootstrap)
         state_note_bootstrap(f->st);

@@ -19,13 +19,13 @@ static void merge_health(struct fsm_apply *f, struct allocation *a,
 }
 
 /* Clients report only the first health result, but a failure counts until the deployment ends. */
-static void doubt_health(struct fsm_apply *f, struct allocation *a)
+static void revoke_health(struct fsm_apply *f, struct allocation *a)
 {
     struct alloc_deployment_status *s = a->deployment_status;
     const bool has_failed = a->client_status == ALLOC_FAILED ||
                             (f->cmd->version >= 6 && has_failed_task(&a->task_states));
     const struct deployment *d =
-        has_failed && verdict_is_good(s) ? state_get_deployment(f->snap, &a->deployment_id) : NULL;
+        has_failed && health_is_good(s) ? state_get_deployment(f->snap, &a->deployment_id) : NULL;
     if (!d || deployment_terminal(d))
         return;
     s->healthy = 0;
@@ -34,7 +34,8 @@ static void doubt_health(struct fsm_apply *f, struct allocation *a)
 }
 
 /* The client requests and releases a restart slot. Only the servers grant one. */
-static void merge_turn(struct fsm_apply *f, struct allocation *a, const struct alloc_turn *update)
+static void merge_restart_slot(struct fsm_apply *f, struct allocation *a,
+                               const struct alloc_turn *update)
 {
     if (!a->turn && update->asked && !(a->turn = model_new(&alloc_turn_schema, f->arena)))
         abort();
@@ -60,9 +61,9 @@ static void merge_client_fields(struct fsm_apply *f, struct allocation *a,
     if (update->deployment_status)
         merge_health(f, a, update->deployment_status);
     if (f->cmd->version >= 5)
-        doubt_health(f, a);
+        revoke_health(f, a);
     if (update->turn && f->cmd->version >= 5)
-        merge_turn(f, a, update->turn);
+        merge_restart_slot(f, a, update->turn);
 }
 
 static bool same_event(const struct task_event *a, const struct task_event *b)
@@ -85,7 +86,7 @@ static int64_t events_since(const struct task_state *is, const struct task_state
 
 /* Returns whether the update is older than the stored one: some task has fewer events, and none has
  * new ones. Timestamps cannot decide this, because the clocks of clients jump. */
-static bool is_late(const struct allocation *old, const struct allocation *u)
+static bool is_stale_update(const struct allocation *old, const struct allocation *u)
 {
     bool behind = false;
     for (size_t i = 0; i < u->task_states.n; i++) {
@@ -106,7 +107,7 @@ void fsm_alloc_client(struct fsm_apply *f)
         /* Skip deleted allocations and stale updates. An update from a node on which the allocation
          * was declared lost must not revive it after its replacement started. */
         if (!old || (alloc_client_terminal(old) && !alloc_client_terminal(u)) ||
-            (f->cmd->version >= 4 && is_late(old, u)))
+            (f->cmd->version >= 4 && is_stale_update(old, u)))
             continue;
         if (!(a = model_copy(&allocation_schema, f->arena, old)))
             abort();
@@ -118,7 +119,7 @@ void fsm_alloc_client(struct fsm_apply *f)
 }
 
 /* Grants slots to the allocations that still wait. A slot that is already held keeps its expiry. */
-static void give_turns(struct fsm_apply *f)
+static void grant_restart_slots(struct fsm_apply *f)
 {
     for (size_t i = 0; i < f->cmd->alloc_transition.ids.n; i++) {
         const struct allocation *old =
@@ -137,19 +138,19 @@ static void give_turns(struct fsm_apply *f)
 }
 
 /* A drain's conditional mark may arrive after the drain was cancelled, or after `alloc stop`. */
-static bool is_late_mark(const struct fsm_apply *f, const struct allocation *x)
+static bool is_stale_mark(const struct fsm_apply *f, const struct allocation *x)
 {
     const struct desired_transition *t = f->cmd->alloc_transition.transition;
     if (!t || t->migrate_mode == MIGRATE_NOW)
         return false;
     const struct node *n = state_get_node(f->snap, &x->node_id);
-    return !n || !n->drain || (alloc_is_told_to_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW);
+    return !n || !n->drain || (alloc_should_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW);
 }
 
 void fsm_alloc_transition(struct fsm_apply *f)
 {
     if (f->cmd->alloc_transition.turn_until) {
-        give_turns(f);
+        grant_restart_slots(f);
         return;
     }
     if (f->cmd->version < 2 &&
@@ -163,7 +164,7 @@ void fsm_alloc_transition(struct fsm_apply *f)
             fsm_refuse(f, 404, "alloc not found");
             return;
         }
-        if (is_late_mark(f, old))
+        if (is_stale_mark(f, old))
             continue;
         if (!(a = model_copy(&allocation_schema, f->arena, old)))
             abort();

@@ -10,7 +10,7 @@
 #include "server/apply/fsm_parts.h"
 #include "state/by_group.h"
 
-static struct deployment *copy_of(struct fsm_apply *f, const struct deployment *d)
+static struct deployment *copy_deployment(struct fsm_apply *f, const struct deployment *d)
 {
     struct deployment *own = model_copy(&deployment_schema, f->arena, d);
     if (!own)
@@ -19,7 +19,7 @@ static struct deployment *copy_of(struct fsm_apply *f, const struct deployment *
     return own;
 }
 
-static struct allocation *own_alloc(struct fsm_apply *f, const struct allocation *x)
+static struct allocation *copy_alloc(struct fsm_apply *f, const struct allocation *x)
 {
     struct allocation *own = model_copy(&allocation_schema, f->arena, x);
     if (!own || (!own->deployment_status &&
@@ -30,13 +30,13 @@ static struct allocation *own_alloc(struct fsm_apply *f, const struct allocation
 }
 
 /* Does nothing if the deployment's status does not allow the event. */
-static void end(struct fsm_apply *f, const struct deployment *d, enum deployment_event e,
-                const char *description)
+static void end_deployment(struct fsm_apply *f, const struct deployment *d, enum deployment_event e,
+                           const char *description)
 {
-    int status = deployment_move(d->status, e);
+    int status = deployment_transition(d->status, e);
     if (status < 0)
         return;
-    struct deployment *own = copy_of(f, d);
+    struct deployment *own = copy_deployment(f, d);
     own->status = status;
     own->status_description = description;
     state_upsert_deployment(f->st, own);
@@ -48,7 +48,8 @@ void fsm_outdate_deployment(struct fsm_apply *f, const char *ns, const char *job
     const struct job *j = state_get_job(f->snap, ns, job_id);
     bool stops = !j || j->stop;
     if (d && (stops || !deployment_is_of(d, j)))
-        end(f, d, DEPLOYMENT_CANCEL, stops ? DEPLOYMENT_JOB_STOPPED : DEPLOYMENT_JOB_CHANGED);
+        end_deployment(f, d, DEPLOYMENT_CANCEL,
+                       stops ? DEPLOYMENT_JOB_STOPPED : DEPLOYMENT_JOB_CHANGED);
 }
 
 /* --- creation, and updates from plans --- */
@@ -63,13 +64,13 @@ static void start_deadlines(struct fsm_apply *f, struct deployment *d)
     }
 }
 
-static void begin(struct fsm_apply *f, struct deployment *d)
+static void create_deployment(struct fsm_apply *f, struct deployment *d)
 {
     const struct deployment *waiting = state_get_deployment(f->snap, &d->id);
     if (waiting && waiting->task_groups.n)
         return;
     d->create_time = d->modify_time = f->cmd->now;
-    struct deployment *own = waiting ? copy_of(f, waiting) : d;
+    struct deployment *own = waiting ? copy_deployment(f, waiting) : d;
     own->task_groups = d->task_groups;
     if (deployment_runs(own))
         own->status_description = d->status_description;
@@ -87,15 +88,15 @@ void fsm_await_regions(struct fsm_apply *f, const struct job *j)
     d->multiregion = true;
     d->status = DEPLOYMENT_PENDING;
     d->status_description = DEPLOYMENT_IS_PENDING;
-    begin(f, d);
+    create_deployment(f, d);
 }
 
-static void resize(struct fsm_apply *f, const struct omap *groups)
+static void resize_groups(struct fsm_apply *f, const struct omap *groups)
 {
     const struct deployment *d = state_get_deployment(f->snap, &f->cmd->plan.deployment_id);
     if (!d || deployment_terminal(d))
         return;
-    struct deployment *own = copy_of(f, d);
+    struct deployment *own = copy_deployment(f, d);
     for (size_t i = 0; i < groups->n; i++) {
         const struct deployment_state *wanted = groups->items[i].value;
         struct deployment_state *s = omap_get(&own->task_groups, groups->items[i].key);
@@ -110,9 +111,9 @@ static void resize(struct fsm_apply *f, const struct omap *groups)
 void fsm_plan_deployment(struct fsm_apply *f)
 {
     if (f->cmd->plan.begun)
-        begin(f, f->cmd->plan.begun);
+        create_deployment(f, f->cmd->plan.begun);
     if (f->cmd->plan.resized.n)
-        resize(f, &f->cmd->plan.resized);
+        resize_groups(f, &f->cmd->plan.resized);
 }
 
 /* The last entry of a plan has the evaluation, which tells whether all was placed. */
@@ -125,7 +126,7 @@ static void describe_progress(struct fsm_apply *f, const struct deployment *d)
             e->failed_tg_allocs.n ? DEPLOYMENT_NEEDS_CAPACITY : deployment_running_text(d);
         if (streq(text, d->status_description))
             return;
-        struct deployment *own = copy_of(f, d);
+        struct deployment *own = copy_deployment(f, d);
         own->status_description = text;
         state_upsert_deployment(f->st, own);
         return;
@@ -138,9 +139,9 @@ void fsm_plan_finish_deployment(struct fsm_apply *f)
     if (!d)
         return;
     if (f->cmd->plan.deployed && d->multiregion)
-        end(f, d, DEPLOYMENT_BLOCK, DEPLOYMENT_IS_BLOCKED);
+        end_deployment(f, d, DEPLOYMENT_BLOCK, DEPLOYMENT_IS_BLOCKED);
     else if (f->cmd->plan.deployed)
-        end(f, d, DEPLOYMENT_SUCCEED, DEPLOYMENT_IS_DONE);
+        end_deployment(f, d, DEPLOYMENT_SUCCEED, DEPLOYMENT_IS_DONE);
     else if (f->cmd->version >= 6 && deployment_runs(d))
         describe_progress(f, d);
 }
@@ -177,8 +178,8 @@ static bool keep_scaled_counts(struct fsm_apply *f, const struct job *stable, st
 }
 
 /* Registers a copy of the stable version, with its source text, as the newest version. */
-static void go_back(struct fsm_apply *f, const struct job *stable, const struct deployment *d,
-                    const char *why)
+static void restore_version(struct fsm_apply *f, const struct job *stable,
+                            const struct deployment *d, const char *why)
 {
     struct job *j = model_copy(&job_schema, f->arena, stable);
     const struct job_submission *text =
@@ -209,7 +210,7 @@ static void go_back(struct fsm_apply *f, const struct job *stable, const struct 
 }
 
 /* Reverts the job if it has a different stable version. Returns the deployment's description. */
-static const char *revert(struct fsm_apply *f, const struct deployment *d, const char *why)
+static const char *revert_job(struct fsm_apply *f, const struct deployment *d, const char *why)
 {
     const struct job *stable = state_revert_target(f->snap, d),
                      *now = state_get_job(f->snap, d->ns, d->job_id);
@@ -226,20 +227,20 @@ static const char *revert(struct fsm_apply *f, const struct deployment *d, const
     if (!text)
         abort();
     if (stable && now && !same)
-        go_back(f, stable, d, why);
+        restore_version(f, stable, d, why);
     return text;
 }
 
-static void fail(struct fsm_apply *f, struct deployment *d)
+static void fail_deployment(struct fsm_apply *f, struct deployment *d)
 {
     const char *why = f->cmd->deployment.why;
-    d->status_description = f->cmd->deployment.revert ? revert(f, d, why) : why;
+    d->status_description = f->cmd->deployment.revert ? revert_job(f, d, why) : why;
 }
 
 /* --- promotion --- */
 
 /* fsm_deployment() has sorted the names. */
-static bool is_asked_for(const struct fsm_apply *f, const char *group)
+static bool is_selected_group(const struct fsm_apply *f, const char *group)
 {
     const struct strs *groups = &f->cmd->deployment.groups;
     return groups->n == 0 || bsearch(&group, groups->items, groups->n, sizeof(*groups->items),
@@ -277,7 +278,7 @@ static bool may_promote(struct fsm_apply *f, const struct deployment *d)
     for (size_t i = 0; i < d->task_groups.n; i++) {
         const char *group = d->task_groups.items[i].key;
         const struct deployment_state *s = d->task_groups.items[i].value;
-        int64_t good = is_asked_for(f, group) && deployment_waits_for_promotion(s)
+        int64_t good = is_selected_group(f, group) && deployment_waits_for_promotion(s)
                            ? count_good_canaries(f, allocs_of_group(&by_group, group))
                            : s->desired_canaries;
         if (good >= s->desired_canaries)
@@ -290,7 +291,7 @@ static bool may_promote(struct fsm_apply *f, const struct deployment *d)
 }
 
 /* Stops the old allocations that have the same names as the promoted canaries. */
-static void end_replaced(struct fsm_apply *f, const struct deployment *d, const struct map *names)
+static void stop_replaced(struct fsm_apply *f, const struct deployment *d, const struct map *names)
 {
     struct state_iter it;
     const struct allocation *x;
@@ -302,7 +303,7 @@ static void end_replaced(struct fsm_apply *f, const struct deployment *d, const 
             objs_add(f->arena, &ended, (void *)(uintptr_t)x) < 0)
             abort();
     OBJS_FOR (const struct allocation, old, ended) {
-        struct allocation *own = own_alloc(f, old);
+        struct allocation *own = copy_alloc(f, old);
         own->desired_status = ALLOC_STOP;
         own->desired_description = STOP_NOT_NEEDED;
         state_upsert_alloc(f->st, own);
@@ -323,13 +324,13 @@ static void promote_canaries(struct fsm_apply *f, const struct deployment *d)
     struct map names = {0};
     state_allocs_by_deployment(&it, f->snap, &d->id);
     while ((x = state_next(&it)))
-        if (is_asked_for(f, x->task_group) && is_promoted(f, x) &&
-            objs_add(f->arena, &good, own_alloc(f, x)) < 0)
+        if (is_selected_group(f, x->task_group) && is_promoted(f, x) &&
+            objs_add(f->arena, &good, copy_alloc(f, x)) < 0)
             abort();
     OBJS_FOR (struct allocation, own, good)
         if (!job_runs_everywhere(own->job) && map_put(&names, str_of(own->name), own, NULL) < 0)
             abort();
-    end_replaced(f, d, &names);
+    stop_replaced(f, d, &names);
     OBJS_FOR (struct allocation, own, good) {
         own->deployment_status->canary = false;
         own->deployment_status->modify_index = f->result->index;
@@ -338,11 +339,11 @@ static void promote_canaries(struct fsm_apply *f, const struct deployment *d)
     map_free(&names);
 }
 
-static void promote(struct fsm_apply *f, struct deployment *d)
+static void promote_groups(struct fsm_apply *f, struct deployment *d)
 {
     for (size_t i = 0; i < d->task_groups.n; i++) {
         struct deployment_state *s = d->task_groups.items[i].value;
-        if (!is_asked_for(f, d->task_groups.items[i].key))
+        if (!is_selected_group(f, d->task_groups.items[i].key))
             continue;
         s->promoted = true;
         if (s->require_progress_by)
@@ -354,7 +355,7 @@ static void promote(struct fsm_apply *f, struct deployment *d)
 
 /* --- pause and health --- */
 
-static void go_on(struct deployment *d, nsec_t now)
+static void resume_deployment(struct deployment *d, nsec_t now)
 {
     for (size_t i = 0; d->paused_at && i < d->task_groups.n; i++) {
         struct deployment_state *s = d->task_groups.items[i].value;
@@ -374,7 +375,7 @@ static void set_health(struct fsm_apply *f, const struct deployment *d, const st
             continue;
         if (x->modify_index == f->result->index && x->deployment_status->healthy == healthy)
             continue; /* An earlier release has logged the ID more than once. */
-        struct allocation *own = own_alloc(f, x);
+        struct allocation *own = copy_alloc(f, x);
         own->deployment_status->healthy = healthy;
         own->deployment_status->recovered = false;
         own->deployment_status->timestamp = f->cmd->now;
@@ -382,7 +383,8 @@ static void set_health(struct fsm_apply *f, const struct deployment *d, const st
     }
 }
 
-static bool knows_all(struct fsm_apply *f, const struct deployment *d, const struct uuids *ids)
+static bool check_alloc_ids(struct fsm_apply *f, const struct deployment *d,
+                            const struct uuids *ids)
 {
     for (size_t i = 0; i < ids->n; i++) {
         const struct allocation *x = state_get_alloc(f->snap, &ids->items[i]);
@@ -395,15 +397,15 @@ static bool knows_all(struct fsm_apply *f, const struct deployment *d, const str
     return true;
 }
 
-static bool may_happen(struct fsm_apply *f, const struct deployment *d)
+static bool validate_event(struct fsm_apply *f, const struct deployment *d)
 {
-    return knows_all(f, d, &f->cmd->deployment.healthy) &&
-           knows_all(f, d, &f->cmd->deployment.unhealthy) &&
+    return check_alloc_ids(f, d, &f->cmd->deployment.healthy) &&
+           check_alloc_ids(f, d, &f->cmd->deployment.unhealthy) &&
            (f->cmd->deployment.event != DEPLOYMENT_PROMOTE || may_promote(f, d));
 }
 
 /* Changes only the deployment. A promotion updates the allocations after it is stored. */
-static void change(struct fsm_apply *f, struct deployment *d, enum deployment_event e)
+static void apply_event(struct fsm_apply *f, struct deployment *d, enum deployment_event e)
 {
     switch (e) {
     case DEPLOYMENT_PAUSE:
@@ -415,13 +417,13 @@ static void change(struct fsm_apply *f, struct deployment *d, enum deployment_ev
         break;
     case DEPLOYMENT_START:
     case DEPLOYMENT_RESUME:
-        go_on(d, f->cmd->now);
+        resume_deployment(d, f->cmd->now);
         break;
     case DEPLOYMENT_PROMOTE:
-        promote(f, d);
+        promote_groups(f, d);
         break;
     case DEPLOYMENT_FAIL:
-        fail(f, d);
+        fail_deployment(f, d);
         break;
     default:
         break;
@@ -433,26 +435,26 @@ void fsm_deployment(struct fsm_apply *f)
     const struct command *c = f->cmd;
     enum deployment_event e = (enum deployment_event)c->deployment.event;
     const struct deployment *d = state_get_deployment(f->snap, &c->deployment.id);
-    int status = d ? deployment_move(d->status, e) : -1;
+    int status = d ? deployment_transition(d->status, e) : -1;
     if (!d) {
         fsm_refuse(f, 404, "deployment not found");
         return;
     }
     if (status < 0) {
-        deployment_refuse(d, e, &f->result->err);
+        deployment_transition_error(d, e, &f->result->err);
         f->result->code = 400;
         return;
     }
     if (c->deployment.groups.n > 1)
         qsort(c->deployment.groups.items, c->deployment.groups.n, sizeof(char *),
               compare_string_pointers);
-    if (!may_happen(f, d))
+    if (!validate_event(f, d))
         return;
     set_health(f, d, &c->deployment.healthy, true);
     set_health(f, d, &c->deployment.unhealthy, false);
-    struct deployment *own = copy_of(f, state_get_deployment(f->snap, &c->deployment.id));
+    struct deployment *own = copy_deployment(f, state_get_deployment(f->snap, &c->deployment.id));
     own->status = status;
-    change(f, own, e);
+    apply_event(f, own, e);
     state_upsert_deployment(f->st, own);
     if (e == DEPLOYMENT_PROMOTE)
         promote_canaries(f, own);

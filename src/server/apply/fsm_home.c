@@ -8,14 +8,15 @@
 #include "model/constraint.h"
 #include "server/apply/fsm_parts.h"
 
-static bool among(const struct strs *enabled, const struct strs *disabled, const char *name)
+static bool is_allowed(const struct strs *enabled, const struct strs *disabled, const char *name)
 {
     return (!enabled->n || strs_has(enabled, name)) && !strs_has(disabled, name);
 }
 
 /* Returns an error that lists `found`, or 0 if it is empty. `what` is a noun such as "task
  * driver". */
-static int refuse_all(const struct strs *found, const char *what, const char *ns, struct err *err)
+static int reject_disallowed(const struct strs *found, const char *what, const char *ns,
+                             struct err *err)
 {
     cleanup_buf struct buf all = {0};
     if (found->n < 2)
@@ -35,18 +36,18 @@ static int check_capabilities(struct arena *a, const struct namespace_capabiliti
     struct strs drivers = {0}, modes = {0};
     OBJS_FOR (const struct task_group, g, j->task_groups) {
         OBJS_FOR (const struct task, t, g->tasks)
-            if (!among(&c->enabled_task_drivers, &c->disabled_task_drivers, t->driver) &&
+            if (!is_allowed(&c->enabled_task_drivers, &c->disabled_task_drivers, t->driver) &&
                 strs_add(a, &drivers, t->driver) < 0)
                 return -ENOMEM;
         OBJS_FOR (const struct network_resource, w, g->networks) {
             const char *mode = isempty(w->mode) ? "host" : w->mode;
-            if (!among(&c->enabled_network_modes, &c->disabled_network_modes, mode) &&
+            if (!is_allowed(&c->enabled_network_modes, &c->disabled_network_modes, mode) &&
                 strs_add(a, &modes, mode) < 0)
                 return -ENOMEM;
         }
     }
-    int r = refuse_all(&drivers, "task driver", j->ns, err);
-    return r < 0 ? r : refuse_all(&modes, "group network mode", j->ns, err);
+    int r = reject_disallowed(&drivers, "task driver", j->ns, err);
+    return r < 0 ? r : reject_disallowed(&modes, "group network mode", j->ns, err);
 }
 
 /* A container's mode may stand for the host's network without saying "host": by joining another
@@ -64,13 +65,13 @@ static bool container_mode_allowed(const struct namespace_capabilities *c, const
         return false;
     if (strs_has(enabled, mode) || streq(mode, "none"))
         return true;
-    return among(enabled, disabled,
-                 streq(mode, "default") ? "bridge"
-                 : may_mean_host(mode)  ? "host"
-                                        : mode);
+    return is_allowed(enabled, disabled,
+                      streq(mode, "default") ? "bridge"
+                      : may_mean_host(mode)  ? "host"
+                                             : mode);
 }
 
-static int refuse_mode(struct arena *a, const char *use, const char *ns, struct strs *errors)
+static int add_mode_error(struct arena *a, const char *use, const char *ns, struct strs *errors)
 {
     const char *text = use ? arena_printf(a,
                                           "%s, which is not allowed in namespace \"%s\" "
@@ -84,8 +85,9 @@ static int check_group_modes(struct arena *a, const struct namespace_capabilitie
                              const char *ns, const struct task_group *g, struct strs *errors)
 {
     int r = 0;
-    if (!g->networks.n && !among(&c->enabled_network_modes, &c->disabled_network_modes, "host"))
-        r = refuse_mode(
+    if (!g->networks.n &&
+        !is_allowed(&c->enabled_network_modes, &c->disabled_network_modes, "host"))
+        r = add_mode_error(
             a,
             arena_printf(a, "group \"%s\" has no network block and so uses network mode \"host\"",
                          nonull(g->name)),
@@ -97,7 +99,7 @@ static int check_group_modes(struct arena *a, const struct namespace_capabilitie
         /* Drivers turn a number into text, and that could be the ID of a network. */
         const char *mode = v->type == VAL_STR ? v->s.p : "(not a string)";
         if (r == 0 && !container_mode_allowed(c, mode))
-            r = refuse_mode(
+            r = add_mode_error(
                 a, arena_printf(a, "task \"%s\" uses network_mode \"%s\"", nonull(t->name), mode),
                 ns, errors);
     }
@@ -122,7 +124,7 @@ static bool any_matches(const struct strs *patterns, const char *name)
     return false;
 }
 
-const char *fsm_preset_pool(const struct snap *snap, const char *ns)
+const char *fsm_default_pool(const struct snap *snap, const char *ns)
 {
     const struct namespace *n = state_get_namespace(snap, isempty(ns) ? "default" : ns);
     const char *preset = n && n->node_pools ? n->node_pools->preset : NULL;
@@ -143,9 +145,9 @@ static bool allows_all(const struct strs *allowed)
 
 bool fsm_may_use_node(const struct snap *snap, const char *ns, const struct node *n)
 {
-    const struct namespace *home = state_get_namespace(snap, ns);
-    const struct namespace_pools *p = home ? home->node_pools : NULL;
-    const char *preset = fsm_preset_pool(snap, ns);
+    const struct namespace *namespace = state_get_namespace(snap, ns);
+    const struct namespace_pools *p = namespace ? namespace->node_pools : NULL;
+    const char *preset = fsm_default_pool(snap, ns);
     return !p || pool_allowed(p, preset, node_pool_of(n)) || streq(preset, "all") ||
            allows_all(&p->allowed);
 }
@@ -156,7 +158,7 @@ static int check_all_pools(const struct snap *snap, struct arena *a, const struc
 {
     const struct namespace *ns = state_get_namespace(snap, j->ns);
     const struct namespace_pools *p = ns ? ns->node_pools : NULL;
-    if (!streq(j->node_pool, "all") || !p || streq(fsm_preset_pool(snap, j->ns), "all"))
+    if (!streq(j->node_pool, "all") || !p || streq(fsm_default_pool(snap, j->ns), "all"))
         return 0;
     if (!p->denied.n && (!p->allowed.n || allows_all(&p->allowed)))
         return 0;
@@ -219,10 +221,11 @@ int fsm_check_old_version(const struct snap *snap, struct arena *a, const struct
     struct strs errors = {0};
     if (fsm_check_leader_rules(snap, a, j, &errors) < 0)
         return err_set(err, -ENOMEM, "out of memory");
-    return errors.n ? err_set(err, -EINVAL, "%s", errors.items[0]) : fsm_check_home(snap, j, err);
+    return errors.n ? err_set(err, -EINVAL, "%s", errors.items[0])
+                    : fsm_check_namespace(snap, j, err);
 }
 
-int fsm_check_home(const struct snap *snap, const struct job *j, struct err *err)
+int fsm_check_namespace(const struct snap *snap, const struct job *j, struct err *err)
 {
     const struct namespace *ns = state_get_namespace(snap, j->ns);
     if (!ns)
@@ -231,7 +234,7 @@ int fsm_check_home(const struct snap *snap, const struct job *j, struct err *err
         return err_set(err, -EINVAL, "job \"%s\" is in nonexistent node pool \"%s\"", j->id,
                        j->node_pool);
     if (ns->node_pools && !isempty(j->node_pool) &&
-        !pool_allowed(ns->node_pools, fsm_preset_pool(snap, j->ns), j->node_pool))
+        !pool_allowed(ns->node_pools, fsm_default_pool(snap, j->ns), j->node_pool))
         return err_set(err, -EINVAL, "node pool \"%s\" is not allowed in namespace \"%s\"",
                        j->node_pool, j->ns);
     if (!ns->capabilities)

@@ -6,7 +6,7 @@
 
 struct err;
 
-/* Adds an error for each rule that the job breaks beyond those of fsm_check_home():
+/* Adds an error for each rule that the job breaks beyond those of fsm_check_namespace():
  *  - a forbidden network mode that it uses without a `network` block, which is the host's network
  *    for a group without such a block, or the `network_mode` of a container;
  *  - the pool "all", if that reaches pools which its namespace denies;

@@ -5,7 +5,7 @@
 #include "server/apply/fsm_parts.h"
 
 /* Stores the source text of the version that was just created. */
-static void keep_source(struct fsm_apply *f)
+static void store_submission(struct fsm_apply *f)
 {
     struct job_submission *s = f->cmd->job_register.submission;
     const struct job *j = f->cmd->job_register.job, *now = state_get_job(f->snap, j->ns, j->id);
@@ -31,7 +31,7 @@ int fsm_check_job_index(uint64_t wanted, uint64_t found, struct err *err)
 }
 
 /* A version that is made from another one has to become stable by itself. */
-static void forget_origin(const struct fsm_apply *f, struct job *j)
+static void reset_stability(const struct fsm_apply *f, struct job *j)
 {
     if (f->cmd->version < 6)
         return;
@@ -52,23 +52,23 @@ void fsm_job_register(struct fsm_apply *f)
         return;
     }
     struct err err;
-    if (fsm_check_home(f->snap, j, &err) < 0) {
+    if (fsm_check_namespace(f->snap, j, &err) < 0) {
         fsm_refuse(f, 400, "%s", err.text);
         return;
     }
     /* An unchanged job gets no new version, but it is still evaluated. */
     /* An update that keeps the schedule must not lose a launch that is just due. */
-    bool same_times = job_follows_clock(old) && j->periodic &&
+    bool same_times = job_launches_periodically(old) && j->periodic &&
                       model_equal(&periodic_schema, old->periodic, j->periodic, false);
     bool joint = !uuid_is_zero(&c->job_register.joint);
     if (!old || joint || !model_equal(&job_schema, old, j, false)) {
-        forget_origin(f, j);
+        reset_stability(f, j);
         state_keep_versions(f->st, c->version >= 3 ? c->job_register.versions_kept : 0);
         if (state_upsert_job(f->st, j, JOB_NEW_VERSION) < 0) {
             fsm_refuse(f, 400, "job ID is too long");
             return;
         }
-        keep_source(f);
+        store_submission(f);
         fsm_outdate_deployment(f, j->ns, j->id);
     }
     const struct job *now = state_get_job(f->snap, j->ns, j->id);
@@ -124,7 +124,7 @@ void fsm_job_deregister(struct fsm_apply *f)
         if (!j)
             abort();
         j->stop = true;
-        forget_origin(f, j);
+        reset_stability(f, j);
         state_keep_versions(f->st, c->version >= 3 ? c->job_deregister.versions_kept : 0);
         state_upsert_job(f->st, j, JOB_NEW_VERSION);
     }

@@ -3,15 +3,15 @@
  * and idempotency tokens are checked here, where no other write can intervene. */
 #include "server/apply/fsm_parts.h"
 
-static void set_clock(struct fsm_apply *f, const struct job *j, nsec_t at)
+static void set_last_launch(struct fsm_apply *f, const struct job *j, nsec_t at)
 {
     state_upsert_launch(f->st, &(struct periodic_launch){.ns = j->ns, .id = j->id, .launch = at});
 }
 
 void fsm_start_clock(struct fsm_apply *f, const struct job *j)
 {
-    if (job_follows_clock(j))
-        set_clock(f, j, f->cmd->now);
+    if (job_launches_periodically(j))
+        set_last_launch(f, j, f->cmd->now);
 }
 
 static void iter_children(struct state_iter *it, struct arena *a, const struct snap *snap,
@@ -24,7 +24,7 @@ static void iter_children(struct state_iter *it, struct arena *a, const struct s
 }
 
 /* Returns the parent job. If it has changed, rejects the command and returns NULL. */
-static const struct job *parent_of(struct fsm_apply *f)
+static const struct job *require_parent(struct fsm_apply *f)
 {
     const struct job *j = state_get_job(f->snap, f->cmd->launch.ns, f->cmd->launch.job_id);
     if (j && j->job_modify_index == f->cmd->launch.job_modify_index)
@@ -35,7 +35,7 @@ static const struct job *parent_of(struct fsm_apply *f)
 }
 
 /* The child may already exist: two manual launches within one second count as one. */
-static void launch(struct fsm_apply *f, const struct job *parent, const struct dispatch *d)
+static void launch_child(struct fsm_apply *f, const struct job *parent, const struct dispatch *d)
 {
     struct evaluation *e = f->cmd->evals.items[0];
     struct job *child = job_child(f->arena, parent, e->job_id, d);
@@ -57,7 +57,7 @@ static void launch(struct fsm_apply *f, const struct job *parent, const struct d
 /* --- periodic jobs --- */
 
 /* A job already counts as dead while its tasks are still stopping. */
-static bool goes_on(const struct snap *snap, const struct job *child)
+static bool is_still_running(const struct snap *snap, const struct job *child)
 {
     const struct job_summary *s = state_get_job_summary(snap, child->ns, child->id);
     bool alive = child->status != JOB_DEAD;
@@ -75,7 +75,8 @@ static bool would_overlap(struct fsm_apply *f, const struct job *parent)
     if (!parent->periodic->prohibit_overlap)
         return false;
     iter_children(&it, f->arena, f->snap, parent->ns, parent->id);
-    while ((j = state_next(&it)) && !(streq(j->parent_id, parent->id) && goes_on(f->snap, j)))
+    while ((j = state_next(&it)) &&
+           !(streq(j->parent_id, parent->id) && is_still_running(f->snap, j)))
         ;
     return j;
 }
@@ -83,13 +84,13 @@ static bool would_overlap(struct fsm_apply *f, const struct job *parent)
 void fsm_periodic(struct fsm_apply *f)
 {
     const struct command *c = f->cmd;
-    const struct job *j = parent_of(f);
+    const struct job *j = require_parent(f);
     const struct periodic_launch *last = j ? state_get_launch(f->snap, j->ns, j->id) : NULL;
     bool by_clock = c->launch.until != 0;
     if (!j || !j->periodic || (by_clock && (!last || last->launch != c->launch.after)))
         return;
     if (by_clock)
-        set_clock(f, j, c->launch.until);
+        set_last_launch(f, j, c->launch.until);
     if (c->launch.missed)
         state_change_runs(f->st, j->ns, j->id)->missed += c->launch.missed;
     if (!c->evals.n)
@@ -100,12 +101,12 @@ void fsm_periodic(struct fsm_apply *f)
         runs->last_skipped = c->launch.until;
         return;
     }
-    launch(f, j, NULL);
+    launch_child(f, j, NULL);
 }
 
 /* --- dispatched jobs --- */
 
-const struct job *fsm_dispatched_with(struct arena *a, const struct snap *snap, const char *ns,
+const struct job *fsm_find_dispatched(struct arena *a, const struct snap *snap, const char *ns,
                                       const char *id, const char *token)
 {
     struct state_iter it;
@@ -122,7 +123,7 @@ const struct job *fsm_dispatched_with(struct arena *a, const struct snap *snap, 
 void fsm_dispatch(struct fsm_apply *f)
 {
     const struct dispatch *d = &f->cmd->launch.with;
-    const struct job *j = parent_of(f);
-    if (j && f->cmd->evals.n && !fsm_dispatched_with(f->arena, f->snap, j->ns, j->id, d->token))
-        launch(f, j, d);
+    const struct job *j = require_parent(f);
+    if (j && f->cmd->evals.n && !fsm_find_dispatched(f->arena, f->snap, j->ns, j->id, d->token))
+        launch_child(f, j, d);
 }

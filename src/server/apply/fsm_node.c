@@ -165,7 +165,7 @@ void fsm_node_register(struct fsm_apply *f)
         n->status_updated_at = f->cmd->now / NSEC_SEC;
     make_pool(f, n->node_pool);
     state_upsert_node(f->st, n);
-    fsm_volumes_of_node(f, n);
+    fsm_update_node_volumes(f, n);
     if (changed)
         fsm_node_tell(f, n);
 }
@@ -183,7 +183,7 @@ void fsm_node_status(struct fsm_apply *f)
     if (f->cmd->node_status.event)
         add_event(f, n, f->cmd->node_status.event);
     state_upsert_node(f->st, n);
-    fsm_volumes_of_node(f, n);
+    fsm_update_node_volumes(f, n);
     if (node_is_away(n) && !n->held)
         state_delete_services_of_node(f->st, &n->id);
     if (changed && !n->held)
@@ -228,7 +228,7 @@ void fsm_node_purge(struct fsm_apply *f)
     if (!n)
         return;
     n->status = NODE_DOWN; /* no job is to run there any more */
-    fsm_volumes_of_node(f, n);
+    fsm_update_node_volumes(f, n);
     fsm_forget_node_volumes(f, n);
     state_delete_services_of_node(f->st, &n->id);
     fsm_node_tell(f, n);

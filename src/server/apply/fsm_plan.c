@@ -232,7 +232,7 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
         !quota_has_room(f, j, a, old) || !fsm_volumes_fit(f, j, n, a))
         return false;
     if (!fits(f, n, a, old)) {
-        f->result->no_room++;
+        f->result->no_capacity++;
         return false;
     }
     a->create_time = a->modify_time = f->cmd->now;

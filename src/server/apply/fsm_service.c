@@ -4,7 +4,7 @@
  * lost. */
 #include "server/apply/fsm_parts.h"
 
-bool fsm_service_is_news(const struct snap *snap, const struct service_registration *r)
+bool fsm_service_changed(const struct snap *snap, const struct service_registration *r)
 {
     const struct service_registration *old = state_get_service(snap, r->ns, r->id);
     struct service_registration same = *r;
@@ -15,7 +15,7 @@ bool fsm_service_is_news(const struct snap *snap, const struct service_registrat
     return !model_equal(&service_registration_schema, old, &same, true);
 }
 
-static void refuse(struct fsm_apply *f, int code, const char *text)
+static void reject_command(struct fsm_apply *f, int code, const char *text)
 {
     f->result->code = code;
     err_set(&f->result->err, 0, "%s", text);
@@ -23,7 +23,7 @@ static void refuse(struct fsm_apply *f, int code, const char *text)
 
 /* Ignores late registrations from ended allocations and from absent nodes. A node registers all its
  * services again once it is ready. */
-static void put(struct fsm_apply *f, struct service_registration *r)
+static void store_registration(struct fsm_apply *f, struct service_registration *r)
 {
     const struct allocation *a = state_get_alloc(f->snap, &r->alloc_id);
     const struct node *n = a ? state_get_node(f->snap, &a->node_id) : NULL;
@@ -35,15 +35,15 @@ static void put(struct fsm_apply *f, struct service_registration *r)
     r->ns = a->ns;
     r->job_id = a->job_id;
     r->node_id = a->node_id;
-    if (fsm_service_is_news(f->snap, r) && state_upsert_service(f->st, r) < 0)
-        refuse(f, 400, "the name of a service is too long");
+    if (fsm_service_changed(f->snap, r) && state_upsert_service(f->st, r) < 0)
+        reject_command(f, 400, "the name of a service is too long");
 }
 
 void fsm_services(struct fsm_apply *f)
 {
     OBJS_FOR (struct service_registration, r, f->cmd->services.stored)
-        put(f, r);
+        store_registration(f, r);
     OBJS_FOR (const struct job_ref, ref, f->cmd->services.deleted)
         if (state_delete_service(f->st, ref->ns, ref->id) < 0)
-            refuse(f, 404, "service registration not found");
+            reject_command(f, 404, "service registration not found");
 }

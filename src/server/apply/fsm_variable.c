@@ -4,7 +4,7 @@
 #include "server/apply/fsm_parts.h"
 #include "server/apply/references.h"
 
-static bool is_held(const struct variable *old, const struct variable *by)
+static bool is_locked_by_other(const struct variable *old, const struct variable *by)
 {
     return old && old->lock && (!by->lock || !streq(by->lock->id, old->lock->id));
 }
@@ -17,8 +17,7 @@ bool fsm_has_key(struct fsm_apply *f, struct str sealed, const struct uuid *key_
 }
 
 /* Only growth is checked, as for placements, because a limit can be lowered below the usage. */
-static bool quota_has_room(struct fsm_apply *f, const struct variable *old,
-                           const struct variable *v)
+static bool check_quota(struct fsm_apply *f, const struct variable *old, const struct variable *v)
 {
     const struct quota *q = state_quota_of(f->snap, v->ns);
     int64_t limit = q ? quota_variables_max(q, f->cmd->variable.region) : INT64_MAX;
@@ -34,13 +33,13 @@ static bool quota_has_room(struct fsm_apply *f, const struct variable *old,
 }
 
 /* The holder keeps its lock. Acquiring a lock without items keeps the variable's contents. */
-static void put(struct fsm_apply *f, const struct variable *old, struct variable *v)
+static void store_variable(struct fsm_apply *f, const struct variable *old, struct variable *v)
 {
     if (old && !v->sealed.n) {
         v->key_id = old->key_id;
         v->sealed = old->sealed;
     }
-    if (!fsm_has_key(f, v->sealed, &v->key_id) || !quota_has_room(f, old, v))
+    if (!fsm_has_key(f, v->sealed, &v->key_id) || !check_quota(f, old, v))
         return;
     if (f->cmd->variable.op != VARIABLE_LOCK)
         v->lock = old ? old->lock : NULL;
@@ -54,13 +53,13 @@ static void put(struct fsm_apply *f, const struct variable *old, struct variable
 }
 
 /* Releases a lock on request or on expiry. The contents stay. */
-static void release(struct fsm_apply *f, const struct variable *old, const struct variable *by)
+static void release_lock(struct fsm_apply *f, const struct variable *old, const struct variable *by)
 {
     if (!old) {
         fsm_refuse(f, 404, "variable doesn't exist");
     } else if (!old->lock) {
         fsm_refuse(f, 409, "variable doesn't hold a lock");
-    } else if (is_held(old, by)) {
+    } else if (is_locked_by_other(old, by)) {
         f->result->variable = VARIABLE_IS_LOCKED;
     } else {
         struct variable unlocked = *old;
@@ -78,16 +77,16 @@ void fsm_variable(struct fsm_apply *f)
     struct variable *v = f->cmd->variable.object;
     const struct variable *old = state_get_variable(f->snap, v->ns, v->path);
     if (op == VARIABLE_RELEASE) {
-        release(f, old, v);
+        release_lock(f, old, v);
         return;
     }
     if ((op == VARIABLE_CAS || op == VARIABLE_DELETE_CAS) &&
         v->modify_index != (old ? old->modify_index : 0))
         f->result->variable = VARIABLE_DIFFERS;
-    else if (is_held(old, v))
+    else if (is_locked_by_other(old, v))
         f->result->variable = VARIABLE_IS_LOCKED;
     else if (op != VARIABLE_DELETE && op != VARIABLE_DELETE_CAS)
-        put(f, old, v);
+        store_variable(f, old, v);
     else if (old)
         (void)state_delete_variable(f->st, v->ns, v->path);
 }
@@ -124,7 +123,7 @@ static void delete_key(struct fsm_apply *f, const struct uuid *id)
 }
 
 /* Only one key is active. A full rotation marks the older keys for re-encryption. */
-static void retire_others(struct fsm_apply *f, const struct root_key *active)
+static void retire_other_keys(struct fsm_apply *f, const struct root_key *active)
 {
     struct objs others = {0};
     struct state_iter it;
@@ -146,27 +145,27 @@ static void retire_others(struct fsm_apply *f, const struct root_key *active)
 /* Returns whether the key was prepared for the current state. After a restore or another change, it
  * could bring back a deleted key, or be wrapped with another KEK than the region's. No single KEK
  * could then decrypt the state. */
-static bool fits(const struct fsm_apply *f, const struct root_key *k)
+static bool key_fits_state(const struct fsm_apply *f, const struct root_key *k)
 {
     const struct root_key *active = state_active_root_key(f->snap),
                           *old = state_get_root_key(f->snap, &k->id);
-    bool replaces_lost = active && k->state == ROOT_KEY_ACTIVE &&
-                         uuid_eq(&f->cmd->root_keys.lost, &active->outer_id);
+    bool replaces_lost =
+        active && k->state == ROOT_KEY_ACTIVE && uuid_eq(&f->cmd->root_keys.lost, &active->kek_id);
     return k->modify_index == (old ? old->modify_index : 0) &&
-           (!active || uuid_eq(&k->outer_id, &active->outer_id) || replaces_lost);
+           (!active || uuid_eq(&k->kek_id, &active->kek_id) || replaces_lost);
 }
 
 void fsm_root_keys(struct fsm_apply *f)
 {
     OBJS_FOR (const struct root_key, k, f->cmd->root_keys.stored)
-        if (!fits(f, k)) {
+        if (!key_fits_state(f, k)) {
             f->result->outdated = true;
             fsm_refuse(f, 409, "the region's root keys have changed meanwhile");
             return;
         }
     OBJS_FOR (struct root_key, k, f->cmd->root_keys.stored) {
         if (k->state == ROOT_KEY_ACTIVE)
-            retire_others(f, k);
+            retire_other_keys(f, k);
         (void)state_upsert_root_key(f->st, k);
     }
     for (size_t i = 0; i < f->cmd->root_keys.deleted.n && !f->result->code; i++)

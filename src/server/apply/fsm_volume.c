@@ -14,7 +14,8 @@ static const struct omap *requests_of(const struct allocation *a)
     return g ? &g->volumes : &none;
 }
 
-static const char *name_for(struct arena *a, const struct volume_request *q, const char *alloc_name)
+static const char *source_name(struct arena *a, const struct volume_request *q,
+                               const char *alloc_name)
 {
     const char *name = volume_source(a, q, alloc_name);
     if (!name)
@@ -57,39 +58,39 @@ bool nodes_have_same_volumes(const struct node *a, const struct node *b)
     return same;
 }
 
-static bool is_there(const struct node *n, const struct volume *v)
+static bool node_has_volume(const struct node *n, const struct volume *v)
 {
     const struct host_volume *h = n ? omap_get(&n->host_volumes, v->name) : NULL;
     return h && uuid_eq(&h->id, &v->id);
 }
 
 /* A volume is ready once its node is ready and reports it. */
-static const char *state_of(const struct node *n, const struct volume *v)
+static const char *derive_state(const struct node *n, const struct volume *v)
 {
-    if (is_there(n, v) && n->status == NODE_READY)
+    if (node_has_volume(n, v) && n->status == NODE_READY)
         return VOLUME_READY;
     return streq(v->state, VOLUME_READY) ? VOLUME_UNAVAILABLE : v->state;
 }
 
-void fsm_volumes_of_node(struct fsm_apply *f, const struct node *n)
+void fsm_update_node_volumes(struct fsm_apply *f, const struct node *n)
 {
     struct objs changed = {0};
     struct state_iter it;
     const struct volume *v;
     state_volumes_by_node(&it, f->snap, &n->id);
     while ((v = state_next(&it)))
-        if ((!streq(state_of(n, v), v->state) || !streq(v->node_pool, n->node_pool)) &&
+        if ((!streq(derive_state(n, v), v->state) || !streq(v->node_pool, n->node_pool)) &&
             objs_add(f->arena, &changed, (void *)v) < 0)
             abort();
     OBJS_FOR (const struct volume, old, changed) {
         struct volume now = *old;
-        now.state = state_of(n, old);
+        now.state = derive_state(n, old);
         now.node_pool = n->node_pool;
         state_upsert_volume(f->st, &now);
     }
 }
 
-static void let_go(struct fsm_apply *f, const struct uuid *volume)
+static void release_claims(struct fsm_apply *f, const struct uuid *volume)
 {
     struct uuids claims = {0};
     struct state_iter it;
@@ -115,7 +116,7 @@ void fsm_forget_node_volumes(struct fsm_apply *f, const struct node *n)
         if (n->gc_volumes)
             state_delete_volume(f->st, &volumes.items[i]);
         else
-            let_go(f, &volumes.items[i]);
+            release_claims(f, &volumes.items[i]);
 }
 
 /* --- a plan's allocations --- */
@@ -136,7 +137,8 @@ static void add_write(struct writes *w, const char *name, const struct volume_re
 }
 
 /* Two allocations may write to a volume only if neither requests exclusive access. */
-static bool collides(struct arena *scratch, const struct writes *w, const struct allocation *x)
+static bool writes_collide(struct arena *scratch, const struct writes *w,
+                           const struct allocation *x)
 {
     const struct omap *all = requests_of(x);
     for (size_t i = 0; i < all->n; i++) {
@@ -145,7 +147,7 @@ static bool collides(struct arena *scratch, const struct writes *w, const struct
         if (other->read_only || !(exclusive || w->any_exclusive) || !streq(other->type, "host"))
             continue;
         const struct volume_request *q =
-            map_get(&w->by_name, str_of(name_for(scratch, other, x->name)));
+            map_get(&w->by_name, str_of(source_name(scratch, other, x->name)));
         if (q && (exclusive || volume_is_exclusive(q)))
             return true;
     }
@@ -164,13 +166,14 @@ static bool has_other_writer(struct fsm_apply *f, const struct node *n, const st
     state_allocs_by_node(&it, f->snap, &n->id);
     while ((x = state_next(&it)))
         if (volumes_are_used_by(x) && !uuid_eq(&x->id, &a->previous_allocation) &&
-            collides(scratch, w, x))
+            writes_collide(scratch, w, x))
             return true;
     return false;
 }
 
-static bool one_fits(struct fsm_apply *f, const struct job *j, const struct node *n,
-                     const struct volume_request *q, const char *name, const struct allocation *a)
+static bool request_fits(struct fsm_apply *f, const struct job *j, const struct node *n,
+                         const struct volume_request *q, const char *name,
+                         const struct allocation *a)
 {
     const struct host_volume *h = omap_get(&n->host_volumes, name);
     if (!h)
@@ -194,8 +197,8 @@ bool fsm_volumes_fit(struct fsm_apply *f, const struct job *j, const struct node
         const struct volume_request *q = g->volumes.items[i].value;
         if (!streq(q->type, "host"))
             continue;
-        const char *name = name_for(f->arena, q, a->name);
-        fit = one_fits(f, j, n, q, name, a);
+        const char *name = source_name(f->arena, q, a->name);
+        fit = request_fits(f, j, n, q, name, a);
         if (!q->read_only)
             add_write(&w, name, q);
     }
@@ -205,8 +208,8 @@ bool fsm_volumes_fit(struct fsm_apply *f, const struct job *j, const struct node
 }
 
 /* The claim's ID is deterministic, so that all servers agree on it. */
-static void claim(struct fsm_apply *f, const struct allocation *a, const char *name,
-                  const struct volume *v)
+static void store_claim(struct fsm_apply *f, const struct allocation *a, const char *name,
+                        const struct volume *v)
 {
     const struct volume_claim *old = state_volume_claim_of(f->snap, a, name);
     struct volume_claim c = {.ns = a->ns,
@@ -230,17 +233,17 @@ void fsm_claim_volumes(struct fsm_apply *f, const struct job *j, const struct no
     const struct task_group *g = job_runs_everywhere(j) ? NULL : job_find_group(j, a->task_group);
     for (size_t i = 0; g && f->cmd->version >= 5 && i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
-        const char *name = name_for(f->arena, q, a->name);
+        const char *name = source_name(f->arena, q, a->name);
         const struct volume *v = q->sticky ? state_volume_on(f->snap, n, name) : NULL;
         if (v)
-            claim(f, a, name, v);
+            store_claim(f, a, name, v);
     }
 }
 
 /* --- volume commands --- */
 
 /* Only growth is checked, as for placements, because a limit can be lowered below the usage. */
-static bool quota_has_room(struct fsm_apply *f, const struct volume *old, const struct volume *v)
+static bool check_quota(struct fsm_apply *f, const struct volume *old, const struct volume *v)
 {
     const struct quota *q = state_quota_of(f->snap, v->ns);
     int64_t limit = q ? quota_volumes_max(q, f->cmd->volume.region) : INT64_MAX;
@@ -263,14 +266,14 @@ static bool name_is_free(struct fsm_apply *f, const struct node *n, const struct
     while ((other = state_next(&it)) &&
            (uuid_eq(&other->id, &v->id) || !streq(other->name, v->name)))
         ;
-    if (other || (omap_get(&n->host_volumes, v->name) && !is_there(n, v)))
+    if (other || (omap_get(&n->host_volumes, v->name) && !node_has_volume(n, v)))
         fsm_refuse(f, 409, "node %s has a volume \"%s\" already", nonull(n->name), v->name);
     return !f->result->code;
 }
 
 /* A move may start, complete or be rolled back. A stale command is rejected, because an allocation
  * may be writing to the volume by now. */
-static bool may_go(const struct volume *old, const struct volume *v)
+static bool is_valid_move(const struct volume *old, const struct volume *v)
 {
     bool goes = streq(v->unfinished, VOLUME_MOVE);
     if (uuid_eq(&v->node_id, &old->node_id))
@@ -280,7 +283,7 @@ static bool may_go(const struct volume *old, const struct volume *v)
 }
 
 /* When a move ends, records its source, or its abandoned target, as a copy to delete. */
-static void keep_copies(struct fsm_apply *f, const struct volume *old, struct volume *v)
+static void update_copies(struct fsm_apply *f, const struct volume *old, struct volume *v)
 {
     bool there = old && uuid_eq(&v->node_id, &old->node_id);
     v->copies = (struct uuids){0};
@@ -295,7 +298,7 @@ static void keep_copies(struct fsm_apply *f, const struct volume *old, struct vo
         abort();
 }
 
-static void store(struct fsm_apply *f, const struct volume *old, struct volume *v)
+static void store_volume(struct fsm_apply *f, const struct volume *old, struct volume *v)
 {
     const struct node *n = state_get_node(f->snap, &v->node_id);
     if (!state_get_namespace(f->snap, v->ns))
@@ -303,12 +306,12 @@ static void store(struct fsm_apply *f, const struct volume *old, struct volume *
     else if (!n)
         fsm_refuse(f, 400, "host volume %s has nonexistent node ID %s", UUID_Z(&v->id),
                    UUID_Z(&v->node_id));
-    else if (old && !may_go(old, v))
+    else if (old && !is_valid_move(old, v))
         fsm_refuse(f, 409, "host volume %s stays on node %s", UUID_Z(&v->id),
                    UUID_Z(&old->node_id));
-    if (f->result->code || !name_is_free(f, n, v) || !quota_has_room(f, old, v))
+    if (f->result->code || !name_is_free(f, n, v) || !check_quota(f, old, v))
         return;
-    keep_copies(f, old, v);
+    update_copies(f, old, v);
     v->create_time = old ? old->create_time : f->cmd->now;
     v->modify_time = f->cmd->now;
     v->node_pool = n->node_pool;
@@ -318,7 +321,7 @@ static void store(struct fsm_apply *f, const struct volume *old, struct volume *
         v->conflict = old->conflict;
         v->chosen_time = old->chosen_time;
     }
-    v->state = state_of(n, v);
+    v->state = derive_state(n, v);
     state_upsert_volume(f->st, v);
 }
 
@@ -364,17 +367,17 @@ static void store_found(struct fsm_apply *f, const struct volume *old, struct vo
     const bool changes_node = old && !uuid_eq(&old->node_id, &v->node_id);
     if (v->modify_index != (old ? old->modify_index : 0))
         fsm_refuse(f, 409, "volume %s has changed meanwhile: try again", UUID_Z(&v->id));
-    else if ((!old || changes_node) && !is_there(n, v))
+    else if ((!old || changes_node) && !node_has_volume(n, v))
         fsm_refuse(f, 409, "node %s does not have volume %s", UUID_Z(&v->node_id), UUID_Z(&v->id));
     else if (!state_get_namespace(f->snap, v->ns) && !old)
         fsm_refuse(f, 400, "host volume %s is in nonexistent namespace %s", UUID_Z(&v->id), v->ns);
-    if (f->result->code || (!old && (!name_is_free(f, n, v) || !quota_has_room(f, NULL, v))))
+    if (f->result->code || (!old && (!name_is_free(f, n, v) || !check_quota(f, NULL, v))))
         return;
     if (!old || changes_node || !streq(old->unfinished, v->unfinished))
         v->modify_time = f->cmd->now;
     v->node_pool = n ? n->node_pool : v->node_pool;
     v->state = old ? old->state : VOLUME_PENDING;
-    v->state = state_of(n, v);
+    v->state = derive_state(n, v);
     if (changes_node)
         displace_users(f, old);
     state_upsert_volume(f->st, v);
@@ -382,7 +385,7 @@ static void store_found(struct fsm_apply *f, const struct volume *old, struct vo
 }
 
 /* Records that the node is about to delete the volume or its contents. */
-static void doom(struct fsm_apply *f, const struct volume *old)
+static void mark_deleted(struct fsm_apply *f, const struct volume *old)
 {
     struct objs users = {0};
     cleanup_buf struct buf ids = {0};
@@ -415,7 +418,7 @@ static void doom(struct fsm_apply *f, const struct volume *old)
     state_upsert_volume(f->st, &now);
 }
 
-static void note_failure(struct fsm_apply *f, const struct volume *old)
+static void record_failure(struct fsm_apply *f, const struct volume *old)
 {
     struct volume now = *old;
     if (isempty(old->unfinished)) /* The operation has succeeded meanwhile. */
@@ -466,18 +469,18 @@ void fsm_volume(struct fsm_apply *f)
         fsm_refuse(f, 404, "volume not found");
     else if (old && op == VOLUME_OP_NEW)
         fsm_refuse(f, 409, "volume %s exists already", UUID_Z(&v->id));
-    else if (op == VOLUME_OP_DOOM)
-        doom(f, old);
+    else if (op == VOLUME_OP_MARK_DELETED)
+        mark_deleted(f, old);
     else if (op == VOLUME_OP_FORGET)
         state_delete_volume(f->st, &v->id);
     else if (op == VOLUME_OP_FAILED)
-        note_failure(f, old);
+        record_failure(f, old);
     else if (op == VOLUME_OP_LEFT)
         forget_copy(f, old);
     else if (op == VOLUME_OP_FOUND)
         store_found(f, old, v);
     else
-        store(f, old, v);
+        store_volume(f, old, v);
     if (op == VOLUME_OP_SET && !f->result->code)
         fsm_put_evals(f);
 }

@@ -24,7 +24,7 @@ static inline bool alloc_mounts(const struct allocation *x, const char *ns, cons
 
 bool nodes_have_same_volumes(const struct node *a, const struct node *b);
 /* Updates the node's volumes after it has reported them or its status has changed. */
-void fsm_volumes_of_node(struct fsm_apply *f, const struct node *n);
+void fsm_update_node_volumes(struct fsm_apply *f, const struct node *n);
 /* Releases the claims on the volumes of a deleted node, so that their jobs can use others. The
  * volumes are removed if the node set client.gc_volumes_on_node_gc; otherwise they can return with
  * it. */

@@ -57,12 +57,12 @@ static int set_pool_defaults(struct arena *a unused_arg, void *object)
 
 static const char *validate_quota(const void *object)
 {
-    return quota_refusal(object);
+    return quota_validate(object);
 }
 
 static int set_quota_defaults(struct arena *a, void *object)
 {
-    return quota_name_limits(a, object);
+    return quota_hash_limits(a, object);
 }
 
 static const char *validate_policy(const void *object)

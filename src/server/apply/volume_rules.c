@@ -14,7 +14,7 @@ static struct budget loop_budget(void)
 
 /* --- validation --- */
 
-static const char *refusal_of_capabilities(const struct volume *v)
+static const char *capabilities_error(const struct volume *v)
 {
     static const char *const accesses[] = {VOLUME_READER, VOLUME_WRITER, VOLUME_SINGLE_WRITER,
                                            VOLUME_MULTI_WRITER};
@@ -34,7 +34,7 @@ static const char *refusal_of_capabilities(const struct volume *v)
 }
 
 /* The name is used for a directory on the node, and by jobs to request the volume. */
-static bool is_name(const char *z)
+static bool is_valid_name(const char *z)
 {
     return !streq(z, ".") && !streq(z, "..") && !strchr(z, '/') && strlen(z) <= 128;
 }
@@ -66,10 +66,10 @@ static size_t parameters_size(const struct volume *v)
 
 static int check_spec(const struct volume *v, struct err *err)
 {
-    const char *refusal = refusal_of_capabilities(v);
+    const char *refusal = capabilities_error(v);
     if (isempty(v->name))
         return err_set(err, -EINVAL, "volume validation failed: missing name");
-    if (!is_name(v->name))
+    if (!is_valid_name(v->name))
         return err_set(err, -EINVAL,
                        "volume validation failed: invalid name \"%s\": at most 128 characters, and "
                        "no slash",
@@ -123,7 +123,7 @@ static int check_change(const struct volume *v, const struct volume *old, struct
     return 0;
 }
 
-static int check_place(const struct snap *snap, const struct volume *v, struct err *err)
+static int check_references(const struct snap *snap, const struct volume *v, struct err *err)
 {
     const struct node *n = uuid_is_zero(&v->node_id) ? NULL : state_get_node(snap, &v->node_id);
     if (!state_get_namespace(snap, v->ns))
@@ -156,7 +156,7 @@ static int add_capability(struct arena *a, struct volume *v)
 }
 
 /* Overwrites the fields that only the servers may set. */
-static void keep_history(struct volume *v, const struct volume *old)
+static void copy_server_fields(struct volume *v, const struct volume *old)
 {
     v->snapshots = old->snapshots;
     v->copies = old->copies;
@@ -170,7 +170,7 @@ static void keep_history(struct volume *v, const struct volume *old)
     v->unfinished = NULL;
 }
 
-static void keep(struct volume *v, const struct volume *old)
+static void inherit_fields(struct volume *v, const struct volume *old)
 {
     if (isempty(v->plugin_id))
         v->plugin_id = old->plugin_id;
@@ -203,12 +203,12 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
         r = check_change(v, old, err);
     if (r < 0)
         return r;
-    keep_history(v, old ? old : &none);
+    copy_server_fields(v, old ? old : &none);
     if (old)
-        keep(v, old);
+        inherit_fields(v, old);
     else if (!v->capabilities.n && add_capability(a, v) < 0)
         return err_set(err, -ENOMEM, "out of memory");
-    return check_place(snap, v, err);
+    return check_references(snap, v, err);
 }
 
 /* --- placement --- */
@@ -219,11 +219,11 @@ struct candidates {
     size_t n;
     struct volume_needs needs;
     const struct node *best;
-    int64_t room; /* The free disk space of `best`. */
+    int64_t free_mb; /* The free disk space of `best`. */
     size_t taken, infeasible, unfit;
 };
 
-static int compile_one(struct arena *a, const struct volume *v, struct candidates *c)
+static int compile_volume(struct arena *a, const struct volume *v, struct candidates *c)
 {
     const char *plugin =
         arena_printf(a, "${attr.plugins.host_volume.%s.version}", nonull(v->plugin_id));
@@ -240,16 +240,16 @@ static int compile_one(struct arena *a, const struct volume *v, struct candidate
     return 0;
 }
 
-static int compile(struct arena *a, const struct volume *v, struct candidates *c)
+static int compile_constraints(struct arena *a, const struct volume *v, struct candidates *c)
 {
     size_t n = v->constraints.n + 1;
     OBJS_FOR (const struct volume, other, c->needs.companions)
         n += other->constraints.n + 1;
     c->constraints = arena_array(a, struct compiled, n);
-    int r = c->constraints ? compile_one(a, v, c) : -ENOMEM;
+    int r = c->constraints ? compile_volume(a, v, c) : -ENOMEM;
     OBJS_FOR (const struct volume, other, c->needs.companions)
         if (r == 0 && !uuid_eq(&other->id, &v->id))
-            r = compile_one(a, other, c);
+            r = compile_volume(a, other, c);
     return r;
 }
 
@@ -261,7 +261,7 @@ static bool is_feasible(const struct candidates *c, const struct node *n)
     return node_is_ready(n) && (!c->needs.user || feasible_given_volumes(c->needs.user, n));
 }
 
-static bool has_name(const struct snap *snap, const struct node *n, const char *name)
+static bool has_volume_named(const struct snap *snap, const struct node *n, const char *name)
 {
     struct state_iter it;
     const struct volume *v;
@@ -273,7 +273,7 @@ static bool has_name(const struct snap *snap, const struct node *n, const char *
 
 /* Estimates the node's free disk space. A volume may be on another disk, so this only ranks
  * nodes. */
-static int64_t room_of(const struct snap *snap, const struct node *n)
+static int64_t free_disk_mb(const struct snap *snap, const struct node *n)
 {
     struct state_iter it;
     const struct volume *v;
@@ -305,33 +305,34 @@ static bool can_take_companions(const struct snap *snap, const struct node *n,
                                 const struct candidates *c)
 {
     OBJS_FOR (const struct volume, other, c->needs.companions)
-        if (!uuid_eq(&other->node_id, &n->id) && has_name(snap, n, other->name))
+        if (!uuid_eq(&other->node_id, &n->id) && has_volume_named(snap, n, other->name))
             return false;
     return true;
 }
 
-static void look_at(const struct snap *snap, const struct node *n, const struct volume *v,
-                    struct candidates *c)
+static void consider_node(const struct snap *snap, const struct node *n, const struct volume *v,
+                          struct candidates *c)
 {
     if ((!isempty(v->node_pool) && !node_in_pool(n, v->node_pool)) ||
         !fsm_may_use_node(snap, v->ns, n))
         return;
-    bool taken = has_name(snap, n, v->name), feasible = !taken && is_feasible(c, n);
-    int64_t room = feasible ? room_of(snap, n) : 0;
+    bool taken = has_volume_named(snap, n, v->name), feasible = !taken && is_feasible(c, n);
+    int64_t free_mb = feasible ? free_disk_mb(snap, n) : 0;
     if (feasible && volume_check_count(snap, &n->id, v->ns, 0, NULL) < 0)
-        room = INT64_MIN;
+        free_mb = INT64_MIN;
     c->taken += taken;
     c->infeasible += !taken && !feasible;
     const bool fits = feasible && can_take_companions(snap, n, c) &&
-                      (!c->needs.has_room || c->needs.has_room(c->needs.ctx, n));
+                      (!c->needs.has_capacity || c->needs.has_capacity(c->needs.ctx, n));
     c->unfit += feasible && !fits;
-    if (!fits || (c->best && room <= c->room))
+    if (!fits || (c->best && free_mb <= c->free_mb))
         return;
     c->best = n;
-    c->room = room;
+    c->free_mb = free_mb;
 }
 
-static int choose(const struct snap *snap, struct volume *v, struct candidates *c, struct err *err)
+static int choose_node(const struct snap *snap, struct volume *v, struct candidates *c,
+                       struct err *err)
 {
     struct state_iter it;
     const struct node *n;
@@ -348,7 +349,7 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
     } else {
         state_iter_all(&it, snap, TABLE_NODES);
         while ((n = state_next(&it)))
-            look_at(snap, n, v, c);
+            consider_node(snap, n, v, c);
     }
     if (!c->best && c->unfit)
         return err_set(err, -EINVAL,
@@ -373,8 +374,8 @@ int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
     struct candidates c = {.budget = budget ? budget : &own};
     if (needs)
         c.needs = *needs;
-    int r =
-        compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory") : choose(snap, v, &c, err);
+    int r = compile_constraints(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory")
+                                              : choose_node(snap, v, &c, err);
     if (c.budget->state)
         r = budget_error(c.budget, err, -EINVAL);
     for (size_t i = 0; i < c.n; i++)

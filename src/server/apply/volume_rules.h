@@ -16,7 +16,7 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
 struct volume_needs {
     struct objs companions; /* Volumes that must get the same node. */
     struct feasible *user;  /* The constraints of the group that waits for the volume, or NULL. */
-    bool (*has_room)(const void *ctx, const struct node *n);
+    bool (*has_capacity)(const void *ctx, const struct node *n);
     const void *ctx;
 };
 

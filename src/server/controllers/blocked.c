@@ -110,7 +110,7 @@ static int record_attempt(struct queue *q, const struct evaluation *e)
     return 0;
 }
 
-static void make_due(struct blocked *b, struct queue *q, uint64_t index)
+static void mark_due(struct blocked *b, struct queue *q, uint64_t index)
 {
     if (!q->due_index && index > q->attempt->snapshot_index)
         q->due_index = index;
@@ -161,7 +161,7 @@ static void join_queue(struct blocked *b, struct queue *q, struct item *it)
     b->n_asleep++;
 }
 
-static void forget(struct blocked *b, struct item *it)
+static void remove_item(struct blocked *b, struct item *it)
 {
     struct queue *q = it->queue;
     if (it->is_awake && q->due_index)
@@ -201,7 +201,7 @@ int blocked_add(struct blocked *b, const struct evaluation *e, const struct shap
             return 0;
     }
     if (old)
-        forget(b, old);
+        remove_item(b, old);
     struct queue *q = get_queue(b, shape);
     if (!q)
         return -ENOMEM;
@@ -213,12 +213,12 @@ int blocked_add(struct blocked *b, const struct evaluation *e, const struct shap
     }
     join_queue(b, q, take_ptr(it));
     q->window = 1;
-    make_due(b, q, waits_for_nodes(q->attempt) ? latest.nodes : 0);
-    make_due(b, q, isempty(q->attempt->quota_limit_reached) ? 0 : latest.quotas);
+    mark_due(b, q, waits_for_nodes(q->attempt) ? latest.nodes : 0);
+    mark_due(b, q, isempty(q->attempt->quota_limit_reached) ? 0 : latest.quotas);
     return 0;
 }
 
-void blocked_note_pending(struct blocked *b, const struct uuid *eval_id)
+void blocked_mark_pending(struct blocked *b, const struct uuid *eval_id)
 {
     struct item *it = map_get(&b->by_id, uuid_key(eval_id));
     if (it)
@@ -229,7 +229,7 @@ void blocked_remove(struct blocked *b, const struct uuid *eval_id)
 {
     struct item *it = map_get(&b->by_id, uuid_key(eval_id));
     if (it)
-        forget(b, it);
+        remove_item(b, it);
 }
 
 size_t blocked_count(const struct blocked *b)
@@ -253,7 +253,7 @@ void blocked_unblock(struct blocked *b, const char *computed_class, uint64_t ind
     for (size_t i = 0; (slot = map_next(&b->by_shape, &i));) {
         struct queue *q = slot->value;
         if (may_succeed(q->attempt, nonull(computed_class)))
-            make_due(b, q, index);
+            mark_due(b, q, index);
     }
 }
 
@@ -265,7 +265,7 @@ void blocked_unblock_quota(struct blocked *b, const char *quota, const char *ns,
         const struct evaluation *e = q->attempt;
         const bool is_meant = quota ? streq(e->quota_limit_reached, quota) : streq(e->ns, ns);
         if (is_meant && !isempty(e->quota_limit_reached))
-            make_due(b, q, index);
+            mark_due(b, q, index);
     }
 }
 

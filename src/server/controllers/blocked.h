@@ -28,7 +28,7 @@ int blocked_add(struct blocked *b, const struct evaluation *e, const struct shap
                 struct capacity_indexes latest, struct uuid *ret_duplicate);
 /* Records that the evaluation is pending. It keeps its position until it is added again or
  * removed. */
-void blocked_note_pending(struct blocked *b, const struct uuid *eval_id);
+void blocked_mark_pending(struct blocked *b, const struct uuid *eval_id);
 void blocked_remove(struct blocked *b, const struct uuid *eval_id);
 
 /* Reports that capacity has appeared at this log index on a node of the computed class. A queue

@@ -5,38 +5,38 @@
 
 #include "base/log.h"
 
-#define MOMENT (50 * NSEC_MSEC) /* Changes come in bursts. */
+#define DEBOUNCE_DELAY (50 * NSEC_MSEC) /* Changes come in bursts. */
 
-struct duty {
+struct controller {
     struct server_env *env;
     struct state *st;
-    const struct duty_rules *rules;
+    const struct controller_ops *ops;
     void *ctx;
     enum command_type delegated;
-    duty_proposer *proposer; /* NULL if nothing is delegated. */
+    controller_proposer *proposer; /* NULL if nothing is delegated. */
     struct store_listener listener;
-    bool leading, busy, again; /* `dirty` means that something changed since the pass's snapshot. */
+    bool leading, busy, dirty; /* `dirty` means that something changed since the pass's snapshot. */
     struct env_timer *timer;
-    struct duty_run *run; /* The pass in flight, or NULL. */
+    struct controller_run *run; /* The pass in flight, or NULL. */
     void (*freed_cb)(void *ctx);
     void *freed_ctx;
 };
 
-struct duty_run {
-    struct duty *d;
+struct controller_run {
+    struct controller *d;
     struct arena *arena;
     struct snap *snap;
     nsec_t now;
     uint64_t seed[2];
-    struct duty_result result;
+    struct controller_result result;
     size_t proposed; /* The number of commands whose outcome is not known yet. */
     int r;
 };
 
-static void look(void *ctx);
+static void start_pass(void *ctx);
 
-struct evaluation *duty_eval(struct arena *a, uint64_t seed[2], const struct job *j,
-                             const char *trigger)
+struct evaluation *controller_new_eval(struct arena *a, uint64_t seed[2], const struct job *j,
+                                       const char *trigger)
 {
     struct evaluation *e = model_new(&evaluation_schema, a);
     if (!e)
@@ -51,14 +51,14 @@ struct evaluation *duty_eval(struct arena *a, uint64_t seed[2], const struct job
     return e;
 }
 
-static void look_after(struct duty *d, nsec_t delay)
+static void schedule_pass(struct controller *d, nsec_t delay)
 {
     if (d->timer)
         d->env->cancel(d->env, d->timer);
-    d->timer = d->env->timer(d->env, delay, look, d);
+    d->timer = d->env->timer(d->env, delay, start_pass, d);
 }
 
-static void finish_free(struct duty *d)
+static void finish_free(struct controller *d)
 {
     void (*cb)(void *) = d->freed_cb;
     void *ctx = d->freed_ctx;
@@ -66,9 +66,9 @@ static void finish_free(struct duty *d)
     cb(ctx);
 }
 
-static void end(struct duty_run *run)
+static void finish_pass(struct controller_run *run)
 {
-    struct duty *d = run->d;
+    struct controller *d = run->d;
     nsec_t next = run->result.next;
     bool failed = run->r < 0;
     d->busy = run->result.busy || failed;
@@ -78,22 +78,22 @@ static void end(struct duty_run *run)
     if (d->freed_cb)
         finish_free(d);
     else if (d->leading && failed)
-        look_after(d, NSEC_SEC);
-    else if (d->leading && d->again)
-        look_after(d, MOMENT);
+        schedule_pass(d, NSEC_SEC);
+    else if (d->leading && d->dirty)
+        schedule_pass(d, DEBOUNCE_DELAY);
     else if (d->leading && next)
-        look_after(d, MAX(next - d->env->now(d->env), (nsec_t)0));
+        schedule_pass(d, MAX(next - d->env->now(d->env), (nsec_t)0));
 }
 
 static void on_applied(void *ctx, int r, const struct fsm_result *res)
 {
-    struct duty_run *run = ctx;
+    struct controller_run *run = ctx;
     run->r = MIN(run->r, res && res->code ? -EAGAIN : r);
     if (--run->proposed == 0)
-        end(run);
+        finish_pass(run);
 }
 
-static int propose(struct duty_run *run, struct command *c)
+static int propose_command(struct controller_run *run, struct command *c)
 {
     if (run->d->proposer && c->type == (int32_t)run->d->delegated)
         return run->d->proposer(run->d->ctx, c, on_applied, run);
@@ -104,20 +104,20 @@ static int propose(struct duty_run *run, struct command *c)
     return b.failed ? -ENOMEM : env->propose(env, b.p, b.n, on_applied, run);
 }
 
-static void decide(void *ctx)
+static void reconcile_on_worker(void *ctx)
 {
-    struct duty_run *run = ctx;
-    run->r = run->d->rules->decide(run->d->ctx, run->arena, run->snap, run->now, run->seed,
-                                   &run->result);
+    struct controller_run *run = ctx;
+    run->r = run->d->ops->reconcile(run->d->ctx, run->arena, run->snap, run->now, run->seed,
+                                    &run->result);
 }
 
-static void decided(void *ctx)
+static void propose_results(void *ctx)
 {
-    struct duty_run *run = ctx;
+    struct controller_run *run = ctx;
     run->proposed = 1; /* This function holds one count itself. */
     if (run->r == 0 && run->d->leading)
         OBJS_FOR (struct command, c, run->result.commands) {
-            const int r = propose(run, c);
+            const int r = propose_command(run, c);
             run->r = MIN(run->r, r);
             run->proposed += r == 0;
         }
@@ -125,10 +125,10 @@ static void decided(void *ctx)
     on_applied(run, 0, NULL);
 }
 
-static void look(void *ctx)
+static void start_pass(void *ctx)
 {
-    struct duty *d = ctx;
-    struct duty_run *run = calloc(1, sizeof(*run));
+    struct controller *d = ctx;
+    struct controller_run *run = calloc(1, sizeof(*run));
     d->timer = NULL;
     if (!run || !(run->arena = arena_new(0)))
         abort();
@@ -137,58 +137,61 @@ static void look(void *ctx)
     run->now = d->env->now(d->env);
     run->seed[0] = d->env->random(d->env);
     run->seed[1] = d->env->random(d->env);
-    d->again = false;
+    d->dirty = false;
     d->run = run;
-    (d->rules->may_block ? d->env->blocking_work : d->env->work)(d->env, decide, decided, run);
+    (d->ops->may_block ? d->env->blocking_work : d->env->work)(d->env, reconcile_on_worker,
+                                                               propose_results, run);
 }
 
 static void on_changes(struct store_listener *l, const struct store_changes *c)
 {
-    struct duty *d = container_of(l, struct duty, listener);
-    for (size_t i = 0; d->leading && d->rules->observe && i < c->n; i++)
-        d->rules->observe(&c->items[i]);
-    if (!d->leading || d->again)
+    struct controller *d = container_of(l, struct controller, listener);
+    for (size_t i = 0; d->leading && d->ops->observe && i < c->n; i++)
+        d->ops->observe(&c->items[i]);
+    if (!d->leading || d->dirty)
         return;
-    for (size_t i = 0; i < c->n && !d->again; i++)
-        d->again = d->rules->cares(&c->items[i], d->busy || d->run);
-    if (d->again && !d->run)
-        look_after(d, MOMENT);
+    for (size_t i = 0; i < c->n && !d->dirty; i++)
+        d->dirty = d->ops->is_relevant(&c->items[i], d->busy || d->run);
+    if (d->dirty && !d->run)
+        schedule_pass(d, DEBOUNCE_DELAY);
 }
 
-struct duty *duty_new(struct server_env *env, struct state *st, const struct duty_rules *rules,
-                      void *ctx)
+struct controller *controller_new(struct server_env *env, struct state *st,
+                                  const struct controller_ops *ops, void *ctx)
 {
-    struct duty *d = calloc(1, sizeof(*d));
+    struct controller *d = calloc(1, sizeof(*d));
     if (!d)
         return NULL;
-    *d = (struct duty){.env = env, .st = st, .rules = rules, .ctx = ctx, .listener.cb = on_changes};
+    *d = (struct controller){
+        .env = env, .st = st, .ops = ops, .ctx = ctx, .listener.cb = on_changes};
     state_listen(st, &d->listener);
     return d;
 }
 
-void duty_delegate(struct duty *d, enum command_type type, duty_proposer *proposer)
+void controller_delegate(struct controller *d, enum command_type type,
+                         controller_proposer *proposer)
 {
     d->delegated = type;
     d->proposer = proposer;
 }
 
-void duty_start(struct duty *d)
+void controller_start(struct controller *d)
 {
     assert(!d->leading);
     d->leading = true;
-    d->again = true;
+    d->dirty = true;
     if (!d->run)
-        look_after(d, 0);
+        schedule_pass(d, 0);
 }
 
-void duty_stop(struct duty *d)
+void controller_stop(struct controller *d)
 {
     d->leading = false;
     if (d->timer)
         d->env->cancel(d->env, take_ptr(d->timer));
 }
 
-void duty_free(struct duty *d, void (*freed_cb)(void *ctx), void *ctx)
+void controller_free(struct controller *d, void (*freed_cb)(void *ctx), void *ctx)
 {
     assert(!d->leading);
     store_unlisten(&d->listener);

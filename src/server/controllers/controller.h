@@ -8,24 +8,24 @@
 #pragma once
 #include "server/controllers/env.h"
 
-struct duty;
+struct controller;
 
 /* The output of one reconciliation pass. */
-struct duty_result {
+struct controller_result {
     struct objs commands; /* The commands to propose. Their `now` is set later. */
     nsec_t next;          /* The wall-clock time of the next pass, or 0 to wait for a change. */
     bool busy;            /* Work is in progress. The value is passed to `is_relevant`. */
 };
 
 /* The callbacks that implement a controller. */
-struct duty_rules {
+struct controller_ops {
     /* Returns whether the change requires another pass. Runs on the event loop. */
-    bool (*cares)(const struct store_change *c, bool busy);
+    bool (*is_relevant)(const struct store_change *c, bool busy);
     /* Computes the commands of one pass. It may run on any thread, so it must read only its
      * arguments. `seed` is for generating IDs, and `ctx` comes from controller_new(). Returns 0 or
      * -ENOMEM. */
-    int (*decide)(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
-                  struct duty_result *ret);
+    int (*reconcile)(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,
+                     uint64_t seed[2], struct controller_result *ret);
     /* Called on the event loop for every change while this server leads. It may be NULL. */
     void (*observe)(const struct store_change *c);
     bool may_block; /* `reconcile` may wait for a program, so it runs outside the thread pool. */
@@ -33,17 +33,19 @@ struct duty_rules {
 
 /* Creates a pending evaluation of the job, for a controller's command. It borrows from the job.
  * Returns NULL if out of memory. */
-struct evaluation *duty_eval(struct arena *a, uint64_t seed[2], const struct job *j,
-                             const char *trigger);
+struct evaluation *controller_new_eval(struct arena *a, uint64_t seed[2], const struct job *j,
+                                       const char *trigger);
 
 /* Creates a stopped controller. Returns NULL if out of memory. */
-struct duty *duty_new(struct server_env *env, struct state *st, const struct duty_rules *rules,
-                      void *ctx);
+struct controller *controller_new(struct server_env *env, struct state *st,
+                                  const struct controller_ops *ops, void *ctx);
 /* Proposes a command on the controller's behalf. Returns the same as server_env.propose. */
-typedef int duty_proposer(void *ctx, const struct command *c, env_proposed_cb cb, void *cb_ctx);
+typedef int controller_proposer(void *ctx, const struct command *c, env_proposed_cb cb,
+                                void *cb_ctx);
 /* Sends the commands of this type to `proposer`, which gets the ctx of controller_new(). */
-void duty_delegate(struct duty *d, enum command_type type, duty_proposer *proposer);
-void duty_start(struct duty *d);
-void duty_stop(struct duty *d);
+void controller_delegate(struct controller *d, enum command_type type,
+                         controller_proposer *proposer);
+void controller_start(struct controller *d);
+void controller_stop(struct controller *d);
 /* Frees a stopped controller. Calls `freed_cb` once no pass or proposal is in flight. */
-void duty_free(struct duty *d, void (*freed_cb)(void *ctx), void *ctx);
+void controller_free(struct controller *d, void (*freed_cb)(void *ctx), void *ctx);

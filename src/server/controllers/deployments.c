@@ -12,7 +12,7 @@
 #include "server/controllers/places.h"
 #include "state/by_group.h"
 
-struct look {
+struct deployment_pass {
     struct arena *a;
     const struct deployment_options *o;
     const struct snap *snap;
@@ -20,18 +20,18 @@ struct look {
     const struct job *job; /* The version that is being deployed. */
     nsec_t now;
     uint64_t *seed;
-    struct duty_result *out;
+    struct controller_result *out;
     struct map budgets; /* By namespace, for the constraints that one pass checks. */
 };
 
 /* Counts of a group's current allocations. */
-struct counted {
+struct group_counts {
     int64_t healthy, canaries; /* `canaries` counts the healthy, unpromoted ones. */
     int64_t ready;             /* Healthy canaries that are also running now. */
     int64_t relapsed;          /* Allocations that were healthy but are not serving now. */
     nsec_t relapsed_at;        /* The oldest of the relapsed allocations' last reports. */
-    bool hopeless;             /* An unhealthy allocation cannot be replaced. */
-    bool open;                 /* An allocation is not healthy, or has an older version. */
+    bool unrecoverable;        /* An unhealthy allocation cannot be replaced. */
+    bool incomplete;           /* An allocation is not healthy, or has an older version. */
 };
 
 static bool may_be_replaced(const struct task_group *g, const struct deployment_state *s,
@@ -45,10 +45,10 @@ static bool may_be_replaced(const struct task_group *g, const struct deployment_
                                             : p->unlimited == 1 || p->attempts > 0;
 }
 
-static struct counted count(const struct look *l, const struct task_group *g,
-                            const struct deployment_state *s, struct objs allocs)
+static struct group_counts count_allocs(const struct deployment_pass *l, const struct task_group *g,
+                                        const struct deployment_state *s, struct objs allocs)
 {
-    struct counted c = {0};
+    struct group_counts c = {0};
     OBJS_FOR (const struct allocation, x, allocs) {
         const int8_t health = deployment_health_of(x);
         bool stays = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
@@ -62,15 +62,15 @@ static struct counted count(const struct look *l, const struct task_group *g,
             c.relapsed_at = c.relapsed++ ? MIN(c.relapsed_at, x->modify_time) : x->modify_time;
         c.canaries += good && alloc_is_canary(x);
         c.ready += good && alloc_is_ready_canary(x, state_get_node(l->snap, &x->node_id));
-        c.hopeless |= ours && health == 0 && !may_be_replaced(g, s, x);
-        c.open |= !good;
+        c.unrecoverable |= ours && health == 0 && !may_be_replaced(g, s, x);
+        c.incomplete |= !good;
     }
     return c;
 }
 
 /* Clients could not report while there was no leader, and a restored state lacks their reports. A
  * deadline from before that time, which would leave them no time to report, starts again. */
-static nsec_t after_outage(const struct look *l, nsec_t deadline, nsec_t length)
+static nsec_t extend_after_outage(const struct deployment_pass *l, nsec_t deadline, nsec_t length)
 {
     const nsec_t since = __atomic_load_n(&l->o->leading_since, __ATOMIC_RELAXED);
     if (!deadline || deadline - length >= since || deadline >= since + CLIENT_REPORT_TIME)
@@ -78,32 +78,35 @@ static nsec_t after_outage(const struct look *l, nsec_t deadline, nsec_t length)
     return since + MIN(MAX(length, CLIENT_REPORT_TIME), INT64_MAX - since);
 }
 
-static nsec_t progress_deadline(const struct look *l, const struct deployment_state *s)
+static nsec_t progress_deadline(const struct deployment_pass *l, const struct deployment_state *s)
 {
-    return after_outage(l, s->require_progress_by, s->progress_deadline);
+    return extend_after_outage(l, s->require_progress_by, s->progress_deadline);
 }
 
 /* If all allocations are healthy and of the new version, the rest may wait for capacity without a
  * deadline. So may a job that has never worked, because there is nothing to go back to. */
-static bool is_late(const struct look *l, const struct deployment_state *s, struct counted c)
+static bool missed_deadline(const struct deployment_pass *l, const struct deployment_state *s,
+                            struct group_counts c)
 {
     if (!s->require_progress_by || progress_deadline(l, s) > l->now)
         return false;
-    return c.open || (!c.healthy && state_revert_target(l->snap, l->d));
+    return c.incomplete || (!c.healthy && state_revert_target(l->snap, l->d));
 }
 
 /* The group's own deadline may have passed while it waited for another group, for its promotion or
  * for capacity. An allocation that has relapsed therefore gets one of its own. Returns 0 if none
  * has. */
-static nsec_t relapse_deadline(const struct look *l, const struct task_group *g,
-                               const struct deployment_state *s, struct counted c)
+static nsec_t relapse_deadline(const struct deployment_pass *l, const struct task_group *g,
+                               const struct deployment_state *s, struct group_counts c)
 {
     const nsec_t time = s->progress_deadline ?: g->update ? g->update->healthy_deadline : 0;
     const nsec_t since = MAX(c.relapsed_at, l->d->modify_time); /* A pause may just have ended. */
-    return c.relapsed && time > 0 ? after_outage(l, since + MIN(time, INT64_MAX - since), time) : 0;
+    return c.relapsed && time > 0
+               ? extend_after_outage(l, since + MIN(time, INT64_MAX - since), time)
+               : 0;
 }
 
-static bool has_enough(const struct deployment_state *s, struct counted c)
+static bool has_enough_healthy(const struct deployment_state *s, struct group_counts c)
 {
     return deployment_waits_for_promotion(s) ? c.canaries >= s->desired_canaries
                                              : c.healthy - c.relapsed >= s->desired_total;
@@ -111,11 +114,11 @@ static bool has_enough(const struct deployment_state *s, struct counted c)
 
 /* --- commands --- */
 
-static struct command *with_eval(struct arena *a, uint64_t seed[2], enum command_type type,
-                                 const struct deployment *d, const struct job *j)
+static struct command *command_with_eval(struct arena *a, uint64_t seed[2], enum command_type type,
+                                         const struct deployment *d, const struct job *j)
 {
     struct command *c = command_new(a, type);
-    struct evaluation *v = duty_eval(a, seed, j, TRIGGER_DEPLOYMENT);
+    struct evaluation *v = controller_new_eval(a, seed, j, TRIGGER_DEPLOYMENT);
     if (!c || !v || objs_add(a, &c->evals, v) < 0)
         return NULL;
     if (d->eval_priority)
@@ -128,7 +131,7 @@ struct command *deployment_command(struct arena *a, uint64_t seed[2],
                                    const struct deployment_options *o, const struct deployment *d,
                                    const struct job *j, enum deployment_event e)
 {
-    struct command *c = with_eval(a, seed, CMD_DEPLOYMENT, d, j);
+    struct command *c = command_with_eval(a, seed, CMD_DEPLOYMENT, d, j);
     if (!c)
         return NULL;
     c->deployment.id = d->id;
@@ -153,43 +156,44 @@ void deployment_set_failure(struct arena *a, const struct snap *snap, const stru
     c->deployment.revert = revert;
 }
 
-static struct command *change(struct look *l, enum deployment_event e)
+static struct command *add_event_command(struct deployment_pass *l, enum deployment_event e)
 {
     struct command *c = deployment_command(l->a, l->seed, l->o, l->d, l->job, e);
     return c && objs_add(l->a, &l->out->commands, c) == 0 ? c : NULL;
 }
 
-static int fail(struct look *l, const char *why, bool revert)
+static int fail_deployment(struct deployment_pass *l, const char *why, bool revert)
 {
-    struct command *c = change(l, DEPLOYMENT_FAIL);
+    struct command *c = add_event_command(l, DEPLOYMENT_FAIL);
     if (!c)
         return -ENOMEM;
     deployment_set_failure(l->a, l->snap, l->d, c, why, revert);
     return 0;
 }
 
-static void look_again(struct duty_result *out, nsec_t at)
+static void schedule_pass(struct controller_result *out, nsec_t at)
 {
     if (!out->next || at < out->next)
         out->next = at;
 }
 
 /* The scheduler recounts, and completes the deployment unless it finds more to do. */
-static int look_for_end(struct look *l)
+static int add_final_eval(struct deployment_pass *l)
 {
-    struct command *c = with_eval(l->a, l->seed, CMD_EVAL_UPDATE, l->d, l->job);
+    struct command *c = command_with_eval(l->a, l->seed, CMD_EVAL_UPDATE, l->d, l->job);
     return c ? objs_add(l->a, &l->out->commands, c) : -ENOMEM;
 }
 
-static int has_too_few_places(struct look *l, const struct task_group *g, struct objs allocs,
-                              int64_t wanted)
+static int has_too_few_slots(struct deployment_pass *l, const struct task_group *g,
+                             struct objs allocs, int64_t wanted)
 {
     struct budget *budget = constraint_budget_of_namespace(&l->budgets, l->d->ns);
-    return budget ? places_too_few(l->snap, l->d, l->job, g, allocs, wanted, budget) : -ENOMEM;
+    return budget ? system_slots_too_few(l->snap, l->d, l->job, g, allocs, wanted, budget)
+                  : -ENOMEM;
 }
 
 /* A group that the update has renamed runs until its successor serves (sched/removed.c). */
-static bool has_outgoing_group(const struct look *l, const struct map *by_group)
+static bool has_outgoing_group(const struct deployment_pass *l, const struct map *by_group)
 {
     struct map_slot *slot;
     for (size_t i = 0; (slot = map_next(by_group, &i));) {
@@ -204,9 +208,10 @@ static bool has_outgoing_group(const struct look *l, const struct map *by_group)
     return false;
 }
 
-static int look_at(struct look *l)
+static int check_deployment(struct deployment_pass *l)
 {
-    bool hopeless = false, late = false, revert = false, waits = false, promotes = true, all = true;
+    bool unrecoverable = false, late = false, revert = false, waits = false, promotes = true,
+         all = true;
     bool shrunk = false;
     cleanup_map struct map by_group = {0};
     struct state_iter it;
@@ -219,54 +224,57 @@ static int look_at(struct look *l)
         if (!s)
             continue;
         const struct objs allocs = allocs_of_group(&by_group, g->name);
-        struct counted c = count(l, g, s, allocs);
-        c.open |= is_renaming;
-        bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
+        struct group_counts c = count_allocs(l, g, s, allocs);
+        c.incomplete |= is_renaming;
+        bool enough = has_enough_healthy(s, c), waits_here = deployment_waits_for_promotion(s);
         const nsec_t recover_by = relapse_deadline(l, g, s, c);
-        bool late_here = (!enough && is_late(l, s, c)) || (recover_by && recover_by <= l->now);
+        bool late_here =
+            (!enough && missed_deadline(l, s, c)) || (recover_by && recover_by <= l->now);
         int too_many = !enough && job_runs_everywhere(l->job)
-                           ? has_too_few_places(l, g, allocs, s->desired_total)
+                           ? has_too_few_slots(l, g, allocs, s->desired_total)
                            : 0;
         if (too_many < 0)
             return too_many;
         shrunk |= too_many;
-        hopeless |= c.hopeless;
+        unrecoverable |= c.unrecoverable;
         late |= late_here;
-        revert |= (c.hopeless || late_here) && s->auto_revert;
+        revert |= (c.unrecoverable || late_here) && s->auto_revert;
         all &= enough;
         waits |= waits_here;
         promotes &= !waits_here || (c.ready >= s->desired_canaries && s->auto_promote);
         if (!enough && progress_deadline(l, s) > l->now)
-            look_again(l->out, progress_deadline(l, s));
+            schedule_pass(l->out, progress_deadline(l, s));
         if (recover_by > l->now)
-            look_again(l->out, recover_by);
+            schedule_pass(l->out, recover_by);
     }
-    if (hopeless || late)
-        return fail(l, hopeless ? DEPLOYMENT_BAD_ALLOCS : DEPLOYMENT_TOO_LATE, revert);
+    if (unrecoverable || late)
+        return fail_deployment(l, unrecoverable ? DEPLOYMENT_BAD_ALLOCS : DEPLOYMENT_TOO_LATE,
+                               revert);
     if (waits && promotes)
-        return change(l, DEPLOYMENT_PROMOTE) ? 0 : -ENOMEM;
-    return shrunk || (all && !waits) ? look_for_end(l) : 0;
+        return add_event_command(l, DEPLOYMENT_PROMOTE) ? 0 : -ENOMEM;
+    return shrunk || (all && !waits) ? add_final_eval(l) : 0;
 }
 
-static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
-                  struct duty_result *ret)
+static int reconcile_deployments(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,
+                                 uint64_t seed[2], struct controller_result *ret)
 {
     struct state_iter it;
-    struct look l = {.a = a, .o = ctx, .snap = snap, .now = now, .seed = seed, .out = ret};
+    struct deployment_pass l = {
+        .a = a, .o = ctx, .snap = snap, .now = now, .seed = seed, .out = ret};
     int r = 0;
     state_deployments_active(&it, snap);
     while (r == 0 && (l.d = state_next(&it))) {
         ret->busy = true;
         l.job = state_get_job_version(snap, l.d->ns, l.d->job_id, l.d->job_version);
         if (deployment_runs(l.d) && l.job)
-            r = look_at(&l);
+            r = check_deployment(&l);
     }
     map_free_with_values(&l.budgets);
     return r;
 }
 
 /* Watches deployments, the health of their allocations, and nodes that they may have counted on. */
-static bool cares(const struct store_change *c, bool busy)
+static bool is_relevant_change(const struct store_change *c, bool busy)
 {
     if (c->table == TABLE_DEPLOYMENTS)
         return c->now;
@@ -293,4 +301,5 @@ static void log_failure(const struct store_change *c)
             nonull(d->status_description));
 }
 
-const struct duty_rules deployment_rules = {cares, decide, log_failure};
+const struct controller_ops deployment_controller = {is_relevant_change, reconcile_deployments,
+                                                     log_failure};

@@ -19,7 +19,8 @@ struct deployment_options {
     uint64_t versions_kept; /* The number of versions to keep when a job is reverted. */
     nsec_t leading_since;   /* The time of the election or of a later restore. Access is atomic. */
 };
-extern const struct duty_rules deployment_rules; /* Its ctx is a struct deployment_options. */
+extern const struct controller_ops
+    deployment_controller; /* Its ctx is a struct deployment_options. */
 
 /* Creates a command that applies the event to the deployment and evaluates the job. The command
  * borrows from the job. Returns NULL if out of memory. */

@@ -12,13 +12,13 @@
 /* --- one node --- */
 
 /* Returns whether the allocation must end before the drain is complete. */
-static bool must_go(const struct node *n, const struct allocation *x)
+static bool must_leave(const struct node *n, const struct allocation *x)
 {
     return !alloc_client_terminal(x) &&
            !(x->job->type == JOB_SYSTEM && n->drain->ignore_system_jobs);
 }
 
-static bool has_others(struct drain_pass *p, const struct node *n)
+static bool has_non_system_allocs(struct drain_pass *p, const struct node *n)
 {
     struct state_iter it;
     const struct allocation *x;
@@ -29,28 +29,28 @@ static bool has_others(struct drain_pass *p, const struct node *n)
     return false;
 }
 
-static int look_at_alloc(struct drain_pass *p, const struct allocation *x, bool over, bool others)
+static int drain_alloc(struct drain_pass *p, const struct allocation *x, bool over, bool others)
 {
     const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
     bool fresh;
-    if (alloc_terminal(x) || (alloc_is_told_to_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW))
+    if (alloc_terminal(x) || (alloc_should_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW))
         return 0;
     if (over || (x->job->type == JOB_SYSTEM && (!others || drain_volume_waits_for(p->snap, x))))
-        return drain_tell(p, x, MIGRATE_NOW);
+        return drain_mark(p, x, MIGRATE_NOW);
     return x->job->type == JOB_SERVICE && j
                ? drain_add_job(p, &p->services, j->ns, j->id, j, &fresh)
                : 0;
 }
 
 /* Returns whether a replacement that needs this allocation's data has yet to be placed. */
-static bool is_awaited(const struct drain_pass *p, const struct allocation *x)
+static bool awaits_replacement(const struct drain_pass *p, const struct allocation *x)
 {
     const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
     return alloc_wants_data(x) && j && !j->stop && state_job_awaits_placement(p->snap, j);
 }
 
 /* Returns whether the replacement still has to read this allocation's data. */
-static bool has_data_to_give(const struct drain_pass *p, const struct allocation *x, bool over)
+static bool has_data_to_migrate(const struct drain_pass *p, const struct allocation *x, bool over)
 {
     /* The limit ends a cycle, which only a damaged snapshot can contain. */
     const struct allocation *last =
@@ -58,27 +58,27 @@ static bool has_data_to_give(const struct drain_pass *p, const struct allocation
     const struct allocation *next = state_get_alloc(p->snap, &last->next_allocation);
     const struct node *there = next ? state_get_node(p->snap, &next->node_id) : NULL;
     return next ? there && !node_is_away(there) && alloc_is_needed_by(x, next)
-                : !over && (last != x || alloc_is_told_to_leave(x)) && is_awaited(p, last);
+                : !over && (last != x || alloc_should_leave(x)) && awaits_replacement(p, last);
 }
 
 /* A failed allocation's disk can leave only with its replacement, so that does not wait for the
  * reschedule delay. */
-static bool is_to_be_rescheduled_now(const struct drain_pass *p, const struct allocation *x)
+static bool must_reschedule_now(const struct drain_pass *p, const struct allocation *x)
 {
     nsec_t at;
     return x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN &&
-           uuid_is_zero(&x->next_allocation) && !alloc_is_forced(x) && is_awaited(p, x) &&
+           uuid_is_zero(&x->next_allocation) && !alloc_is_forced(x) && awaits_replacement(p, x) &&
            reschedule_time(x, &at);
 }
 
-static int reschedule(struct drain_pass *p, const struct allocation *x)
+static int force_reschedule(struct drain_pass *p, const struct allocation *x)
 {
     const int r = drain_evaluate(p, p->reschedule, x);
     return r < 0 ? r : uuids_add(p->a, &p->reschedule->alloc_transition.ids, &x->id);
 }
 
 /* Completes the drain with a separate command, which lists the volumes that stay behind. */
-static int end_with(struct drain_pass *p, const struct node *n, const struct smap *left)
+static int finish_with_volumes(struct drain_pass *p, const struct node *n, const struct smap *left)
 {
     struct command *c = command_new(p->a, CMD_NODE_DRAINED);
     if (!c)
@@ -89,33 +89,33 @@ static int end_with(struct drain_pass *p, const struct node *n, const struct sma
                                                              : objs_add(p->a, &p->out->commands, c);
 }
 
-static int look_at_node(struct drain_pass *p, const struct node *n)
+static int reconcile_node(struct drain_pass *p, const struct node *n)
 {
     struct state_iter it;
     const struct allocation *x;
     const struct drain_strategy *d = n->drain;
-    bool over = drain_is_over(d, p->now), others = has_others(p, n), empty = true;
+    bool over = drain_is_expired(d, p->now), others = has_non_system_allocs(p, n), empty = true;
     struct drained_volumes volumes = {0};
     int r = 0;
     p->out->busy = true;
     state_allocs_by_node(&it, p->snap, &n->id);
     while (r == 0 && (x = state_next(&it))) {
-        if (!over && is_to_be_rescheduled_now(p, x)) {
+        if (!over && must_reschedule_now(p, x)) {
             empty = false;
-            r = reschedule(p, x);
+            r = force_reschedule(p, x);
         } else if (alloc_client_terminal(x)) {
-            empty = empty && !has_data_to_give(p, x, over);
+            empty = empty && !has_data_to_migrate(p, x, over);
         }
-        if (!must_go(n, x))
+        if (!must_leave(n, x))
             continue;
         empty = false;
-        r = look_at_alloc(p, x, over, others);
+        r = drain_alloc(p, x, over, others);
     }
     if (r == 0) /* Unused volumes can move without waiting for the other allocations. */
         r = drain_volumes(p->a, p->snap, n, p->now, &p->out->commands, &volumes);
     empty = empty && !volumes.moving;
     if (r == 0 && empty)
-        return volumes.left.n ? end_with(p, n, &volumes.left)
+        return volumes.left.n ? finish_with_volumes(p, n, &volumes.left)
                               : uuids_add(p->a, &p->done->node_drained.ids, &n->id);
     if (!over && d->force_deadline && (!p->out->next || d->force_deadline < p->out->next))
         p->out->next = d->force_deadline;
@@ -128,10 +128,10 @@ static bool is_outdated_by_restore(const struct drain_pass *p, const struct node
 {
     const nsec_t restored = state_restore_time(p->snap, p->now);
     return n->last_drain && n->last_drain->updated_at < restored &&
-           drain_is_over(n->drain, restored + CLIENT_REPORT_TIME);
+           drain_is_expired(n->drain, restored + CLIENT_REPORT_TIME);
 }
 
-static int cancel(struct drain_pass *p, const struct node *n)
+static int cancel_drain(struct drain_pass *p, const struct node *n)
 {
     struct command *c = command_new(p->a, CMD_NODE_DRAIN);
     if (!c || smap_set(p->a, &c->node_drain.meta, "cancel_message",
@@ -144,7 +144,7 @@ static int cancel(struct drain_pass *p, const struct node *n)
 
 /* --- all nodes --- */
 
-static struct command *order_new(struct drain_pass *p, enum migrate_mode mode)
+static struct command *transition_new(struct drain_pass *p, enum migrate_mode mode)
 {
     struct command *c = command_new(p->a, CMD_ALLOC_TRANSITION);
     if (!c || !(c->alloc_transition.transition = model_new(&desired_transition_schema, p->a)))
@@ -154,45 +154,45 @@ static struct command *order_new(struct drain_pass *p, enum migrate_mode mode)
     return c;
 }
 
-static int give_order(struct drain_pass *p, struct command *c)
+static int add_transition(struct drain_pass *p, struct command *c)
 {
     return c->alloc_transition.ids.n ? objs_add(p->a, &p->out->commands, c) : 0;
 }
 
-static int run(struct drain_pass *p)
+static int run_drain_pass(struct drain_pass *p)
 {
     struct state_iter it;
     const struct node *n;
     int r = 0;
-    if (!p->done || !(p->end = order_new(p, MIGRATE_NOW)) ||
-        !(p->reschedule = order_new(p, MIGRATE_NOW)))
+    if (!p->done || !(p->end = transition_new(p, MIGRATE_NOW)) ||
+        !(p->reschedule = transition_new(p, MIGRATE_NOW)))
         return -ENOMEM;
     p->reschedule->alloc_transition.transition->migrate = TRI_UNSET;
     p->reschedule->alloc_transition.transition->force_reschedule = 1;
     for (size_t mode = 0; mode < ARRAY_LEN(p->move); mode++)
-        if (!(p->move[mode] = order_new(p, (enum migrate_mode)mode)))
+        if (!(p->move[mode] = transition_new(p, (enum migrate_mode)mode)))
             return -ENOMEM;
     p->end->alloc_transition.transition->migrate_disable_placement = 1;
     p->done->node_drained.seen_index = snap_index(p->snap);
     state_iter_all(&it, p->snap, TABLE_NODES);
     while (r == 0 && (n = state_next(&it)))
         if (n->drain)
-            r = is_outdated_by_restore(p, n) ? cancel(p, n) : look_at_node(p, n);
+            r = is_outdated_by_restore(p, n) ? cancel_drain(p, n) : reconcile_node(p, n);
     if (r == 0)
         r = drain_mark_services(p);
     for (size_t mode = 0; r == 0 && mode < ARRAY_LEN(p->move); mode++)
-        r = give_order(p, p->move[mode]);
+        r = add_transition(p, p->move[mode]);
     if (r == 0)
-        r = give_order(p, p->end);
+        r = add_transition(p, p->end);
     if (r == 0)
-        r = give_order(p, p->reschedule);
+        r = add_transition(p, p->reschedule);
     if (r == 0 && p->done->node_drained.ids.n)
         r = objs_add(p->a, &p->out->commands, p->done);
     return r;
 }
 
-static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
-                  struct duty_result *ret)
+static int reconcile_drains(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,
+                            uint64_t seed[2], struct controller_result *ret)
 {
     struct drain_pass p = {
         .a = a,
@@ -200,12 +200,12 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
         .now = now,
         .seed = seed,
         .out = ret,
-        .marks_conditions = snap_entry_version(snap) >= 6,
+        .supports_modes = snap_entry_version(snap) >= 6,
         .done = command_new(a, CMD_NODE_DRAINED),
     };
-    int r = run(&p);
+    int r = run_drain_pass(&p);
     map_free(&p.services);
-    map_free(&p.outlooks);
+    map_free(&p.previews);
     map_free(&p.follower_ids);
     for (size_t mode = 0; mode < ARRAY_LEN(p.evaluated); mode++)
         map_free(&p.evaluated[mode]);
@@ -214,11 +214,11 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
 
 /* Watches draining nodes. During a drain it watches all allocations, because replacements have to
  * become healthy. */
-static bool cares(const struct store_change *c, bool busy)
+static bool is_relevant_change(const struct store_change *c, bool busy)
 {
     const struct node *n = c->table == TABLE_NODES ? state_data(c->now) : NULL;
     return (n && n->drain) || (busy && (n || c->table == TABLE_ALLOCS || c->table == TABLE_JOBS ||
                                         c->table == TABLE_VOLUMES || c->table == TABLE_EVALS));
 }
 
-const struct duty_rules drain_rules = {cares, decide};
+const struct controller_ops drain_controller = {is_relevant_change, reconcile_drains};

@@ -9,4 +9,4 @@
 #pragma once
 #include "server/controllers/controller.h"
 
-extern const struct duty_rules drain_rules;
+extern const struct controller_ops drain_controller;

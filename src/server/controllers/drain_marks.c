@@ -24,11 +24,11 @@ int drain_add_job(struct drain_pass *p, struct map *to, const char *ns, const ch
 
 int drain_evaluate(struct drain_pass *p, struct command *c, const struct allocation *x)
 {
-    struct evaluation *e = duty_eval(p->a, p->seed, x->job, TRIGGER_NODE_DRAIN);
+    struct evaluation *e = controller_new_eval(p->a, p->seed, x->job, TRIGGER_NODE_DRAIN);
     return e ? objs_add(p->a, &c->evals, e) : -ENOMEM;
 }
 
-int drain_tell(struct drain_pass *p, const struct allocation *x, enum migrate_mode mode)
+int drain_mark(struct drain_pass *p, const struct allocation *x, enum migrate_mode mode)
 {
     bool fresh;
     struct command *c = x->job->type == JOB_BATCH ? p->end : p->move[mode];
@@ -41,23 +41,23 @@ int drain_tell(struct drain_pass *p, const struct allocation *x, enum migrate_mo
 /* --- services --- */
 
 /* Returns the volume_preview of each of the node's volumes, or NULL if out of memory. */
-static const struct objs *volume_outlooks(struct drain_pass *p, const struct node *n)
+static const struct objs *volume_previews(struct drain_pass *p, const struct node *n)
 {
-    struct objs *all = map_get(&p->outlooks, uuid_key(&n->id));
+    struct objs *all = map_get(&p->previews, uuid_key(&n->id));
     if (all)
         return all;
     all = arena_new_of(p->a, struct objs);
     return all && drain_volumes_preview(p->a, p->snap, n, p->now, false, all) == 0 &&
-                   map_put(&p->outlooks, uuid_key(&n->id), all, NULL) == 0
+                   map_put(&p->previews, uuid_key(&n->id), all, NULL) == 0
                ? all
                : NULL;
 }
 
 /* Returns the node to which a volume of the allocation will move or has moved, or NULL. */
 static const struct node *destination_of(const struct drain_pass *p, const struct allocation *x,
-                                         struct objs outlooks)
+                                         struct objs previews)
 {
-    OBJS_FOR (const struct volume_outlook, o, outlooks)
+    OBJS_FOR (const struct volume_preview, o, previews)
         if (o->moved && alloc_mounts(x, o->volume->ns, o->volume->name))
             return state_get_node(p->snap, &o->moved->node_id);
     const struct volume *latest = NULL;
@@ -70,12 +70,12 @@ static const struct node *destination_of(const struct drain_pass *p, const struc
     return latest ? state_get_node(p->snap, &latest->node_id) : NULL;
 }
 
-static int reserve(struct drain_pass *p, const struct allocation *x)
+static int reserve_capacity(struct drain_pass *p, const struct allocation *x)
 {
-    const struct objs *outlooks = volume_outlooks(p, state_get_node(p->snap, &x->node_id));
-    if (!outlooks)
+    const struct objs *previews = volume_previews(p, state_get_node(p->snap, &x->node_id));
+    if (!previews)
         return -ENOMEM;
-    const struct node *to = destination_of(p, x, *outlooks);
+    const struct node *to = destination_of(p, x, *previews);
     if (!to)
         return 0;
     OBJS_FOR (struct reservation, r, p->reservations)
@@ -94,35 +94,35 @@ static int find_reservations(struct drain_pass *p)
     int r = transit_find(p->a, p->snap, &p->transit);
     OBJS_FOR (const struct allocation, x, p->transit.allocs)
         if (r == 0 && alloc_awaits_volume(p->snap, x))
-            r = reserve(p, x);
+            r = reserve_capacity(p, x);
     return r;
 }
 
 /* An allocation that has to stop so that the volumes of its move set can move. */
 struct follower {
     const struct allocation *alloc;
-    const struct party *party;
-    enum migrate_mode otherwise; /* This mode applies while another service holds a volume. */
+    const struct move_set *set;
+    enum migrate_mode fallback; /* This mode applies while another service holds a volume. */
 };
 
 /* A move set stops as a whole, and only if the migrations in progress leave it enough capacity. */
-static int mark_party(struct drain_pass *p, const struct follower *first)
+static int mark_move_set(struct drain_pass *p, const struct follower *first)
 {
-    const struct party *party = first->party;
+    const struct move_set *set = first->set;
     const struct node *from = state_get_node(p->snap, &first->alloc->node_id);
-    const bool is_held = party_is_held_by_service(p->snap, party, from, &p->follower_ids);
-    const bool may_stop = !is_held && drain_room_suffices(p->snap, party, &p->transit);
-    for (size_t i = 0; may_stop && i < party->members.n; i++) {
-        const struct party_member *m = party->members.items[i];
+    const bool is_held = move_set_held_by_service(p->snap, set, from, &p->follower_ids);
+    const bool may_stop = !is_held && drain_target_fits(p->snap, set, &p->transit);
+    for (size_t i = 0; may_stop && i < set->members.n; i++) {
+        const struct move_member *m = set->members.items[i];
         if (!alloc_awaits_volume(p->snap, m->alloc) && transit_add(p->a, &p->transit, m->alloc) < 0)
             return -ENOMEM;
     }
     OBJS_FOR (struct follower, f, p->followers) {
-        if (f->party != party)
+        if (f->set != set)
             continue;
-        f->party = NULL;
-        const bool changes = may_stop || (is_held && alloc_migrate_mode(f->alloc) != f->otherwise);
-        if (changes && drain_tell(p, f->alloc, may_stop ? MIGRATE_WITHIN_LIMIT : f->otherwise) < 0)
+        f->set = NULL;
+        const bool changes = may_stop || (is_held && alloc_migrate_mode(f->alloc) != f->fallback);
+        if (changes && drain_mark(p, f->alloc, may_stop ? MIGRATE_WITHIN_LIMIT : f->fallback) < 0)
             return -ENOMEM;
     }
     return 0;
@@ -132,19 +132,19 @@ static int mark_party(struct drain_pass *p, const struct follower *first)
 static int mark_followers(struct drain_pass *p)
 {
     OBJS_FOR (const struct follower, f, p->followers)
-        if (f->party && mark_party(p, f) < 0)
+        if (f->set && mark_move_set(p, f) < 0)
             return -ENOMEM;
     return 0;
 }
 
 /* Marks a service's allocation, or updates the mode of its mark. A volume or a disk follows only
  * after the allocation has ended, so its replacement cannot come first. */
-static int mark(struct drain_pass *p, const struct task_group *g, const struct allocation *x,
-                enum standing s)
+static int mark_service_alloc(struct drain_pass *p, const struct task_group *g,
+                              const struct allocation *x, enum standing s)
 {
     const struct node *n = state_get_node(p->snap, &x->node_id);
-    const struct objs *outlooks = volume_outlooks(p, n);
-    if (!outlooks)
+    const struct objs *previews = volume_previews(p, n);
+    if (!previews)
         return -ENOMEM;
     /* Keeping an instance on a machine that is shutting down would only delay its return. */
     enum migrate_mode mode = n->drain->until_start ? MIGRATE_WITHIN_LIMIT : MIGRATE_KEEP_LAST;
@@ -152,32 +152,32 @@ static int mark(struct drain_pass *p, const struct task_group *g, const struct a
                            alloc_migrate_mode(x) == MIGRATE_START_FIRST;
     if (g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x))
         mode = MIGRATE_START_FIRST;
-    struct follower f = {.alloc = x, .otherwise = mode};
-    OBJS_FOR (const struct volume_outlook, o, *outlooks) {
-        if (!o->party || !alloc_mounts(x, o->volume->ns, o->volume->name))
+    struct follower f = {.alloc = x, .fallback = mode};
+    OBJS_FOR (const struct volume_preview, o, *previews) {
+        if (!o->set || !alloc_mounts(x, o->volume->ns, o->volume->name))
             continue;
         if (o->is_delayed ||
-            (o->moved && !n->drain->until_start && party_is_held_by_batch(p->snap, o->party, n)))
+            (o->moved && !n->drain->until_start && move_set_held_by_batch(p->snap, o->set, n)))
             return 0;
         if (o->moved) {
             mode = MIGRATE_WITHIN_LIMIT;
-            f.party = o->party;
+            f.set = o->set;
         }
     }
     if (mode == alloc_migrate_mode(x))
         return 0;
-    if (f.party && p->marks_conditions && !n->drain->until_start) {
+    if (f.set && p->supports_modes && !n->drain->until_start) {
         struct follower *later = arena_memdup(p->a, &f, sizeof(f));
         if (!later || map_put(&p->follower_ids, uuid_key(&x->id), later, NULL) < 0)
             return -ENOMEM;
         return objs_add(p->a, &p->followers, later);
     }
-    if (!alloc_is_told_to_migrate(x) && !n->drain->until_start &&
-        drain_room_is_reserved(p->snap, p->reservations, x, &p->transit))
+    if (!alloc_should_migrate(x) && !n->drain->until_start &&
+        drain_hits_reservation(p->snap, p->reservations, x, &p->transit))
         return 0;
     if (transit_add(p->a, &p->transit, x) < 0)
         return -ENOMEM;
-    return drain_tell(p, x, p->marks_conditions ? mode : MIGRATE_NOW);
+    return drain_mark(p, x, p->supports_modes ? mode : MIGRATE_NOW);
 }
 
 static enum standing standing_now(const struct drain_pass *p, const struct allocation *x)
@@ -188,24 +188,25 @@ static enum standing standing_now(const struct drain_pass *p, const struct alloc
 static bool is_draining(const struct drain_pass *p, const struct allocation *x)
 {
     const struct node *n = state_get_node(p->snap, &x->node_id);
-    return n && n->drain && !drain_is_over(n->drain, p->now);
+    return n && n->drain && !drain_is_expired(n->drain, p->now);
 }
 
 /* Counts an allocation that has no mark yet and keeps the mode of a marked one up to date. Canaries
  * are no part of the count, so they move at once. */
-static int sort_out(struct drain_pass *p, const struct task_group *g, const struct allocation *x,
-                    struct availability *v, struct objs candidates[])
+static int classify_alloc(struct drain_pass *p, const struct task_group *g,
+                          const struct allocation *x, struct availability *v,
+                          struct objs candidates[])
 {
     const enum standing s = standing_now(p, x);
     const bool drains = is_draining(p, x);
     if (alloc_is_canary(x))
-        return drains && !alloc_is_told_to_migrate(x) ? drain_tell(p, x, MIGRATE_NOW) : 0;
-    if (!alloc_is_told_to_migrate(x)) {
+        return drains && !alloc_should_migrate(x) ? drain_mark(p, x, MIGRATE_NOW) : 0;
+    if (!alloc_should_migrate(x)) {
         availability_add(v, s, drains);
         return drains ? objs_add(p->a, &candidates[s], (void *)x) : 0;
     }
     v->starting++;
-    return drains && alloc_migrate_mode(x) != MIGRATE_NOW ? mark(p, g, x, s) : 0;
+    return drains && alloc_migrate_mode(x) != MIGRATE_NOW ? mark_service_alloc(p, g, x, s) : 0;
 }
 
 static int by_name(const void *a, const void *b)
@@ -214,21 +215,21 @@ static int by_name(const void *a, const void *b)
                       nonull((*(const struct allocation *const *)b)->name));
 }
 
-static int move_some(struct drain_pass *p, const struct job *j, const struct task_group *g,
-                     struct objs allocs)
+static int migrate_group(struct drain_pass *p, const struct job *j, const struct task_group *g,
+                         struct objs allocs)
 {
     struct availability v = {.count = g->count};
     struct objs candidates[STANDING_SERVING + 1] = {0};
     OBJS_FOR (const struct allocation, x, allocs)
         if (!alloc_terminal(x) && x->job_create_index == j->create_index &&
-            sort_out(p, g, x, &v, candidates) < 0)
+            classify_alloc(p, g, x, &v, candidates) < 0)
             return -ENOMEM;
     for (enum standing s = 0; s <= STANDING_SERVING; s++) {
         if (candidates[s].n > 1)
             qsort(candidates[s].items, candidates[s].n, sizeof(void *), by_name);
         OBJS_FOR (const struct allocation, x, candidates[s])
             if (availability_take(&v, s, g->migrate ? g->migrate->max_parallel : 1) &&
-                mark(p, g, x, s) < 0)
+                mark_service_alloc(p, g, x, s) < 0)
                 return -ENOMEM;
     }
     return 0;
@@ -237,7 +238,7 @@ static int move_some(struct drain_pass *p, const struct job *j, const struct tas
 /* A group that an unfinished update has renamed runs with its last version. Its successor may have
  * filled some of its places, so only the occupied ones count here. The scheduler has the last word.
  */
-static int move_outgoing(struct drain_pass *p, const struct job *j, struct objs allocs)
+static int migrate_old_group(struct drain_pass *p, const struct job *j, struct objs allocs)
 {
     const struct allocation *newest = NULL;
     int64_t count = 0;
@@ -252,7 +253,7 @@ static int move_outgoing(struct drain_pass *p, const struct job *j, struct objs 
         return 0;
     struct task_group g = *last;
     g.count = MIN(g.count, count);
-    return move_some(p, j, &g, allocs);
+    return migrate_group(p, j, &g, allocs);
 }
 
 int drain_mark_services(struct drain_pass *p)
@@ -267,11 +268,11 @@ int drain_mark_services(struct drain_pass *p)
         state_allocs_by_job(&it, p->snap, j->ns, j->id);
         r = allocs_by_group(&it, p->a, &by_group);
         OBJS_FOR (const struct task_group, g, j->task_groups) {
-            r = r < 0 ? r : move_some(p, j, g, allocs_of_group(&by_group, g->name));
+            r = r < 0 ? r : migrate_group(p, j, g, allocs_of_group(&by_group, g->name));
             map_del(&by_group, str_of(g->name));
         }
         for (size_t k = 0; r == 0 && (slot = map_next(&by_group, &k));)
-            r = move_outgoing(p, j, *(const struct objs *)slot->value);
+            r = migrate_old_group(p, j, *(const struct objs *)slot->value);
     }
     return r < 0 ? r : mark_followers(p);
 }

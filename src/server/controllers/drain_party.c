@@ -12,10 +12,10 @@
 /* --- finding the members and volumes --- */
 
 struct search {
-    const struct party_search *in;
+    const struct move_search *in;
     const char *ns;
     struct map seen_volumes, seen_allocs;
-    struct party *ret;
+    struct move_set *ret;
 };
 
 /* The snapshots of these plugins are directories. */
@@ -49,7 +49,7 @@ bool alloc_is_superseded(const struct snap *snap, const struct allocation *x)
     return false;
 }
 
-static bool follows(const struct snap *snap, const struct allocation *x)
+static bool follows_volume(const struct snap *snap, const struct allocation *x)
 {
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
     if (!j || j->stop || !uuid_is_zero(&x->next_allocation) ||
@@ -57,11 +57,11 @@ static bool follows(const struct snap *snap, const struct allocation *x)
         return false;
     if (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN)
         return j->type == JOB_SERVICE;
-    return !alloc_terminal(x) || (alloc_is_told_to_migrate(x) &&
+    return !alloc_terminal(x) || (alloc_should_migrate(x) &&
                                   (j->type == JOB_SYSTEM || state_job_awaits_placement(snap, j)));
 }
 
-static bool is_leaving(const struct snap *snap, const struct volume *v)
+static bool is_on_draining_node(const struct snap *snap, const struct volume *v)
 {
     const struct node *n = state_get_node(snap, &v->node_id);
     return n && n->drain;
@@ -72,7 +72,8 @@ static bool is_leaving(const struct snap *snap, const struct volume *v)
 static int add_movable(struct search *s, const struct volume *v)
 {
     const struct volume *now = map_get(s->in->underway, str_of(v->name)) ?: v;
-    if (streq(now->unfinished, VOLUME_MOVE) && !now->failing_since && !is_leaving(s->in->snap, now))
+    if (streq(now->unfinished, VOLUME_MOVE) && !now->failing_since &&
+        !is_on_draining_node(s->in->snap, now))
         s->ret->target = state_get_node(s->in->snap, &now->node_id);
     if (map_put(&s->seen_volumes, str_of(v->name), s, NULL) < 0)
         return -ENOMEM;
@@ -82,7 +83,7 @@ static int add_movable(struct search *s, const struct volume *v)
 /* Returns the volume that a name stands for on the node, or else the only one of that name. */
 static const struct volume *find_volume(const struct search *s, const char *name)
 {
-    const struct party_search *in = s->in;
+    const struct move_search *in = s->in;
     const struct host_volume *listed = omap_get(&in->from->host_volumes, name);
     const struct volume *found =
         state_volume_on(in->snap, in->from, name) ?: map_get(in->underway, str_of(name));
@@ -102,7 +103,7 @@ static const struct volume *find_volume(const struct search *s, const char *name
 
 static int add_volume(struct search *s, const char *name)
 {
-    const struct party_search *in = s->in;
+    const struct move_search *in = s->in;
     if (!name)
         return -ENOMEM;
     if (map_get(&s->seen_volumes, str_of(name)))
@@ -111,7 +112,7 @@ static int add_volume(struct search *s, const char *name)
     const bool can_move =
         v && streq(v->ns, s->ns) && !isempty(v->plugin_id) && !volume_has_fixed_snapshots(v);
     if (can_move && (uuid_eq(&v->node_id, &in->from->id) || streq(v->unfinished, VOLUME_MOVE) ||
-                     is_leaving(in->snap, v)))
+                     is_on_draining_node(in->snap, v)))
         return add_movable(s, v);
     if (can_move)
         s->ret->arrived = v;
@@ -131,31 +132,31 @@ static int add_volumes_of(struct search *s, const struct task_group *g, const ch
     return r;
 }
 
-static int note_ignored(struct search *s, const struct allocation *x)
+static int block_on_system_job(struct search *s, const struct allocation *x)
 {
-    s->ret->obstacle = arena_printf(
+    s->ret->blocker = arena_printf(
         s->in->a,
         "the drain ignores system job \"%s\", which uses it or a volume that goes with it",
         x->job_id);
-    return s->ret->obstacle ? 0 : -ENOMEM;
+    return s->ret->blocker ? 0 : -ENOMEM;
 }
 
 static int add_member(struct search *s, const struct allocation *x)
 {
-    const struct party_search *in = s->in;
+    const struct move_search *in = s->in;
     const struct task_group *g = job_find_group(x->job, x->task_group);
     if (!g || map_get(&s->seen_allocs, str_of(x->name)))
         return 0;
-    struct party_member *m = arena_new_of(in->a, struct party_member);
+    struct move_member *m = arena_new_of(in->a, struct move_member);
     if (!m || map_put(&s->seen_allocs, str_of(x->name), s, NULL) < 0 ||
         objs_add(in->a, &s->ret->members, m) < 0)
         return -ENOMEM;
-    *m = (struct party_member){.alloc = x, .group = g};
+    *m = (struct move_member){.alloc = x, .group = g};
     capacity_add_compute(&s->ret->needed, alloc_needs(x));
     if (job_runs_everywhere(x->job)) {
         const struct drain_strategy *d = in->from->drain;
         return d && d->ignore_system_jobs && x->job->type == JOB_SYSTEM && !alloc_terminal(x)
-                   ? note_ignored(s, x)
+                   ? block_on_system_job(s, x)
                    : 0;
     }
     const int r = feasible_new(x->job, g, in->budget, NULL, &m->rules);
@@ -178,9 +179,9 @@ static bool is_same_group(const struct allocation *a, const struct allocation *b
 }
 
 /* The volumes move only once all members have stopped, which the safety rule may forbid. */
-static int find_delay(const struct party_search *in, struct party *p)
+static int find_delay(const struct move_search *in, struct move_set *p)
 {
-    OBJS_FOR (const struct party_member, m, p->members) {
+    OBJS_FOR (const struct move_member, m, p->members) {
         const struct allocation *x = m->alloc;
         if (x->job->type != JOB_SERVICE || alloc_standing(x, in->from) < STANDING_UNPROVEN)
             continue;
@@ -188,7 +189,7 @@ static int find_delay(const struct party_search *in, struct party *p)
         const struct task_group *g = j ? alloc_latest_group(j, x) : NULL;
         const int64_t limit = g && g->migrate ? g->migrate->max_parallel : 1;
         int64_t count = 0;
-        OBJS_FOR (const struct party_member, other, p->members)
+        OBJS_FOR (const struct move_member, other, p->members)
             count += is_same_group(x, other->alloc);
         if (count < 2 || count <= limit)
             continue;
@@ -209,7 +210,7 @@ static int add_users_on(struct search *s, const struct node *n, const char *name
     int r = 0;
     state_allocs_by_node(&it, s->in->snap, &n->id);
     for (const struct allocation *x; r == 0 && (x = state_next(&it));)
-        if (alloc_mounts(x, s->ns, name) && follows(s->in->snap, x))
+        if (alloc_mounts(x, s->ns, name) && follows_volume(s->in->snap, x))
             r = add_member(s, x);
     return r;
 }
@@ -236,11 +237,11 @@ static bool awaits_placement(const struct snap *snap, const struct allocation *u
     return j && j->type == JOB_SERVICE && state_job_awaits_placement(snap, j);
 }
 
-int party_find(const struct party_search *in, const struct volume *v, const struct allocation *user,
-               struct party *ret)
+int move_set_find(const struct move_search *in, const struct volume *v,
+                  const struct allocation *user, struct move_set *ret)
 {
     struct search s = {.in = in, .ns = v->ns, .ret = ret};
-    *ret = (struct party){0};
+    *ret = (struct move_set){0};
     int r = add_movable(&s, v);
     if (r == 0 && user)
         r = add_user(&s, v, user);
@@ -256,9 +257,9 @@ int party_find(const struct party_search *in, const struct volume *v, const stru
     return r < 0 ? r : find_delay(in, ret);
 }
 
-void party_clear(struct party *p)
+void move_set_clear(struct move_set *p)
 {
-    OBJS_FOR (struct party_member, m, p->members)
+    OBJS_FOR (struct move_member, m, p->members)
         m->rules = feasible_free(m->rules);
 }
 
@@ -276,40 +277,41 @@ static bool has_port_of(const struct allocation *x, const struct task_group *g)
     return false;
 }
 
-static bool must_be_apart(const struct party_member *m, const struct allocation *x)
+static bool must_be_apart(const struct move_member *m, const struct allocation *x)
 {
     return is_same_job(x, m->alloc) &&
            (m->rules->distinct_hosts_job ||
             (m->rules->distinct_hosts_group && streq(x->task_group, m->alloc->task_group)));
 }
 
-static bool counts_for(const struct distinct_property *d, const struct party_member *m,
-                       const struct allocation *x)
+static bool counts_for_distinct(const struct distinct_property *d, const struct move_member *m,
+                                const struct allocation *x)
 {
     return d->whole_job ? is_same_job(x, m->alloc) : is_same_group(x, m->alloc);
 }
 
-static bool is_member(const struct party *p, const struct allocation *x)
+static bool is_member(const struct move_set *p, const struct allocation *x)
 {
-    OBJS_FOR (const struct party_member, m, p->members)
+    OBJS_FOR (const struct move_member, m, p->members)
         if (m->alloc == x)
             return true;
     return false;
 }
 
-static bool exceeds(const struct snap *snap, const struct party *p, const struct party_member *m,
-                    const struct distinct_property *d, const struct node *n)
+static bool exceeds_distinct(const struct snap *snap, const struct move_set *p,
+                             const struct move_member *m, const struct distinct_property *d,
+                             const struct node *n)
 {
     struct uuid_text own_text, other_text;
     struct state_iter it;
     const char *value = target_value(&d->target, n, &own_text);
     int64_t count = 0;
-    OBJS_FOR (const struct party_member, other, p->members)
-        count += counts_for(d, m, other->alloc);
+    OBJS_FOR (const struct move_member, other, p->members)
+        count += counts_for_distinct(d, m, other->alloc);
     state_allocs_by_job(&it, snap, m->alloc->ns, m->alloc->job_id);
     for (const struct allocation *x; value && (x = state_next(&it));) {
         const struct node *there = alloc_terminal(x) ? NULL : state_get_node(snap, &x->node_id);
-        count += there && counts_for(d, m, x) && !is_member(p, x) &&
+        count += there && counts_for_distinct(d, m, x) && !is_member(p, x) &&
                  streq(value, target_value(&d->target, there, &other_text));
     }
     return !value || count > d->allowed;
@@ -325,8 +327,9 @@ bool allocs_may_collide(const struct allocation *a, const struct allocation *b)
            (is_same_job(a, b) && (asks_distinct(a->job, g) || asks_distinct(b->job, other)));
 }
 
-static bool suits(const struct snap *snap, const struct party *p, const struct party_member *m,
-                  const struct allocation *user, const struct node *n)
+static bool node_suits_member(const struct snap *snap, const struct move_set *p,
+                              const struct move_member *m, const struct allocation *user,
+                              const struct node *n)
 {
     struct state_iter it;
     if (!m->rules)
@@ -338,26 +341,26 @@ static bool suits(const struct snap *snap, const struct party *p, const struct p
         if (!alloc_client_terminal(x) && (has_port_of(x, m->group) || must_be_apart(m, x)))
             return false;
     for (size_t i = 0; i < m->rules->n_distinct; i++)
-        if (exceeds(snap, p, m, &m->rules->distinct[i], n))
+        if (exceeds_distinct(snap, p, m, &m->rules->distinct[i], n))
             return false;
     return true;
 }
 
-bool node_has_room(const struct snap *snap, const struct node *n, struct capacity needed)
+bool node_has_capacity(const struct snap *snap, const struct node *n, struct capacity needed)
 {
     const struct capacity all = node_capacity(n);
     const struct node_usage used = state_node_usage(snap, &n->id);
     return used.cpu + needed.cpu <= all.cpu && used.memory_mb + needed.memory_mb <= all.memory_mb;
 }
 
-bool party_fits(const struct snap *snap, const struct party *p, const struct allocation *user,
-                const struct node *n, struct capacity claimed)
+bool move_set_fits(const struct snap *snap, const struct move_set *p, const struct allocation *user,
+                   const struct node *n, struct capacity claimed)
 {
     capacity_add_compute(&claimed, p->needed);
-    bool fits = !p->members.n || node_has_room(snap, n, claimed);
+    bool fits = !p->members.n || node_has_capacity(snap, n, claimed);
     for (size_t i = 0; fits && i < p->required.n; i++)
         fits = omap_get(&n->host_volumes, p->required.items[i]);
     for (size_t i = 0; fits && i < p->members.n; i++)
-        fits = suits(snap, p, p->members.items[i], user, n);
+        fits = node_suits_member(snap, p, p->members.items[i], user, n);
     return fits;
 }

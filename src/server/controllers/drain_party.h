@@ -8,28 +8,28 @@
 #include "base/hash.h"
 #include "state/state.h"
 
-struct party_member {
+struct move_member {
     const struct allocation *alloc;
     const struct task_group *group;
     /* The group's constraints. NULL for a system job, which stays if it cannot follow. */
     struct feasible *rules;
 };
 
-struct party {
+struct move_set {
     struct objs volumes;  /* The volumes that have to move. */
     struct strs required; /* Other volumes of the members, which do not move or have arrived. */
-    struct objs members;  /* Each is a struct party_member. */
+    struct objs members;  /* Each is a struct move_member. */
     /* The CPU and memory of all members. */
     struct capacity needed;
     const struct node *target;    /* The node to which one of the volumes is moving, or NULL. */
     const struct volume *arrived; /* A required volume that is on another node, or NULL. */
-    const char *obstacle;         /* The reason why none of the volumes can move, or NULL. */
+    const char *blocker;          /* The reason why none of the volumes can move, or NULL. */
     /* The reason why the members cannot all stop before the drain's deadline, or NULL. */
     const char *delay;
 };
 
 /* The input of move_set_find(). `from` is the drained node. */
-struct party_search {
+struct move_search {
     struct arena *a;
     const struct snap *snap;
     const struct node *from;
@@ -39,17 +39,17 @@ struct party_search {
 
 /* Finds the move set of `v`. Unless `user` is NULL, the volumes of its group belong to the set too.
  * Call move_set_clear() even after an error. Returns 0, -ENOMEM, or the error of feasible_new(). */
-int party_find(const struct party_search *in, const struct volume *v, const struct allocation *user,
-               struct party *ret);
+int move_set_find(const struct move_search *in, const struct volume *v,
+                  const struct allocation *user, struct move_set *ret);
 /* Frees the members' rules. The rest stays valid as long as the arena does. */
-void party_clear(struct party *p);
+void move_set_clear(struct move_set *p);
 /* Returns whether the node has the CPU and the memory for `needed`. */
-bool node_has_room(const struct snap *snap, const struct node *n, struct capacity needed);
+bool node_has_capacity(const struct snap *snap, const struct node *n, struct capacity needed);
 /* Returns whether the node has capacity for the set in addition to `claimed`, has its static ports
  * and required volumes, and meets the members' constraints. The caller checks the constraints of
  * the group of `user`, whose replacement may get another version. */
-bool party_fits(const struct snap *snap, const struct party *p, const struct allocation *user,
-                const struct node *n, struct capacity claimed);
+bool move_set_fits(const struct snap *snap, const struct move_set *p, const struct allocation *user,
+                   const struct node *n, struct capacity claimed);
 /* Returns whether static ports or distinct constraints may keep the replacements of two allocations
  * from sharing a node. Those that share one now do not collide. */
 bool allocs_may_collide(const struct allocation *a, const struct allocation *b);

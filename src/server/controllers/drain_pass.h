@@ -12,7 +12,7 @@ struct drain_pass {
     const struct snap *snap;
     nsec_t now;
     uint64_t *seed;
-    struct duty_result *out;
+    struct controller_result *out;
     /* The commands being built. They list marked allocations and evaluations of their jobs. */
     struct command *move[MIGRATE_START_FIRST + 1]; /* Migrations, by enum migrate_mode. */
     struct command *end;        /* Batch allocations, which stop and are not replaced. */
@@ -21,16 +21,16 @@ struct drain_pass {
     struct map services;        /* Jobs whose allocations migrate a few at a time. */
     /* Jobs that already have an evaluation, by mode. */
     struct map evaluated[MIGRATE_START_FIRST + 1];
-    struct map outlooks;   /* The results of volume_previews(), by node ID. */
+    struct map previews;   /* The results of volume_previews(), by node ID. */
     struct objs followers; /* Allocations that stop so that volumes can move (struct follower). */
     struct map follower_ids;
     struct objs reservations; /* Each is a struct reservation. */
     struct transit transit;
-    bool marks_conditions; /* All servers know the modes other than MIGRATE_NOW. */
+    bool supports_modes; /* All servers know the modes other than MIGRATE_NOW. */
 };
 
 /* Returns whether the drain is forced or its deadline has passed. */
-static inline bool drain_is_over(const struct drain_strategy *d, nsec_t now)
+static inline bool drain_is_expired(const struct drain_strategy *d, nsec_t now)
 {
     return d->deadline < 0 || (d->force_deadline && d->force_deadline <= now);
 }
@@ -41,6 +41,6 @@ int drain_add_job(struct drain_pass *p, struct map *to, const char *ns, const ch
 /* Adds an evaluation of the allocation's job to the command. */
 int drain_evaluate(struct drain_pass *p, struct command *c, const struct allocation *x);
 /* Marks the allocation for migration under the condition that `mode` states. */
-int drain_tell(struct drain_pass *p, const struct allocation *x, enum migrate_mode mode);
+int drain_mark(struct drain_pass *p, const struct allocation *x, enum migrate_mode mode);
 /* Marks those allocations of p->services that may migrate now. */
 int drain_mark_services(struct drain_pass *p);

@@ -20,7 +20,7 @@ static bool has_pending_evaluation(const struct snap *snap, const struct job *j)
  * Otherwise it would hold up the others until the deadline. */
 static bool is_in_transit(const struct snap *snap, const struct allocation *x)
 {
-    if (!alloc_is_told_to_migrate(x) || !uuid_is_zero(&x->next_allocation))
+    if (!alloc_should_migrate(x) || !uuid_is_zero(&x->next_allocation))
         return false;
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
     if (!j || j->stop || j->type != JOB_SERVICE || j->create_index != x->job_create_index)
@@ -59,7 +59,7 @@ bool alloc_awaits_volume(const struct snap *snap, const struct allocation *x)
     return g && g->volumes.n && is_in_transit(snap, x);
 }
 
-bool drain_room_is_reserved(const struct snap *snap, struct objs reservations,
+bool drain_hits_reservation(const struct snap *snap, struct objs reservations,
                             const struct allocation *x, const struct transit *t)
 {
     struct capacity in_transit = t->needed;
@@ -75,72 +75,73 @@ bool drain_room_is_reserved(const struct snap *snap, struct objs reservations,
         struct capacity sum = r->needed;
         capacity_add_compute(&sum, in_transit);
         capacity_add_compute(&sum, alloc_needs(x));
-        if (node_has_room(snap, r->node, r->needed) &&
-            node_has_room(snap, r->node, alloc_needs(x)) && !node_has_room(snap, r->node, sum))
+        if (node_has_capacity(snap, r->node, r->needed) &&
+            node_has_capacity(snap, r->node, alloc_needs(x)) &&
+            !node_has_capacity(snap, r->node, sum))
             return true;
     }
     return false;
 }
 
-bool drain_room_suffices(const struct snap *snap, const struct party *p, const struct transit *t)
+bool drain_target_fits(const struct snap *snap, const struct move_set *p, const struct transit *t)
 {
     struct capacity sum = t->needed;
-    OBJS_FOR (const struct party_member, m, p->members) {
+    OBJS_FOR (const struct move_member, m, p->members) {
         if (!is_in_transit(snap, m->alloc))
             capacity_add_compute(&sum, alloc_needs(m->alloc));
         OBJS_FOR (const struct allocation, x, t->allocs)
             if (m->alloc->job->type == JOB_SERVICE && allocs_may_collide(m->alloc, x))
                 return false;
     }
-    return node_has_room(snap, p->target, sum);
+    return node_has_capacity(snap, p->target, sum);
 }
 
-static bool uses(const struct allocation *x, const struct volume *v)
+static bool uses_volume(const struct allocation *x, const struct volume *v)
 {
     return alloc_mounts(x, v->ns, v->name);
 }
 
-static bool uses_any(const struct allocation *x, const struct party *p)
+static bool uses_any_volume(const struct allocation *x, const struct move_set *p)
 {
     OBJS_FOR (const struct volume, v, p->volumes)
-        if (uses(x, v))
+        if (uses_volume(x, v))
             return true;
     return false;
 }
 
-bool party_is_held_by_batch(const struct snap *snap, const struct party *p, const struct node *from)
+bool move_set_held_by_batch(const struct snap *snap, const struct move_set *p,
+                            const struct node *from)
 {
     struct state_iter it;
     state_allocs_by_node(&it, snap, &from->id);
     for (const struct allocation *x; (x = state_next(&it));)
         if (!alloc_terminal(x) && (x->job->type == JOB_BATCH || x->job->type == JOB_SYSBATCH) &&
-            uses_any(x, p))
+            uses_any_volume(x, p))
             return true;
     return false;
 }
 
-bool party_is_held_by_service(const struct snap *snap, const struct party *p,
+bool move_set_held_by_service(const struct snap *snap, const struct move_set *p,
                               const struct node *from, const struct map *stopping)
 {
     struct state_iter it;
     state_allocs_by_node(&it, snap, &from->id);
     for (const struct allocation *x; (x = state_next(&it));) {
-        const bool stops =
-            alloc_is_told_to_migrate(x) && alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT;
+        const bool stops = alloc_should_migrate(x) && alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT;
         if (!alloc_terminal(x) && x->job->type == JOB_SERVICE && !stops &&
-            !map_get(stopping, uuid_key(&x->id)) && uses_any(x, p))
+            !map_get(stopping, uuid_key(&x->id)) && uses_any_volume(x, p))
             return true;
     }
     return false;
 }
 
-static bool has_ended_for(const struct snap *snap, const struct volume *v)
+static bool has_stopped_user(const struct snap *snap, const struct volume *v)
 {
     struct state_iter it;
     state_allocs_by_node(&it, snap, &v->node_id);
     for (const struct allocation *x; (x = state_next(&it));)
         if (alloc_client_terminal(x) && alloc_migrate_mode(x) == MIGRATE_WITHIN_LIMIT &&
-            uses(x, v) && is_in_transit(snap, x))
+            uses_volume(x, v) && is_in_transit(snap, x))
             return true;
     return false;
 }
@@ -150,7 +151,7 @@ bool drain_volume_waits_for(const struct snap *snap, const struct allocation *x)
     struct state_iter it;
     state_volumes_by_node(&it, snap, &x->node_id);
     for (const struct volume *v; (v = state_next(&it));)
-        if (uses(x, v) && has_ended_for(snap, v))
+        if (uses_volume(x, v) && has_stopped_user(snap, v))
             return true;
     return false;
 }

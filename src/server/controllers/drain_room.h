@@ -27,17 +27,17 @@ struct reservation {
 };
 /* Returns whether the replacement of `x` might take the capacity, a port or the distinct_* slot of
  * an allocation that waits for its volume. `t` includes the reservations. */
-bool drain_room_is_reserved(const struct snap *snap, struct objs reservations,
+bool drain_hits_reservation(const struct snap *snap, struct objs reservations,
                             const struct allocation *x, const struct transit *t);
 /* Returns whether the set fits on its target node even if all of `t` is placed there first. */
-bool drain_room_suffices(const struct snap *snap, const struct party *p, const struct transit *t);
+bool drain_target_fits(const struct snap *snap, const struct move_set *p, const struct transit *t);
 /* Returns whether a batch allocation, which may run until the deadline, uses a volume of the
  * set. */
-bool party_is_held_by_batch(const struct snap *snap, const struct party *p,
+bool move_set_held_by_batch(const struct snap *snap, const struct move_set *p,
                             const struct node *from);
 /* Returns whether a volume of the set is used by a service allocation that is neither about to stop
  * nor in `stopping`, a map keyed by allocation ID. */
-bool party_is_held_by_service(const struct snap *snap, const struct party *p,
+bool move_set_held_by_service(const struct snap *snap, const struct move_set *p,
                               const struct node *from, const struct map *stopping);
 /* Returns whether the system allocation `x` holds a volume for whose move a service has stopped. */
 bool drain_volume_waits_for(const struct snap *snap, const struct allocation *x);

@@ -10,17 +10,17 @@
 
 void drain_targets_clear(struct drain_targets *t)
 {
-    OBJS_FOR (struct party, p, t->all_parties)
-        party_clear(p);
+    OBJS_FOR (struct move_set, p, t->all_sets)
+        move_set_clear(p);
     map_free(&t->underway);
-    map_free(&t->parties);
+    map_free(&t->sets);
     map_free(&t->claims);
     map_free_with_values(&t->budgets);
 }
 
 /* --- move sets --- */
 
-static int claim(struct drain_targets *t, const struct party *p)
+static int reserve_capacity(struct drain_targets *t, const struct move_set *p)
 {
     const struct str key = uuid_key(&p->target->id);
     struct capacity *sum = map_get(&t->claims, key) ?: arena_new_of(t->a, struct capacity);
@@ -30,23 +30,23 @@ static int claim(struct drain_targets *t, const struct party *p)
     return 0;
 }
 
-static int find_party(struct drain_targets *t, const struct volume *v,
-                      const struct allocation *user, struct err *err, struct party **ret)
+static int find_move_set(struct drain_targets *t, const struct volume *v,
+                         const struct allocation *user, struct err *err, struct move_set **ret)
 {
-    if ((*ret = map_get(&t->parties, str_of(v->name))))
+    if ((*ret = map_get(&t->sets, str_of(v->name))))
         return 0;
-    const struct party_search in = {t->a, t->snap, t->from, &t->underway,
-                                    constraint_budget_of_namespace(&t->budgets, v->ns)};
-    struct party *p = arena_new_of(t->a, struct party);
-    if (!in.budget || !p || objs_add(t->a, &t->all_parties, p) < 0)
+    const struct move_search in = {t->a, t->snap, t->from, &t->underway,
+                                   constraint_budget_of_namespace(&t->budgets, v->ns)};
+    struct move_set *p = arena_new_of(t->a, struct move_set);
+    if (!in.budget || !p || objs_add(t->a, &t->all_sets, p) < 0)
         return -ENOMEM;
-    const int r = in.budget->state ? -EINVAL : party_find(&in, v, user, p);
+    const int r = in.budget->state ? -EINVAL : move_set_find(&in, v, user, p);
     if (in.budget->state)
         return budget_error(in.budget, err, -EINVAL);
     if (r < 0)
         return r == -ENOMEM ? r : err_set(err, -EINVAL, "its users cannot be checked");
     OBJS_FOR (const struct volume, each, p->volumes)
-        if (map_put(&t->parties, str_of(each->name), p, NULL) < 0)
+        if (map_put(&t->sets, str_of(each->name), p, NULL) < 0)
             return -ENOMEM;
     *ret = p;
     return 0;
@@ -65,48 +65,49 @@ static int read_moves(struct drain_targets *t)
              objs_add(t->a, &leaving, (void *)v) < 0))
             return -ENOMEM;
     OBJS_FOR (const struct volume, v, leaving) {
-        struct party *p;
-        if (v->failing_since || map_get(&t->parties, str_of(v->name)))
+        struct move_set *p;
+        if (v->failing_since || map_get(&t->sets, str_of(v->name)))
             continue;
-        const int r = find_party(t, v, NULL, NULL, &p);
-        if (r == -ENOMEM || (r == 0 && p->target && claim(t, p) < 0))
+        const int r = find_move_set(t, v, NULL, NULL, &p);
+        if (r == -ENOMEM || (r == 0 && p->target && reserve_capacity(t, p) < 0))
             return -ENOMEM;
     }
     return 0;
 }
 
-int drain_targets_party(struct drain_targets *t, const struct volume *v,
-                        const struct allocation *user, struct err *err, struct party **ret)
+int drain_targets_find_set(struct drain_targets *t, const struct volume *v,
+                           const struct allocation *user, struct err *err, struct move_set **ret)
 {
-    return !t->has_read_moves && read_moves(t) < 0 ? -ENOMEM : find_party(t, v, user, err, ret);
+    return !t->has_read_moves && read_moves(t) < 0 ? -ENOMEM : find_move_set(t, v, user, err, ret);
 }
 
 /* --- nodes --- */
 
 struct choice {
     struct drain_targets *t;
-    const struct party *party;
+    const struct move_set *set;
     const struct allocation *user;
     struct budget *budget;
 };
 
 /* A volume follows the rest of its set regardless of capacity, because the users need all of
  * them. */
-static bool has_room(const void *ctx, const struct node *n)
+static bool node_fits_set(const void *ctx, const struct node *n)
 {
     const struct choice *c = ctx;
     const struct capacity *claimed = map_get(&c->t->claims, uuid_key(&n->id));
-    return c->party->target ? uuid_eq(&c->party->target->id, &n->id)
-                            : party_fits(c->t->snap, c->party, c->user, n,
-                                         claimed ? *claimed : (struct capacity){0});
+    return c->set->target ? uuid_eq(&c->set->target->id, &n->id)
+                          : move_set_fits(c->t->snap, c->set, c->user, n,
+                                          claimed ? *claimed : (struct capacity){0});
 }
 
 /* `j` is NULL if no job waits for the volume. */
-static int place_for(const struct choice *c, struct volume *v, const struct job *j, struct err *err)
+static int place_for_job(const struct choice *c, struct volume *v, const struct job *j,
+                         struct err *err)
 {
-    struct volume_needs needs = {.has_room = has_room, .ctx = c};
-    if (!c->party->target)
-        needs.companions = c->party->volumes;
+    struct volume_needs needs = {.has_capacity = node_fits_set, .ctx = c};
+    if (!c->set->target)
+        needs.companions = c->set->volumes;
     if (c->budget->state)
         return budget_error(c->budget, err, -EINVAL);
     const struct task_group *g = j ? job_find_group(j, c->user->task_group) : NULL;
@@ -122,7 +123,7 @@ static int place_for(const struct choice *c, struct volume *v, const struct job 
 }
 
 /* A replacement keeps its version if the newest one is held back or finds no node. */
-static int place(const struct choice *c, struct volume *v, struct err *err)
+static int place_volume(const struct choice *c, struct volume *v, struct err *err)
 {
     const struct snap *snap = c->t->snap;
     const struct allocation *user = c->user;
@@ -135,8 +136,8 @@ static int place(const struct choice *c, struct volume *v, struct err *err)
                                 : NULL;
     int r = -EINVAL;
     if (!own || (job_find_group(newest, group) && !state_holds_back(snap, newest, group)))
-        r = place_for(c, v, newest, err);
-    return own && r == -EINVAL ? place_for(c, v, own, err) : r;
+        r = place_for_job(c, v, newest, err);
+    return own && r == -EINVAL ? place_for_job(c, v, own, err) : r;
 }
 
 static int add_constraint(struct arena *a, struct objs *to, const char *what, const char *operand,
@@ -151,13 +152,13 @@ static int add_constraint(struct arena *a, struct objs *to, const char *what, co
     return objs_add(a, to, c);
 }
 
-static int exclude(struct arena *a, struct objs *to, const struct uuid *node)
+static int exclude_node(struct arena *a, struct objs *to, const struct uuid *node)
 {
     return add_constraint(a, to, "${node.unique.id}", "!=", arena_strdup(a, UUID_Z(node)));
 }
 
 /* Nomad's own agents cannot take data over, and a node has to delete its old copy first. */
-static int restrict_nodes(struct arena *a, struct volume *v, const struct uuid *but)
+static int restrict_nodes(struct arena *a, struct volume *v, const struct uuid *avoid)
 {
     const struct objs own = v->constraints;
     v->node_id = (struct uuid){0};
@@ -166,20 +167,20 @@ static int restrict_nodes(struct arena *a, struct volume *v, const struct uuid *
     OBJS_FOR (const struct constraint, c, own)
         r = r < 0 ? r : objs_add(a, &v->constraints, (void *)c);
     for (size_t i = 0; r == 0 && i < v->copies.n; i++)
-        r = exclude(a, &v->constraints, &v->copies.items[i]);
-    return r < 0 || uuid_is_zero(but) ? r : exclude(a, &v->constraints, but);
+        r = exclude_node(a, &v->constraints, &v->copies.items[i]);
+    return r < 0 || uuid_is_zero(avoid) ? r : exclude_node(a, &v->constraints, avoid);
 }
 
-int drain_targets_choose(struct drain_targets *t, struct party *p, struct volume *v,
-                         const struct allocation *user, const struct uuid *but, struct err *err)
+int drain_targets_choose(struct drain_targets *t, struct move_set *p, struct volume *v,
+                         const struct allocation *user, const struct uuid *avoid, struct err *err)
 {
     const struct choice c = {t, p, user, constraint_budget_of_namespace(&t->budgets, v->ns)};
     const struct objs own = v->constraints;
-    if (p->obstacle)
-        return err_set(err, -EINVAL, "%s", p->obstacle);
-    int r = c.budget ? restrict_nodes(t->a, v, but) : -ENOMEM;
+    if (p->blocker)
+        return err_set(err, -EINVAL, "%s", p->blocker);
+    int r = c.budget ? restrict_nodes(t->a, v, avoid) : -ENOMEM;
     if (r == 0)
-        r = place(&c, v, err);
+        r = place_volume(&c, v, err);
     v->constraints = own;
     if (r < 0)
         return r;
@@ -188,5 +189,5 @@ int drain_targets_choose(struct drain_targets *t, struct party *p, struct volume
     /* The caller completes the move in `v` before it looks up the next set. */
     if (map_put(&t->underway, str_of(v->name), v, NULL) < 0)
         return -ENOMEM;
-    return is_first && t->claims_room ? claim(t, p) : 0;
+    return is_first && t->reserves ? reserve_capacity(t, p) : 0;
 }

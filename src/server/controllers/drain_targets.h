@@ -11,12 +11,12 @@ struct drain_targets {
     struct arena *a;
     const struct snap *snap;
     const struct node *from;
-    bool claims_room; /* Each choice reduces the capacity that is left for the next set. */
+    bool reserves; /* Each choice reduces the capacity that is left for the next set. */
 
     bool has_read_moves;
     struct map underway; /* The volumes that are leaving, by name. */
-    struct map parties;  /* The move sets, by volume name. */
-    struct objs all_parties;
+    struct map sets;     /* The move sets, by volume name. */
+    struct objs all_sets;
     struct map claims; /* The capacity that the sets need on their targets, by node ID. */
     /* Work limits by namespace. Volumes over the limit move after the others. */
     struct map budgets;
@@ -24,10 +24,10 @@ struct drain_targets {
 
 /* Finds the move set of `v`. `user` is the allocation that waits for the volume, or NULL. *ret is
  * valid as long as the arena is. Returns 0, -EINVAL with a message, or -ENOMEM. */
-int drain_targets_party(struct drain_targets *t, const struct volume *v,
-                        const struct allocation *user, struct err *err, struct party **ret);
+int drain_targets_find_set(struct drain_targets *t, const struct volume *v,
+                           const struct allocation *user, struct err *err, struct move_set **ret);
 /* Changes the node of `v` to one, other than `avoid`, that suits its move set and the replacement
  * of `user`. Returns 0, -EINVAL with a message, or -ENOMEM. */
-int drain_targets_choose(struct drain_targets *t, struct party *p, struct volume *v,
-                         const struct allocation *user, const struct uuid *but, struct err *err);
+int drain_targets_choose(struct drain_targets *t, struct move_set *p, struct volume *v,
+                         const struct allocation *user, const struct uuid *avoid, struct err *err);
 void drain_targets_clear(struct drain_targets *t);

@@ -20,7 +20,7 @@ struct use {
      * without such an allocation, this is a placeholder that only names the group. */
     const struct allocation *waiting;
     bool is_active;
-    bool has_namesake; /* Another node has a volume of this name in the namespace. */
+    bool has_duplicate; /* Another node has a volume of this name in the namespace. */
 };
 
 /* The users of all volumes of a node, collected with one scan of each table. */
@@ -55,23 +55,23 @@ static int add_volume(struct survey *s, const struct volume *v)
 }
 
 /* Returns whether the allocation will be replaced because it was drained or has failed. */
-static bool is_to_be_replaced(const struct snap *snap, const struct allocation *x, bool is_told)
+static bool is_to_be_replaced(const struct snap *snap, const struct allocation *x, bool is_marked)
 {
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
     return j && !j->stop && !alloc_is_replaced(x) &&
-           (is_told || (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN)) &&
+           (is_marked || (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN)) &&
            !alloc_is_superseded(snap, x);
 }
 
-static int note_allocation(struct survey *s, const struct allocation *x)
+static int scan_allocation(struct survey *s, const struct allocation *x)
 {
     const struct task_group *g = x->job ? job_find_group(x->job, x->task_group) : NULL;
     if (!g || !g->volumes.n)
         return 0;
     const bool leaves = s->is_preview && !alloc_client_terminal(x) &&
                         !(x->job->type == JOB_SYSTEM && s->n->drain->ignore_system_jobs);
-    const bool is_told = alloc_is_told_to_migrate(x) || (leaves && !alloc_terminal(x));
-    const bool waits = is_to_be_replaced(s->snap, x, is_told);
+    const bool is_marked = alloc_should_migrate(x) || (leaves && !alloc_terminal(x));
+    const bool waits = is_to_be_replaced(s->snap, x, is_marked);
     const bool is_active = !leaves && volumes_are_used_by(x);
     cleanup_arena struct arena *scratch = arena_new(0);
     for (size_t i = 0; (waits || is_active) && i < g->volumes.n; i++) {
@@ -89,14 +89,14 @@ static int note_allocation(struct survey *s, const struct allocation *x)
     return 0;
 }
 
-static void note_namesakes(struct survey *s)
+static void scan_duplicate_names(struct survey *s)
 {
     struct state_iter it;
     state_iter_all(&it, s->snap, TABLE_VOLUMES);
     for (const struct volume *v; (v = state_next(&it));) {
         struct use *u = map_get(&s->by_name, str_of(v->name));
         if (u && streq(v->ns, u->volume->ns) && !uuid_eq(&v->id, &u->volume->id))
-            u->has_namesake = true;
+            u->has_duplicate = true;
     }
     state_iter_all(&it, s->snap, TABLE_NODES);
     for (const struct node *n; (n = state_next(&it));)
@@ -104,7 +104,7 @@ static void note_namesakes(struct survey *s)
             const struct host_volume *h = n->host_volumes.items[i].value;
             struct use *u = map_get(&s->by_name, str_of(n->host_volumes.items[i].key));
             if (u && uuid_is_zero(&h->id))
-                u->has_namesake = true;
+                u->has_duplicate = true;
         }
 }
 
@@ -126,18 +126,18 @@ static bool can_run_here(struct survey *s, const struct job *j, const struct tas
 }
 
 /* If the name exists on several nodes, a group that cannot run on this one means another volume. */
-static int note_request(struct survey *s, const struct job *j, const struct task_group *g,
+static int scan_request(struct survey *s, const struct job *j, const struct task_group *g,
                         struct use *u)
 {
     if (!u || u->waiting || !streq(j->ns, u->volume->ns) ||
-        (u->has_namesake && !can_run_here(s, j, g)))
+        (u->has_duplicate && !can_run_here(s, j, g)))
         return 0;
     const struct allocation stand_in = {.ns = j->ns, .job_id = j->id, .task_group = g->name};
     u->waiting = arena_memdup(s->a, &stand_in, sizeof(stand_in));
     return u->waiting ? 0 : -ENOMEM;
 }
 
-static int note_group(struct survey *s, const struct job *j, const struct task_group *g)
+static int scan_group(struct survey *s, const struct job *j, const struct task_group *g)
 {
     int r = 0;
     for (size_t i = 0; r == 0 && i < g->volumes.n; i++) {
@@ -147,21 +147,21 @@ static int note_group(struct survey *s, const struct job *j, const struct task_g
             continue;
         const struct objs *numbered = q->per_alloc ? map_get(&s->by_stem, source) : NULL;
         if (!q->per_alloc)
-            r = note_request(s, j, g, map_get(&s->by_name, source));
+            r = scan_request(s, j, g, map_get(&s->by_name, source));
         for (size_t k = 0; r == 0 && numbered && k < numbered->n; k++)
-            r = note_request(s, j, g, numbered->items[k]);
+            r = scan_request(s, j, g, numbered->items[k]);
     }
     return r;
 }
 
-static int note_jobs(struct survey *s, const char *ns)
+static int scan_jobs(struct survey *s, const char *ns)
 {
     struct state_iter it;
     int r = 0;
     state_iter_id_prefix(&it, s->snap, TABLE_JOBS, ns, NULL);
     for (const struct job *j; r == 0 && (j = state_next(&it));)
         for (size_t i = 0; r == 0 && may_run_again(j) && i < j->task_groups.n; i++)
-            r = note_group(s, j, j->task_groups.items[i]);
+            r = scan_group(s, j, j->task_groups.items[i]);
     return r;
 }
 
@@ -173,15 +173,15 @@ static int find_users(struct survey *s)
     int r = 0;
     if (!s->uses.n)
         return 0;
-    note_namesakes(s);
+    scan_duplicate_names(s);
     state_allocs_by_node(&it, s->snap, &s->n->id);
     for (const struct allocation *x; r == 0 && (x = state_next(&it));)
-        r = note_allocation(s, x);
+        r = scan_allocation(s, x);
     OBJS_FOR (struct use, u, s->uses) {
         const struct str ns = str_of(u->volume->ns);
         if (r < 0 || u->waiting || u->is_active || map_get(&namespaces, ns))
             continue;
-        r = map_put(&namespaces, ns, u, NULL) < 0 ? -ENOMEM : note_jobs(s, u->volume->ns);
+        r = map_put(&namespaces, ns, u, NULL) < 0 ? -ENOMEM : scan_jobs(s, u->volume->ns);
     }
     return r;
 }
@@ -197,30 +197,30 @@ static int survey_node(struct survey *s)
 }
 
 /* Finds the move set of a volume that is moving, and the allocation that waits for it. */
-static bool find_moving_party(struct drain_targets *t, const struct volume *v,
-                              const struct allocation **ret_user, struct party **ret)
+static bool find_moving_set(struct drain_targets *t, const struct volume *v,
+                            const struct allocation **ret_user, struct move_set **ret)
 {
     struct survey s = {.a = t->a, .snap = t->snap, .n = t->from};
     const bool is_surveyed = add_volume(&s, v) == 0 && find_users(&s) == 0;
     *ret_user = is_surveyed ? ((struct use *)s.uses.items[0])->waiting : NULL;
     survey_clear(&s);
-    return is_surveyed && drain_targets_party(t, v, *ret_user, NULL, ret) == 0;
+    return is_surveyed && drain_targets_find_set(t, v, *ret_user, NULL, ret) == 0;
 }
 
-bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now)
+bool drain_abandons_move(struct arena *a, const struct snap *snap, const struct volume *v,
+                         nsec_t now)
 {
     const struct node *from = state_get_node(snap, &v->from_node);
     struct volume other = *v;
-    if (!from || !v->failing_since || now < v->failing_since + MOVE_PATIENCE)
+    if (!from || !v->failing_since || now < v->failing_since + MOVE_RETRY_TIME)
         return false;
-    if (move_is_vain(from, v->failing_since, now))
+    if (move_has_timed_out(from, v->failing_since, now))
         return true;
     struct drain_targets t = {a, snap, from};
     const struct allocation *user;
-    struct party *party;
-    const bool has_other_node =
-        find_moving_party(&t, v, &user, &party) &&
-        drain_targets_choose(&t, party, &other, user, &v->node_id, NULL) == 0;
+    struct move_set *set;
+    const bool has_other_node = find_moving_set(&t, v, &user, &set) &&
+                                drain_targets_choose(&t, set, &other, user, &v->node_id, NULL) == 0;
     drain_targets_clear(&t);
     return has_other_node;
 }
@@ -229,16 +229,16 @@ bool drain_must_finish_move(struct arena *a, const struct snap *snap, const stru
 {
     struct drain_targets t = {a, snap, state_get_node(snap, &v->from_node), .has_read_moves = true};
     const struct allocation *user;
-    struct party *party;
-    const bool must = t.from && !v->failing_since && find_moving_party(&t, v, &user, &party) &&
-                      party->arrived && uuid_eq(&party->arrived->node_id, &v->node_id);
+    struct move_set *set;
+    const bool must = t.from && !v->failing_since && find_moving_set(&t, v, &user, &set) &&
+                      set->arrived && uuid_eq(&set->arrived->node_id, &v->node_id);
     drain_targets_clear(&t);
     return must;
 }
 
 /* --- one volume --- */
 
-struct look {
+struct volume_pass {
     struct arena *a;
     const struct snap *snap;
     const struct node *n;
@@ -250,7 +250,7 @@ struct look {
     size_t n_unlisted; /* These volumes stay, but exceed LEFT_MAX. */
 };
 
-static int order(struct look *l, const struct volume *v, struct volume *now)
+static int add_move_command(struct volume_pass *l, const struct volume *v, struct volume *now)
 {
     struct command *c = command_new(l->a, CMD_VOLUME);
     if (!c)
@@ -274,16 +274,16 @@ static bool is_busy(const struct volume *v)
 }
 
 /* With a volume of the same name on another node, the users can leave one after the other. */
-static bool is_delayed(const struct look *l, const struct use *u, const struct party *p)
+static bool is_delayed(const struct volume_pass *l, const struct use *u, const struct move_set *p)
 {
-    return p && p->delay && !u->has_namesake && !l->n->drain->until_start &&
+    return p && p->delay && !u->has_duplicate && !l->n->drain->until_start &&
            drain_has_time(l->n, l->now);
 }
 
 /* The volumes of a set start moving together, so that a canceled drain does not separate them. */
-static bool waits_for_companion(const struct look *l, const struct party *p)
+static bool waits_for_companion(const struct volume_pass *l, const struct move_set *p)
 {
-    for (size_t i = 0; !p->target && !p->obstacle && i < p->volumes.n; i++) {
+    for (size_t i = 0; !p->target && !p->blocker && i < p->volumes.n; i++) {
         const struct volume *v = p->volumes.items[i];
         const struct use *u = map_get(&l->survey->by_name, str_of(v->name));
         if (u && (u->is_active || is_busy(u->volume)))
@@ -293,8 +293,8 @@ static bool waits_for_companion(const struct look *l, const struct party *p)
 }
 
 /* Starts moving the volume, or sets *ret_why to the reason why it stays. */
-static int send_away(struct look *l, const struct use *u, const char **ret_why,
-                     struct party **ret_party)
+static int try_move_volume(struct volume_pass *l, const struct use *u, const char **ret_why,
+                           struct move_set **ret_set)
 {
     const struct volume *v = u->volume;
     static const struct uuid none;
@@ -310,28 +310,29 @@ static int send_away(struct look *l, const struct use *u, const char **ret_why,
                          to ? nonull(to->name) : UUID_Z(&v->failed_node), nonull(v->failure));
         return *ret_why ? smap_set(l->a, &l->ret->left, DRAIN_FAILED, "true") : -ENOMEM;
     }
-    int r = drain_targets_party(&l->targets, v, u->waiting, &err, ret_party);
-    if (r == 0 && l->survey->is_preview && is_delayed(l, u, *ret_party)) {
-        *ret_why = (*ret_party)->delay;
+    int r = drain_targets_find_set(&l->targets, v, u->waiting, &err, ret_set);
+    if (r == 0 && l->survey->is_preview && is_delayed(l, u, *ret_set)) {
+        *ret_why = (*ret_set)->delay;
         return 0;
     }
-    if (r == 0 && waits_for_companion(l, *ret_party)) {
+    if (r == 0 && waits_for_companion(l, *ret_set)) {
         *ret_why = "a volume that goes with it is in use or not ready";
         return 0;
     }
     if (r == 0) {
-        r = drain_targets_choose(&l->targets, *ret_party, now, u->waiting,
+        r = drain_targets_choose(&l->targets, *ret_set, now, u->waiting,
                                  failed ? &v->failed_node : &none, &err);
         if (r == -EINVAL && failed)
-            r = drain_targets_choose(&l->targets, *ret_party, now, u->waiting, &none, &err);
+            r = drain_targets_choose(&l->targets, *ret_set, now, u->waiting, &none, &err);
     }
     if (r == -EINVAL && !(*ret_why = arena_strdup(l->a, err.text)))
         return -ENOMEM;
-    return r == 0 ? order(l, v, now) : r == -EINVAL ? 0 : r;
+    return r == 0 ? add_move_command(l, v, now) : r == -EINVAL ? 0 : r;
 }
 
 /* Returns why the volume cannot move, or NULL. */
-static const char *obstacle(const struct look *l, const struct volume *v, bool wanted, bool is_used)
+static const char *move_blocker(const struct volume_pass *l, const struct volume *v, bool wanted,
+                                bool is_used)
 {
     if (isempty(v->plugin_id))
         return "it was registered there";
@@ -346,7 +347,7 @@ static const char *obstacle(const struct look *l, const struct volume *v, bool w
     return is_used ? "an allocation uses it" : NULL;
 }
 
-static int look_at(struct look *l, const struct use *u)
+static int drain_volume(struct volume_pass *l, const struct use *u)
 {
     const struct volume *v = u->volume;
     bool wanted = !isempty(v->plugin_id) && u->waiting;
@@ -354,10 +355,10 @@ static int look_at(struct look *l, const struct use *u)
         l->ret->moving = true;
         return 0;
     }
-    const char *why = obstacle(l, v, wanted, u->is_active), *key;
+    const char *why = move_blocker(l, v, wanted, u->is_active), *key;
     const bool may_go = !why;
-    struct party *party;
-    int r = may_go ? send_away(l, u, &why, &party) : 0;
+    struct move_set *set;
+    int r = may_go ? try_move_volume(l, u, &why, &set) : 0;
     /* The volume's user was stopped for capacity that something else has taken since. */
     if (r == 0 && may_go && why && alloc_migrate_mode(u->waiting) == MIGRATE_WITHIN_LIMIT &&
         !l->n->drain->until_start && drain_has_time(l->n, l->now)) {
@@ -377,7 +378,7 @@ static int look_at(struct look *l, const struct use *u)
 int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n, nsec_t now,
                   struct objs *commands, struct drained_volumes *ret)
 {
-    struct look l = {a, snap, n, now, commands, ret, {a, snap, n, .claims_room = true}};
+    struct volume_pass l = {a, snap, n, now, commands, ret, {a, snap, n, .reserves = true}};
     struct state_iter it;
     const struct volume *v;
     struct survey s = {.a = a, .snap = snap, .n = n};
@@ -385,7 +386,7 @@ int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n
     l.survey = &s;
     *ret = (struct drained_volumes){0};
     for (size_t i = 0; r == 0 && i < s.uses.n; i++)
-        r = look_at(&l, s.uses.items[i]);
+        r = drain_volume(&l, s.uses.items[i]);
     if (r == 0 && l.n_unlisted) {
         const char *text = arena_printf(a, "%zu more volumes; see `nomad volume status -node %.8s`",
                                         l.n_unlisted, UUID_Z(&n->id));
@@ -401,41 +402,36 @@ int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n
 
 /* --- the dry run --- */
 
-static int preview(struct look *l, const struct use *u, struct objs *ret)
+static int preview_volume(struct volume_pass *l, const struct use *u, struct objs *ret)
 {
     const struct volume *v = u->volume;
     const struct job *j =
         u->waiting ? state_get_job(l->snap, u->waiting->ns, u->waiting->job_id) : NULL;
-    struct volume_outlook *o = arena_new_of(l->a, struct volume_outlook);
+    struct volume_preview *o = arena_new_of(l->a, struct volume_preview);
     if (!o)
         return -ENOMEM;
     o->volume = v;
-    o->why = obstacle(l, v, u->waiting || u->is_active, u->is_active);
-    int r = o->why ? 0 : send_away(l, u, &o->why, &o->party);
+    o->why = move_blocker(l, v, u->waiting || u->is_active, u->is_active);
+    int r = o->why ? 0 : try_move_volume(l, u, &o->why, &o->set);
     if (r < 0)
         return r;
     if (!o->why)
         o->moved = ((struct command *)l->commands->items[l->commands->n - 1])->volume.object;
-    o->is_delayed = is_delayed(l, u, o->party);
-    o->is_missed = o->why && j && !job_runs_everywhere(j) && !u->has_namesake;
+    o->is_delayed = is_delayed(l, u, o->set);
+    o->is_missed = o->why && j && !job_runs_everywhere(j) && !u->has_duplicate;
     return objs_add(l->a, ret, o);
 }
 
 int drain_volumes_preview(struct arena *a, const struct snap *snap, const struct node *n,
-                          nsec_t now, bool claims_room, struct objs *ret)
+                          nsec_t now, bool reserves, struct objs *ret)
 {
-    struct look l = {a,
-                     snap,
-                     n,
-                     now,
-                     &(struct objs){0},
-                     &(struct drained_volumes){0},
-                     {a, snap, n, claims_room}};
+    struct volume_pass l = {
+        a, snap, n, now, &(struct objs){0}, &(struct drained_volumes){0}, {a, snap, n, reserves}};
     struct survey s = {.a = a, .snap = snap, .n = n, .is_preview = true};
     int r = survey_node(&s);
     l.survey = &s;
     for (size_t i = 0; r == 0 && i < s.uses.n; i++)
-        r = preview(&l, s.uses.items[i], ret);
+        r = preview_volume(&l, s.uses.items[i], ret);
     survey_clear(&s);
     drain_targets_clear(&l.targets);
     return r;

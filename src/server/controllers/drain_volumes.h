@@ -20,18 +20,19 @@ int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n
 /* Returns whether a move that keeps failing should be abandoned, so that the volume returns to the
  * node that has its data. It stays there if the drain has no time left; otherwise the next node is
  * tried. */
-bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now);
+bool drain_abandons_move(struct arena *a, const struct snap *snap, const struct volume *v,
+                         nsec_t now);
 
 /* Returns whether a move continues although its drain was canceled, because another volume of its
  * move set has already arrived. */
 bool drain_must_finish_move(struct arena *a, const struct snap *snap, const struct volume *v);
 
 /* The predicted effect of a drain on one volume. */
-struct volume_outlook {
+struct volume_preview {
     const struct volume *volume;
     const struct volume *moved; /* A copy with its new node, or NULL if the volume stays. */
     const char *why;            /* The reason why the volume stays. */
-    struct party *party;        /* NULL if the volume itself cannot move. */
+    struct move_set *set;       /* NULL if the volume itself cannot move. */
     bool is_delayed;            /* The users run until the deadline. See move_set.delay. */
     bool is_missed;             /* The volume stays, and a job has no other one of that name. */
 };
@@ -40,4 +41,4 @@ struct volume_outlook {
  * begun. With `reserves`, the capacity that one volume's users take is not available to the next
  * one's. Returns 0 or -ENOMEM. */
 int drain_volumes_preview(struct arena *a, const struct snap *snap, const struct node *n,
-                          nsec_t now, bool claims_room, struct objs *ret);
+                          nsec_t now, bool reserves, struct objs *ret);

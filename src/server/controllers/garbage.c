@@ -29,13 +29,13 @@ struct walk {
     struct arena *a;
     const struct snap *snap;
     const struct garbage_options *o;
-    nsec_t now, cut;
+    nsec_t now, cutoff;
     struct garbage *out;
     struct ended_list *times;
-    const char *ns;         /* The current namespace, to which `cutoff` applies. */
-    nsec_t cut_by_count;    /* The cutoff for all namespaces. */
-    struct ended_list cuts; /* The cutoffs of the namespaces that use too much memory. */
-    bool awaits_placement;  /* The current job has a pending or blocked evaluation. */
+    const char *ns;            /* The current namespace, to which `cutoff` applies. */
+    nsec_t count_cutoff;       /* The cutoff for all namespaces. */
+    struct ended_list cutoffs; /* The cutoffs of the namespaces that use too much memory. */
+    bool awaits_placement;     /* The current job has a pending or blocked evaluation. */
 };
 
 static bool is_batch(int32_t type)
@@ -45,7 +45,7 @@ static bool is_batch(int32_t type)
 
 static bool is_old(const struct walk *w, nsec_t changed, nsec_t threshold)
 {
-    return changed <= w->cut || w->now - changed > threshold;
+    return changed <= w->cutoff || w->now - changed > threshold;
 }
 
 static nsec_t eval_threshold(const struct walk *w, int32_t type)
@@ -76,7 +76,7 @@ static bool awaits_replacement(const struct walk *w, const struct allocation *x)
     const struct node *n = state_get_node(w->snap, &x->node_id);
     /* A system job has no evaluation while it waits for its node. */
     return n && (w->awaits_placement || (x->job->type == JOB_SYSTEM && !node_is_ready(n))) &&
-           (alloc_is_told_to_migrate(x) || is_undone || x->client_status == ALLOC_LOST) &&
+           (alloc_should_migrate(x) || is_undone || x->client_status == ALLOC_LOST) &&
            uuid_is_zero(&x->next_allocation);
 }
 
@@ -87,13 +87,13 @@ static bool has_disk_to_migrate(const struct walk *w, const struct allocation *x
     const struct allocation *last = state_last_passing_data(w->snap, x, SUCCESSORS_MAX);
     const struct allocation *next = state_get_alloc(w->snap, &last->next_allocation);
     if (next)
-        return !alloc_terminal(next) && !alloc_has_begun(next);
+        return !alloc_terminal(next) && !alloc_has_started(next);
     if (!uuid_is_zero(&last->next_allocation))
         return false;
-    if (!alloc_terminal(last) && alloc_passes_data(last))
+    if (!alloc_terminal(last) && alloc_never_ran(last))
         return true; /* It takes the disk when its node returns. */
     /* The next placement finds the disk by way of the allocations that never began. */
-    if (alloc_passes_data(last) && !uuid_is_zero(&last->previous_allocation) && w->awaits_placement)
+    if (alloc_never_ran(last) && !uuid_is_zero(&last->previous_allocation) && w->awaits_placement)
         return true;
     const struct node *n = state_get_node(w->snap, &x->node_id);
     return (n && n->drain) || awaits_replacement(w, x);
@@ -116,21 +116,21 @@ static bool links_to_stopping(const struct walk *w, const struct allocation *x)
 {
     enum { PREDECESSORS_MAX = 64 };
     for (int i = 0; x && i < PREDECESSORS_MAX && alloc_client_terminal(x); i++)
-        x = alloc_has_begun(x) ? NULL : state_get_alloc(w->snap, &x->previous_allocation);
+        x = alloc_has_started(x) ? NULL : state_get_alloc(w->snap, &x->previous_allocation);
     return x && x->desired_status != ALLOC_RUN && !alloc_client_terminal(x);
 }
 
 /* After scaling down, only this allocation shows that the update under way does not work. */
 static bool halts_update(const struct walk *w, const struct job *j, const struct allocation *x)
 {
-    if (!j || j->type != JOB_SERVICE || !verdict_is_bad(x->deployment_status) ||
+    if (!j || j->type != JOB_SERVICE || !health_is_bad(x->deployment_status) ||
         !streq(x->desired_description, STOP_NOT_NEEDED))
         return false;
     const struct deployment *d = state_latest_deployment(w->snap, j->ns, j->id);
     return d && !deployment_terminal(d);
 }
 
-static bool alloc_goes(const struct walk *w, const struct job *j, const struct allocation *x)
+static bool can_collect_alloc(const struct walk *w, const struct job *j, const struct allocation *x)
 {
     return alloc_client_terminal(x) && !is_needed(w, j, x) &&
            is_old(w, x->modify_time, eval_threshold(w, x->job->type)) && !leads_to_data(w, j, x) &&
@@ -138,8 +138,8 @@ static bool alloc_goes(const struct walk *w, const struct job *j, const struct a
 }
 
 /* Sets *ret_changed to the last change of the evaluation or of its allocations. */
-static bool eval_goes(const struct walk *w, const struct job *j, const struct evaluation *e,
-                      nsec_t *ret_changed)
+static bool can_collect_eval(const struct walk *w, const struct job *j, const struct evaluation *e,
+                             nsec_t *ret_changed)
 {
     struct state_iter it;
     const struct allocation *x;
@@ -148,7 +148,7 @@ static bool eval_goes(const struct walk *w, const struct job *j, const struct ev
         return false;
     state_allocs_by_eval(&it, w->snap, &e->id);
     while ((x = state_next(&it))) {
-        if (!alloc_goes(w, j, x))
+        if (!can_collect_alloc(w, j, x))
             return false;
         changed = MAX(changed, x->modify_time);
     }
@@ -156,13 +156,13 @@ static bool eval_goes(const struct walk *w, const struct job *j, const struct ev
     return true;
 }
 
-static bool job_is_over(const struct job *j)
+static bool job_is_finished(const struct job *j)
 {
     return j && j->status == JOB_DEAD && (j->stop || is_batch(j->type));
 }
 
 /* Returns whether the job can be collected together with all its allocations and evaluations. */
-static bool job_goes(const struct walk *w, const struct job *j, nsec_t *ret_changed)
+static bool can_collect_job(const struct walk *w, const struct job *j, nsec_t *ret_changed)
 {
     struct state_iter it;
     const struct allocation *x;
@@ -191,32 +191,32 @@ static bool job_goes(const struct walk *w, const struct job *j, nsec_t *ret_chan
 static void enter_namespace(struct walk *w, const char *ns)
 {
     w->ns = nonull(ns);
-    w->cut = w->cut_by_count;
-    for (size_t i = 0; i < w->cuts.n; i++)
-        if (streq(w->cuts.items[i].ns, w->ns))
-            w->cut = MAX(w->cut, w->cuts.items[i].changed);
+    w->cutoff = w->count_cutoff;
+    for (size_t i = 0; i < w->cutoffs.n; i++)
+        if (streq(w->cutoffs.items[i].ns, w->ns))
+            w->cutoff = MAX(w->cutoff, w->cutoffs.items[i].changed);
 }
 
-static int note_time(struct walk *w, nsec_t changed, size_t bytes, const struct job *held)
+static int record_age(struct walk *w, nsec_t changed, size_t bytes, const struct job *held)
 {
     const struct ended e = {w->ns, changed, bytes, held};
     return vec_push(w->times, e);
 }
 
-static int note(struct walk *w, struct uuids *list, const void *object, const struct uuid *id,
-                nsec_t changed)
+static int collect_object(struct walk *w, struct uuids *list, const void *object,
+                          const struct uuid *id, nsec_t changed)
 {
-    return w->times ? note_time(w, changed, state_object_bytes(object), NULL)
+    return w->times ? record_age(w, changed, state_object_bytes(object), NULL)
                     : uuids_add(w->a, list, id);
 }
 
-static int note_alloc(struct walk *w, struct uuids *list, const struct allocation *x,
-                      nsec_t changed)
+static int collect_alloc(struct walk *w, struct uuids *list, const struct allocation *x,
+                         nsec_t changed)
 {
     if (!w->times)
         return uuids_add(w->a, list, &x->id);
     const struct job *stored = state_get_job_version(w->snap, x->ns, x->job_id, x->job->version);
-    return note_time(w, changed, state_object_bytes(x), x->job != stored ? x->job : NULL);
+    return record_age(w, changed, state_object_bytes(x), x->job != stored ? x->job : NULL);
 }
 
 static size_t job_bytes(const struct walk *w, const struct job *j)
@@ -231,14 +231,14 @@ static size_t job_bytes(const struct walk *w, const struct job *j)
     return bytes;
 }
 
-static int take_job(struct walk *w, const struct job *j, nsec_t changed)
+static int collect_job(struct walk *w, const struct job *j, nsec_t changed)
 {
     struct state_iter it;
     const struct allocation *x;
     const struct evaluation *e;
     int r = 0;
     if (w->times) {
-        r = note_time(w, changed, job_bytes(w, j), NULL);
+        r = record_age(w, changed, job_bytes(w, j), NULL);
     } else {
         struct job_ref *ref = arena_new_of(w->a, struct job_ref);
         if (!ref || objs_add(w->a, &w->out->jobs, ref) < 0)
@@ -248,14 +248,14 @@ static int take_job(struct walk *w, const struct job *j, nsec_t changed)
     }
     state_allocs_by_job(&it, w->snap, j->ns, j->id);
     while (r == 0 && (x = state_next(&it)))
-        r = note_alloc(w, &w->out->orphans, x, changed);
+        r = collect_alloc(w, &w->out->orphans, x, changed);
     state_evals_by_job(&it, w->snap, j->ns, j->id);
     while (r == 0 && (e = state_next(&it)))
-        r = note(w, &w->out->evals, e, &e->id, changed);
+        r = collect_object(w, &w->out->evals, e, &e->id, changed);
     return r;
 }
 
-static int take_parts(struct walk *w, const struct job *j, const char *ns, const char *id)
+static int collect_job_history(struct walk *w, const struct job *j, const char *ns, const char *id)
 {
     struct state_iter it;
     const struct allocation *x;
@@ -265,12 +265,12 @@ static int take_parts(struct walk *w, const struct job *j, const char *ns, const
     w->awaits_placement = j && state_job_awaits_placement(w->snap, j);
     state_allocs_by_job(&it, w->snap, ns, id);
     while (r == 0 && (x = state_next(&it)))
-        if (alloc_goes(w, j, x))
-            r = note_alloc(w, &w->out->allocs, x, x->modify_time);
+        if (can_collect_alloc(w, j, x))
+            r = collect_alloc(w, &w->out->allocs, x, x->modify_time);
     state_evals_by_job(&it, w->snap, ns, id);
     while (r == 0 && (e = state_next(&it)))
-        if (eval_goes(w, j, e, &changed))
-            r = note(w, &w->out->evals, e, &e->id, changed);
+        if (can_collect_eval(w, j, e, &changed))
+            r = collect_object(w, &w->out->evals, e, &e->id, changed);
     return r;
 }
 
@@ -284,15 +284,16 @@ static int walk_jobs(struct walk *w)
     state_iter_all(&it, w->snap, TABLE_JOBS);
     while (r == 0 && (j = state_next(&it))) {
         enter_namespace(w, j->ns);
-        r = job_is_over(j) && job_goes(w, j, &changed) ? take_job(w, j, changed)
-                                                       : take_parts(w, j, j->ns, j->id);
+        r = job_is_finished(j) && can_collect_job(w, j, &changed)
+                ? collect_job(w, j, changed)
+                : collect_job_history(w, j, j->ns, j->id);
     }
     /* Purged jobs leave allocations and evaluations behind. */
     state_iter_all(&it, w->snap, TABLE_JOB_STATS);
     while (r == 0 && (s = state_next(&it))) {
         enter_namespace(w, s->ns);
         if (!state_get_job(w->snap, s->ns, s->job_id))
-            r = take_parts(w, NULL, s->ns, s->job_id);
+            r = collect_job_history(w, NULL, s->ns, s->job_id);
     }
     return r;
 }
@@ -305,7 +306,7 @@ static int by_time(const void *pa, const void *pb)
 
 /* Returns the cutoff that keeps the newest `max` objects. The objects that ended last are kept even
  * if they are more than that. */
-static nsec_t cut_of(struct ended_list *times, size_t max)
+static nsec_t cutoff_by_count(struct ended_list *times, size_t max)
 {
     if (times->n <= max)
         return INT64_MIN;
@@ -338,7 +339,7 @@ static int charge_held_jobs(struct ended_list *newest_first)
 }
 
 /* Adds the newest object of each namespace that exceeds `max`. The last to end always stay. */
-static int find_cuts_by_size(struct ended_list *times, size_t max, struct ended_list *cuts)
+static int find_size_cutoffs(struct ended_list *times, size_t max, struct ended_list *cuts)
 {
     if (times->n)
         qsort(times->items, times->n, sizeof(*times->items), by_namespace_newest_first);
@@ -358,7 +359,7 @@ static int find_cuts_by_size(struct ended_list *times, size_t max, struct ended_
 }
 
 /* Without this deployment, the job would continue to roll out the version that failed. */
-static bool holds_back(const struct walk *w, const struct deployment *d)
+static bool blocks_failed_version(const struct walk *w, const struct deployment *d)
 {
     const struct job *j = state_get_job(w->snap, d->ns, d->job_id);
     return d->status == DEPLOYMENT_FAILED && j && !j->stop && deployment_is_of(d, j) &&
@@ -373,27 +374,27 @@ static int walk_deployments(struct walk *w)
     state_iter_all(&it, w->snap, TABLE_DEPLOYMENTS);
     while (r == 0 && (d = state_next(&it))) {
         enter_namespace(w, d->ns);
-        if (deployment_terminal(d) && !holds_back(w, d) &&
+        if (deployment_terminal(d) && !blocks_failed_version(w, d) &&
             is_old(w, d->modify_time, w->o->deployment_threshold) &&
             is_unused(w, TABLE_DEPLOYMENTS, d))
-            r = note(w, &w->out->deployments, d, &d->id, d->modify_time);
+            r = collect_object(w, &w->out->deployments, d, &d->id, d->modify_time);
     }
     return r;
 }
 
-static int find_cut(struct walk *w)
+static int find_cutoffs(struct walk *w)
 {
     struct ended_list times = {0};
-    w->cut_by_count = INT64_MAX;
+    w->count_cutoff = INT64_MAX;
     w->times = &times;
     int r = walk_jobs(w);
-    const nsec_t cut = cut_of(&times, w->o->max_ended);
+    const nsec_t cut = cutoff_by_count(&times, w->o->max_ended);
     if (r == 0)
         r = walk_deployments(w);
     w->times = NULL;
-    w->cut_by_count = cut;
+    w->count_cutoff = cut;
     if (r == 0)
-        r = find_cuts_by_size(&times, w->o->max_ended_bytes, &w->cuts);
+        r = find_size_cutoffs(&times, w->o->max_ended_bytes, &w->cutoffs);
     vec_free(&times);
     return r;
 }
@@ -442,10 +443,10 @@ int garbage_find(struct arena *a, const struct snap *snap, const struct garbage_
 {
     struct garbage out = {{0}};
     struct walk w = {.a = a, .snap = snap, .o = o, .now = now, .out = &out};
-    bool has_failed = find_cut(&w) < 0 || walk_jobs(&w) < 0;
-    w.cut_by_count = INT64_MIN; /* Deployments count only by their size. */
+    bool has_failed = find_cutoffs(&w) < 0 || walk_jobs(&w) < 0;
+    w.count_cutoff = INT64_MIN; /* Deployments count only by their size. */
     has_failed = has_failed || walk_deployments(&w) < 0;
-    vec_free(&w.cuts);
+    vec_free(&w.cutoffs);
     if (has_failed || walk_nodes(&w) < 0 || walk_tokens(&w) < 0 ||
         garbage_find_one_time_tokens(a, snap, now, &out.one_time_tokens) < 0)
         return -ENOMEM;

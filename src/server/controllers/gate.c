@@ -10,7 +10,7 @@ void gate_init(struct gate *g, unsigned limit, unsigned per_namespace)
     list_init(&g->held);
 }
 
-static void begin_next(struct gate *g)
+static void start_next_ticket(struct gate *g)
 {
     unsigned running = 0;
     list_for_each (it, &g->admitted) {
@@ -32,7 +32,7 @@ void gate_enter(struct gate *g, struct gate_ticket *t, const char *ns, void (*be
     list_for_each (it, &g->admitted)
         own += streq(list_item(it, struct gate_ticket, node)->ns, t->ns);
     list_add_tail(own < g->per_namespace ? &g->admitted : &g->held, &t->node);
-    begin_next(g);
+    start_next_ticket(g);
 }
 
 void gate_leave(struct gate_ticket *t)
@@ -46,5 +46,5 @@ void gate_leave(struct gate_ticket *t)
             list_add_tail(&g->admitted, it);
             break;
         }
-    begin_next(g);
+    start_next_ticket(g);
 }

@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 
-struct held {
+struct held_lock {
     struct locks *l;
     const struct variable *v; /* A counted reference. */
     struct env_timer *timer;
@@ -19,19 +19,19 @@ struct locks {
     struct state *st;
     struct store_listener listener;
     struct map held;
-    lock_over_cb over_cb;
+    lock_expired_cb expired_cb;
     void *ctx;
     bool leading;
 };
 
-static struct held *find(struct locks *l, const struct variable *v)
+static struct held_lock *find_lock(struct locks *l, const struct variable *v)
 {
     char key[1024];
     int n = snprintf(key, sizeof(key), "%s%c%s", v->ns, '\n', v->path);
     return map_get(&l->held, str_n(key, MIN((size_t)n, sizeof(key) - 1)));
 }
 
-static void forget(struct held *h)
+static void untrack_lock(struct held_lock *h)
 {
     if (h->timer)
         h->l->env->cancel(h->l->env, h->timer);
@@ -40,9 +40,9 @@ static void forget(struct held *h)
     free(h);
 }
 
-static void on_time(void *ctx)
+static void on_lock_timer(void *ctx)
 {
-    struct held *h = ctx;
+    struct held_lock *h = ctx;
     struct locks *l = h->l;
     const struct variable_lock *lock = h->v->lock;
     nsec_t next = NSEC_SEC;
@@ -51,23 +51,23 @@ static void on_time(void *ctx)
         h->lost = true;
         next = lock->delay;
         log_info("server", "the lock of variable %s was not renewed", h->v->path);
-    } else if (l->over_cb(l->ctx, h->v)) {
+    } else if (l->expired_cb(l->ctx, h->v)) {
         next = 10 * lock->delay; /* The release cancels this timer. */
     }
-    h->timer = l->env->timer(l->env, next, on_time, h);
+    h->timer = l->env->timer(l->env, next, on_lock_timer, h);
 }
 
-static void restart(struct held *h)
+static void restart_ttl(struct held_lock *h)
 {
     if (h->timer)
         h->l->env->cancel(h->l->env, h->timer);
     h->lost = false;
-    h->timer = h->l->env->timer(h->l->env, h->v->lock->ttl, on_time, h);
+    h->timer = h->l->env->timer(h->l->env, h->v->lock->ttl, on_lock_timer, h);
 }
 
-static void hold(struct locks *l, const struct variable *v)
+static void track_lock(struct locks *l, const struct variable *v)
 {
-    struct held *h = find(l, v);
+    struct held_lock *h = find_lock(l, v);
     if (!h) {
         size_t n = strlen(v->ns) + strlen(v->path) + 2;
         h = calloc(1, sizeof(*h) + n);
@@ -80,7 +80,7 @@ static void hold(struct locks *l, const struct variable *v)
     }
     state_unref(h->v);
     h->v = state_ref(v);
-    restart(h);
+    restart_ttl(h);
 }
 
 static void on_changes(struct store_listener *listener, const struct store_changes *c)
@@ -93,21 +93,21 @@ static void on_changes(struct store_listener *listener, const struct store_chang
         old = state_data(c->items[i].old);
         now = state_data(c->items[i].now);
         if (now && now->lock && (!old || old->modify_index != now->modify_index)) {
-            hold(l, now);
+            track_lock(l, now);
         } else if (old && old->lock && (!now || !now->lock)) {
-            struct held *h = find(l, old);
+            struct held_lock *h = find_lock(l, old);
             if (h)
-                forget(h);
+                untrack_lock(h);
         }
     }
 }
 
 bool locks_renew(struct locks *l, const struct variable *v)
 {
-    struct held *h = v->lock ? find(l, v) : NULL;
+    struct held_lock *h = v->lock ? find_lock(l, v) : NULL;
     if (!h || h->lost || !streq(h->v->lock->id, v->lock->id))
         return false;
-    restart(h);
+    restart_ttl(h);
     return true;
 }
 
@@ -119,7 +119,7 @@ void locks_start(struct locks *l, const struct snap *snap)
     state_iter_all(&it, snap, TABLE_VARIABLES);
     while ((v = state_next(&it)))
         if (v->lock)
-            hold(l, v);
+            track_lock(l, v);
 }
 
 void locks_stop(struct locks *l)
@@ -127,15 +127,16 @@ void locks_stop(struct locks *l)
     struct map_slot *slot;
     l->leading = false;
     for (size_t i = 0; (slot = map_next(&l->held, &i)); i = 0)
-        forget(slot->value);
+        untrack_lock(slot->value);
 }
 
-struct locks *locks_new(struct server_env *env, struct state *st, lock_over_cb cb, void *ctx)
+struct locks *locks_new(struct server_env *env, struct state *st, lock_expired_cb cb, void *ctx)
 {
     struct locks *l = calloc(1, sizeof(*l));
     if (!l)
         return NULL;
-    *l = (struct locks){.env = env, .st = st, .over_cb = cb, .ctx = ctx, .listener.cb = on_changes};
+    *l = (struct locks){
+        .env = env, .st = st, .expired_cb = cb, .ctx = ctx, .listener.cb = on_changes};
     state_listen(st, &l->listener);
     return l;
 }

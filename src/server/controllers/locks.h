@@ -9,9 +9,9 @@
 struct locks;
 
 /* Releases the expired lock of the variable. Returns false to be called again soon. */
-typedef bool (*lock_over_cb)(void *ctx, const struct variable *v);
+typedef bool (*lock_expired_cb)(void *ctx, const struct variable *v);
 
-struct locks *locks_new(struct server_env *env, struct state *st, lock_over_cb cb, void *ctx);
+struct locks *locks_new(struct server_env *env, struct state *st, lock_expired_cb cb, void *ctx);
 struct locks *locks_free(struct locks *l); /* Call locks_stop() first. Accepts and returns NULL. */
 /* Starts a timer for each lock in `snap`, and tracks changes until locks_stop(). */
 void locks_start(struct locks *l, const struct snap *snap);

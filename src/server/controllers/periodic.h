@@ -8,7 +8,7 @@
 #pragma once
 #include "server/controllers/controller.h"
 
-extern const struct duty_rules periodic_rules;
+extern const struct controller_ops periodic_controller;
 
 /* Creates the evaluation for the launch at the Unix time `second`. Its job ID names the child job.
  * It borrows from `j`. Returns NULL if out of memory. */

@@ -6,12 +6,12 @@
 #include "base/hash.h"
 #include "sched/feasible.h"
 
-static bool may_use(const struct feasible *f, const struct node *n)
+static bool is_usable_node(const struct feasible *f, const struct node *n)
 {
     return node_is_ready(n) && feasible_here(f, n);
 }
 
-struct places {
+struct slots {
     const struct feasible *f;
     int64_t all;
     struct values {
@@ -20,7 +20,7 @@ struct places {
     } * by_property; /* Parallel to f->distinct. */
 };
 
-static int add_places(struct places *p, const struct node *n, int64_t count)
+static int add_slots(struct slots *p, const struct node *n, int64_t count)
 {
     p->all += count;
     for (size_t i = 0; i < p->f->n_distinct; i++) {
@@ -37,7 +37,7 @@ static int add_places(struct places *p, const struct node *n, int64_t count)
     return 0;
 }
 
-static int64_t count_places(const struct places *p)
+static int64_t count_slots(const struct slots *p)
 {
     int64_t most = p->all;
     for (size_t i = 0; i < p->f->n_distinct; i++)
@@ -47,30 +47,30 @@ static int64_t count_places(const struct places *p)
 
 /* Counts slots until there are enough: first on usable nodes, then the deployment's allocations
  * that keep running on nodes where no new one may be placed. */
-static int find_places(struct places *p, const struct snap *snap, const struct deployment *d,
-                       struct objs allocs, int64_t enough)
+static int find_slots(struct slots *p, const struct snap *snap, const struct deployment *d,
+                      struct objs allocs, int64_t enough)
 {
     const struct task_group *g = p->f->group;
     struct state_iter it;
     const struct node *n;
     state_iter_all(&it, snap, TABLE_NODES);
-    while (count_places(p) < enough && (n = state_next(&it)))
-        if (may_use(p->f, n) && add_places(p, n, g->count) < 0)
+    while (count_slots(p) < enough && (n = state_next(&it)))
+        if (is_usable_node(p->f, n) && add_slots(p, n, g->count) < 0)
             return -ENOMEM;
-    for (size_t i = 0; count_places(p) < enough && i < allocs.n; i++) {
+    for (size_t i = 0; count_slots(p) < enough && i < allocs.n; i++) {
         const struct allocation *x = allocs.items[i];
         if (alloc_terminal(x) || !uuid_eq(&x->deployment_id, &d->id))
             continue;
         n = state_get_node(snap, &x->node_id);
-        if (!node_is_lost(n) && !may_use(p->f, n) && add_places(p, n, 1) < 0)
+        if (!node_is_lost(n) && !is_usable_node(p->f, n) && add_slots(p, n, 1) < 0)
             return -ENOMEM;
     }
     return 0;
 }
 
-int places_too_few(const struct snap *snap, const struct deployment *d, const struct job *j,
-                   const struct task_group *g, struct objs allocs, int64_t wanted,
-                   struct budget *budget)
+int system_slots_too_few(const struct snap *snap, const struct deployment *d, const struct job *j,
+                         const struct task_group *g, struct objs allocs, int64_t wanted,
+                         struct budget *budget)
 {
     struct feasible *f = NULL;
     if (budget->state != BUDGET_OK)
@@ -78,10 +78,10 @@ int places_too_few(const struct snap *snap, const struct deployment *d, const st
     int r = feasible_new(j, g, budget, NULL, &f);
     if (r < 0)
         return r == -ENOMEM ? r : 0;
-    struct places p = {f, 0, arena_array(f->arena, struct values, f->n_distinct + 1)};
-    r = p.by_property ? find_places(&p, snap, d, allocs, wanted) : -ENOMEM;
+    struct slots p = {f, 0, arena_array(f->arena, struct values, f->n_distinct + 1)};
+    r = p.by_property ? find_slots(&p, snap, d, allocs, wanted) : -ENOMEM;
     if (r == 0)
-        r = !budget->state && count_places(&p) < wanted;
+        r = !budget->state && count_slots(&p) < wanted;
     for (size_t i = 0; p.by_property && i < f->n_distinct; i++)
         map_free(&p.by_property[i].taken);
     feasible_free(f);

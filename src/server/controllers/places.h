@@ -9,6 +9,6 @@
 
 /* Returns 1 if the group has fewer than `wanted` slots, 0 if it has enough, or -ENOMEM. `allocs`
  * are the group's allocations. Returns 0 if the work limit `budget` is exhausted. */
-int places_too_few(const struct snap *snap, const struct deployment *d, const struct job *j,
-                   const struct task_group *g, struct objs allocs, int64_t wanted,
-                   struct budget *budget);
+int system_slots_too_few(const struct snap *snap, const struct deployment *d, const struct job *j,
+                         const struct task_group *g, struct objs allocs, int64_t wanted,
+                         struct budget *budget);

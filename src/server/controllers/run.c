@@ -316,12 +316,12 @@ static void plan_applied(void *ctx, int code, const struct fsm_result *res)
     }
     release_claims(r, res);
     s->stats.dropped += res->dropped;
-    s->stats.no_room += res->no_room;
+    s->stats.no_room += res->no_capacity;
     if (r->placed)
         s->stats.placements += r->placed->allocs.n - res->dropped;
-    if (res->no_room)
+    if (res->no_capacity)
         log_error("scheduler", "placements refused for lack of room: eval_id=%s count=%llu",
-                  UUID_Z(&r->eval_id), (unsigned long long)res->no_room);
+                  UUID_Z(&r->eval_id), (unsigned long long)res->no_capacity);
     if (res->code) {
         finished(r, false);
     } else if (res->dropped) {

@@ -177,7 +177,7 @@ static void take_eval(struct scheduling *s, const struct evaluation *e, const st
     struct lead *l = s->lead;
     struct uuid dup;
     if (e->status == EVAL_PENDING) {
-        blocked_note_pending(l->blocked, &e->id);
+        blocked_mark_pending(l->blocked, &e->id);
         if (broker_enqueue(l->broker, e, s->env->now(s->env)) < 0)
             log_error("scheduler", "no memory to queue evaluation %s", UUID_Z(&e->id));
     } else if (e->status == EVAL_BLOCKED) {
@@ -299,8 +299,8 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
     }
     for (size_t i = 0; i < c->n; i++)
         if (c->items[i].table == TABLE_JOB_STATS && c->items[i].now)
-            waiting_find_needless(c->snap, state_data(c->items[i].now), c->index, end_delay,
-                                  s->lead->broker);
+            delayed_evals_find_obsolete(c->snap, state_data(c->items[i].now), c->index, end_delay,
+                                        s->lead->broker);
     wake_blocked(s, c->snap);
     scheduling_pump_soon(s);
 }
@@ -351,7 +351,7 @@ static void scan(struct scheduling *s, const struct snap *snap)
             take_eval(s, e, snap);
     state_iter_all(&it, snap, TABLE_JOB_STATS);
     for (const struct job_stats *job; (job = state_next(&it));)
-        waiting_find_needless(snap, job, UINT64_MAX, end_delay, s->lead->broker);
+        delayed_evals_find_obsolete(snap, job, UINT64_MAX, end_delay, s->lead->broker);
     wake_blocked(s, snap);
     scheduling_pump_soon(s);
 }

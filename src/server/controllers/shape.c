@@ -102,7 +102,7 @@ static void describe_served_nodes(const struct snap *snap, const struct job *j, 
 }
 
 /* Returns false if the summary names no group that waits. */
-static bool describe(const struct snap *snap, const struct job *j, struct buf *out)
+static bool describe_needs(const struct snap *snap, const struct job *j, struct buf *out)
 {
     const struct job_summary *summary = state_get_job_summary(snap, j->ns, j->id);
     bool waits = false;
@@ -128,7 +128,7 @@ struct shape shape_of(const struct snap *snap, const struct evaluation *blocked)
     /* The evaluation says nothing about a version that was registered while it ran. */
     const bool is_shared = j && j->type != JOB_SYSTEM &&
                            j->job_modify_index <= blocked->snapshot_index &&
-                           !depends_on_history(snap, j) && describe(snap, j, &text);
+                           !depends_on_history(snap, j) && describe_needs(snap, j, &text);
     if (!is_shared || text.failed || !SHA256((const uint8_t *)text.p, text.n, shape.digest))
         memcpy(shape.digest, &blocked->id, sizeof(blocked->id));
     return shape;

@@ -38,8 +38,9 @@ static bool has_purpose(const struct snap *snap, const struct evaluation *e)
     return !streq(e->triggered_by, TRIGGER_ALLOC_FAILURE) || has_alloc_to_reschedule(snap, j, e);
 }
 
-void waiting_find_needless(const struct snap *snap, const struct job_stats *job, uint64_t before,
-                           void (*cb)(void *ctx, const struct uuid *eval_id), void *ctx)
+void delayed_evals_find_obsolete(const struct snap *snap, const struct job_stats *job,
+                                 uint64_t before, void (*cb)(void *ctx, const struct uuid *eval_id),
+                                 void *ctx)
 {
     struct state_iter it;
     if (job->live_allocs || !job->live_evals)

@@ -12,5 +12,6 @@
 
 /* Calls `cb` for each obsolete evaluation of the job that was created before the log index
  * `before`. */
-void waiting_find_needless(const struct snap *snap, const struct job_stats *job, uint64_t before,
-                           void (*cb)(void *ctx, const struct uuid *eval_id), void *ctx);
+void delayed_evals_find_obsolete(const struct snap *snap, const struct job_stats *job,
+                                 uint64_t before, void (*cb)(void *ctx, const struct uuid *eval_id),
+                                 void *ctx);

@@ -5,7 +5,7 @@
 
 #include "base/list.h"
 
-#define BEAT (10 * NSEC_SEC)
+#define HEARTBEAT_INTERVAL (10 * NSEC_SEC)
 #define SLICE (5 * NSEC_MSEC)
 /* Beyond this size, the events of one entry continue in the next line. */
 #define LINE_BYTES (8 << 20)
@@ -28,16 +28,16 @@ struct event_reader {
     struct event_filter filter;
     const char *token;
     struct rpc_stream *stream;
-    struct batch *next;          /* NULL if the reader has caught up. */
-    size_t n_served;             /* The number of events of `next` that are done. */
-    bool paused, beats, doubted; /* With acl_stale, the permissions may have changed. */
+    struct batch *next;                    /* NULL if the reader has caught up. */
+    size_t n_served;                       /* The number of events of `next` that are done. */
+    bool paused, heartbeat_due, acl_stale; /* With acl_stale, the permissions may have changed. */
 };
 
 struct event_feed {
     struct server_env *env;
     struct state *state;
     struct store_listener listener;
-    event_rights_cb rights;
+    event_acl_cb get_acl;
     void *ctx;
     struct batch *oldest, *kept, *newest; /* Batches before `kept` remain only for slow readers. */
     size_t size, n_kept, bytes_kept, events_behind, bytes_behind;
@@ -49,14 +49,14 @@ struct event_feed {
 
 /* --- batches --- */
 
-static void forget_texts(struct batch *b)
+static void free_texts(struct batch *b)
 {
     for (size_t i = 0; b->texts && i < b->n; i++)
         buf_free(&b->texts[i]);
     free(take_ptr(b->texts));
 }
 
-static void move_to(struct event_reader *r, struct batch *b)
+static void seek_reader(struct event_reader *r, struct batch *b)
 {
     if (r->next)
         r->next->waiting--;
@@ -67,7 +67,7 @@ static void move_to(struct event_reader *r, struct batch *b)
 
 static void reader_free(struct event_reader *r)
 {
-    move_to(r, NULL);
+    seek_reader(r, NULL);
     list_del(&r->link);
     r->feed->n_readers--;
     acl_unref(r->filter.acl);
@@ -99,7 +99,7 @@ static bool is_too_far_behind(const struct event_feed *f)
     return f->events_behind > EVENTS_BEHIND_MAX || f->bytes_behind > EVENT_BYTES_MAX;
 }
 
-static void trim(struct event_feed *f, size_t size)
+static void trim_buffer(struct event_feed *f, size_t size)
 {
     for (; f->n_kept > size || (f->n_kept > 1 && f->bytes_kept > EVENT_BYTES_MAX); f->n_kept--) {
         f->bytes_kept -= f->kept->bytes;
@@ -116,7 +116,7 @@ static void trim(struct event_feed *f, size_t size)
         f->written = f->written == b ? b->next : f->written;
         f->events_behind -= b->n;
         f->bytes_behind -= b->bytes;
-        forget_texts(b);
+        free_texts(b);
         for (size_t i = 0; i < b->n; i++)
             state_unref(b->events[i].object);
         free(b);
@@ -124,10 +124,10 @@ static void trim(struct event_feed *f, size_t size)
 }
 
 /* Readers must not miss events silently, so their streams end with an error. */
-static void begin_anew(struct event_feed *f, const char *why)
+static void reset_feed(struct event_feed *f, const char *why)
 {
     end_readers(f, NULL, why);
-    trim(f, 0);
+    trim_buffer(f, 0);
 }
 
 /* --- writing --- */
@@ -150,27 +150,27 @@ static void add_event(struct event_feed *f, struct batch *b, size_t i, struct bu
     line->failed |= b->texts[i].failed;
 }
 
-static bool may_go_on(struct event_reader *r)
+static bool recheck_acl(struct event_reader *r)
 {
-    if (!r->doubted || !r->filter.acl)
+    if (!r->acl_stale || !r->filter.acl)
         return true;
-    r->doubted = false;
+    r->acl_stale = false;
     acl_unref(r->filter.acl);
-    r->filter.acl = r->feed->rights(r->feed->ctx, r->token);
+    r->filter.acl = r->feed->get_acl(r->feed->ctx, r->token);
     return r->filter.acl && event_filter_lacks(&r->filter) == CAP_NONE;
 }
 
 /* Writes at most one line. */
-static void serve(struct event_reader *r)
+static void serve_reader(struct event_reader *r)
 {
     cleanup_buf struct buf line = {0};
-    if (!may_go_on(r)) {
+    if (!recheck_acl(r)) {
         reader_end(r, "Permission denied");
         return;
     }
-    if (r->beats) {
+    if (r->heartbeat_due) {
         buf_addz(&line, "{}\n");
-        r->beats = false;
+        r->heartbeat_due = false;
     } else {
         cleanup_snap struct snap *snap = state_pin(r->feed->state);
         for (; r->n_served < r->next->n && line.n < LINE_BYTES; r->n_served++) {
@@ -182,7 +182,7 @@ static void serve(struct event_reader *r)
         if (line.n)
             buf_addz(&line, "]}\n");
         if (r->n_served == r->next->n)
-            move_to(r, r->next->next);
+            seek_reader(r, r->next->next);
     }
     if (line.failed)
         reader_end(r, "out of memory");
@@ -190,16 +190,16 @@ static void serve(struct event_reader *r)
         r->paused = r->stream->write(r->stream, line.p, line.n) <= 0;
 }
 
-static void pump(void *ctx);
+static void serve_readers(void *ctx);
 
-static void pump_soon(struct event_feed *f)
+static void schedule_serving(struct event_feed *f)
 {
     if (!f->soon && f->n_readers)
-        f->soon = f->env->timer(f->env, 0, pump, f);
+        f->soon = f->env->timer(f->env, 0, serve_readers, f);
 }
 
 /* Serves the readers round-robin, and yields to the event loop after each time slice. */
-static void pump(void *ctx)
+static void serve_readers(void *ctx)
 {
     struct event_feed *f = ctx;
     nsec_t end = f->env->mono(f->env) + SLICE;
@@ -208,35 +208,35 @@ static void pump(void *ctx)
         struct event_reader *r = list_item(f->readers.next, struct event_reader, link);
         list_del(&r->link);
         list_add_tail(&f->readers, &r->link);
-        idle = r->paused || (!r->next && !r->beats) ? idle + 1 : 0;
+        idle = r->paused || (!r->next && !r->heartbeat_due) ? idle + 1 : 0;
         if (idle)
             continue;
-        serve(r);
+        serve_reader(r);
         if (f->env->mono(f->env) >= end && f->n_readers) {
-            pump_soon(f);
+            schedule_serving(f);
             return;
         }
     }
     for (; f->written; f->written = f->written->next)
-        forget_texts(f->written);
-    trim(f, f->size);
+        free_texts(f->written);
+    trim_buffer(f, f->size);
 }
 
 /* Also rechecks permissions, because tokens expire. */
-static void on_beat(void *ctx)
+static void on_heartbeat(void *ctx)
 {
     struct event_feed *f = ctx;
     list_for_each (l, &f->readers) {
         struct event_reader *r = list_item(l, struct event_reader, link);
-        r->beats = r->doubted = true;
+        r->heartbeat_due = r->acl_stale = true;
     }
-    f->beat = f->n_readers ? f->env->timer(f->env, BEAT, on_beat, f) : NULL;
-    pump_soon(f);
+    f->beat = f->n_readers ? f->env->timer(f->env, HEARTBEAT_INTERVAL, on_heartbeat, f) : NULL;
+    schedule_serving(f);
 }
 
 /* --- changes --- */
 
-static void append(struct event_feed *f, struct batch *b, bool of_rights)
+static void append_batch(struct event_feed *f, struct batch *b, bool affects_acls)
 {
     *(f->newest ? &f->newest->next : &f->oldest) = b;
     f->newest = b;
@@ -245,12 +245,12 @@ static void append(struct event_feed *f, struct batch *b, bool of_rights)
     f->bytes_kept += b->bytes;
     list_for_each (l, &f->readers) {
         struct event_reader *r = list_item(l, struct event_reader, link);
-        r->doubted |= of_rights;
+        r->acl_stale |= affects_acls;
         if (!r->next)
-            move_to(r, b);
+            seek_reader(r, b);
     }
-    trim(f, f->size);
-    pump_soon(f);
+    trim_buffer(f, f->size);
+    schedule_serving(f);
 }
 
 static void on_changes(struct store_listener *l, const struct store_changes *c)
@@ -258,22 +258,22 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
     struct event_feed *f = container_of(l, struct event_feed, listener);
     struct batch *b =
         c->cause == STATE_RESTORED ? NULL : malloc(sizeof(*b) + c->n * sizeof(struct event));
-    bool of_rights = false;
+    bool affects_acls = false;
     if (!b) {
-        begin_anew(f, "subscription closed by server, client should resubscribe");
+        reset_feed(f, "subscription closed by server, client should resubscribe");
         return;
     }
     *b = (struct batch){.index = c->index};
     for (size_t i = 0; i < c->n; i++)
         if (event_of(c, &c->items[i], &b->events[b->n])) {
             const struct event *e = &b->events[b->n++];
-            of_rights |= e->kind->needs == CAP_MANAGEMENT;
+            affects_acls |= e->kind->needs == CAP_MANAGEMENT;
             /* A deletion adds no memory, and one collection must not cut off every reader. */
             b->bytes += e->deleted ? 0 : state_object_bytes(e->object);
             state_ref(e->object);
         }
     if (b->n)
-        append(f, b, of_rights);
+        append_batch(f, b, affects_acls);
     else
         free(b);
 }
@@ -284,7 +284,7 @@ static void on_resume(struct rpc_stream *s)
 {
     struct event_reader *r = s->producer;
     r->paused = false;
-    pump_soon(r->feed);
+    schedule_serving(r->feed);
 }
 
 static void on_cancel(struct rpc_stream *s)
@@ -292,31 +292,35 @@ static void on_cancel(struct rpc_stream *s)
     reader_free(s->producer);
 }
 
-int event_feed_read(struct event_feed *f, struct arena *a, const struct event_filter *filter,
-                    const char *token, uint64_t index, struct rpc_stream *stream)
+int event_feed_subscribe(struct event_feed *f, struct arena *a, const struct event_filter *filter,
+                         const char *token, uint64_t index, struct rpc_stream *stream)
 {
     struct event_reader *r = arena_new_of(a, struct event_reader);
     struct batch *first = f->kept;
     if (!r)
         return -ENOMEM;
-    *r = (struct event_reader){
-        .feed = f, .arena = a, .filter = *filter, .token = token, .stream = stream, .beats = true};
+    *r = (struct event_reader){.feed = f,
+                               .arena = a,
+                               .filter = *filter,
+                               .token = token,
+                               .stream = stream,
+                               .heartbeat_due = true};
     while (first && first->index < index)
         first = first->next;
-    move_to(r, first);
+    seek_reader(r, first);
     list_add_tail(&f->readers, &r->link);
     f->n_readers++;
     stream->producer = r;
     stream->resume = on_resume;
     stream->cancel = on_cancel;
     if (!f->beat)
-        f->beat = f->env->timer(f->env, BEAT, on_beat, f);
-    pump_soon(f);
+        f->beat = f->env->timer(f->env, HEARTBEAT_INTERVAL, on_heartbeat, f);
+    schedule_serving(f);
     return 0;
 }
 
 struct event_feed *event_feed_new(struct server_env *env, struct state *st, size_t size,
-                                  event_rights_cb rights, void *ctx)
+                                  event_acl_cb get_acl, void *ctx)
 {
     struct event_feed *f = malloc(sizeof(*f));
     if (!f)
@@ -324,7 +328,7 @@ struct event_feed *event_feed_new(struct server_env *env, struct state *st, size
     *f = (struct event_feed){.env = env,
                              .state = st,
                              .listener.cb = on_changes,
-                             .rights = rights,
+                             .get_acl = get_acl,
                              .ctx = ctx,
                              .size = size};
     list_init(&f->readers);
@@ -336,7 +340,7 @@ struct event_feed *event_feed_free(struct event_feed *f)
 {
     if (!f)
         return NULL;
-    begin_anew(f, "agent is shutting down");
+    reset_feed(f, "agent is shutting down");
     store_unlisten(&f->listener);
     if (f->soon)
         f->env->cancel(f->env, f->soon);

@@ -16,16 +16,16 @@ struct event_feed;
 
 /* Returns a reference to the token's current ACL, or NULL. It is called only for readers that have
  * an ACL. */
-typedef struct acl *(*event_rights_cb)(void *ctx, const char *token);
+typedef struct acl *(*event_acl_cb)(void *ctx, const char *token);
 /* Creates a feed that buffers the last `size` changes for later readers. Returns NULL if out of
  * memory. */
 struct event_feed *event_feed_new(struct server_env *env, struct state *st, size_t size,
-                                  event_rights_cb rights, void *ctx);
+                                  event_acl_cb get_acl, void *ctx);
 struct event_feed *event_feed_free(struct event_feed *f); /* Also ends all streams. */
 
 /* Subscribes `stream`, starting at the first buffered change with at least `index`, or else at the
  * next change. The stream gets one line per change, and a "{}" heartbeat first and every ten
  * seconds. Nothing is written before this returns. On success the feed owns `a`, which holds the
  * filter and the token, and the filter's ACL. Returns 0 or -ENOMEM. */
-int event_feed_read(struct event_feed *f, struct arena *a, const struct event_filter *filter,
-                    const char *token, uint64_t index, struct rpc_stream *stream);
+int event_feed_subscribe(struct event_feed *f, struct arena *a, const struct event_filter *filter,
+                         const char *token, uint64_t index, struct rpc_stream *stream);

@@ -97,7 +97,7 @@ static const char *deployment_type(const struct deployment *old, const struct de
     return entry_types[CMD_DEPLOYMENT];
 }
 
-static const char *type_of(int cause, const struct store_change *c)
+static const char *event_type_of(int cause, const struct store_change *c)
 {
     const struct event_kind *k = &event_kinds[c->table];
     if (!c->now)
@@ -114,7 +114,7 @@ static const char *type_of(int cause, const struct store_change *c)
 bool event_of(const struct store_changes *all, const struct store_change *c, struct event *ret)
 {
     const char *type =
-        event_kinds[c->table].topic && (c->old || c->now) ? type_of(all->cause, c) : NULL;
+        event_kinds[c->table].topic && (c->old || c->now) ? event_type_of(all->cause, c) : NULL;
     if (type)
         *ret = (struct event){&event_kinds[c->table], type, state_data(c->now ? c->now : c->old),
                               !c->now};
@@ -124,13 +124,13 @@ bool event_of(const struct store_changes *all, const struct store_change *c, str
 /* --- filtering --- */
 
 /* Returns "" if the object has no such field. */
-static const char *text_in(const struct event *e, const char *name, struct uuid_text *room)
+static const char *field_text(const struct event *e, const char *name, struct uuid_text *scratch)
 {
     const struct field *f = schema_field(e->kind->schema, str_of(name));
     if (!f || f->type != FT_UUID)
         return f ? nonull(*(const char *const *)field_ptr(f, e->object)) : "";
-    *room = uuid_text(field_ptr(f, e->object));
-    return room->z;
+    *scratch = uuid_text(field_ptr(f, e->object));
+    return scratch->z;
 }
 
 enum capability event_filter_lacks(const struct event_filter *f)
@@ -141,7 +141,7 @@ enum capability event_filter_lacks(const struct event_filter *f)
         return CAP_MANAGEMENT;
     for (const struct event_kind *k = event_kinds; k < event_kinds + STATE_TABLE_MAX; k++)
         if (k->topic && val_get(f->topics, str_of(k->topic)) &&
-            cap_about(k->needs) != ABOUT_VARIABLE && /* Variables are checked per path. */
+            cap_scope(k->needs) != CAP_SCOPE_VARIABLE && /* Variables are checked per path. */
             !acl_may(f->acl, k->needs, f->ns, NULL))
             return k->needs;
     return CAP_NONE;
@@ -155,35 +155,36 @@ static bool has_text(const struct val *keys, struct str text)
     return false;
 }
 
-static bool is_asked(const struct event_filter *f, const char *topic, const struct event *e)
+static bool is_subscribed(const struct event_filter *f, const char *topic, const struct event *e)
 {
-    struct uuid_text room;
+    struct uuid_text scratch;
     const struct val *keys = val_get(f->topics, str_of(topic));
     if (!keys || keys->type != VAL_LIST)
         return false;
     bool found = has_text(keys, str_of("*"));
     for (size_t i = 0; !found && i < ARRAY_LEN(e->kind->keys) && e->kind->keys[i]; i++)
-        found = has_text(keys, str_of(text_in(e, e->kind->keys[i], &room)));
+        found = has_text(keys, str_of(field_text(e, e->kind->keys[i], &scratch)));
     return found;
 }
 
 bool event_passes(const struct event_filter *f, const struct event *e)
 {
-    struct uuid_text room;
-    const char *ns = text_in(e, "Namespace", &room);
+    struct uuid_text scratch;
+    const char *ns = field_text(e, "Namespace", &scratch);
     return (!*ns || streq(f->ns, "*") || streq(f->ns, ns)) &&
-           (is_asked(f, e->kind->topic, e) || is_asked(f, "*", e)) &&
-           (!f->acl || acl_may(f->acl, e->kind->needs, ns, text_in(e, e->kind->keys[0], &room)));
+           (is_subscribed(f, e->kind->topic, e) || is_subscribed(f, "*", e)) &&
+           (!f->acl ||
+            acl_may(f->acl, e->kind->needs, ns, field_text(e, e->kind->keys[0], &scratch)));
 }
 
 bool event_predates_namespace(const struct event_filter *f, const struct event *e, uint64_t index,
                               const struct snap *snap)
 {
-    struct uuid_text room;
+    struct uuid_text scratch;
     if (!f->acl || acl_is_management(f->acl))
         return false;
     const struct namespace *ns =
-        state_get_named(snap, TABLE_NAMESPACES, text_in(e, "Namespace", &room));
+        state_get_named(snap, TABLE_NAMESPACES, field_text(e, "Namespace", &scratch));
     /* The default namespace is never deleted, but its first change counts as its creation. */
     return ns && index < ns->create_index && !streq(ns->name, "default");
 }
@@ -233,16 +234,16 @@ static void write_payload(struct json_writer *w, const struct event *e)
 void event_json(const struct event *e, uint64_t index, struct buf *out)
 {
     struct json_writer w = json_writer(out, JSONF_AGENT);
-    struct uuid_text room;
+    struct uuid_text scratch;
     jw_obj_begin(&w);
     write_text(&w, "Topic", e->kind->topic);
     write_text(&w, "Type", e->type);
-    write_text(&w, "Key", text_in(e, e->kind->keys[0], &room));
-    write_text(&w, "Namespace", text_in(e, "Namespace", &room));
+    write_text(&w, "Key", field_text(e, e->kind->keys[0], &scratch));
+    write_text(&w, "Namespace", field_text(e, "Namespace", &scratch));
     jw_key(&w, "FilterKeys");
     jw_arr_begin(&w);
     for (size_t i = 1; i < ARRAY_LEN(e->kind->keys) && e->kind->keys[i]; i++)
-        jw_val(&w, val_str(str_of(text_in(e, e->kind->keys[i], &room))));
+        jw_val(&w, val_str(str_of(field_text(e, e->kind->keys[i], &scratch))));
     jw_arr_end(&w);
     jw_key(&w, "Index");
     jw_uint(&w, index);

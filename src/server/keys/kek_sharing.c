@@ -24,39 +24,39 @@ struct kek_sharing *kek_sharing_new(struct arena *a)
     return arena_new_of(a, struct kek_sharing);
 }
 
-#define HEARD_LATELY (5 * NSEC_SEC)
+#define PEER_MAX_AGE (5 * NSEC_SEC)
 
 /* The KEKs that the root keys in the state require. */
-struct need {
+struct kek_needs {
     struct uuid active; /* The KEK of the active root key, or zero. */
     /* Another KEK that wraps some root keys and that this server has, or zero. */
     struct uuid stray;
-    bool here; /* This server has `active`, or no KEK is needed yet. */
+    bool has_active; /* This server has `active`, or no KEK is needed yet. */
 };
 
-static struct need find_need(struct server *s)
+static struct kek_needs find_kek_needs(struct server *s)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct root_key *active = state_active_root_key(snap),
-                          *stray = keyring_stray(s->keys, snap);
-    (void)keyring_region_outer(s->keys, snap, &s->kek_sharing->kek_id);
-    struct need need = {
-        .here = !active || keyring_get_outer(s->keys, &active->outer_id, NULL),
+                          *stray = keyring_find_stray(s->keys, snap);
+    (void)keyring_region_kek(s->keys, snap, &s->kek_sharing->kek_id);
+    struct kek_needs need = {
+        .has_active = !active || keyring_get_kek(s->keys, &active->kek_id, NULL),
     };
     if (active)
-        need.active = active->outer_id;
+        need.active = active->kek_id;
     if (stray)
-        need.stray = stray->outer_id;
+        need.stray = stray->kek_id;
     return need;
 }
 
 /* --- sending --- */
 
-static void on_taken(void *ctx, int r unused_arg)
+static void on_kek_sent(void *ctx, int r unused_arg)
 {
     struct rpc_call *call = ctx;
     struct server *s = call->ctx;
-    struct outer_key_args *args = call->args;
+    struct kek_args *args = call->args;
     if (!call->code && uuid_eq(&s->kek_sharing->sent_id, &s->kek_sharing->kek_id))
         peers_note_key(s->peers, &s->kek_sharing->recipient, &s->kek_sharing->kek_id);
     else if (call->code)
@@ -67,7 +67,7 @@ static void on_taken(void *ctx, int r unused_arg)
     s->kek_sharing->call = rpc_call_free(call);
 }
 
-static void offer(struct server *s, const struct server_intro *to, const struct uuid *key)
+static void send_kek(struct server *s, const struct server_intro *to, const struct uuid *key)
 {
     uint8_t secret[KEY_SIZE];
     if (s->kek_sharing->ask)
@@ -83,8 +83,8 @@ static void offer(struct server *s, const struct server_intro *to, const struct 
         return;
     }
     struct rpc_call *call = rpc_call_new(s->rpc, "Server.TakeKey");
-    struct outer_key_args *args = call ? call->args : NULL;
-    if (args && keyring_get_outer(s->keys, key, secret))
+    struct kek_args *args = call ? call->args : NULL;
+    if (args && keyring_get_kek(s->keys, key, secret))
         args->key = str_n(arena_memdup(call->arena, secret, KEY_SIZE), KEY_SIZE);
     OPENSSL_cleanse(secret, sizeof(secret));
     if (!args || !args->key.p) {
@@ -96,51 +96,52 @@ static void offer(struct server *s, const struct server_intro *to, const struct 
     s->kek_sharing->recipient = to->id;
     s->kek_sharing->sent_id = *key;
     s->kek_sharing->ask =
-        rpc_wire_ask(s->o->wire, to->rpc_addr, s->o->region, call, on_taken, call);
+        rpc_wire_ask(s->o->wire, to->rpc_addr, s->o->region, call, on_kek_sent, call);
     s->kek_sharing->call = s->kek_sharing->ask ? call : rpc_call_free(call);
 }
 
-static const struct server_intro *heard(const struct peer *seen, size_t n, const struct uuid *id,
-                                        nsec_t now)
+static const struct server_intro *find_recent_peer(const struct peer *seen, size_t n,
+                                                   const struct uuid *id, nsec_t now)
 {
     for (size_t i = 0; i < n; i++)
-        if (uuid_eq(&seen[i].said->id, id) && now - seen[i].heard < HEARD_LATELY)
+        if (uuid_eq(&seen[i].said->id, id) && now - seen[i].heard < PEER_MAX_AGE)
             return seen[i].said;
     return NULL;
 }
 
 /* The leader sends the region's KEK to all servers. Followers send it to a leader that lacks it,
  * and then any stray KEK. */
-static void share_with(struct server *s, const struct server_intro *to, bool leads,
-                       const struct need *need)
+static void share_with_peer(struct server *s, const struct server_intro *to, bool leads,
+                            const struct kek_needs *need)
 {
-    bool same = uuid_eq(&to->outer_key, &s->kek_sharing->kek_id);
-    if (to->command_version < 5 || !need->here)
+    bool same = uuid_eq(&to->kek_id, &s->kek_sharing->kek_id);
+    if (to->command_version < 5 || !need->has_active)
         return;
     if (!same && (s->leader || (leads && !uuid_is_zero(&need->active))))
-        offer(s, to, &s->kek_sharing->kek_id);
+        send_kek(s, to, &s->kek_sharing->kek_id);
     else if (same && leads && !uuid_is_zero(&need->stray))
-        offer(s, to, &need->stray);
+        send_kek(s, to, &need->stray);
 }
 
-void server_share_keys(struct server *s, const char *leader, const struct peer *seen, size_t n)
+void server_share_kek(struct server *s, const char *leader, const struct peer *seen, size_t n)
 {
     const struct raft_config *c = raft_host_configuration(s->raft);
-    const struct need need = find_need(s);
+    const struct kek_needs need = find_kek_needs(s);
     size_t voters = 0, have = 1;
     for (size_t i = 0; i < c->n; i++) {
-        const struct server_intro *said = heard(seen, n, &c->servers[i].id, s->env->mono(s->env));
+        const struct server_intro *said =
+            find_recent_peer(seen, n, &c->servers[i].id, s->env->mono(s->env));
         voters += c->servers[i].voter;
         if (!said || uuid_is_zero(&s->kek_sharing->kek_id))
             continue;
-        have += c->servers[i].voter && uuid_eq(&said->outer_key, &s->kek_sharing->kek_id);
-        share_with(s, said, streq(said->rpc_addr, leader), &need);
+        have += c->servers[i].voter && uuid_eq(&said->kek_id, &s->kek_sharing->kek_id);
+        share_with_peer(s, said, streq(said->rpc_addr, leader), &need);
     }
-    s->key_care->may_publish_rsa_only = s->env->command_version >= 6;
-    s->key_care->ready = s->env->command_version >= 5 && have * 2 > voters;
+    s->key_rotation->may_publish_rsa_only = s->env->command_version >= 6;
+    s->key_rotation->ready = s->env->command_version >= 5 && have * 2 > voters;
 }
 
-void server_end_sharing(struct server *s)
+void server_stop_kek_sharing(struct server *s)
 {
     if (s->kek_sharing->ask)
         rpc_ask_cancel(take_ptr(s->kek_sharing->ask));
@@ -149,7 +150,7 @@ void server_end_sharing(struct server *s)
 
 /* --- receiving --- */
 
-struct taking {
+struct kek_import {
     struct server *s;
     struct rpc_call *call;
     uint8_t secret[KEY_SIZE];
@@ -157,20 +158,21 @@ struct taking {
     struct err err;
 };
 
-static void keep(void *ctx)
+static void save_kek(void *ctx)
 {
-    struct taking *t = ctx;
-    t->r = t->s->key_care->dir ? outer_key_store(t->s->key_care->dir, t->secret, &t->err) : 0;
+    struct kek_import *t = ctx;
+    t->r =
+        t->s->key_rotation->dir ? kek_store_save(t->s->key_rotation->dir, t->secret, &t->err) : 0;
 }
 
 /* Rewraps the recovered root keys with the region's KEK before the call ends, so that a snapshot
  * and a key export made afterwards are complete. */
-static void unite(struct server *s, struct rpc_call *call)
+static void rewrap_strays(struct server *s, struct rpc_call *call)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct command *c = NULL;
     struct objs strays = {0};
-    if (keyring_unite(s->keys, snap, call->arena, &strays) < 0) {
+    if (keyring_rewrap(s->keys, snap, call->arena, &strays) < 0) {
         rpc_fail(call, 503, "out of memory");
     } else if (!strays.n) {
         rpc_finish(call);
@@ -181,33 +183,34 @@ static void unite(struct server *s, struct rpc_call *call)
 }
 
 /* Until there are root keys, all servers use the leader's KEK. */
-static void follow(struct server *s, struct rpc_call *call, const uint8_t secret[KEY_SIZE])
+static void adopt_leader_kek(struct server *s, struct rpc_call *call,
+                             const uint8_t secret[KEY_SIZE])
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    struct uuid id = outer_key_id(secret);
+    struct uuid id = kek_id_of(secret);
     if (!state_active_root_key(snap))
-        keyring_adopt(s->keys, &id);
+        keyring_set_default_kek(s->keys, &id);
     rpc_finish(call);
 }
 
-static void kept(void *ctx)
+static void on_kek_saved(void *ctx)
 {
-    struct taking *t = ctx;
-    if (t->r == 0 && (t->r = keyring_add_outer(t->s->keys, t->secret)) < 0)
+    struct kek_import *t = ctx;
+    if (t->r == 0 && (t->r = keyring_add_kek(t->s->keys, t->secret)) < 0)
         err_set(&t->err, t->r, "out of memory");
     if (t->r < 0)
         rpc_fail(t->call, 500, "%s", t->err.text);
     else if (t->s->leader)
-        unite(t->s, t->call);
+        rewrap_strays(t->s, t->call);
     else
-        follow(t->s, t->call, t->secret);
+        adopt_leader_kek(t->s, t->call, t->secret);
     OPENSSL_cleanse(t, sizeof(*t));
     free(t);
 }
 
-void server_keep_outer(struct server *s, struct rpc_call *call, const uint8_t secret[KEY_SIZE])
+void server_import_kek(struct server *s, struct rpc_call *call, const uint8_t secret[KEY_SIZE])
 {
-    struct taking *t = calloc(1, sizeof(*t));
+    struct kek_import *t = calloc(1, sizeof(*t));
     if (!t || !rpc_reply(call)) {
         free(t);
         rpc_fail(call, 503, "out of memory");
@@ -216,12 +219,12 @@ void server_keep_outer(struct server *s, struct rpc_call *call, const uint8_t se
     t->s = s;
     t->call = call;
     memcpy(t->secret, secret, KEY_SIZE);
-    s->env->blocking_work(s->env, keep, kept, t);
+    s->env->blocking_work(s->env, save_kek, on_kek_saved, t);
 }
 
 /* A KEK is wanted if it wraps a root key, or if the leader is about to create the first root
  * key. */
-static bool is_wanted(struct server *s, const struct uuid *id)
+static bool is_kek_wanted(struct server *s, const struct uuid *id)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct state_iter it;
@@ -229,15 +232,15 @@ static bool is_wanted(struct server *s, const struct uuid *id)
     size_t n = 0;
     state_iter_all(&it, snap, TABLE_ROOT_KEYS);
     for (; (k = state_next(&it)); n++)
-        if (uuid_eq(&k->outer_id, id))
+        if (uuid_eq(&k->kek_id, id))
             return true;
     return n == 0 && !s->leader;
 }
 
-void server_take_key(void *impl, struct rpc_call *call)
+void server_receive_kek(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
-    const struct outer_key_args *args = call->args;
+    const struct kek_args *args = call->args;
     uint8_t secret[KEY_SIZE];
     if (!call->from ||
         !rpc_wire_proves_server(s->o->wire, rpc_peer_net(call->from), s->o->region)) {
@@ -249,9 +252,9 @@ void server_take_key(void *impl, struct rpc_call *call)
         return;
     }
     memcpy(secret, args->key.p, KEY_SIZE);
-    struct uuid id = outer_key_id(secret);
-    if (is_wanted(s, &id))
-        server_keep_outer(s, call, secret);
+    struct uuid id = kek_id_of(secret);
+    if (is_kek_wanted(s, &id))
+        server_import_kek(s, call, secret);
     else
         rpc_fail(call, 400, "no root key here is encrypted with key-encryption key %s",
                  UUID_Z(&id));

@@ -10,12 +10,12 @@
 
 /* Sends the KEK to a server that needs it. Call this after each poll of the peers. `leader` is the
  * leader's RPC address. */
-void server_share_keys(struct server *s, const char *leader, const struct peer *seen, size_t n);
+void server_share_kek(struct server *s, const char *leader, const struct peer *seen, size_t n);
 /* Cancels the request in flight, at shutdown. */
-void server_end_sharing(struct server *s);
-void server_take_key(void *impl, struct rpc_call *call); /* Handles Server.TakeKey. */
+void server_stop_kek_sharing(struct server *s);
+void server_receive_kek(void *impl, struct rpc_call *call); /* Handles Server.TakeKey. */
 /* Saves a KEK on disk, adds it to the keyring, and then finishes the call. */
-void server_keep_outer(struct server *s, struct rpc_call *call, const uint8_t secret[KEY_SIZE]);
+void server_import_kek(struct server *s, struct rpc_call *call, const uint8_t secret[KEY_SIZE]);
 
 /* Returns the ID of the region's KEK, or zero if this server lacks that key. */
 struct uuid server_kek_id(const struct server *s);

@@ -22,12 +22,12 @@ enum { FILE_MAX = 64 << 10 };
 
 /* --- as text --- */
 
-void outer_key_text(const uint8_t secret[KEY_SIZE], struct buf *out)
+void kek_format(const uint8_t secret[KEY_SIZE], struct buf *out)
 {
     base64_encode(out, str_n((const char *)secret, KEY_SIZE));
 }
 
-int outer_key_parse(struct str text, uint8_t ret[KEY_SIZE], struct err *err)
+int kek_parse(struct str text, uint8_t ret[KEY_SIZE], struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct str bytes;
@@ -45,7 +45,7 @@ int outer_key_parse(struct str text, uint8_t ret[KEY_SIZE], struct err *err)
 /* --- systemd-creds --- */
 
 /* Runs `systemd-creds encrypt`, or `systemd-creds decrypt` if `with_key` is NULL. */
-static int convert(const char *with_key, struct str input, struct buf *out)
+static int run_systemd_creds(const char *with_key, struct str input, struct buf *out)
 {
     /* Bound to no PCRs: an update of the firmware must not cost the region its secrets. */
     const char *const encrypts[] = {"systemd-creds",
@@ -66,36 +66,37 @@ static int convert(const char *with_key, struct str input, struct buf *out)
 }
 
 /* Succeeds only if the result can be decrypted again. */
-static bool seal_with(const char *key, struct str text, struct buf *out)
+static bool encrypt_with(const char *key, struct str text, struct buf *out)
 {
     cleanup_secret struct buf again = {0};
     out->n = 0;
-    return convert(key, text, out) == 0 && convert(NULL, buf_str(out), &again) == 0 &&
-           str_eq(buf_str(&again), text);
+    return run_systemd_creds(key, text, out) == 0 &&
+           run_systemd_creds(NULL, buf_str(out), &again) == 0 && str_eq(buf_str(&again), text);
 }
 
 /* systemd 252 cannot decrypt what it has encrypted with a TPM but without PCRs, so the host key is
  * the fallback. Without systemd, as in a container, the host key may be lost before the data is. */
-static bool seal_text(struct str text, struct buf *out)
+static bool encrypt_credential(struct str text, struct buf *out)
 {
     return access("/run/systemd/system", F_OK) == 0 &&
-           (seal_with("--with-key=auto", text, out) || seal_with("--with-key=host", text, out));
+           (encrypt_with("--with-key=auto", text, out) ||
+            encrypt_with("--with-key=host", text, out));
 }
 
 /* --- files --- */
 
-int outer_key_store(const char *dir, const uint8_t secret[KEY_SIZE], struct err *err)
+int kek_store_save(const char *dir, const uint8_t secret[KEY_SIZE], struct err *err)
 {
     char path[4200];
-    struct uuid id = outer_key_id(secret);
+    struct uuid id = kek_id_of(secret);
     cleanup_secret struct buf text = {0};
     cleanup_buf struct buf sealed = {0};
-    outer_key_text(secret, &text);
+    kek_format(secret, &text);
     if (text.failed)
         return err_set(err, -ENOMEM, "out of memory");
     if (mkdir(dir, 0700) < 0 && errno != EEXIST)
         return err_errno(err, -errno, "%s", dir);
-    bool safe = seal_text(buf_str(&text), &sealed);
+    bool safe = encrypt_credential(buf_str(&text), &sealed);
     snprintf(path, sizeof(path), "%s/%s%s", dir, UUID_Z(&id), safe ? SEALED : CLEAR);
     int r = write_file_durable(dir, path, buf_str(safe ? &sealed : &text));
     if (r < 0)
@@ -105,7 +106,7 @@ int outer_key_store(const char *dir, const uint8_t secret[KEY_SIZE], struct err 
     return 0;
 }
 
-static int load_one(const char *dir, const char *name, struct region_keys *r, struct err *err)
+static int load_key_file(const char *dir, const char *name, struct region_keys *r, struct err *err)
 {
     char path[4200];
     uint8_t secret[KEY_SIZE];
@@ -116,17 +117,17 @@ static int load_one(const char *dir, const char *name, struct region_keys *r, st
     int q = fd < 0 ? -errno : read_whole_fd(fd, FILE_MAX, &text);
     if (q < 0)
         return err_errno(err, q, "%s", path);
-    if (sealed && convert(NULL, buf_str(&text), &clear) < 0)
+    if (sealed && run_systemd_creds(NULL, buf_str(&text), &clear) < 0)
         return err_set(err, -ENOKEY, "%s was sealed by systemd-creds, which cannot decrypt it here",
                        path);
-    if (outer_key_parse(buf_str(sealed ? &clear : &text), secret, err) < 0)
+    if (kek_parse(buf_str(sealed ? &clear : &text), secret, err) < 0)
         return err_wrap(err, -EINVAL, "%s", path);
-    q = keyring_add_outer(r, secret);
+    q = keyring_add_kek(r, secret);
     OPENSSL_cleanse(secret, sizeof(secret));
     return q;
 }
 
-int outer_keys_load(const char *dir, struct region_keys *r, struct err *err)
+int kek_store_load(const char *dir, struct region_keys *r, struct err *err)
 {
     DIR *d = opendir(dir);
     struct dirent *e;
@@ -137,7 +138,7 @@ int outer_keys_load(const char *dir, struct region_keys *r, struct err *err)
         struct err why = {{0}};
         if (!has_suffix(e->d_name, SEALED) && !has_suffix(e->d_name, CLEAR))
             continue;
-        if ((q = load_one(dir, e->d_name, r, &why)) < 0)
+        if ((q = load_key_file(dir, e->d_name, r, &why)) < 0)
             log_error("server", "cannot load a key-encryption key: %s", why.text);
     }
     closedir(d);

@@ -8,10 +8,10 @@
 
 /* Adds all keys in the directory to the keyring. A file that cannot be decrypted is logged and left
  * in place. Returns 0 or a negative errno. */
-int outer_keys_load(const char *dir, struct region_keys *r, struct err *err);
+int kek_store_load(const char *dir, struct region_keys *r, struct err *err);
 /* Writes the key and syncs it to disk. Returns 0 or a negative errno. */
-int outer_key_store(const char *dir, const uint8_t secret[KEY_SIZE], struct err *err);
+int kek_store_save(const char *dir, const uint8_t secret[KEY_SIZE], struct err *err);
 
 /* These convert a key to and from the form that operators export: 44 characters of base64. */
-void outer_key_text(const uint8_t secret[KEY_SIZE], struct buf *out);
-int outer_key_parse(struct str text, uint8_t ret[KEY_SIZE], struct err *err);
+void kek_format(const uint8_t secret[KEY_SIZE], struct buf *out);
+int kek_parse(struct str text, uint8_t ret[KEY_SIZE], struct err *err);

@@ -9,18 +9,18 @@
 #include "base/vec.h"
 #include "server/keys/seal.h"
 
-enum { OPENED_MAX = 64, MATERIAL_VERSION = 1 };
+enum { CACHED_MAX = 64, MATERIAL_VERSION = 1 };
 
-struct outer_key {
+struct kek {
     struct uuid id;
     uint8_t secret[KEY_SIZE];
 };
 struct region_keys {
     bool rsa;
     pthread_mutex_t lock; /* Guards the following members. */
-    VEC(struct outer_key) outer;
-    struct uuid own; /* The ID of one of `keks`, or zero. */
-    VEC(struct ring_key *) opened;
+    VEC(struct kek) keks;
+    struct uuid default_kek; /* The ID of one of `keks`, or zero. */
+    VEC(struct ring_key *) cache;
 };
 
 /* --- the cache of decrypted root keys --- */
@@ -36,13 +36,13 @@ struct ring_key *ring_key_unref(struct ring_key *k)
     return NULL;
 }
 
-static struct ring_key *find_opened(struct region_keys *r, const struct uuid *id)
+static struct ring_key *find_cached_key(struct region_keys *r, const struct uuid *id)
 {
     struct ring_key *found = NULL;
     pthread_mutex_lock(&r->lock);
-    for (size_t i = 0; i < r->opened.n && !found; i++)
-        if (uuid_eq(&r->opened.items[i]->id, id))
-            found = r->opened.items[i];
+    for (size_t i = 0; i < r->cache.n && !found; i++)
+        if (uuid_eq(&r->cache.items[i]->id, id))
+            found = r->cache.items[i];
     if (found)
         atomic_fetch_add(&found->refs, 1);
     pthread_mutex_unlock(&r->lock);
@@ -50,15 +50,15 @@ static struct ring_key *find_opened(struct region_keys *r, const struct uuid *id
 }
 
 /* The cache takes its own reference. When it is full, the oldest key is evicted. */
-static void keep_opened(struct region_keys *r, struct ring_key *k)
+static void cache_key(struct region_keys *r, struct ring_key *k)
 {
     struct ring_key *old = NULL;
     pthread_mutex_lock(&r->lock);
-    if (r->opened.n == OPENED_MAX) {
-        old = r->opened.items[0];
-        memmove(r->opened.items, r->opened.items + 1, --r->opened.n * sizeof(old));
+    if (r->cache.n == CACHED_MAX) {
+        old = r->cache.items[0];
+        memmove(r->cache.items, r->cache.items + 1, --r->cache.n * sizeof(old));
     }
-    if (vec_push(&r->opened, k) == 0)
+    if (vec_push(&r->cache, k) == 0)
         atomic_fetch_add(&k->refs, 1);
     pthread_mutex_unlock(&r->lock);
     ring_key_unref(old);
@@ -67,7 +67,7 @@ static void keep_opened(struct region_keys *r, struct ring_key *k)
 /* A root key's material is a version byte, the secret, and the length-prefixed private keys (PKCS
  * #8, DER). */
 
-static void add_private(struct buf *b, EVP_PKEY *key)
+static void write_private_key(struct buf *b, EVP_PKEY *key)
 {
     PKCS8_PRIV_KEY_INFO *info = key ? EVP_PKEY2PKCS8(key) : NULL;
     unsigned char *der = NULL;
@@ -79,7 +79,7 @@ static void add_private(struct buf *b, EVP_PKEY *key)
     PKCS8_PRIV_KEY_INFO_free(info);
 }
 
-static int read_private(struct reader *r, EVP_PKEY **ret)
+static int read_private_key(struct reader *r, EVP_PKEY **ret)
 {
     uint16_t n;
     struct str der;
@@ -102,14 +102,14 @@ static struct ring_key *read_material(const struct root_key *root, struct str ma
     k->id = root->id;
     k->create_time = root->create_time;
     if (reader_u8(&r, &version) < 0 || version != MATERIAL_VERSION ||
-        reader_bytes(&r, KEY_SIZE, &secret) < 0 || read_private(&r, &k->ed25519) < 0 ||
-        read_private(&r, &k->rsa) < 0 || !k->ed25519)
+        reader_bytes(&r, KEY_SIZE, &secret) < 0 || read_private_key(&r, &k->ed25519) < 0 ||
+        read_private_key(&r, &k->rsa) < 0 || !k->ed25519)
         return ring_key_unref(k);
     memcpy(k->secret, secret.p, KEY_SIZE);
     return k;
 }
 
-static int make_material(bool rsa, struct buf *out)
+static int generate_material(bool rsa, struct buf *out)
 {
     uint8_t secret[KEY_SIZE];
     EVP_PKEY *ed25519 = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519"),
@@ -119,8 +119,8 @@ static int make_material(bool rsa, struct buf *out)
     buf_add(out, secret, KEY_SIZE);
     OPENSSL_cleanse(secret, sizeof(secret));
     if (ok) {
-        add_private(out, ed25519);
-        add_private(out, old);
+        write_private_key(out, ed25519);
+        write_private_key(out, old);
     }
     EVP_PKEY_free(ed25519);
     EVP_PKEY_free(old);
@@ -129,13 +129,13 @@ static int make_material(bool rsa, struct buf *out)
 
 /* --- KEKs --- */
 
-struct uuid outer_key_id(const uint8_t secret[KEY_SIZE])
+struct uuid kek_id_of(const uint8_t secret[KEY_SIZE])
 {
-    static const char about[] = "nomad outer key";
-    unsigned char digest[EVP_MAX_MD_SIZE], text[sizeof(about) + KEY_SIZE];
+    static const char aad[] = "nomad outer key";
+    unsigned char digest[EVP_MAX_MD_SIZE], text[sizeof(aad) + KEY_SIZE];
     struct uuid id = {0};
-    memcpy(text, about, sizeof(about));
-    memcpy(text + sizeof(about), secret, KEY_SIZE);
+    memcpy(text, aad, sizeof(aad));
+    memcpy(text + sizeof(aad), secret, KEY_SIZE);
     if (EVP_Digest(text, sizeof(text), digest, NULL, EVP_sha256(), NULL) != 1)
         abort(); /* Hashing is not expected to fail. */
     OPENSSL_cleanse(text, sizeof(text));
@@ -143,76 +143,76 @@ struct uuid outer_key_id(const uint8_t secret[KEY_SIZE])
     return id;
 }
 
-bool keyring_get_outer(struct region_keys *r, const struct uuid *id, uint8_t ret_secret[KEY_SIZE])
+bool keyring_get_kek(struct region_keys *r, const struct uuid *id, uint8_t ret_secret[KEY_SIZE])
 {
     bool found = false;
     pthread_mutex_lock(&r->lock);
-    for (size_t i = 0; i < r->outer.n && !found; i++) {
-        found = uuid_eq(&r->outer.items[i].id, id);
+    for (size_t i = 0; i < r->keks.n && !found; i++) {
+        found = uuid_eq(&r->keks.items[i].id, id);
         if (found && ret_secret)
-            memcpy(ret_secret, r->outer.items[i].secret, KEY_SIZE);
+            memcpy(ret_secret, r->keks.items[i].secret, KEY_SIZE);
     }
     pthread_mutex_unlock(&r->lock);
     return found;
 }
 
-int keyring_add_outer(struct region_keys *r, const uint8_t secret[KEY_SIZE])
+int keyring_add_kek(struct region_keys *r, const uint8_t secret[KEY_SIZE])
 {
-    struct outer_key k = {.id = outer_key_id(secret)};
+    struct kek k = {.id = kek_id_of(secret)};
     int q = 0;
     memcpy(k.secret, secret, KEY_SIZE);
-    bool known = keyring_get_outer(r, &k.id, NULL);
+    bool known = keyring_get_kek(r, &k.id, NULL);
     pthread_mutex_lock(&r->lock);
     if (!known)
-        q = vec_push(&r->outer, k);
-    if (q == 0 && uuid_is_zero(&r->own))
-        r->own = k.id;
+        q = vec_push(&r->keks, k);
+    if (q == 0 && uuid_is_zero(&r->default_kek))
+        r->default_kek = k.id;
     pthread_mutex_unlock(&r->lock);
     OPENSSL_cleanse(&k, sizeof(k));
     return q;
 }
 
-void keyring_adopt(struct region_keys *r, const struct uuid *outer)
+void keyring_set_default_kek(struct region_keys *r, const struct uuid *kek)
 {
     pthread_mutex_lock(&r->lock);
-    r->own = *outer;
+    r->default_kek = *kek;
     pthread_mutex_unlock(&r->lock);
 }
 
-bool keyring_region_outer(struct region_keys *r, const struct snap *snap, struct uuid *ret)
+bool keyring_region_kek(struct region_keys *r, const struct snap *snap, struct uuid *ret)
 {
     const struct root_key *active = state_active_root_key(snap);
-    if (active && keyring_get_outer(r, &active->outer_id, NULL)) {
-        *ret = active->outer_id;
+    if (active && keyring_get_kek(r, &active->kek_id, NULL)) {
+        *ret = active->kek_id;
         return true;
     }
     pthread_mutex_lock(&r->lock);
-    *ret = r->own;
+    *ret = r->default_kek;
     pthread_mutex_unlock(&r->lock);
     return !uuid_is_zero(ret);
 }
 
 /* --- root keys --- */
 
-static int seal_material(struct region_keys *r, struct arena *a, struct str material,
-                         const struct uuid *outer, struct root_key *k, struct err *err)
+static int wrap_material(struct region_keys *r, struct arena *a, struct str material,
+                         const struct uuid *kek, struct root_key *k, struct err *err)
 {
     uint8_t secret[KEY_SIZE];
     cleanup_buf struct buf b = {0};
-    if (!keyring_get_outer(r, outer, secret))
+    if (!keyring_get_kek(r, kek, secret))
         return err_set(err, -ENOKEY, "this server has no key-encryption key yet");
-    int q = seal(secret, uuid_key(&k->id), material, &b);
+    int q = aead_encrypt(secret, uuid_key(&k->id), material, &b);
     OPENSSL_cleanse(secret, KEY_SIZE);
     const char *p = q == 0 ? arena_memdup(a, b.p, b.n) : NULL;
     if (!p)
         return err_set(err, -ENOMEM, "out of memory");
-    k->outer_id = *outer;
+    k->kek_id = *kek;
     k->sealed = str_n(p, b.n);
     return 0;
 }
 
-static int open_material(struct region_keys *r, const struct root_key *k, struct buf *out,
-                         struct err *err)
+static int unwrap_material(struct region_keys *r, const struct root_key *k, struct buf *out,
+                           struct err *err)
 {
     uint8_t secret[KEY_SIZE];
     if (!k->sealed.n)
@@ -220,42 +220,42 @@ static int open_material(struct region_keys *r, const struct root_key *k, struct
             err, -ENOKEY,
             "root key %s is from a redacted snapshot, so nothing can be decrypted with it",
             UUID_Z(&k->id));
-    if (!keyring_get_outer(r, &k->outer_id, secret))
+    if (!keyring_get_kek(r, &k->kek_id, secret))
         return err_set(
             err, -ENOKEY,
             "root key %s is encrypted with key-encryption key %s, which this server does not have: "
             "`nomad operator root keyring import` adds it",
-            UUID_Z(&k->id), UUID_Z(&k->outer_id));
-    int q = seal_open(secret, uuid_key(&k->id), k->sealed, out);
+            UUID_Z(&k->id), UUID_Z(&k->kek_id));
+    int q = aead_decrypt(secret, uuid_key(&k->id), k->sealed, out);
     OPENSSL_cleanse(secret, KEY_SIZE);
     return q < 0 ? err_set(err, q, "root key %s cannot be decrypted: %s", UUID_Z(&k->id),
                            q == -ENOMEM ? "out of memory" : "it is damaged")
                  : 0;
 }
 
-int keyring_make(struct region_keys *r, struct arena *a, const struct uuid *id,
-                 const struct uuid *outer, struct root_key *ret, struct err *err)
+int keyring_generate(struct region_keys *r, struct arena *a, const struct uuid *id,
+                     const struct uuid *kek, struct root_key *ret, struct err *err)
 {
     cleanup_secret struct buf material = {0};
     struct root_key k = {.id = *id, .algorithm = ROOT_KEY_ALGORITHM};
-    int q = make_material(r->rsa, &material);
+    int q = generate_material(r->rsa, &material);
     if (q < 0)
         return err_set(err, q, "making a key failed");
-    if ((q = seal_material(r, a, buf_str(&material), outer, &k, err)) == 0)
+    if ((q = wrap_material(r, a, buf_str(&material), kek, &k, err)) == 0)
         *ret = k;
     return q;
 }
 
 static bool is_stray(struct region_keys *r, const struct root_key *active, const struct root_key *k)
 {
-    return !uuid_eq(&k->outer_id, &active->outer_id) && keyring_get_outer(r, &k->outer_id, NULL);
+    return !uuid_eq(&k->kek_id, &active->kek_id) && keyring_get_kek(r, &k->kek_id, NULL);
 }
 
-const struct root_key *keyring_stray(struct region_keys *r, const struct snap *snap)
+const struct root_key *keyring_find_stray(struct region_keys *r, const struct snap *snap)
 {
     const struct root_key *k, *active = state_active_root_key(snap);
     struct state_iter it;
-    if (!active || !keyring_get_outer(r, &active->outer_id, NULL))
+    if (!active || !keyring_get_kek(r, &active->kek_id, NULL))
         return NULL;
     state_iter_all(&it, snap, TABLE_ROOT_KEYS);
     while ((k = state_next(&it)) && !is_stray(r, active, k))
@@ -263,22 +263,23 @@ const struct root_key *keyring_stray(struct region_keys *r, const struct snap *s
     return k;
 }
 
-int keyring_unite(struct region_keys *r, const struct snap *snap, struct arena *a, struct objs *ret)
+int keyring_rewrap(struct region_keys *r, const struct snap *snap, struct arena *a,
+                   struct objs *ret)
 {
     const struct root_key *k, *active = state_active_root_key(snap);
     struct state_iter it;
     int q = 0;
-    if (!keyring_stray(r, snap))
+    if (!keyring_find_stray(r, snap))
         return 0;
     state_iter_all(&it, snap, TABLE_ROOT_KEYS);
     while (q != -ENOMEM && (k = state_next(&it))) {
         cleanup_secret struct buf material = {0};
         struct err err;
         struct root_key *now;
-        if (!is_stray(r, active, k) || (q = open_material(r, k, &material, &err)) < 0)
+        if (!is_stray(r, active, k) || (q = unwrap_material(r, k, &material, &err)) < 0)
             continue; /* A corrupt key is left unchanged. */
         now = arena_memdup(a, k, sizeof(*k));
-        q = now ? seal_material(r, a, buf_str(&material), &active->outer_id, now, &err) : -ENOMEM;
+        q = now ? wrap_material(r, a, buf_str(&material), &active->kek_id, now, &err) : -ENOMEM;
         if (q == 0)
             q = objs_add(a, ret, now);
     }
@@ -289,15 +290,15 @@ static int get_key(struct region_keys *r, const struct root_key *root, struct ri
                    struct err *err)
 {
     cleanup_secret struct buf material = {0};
-    if ((*ret = find_opened(r, &root->id)))
+    if ((*ret = find_cached_key(r, &root->id)))
         return 0;
-    int q = open_material(r, root, &material, err);
+    int q = unwrap_material(r, root, &material, err);
     if (q < 0)
         return q;
     struct ring_key *k = read_material(root, buf_str(&material));
     if (!k)
         return err_set(err, -EBADMSG, "root key %s is damaged", UUID_Z(&root->id));
-    keep_opened(r, k);
+    cache_key(r, k);
     *ret = k;
     return 0;
 }
@@ -326,8 +327,8 @@ static void add_text(struct buf *b, const char *z)
     buf_addz(b, nonull(z));
 }
 
-int ring_key_seal(const struct ring_key *k, struct arena *a, struct str about,
-                  const struct smap *texts, struct str *ret)
+int ring_key_encrypt(const struct ring_key *k, struct arena *a, struct str aad,
+                     const struct smap *texts, struct str *ret)
 {
     cleanup_secret struct buf text = {0};
     cleanup_buf struct buf out = {0};
@@ -335,7 +336,7 @@ int ring_key_seal(const struct ring_key *k, struct arena *a, struct str about,
         add_text(&text, texts->items[i].key);
         add_text(&text, texts->items[i].value);
     }
-    bool ok = !text.failed && seal(k->secret, about, buf_str(&text), &out) == 0;
+    bool ok = !text.failed && aead_encrypt(k->secret, aad, buf_str(&text), &out) == 0;
     const char *p = ok ? arena_memdup(a, out.p, out.n) : NULL;
     if (p)
         *ret = str_n(p, out.n);
@@ -352,11 +353,11 @@ static int read_text(struct reader *r, struct arena *a, const char **ret)
     return *ret ? 0 : -ENOMEM;
 }
 
-int ring_key_open(const struct ring_key *k, struct arena *a, struct str about, struct str sealed,
-                  struct smap *ret)
+int ring_key_decrypt(const struct ring_key *k, struct arena *a, struct str aad, struct str sealed,
+                     struct smap *ret)
 {
     cleanup_secret struct buf text = {0};
-    int q = seal_open(k->secret, about, sealed, &text);
+    int q = aead_decrypt(k->secret, aad, sealed, &text);
     struct reader r = reader_of(text.p, text.n);
     struct smap texts = {0};
     while (q == 0 && reader_left(&r)) {
@@ -373,41 +374,41 @@ int ring_key_open(const struct ring_key *k, struct arena *a, struct str about, s
 /* --- variables --- */
 
 /* Builds the associated data, which binds the ciphertext to the variable's namespace and path. */
-static void add_name(struct buf *b, const struct variable *v)
+static void variable_aad(struct buf *b, const struct variable *v)
 {
     buf_add(b, v->ns, strlen(v->ns) + 1);
     buf_addz(b, v->path);
 }
 
-static int seal_items(const struct ring_key *k, struct arena *a, struct variable *v,
-                      struct err *err)
+static int encrypt_items(const struct ring_key *k, struct arena *a, struct variable *v,
+                         struct err *err)
 {
     cleanup_buf struct buf name = {0};
-    add_name(&name, v);
-    if (name.failed || ring_key_seal(k, a, buf_str(&name), &v->items, &v->sealed) < 0)
+    variable_aad(&name, v);
+    if (name.failed || ring_key_encrypt(k, a, buf_str(&name), &v->items, &v->sealed) < 0)
         return err_set(err, -ENOMEM, "out of memory");
     v->key_id = k->id;
     return 0;
 }
 
-int keyring_seal_variable(struct region_keys *r, const struct snap *snap, struct arena *a,
-                          struct variable *v, struct err *err)
+int keyring_encrypt_variable(struct region_keys *r, const struct snap *snap, struct arena *a,
+                             struct variable *v, struct err *err)
 {
     cleanup_ring_key struct ring_key *k = NULL;
     int q = keyring_active(r, snap, &k, err);
-    return q < 0 ? q : seal_items(k, a, v, err);
+    return q < 0 ? q : encrypt_items(k, a, v, err);
 }
 
-int keyring_seal_variable_with(struct region_keys *r, const struct snap *snap, struct arena *a,
-                               const struct uuid *key_id, struct variable *v, struct err *err)
+int keyring_encrypt_variable_with(struct region_keys *r, const struct snap *snap, struct arena *a,
+                                  const struct uuid *key_id, struct variable *v, struct err *err)
 {
     cleanup_ring_key struct ring_key *k = NULL;
     int q = keyring_find(r, snap, key_id, &k, err);
-    return q < 0 ? q : seal_items(k, a, v, err);
+    return q < 0 ? q : encrypt_items(k, a, v, err);
 }
 
-int keyring_open_variable(struct region_keys *r, const struct snap *snap, struct arena *a,
-                          struct variable *v, struct err *err)
+int keyring_decrypt_variable(struct region_keys *r, const struct snap *snap, struct arena *a,
+                             struct variable *v, struct err *err)
 {
     cleanup_ring_key struct ring_key *k = NULL;
     cleanup_buf struct buf name = {0};
@@ -416,8 +417,8 @@ int keyring_open_variable(struct region_keys *r, const struct snap *snap, struct
     int q = keyring_find(r, snap, &v->key_id, &k, err);
     if (q < 0)
         return q;
-    add_name(&name, v);
-    q = name.failed ? -ENOMEM : ring_key_open(k, a, buf_str(&name), v->sealed, &v->items);
+    variable_aad(&name, v);
+    q = name.failed ? -ENOMEM : ring_key_decrypt(k, a, buf_str(&name), v->sealed, &v->items);
     return q < 0 ? err_set(err, q, "variable %s cannot be decrypted: %s", v->path,
                            q == -ENOMEM ? "out of memory" : "it is damaged")
                  : 0;
@@ -439,12 +440,12 @@ struct region_keys *keyring_free(struct region_keys *r)
 {
     if (!r)
         return NULL;
-    for (size_t i = 0; i < r->opened.n; i++)
-        ring_key_unref(r->opened.items[i]);
-    vec_free(&r->opened);
-    if (r->outer.n)
-        OPENSSL_cleanse(r->outer.items, r->outer.cap * sizeof(*r->outer.items));
-    vec_free(&r->outer);
+    for (size_t i = 0; i < r->cache.n; i++)
+        ring_key_unref(r->cache.items[i]);
+    vec_free(&r->cache);
+    if (r->keks.n)
+        OPENSSL_cleanse(r->keks.items, r->keks.cap * sizeof(*r->keks.items));
+    vec_free(&r->keks);
     pthread_mutex_destroy(&r->lock);
     free(r);
     return NULL;

@@ -41,24 +41,24 @@ int keyring_find(struct region_keys *r, const struct snap *snap, const struct uu
 
 /* Encrypts a map of strings into one ciphertext in `a`. `aad` is the associated data, as for
  * aead_encrypt(). Returns 0 or -ENOMEM. */
-int ring_key_seal(const struct ring_key *k, struct arena *a, struct str about,
-                  const struct smap *texts, struct str *ret);
+int ring_key_encrypt(const struct ring_key *k, struct arena *a, struct str aad,
+                     const struct smap *texts, struct str *ret);
 /* Reverses ring_key_encrypt(). Returns 0, -EBADMSG or -ENOMEM. */
-int ring_key_open(const struct ring_key *k, struct arena *a, struct str about, struct str sealed,
-                  struct smap *ret);
+int ring_key_decrypt(const struct ring_key *k, struct arena *a, struct str aad, struct str sealed,
+                     struct smap *ret);
 
 /* --- variables --- */
 
 /* Encrypts v->items with the active key, and sets v->key_id and v->sealed (in `a`). The items
  * stay. */
-int keyring_seal_variable(struct region_keys *r, const struct snap *snap, struct arena *a,
-                          struct variable *v, struct err *err);
+int keyring_encrypt_variable(struct region_keys *r, const struct snap *snap, struct arena *a,
+                             struct variable *v, struct err *err);
 /* Like keyring_encrypt_variable(), with the given root key. */
-int keyring_seal_variable_with(struct region_keys *r, const struct snap *snap, struct arena *a,
-                               const struct uuid *key_id, struct variable *v, struct err *err);
+int keyring_encrypt_variable_with(struct region_keys *r, const struct snap *snap, struct arena *a,
+                                  const struct uuid *key_id, struct variable *v, struct err *err);
 /* Decrypts v->sealed into v->items, allocated in `a`. Pass a copy of the stored variable. */
-int keyring_open_variable(struct region_keys *r, const struct snap *snap, struct arena *a,
-                          struct variable *v, struct err *err);
+int keyring_decrypt_variable(struct region_keys *r, const struct snap *snap, struct arena *a,
+                             struct variable *v, struct err *err);
 
 /* --- root keys and KEKs --- */
 
@@ -66,26 +66,26 @@ int keyring_open_variable(struct region_keys *r, const struct snap *snap, struct
 struct region_keys *keyring_new(bool rsa);
 struct region_keys *keyring_free(struct region_keys *r); /* Accepts and returns NULL. */
 /* Generates a root key in `a`, wrapped with the given KEK. Returns -ENOKEY if that is missing. */
-int keyring_make(struct region_keys *r, struct arena *a, const struct uuid *id,
-                 const struct uuid *outer, struct root_key *ret, struct err *err);
+int keyring_generate(struct region_keys *r, struct arena *a, const struct uuid *id,
+                     const struct uuid *kek, struct root_key *ret, struct err *err);
 
 /* Returns the ID of a KEK, which is a digest of its secret. */
-struct uuid outer_key_id(const uint8_t secret[KEY_SIZE]);
+struct uuid kek_id_of(const uint8_t secret[KEY_SIZE]);
 /* Adds a KEK, so that the root keys which it wraps can be decrypted. */
-int keyring_add_outer(struct region_keys *r, const uint8_t secret[KEY_SIZE]);
+int keyring_add_kek(struct region_keys *r, const uint8_t secret[KEY_SIZE]);
 /* Returns whether this server has the KEK, and copies it to ret_secret unless that is NULL. */
-bool keyring_get_outer(struct region_keys *r, const struct uuid *id, uint8_t ret_secret[KEY_SIZE]);
+bool keyring_get_kek(struct region_keys *r, const struct uuid *id, uint8_t ret_secret[KEY_SIZE]);
 
 /* Finds the ID of the KEK for new root keys, and returns false if there is none. All root keys are
  * wrapped with the region's KEK, which is that of the active root key; a restore may change it. If
  * there is no root key yet or its KEK is lost, the result is this server's default KEK. */
-bool keyring_region_outer(struct region_keys *r, const struct snap *snap, struct uuid *ret);
+bool keyring_region_kek(struct region_keys *r, const struct snap *snap, struct uuid *ret);
 /* Sets the default KEK, which is otherwise the first one that was added. */
-void keyring_adopt(struct region_keys *r, const struct uuid *outer);
+void keyring_set_default_kek(struct region_keys *r, const struct uuid *kek);
 /* Returns a stray root key, or NULL. A stray key is wrapped with a KEK that this server has but
  * that is not the region's, because it was lost and later recovered. */
-const struct root_key *keyring_stray(struct region_keys *r, const struct snap *snap);
+const struct root_key *keyring_find_stray(struct region_keys *r, const struct snap *snap);
 /* Rewraps all stray keys with the region's KEK. The copies are in `a`, and must be stored by one
  * log entry. Returns 0 or -ENOMEM. */
-int keyring_unite(struct region_keys *r, const struct snap *snap, struct arena *a,
-                  struct objs *ret);
+int keyring_rewrap(struct region_keys *r, const struct snap *snap, struct arena *a,
+                   struct objs *ret);

@@ -6,7 +6,7 @@
 #include "server/controllers/controller.h"
 #include "server/keys/keyring.h"
 
-struct key_care {
+struct key_rotation {
     struct region_keys *ring;
     const char *dir;     /* The directory of the KEK files, or NULL for memory only. */
     nsec_t rotate_after; /* The age at which a key is rotated. */
@@ -16,8 +16,8 @@ struct key_care {
     _Atomic bool ready;
     /* All servers store root_key.publishes_rsa_only. The event loop sets this. */
     _Atomic bool may_publish_rsa_only;
-    bool told;           /* The failure to decrypt the active key has been logged. */
-    nsec_t closed_since; /* The time when that failure began, or 0. */
+    bool failure_logged;  /* The failure to decrypt the active key has been logged. */
+    nsec_t failing_since; /* The time when that failure began, or 0. */
 };
 
-extern const struct duty_rules key_care_rules; /* Its ctx is a struct key_rotation. */
+extern const struct controller_ops key_rotation_controller; /* Its ctx is a struct key_rotation. */

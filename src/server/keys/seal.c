@@ -12,42 +12,42 @@ void buf_wipe(struct buf *b)
     buf_free(b);
 }
 
-static unsigned char *bytes(const char *p)
+static unsigned char *as_bytes(const char *p)
 {
     return (unsigned char *)(uintptr_t)p;
 }
 
-int seal(const uint8_t key[32], struct str about, struct str text, struct buf *out)
+int aead_encrypt(const uint8_t key[32], struct str aad, struct str text, struct buf *out)
 {
-    unsigned char *p = (unsigned char *)buf_reserve(out, SEAL_NONCE + text.n + SEAL_TAG);
+    unsigned char *p = (unsigned char *)buf_reserve(out, AEAD_NONCE + text.n + AEAD_TAG);
     EVP_CIPHER_CTX *c = EVP_CIPHER_CTX_new();
     int n;
-    bool ok = p && c && RAND_bytes(p, SEAL_NONCE) == 1 &&
+    bool ok = p && c && RAND_bytes(p, AEAD_NONCE) == 1 &&
               EVP_EncryptInit_ex(c, EVP_aes_256_gcm(), NULL, key, p) == 1 &&
-              EVP_EncryptUpdate(c, NULL, &n, bytes(about.p), (int)about.n) == 1 &&
-              EVP_EncryptUpdate(c, p + SEAL_NONCE, &n, bytes(text.p), (int)text.n) == 1 &&
-              EVP_EncryptFinal_ex(c, p + SEAL_NONCE + text.n, &n) == 1 &&
-              EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_GET_TAG, SEAL_TAG, p + SEAL_NONCE + text.n) == 1;
+              EVP_EncryptUpdate(c, NULL, &n, as_bytes(aad.p), (int)aad.n) == 1 &&
+              EVP_EncryptUpdate(c, p + AEAD_NONCE, &n, as_bytes(text.p), (int)text.n) == 1 &&
+              EVP_EncryptFinal_ex(c, p + AEAD_NONCE + text.n, &n) == 1 &&
+              EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_GET_TAG, AEAD_TAG, p + AEAD_NONCE + text.n) == 1;
     EVP_CIPHER_CTX_free(c);
     if (ok)
-        out->n += SEAL_NONCE + text.n + SEAL_TAG;
+        out->n += AEAD_NONCE + text.n + AEAD_TAG;
     return ok ? 0 : -ENOMEM;
 }
 
-int seal_open(const uint8_t key[32], struct str about, struct str sealed, struct buf *out)
+int aead_decrypt(const uint8_t key[32], struct str aad, struct str sealed, struct buf *out)
 {
-    if (sealed.n < SEAL_NONCE + SEAL_TAG)
+    if (sealed.n < AEAD_NONCE + AEAD_TAG)
         return -EBADMSG;
-    size_t size = sealed.n - SEAL_NONCE - SEAL_TAG;
-    const unsigned char *from = bytes(sealed.p);
+    size_t size = sealed.n - AEAD_NONCE - AEAD_TAG;
+    const unsigned char *from = as_bytes(sealed.p);
     unsigned char *p = (unsigned char *)buf_reserve(out, size);
     EVP_CIPHER_CTX *c = EVP_CIPHER_CTX_new();
     int n;
     bool ready = p && c && EVP_DecryptInit_ex(c, EVP_aes_256_gcm(), NULL, key, from) == 1;
-    bool ok = ready && EVP_DecryptUpdate(c, NULL, &n, bytes(about.p), (int)about.n) == 1 &&
-              EVP_DecryptUpdate(c, p, &n, from + SEAL_NONCE, (int)size) == 1 &&
-              EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_SET_TAG, SEAL_TAG,
-                                  bytes(sealed.p) + SEAL_NONCE + size) == 1 &&
+    bool ok = ready && EVP_DecryptUpdate(c, NULL, &n, as_bytes(aad.p), (int)aad.n) == 1 &&
+              EVP_DecryptUpdate(c, p, &n, from + AEAD_NONCE, (int)size) == 1 &&
+              EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_SET_TAG, AEAD_TAG,
+                                  as_bytes(sealed.p) + AEAD_NONCE + size) == 1 &&
               EVP_DecryptFinal_ex(c, p + size, &n) == 1;
     EVP_CIPHER_CTX_free(c);
     if (ok)

@@ -6,13 +6,13 @@
 #pragma once
 #include "base/buf.h"
 
-enum { SEAL_NONCE = 12, SEAL_TAG = 16 };
+enum { AEAD_NONCE = 12, AEAD_TAG = 16 };
 
 /* Appends the encrypted message to `out`. Returns 0 or -ENOMEM. */
-int seal(const uint8_t key[32], struct str about, struct str text, struct buf *out);
+int aead_encrypt(const uint8_t key[32], struct str aad, struct str text, struct buf *out);
 /* Appends the plaintext to `out`, which the caller should free with buf_wipe(). Returns 0, -ENOMEM,
  * or -EBADMSG if the key or `aad` is wrong or the data is corrupt. */
-int seal_open(const uint8_t key[32], struct str about, struct str sealed, struct buf *out);
+int aead_decrypt(const uint8_t key[32], struct str aad, struct str sealed, struct buf *out);
 /* Zeroes and frees a buffer that held a secret. */
 void buf_wipe(struct buf *b);
 #define cleanup_secret __attribute__((cleanup(buf_wipe)))

@@ -44,8 +44,8 @@ int signing_root_of(const struct snap *snap, struct arena *a, struct str token, 
 /* Tokens for this API (`own`) use Ed25519, which is cheapest. Tokens for third parties use the RSA
  * key if there is one, because some clouds support nothing else. Earlier releases gave both keys
  * the root key's ID (`shared_id`), and their servers accept no other. */
-static int key_of(const struct ring_key *ring, bool own, bool shared_id, struct jwt_key **ret,
-                  struct err *err)
+static int select_key(const struct ring_key *ring, bool own, bool shared_id, struct jwt_key **ret,
+                      struct err *err)
 {
     bool rsa = !own && ring->rsa;
     const struct uuid id = signing_key_id(ring, !rsa && !shared_id);
@@ -62,7 +62,7 @@ static int sign_claims(struct server *s, const struct snap *snap, struct arena *
     struct jwt_key *key = NULL;
     int r = claims ? keyring_active(s->keys, snap, &ring, err) : -ENOMEM;
     if (r == 0)
-        r = key_of(ring, own, s->signer->shares_key_id, &key, err);
+        r = select_key(ring, own, s->signer->shares_key_id, &key, err);
     if (r == 0)
         r = jwt_sign(key, NULL, claims, &b);
     const char *jwt = r == 0 ? arena_str(a, buf_str(&b)) : NULL;
@@ -93,7 +93,7 @@ int server_sign(struct server *s, const struct snap *snap, struct arena *a,
     json_t *claims = NULL;
     nsec_t end = 0;
     const char *jwt;
-    const struct identity_place at = {
+    const struct identity_context at = {
         .issuer = s->settings->oidc_issuer,
         .ns = state_get_named(snap, TABLE_NAMESPACES, al->ns),
         .node = state_get_node(snap, &al->node_id),
@@ -124,12 +124,12 @@ int server_sign_introduction(struct server *s, const struct snap *snap, struct a
 }
 
 /* Collects the RSA key, and the Ed25519 key under both of its IDs. */
-static int keys_of(const struct ring_key *ring, struct jwt_keys *ret, struct err *err)
+static int verification_keys(const struct ring_key *ring, struct jwt_keys *ret, struct err *err)
 {
     int r = 0;
     for (int i = 0; r == 0 && i < 3; i++) {
         struct jwt_key *k = NULL;
-        r = key_of(ring, i > 0, i > 1, &k, err);
+        r = select_key(ring, i > 0, i > 1, &k, err);
         if (r == 0 && vec_push(ret, k) < 0) {
             jwt_key_unref(k);
             r = -ENOMEM;
@@ -138,7 +138,7 @@ static int keys_of(const struct ring_key *ring, struct jwt_keys *ret, struct err
     return r;
 }
 
-static int copy_texts(struct arena *a, struct workload *w)
+static int copy_strings(struct arena *a, struct workload *w)
 {
     w->ns = arena_strdup(a, nonull(w->ns));
     w->job = arena_strdup(a, w->job);
@@ -148,8 +148,8 @@ static int copy_texts(struct arena *a, struct workload *w)
 }
 
 /* The caller must json_decref() *ret. Returns -EACCES for an invalid token. */
-static int check_token(struct server *s, const struct snap *snap, struct arena *a, struct str token,
-                       json_t **ret, struct err *err)
+static int verify_token(struct server *s, const struct snap *snap, struct arena *a,
+                        struct str token, json_t **ret, struct err *err)
 {
     static const char *const audience[] = {IDENTITY_AUDIENCE};
     const struct jwt_rules rules = {.now = s->env->now(s->env),
@@ -164,26 +164,26 @@ static int check_token(struct server *s, const struct snap *snap, struct arena *
         return err_set(err, -EACCES, "the token was not issued by this region");
     int r = keyring_find(s->keys, snap, &id, &ring, err);
     if (r == 0)
-        r = keys_of(ring, &keys, err);
+        r = verification_keys(ring, &keys, err);
     if (r == 0 && (r = jwt_verify(&keys, token, &rules, ret, err)) < 0 && r != -ENOMEM)
         r = -EACCES;
     return r;
 }
 
-static int take_workload(const struct snap *snap, struct arena *a, const json_t *claims,
+static int read_workload(const struct snap *snap, struct arena *a, const json_t *claims,
                          struct workload *ret, struct err *err)
 {
     int r = workload_of_claims(snap, claims, ret, err);
-    return r < 0 ? r : copy_texts(a, ret);
+    return r < 0 ? r : copy_strings(a, ret);
 }
 
 int server_find_workload(struct server *s, const struct snap *snap, struct arena *a,
                          struct str token, struct workload *ret, struct err *err)
 {
     json_t *claims = NULL;
-    int r = check_token(s, snap, a, token, &claims, err);
+    int r = verify_token(s, snap, a, token, &claims, err);
     if (r == 0)
-        r = take_workload(snap, a, claims, ret, err);
+        r = read_workload(snap, a, claims, ret, err);
     json_decref(claims);
     return r;
 }
@@ -193,13 +193,13 @@ int server_find_bearer(struct server *s, const struct snap *snap, struct arena *
 {
     json_t *claims = NULL;
     struct node_claims c;
-    int r = check_token(s, snap, a, token, &claims, err);
+    int r = verify_token(s, snap, a, token, &claims, err);
     const struct node *n =
         r == 0 && node_claims_read(claims, &c, NULL) == 0 ? state_get_node(snap, &c.node_id) : NULL;
     bool is_node = n && node_claims_identify(&c, n);
     *ret_node = is_node ? c.node_id : (struct uuid){{0}};
     if (r == 0 && !is_node)
-        r = take_workload(snap, a, claims, ret, err);
+        r = read_workload(snap, a, claims, ret, err);
     json_decref(claims);
     return r;
 }
@@ -209,7 +209,7 @@ int server_find_node_claims(struct server *s, const struct snap *snap, struct ar
 {
     json_t *claims = NULL;
     struct node_claims c = {0};
-    int r = check_token(s, snap, a, token, &claims, err);
+    int r = verify_token(s, snap, a, token, &claims, err);
     if (r == 0)
         r = node_claims_read(claims, &c, err);
     const char **texts[] = {&c.pool, &c.name, &c.secret_digest};

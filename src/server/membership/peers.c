@@ -288,7 +288,7 @@ void peers_note_key(struct peers *p, const struct uuid *id, const struct uuid *o
     list_for_each (it, &p->contacts) {
         struct contact *c = list_item(it, struct contact, link);
         if (c->said && uuid_eq(&c->said->id, id))
-            c->said->outer_key = *outer_key;
+            c->said->kek_id = *outer_key;
     }
 }
 

@@ -47,7 +47,7 @@ struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x
     return b;
 }
 
-static void keep_wanted(struct objs *list, struct alloc_listing l)
+static void filter_allocs(struct objs *list, struct alloc_listing l)
 {
     size_t kept = 0;
     for (size_t i = 0; i < list->n; i++) {
@@ -63,7 +63,8 @@ static void keep_wanted(struct objs *list, struct alloc_listing l)
     list->n = kept;
 }
 
-static void *row_of(struct rpc_call *call, const void *object, const void *with, const void *ctx)
+static void *build_alloc_row(struct rpc_call *call, const void *object, const void *with,
+                             const void *ctx)
 {
     const struct allocation *a = object;
     const struct alloc_listing *l = ctx;
@@ -80,9 +81,11 @@ int read_alloc_stubs(struct rpc_call *call, struct state_iter *it, struct alloc_
     struct objs *list = &((struct allocs_reply *)call->reply)->allocations;
     if (state_collect(it, call->arena, list) < 0)
         return read_error(call, 503, "out of memory");
-    keep_wanted(list, l);
+    filter_allocs(list, l);
     int code = read_page(call, &allocation_schema, l.order, list);
-    return code ?: read_rows(call, &allocation_schema, list, (struct row_maker){row_of, &l});
+    return code
+               ?: read_rows(call, &allocation_schema, list,
+                            (struct row_builder){build_alloc_row, &l});
 }
 
 static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -93,7 +96,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     *ret_key = state_key_table(TABLE_ALLOCS);
     if (state_iter_uuid_prefix(&it, snap, TABLE_ALLOCS, nonull(args->c.prefix)) < 0)
         return read_error(call, 400, "\"%s\" is not the beginning of an ID", args->c.prefix);
-    read_skip_old(call, snap, ret_key, &it);
+    read_skip_unchanged(call, snap, ret_key, &it);
     return read_alloc_stubs(call, &it,
                             (struct alloc_listing){
                                 .ns = streq(args->c.ns, "*") ? NULL : nonull(args->c.ns),
@@ -151,8 +154,8 @@ static bool job_exposes(const struct job *j, bool clear)
 
 /* A 0.1.0 client cannot read `Expose = true`, and no client uses it. Returns NULL if out of
  * memory. */
-static struct allocation *for_client(struct rpc_call *call, const struct allocation *a,
-                                     const struct node *n)
+static struct allocation *adapt_for_client(struct rpc_call *call, const struct allocation *a,
+                                           const struct node *n)
 {
     if (smap_get(&n->attributes, "nomad.release") || !job_exposes(a->job, false))
         return (struct allocation *)a;
@@ -219,7 +222,7 @@ static int read_allocs(struct server *s, struct rpc_call *call, const struct sna
         if (a && args->own_group_only && !(a = without_other_groups(call, a)))
             return read_error(call, 503, "out of memory");
         const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
-        struct allocation *sent = a && n ? for_client(call, a, n) : (struct allocation *)a;
+        struct allocation *sent = a && n ? adapt_for_client(call, a, n) : (struct allocation *)a;
         if (n && sent && wants_identities(n))
             sent = with_identities(s, call, snap, sent);
         if (a && (!sent || objs_add(call->arena, &reply->allocs, sent) < 0))

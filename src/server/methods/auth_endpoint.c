@@ -24,15 +24,15 @@ static int present_method(struct server *s, struct rpc_call *call, const struct 
     if (!(*method = model_copy(&auth_method_schema, call->arena, *method)))
         return read_error(call, 503, "out of memory");
     if (op != OBJECT_GET_MANY)
-        login_hide(*method);
-    else if (login_open(s->keys, snap, call->arena, *method, &err) < 0)
+        login_redact(*method);
+    else if (login_decrypt(s->keys, snap, call->arena, *method, &err) < 0)
         return read_error(call, 500, "%s", err.text);
     return 0;
 }
 
 static void keep_secret(const char **secret, const char *old)
 {
-    if (isempty(*secret) || streq(*secret, LOGIN_HIDDEN))
+    if (isempty(*secret) || streq(*secret, LOGIN_REDACTED))
         *secret = old;
 }
 
@@ -48,7 +48,7 @@ static void keep_secrets(struct auth_config *c, const struct auth_config *old)
 }
 
 /* Omitted fields and redacted secrets keep their stored values. */
-static void merge(struct auth_method *m, const struct auth_method *old)
+static void merge_method(struct auth_method *m, const struct auth_method *old)
 {
     if (isempty(m->type))
         m->type = old->type;
@@ -72,21 +72,21 @@ static void *prepare_method(const struct object_upsert *u)
     const struct snap *snap = u->snap;
     struct auth_method *m = u->object;
     struct arena *a = call->arena;
-    struct err err, closed;
+    struct err err, decrypt_err;
     const struct auth_method *stored = state_get_auth_method(snap, nonull(m->name));
     struct auth_method *old = stored ? model_copy(&auth_method_schema, a, stored) : NULL;
     if (stored && !old) {
         rpc_fail(call, 503, "out of memory");
         return NULL;
     }
-    int r = old ? login_open(s->keys, snap, a, old, &closed) : 0;
+    int r = old ? login_decrypt(s->keys, snap, a, old, &decrypt_err) : 0;
     m->create_time = m->modify_time = u->now;
     if (old)
-        merge(m, old);
+        merge_method(m, old);
     if (isempty(m->token_name))
         m->token_name = "${auth_method_type}-${auth_method_name}";
     if (r < 0 && login_has_secret(m, true)) { /* The undecryptable secret would be lost. */
-        rpc_fail(call, 500, "%s. Give them again to replace them", closed.text);
+        rpc_fail(call, 500, "%s. Give them again to replace them", decrypt_err.text);
         return NULL;
     }
     if (login_check_method(m, s->o->token_min_ttl, s->o->token_max_ttl, &err) < 0) {
@@ -95,7 +95,7 @@ static void *prepare_method(const struct object_upsert *u)
     }
     struct auth_method *ready = model_copy(&auth_method_schema, a, m);
     r = ready && oidc_assertion_fill_defaults(a, ready->config) == 0
-            ? login_seal(s->keys, snap, a, ready, &err)
+            ? login_encrypt(s->keys, snap, a, ready, &err)
             : err_set(&err, -ENOMEM, "out of memory");
     if (r == -ENOENT)
         server_await_root_key(s, call, object_handle_upsert);

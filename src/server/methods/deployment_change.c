@@ -9,8 +9,8 @@
 #include "server/server_internal.h"
 #include "server/write.h"
 
-static void applied(struct server *s unused_arg, struct rpc_call *call,
-                    const struct fsm_result *res)
+static void on_change_applied(struct server *s unused_arg, struct rpc_call *call,
+                              const struct fsm_result *res)
 {
     struct deployment_change_reply *reply = call->reply;
     reply->deployment_modify_index = res->index;
@@ -37,7 +37,7 @@ static int add_eval(struct server *s, struct rpc_call *call, const struct snap *
     return objs_add(call->arena, &c->evals, e);
 }
 
-static bool reverts_for(const struct snap *snap, const struct deployment_change_args *args)
+static bool should_revert(const struct snap *snap, const struct deployment_change_args *args)
 {
     for (size_t i = 0; i < args->unhealthy.n; i++) {
         const struct allocation *x = state_get_alloc(snap, &args->unhealthy.items[i]);
@@ -48,7 +48,8 @@ static bool reverts_for(const struct snap *snap, const struct deployment_change_
 }
 
 /* Validates the request and builds its command. On error, fails the call and returns NULL. */
-static struct command *begin(struct server *s, struct rpc_call *call, enum deployment_event event)
+static struct command *build_command(struct server *s, struct rpc_call *call,
+                                     enum deployment_event event)
 {
     const struct deployment_change_args *args = call->args;
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -61,7 +62,8 @@ static struct command *begin(struct server *s, struct rpc_call *call, enum deplo
         rpc_fail(call, 404, "deployment not found");
     else if (s->env->command_version < 5)
         rpc_fail(call, 501, "deployments need all servers to be upgraded");
-    else if (deployment_move(d->status, event) < 0 && deployment_refuse(d, event, &err))
+    else if (deployment_transition(d->status, event) < 0 &&
+             deployment_transition_error(d, event, &err))
         rpc_fail(call, 400, "%s", err.text);
     else if ((c = server_command(s, call, CMD_DEPLOYMENT)) && event != DEPLOYMENT_PAUSE &&
              add_eval(s, call, snap, d, c) < 0) {
@@ -78,7 +80,7 @@ static struct command *begin(struct server *s, struct rpc_call *call, enum deplo
                                job_auto_reverts(state_get_job(snap, d->ns, d->job_id), NULL));
     else if (event == DEPLOYMENT_HEALTH && args->unhealthy.n)
         deployment_set_failure(call->arena, snap, d, c, DEPLOYMENT_BAD_ALLOCS,
-                               reverts_for(snap, args));
+                               should_revert(snap, args));
     return c;
 }
 
@@ -89,34 +91,35 @@ static void handle_promote(void *impl, struct rpc_call *call)
         rpc_fail(call, 400, "missing groups to promote: name them, or set All");
         return;
     }
-    struct command *c = begin(impl, call, DEPLOYMENT_PROMOTE);
+    struct command *c = build_command(impl, call, DEPLOYMENT_PROMOTE);
     if (!c)
         return;
     if (!args->all)
         c->deployment.groups = args->groups;
-    server_write(impl, call, c, applied);
+    server_write(impl, call, c, on_change_applied);
 }
 
 static void handle_pause(void *impl, struct rpc_call *call)
 {
     const struct deployment_change_args *args = call->args;
-    struct command *c = begin(impl, call, args->pause ? DEPLOYMENT_PAUSE : DEPLOYMENT_RESUME);
+    struct command *c =
+        build_command(impl, call, args->pause ? DEPLOYMENT_PAUSE : DEPLOYMENT_RESUME);
     if (c)
-        server_write(impl, call, c, applied);
+        server_write(impl, call, c, on_change_applied);
 }
 
 static void handle_unblock(void *impl, struct rpc_call *call)
 {
-    struct command *c = begin(impl, call, DEPLOYMENT_UNBLOCK);
+    struct command *c = build_command(impl, call, DEPLOYMENT_UNBLOCK);
     if (c)
-        server_write(impl, call, c, applied);
+        server_write(impl, call, c, on_change_applied);
 }
 
 static void handle_fail(void *impl, struct rpc_call *call)
 {
-    struct command *c = begin(impl, call, DEPLOYMENT_FAIL);
+    struct command *c = build_command(impl, call, DEPLOYMENT_FAIL);
     if (c)
-        server_write(impl, call, c, applied);
+        server_write(impl, call, c, on_change_applied);
 }
 
 /* An unhealthy allocation fails the deployment. */
@@ -132,12 +135,12 @@ static void handle_health(void *impl, struct rpc_call *call)
         rpc_fail(call, 400, "must specify at least one healthy/unhealthy allocation ID");
         return;
     }
-    struct command *c = begin(s, call, DEPLOYMENT_HEALTH);
+    struct command *c = build_command(s, call, DEPLOYMENT_HEALTH);
     if (!c)
         return;
     c->deployment.healthy = args->healthy;
     c->deployment.unhealthy = args->unhealthy;
-    server_write(impl, call, c, applied);
+    server_write(impl, call, c, on_change_applied);
 }
 
 static const struct rpc_method methods[] = {

@@ -36,8 +36,8 @@ static int read_latest(struct server *s, struct rpc_call *call, const struct sna
     return 0;
 }
 
-static int add_all(struct rpc_call *call, const struct snap *snap, struct state_iter *it,
-                   const char *ns, bool with_purged)
+static int add_deployments(struct rpc_call *call, const struct snap *snap, struct state_iter *it,
+                           const char *ns, bool with_purged)
 {
     struct deployments_reply *reply = call->reply;
     const struct deployment *d;
@@ -56,11 +56,11 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     *ret_key = state_key_table(TABLE_DEPLOYMENTS);
     if (state_iter_uuid_prefix(&it, snap, TABLE_DEPLOYMENTS, nonull(c->prefix)) < 0)
         return read_error(call, 400, "\"%s\" is not the beginning of an ID", c->prefix);
-    read_skip_old(call, snap, ret_key, &it);
-    int code = add_all(call, snap, &it, c->ns, !isempty(c->prefix));
+    read_skip_unchanged(call, snap, ret_key, &it);
+    int code = add_deployments(call, snap, &it, c->ns, !isempty(c->prefix));
     struct objs *list = &((struct deployments_reply *)call->reply)->deployments;
     code = code ?: read_page(call, &deployment_schema, PAGE_BY_CREATION, list);
-    return code ?: read_rows(call, &deployment_schema, list, (struct row_maker){0});
+    return code ?: read_rows(call, &deployment_schema, list, (struct row_builder){0});
 }
 
 static int read_of_job(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -70,7 +70,7 @@ static int read_of_job(struct server *s, struct rpc_call *call, const struct sna
     struct state_iter it;
     *ret_key = state_key_table(TABLE_DEPLOYMENTS);
     state_deployments_by_job(&it, snap, args->c.ns, args->job_id);
-    return add_all(call, snap, &it, args->c.ns, args->all);
+    return add_deployments(call, snap, &it, args->c.ns, args->all);
 }
 
 static int read_allocations(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -80,7 +80,7 @@ static int read_allocations(struct server *s, struct rpc_call *call, const struc
     struct state_iter it;
     *ret_key = state_key_uuid(TABLE_ALLOCS, ALLOCS_BY_DEPLOYMENT, &args->deployment_id);
     state_allocs_by_deployment(&it, snap, &args->deployment_id);
-    read_skip_old(call, snap, ret_key, &it);
+    read_skip_unchanged(call, snap, ret_key, &it);
     return read_alloc_stubs(call, &it, (struct alloc_listing){0});
 }
 

@@ -50,10 +50,10 @@ static int move_volume(struct planner *p, const struct volume *moved, struct dra
 
 static int plan_volumes(struct planner *p, const struct node *draining)
 {
-    struct objs outlooks = {0};
-    if (drain_volumes_preview(p->a, p->in->snap, draining, p->in->now, true, &outlooks) < 0)
+    struct objs previews = {0};
+    if (drain_volumes_preview(p->a, p->in->snap, draining, p->in->now, true, &previews) < 0)
         return -ENOMEM;
-    OBJS_FOR (const struct volume_outlook, o, outlooks) {
+    OBJS_FOR (const struct volume_preview, o, previews) {
         struct drain_plan_entry *e = model_new(&drain_plan_entry_schema, p->a);
         if (!e || objs_add(p->a, &p->out->volumes, e) < 0)
             return -ENOMEM;
@@ -73,7 +73,7 @@ static int plan_volumes(struct planner *p, const struct node *draining)
 /* --- allocations --- */
 
 /* An allocation that needs another node counts as unplaced until the placer has found one. */
-static void classify(const struct drain_strategy *d, const struct resident *r)
+static void classify_alloc(const struct drain_strategy *d, const struct resident *r)
 {
     const struct allocation *x = r->alloc;
     struct drain_plan_entry *e = r->entry;
@@ -133,7 +133,7 @@ static int list_residents(struct planner *p, struct resident **ret, size_t *ret_
         r.entry->name = x->name;
         r.entry->job_id = x->job_id;
         r.entry->task_group = x->task_group;
-        classify(&p->in->strategy, &r);
+        classify_alloc(&p->in->strategy, &r);
     }
     qsort(all, n, sizeof(*all), compare_residents);
     *ret = all;
@@ -165,7 +165,7 @@ static int request_for(const struct planner *p, const struct resident *r, struct
     return ret->fallback ? 0 : -ENOMEM;
 }
 
-static void note_placements(const struct place_result *placed, const struct map *entries)
+static void record_placements(const struct place_result *placed, const struct map *entries)
 {
     OBJS_FOR (const struct allocation, x, placed->allocs) {
         struct drain_plan_entry *e = map_get(entries, uuid_key(&x->previous_allocation));
@@ -176,8 +176,8 @@ static void note_placements(const struct place_result *placed, const struct map 
 }
 
 /* The claims stay in the ledger, where the next job sees them. */
-static int place_pieces(struct planner *p, struct place_input *in, const struct map *entries,
-                        struct err *err)
+static int place_in_batches(struct planner *p, struct place_input *in, const struct map *entries,
+                            struct err *err)
 {
     while (in->first < in->n_requests) {
         struct place_result *placed;
@@ -187,7 +187,7 @@ static int place_pieces(struct planner *p, struct place_input *in, const struct 
         int r = placer_place(p->placer, p->a, in, err, &placed);
         if (r < 0)
             return r;
-        note_placements(placed, entries);
+        record_placements(placed, entries);
         in->first = placed->next;
         in->failed = placed->failed;
     }
@@ -216,7 +216,7 @@ static int plan_job(struct planner *p, const struct resident *residents, size_t 
             map_put(&entries, uuid_key(&r->alloc->id), r->entry, NULL) < 0)
             return -ENOMEM;
     }
-    const int result = place_pieces(p, &in, &entries, &err);
+    const int result = place_in_batches(p, &in, &entries, &err);
     if (result == -ENOMEM || result == -ECANCELED)
         return result;
     for (const struct resident *r = residents; r < residents + n; r++) {

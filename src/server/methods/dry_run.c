@@ -33,7 +33,7 @@ static void compare_and_reconcile(void *ctx)
         run_reconcile(r);
 }
 
-static int add_created(struct eval_run *r, struct objs *ret)
+static int add_created_evals(struct eval_run *r, struct objs *ret)
 {
     for (size_t i = 0; i < r->todo->n_followups; i++)
         if (objs_add(r->arena, ret, r->todo->followups[i]) < 0)
@@ -46,7 +46,7 @@ static int add_created(struct eval_run *r, struct objs *ret)
     return e ? objs_add(r->arena, ret, e) : -ENOMEM;
 }
 
-static void answer(void *ctx)
+static void finish_dry_run(void *ctx)
 {
     struct eval_run *r = ctx;
     struct scheduling *s = r->s;
@@ -62,7 +62,7 @@ static void answer(void *ctx)
         a.annotations = reconcile_annotations(r->arena, r->todo);
         if (r->placed)
             a.failed = r->placed->failed;
-        if (add_created(r, &a.created) < 0 ||
+        if (add_created_evals(r, &a.created) < 0 ||
             (a.diff && job_diff_annotate(r->arena, a.diff, a.annotations) < 0))
             a.code = 503, err_set(&a.err, 0, "out of memory");
     }
@@ -77,12 +77,12 @@ static void after_reconcile(void *ctx)
 {
     struct eval_run *r = ctx;
     if (!run_is_current(r) || r->code < 0 || !r->todo->n_place) {
-        answer(r);
+        finish_dry_run(r);
         return;
     }
     run_place_input(r);
     r->in.dry_run = true;
-    run_on_placer(r, answer);
+    run_on_placer(r, finish_dry_run);
 }
 
 static void run_work(void *ctx)
@@ -93,11 +93,11 @@ static void run_work(void *ctx)
         err_errno(&r->err, r->code, "dry run");
 }
 
-static void begin(void *ctx)
+static void start_dry_run(void *ctx)
 {
     struct eval_run *r = ctx;
     if (container_of(r, struct dry_run, run)->work)
-        run_on_worker(r, run_work, answer);
+        run_on_worker(r, run_work, finish_dry_run);
     else
         run_on_worker(r, compare_and_reconcile, after_reconcile);
 }
@@ -118,7 +118,8 @@ static struct evaluation *plan_eval(struct arena *a, const struct job *j)
 }
 
 /* `e` is NULL if memory was short. The run counts against the limit of its namespace. */
-static void enqueue(struct scheduling *s, struct evaluation *e, const struct dry_run *wanted)
+static void enqueue_dry_run(struct scheduling *s, struct evaluation *e,
+                            const struct dry_run *wanted)
 {
     struct dry_run *d = malloc(sizeof(*d));
     if (!d || !e || !s->lead) {
@@ -140,7 +141,7 @@ static void enqueue(struct scheduling *s, struct evaluation *e, const struct dry
     r->seed[0] = s->env->random(s->env);
     r->seed[1] = s->env->random(s->env);
     s->in_flight++;
-    gate_enter(&s->dry_runs, &d->ticket, e->ns, begin, r);
+    gate_enter(&s->dry_runs, &d->ticket, e->ns, start_dry_run, r);
 }
 
 void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, bool with_diff,
@@ -149,7 +150,7 @@ void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, 
     const struct dry_run d = {
         .run = {.arena = a, .job = job, .cancel = cancel, .plan_cb = cb, .plan_ctx = ctx},
         .submitted = with_diff ? job : NULL};
-    enqueue(s, plan_eval(a, job), &d);
+    enqueue_dry_run(s, plan_eval(a, job), &d);
 }
 
 void scheduling_dry_run_work(struct scheduling *s, struct arena *a, int (*work)(void *ctx),
@@ -160,5 +161,5 @@ void scheduling_dry_run_work(struct scheduling *s, struct arena *a, int (*work)(
     struct evaluation *e = model_new(&evaluation_schema, a);
     if (e)
         e->ns = ""; /* No namespace has this name, so no job waits behind these runs. */
-    enqueue(s, e, &d);
+    enqueue_dry_run(s, e, &d);
 }

@@ -10,7 +10,7 @@
 
 enum { IDS_MAX = 7281 /* per log entry, as in Nomad */ };
 
-struct doomed {
+struct deletion {
     struct server *s;
     struct rpc_call *call;
     struct command *cancel, *reap;
@@ -24,7 +24,7 @@ static bool has_allocs(const struct snap *snap, const struct uuid *id)
 }
 
 /* An unfinished evaluation is canceled first. */
-static int doom(struct doomed *d, const struct evaluation *e)
+static int mark_deleted(struct deletion *d, const struct evaluation *e)
 {
     struct arena *a = d->call->arena;
     if (!eval_terminal(e)) {
@@ -38,7 +38,7 @@ static int doom(struct doomed *d, const struct evaluation *e)
 }
 
 /* Returns 0, or an HTTP status with the call's error set. */
-static int doom_named(struct doomed *d, const struct snap *snap)
+static int select_by_id(struct deletion *d, const struct snap *snap)
 {
     const struct eval_delete_args *args = d->call->args;
     if (args->eval_ids.n > IDS_MAX)
@@ -51,13 +51,13 @@ static int doom_named(struct doomed *d, const struct snap *snap)
         if (has_allocs(snap, &e->id))
             return read_error(d->call, 400, "eval %s is not safe to delete: it has allocations",
                               UUID_Z(&e->id));
-        if (doom(d, e) < 0)
+        if (mark_deleted(d, e) < 0)
             return read_error(d->call, 503, "out of memory");
     }
     return 0;
 }
 
-static int doom_filtered(struct doomed *d, const struct snap *snap)
+static int select_by_filter(struct deletion *d, const struct snap *snap)
 {
     struct objs evals = {0};
     struct state_iter it;
@@ -68,12 +68,12 @@ static int doom_filtered(struct doomed *d, const struct snap *snap)
             return read_error(d->call, 503, "out of memory");
     int code = read_page(d->call, &evaluation_schema, PAGE_AS_READ, &evals);
     for (size_t i = 0; code == 0 && i < evals.n; i++)
-        if (doom(d, evals.items[i]) < 0)
+        if (mark_deleted(d, evals.items[i]) < 0)
             return read_error(d->call, 503, "out of memory");
     return code;
 }
 
-static int choose(struct doomed *d)
+static int select_evals(struct deletion *d)
 {
     const struct eval_delete_args *args = d->call->args;
     struct eval_delete_reply *reply = rpc_reply(d->call);
@@ -86,7 +86,7 @@ static int choose(struct doomed *d)
     if (!state_scheduler_config(snap)->pause_eval_broker)
         return read_error(d->call, 400,
                           "eval broker is enabled; eval broker must be paused to delete evals");
-    int code = by_filter ? doom_filtered(d, snap) : doom_named(d, snap);
+    int code = by_filter ? select_by_filter(d, snap) : select_by_id(d, snap);
     reply->count = (int64_t)d->reap->reap.evals.n;
     return code;
 }
@@ -94,8 +94,8 @@ static int choose(struct doomed *d)
 void server_delete_evals(void *impl, struct rpc_call *call)
 {
     struct arena *a = call->arena;
-    struct doomed d = {impl, call, command_new(a, CMD_EVAL_UPDATE), command_new(a, CMD_REAP)};
-    int code = choose(&d);
+    struct deletion d = {impl, call, command_new(a, CMD_EVAL_UPDATE), command_new(a, CMD_REAP)};
+    int code = select_evals(&d);
     if (code) {
         call->code = code;
         rpc_finish(call);
@@ -107,7 +107,7 @@ void server_delete_evals(void *impl, struct rpc_call *call)
     }
     d.cancel->now = d.reap->now = server_stamp(d.s);
     d.reap->reap.seen_index = UINT64_MAX; /* Delete them even if they change meanwhile. */
-    int r = d.cancel->evals.n ? server_write_own(d.s, d.cancel) : 0;
+    int r = d.cancel->evals.n ? server_write_internal(d.s, d.cancel) : 0;
     if (r < 0)
         server_refuse(call, r);
     else

@@ -61,7 +61,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     *ret_key = state_key_table(TABLE_EVALS);
     if (state_iter_uuid_prefix(&it, snap, TABLE_EVALS, nonull(args->c.prefix)) < 0)
         return read_error(call, 400, "\"%s\" is not the beginning of an ID", args->c.prefix);
-    read_skip_old(call, snap, ret_key, &it);
+    read_skip_unchanged(call, snap, ret_key, &it);
     while ((e = state_next(&it))) {
         if ((!streq(args->c.ns, "*") && !streq(e->ns, args->c.ns)) ||
             (!isempty(args->job) && !streq(args->job, e->job_id)) ||
@@ -72,7 +72,8 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
             return read_error(call, 503, "out of memory");
     }
     int code = read_page(call, &evaluation_schema, PAGE_BY_CREATION, &reply->evaluations);
-    return code ?: read_rows(call, &evaluation_schema, &reply->evaluations, (struct row_maker){0});
+    return code
+               ?: read_rows(call, &evaluation_schema, &reply->evaluations, (struct row_builder){0});
 }
 
 static int read_count(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -101,7 +102,7 @@ static int read_allocations(struct server *s, struct rpc_call *call, const struc
     struct state_iter it;
     *ret_key = state_key_uuid(TABLE_ALLOCS, ALLOCS_BY_EVAL, &args->eval_id);
     state_allocs_by_eval(&it, snap, &args->eval_id);
-    read_skip_old(call, snap, ret_key, &it);
+    read_skip_unchanged(call, snap, ret_key, &it);
     return read_alloc_stubs(call, &it, (struct alloc_listing){0});
 }
 

@@ -10,7 +10,7 @@
 
 #define METHOD "Event.Stream"
 
-static struct acl *rights_of(void *ctx, const char *token)
+static struct acl *resolve_acl(void *ctx, const char *token)
 {
     struct server *s = ctx;
     struct rpc_call *call = rpc_call_new(s->rpc, METHOD);
@@ -26,7 +26,7 @@ int server_new_events(struct server *s)
 {
     if (s->settings->enable_event_broker &&
         !(s->events = event_feed_new(s->env, s->state, (size_t)s->settings->event_buffer_size,
-                                     rights_of, s)))
+                                     resolve_acl, s)))
         return -ENOMEM;
     return 0;
 }
@@ -59,8 +59,9 @@ static void open_stream(void *impl, struct rpc_call *call, struct rpc_stream *st
     } else if (has_too_many_keys(args->topics)) {
         rpc_fail(call, 400, "too many topics and keys (the limit is 2000)");
     } else if (lacks != CAP_NONE) {
-        rpc_fail(call, 403, "Permission denied: it needs %s%s", cap_kind(lacks), cap_name(lacks));
-    } else if (event_feed_read(s->events, a, &f, args->c.auth_token, args->index, stream) < 0) {
+        rpc_fail(call, 403, "Permission denied: it needs %s%s", cap_prefix(lacks), cap_name(lacks));
+    } else if (event_feed_subscribe(s->events, a, &f, args->c.auth_token, args->index, stream) <
+               0) {
         rpc_fail(call, 503, "out of memory");
     } else {
         a = NULL;

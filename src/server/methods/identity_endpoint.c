@@ -15,7 +15,7 @@
 
 enum { IDENTITIES_PER_CALL = 1000, SIGNED_MIB_PER_CALL = 16 };
 
-static int reject(struct rpc_call *call, const struct identity_handle *of, const char *why)
+static int add_rejection(struct rpc_call *call, const struct identity_handle *of, const char *why)
 {
     struct sign_identities_reply *reply = call->reply;
     struct identity_rejection *x = arena_new_of(call->arena, struct identity_rejection);
@@ -27,8 +27,8 @@ static int reject(struct rpc_call *call, const struct identity_handle *of, const
 }
 
 /* Returns 0, or an HTTP status with the call's error set. */
-static int sign_one(struct server *s, struct rpc_call *call, const struct snap *snap,
-                    const struct identity_handle *of)
+static int sign_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         const struct identity_handle *of)
 {
     struct sign_identities_reply *reply = call->reply;
     const struct allocation *al = state_get_alloc(snap, &of->alloc_id);
@@ -41,7 +41,7 @@ static int sign_one(struct server *s, struct rpc_call *call, const struct snap *
         *x = (struct signed_identity){*of, token.jwt, token.end};
         r = objs_add(call->arena, &reply->signed_identities, x);
     } else if (r == -ENOENT || r == -EOWNERDEAD) {
-        r = reject(call, of, err.text);
+        r = add_rejection(call, of, err.text);
     } else if (r == 0) {
         r = -ENOMEM;
     }
@@ -70,7 +70,7 @@ static int read_signed(struct server *s, struct rpc_call *call, const struct sna
     *ret_key = state_key_table(TABLE_ALLOCS);
     for (size_t i = 0; !code && i < args->identities.n; i++)
         code = budget_check(&budget) && budget_fits(&budget, 0)
-                   ? sign_one(s, call, snap, args->identities.items[i])
+                   ? sign_identity(s, call, snap, args->identities.items[i])
                    : budget_error(&budget, &call->err, 400);
     return code;
 }
@@ -80,13 +80,13 @@ struct signing {
     struct rpc_call *call;
 };
 
-static void sign(void *ctx)
+static void sign_on_worker(void *ctx)
 {
     const struct signing *t = ctx;
     server_read(t->s, t->call, read_signed);
 }
 
-static void signed_all(void *ctx)
+static void on_signed(void *ctx)
 {
     struct signing *t = ctx;
     signer_add_pending(t->s->signer, -1);
@@ -105,7 +105,7 @@ static void handle_sign(void *impl, struct rpc_call *call)
     }
     *t = (struct signing){s, call};
     signer_add_pending(s->signer, 1);
-    s->env->work(s->env, sign, signed_all, t);
+    s->env->work(s->env, sign_on_worker, on_signed, t);
 }
 
 /* ACL.CreateClientIntroductionToken writes no log entry, because the token carries its own
@@ -173,7 +173,7 @@ static int fill_claims(struct arena *a, const struct workload *w, struct caller_
 }
 
 /* Describes a caller without a token, or any caller while ACLs are disabled. */
-static int fill_unknown(struct arena *a, bool acl, struct caller_identity *ret)
+static int fill_anonymous(struct arena *a, bool acl, struct caller_identity *ret)
 {
     struct acl_token *t = ret->token = model_new(&acl_token_schema, a);
     if (!t)
@@ -215,7 +215,7 @@ static int read_caller(struct server *s, struct rpc_call *call, const struct sna
         who->token = token_with_current_roles(call->arena, snap, server_token_of(s, snap, call));
         r = who->token ? 0 : -EACCES;
     } else if (who) {
-        r = fill_unknown(call->arena, s->o->acl, who);
+        r = fill_anonymous(call->arena, s->o->acl, who);
     }
     return r == 0         ? 0
            : r == -ENOMEM ? read_error(call, 503, "out of memory")

@@ -83,7 +83,7 @@ static bool may_restore(struct rpc_call *call, const struct snap *snap, const st
     if (!job_allows_mounts(call, old))
         why = call->err;
     else if (fsm_check_old_version(snap, call->arena, old, &why) == 0 &&
-             server_check_follower(snap, call, old, &why) == 0)
+             server_authorize_follows(snap, call, old, &why) == 0)
         return true;
     rpc_fail(call, 403, "Permission denied: auto_revert could then restore version %llu: %s",
              (unsigned long long)old->version, why.text);

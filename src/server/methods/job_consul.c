@@ -13,7 +13,7 @@ static bool has_identity(const struct task *t, const char *name)
     return false;
 }
 
-int server_settle_consul(const struct server *s, struct arena *a, struct job *j)
+int server_prepare_consul(const struct server *s, struct arena *a, struct job *j)
 {
     const struct identity *preset = s->o->consul_identity;
     OBJS_FOR (const struct task_group, g, j->task_groups)

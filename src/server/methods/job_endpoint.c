@@ -44,7 +44,7 @@ static int check_launches(struct server *s, struct arena *a, const struct job *j
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct job *old = j->id ? state_get_job(snap, j->ns, j->id) : NULL;
-    if ((job_follows_clock(j) || job_awaits_dispatch(j)) && s->env->command_version < 5)
+    if ((job_launches_periodically(j) || job_awaits_dispatch(j)) && s->env->command_version < 5)
         return strs_add(a, errors,
                         "periodic and parameterized jobs need all servers to be upgraded");
     if (old && job_is_template(j) && !job_is_template(old))
@@ -120,7 +120,7 @@ static int choose_pool(struct server *s, struct arena *a, struct job *j)
     if (!isempty(j->node_pool))
         return 0;
     cleanup_snap struct snap *snap = state_pin(s->state);
-    return (j->node_pool = arena_strdup(a, fsm_preset_pool(snap, j->ns))) ? 0 : -ENOMEM;
+    return (j->node_pool = arena_strdup(a, fsm_default_pool(snap, j->ns))) ? 0 : -ENOMEM;
 }
 
 static int check_cost(struct arena *a, const struct job *j, struct strs *errors)
@@ -155,15 +155,16 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
     if (!j->priority)
         j->priority =
             s->settings->job_default_priority ? s->settings->job_default_priority : JOB_PRIORITY;
-    if (server_settle_follows(s, call, j, &missing) < 0 || choose_pool(s, a, j) < 0 ||
+    if (server_resolve_follows(s, call, j, &missing) < 0 || choose_pool(s, a, j) < 0 ||
         job_canonicalize(a, j) < 0 || job_validate(a, j, ret_errors) < 0 ||
         job_check_priority(
             a, j, s->settings->job_max_priority ? s->settings->job_max_priority : JOB_PRIORITY_MAX,
             ret_errors) < 0 ||
-        job_warnings(a, j, ret_warnings) < 0 || server_settle_services(s, a, j, ret_warnings) < 0 ||
-        server_settle_consul(s, a, j) < 0 || server_settle_vault(s, a, j, ret_errors) < 0 ||
-        server_settle_secrets(a, j) < 0 || check_type(s, a, j, ret_errors) < 0 ||
-        check_regions(s, a, j, ret_errors) < 0 || check_launches(s, a, j, ret_errors) < 0 ||
+        job_warnings(a, j, ret_warnings) < 0 ||
+        server_prepare_services(s, a, j, ret_warnings) < 0 || server_prepare_consul(s, a, j) < 0 ||
+        server_prepare_vault(s, a, j, ret_errors) < 0 || server_prepare_secrets(a, j) < 0 ||
+        check_type(s, a, j, ret_errors) < 0 || check_regions(s, a, j, ret_errors) < 0 ||
+        check_launches(s, a, j, ret_errors) < 0 ||
         check_updates(s, a, j, ret_errors, ret_warnings) < 0 ||
         (s->o->check_job && s->o->check_job(a, j, ret_errors, ret_warnings) < 0))
         return -ENOMEM;
@@ -188,8 +189,8 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
 }
 
 /* Canonicalizes and validates the job. On error, fails the call and returns false. */
-static bool prepare(struct server *s, struct rpc_call *call, struct job *j,
-                    const char **ret_warnings)
+static bool prepare_job(struct server *s, struct rpc_call *call, struct job *j,
+                        const char **ret_warnings)
 {
     struct strs errors = {0}, warnings = {0};
     if (server_check_job(s, call, j, &errors, &warnings) < 0) {
@@ -204,14 +205,14 @@ static bool prepare(struct server *s, struct rpc_call *call, struct job *j,
     return true;
 }
 
-static void registered(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+static void on_registered(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {
     struct job_register_reply *reply = call->reply;
     reply->job_modify_index = res->job_modify_index;
     reply->eval_create_index = uuid_is_zero(&reply->eval_id) ? 0 : res->index;
 }
 
-bool server_takes_jobs(struct server *s, struct rpc_call *call)
+bool server_accepts_jobs(struct server *s, struct rpc_call *call)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     if (!state_scheduler_config(snap)->reject_job_registration ||
@@ -256,7 +257,7 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    if (!server_takes_jobs(s, call) || !prepare(s, call, j, &warnings) ||
+    if (!server_accepts_jobs(s, call) || !prepare_job(s, call, j, &warnings) ||
         !bind_to_stored(s, call, j, &bound))
         return;
     /* Scaling keeps the old values, so a pending variable change must still be followed. */
@@ -289,7 +290,7 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     }
     reply->warnings =
         how->warning ? job_warnings_add(call->arena, warnings, how->warning) : warnings;
-    (bound.derived ? server_write_derived : server_write)(s, call, c, registered);
+    (bound.derived ? server_write_derived : server_write)(s, call, c, on_registered);
 }
 
 /* A priority of 0 selects the job's. */
@@ -301,8 +302,8 @@ static bool check_eval_priority(struct rpc_call *call, int64_t priority)
 }
 
 /* Copies counts and resources from the stored job, so that a deploy does not undo scaling. */
-static int preserve(struct server *s, struct rpc_call *call, struct job *j,
-                    struct registration *how)
+static int preserve_stored(struct server *s, struct rpc_call *call, struct job *j,
+                           struct registration *how)
 {
     const struct job_register_args *args = call->args;
     struct snap *snap = state_pin(s->state);
@@ -357,7 +358,7 @@ static void handle_register(void *impl, struct rpc_call *call)
     struct server *s = impl;
     struct job_register_args *args = call->args;
     struct job *j =
-        check_eval_priority(call, args->eval_priority) ? job_take_submitted(s, call) : NULL;
+        check_eval_priority(call, args->eval_priority) ? job_copy_submitted(s, call) : NULL;
     if (!j)
         return;
     if (!job_spans_regions(j) || !args->this_region)
@@ -384,8 +385,9 @@ static void handle_register(void *impl, struct rpc_call *call)
         .joint = args->joint && args->this_region,
     };
     drop_large_source(impl, call, &how);
-    if (job_settle_region(call->arena, j, s->o->region) < 0 ||
-        ((args->preserve_counts || args->preserve_resources) && preserve(s, call, j, &how) < 0))
+    if (job_apply_region(call->arena, j, s->o->region) < 0 ||
+        ((args->preserve_counts || args->preserve_resources) &&
+         preserve_stored(s, call, j, &how) < 0))
         rpc_fail(call, 503, "out of memory");
     else
         server_register_job(s, call, j, &how);
@@ -397,7 +399,7 @@ static bool allows_purge(struct rpc_call *call, const struct allocation *alloc u
     return !args->purge || caller_require(call, CAP_PURGE_JOB, args->c.ns, NULL);
 }
 
-static void deregistered(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+static void on_deregistered(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {
     struct job_register_reply *reply = call->reply;
     reply->job_modify_index = reply->eval_create_index = res->index;
@@ -442,7 +444,7 @@ static void handle_deregister(void *impl, struct rpc_call *call)
     c->job_deregister.no_shutdown_delay = args->no_shutdown_delay;
     c->job_deregister.versions_kept = (uint64_t)s->settings->job_tracked_versions;
     reply->eval_id = e->id;
-    server_write(s, call, c, deregistered);
+    server_write(s, call, c, on_deregistered);
 }
 
 static void handle_validate(void *impl, struct rpc_call *call)
@@ -450,10 +452,10 @@ static void handle_validate(void *impl, struct rpc_call *call)
     struct job_validate_args *args = call->args;
     struct job_validate_reply *reply = rpc_reply(call);
     struct strs warnings = {0};
-    struct job *j = job_take_submitted(impl, call);
+    struct job *j = job_copy_submitted(impl, call);
     if (!j)
         return;
-    if (!reply || job_settle_region(call->arena, j, args->c.region) < 0 ||
+    if (!reply || job_apply_region(call->arena, j, args->c.region) < 0 ||
         server_check_job(impl, call, j, &reply->validation_errors, &warnings) < 0) {
         rpc_fail(call, 503, "out of memory");
         return;
@@ -466,7 +468,8 @@ static void handle_validate(void *impl, struct rpc_call *call)
 
 /* --- reads --- */
 
-static void *stub_of(struct rpc_call *call, const void *job, const void *summary, const void *ctx)
+static void *build_job_row(struct rpc_call *call, const void *job, const void *summary,
+                           const void *ctx)
 {
     const struct job *j = job;
     const struct job_stub_fields *more = ctx;
@@ -540,7 +543,7 @@ static int find_summaries(struct rpc_call *call, const struct snap *snap, const 
     return 0;
 }
 
-static void keep_wanted(struct objs *jobs, const struct job_list_args *args)
+static void filter_jobs(struct objs *jobs, const struct job_list_args *args)
 {
     size_t kept = 0;
     if (isempty(args->c.prefix) && isempty(args->node_pool))
@@ -567,17 +570,17 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     list_jobs(&it, snap, TABLE_JOBS, &args->c);
     /* A list shows the summaries too, which change with every allocation. */
     *ret_key = read_newer_table(snap, TABLE_JOB_SUMMARIES, TABLE_JOBS);
-    read_skip_old(call, snap, ret_key, &it);
+    read_skip_unchanged(call, snap, ret_key, &it);
     if (state_collect(&it, call->arena, &reply->jobs) < 0)
         return read_error(call, 503, "out of memory");
-    keep_wanted(&reply->jobs, args);
+    filter_jobs(&reply->jobs, args);
     int code = read_page(call, &job_schema, PAGE_BY_NAMESPACE, &reply->jobs);
     struct objs summaries = {0};
     if (!code && find_summaries(call, snap, &reply->jobs, &summaries) < 0)
         return read_error(call, 503, "out of memory");
     return code
                ?: read_rows(call, &job_schema, &reply->jobs,
-                            (struct row_maker){stub_of, args->fields, &summaries});
+                            (struct row_builder){build_job_row, args->fields, &summaries});
 }
 
 static int read_job(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -600,7 +603,7 @@ static int read_allocations(struct server *s, struct rpc_call *call, const struc
     struct state_iter it;
     *ret_key = state_key_text(TABLE_ALLOCS, ALLOCS_BY_JOB, args->c.ns, args->job_id);
     state_allocs_by_job(&it, snap, args->c.ns, args->job_id);
-    read_skip_old(call, snap, ret_key, &it);
+    read_skip_unchanged(call, snap, ret_key, &it);
     /* Allocations of a purged job of the same name are shown only on request. */
     const struct alloc_listing l = {.job_create_index = j ? j->create_index : 0,
                                     .with_ending = args->all};
@@ -632,7 +635,7 @@ static int read_summary(struct server *s, struct rpc_call *call, const struct sn
     return 0;
 }
 
-static const struct job *find_base(const struct job_args *args, const struct objs *versions)
+static const struct job *find_diff_base(const struct job_args *args, const struct objs *versions)
 {
     OBJS_FOR (const struct job, v, *versions)
         if (isempty(args->diff_tag) ? (int64_t)v->version == args->diff_version
@@ -645,7 +648,7 @@ static const struct job *find_base(const struct job_args *args, const struct obj
 static int read_diffs(struct rpc_call *call, struct job_versions_reply *reply)
 {
     const struct job_args *args = call->args;
-    const struct job *base = find_base(args, &reply->versions);
+    const struct job *base = find_diff_base(args, &reply->versions);
     if (!base && !isempty(args->diff_tag))
         return read_error(call, 404, "tag \"%s\" not found", args->diff_tag);
     if (!base && args->diff_version != INT_UNSET)

@@ -11,14 +11,15 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
                      struct strs *ret_errors, struct strs *ret_warnings);
 /* Chooses the provider of the job's services, and warns if they need Consul on nodes that lack it.
  * Returns 0 or -ENOMEM. */
-int server_settle_services(struct server *s, struct arena *a, struct job *j, struct strs *warnings);
+int server_prepare_services(struct server *s, struct arena *a, struct job *j,
+                            struct strs *warnings);
 /* Adds the default Consul identity to tasks with a `consul` block. Returns 0 or -ENOMEM. */
-int server_settle_consul(const struct server *s, struct arena *a, struct job *j);
+int server_prepare_consul(const struct server *s, struct arena *a, struct job *j);
 /* Adds the default Vault identity to tasks with a `vault` block, and a Vault constraint to their
  * groups. An unknown Vault cluster adds to `errors`. Returns 0 or -ENOMEM. */
-int server_settle_vault(struct server *s, struct arena *a, struct job *j, struct strs *errors);
+int server_prepare_vault(struct server *s, struct arena *a, struct job *j, struct strs *errors);
 /* Constrains groups to nodes that have their secret provider plugins. Returns 0 or -ENOMEM. */
-int server_settle_secrets(struct arena *a, struct job *j);
+int server_prepare_secrets(struct arena *a, struct job *j);
 /* The options of server_register_job(). */
 struct registration {
     uint64_t job_modify_index; /* The expected index of the stored job, or UINT64_MAX for any. */
@@ -36,5 +37,5 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
                          const struct registration *how);
 /* Returns true if the scheduler configuration lets the caller submit work. Otherwise fails the
  * call. */
-bool server_takes_jobs(struct server *s, struct rpc_call *call);
+bool server_accepts_jobs(struct server *s, struct rpc_call *call);
 void server_job_statuses(void *impl, struct rpc_call *call); /* Handles Job.Statuses. */

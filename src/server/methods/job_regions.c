@@ -7,7 +7,7 @@
 #include "rpc/messages_job.h"
 #include "rpc/messages_plan.h"
 
-#define PATIENCE (30 * NSEC_SEC)
+#define REGION_TIMEOUT (30 * NSEC_SEC)
 #define UNCHANGED "No region was changed"
 
 struct registering { /* Lives in the call's arena. */
@@ -18,24 +18,23 @@ struct registering { /* Lives in the call's arena. */
     bool unfinished;   /* The last deployment did not succeed everywhere, so it is repeated. */
 };
 
-static struct region_round *new_round(struct server *s, struct rpc_call *call,
-                                      const struct multiregion *m, const char *method,
-                                      const char *ns)
+static struct fanout *new_round(struct server *s, struct rpc_call *call,
+                                const struct multiregion *m, const char *method, const char *ns)
 {
-    struct region_round *r = round_new(s, m, method, ns, rpc_common_of(call)->auth_token);
+    struct fanout *r = fanout_new(s, m, method, ns, rpc_common_of(call)->auth_token);
     if (!r)
         rpc_fail(call, 503, "out of memory");
     return r;
 }
 
-static struct region_round *next_round(struct server *s, struct registering *g, const char *method)
+static struct fanout *next_round(struct server *s, struct registering *g, const char *method)
 {
     const struct job *j = g->args->job;
     return new_round(s, g->call, j->multiregion, method, j->ns);
 }
 
 /* If any region has failed, fails the call and returns true. */
-static bool has_failed(struct rpc_call *call, struct region_round *r, const char *outcome)
+static bool fail_on_error(struct rpc_call *call, struct fanout *r, const char *outcome)
 {
     for (size_t i = 0; i < r->n; i++)
         if (r->calls[i]->code) {
@@ -46,7 +45,7 @@ static bool has_failed(struct rpc_call *call, struct region_round *r, const char
     return false;
 }
 
-static size_t home_of(const struct region_round *r)
+static size_t local_index(const struct fanout *r)
 {
     size_t i = r->n - 1;
     while (i && !streq(rpc_common_of(r->calls[i])->region, r->s->o->region))
@@ -54,19 +53,20 @@ static size_t home_of(const struct region_round *r)
     return i;
 }
 
-static void on_written(void *ctx, struct region_round *r)
+static void on_written(void *ctx, struct fanout *r)
 {
     struct rpc_call *call = ctx;
-    if (has_failed(call, r,
-                   "The change failed in at least one region, but may have been made in others"))
+    if (fail_on_error(call, r,
+                      "The change failed in at least one region, but may have been made in others"))
         return;
-    if ((call->reply = model_copy(call->method->reply, call->arena, r->calls[home_of(r)]->reply)))
+    if ((call->reply =
+             model_copy(call->method->reply, call->arena, r->calls[local_index(r)]->reply)))
         rpc_finish(call);
     else
         rpc_fail(call, 503, "out of memory");
 }
 
-static bool is_news(const struct region_round *plans)
+static bool has_changes(const struct fanout *plans)
 {
     for (size_t i = 0; i < plans->n; i++) {
         const struct job_plan_reply *p = plans->calls[i]->reply;
@@ -76,11 +76,11 @@ static bool is_news(const struct region_round *plans)
     return false;
 }
 
-static void on_plans(void *ctx, struct region_round *plans)
+static void on_plans(void *ctx, struct fanout *plans)
 {
     struct registering *g = ctx;
-    struct region_round *r =
-        has_failed(g->call, plans, UNCHANGED) ? NULL : next_round(plans->s, g, "Job.Register");
+    struct fanout *r =
+        fail_on_error(g->call, plans, UNCHANGED) ? NULL : next_round(plans->s, g, "Job.Register");
     if (!r)
         return;
     g->args->job->version = g->version;
@@ -92,15 +92,15 @@ static void on_plans(void *ctx, struct region_round *plans)
         args->job = model_copy(&job_schema, r->calls[i]->arena, g->args->job);
         args->enforce_index = args->this_region = true;
         args->job_modify_index = g->indexes[i];
-        args->joint = g->unfinished || is_news(plans);
+        args->joint = g->unfinished || has_changes(plans);
     }
-    round_ask(r, PATIENCE, on_written, g->call);
+    fanout_send(r, REGION_TIMEOUT, on_written, g->call);
 }
 
-static void on_jobs(void *ctx, struct region_round *jobs)
+static void on_jobs(void *ctx, struct fanout *jobs)
 {
     struct registering *g = ctx;
-    if (has_failed(g->call, jobs, UNCHANGED))
+    if (fail_on_error(g->call, jobs, UNCHANGED))
         return;
     for (size_t i = 0; i < jobs->n; i++) {
         const struct job *old = ((const struct job_reply *)jobs->calls[i]->reply)->job;
@@ -110,11 +110,11 @@ static void on_jobs(void *ctx, struct region_round *jobs)
     }
     struct err err;
     if (g->args->enforce_index &&
-        fsm_check_job_index(g->args->job_modify_index, g->indexes[home_of(jobs)], &err) < 0) {
+        fsm_check_job_index(g->args->job_modify_index, g->indexes[local_index(jobs)], &err) < 0) {
         rpc_fail(g->call, 500, "%s", err.text);
         return;
     }
-    struct region_round *r = next_round(jobs->s, g, "Job.Plan");
+    struct fanout *r = next_round(jobs->s, g, "Job.Plan");
     if (!r)
         return;
     for (size_t i = 0; i < r->n; i++) {
@@ -122,7 +122,7 @@ static void on_jobs(void *ctx, struct region_round *jobs)
         args->job = model_copy(&job_schema, r->calls[i]->arena, g->args->job);
         args->diff = true;
     }
-    round_ask(r, PATIENCE, on_plans, g);
+    fanout_send(r, REGION_TIMEOUT, on_plans, g);
 }
 
 void register_in_regions(struct server *s, struct rpc_call *call)
@@ -142,18 +142,18 @@ void register_in_regions(struct server *s, struct rpc_call *call)
             return;
         }
     *g = (struct registering){.call = call, .args = args, .indexes = indexes};
-    struct region_round *r = next_round(s, g, "Job.GetJob");
+    struct fanout *r = next_round(s, g, "Job.GetJob");
     if (!r)
         return;
     for (size_t i = 0; i < r->n; i++)
         ((struct job_args *)r->calls[i]->args)->job_id = args->job->id;
-    round_ask(r, PATIENCE, on_jobs, g);
+    fanout_send(r, REGION_TIMEOUT, on_jobs, g);
 }
 
 void stop_in_regions(struct server *s, struct rpc_call *call, const struct multiregion *m)
 {
     const struct job_deregister_args *given = call->args;
-    struct region_round *r = new_round(s, call, m, "Job.Deregister", given->c.ns);
+    struct fanout *r = new_round(s, call, m, "Job.Deregister", given->c.ns);
     if (!r)
         return;
     for (size_t i = 0; i < r->n; i++) {
@@ -163,5 +163,5 @@ void stop_in_regions(struct server *s, struct rpc_call *call, const struct multi
         args->c = c;
         args->global = false;
     }
-    round_ask(r, PATIENCE, on_written, call);
+    fanout_send(r, REGION_TIMEOUT, on_written, call);
 }

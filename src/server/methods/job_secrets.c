@@ -8,8 +8,8 @@
 #include "server/server_internal.h"
 
 /* `constrained` has the attributes that the group's constraints name. */
-static int want_nodes(struct arena *a, struct task_group *g, struct map *constrained,
-                      const char *provider)
+static int require_provider(struct arena *a, struct task_group *g, struct map *constrained,
+                            const char *provider)
 {
     const char *attribute = arena_printf(a, "${attr." PROVIDER_ATTRIBUTE "}", provider);
     struct constraint *c = model_new(&constraint_schema, a);
@@ -20,7 +20,7 @@ static int want_nodes(struct arena *a, struct task_group *g, struct map *constra
     return known ? 0 : objs_add(a, &g->constraints, c);
 }
 
-static int settle_group(struct arena *a, struct task_group *g)
+static int constrain_group(struct arena *a, struct task_group *g)
 {
     cleanup_map struct map constrained = {0};
     int r = 0;
@@ -29,14 +29,14 @@ static int settle_group(struct arena *a, struct task_group *g)
     OBJS_FOR (const struct task, t, g->tasks)
         OBJS_FOR (const struct secret_source, s, t->secrets)
             if (r == 0 && provider_is_program(s->provider))
-                r = want_nodes(a, g, &constrained, s->provider);
+                r = require_provider(a, g, &constrained, s->provider);
     return r;
 }
 
-int server_settle_secrets(struct arena *a, struct job *j)
+int server_prepare_secrets(struct arena *a, struct job *j)
 {
     int r = 0;
     OBJS_FOR (struct task_group, g, j->task_groups)
-        r = r == 0 ? settle_group(a, g) : r;
+        r = r == 0 ? constrain_group(a, g) : r;
     return r;
 }

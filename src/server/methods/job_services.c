@@ -8,26 +8,26 @@
 #include "server/methods/job_endpoint.h"
 #include "server/server_internal.h"
 
-static bool means_consul(const struct service *s)
+static bool uses_consul(const struct service *s)
 {
     return isempty(s->provider) || streq(s->provider, "consul");
 }
 
-static void keep_here(const struct objs *services)
+static void use_nomad_provider(const struct objs *services)
 {
     OBJS_FOR (struct service, s, *services)
-        if (means_consul(s))
+        if (uses_consul(s))
             s->provider = "nomad";
 }
 
 /* Appends the quoted names of the Consul services to *names. A long list ends with an ellipsis. */
-static int name_them(struct arena *a, const struct objs *services, const char **names,
-                     bool *has_checks)
+static int list_consul_names(struct arena *a, const struct objs *services, const char **names,
+                             bool *has_checks)
 {
     enum { SHOWN_BYTES = 1024 };
     OBJS_FOR (const struct service, s, *services) {
-        *has_checks |= means_consul(s) && s->checks.n;
-        if (!means_consul(s) || has_suffix(*names, "…"))
+        *has_checks |= uses_consul(s) && s->checks.n;
+        if (!uses_consul(s) || has_suffix(*names, "…"))
             continue;
         *names = strlen(*names) > SHOWN_BYTES
                      ? arena_printf(a, "%s, …", *names)
@@ -68,8 +68,8 @@ static struct consul_count count_nodes(const struct server *s, const struct job 
     return count;
 }
 
-static const char *describe_gap(struct arena *a, struct consul_count nodes, const char *names,
-                                bool has_checks)
+static const char *missing_consul_text(struct arena *a, struct consul_count nodes,
+                                       const char *names, bool has_checks)
 {
     if (!nodes.with)
         return arena_printf(a,
@@ -86,7 +86,7 @@ static const char *describe_gap(struct arena *a, struct consul_count nodes, cons
                         has_checks ? " and its checks are not run" : "");
 }
 
-int server_settle_services(struct server *s, struct arena *a, struct job *j, struct strs *warnings)
+int server_prepare_services(struct server *s, struct arena *a, struct job *j, struct strs *warnings)
 {
     const char *names = "";
     bool has_checks = false, is_constrained = true;
@@ -94,12 +94,12 @@ int server_settle_services(struct server *s, struct arena *a, struct job *j, str
         is_constrained &= !group_has_services(g) || requires_consul(&g->constraints) ||
                           requires_consul(&j->constraints);
         if (s->settings->services_without_consul)
-            keep_here(&g->services);
-        int r = name_them(a, &g->services, &names, &has_checks);
+            use_nomad_provider(&g->services);
+        int r = list_consul_names(a, &g->services, &names, &has_checks);
         OBJS_FOR (struct task, t, g->tasks) {
             if (s->settings->services_without_consul)
-                keep_here(&t->services);
-            r = r < 0 ? r : name_them(a, &t->services, &names, &has_checks);
+                use_nomad_provider(&t->services);
+            r = r < 0 ? r : list_consul_names(a, &t->services, &names, &has_checks);
         }
         if (r < 0)
             return r;
@@ -107,6 +107,6 @@ int server_settle_services(struct server *s, struct arena *a, struct job *j, str
     const struct consul_count nodes = *names ? count_nodes(s, j) : (struct consul_count){1, 0};
     if (nodes.with && (!nodes.without || is_constrained))
         return 0;
-    const char *text = describe_gap(a, nodes, names, has_checks);
+    const char *text = missing_consul_text(a, nodes, names, has_checks);
     return text ? strs_add(a, warnings, text) : -ENOMEM;
 }

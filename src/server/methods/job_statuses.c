@@ -111,12 +111,12 @@ static struct job_overview *overview_of(struct arena *a, const struct job *j,
 }
 
 /* Jobs that the request names are returned regardless of its namespace. */
-static bool is_wanted(const struct snap *snap, const struct job_statuses_args *args,
-                      const struct job *j)
+static bool matches_request(const struct snap *snap, const struct job_statuses_args *args,
+                            const struct job *j)
 {
     if (!args->include_children && shown_under(snap, j))
         return false;
-    OBJS_FOR (const struct asked_job, r, args->jobs)
+    OBJS_FOR (const struct namespaced_id, r, args->jobs)
         if (streq(r->id, j->id) && streq(r->ns, j->ns))
             return true;
     return !args->jobs.n && (streq(args->c.ns, "*") || streq(args->c.ns, j->ns));
@@ -133,9 +133,9 @@ static int read_statuses(struct server *s, struct rpc_call *call, const struct s
     *ret_key = read_newer_table(snap, TABLE_ALLOCS, TABLE_JOBS);
     if (args->jobs.n > 1000)
         return read_error(call, 400, "too many jobs requested (the limit is 1000)");
-    read_skip_old(call, snap, ret_key, &it);
+    read_skip_unchanged(call, snap, ret_key, &it);
     while ((j = state_next(&it)))
-        if (is_wanted(snap, args, j) && objs_add(call->arena, jobs, (void *)j) < 0)
+        if (matches_request(snap, args, j) && objs_add(call->arena, jobs, (void *)j) < 0)
             return read_error(call, 503, "out of memory");
     int code = read_page(call, &job_schema, PAGE_BY_CHANGE, jobs);
     for (size_t i = 0; code == 0 && i < jobs->n; i++)

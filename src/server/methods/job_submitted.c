@@ -20,7 +20,7 @@ static void detach_if_changed(struct job *j, const struct job *stored)
     j->dispatched = false;
 }
 
-struct job *job_take_submitted(struct server *s, struct rpc_call *call)
+struct job *job_copy_submitted(struct server *s, struct rpc_call *call)
 {
     const struct job *given = *(struct job **)rpc_subject_of(call);
     struct err err;
@@ -48,7 +48,7 @@ struct job *job_take_submitted(struct server *s, struct rpc_call *call)
 }
 
 /* Returns false when memory is short. */
-static bool find_shared_both_ways(const struct task_group *g, struct map *ret)
+static bool find_bidirectional(const struct task_group *g, struct map *ret)
 {
     OBJS_FOR (const struct task, t, g->tasks)
         OBJS_FOR (struct volume_mount, m, t->volume_mounts)
@@ -64,7 +64,7 @@ static bool allows_host_volume(struct rpc_call *call, const char *name, bool rea
            caller_require(call, reads ? CAP_MOUNT_READONLY : CAP_MOUNT_READWRITE, NULL, name);
 }
 
-static bool allows_mount(struct rpc_call *call, const struct map *shared_both_ways,
+static bool allows_mount(struct rpc_call *call, const struct map *bidirectional,
                          const struct okv *volume)
 {
     const struct volume_request *q = volume->value;
@@ -74,7 +74,7 @@ static bool allows_mount(struct rpc_call *call, const struct map *shared_both_wa
                caller_require(call, CAP_PLUGIN_READ, NULL, NULL);
     if (!streq(q->type, "host"))
         return true;
-    const bool reads = q->read_only && !map_get(shared_both_ways, str_of(volume->key));
+    const bool reads = q->read_only && !map_get(bidirectional, str_of(volume->key));
     /* A policy cannot name "db[0]", which is one of the per_alloc volumes "db". */
     const char *index = has_suffix(source, "]") ? strrchr(source, '[') : NULL;
     const char *base =
@@ -87,7 +87,7 @@ bool job_allows_mounts(struct rpc_call *call, const struct job *j)
 {
     OBJS_FOR (const struct task_group, g, j->task_groups) {
         cleanup_map struct map shared = {0};
-        if (g->volumes.n && !find_shared_both_ways(g, &shared))
+        if (g->volumes.n && !find_bidirectional(g, &shared))
             return false;
         for (size_t i = 0; i < g->volumes.n; i++)
             if (!allows_mount(call, &shared, &g->volumes.items[i]))

@@ -11,7 +11,7 @@ struct server;
 /* Returns a copy of the call's job in the call's arena, without the FF_ECHO fields that differ from
  * the stored job's. The handler changes only the copy, so the call can be run again or sent on.
  * Returns NULL after failing the call, as it does for a job beyond job_check_limits(). */
-struct job *job_take_submitted(struct server *s, struct rpc_call *call);
+struct job *job_copy_submitted(struct server *s, struct rpc_call *call);
 
 /* Returns whether the caller may mount the job's volumes, or false with the reason in call->err. */
 bool job_allows_mounts(struct rpc_call *call, const struct job *j);

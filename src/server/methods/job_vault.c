@@ -15,7 +15,7 @@ static const struct identity *find_identity(const struct objs *all, const char *
 }
 
 /* Adds the same constraint as Nomad, unless the group already has one on that attribute. */
-static int want_nodes(struct arena *a, struct task_group *g, const struct vault_access *v)
+static int add_vault_constraint(struct arena *a, struct task_group *g, const struct vault_access *v)
 {
     bool main = streq(v->cluster, VAULT_CLUSTER);
     const char *attribute =
@@ -30,8 +30,8 @@ static int want_nodes(struct arena *a, struct task_group *g, const struct vault_
     return objs_add(a, &g->constraints, c);
 }
 
-static int settle_task(struct server *s, struct arena *a, struct task_group *g, struct task *t,
-                       struct strs *errors)
+static int prepare_task(struct server *s, struct arena *a, struct task_group *g, struct task *t,
+                        struct strs *errors)
 {
     const char *name = arena_printf(a, IDENTITY_VAULT "%s", t->vault->cluster);
     const struct identity *preset = name ? find_identity(&s->o->vault_identities, name) : NULL;
@@ -42,7 +42,7 @@ static int settle_task(struct server *s, struct arena *a, struct task_group *g, 
                                         t->vault->cluster);
         return text ? strs_add(a, errors, text) : -ENOMEM;
     }
-    if (!name || want_nodes(a, g, t->vault) < 0)
+    if (!name || add_vault_constraint(a, g, t->vault) < 0)
         return -ENOMEM;
     if (find_identity(&t->identities, name))
         return 0;
@@ -50,11 +50,11 @@ static int settle_task(struct server *s, struct arena *a, struct task_group *g, 
     return own ? objs_add(a, &t->identities, own) : -ENOMEM;
 }
 
-int server_settle_vault(struct server *s, struct arena *a, struct job *j, struct strs *errors)
+int server_prepare_vault(struct server *s, struct arena *a, struct job *j, struct strs *errors)
 {
     int r = 0;
     OBJS_FOR (struct task_group, g, j->task_groups)
         OBJS_FOR (struct task, t, g->tasks)
-            r = r == 0 && t->vault ? settle_task(s, a, g, t, errors) : r;
+            r = r == 0 && t->vault ? prepare_task(s, a, g, t, errors) : r;
     return r;
 }

@@ -17,7 +17,7 @@
 /* --- public keys for verifying identities --- */
 
 /* Uses Nomad's encoding: 32 raw bytes for Ed25519, and PKCS #1 for RSA. */
-static struct str public_half(struct arena *a, EVP_PKEY *key)
+static struct str encode_public_key(struct arena *a, EVP_PKEY *key)
 {
     unsigned char raw[32], *der = NULL;
     size_t n = sizeof(raw);
@@ -30,8 +30,8 @@ static struct str public_half(struct arena *a, EVP_PKEY *key)
     return s;
 }
 
-static int add_public(struct rpc_call *call, const struct ring_key *k, EVP_PKEY *key,
-                      const char *algorithm)
+static int add_public_key(struct rpc_call *call, const struct ring_key *k, EVP_PKEY *key,
+                          const char *algorithm)
 {
     struct public_keys_reply *reply = call->reply;
     struct public_key *p = key ? model_new(&public_key_schema, call->arena) : NULL;
@@ -43,7 +43,7 @@ static int add_public(struct rpc_call *call, const struct ring_key *k, EVP_PKEY 
     p->algorithm = algorithm;
     p->use = "sig";
     p->create_time = k->create_time;
-    p->key = public_half(call->arena, key);
+    p->key = encode_public_key(call->arena, key);
     return p->key.p ? 0 : -ENOMEM;
 }
 
@@ -54,7 +54,7 @@ static int read_public(struct server *s, struct rpc_call *call, const struct sna
     struct state_iter it;
     const struct root_key *root;
     *ret_key = state_key_table(TABLE_ROOT_KEYS);
-    reply->rotation_threshold = s->key_care->rotate_after;
+    reply->rotation_threshold = s->key_rotation->rotate_after;
     state_iter_all(&it, snap, TABLE_ROOT_KEYS);
     while ((root = state_next(&it))) {
         cleanup_ring_key struct ring_key *k = NULL;
@@ -64,8 +64,9 @@ static int read_public(struct server *s, struct rpc_call *call, const struct sna
             continue; /* Its KEK may be lost, which must not hide the other keys. */
         if (r < 0)
             return read_error(call, 500, "%s", err.text);
-        if (add_public(call, k, k->rsa, "RS256") < 0 ||
-            (!(root->publishes_rsa_only && k->rsa) && add_public(call, k, k->ed25519, "EdDSA") < 0))
+        if (add_public_key(call, k, k->rsa, "RS256") < 0 ||
+            (!(root->publishes_rsa_only && k->rsa) &&
+             add_public_key(call, k, k->ed25519, "EdDSA") < 0))
             return read_error(call, 503, "out of memory");
     }
     return 0;
@@ -90,7 +91,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
 struct rotation {
     struct server *s;
     struct rpc_call *call;
-    struct uuid id, outer;
+    struct uuid id, kek;
     struct uuid lost; /* See root_keys.lost in struct command. */
     struct root_key *key;
     int r;
@@ -103,13 +104,13 @@ static void on_rotated(struct server *s, struct rpc_call *call, const struct fsm
     k->create_index = k->modify_index = res->index;
 }
 
-static void make(void *ctx)
+static void generate_key(void *ctx)
 {
     struct rotation *t = ctx;
-    t->r = keyring_make(t->s->keys, t->call->arena, &t->id, &t->outer, t->key, &t->err);
+    t->r = keyring_generate(t->s->keys, t->call->arena, &t->id, &t->kek, t->key, &t->err);
 }
 
-static void made(void *ctx)
+static void on_key_generated(void *ctx)
 {
     struct rotation t = *(struct rotation *)ctx;
     const struct key_rotate_args *args = t.call->args;
@@ -137,7 +138,7 @@ static void made(void *ctx)
 }
 
 /* Only a key that becomes active at once can replace one whose KEK is lost. */
-static bool find_outer(struct server *s, struct rpc_call *call, struct rotation *t)
+static bool choose_kek(struct server *s, struct rpc_call *call, struct rotation *t)
 {
     const struct key_rotate_args *args = call->args;
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -149,8 +150,8 @@ static bool find_outer(struct server *s, struct rpc_call *call, struct rotation 
         return false;
     }
     if (r == -ENOKEY)
-        t->lost = state_active_root_key(snap)->outer_id;
-    if (keyring_region_outer(s->keys, snap, &t->outer))
+        t->lost = state_active_root_key(snap)->kek_id;
+    if (keyring_region_kek(s->keys, snap, &t->kek))
         return true;
     rpc_fail(call, 500,
              "the leader must create a key-encryption key first: try again in half a minute");
@@ -178,12 +179,12 @@ static void handle_rotate(void *impl, struct rpc_call *call)
         return;
     }
     *t = (struct rotation){.s = s, .call = call, .key = k};
-    if (!find_outer(s, call, t)) {
+    if (!choose_kek(s, call, t)) {
         free(t);
         return;
     }
     env_uuid(s->env, &t->id);
-    s->env->work(s->env, make, made, t);
+    s->env->work(s->env, generate_key, on_key_generated, t);
 }
 
 static void handle_delete(void *impl, struct rpc_call *call)
@@ -213,7 +214,7 @@ static void handle_delete(void *impl, struct rpc_call *call)
 static void handle_export(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
-    struct outer_key_reply *reply = rpc_reply(call);
+    struct kek_reply *reply = rpc_reply(call);
     uint8_t secret[KEY_SIZE];
     cleanup_snap struct snap *snap = state_pin(s->state);
     cleanup_ring_key struct ring_key *k = NULL;
@@ -226,8 +227,8 @@ static void handle_export(void *impl, struct rpc_call *call)
         rpc_fail(call, 404, "%s", err.text);
         return;
     }
-    reply->id = state_active_root_key(snap)->outer_id;
-    if (keyring_get_outer(s->keys, &reply->id, secret))
+    reply->id = state_active_root_key(snap)->kek_id;
+    if (keyring_get_kek(s->keys, &reply->id, secret))
         reply->key = str_n(arena_memdup(call->arena, secret, KEY_SIZE), KEY_SIZE);
     OPENSSL_cleanse(secret, sizeof(secret));
     if (reply->key.p)
@@ -238,19 +239,19 @@ static void handle_export(void *impl, struct rpc_call *call)
 
 static void handle_import(void *impl, struct rpc_call *call)
 {
-    const struct outer_key_args *args = call->args;
+    const struct kek_args *args = call->args;
     if (args->key.n != KEY_SIZE)
         rpc_fail(call, 400, "a key-encryption key is 32 bytes in base64, 44 characters");
     else
-        server_keep_outer(impl, call, (const uint8_t *)args->key.p);
+        server_import_kek(impl, call, (const uint8_t *)args->key.p);
 }
 
 /* A server calls this before it restores a snapshot. */
-static void handle_find(void *impl, struct rpc_call *call)
+static void handle_find_kek(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct key_delete_args *args = call->args;
-    if (!keyring_get_outer(s->keys, &args->id, NULL))
+    if (!keyring_get_kek(s->keys, &args->id, NULL))
         rpc_fail(call, 404, "there is no key-encryption key %s", UUID_Z(&args->id));
     else if (rpc_reply(call))
         rpc_finish(call);
@@ -276,11 +277,11 @@ static const struct rpc_method methods[] = {
     {"Keyring.Delete", &key_delete_args_schema, &index_reply_schema, RPC_WRITE, CAP_KEYRING_DELETE,
      handle_delete, ON(CLUSTER)},
     {"Keyring.FindOuter", &key_delete_args_schema, &empty_reply_schema, RPC_WRITE, CAP_SERVER,
-     handle_find, ON(CLUSTER)},
+     handle_find_kek, ON(CLUSTER)},
     /* The export changes nothing, but must be restricted like a write. */
-    {"Keyring.ExportOuter", &empty_args_schema, &outer_key_reply_schema, RPC_WRITE | RPC_SECRETS,
+    {"Keyring.ExportOuter", &empty_args_schema, &kek_reply_schema, RPC_WRITE | RPC_SECRETS,
      CAP_MANAGEMENT, handle_export, ON(CLUSTER)},
-    {"Keyring.ImportOuter", &outer_key_args_schema, &empty_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
+    {"Keyring.ImportOuter", &kek_args_schema, &empty_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
      handle_import, ON(CLUSTER)},
 };
 const struct rpc_endpoint keyring_endpoint = {methods, ARRAY_LEN(methods)};

@@ -14,8 +14,8 @@
 enum { PREFIX_MAX = 128, ARRAY_MAX = 1000000 };
 
 /* The caller keeps the snapshot of `j` pinned. */
-static void propose(struct server *s, struct rpc_call *call, struct command *c, const struct job *j,
-                    struct evaluation *e, server_applied_cb applied)
+static void propose_launch(struct server *s, struct rpc_call *call, struct command *c,
+                           const struct job *j, struct evaluation *e, server_applied_cb applied)
 {
     struct launch_reply *reply = call->reply;
     if (!e || !e->job_id || objs_add(call->arena, &c->evals, e) < 0) {
@@ -32,7 +32,8 @@ static void propose(struct server *s, struct rpc_call *call, struct command *c, 
 
 /* --- force --- */
 
-static void forced(struct server *s unused_arg, struct rpc_call *call, const struct fsm_result *res)
+static void on_forced(struct server *s unused_arg, struct rpc_call *call,
+                      const struct fsm_result *res)
 {
     ((struct launch_reply *)call->reply)->eval_create_index = res->index;
 }
@@ -55,8 +56,9 @@ static void handle_force(void *impl, struct rpc_call *call)
     else
         c = server_command(s, call, CMD_PERIODIC);
     if (c)
-        propose(s, call, c, j, periodic_eval(call->arena, seed, j, s->env->now(s->env) / NSEC_SEC),
-                forced);
+        propose_launch(s, call, c, j,
+                       periodic_eval(call->arena, seed, j, s->env->now(s->env) / NSEC_SEC),
+                       on_forced);
 }
 
 /* --- dispatch --- */
@@ -83,7 +85,7 @@ static int check_limits(const struct server *s, const struct job *j,
     return job_check_child_cost(j, args->with.count, &args->with.meta, err);
 }
 
-static void dispatched(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+static void on_dispatched(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {
     const struct dispatch_args *args = call->args;
     struct launch_reply *reply = call->reply;
@@ -95,7 +97,7 @@ static void dispatched(struct server *s, struct rpc_call *call, const struct fsm
     }
     reply->eval_id = (struct uuid){{0}};
     const struct job *first =
-        fsm_dispatched_with(call->arena, snap, args->c.ns, args->job_id, args->with.token);
+        fsm_find_dispatched(call->arena, snap, args->c.ns, args->job_id, args->with.token);
     if (!first)
         return;
     reply->job_id = arena_strdup(call->arena, first->id);
@@ -114,7 +116,7 @@ static void handle_dispatch(void *impl, struct rpc_call *call)
         rpc_fail(call, 404, "parameterized job not found");
     else if (dispatch_check(j, &args->with, &err) < 0 || check_limits(s, j, args, &err) < 0)
         rpc_fail(call, 400, "%s", err.text);
-    else if (server_takes_jobs(s, call))
+    else if (server_accepts_jobs(s, call))
         c = server_command(s, call, CMD_DISPATCH);
     if (!c)
         return;
@@ -123,9 +125,10 @@ static void handle_dispatch(void *impl, struct rpc_call *call)
                                   (long long)(c->now / NSEC_SEC), (unsigned)s->env->random(s->env));
     int64_t priority = args->with.priority ? args->with.priority : j->priority;
     c->launch.with = args->with;
-    propose(s, call, c, j,
-            server_new_eval(s, call->arena, j->ns, id, j->type, priority, TRIGGER_JOB_REGISTER),
-            dispatched);
+    propose_launch(
+        s, call, c, j,
+        server_new_eval(s, call->arena, j->ns, id, j->type, priority, TRIGGER_JOB_REGISTER),
+        on_dispatched);
 }
 
 /* --- actions --- */

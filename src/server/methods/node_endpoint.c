@@ -94,7 +94,7 @@ static void handle_register(void *impl, struct rpc_call *call)
     struct command *c = command_new(call->arena, CMD_NODE_REGISTER);
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct node *old = args->node ? state_get_node(snap, &args->node->id) : NULL;
-    if (!check_node(s, call, args->node, old) || !server_welcomes_node(s, call, snap, args->node))
+    if (!check_node(s, call, args->node, old) || !server_accepts_node(s, call, snap, args->node))
         return;
     struct err err;
     if (!old && volume_move_check_new_node(snap, args->node, &err) < 0) {
@@ -156,11 +156,11 @@ static void handle_status(void *impl, struct rpc_call *call)
     }
     struct snap *snap = state_pin(s->state);
     const struct node *n = state_get_node(snap, &args->node_id);
-    bool known = n && !node_shows_identity(call), same = n && n->status == status,
+    bool known = n && !node_sends_identity(call), same = n && n->status == status,
          allowed = n && server_is_node(s, call, n);
     bool outdated = n && (n->outdated || n->modify_index < snap_restored(snap));
     reply->eligibility = n ? enum_text(&node_eligibility_texts, n->eligibility) : "";
-    if (allowed && (args->renew_identity || node_shows_identity(call)))
+    if (allowed && (args->renew_identity || node_sends_identity(call)))
         reply->signed_identity = server_node_identity(s, call, snap, n, args->renew_identity);
     state_unpin(snap);
     if (!allowed || outdated) {
@@ -208,7 +208,7 @@ static int add_move_tokens(struct arena *a, const struct snap *snap, const struc
                 return -ENOMEM;
         }
         before =
-            alloc_passes_data(before) ? state_get_alloc(snap, &before->previous_allocation) : NULL;
+            alloc_never_ran(before) ? state_get_alloc(snap, &before->previous_allocation) : NULL;
         key = before ? &before->id : NULL;
     }
     return 0;
@@ -267,7 +267,7 @@ static uint64_t digest_client_allocs(const struct rpc_call *call, const struct s
 
 static void handle_client_allocs(void *impl, struct rpc_call *call)
 {
-    server_read_news(impl, call, read_client_allocs, digest_client_allocs);
+    server_read_digest(impl, call, read_client_allocs, digest_client_allocs);
 }
 
 /* --- people --- */
@@ -331,7 +331,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
         return read_error(call, 400, "\"%s\" is not the beginning of an ID", args->c.prefix);
     if (!isempty(args->node_pool) && !state_get_node_pool(snap, args->node_pool))
         return read_error(call, 404, "node pool not found");
-    read_skip_old(call, snap, ret_key, &it);
+    read_skip_unchanged(call, snap, ret_key, &it);
     while ((n = state_next(&it))) {
         if (!isempty(args->node_pool) && !node_in_pool(n, args->node_pool))
             continue;
@@ -339,7 +339,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
             return read_error(call, 503, "out of memory");
     }
     int code = read_page(call, &node_schema, PAGE_AS_READ, &reply->nodes);
-    return code ?: read_rows(call, &node_schema, &reply->nodes, (struct row_maker){stub_of});
+    return code ?: read_rows(call, &node_schema, &reply->nodes, (struct row_builder){stub_of});
 }
 
 static int read_allocs(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -518,7 +518,7 @@ static const struct rpc_method methods[] = {
      RPC_READ | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_client_allocs,
      ON(NODE_SESSION, "NodeID")},
     {"Node.UpdateAlloc", &alloc_update_args_schema, &index_reply_schema, RPC_WRITE | RPC_NODE,
-     CAP_NODE_SELF, server_take_report, ON(OWN_ALLOCS, "Alloc", "ID")},
+     CAP_NODE_SELF, server_handle_report, ON(OWN_ALLOCS, "Alloc", "ID")},
     {"Node.UpdateEligibility", &node_eligibility_args_schema, &node_change_reply_schema, RPC_WRITE,
      CAP_NODE_WRITE, handle_eligibility, ON(NODE, "NodeID")},
     {"Node.UpdateDrain", &node_drain_args_schema, &node_change_reply_schema,

@@ -11,7 +11,7 @@
 bool object_kind_is_enabled(const struct server *s, struct rpc_call *call)
 {
     const struct object_context *context = call->method->context;
-    return !context->kind->needs_acls || access_is_on(s, call);
+    return !context->kind->needs_acls || require_acls(s, call);
 }
 
 static int compare_names(const void *a, const void *b)

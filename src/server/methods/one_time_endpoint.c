@@ -10,18 +10,18 @@
 #include "server/access/token_links.h"
 #include "server/write.h"
 
-#define LIFE (10 * NSEC_MIN)
+#define TOKEN_TTL (10 * NSEC_MIN)
 
-static void show_made(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+static void on_created(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {
     struct one_time_token *t = ((struct one_time_reply *)call->reply)->token;
     t->create_index = t->modify_index = res->index;
 }
 
-static void handle_make(void *impl, struct rpc_call *call)
+static void handle_create(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
-    struct command *c = access_is_on(s, call) ? server_command(s, call, CMD_ONE_TIME_TOKEN) : NULL;
+    struct command *c = require_acls(s, call) ? server_command(s, call, CMD_ONE_TIME_TOKEN) : NULL;
     if (!c)
         return;
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -33,13 +33,13 @@ static void handle_make(void *impl, struct rpc_call *call)
     struct one_time_token *t = &c->one_time.token;
     env_uuid(s->env, &t->secret_id);
     t->accessor_id = own->accessor_id;
-    t->expires_at = c->now + LIFE;
+    t->expires_at = c->now + TOKEN_TTL;
     ((struct one_time_reply *)call->reply)->token = t;
-    server_write(s, call, c, show_made);
+    server_write(s, call, c, on_created);
 }
 
 /* Replaces the reply's placeholder, which has only the accessor ID, by the stored token. */
-static void show_token(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+static void reply_with_token(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {
     struct object_reply *reply = call->reply;
     struct snap *snap = state_pin(s->state);
@@ -54,7 +54,7 @@ static void handle_exchange(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct one_time_args *args = call->args;
-    if (!access_is_on(s, call))
+    if (!require_acls(s, call))
         return;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct one_time_token *t =
@@ -75,7 +75,7 @@ static void handle_exchange(void *impl, struct rpc_call *call)
     c->one_time.used = true;
     its->accessor_id = t->accessor_id;
     ((struct object_reply *)call->reply)->object = its;
-    server_write(s, call, c, show_token);
+    server_write(s, call, c, reply_with_token);
 }
 
 /* Garbage collection also deletes expired tokens. */
@@ -95,7 +95,7 @@ static void handle_expire(void *impl, struct rpc_call *call)
 
 static const struct rpc_method methods[] = {
     {"ACL.UpsertOneTimeToken", &empty_args_schema, &one_time_reply_schema, RPC_WRITE | RPC_SECRETS,
-     CAP_SIGNED_IN, handle_make, ON(CLUSTER)},
+     CAP_SIGNED_IN, handle_create, ON(CLUSTER)},
     {"ACL.ExchangeOneTimeToken", &one_time_args_schema, &one_time_exchange_reply_schema,
      RPC_WRITE | RPC_SECRETS, CAP_NONE, handle_exchange, ON(CLUSTER)},
     {"ACL.ExpireOneTimeTokens", &empty_args_schema, &index_reply_schema, RPC_WRITE, CAP_MANAGEMENT,

@@ -12,24 +12,24 @@
 #include "server/query.h"
 #include "server/server_internal.h"
 
-static void planned(void *ctx, const struct plan_answer *answer)
+static void on_job_planned(void *ctx, const struct plan_answer *result)
 {
     struct rpc_call *call = ctx;
     struct job_plan_reply *reply = call->reply;
-    if (answer->code) {
-        rpc_fail(call, answer->code, "%s", answer->err.text);
+    if (result->code) {
+        rpc_fail(call, result->code, "%s", result->err.text);
         return;
     }
-    reply->annotations = answer->annotations;
-    reply->failed_tg_allocs = answer->failed;
-    reply->created_evals = answer->created;
-    reply->diff = answer->diff;
+    reply->annotations = result->annotations;
+    reply->failed_tg_allocs = result->failed;
+    reply->created_evals = result->created;
+    reply->diff = result->diff;
     rpc_finish(call);
 }
 
 /* Sets the indexes and version that a registration would assign. A new job is newer than any
  * remains of a purged job of the same name. */
-static void as_registered(struct job *j, const struct job *old, uint64_t index)
+static void predict_indexes(struct job *j, const struct job *old, uint64_t index)
 {
     bool same = old && model_equal(&job_schema, old, j, false);
     j->version = !old ? 0 : same ? old->version : old->version + 1;
@@ -44,10 +44,10 @@ void handle_plan(void *impl, struct rpc_call *call)
     struct job_plan_args *args = call->args;
     struct job_plan_reply *reply = rpc_reply(call);
     struct strs errors = {0}, warnings = {0};
-    struct job *j = job_take_submitted(s, call);
+    struct job *j = job_copy_submitted(s, call);
     if (!j)
         return;
-    if (!reply || job_settle_region(call->arena, j, s->o->region) < 0 ||
+    if (!reply || job_apply_region(call->arena, j, s->o->region) < 0 ||
         server_check_job(s, call, j, &errors, &warnings) < 0) {
         rpc_fail(call, 503, "out of memory");
         return;
@@ -58,21 +58,21 @@ void handle_plan(void *impl, struct rpc_call *call)
     }
     reply->warnings = nonull(job_warnings_text(call->arena, &warnings));
     struct snap *snap = state_pin(s->state);
-    if (fsm_check_home(snap, j, &call->err) < 0) {
+    if (fsm_check_namespace(snap, j, &call->err) < 0) {
         state_unpin(snap);
         call->code = 400;
         rpc_finish(call);
         return;
     }
     const struct job *old = state_get_job(snap, j->ns, j->id);
-    as_registered(j, old, snap_index(snap));
+    predict_indexes(j, old, snap_index(snap));
     reply->job_modify_index = old ? old->job_modify_index : 0;
     reply->next_periodic_launch = job_next_launch(call->arena, j, s->env->now(s->env));
     reply->m.index = snap_index(snap);
     reply->m.known_leader = s->leader;
     state_unpin(snap);
     scheduling_dry_run(s->scheduling, call->arena, j, args->diff,
-                       (struct budget_cancel){rpc_is_abandoned, call}, planned, call);
+                       (struct budget_cancel){rpc_is_abandoned, call}, on_job_planned, call);
 }
 
 /* --- Node.PlanDrain --- */
@@ -101,12 +101,12 @@ static int64_t hide_unreadable(const struct rpc_call *call, enum capability c, s
     return (int64_t)(before - entries->n);
 }
 
-static void drain_planned(void *ctx, const struct plan_answer *answer)
+static void on_drain_planned(void *ctx, const struct plan_answer *result)
 {
     struct rpc_call *call = ((struct drain_run *)ctx)->call;
     struct drain_plan_reply *reply = call->reply;
-    if (answer->code) {
-        rpc_fail(call, answer->code, "%s", answer->err.text);
+    if (result->code) {
+        rpc_fail(call, result->code, "%s", result->err.text);
         return;
     }
     reply->hidden = hide_unreadable(call, CAP_READ_JOB, &reply->allocs) +
@@ -142,6 +142,6 @@ void handle_plan_drain(void *impl, struct rpc_call *call)
     run->in.seed[1] = s->env->random(s->env);
     reply->m.index = snap_index(snap);
     reply->m.known_leader = s->leader;
-    scheduling_dry_run_work(s->scheduling, call->arena, plan_drain, run->in.cancel, drain_planned,
-                            run);
+    scheduling_dry_run_work(s->scheduling, call->arena, plan_drain, run->in.cancel,
+                            on_drain_planned, run);
 }

@@ -21,8 +21,8 @@ static int add_devices(struct arena *a, const struct quota_resources *limits,
     return 0;
 }
 
-static int add_used(struct arena *a, const struct snap *snap, const struct quota_limit *limit,
-                    const char *quota, struct omap *ret)
+static int add_usage(struct arena *a, const struct snap *snap, const struct quota_limit *limit,
+                     const char *quota, struct omap *ret)
 {
     cleanup_buf struct buf key = {0};
     struct quota_limit *l = model_new(&quota_limit_schema, a);
@@ -53,13 +53,13 @@ static struct quota_usage *usage_of(struct server *s, struct arena *a, const str
     u->create_index = q->create_index;
     u->modify_index = q->modify_index;
     OBJS_FOR (const struct quota_limit, l, q->limits)
-        if (streq(l->region, s->o->region) && add_used(a, snap, l, q->name, &u->used) < 0)
+        if (streq(l->region, s->o->region) && add_usage(a, snap, l, q->name, &u->used) < 0)
             return NULL;
     return u;
 }
 
-static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
-                    struct state_key *ret_key)
+static int read_usage(struct server *s, struct rpc_call *call, const struct snap *snap,
+                      struct state_key *ret_key)
 {
     const char *name = nonull(((const struct object_args *)call->args)->name);
     const struct quota *q = state_get_quota(snap, name);
@@ -69,8 +69,8 @@ static int read_one(struct server *s, struct rpc_call *call, const struct snap *
     return q && !u ? read_error(call, 503, "out of memory") : 0;
 }
 
-static int read_all(struct server *s, struct rpc_call *call, const struct snap *snap,
-                    struct state_key *ret_key)
+static int read_usages(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
 {
     struct objs *l = &((struct object_list_reply *)call->reply)->objects;
     struct state_iter it;
@@ -87,20 +87,20 @@ static int read_all(struct server *s, struct rpc_call *call, const struct snap *
     return read_page(call, &quota_usage_schema, PAGE_AS_READ, l);
 }
 
-static void handle_one(void *impl, struct rpc_call *call)
+static void handle_get(void *impl, struct rpc_call *call)
 {
-    server_read(impl, call, read_one);
+    server_read(impl, call, read_usage);
 }
 
-static void handle_all(void *impl, struct rpc_call *call)
+static void handle_list(void *impl, struct rpc_call *call)
 {
-    server_read(impl, call, read_all);
+    server_read(impl, call, read_usages);
 }
 
 static const struct rpc_method methods[] = {
     {"Quota.GetQuotaUsage", &quota_usage_args_schema, &quota_usage_reply_schema, RPC_READ,
-     CAP_QUOTA_READ, handle_one, ON(CLUSTER)},
+     CAP_QUOTA_READ, handle_get, ON(CLUSTER)},
     {"Quota.ListQuotaUsages", &empty_args_schema, &quota_usages_reply_schema, RPC_READ,
-     CAP_QUOTA_READ, handle_all, ON(CLUSTER)},
+     CAP_QUOTA_READ, handle_list, ON(CLUSTER)},
 };
 const struct rpc_endpoint quota_endpoint = {methods, ARRAY_LEN(methods)};

@@ -43,84 +43,84 @@ static const char *token_for_regions(struct server *s, struct rpc_call *call)
                                                                 : s->o->replication_token;
 }
 
-static bool is_unknown_method(const struct rpc_call *answer)
+static bool is_unknown_method(const struct rpc_call *response)
 {
-    return rpc_failed_with(answer, "rpc: can't find ") ||
-           rpc_failed_with(answer, "Unknown rpc method");
+    return rpc_failed_with(response, "rpc: can't find ") ||
+           rpc_failed_with(response, "Unknown rpc method");
 }
 
-static void fail_unanswered(struct progress *p, struct rpc_call *answer)
+static void fail_unreachable(struct progress *p, struct rpc_call *response)
 {
     rpc_fail(p->check.call, 500,
              "nothing was deleted, because region \"%s\" cannot be checked for uses of \"%s\": "
              "%s. %s",
-             rpc_common_of(answer)->region, nonull(strs_join(p->check.call->arena, p->names)),
-             answer->err.text,
-             answer->code == 403 ? "Use a global token that the region knows"
-                                 : "If the region is gone permanently, remove its servers with "
-                                   "`nomad server force-leave`");
+             rpc_common_of(response)->region, nonull(strs_join(p->check.call->arena, p->names)),
+             response->err.text,
+             response->code == 403 ? "Use a global token that the region knows"
+                                   : "If the region is gone permanently, remove its servers with "
+                                     "`nomad server force-leave`");
 }
 
 /* --- regions without the method --- */
 
-static const struct list_query *query_of(const struct progress *p)
+static const struct list_query *current_query(const struct progress *p)
 {
     return &list_queries[p->step % ARRAY_LEN(list_queries)];
 }
 
-static const char *name_of(const struct progress *p)
+static const char *current_name(const struct progress *p)
 {
     return p->names->items[p->step / ARRAY_LEN(list_queries)];
 }
 
-static size_t count_rows(const struct rpc_call *answer)
+static size_t count_rows(const struct rpc_call *response)
 {
-    const struct field *f = answer->method->reply->fields;
+    const struct field *f = response->method->reply->fields;
     while (f->type != FT_OBJS)
         f++;
-    return ((const struct objs *)field_ptr(f, answer->reply))->n;
+    return ((const struct objs *)field_ptr(f, response->reply))->n;
 }
 
 /* The region does not have that feature or that node pool. */
-static bool has_nothing_to_list(const struct rpc_call *answer)
+static bool has_nothing_to_list(const struct rpc_call *response)
 {
-    return is_unknown_method(answer) || rpc_failed_with(answer, "ACL support disabled") ||
-           rpc_failed_with(answer, "node pool not found");
+    return is_unknown_method(response) || rpc_failed_with(response, "ACL support disabled") ||
+           rpc_failed_with(response, "node pool not found");
 }
 
-static void ask_next_list(struct server *s, struct progress *p);
+static void query_next_list(struct server *s, struct progress *p);
 
-static void on_lists(void *ctx, struct region_round *round)
+static void on_lists(void *ctx, struct fanout *round)
 {
     struct progress *p = ctx;
     for (size_t i = 0; i < round->n; i++) {
-        struct rpc_call *answer = round->calls[i];
-        if (answer->code && !has_nothing_to_list(answer)) {
-            fail_unanswered(p, answer);
+        struct rpc_call *response = round->calls[i];
+        if (response->code && !has_nothing_to_list(response)) {
+            fail_unreachable(p, response);
             return;
         }
-        if (!answer->code && query_of(p)->finding && count_rows(answer)) {
+        if (!response->code && current_query(p)->finding && count_rows(response)) {
             rpc_fail(p->check.call, 409, "in region \"%s\", \"%s\" has %s",
-                     rpc_common_of(answer)->region, name_of(p), query_of(p)->finding);
+                     rpc_common_of(response)->region, current_name(p), current_query(p)->finding);
             return;
         }
     }
     p->step++;
-    ask_next_list(round->s, p);
+    query_next_list(round->s, p);
 }
 
-static void ask_next_list(struct server *s, struct progress *p)
+static void query_next_list(struct server *s, struct progress *p)
 {
     const size_t steps = p->older.n ? p->names->n * ARRAY_LEN(list_queries) : 0;
-    while (p->step < steps && query_of(p)->table != p->check.table)
+    while (p->step < steps && current_query(p)->table != p->check.table)
         p->step++;
     if (p->step == steps) {
         p->check.unused_cb(s, p->check.call);
         return;
     }
-    const struct list_query *q = query_of(p);
-    const char *ns = q->table == TABLE_NAMESPACES ? name_of(p) : "*";
-    struct region_round *round = round_new_in(s, &p->older, q->method, ns, p->token);
+    const struct list_query *q = current_query(p);
+    const char *ns = q->table == TABLE_NAMESPACES ? current_name(p) : "*";
+    struct fanout *round = fanout_new_in(s, &p->older, q->method, ns, p->token);
     if (!round) {
         rpc_fail(p->check.call, 503, "out of memory");
         return;
@@ -131,33 +131,33 @@ static void ask_next_list(struct server *s, struct progress *p)
         rpc_common_of(call)->filter = q->filter;
         rpc_common_of(call)->per_page = 1;
         if (q->table == TABLE_NODE_POOLS && pool)
-            *(const char **)field_ptr(pool, call->args) = name_of(p);
+            *(const char **)field_ptr(pool, call->args) = current_name(p);
     }
-    round_ask(round, TIMEOUT, on_lists, p);
+    fanout_send(round, TIMEOUT, on_lists, p);
 }
 
 /* --- all regions --- */
 
-static void on_checks(void *ctx, struct region_round *round)
+static void on_checks(void *ctx, struct fanout *round)
 {
     struct progress *p = ctx;
     struct rpc_call *call = p->check.call;
     for (size_t i = 0; i < round->n; i++) {
-        struct rpc_call *answer = round->calls[i];
+        struct rpc_call *response = round->calls[i];
         const char *region = p->check.regions.items[i];
-        if (!answer->code)
+        if (!response->code)
             continue;
-        if (answer->code == 409)
-            rpc_fail(call, 409, "in region \"%s\", %s", region, answer->err.text);
-        else if (!is_unknown_method(answer))
-            fail_unanswered(p, answer);
+        if (response->code == 409)
+            rpc_fail(call, 409, "in region \"%s\", %s", region, response->err.text);
+        else if (!is_unknown_method(response))
+            fail_unreachable(p, response);
         else if (strs_add(call->arena, &p->older, region) < 0)
             rpc_fail(call, 503, "out of memory");
         else
             continue;
         return;
     }
-    ask_next_list(round->s, p);
+    query_next_list(round->s, p);
 }
 
 void region_check_start(struct server *s, const struct region_check *check)
@@ -167,13 +167,13 @@ void region_check_start(struct server *s, const struct region_check *check)
                                    .names = &((struct object_keys_args *)call->args)->keys.names,
                                    .token = token_for_regions(s, call)};
     struct progress *p = arena_memdup(call->arena, &begun, sizeof(begun));
-    struct region_round *round =
-        p ? round_new_in(s, &check->regions, check->method, NULL, p->token) : NULL;
+    struct fanout *round =
+        p ? fanout_new_in(s, &check->regions, check->method, NULL, p->token) : NULL;
     if (!round) {
         rpc_fail(call, 503, "out of memory");
         return;
     }
     for (size_t i = 0; i < round->n; i++)
         ((struct object_keys_args *)round->calls[i]->args)->keys.names = *p->names;
-    round_ask(round, TIMEOUT, on_checks, p);
+    fanout_send(round, TIMEOUT, on_checks, p);
 }

@@ -28,7 +28,7 @@ struct alloc_reports *alloc_reports_new(struct arena *a)
 }
 
 enum { ALLOCS_MAX = 1000 }; /* Per log entry. */
-#define MOMENT (50 * NSEC_MSEC)
+#define BATCH_INTERVAL (50 * NSEC_MSEC)
 
 struct report {
     struct list link;
@@ -61,7 +61,7 @@ static bool has_waiting_allocs(const struct snap *snap, const struct job *j)
     const struct allocation *a;
     state_allocs_by_job(&it, snap, j->ns, j->id);
     while ((a = state_next(&it)))
-        if (!alloc_terminal(a) && (a->job_version != j->version || alloc_is_told_to_migrate(a) ||
+        if (!alloc_terminal(a) && (a->job_version != j->version || alloc_should_migrate(a) ||
                                    a->job_create_index != j->create_index))
             return true;
     return false;
@@ -98,8 +98,8 @@ static struct allocation as_reported(const struct allocation *old, const struct 
 
 /* Returns whether this report makes the allocation serve or decides its health. Both can free a
  * slot within max_parallel. */
-static bool has_settled(const struct snap *snap, const struct allocation *old,
-                        const struct allocation *u)
+static bool frees_update_slot(const struct snap *snap, const struct allocation *old,
+                              const struct allocation *u)
 {
     const struct node *n = state_get_node(snap, &old->node_id);
     const struct allocation now = as_reported(old, u);
@@ -139,7 +139,7 @@ static const char *eval_trigger(struct batch *b, const struct snap *snap,
     const struct allocation now = as_reported(old, u);
     if (alloc_is_stuck(&now) && !alloc_is_stuck(old) && may_fall_back(snap, old))
         return TRIGGER_DEPLOYMENT;
-    if (alloc_client_terminal(u) || !has_settled(snap, old, u) ||
+    if (alloc_client_terminal(u) || !frees_update_slot(snap, old, u) ||
         !job_waits_for_health(b, snap, old))
         return NULL;
     return uuid_is_zero(&old->deployment_id) ? TRIGGER_ROLLING_UPDATE : TRIGGER_DEPLOYMENT;
@@ -155,8 +155,8 @@ static bool was_killed(const struct task_state *t)
 
 /* A killed batch allocation reports itself as complete. If a restored state wants it to run, the
  * report predates the restore and is ignored, because our client restarts it. Nomad's would not. */
-static bool is_of_a_lost_state(const struct snap *snap, const struct allocation *old,
-                               const struct allocation *u)
+static bool predates_restore(const struct snap *snap, const struct allocation *old,
+                             const struct allocation *u)
 {
     const struct node *n = state_get_node(snap, &old->node_id);
     const struct task_group *g = job_find_group(old->job, old->task_group);
@@ -208,7 +208,7 @@ static bool came_too_early(struct server *s, const struct report *x)
     return false;
 }
 
-static void answer(struct batch *b, int r, const struct fsm_result *res)
+static void finish_reports(struct batch *b, int r, const struct fsm_result *res)
 {
     list_for_each_safe (it, &b->reports) {
         const struct report *x = list_item(it, struct report, link);
@@ -226,18 +226,18 @@ static void answer(struct batch *b, int r, const struct fsm_result *res)
 static void on_applied(void *ctx, int r, const struct fsm_result *res)
 {
     struct batch *b = ctx;
-    answer(b, r, res);
+    finish_reports(b, r, res);
     batch_free(b);
 }
 
-static int propose(struct server *s, struct batch *b)
+static int propose_batch(struct server *s, struct batch *b)
 {
     cleanup_buf struct buf bytes = {0};
     command_encode(b->command, s->env->command_version, &bytes);
     return bytes.failed ? -ENOMEM : s->env->propose(s->env, bytes.p, bytes.n, on_applied, b);
 }
 
-static int add(struct server *s, struct batch *b, const struct snap *snap, struct report *x)
+static int add_report(struct server *s, struct batch *b, const struct snap *snap, struct report *x)
 {
     const struct alloc_update_args *args = x->call->args;
     int r = 0;
@@ -247,7 +247,7 @@ static int add(struct server *s, struct batch *b, const struct snap *snap, struc
         const struct allocation *old = state_get_alloc(snap, &u->id);
         if (!old)
             r = uuids_add(x->call->arena, &x->unknown, &u->id);
-        if (!old || is_of_a_lost_state(snap, old, u))
+        if (!old || predates_restore(snap, old, u))
             continue;
         const char *trigger = eval_trigger(b, snap, old, u);
         r = objs_add(b->arena, &b->command->alloc_client.allocs, u);
@@ -258,7 +258,7 @@ static int add(struct server *s, struct batch *b, const struct snap *snap, struc
 }
 
 /* Returns the batch's reports to the front of the queue. */
-static void take_back(struct server *s, struct batch *b)
+static void requeue_batch(struct server *s, struct batch *b)
 {
     while (!list_empty(&b->reports)) {
         struct list *last = b->reports.prev;
@@ -270,7 +270,7 @@ static void take_back(struct server *s, struct batch *b)
 
 /* Proposes as many queued reports as fit into one entry, and at least one. If Raft rejects an entry
  * of several reports, requeues them and returns false. */
-static bool send_some(struct server *s, size_t most, size_t *ret_n)
+static bool send_batch(struct server *s, size_t most, size_t *ret_n)
 {
     struct batch *b = calloc(1, sizeof(*b));
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -285,37 +285,37 @@ static bool send_some(struct server *s, size_t most, size_t *ret_n)
         struct report *x = list_item(s->reports->queue.next, struct report, link);
         list_del(&x->link);
         list_add_tail(&b->reports, &x->link);
-        r = add(s, b, snap, x);
+        r = add_report(s, b, snap, x);
     } while (++n < most && r == 0 && !list_empty(&s->reports->queue) &&
              b->command->alloc_client.allocs.n < ALLOCS_MAX);
     if (r == 0)
-        r = propose(s, b);
+        r = propose_batch(s, b);
     *ret_n = n;
     if ((r == -EBADMSG || r == -E2BIG) && n > 1) {
-        take_back(s, b);
+        requeue_batch(s, b);
         return false;
     }
     if (r < 0) {
-        answer(b, r, NULL);
+        finish_reports(b, r, NULL);
         batch_free(b);
     }
     return true;
 }
 
-static void on_moment(void *ctx)
+static void flush_reports(void *ctx)
 {
     struct server *s = ctx;
     size_t n, one;
     s->reports->timer = NULL;
-    pace_done(&s->reports->pace, s->env->mono(s->env), MOMENT);
-    if (!send_some(s, SIZE_MAX, &n))
+    pace_done(&s->reports->pace, s->env->mono(s->env), BATCH_INTERVAL);
+    if (!send_batch(s, SIZE_MAX, &n))
         while (n-- > 0) /* Retry singly, so that only the bad report fails. */
-            send_some(s, 1, &one);
+            send_batch(s, 1, &one);
     if (!list_empty(&s->reports->queue))
-        s->reports->timer = s->env->timer(s->env, 0, on_moment, s);
+        s->reports->timer = s->env->timer(s->env, 0, flush_reports, s);
 }
 
-void server_end_reports(struct server *s)
+void server_cancel_reports(struct server *s)
 {
     if (s->reports->timer)
         s->env->cancel(s->env, take_ptr(s->reports->timer));
@@ -346,7 +346,7 @@ static bool check_repeats(struct rpc_call *call)
     return true;
 }
 
-void server_take_report(void *impl, struct rpc_call *call)
+void server_handle_report(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     struct report *x = arena_new_of(call->arena, struct report);
@@ -359,6 +359,6 @@ void server_take_report(void *impl, struct rpc_call *call)
     x->call = call;
     list_add_tail(&s->reports->queue, &x->link);
     if (!s->reports->timer)
-        s->reports->timer =
-            s->env->timer(s->env, pace_wait(&s->reports->pace, s->env->mono(s->env)), on_moment, s);
+        s->reports->timer = s->env->timer(
+            s->env, pace_wait(&s->reports->pace, s->env->mono(s->env)), flush_reports, s);
 }

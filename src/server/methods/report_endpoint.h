@@ -5,9 +5,9 @@
 #include "server/server_internal.h"
 
 /* The handler of Node.UpdateAlloc. */
-void server_take_report(void *impl, struct rpc_call *call);
+void server_handle_report(void *impl, struct rpc_call *call);
 /* Fails the reports that are still queued with status 503, at shutdown. */
-void server_end_reports(struct server *s);
+void server_cancel_reports(struct server *s);
 
 /* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct alloc_reports *alloc_reports_new(struct arena *a);

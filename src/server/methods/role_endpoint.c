@@ -67,7 +67,7 @@ static int read_role_by_name(struct server *s, struct rpc_call *call, const stru
 
 static void handle_get_by_name(void *server, struct rpc_call *call)
 {
-    if (access_is_on(server, call))
+    if (require_acls(server, call))
         server_read(server, call, read_role_by_name);
 }
 

@@ -7,8 +7,8 @@
 #include "server/query.h"
 #include "server/server_internal.h"
 
-static struct scaling_view *view_of(struct arena *a, const struct job *j,
-                                    const struct task_group *g)
+static struct scaling_view *policy_view(struct arena *a, const struct job *j,
+                                        const struct task_group *g)
 {
     const struct scaling_policy *p = job_scaling_view(a, j, g);
     struct scaling_view *v = arena_new_of(a, struct scaling_view);
@@ -45,7 +45,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
         OBJS_FOR (const struct task_group, g, j->task_groups) {
             if (!g->scaling)
                 continue;
-            struct scaling_view *v = view_of(call->arena, j, g);
+            struct scaling_view *v = policy_view(call->arena, j, g);
             if (v && (!has_prefix(v->type, nonull(args->type)) ||
                       !has_prefix(UUID_Z(&v->id), nonull(args->c.prefix))))
                 continue;
@@ -56,8 +56,8 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     return 0;
 }
 
-static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
-                    struct state_key *ret_key)
+static int read_policy(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
 {
     const struct scaling_args *args = call->args;
     struct state_iter it;
@@ -70,7 +70,7 @@ static int read_one(struct server *s, struct rpc_call *call, const struct snap *
             if (!g->scaling || !uuid_eq(&id, &args->id) ||
                 !caller_may(call, CAP_READ_SCALING_POLICY, j->ns, NULL))
                 continue;
-            struct scaling_view *v = view_of(call->arena, j, g);
+            struct scaling_view *v = policy_view(call->arena, j, g);
             ((struct scaling_reply *)call->reply)->policy = v;
             return v ? 0 : read_error(call, 503, "out of memory");
         }
@@ -82,15 +82,15 @@ static void handle_list(void *impl, struct rpc_call *call)
     server_read(impl, call, read_list);
 }
 
-static void handle_one(void *impl, struct rpc_call *call)
+static void handle_get(void *impl, struct rpc_call *call)
 {
-    server_read(impl, call, read_one);
+    server_read(impl, call, read_policy);
 }
 
 static const struct rpc_method methods[] = {
     {"Scaling.ListPolicies", &scaling_list_args_schema, &scaling_list_reply_schema, RPC_READ,
      CAP_LIST_SCALING_POLICIES, handle_list, ON(NAMESPACE)},
     {"Scaling.GetPolicy", &scaling_args_schema, &scaling_reply_schema, RPC_READ,
-     CAP_READ_SCALING_POLICY, handle_one, ON(NAMESPACE)},
+     CAP_READ_SCALING_POLICY, handle_get, ON(NAMESPACE)},
 };
 const struct rpc_endpoint scaling_endpoint = {methods, ARRAY_LEN(methods)};

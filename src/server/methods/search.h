@@ -22,5 +22,5 @@ struct matches {
  * context, or -ENOMEM. */
 int search_prefix(struct matches *m, const struct snap *snap, const char *context);
 
-void search_begins(void *impl, struct rpc_call *call);
-void search_fuzzy(void *impl, struct rpc_call *call);
+void search_handle_prefix(void *impl, struct rpc_call *call);
+void search_handle_fuzzy(void *impl, struct rpc_call *call);

@@ -5,8 +5,8 @@
 
 static const struct rpc_method methods[] = {
     {"Search.PrefixSearch", &search_args_schema, &search_reply_schema, RPC_ANY_THREAD, CAP_FILTERED,
-     search_begins, ON(CLUSTER)},
+     search_handle_prefix, ON(CLUSTER)},
     {"Search.FuzzySearch", &fuzzy_args_schema, &search_reply_schema, RPC_ANY_THREAD, CAP_FILTERED,
-     search_fuzzy, ON(CLUSTER)},
+     search_handle_fuzzy, ON(CLUSTER)},
 };
 const struct rpc_endpoint search_endpoint = {methods, ARRAY_LEN(methods)};

@@ -41,19 +41,19 @@ struct fuzzy {
     const char *text, *ns;
     struct hit *hits[CONTEXTS]; /* FUZZY_MAX each */
     size_t n[CONTEXTS];
-    bool cut[CONTEXTS], failed;
+    bool truncated[CONTEXTS], failed;
 };
 
-#define LOOK(f, context, name, ...)                                                                \
-    look((f), (context), (name), (const char *[SCOPE_MAX]){__VA_ARGS__})
+#define MATCH(f, context, name, ...)                                                               \
+    match_name((f), (context), (name), (const char *[SCOPE_MAX]){__VA_ARGS__})
 
-static void look(struct fuzzy *f, enum context c, const char *name, const char *const *scope)
+static void match_name(struct fuzzy *f, enum context c, const char *name, const char *const *scope)
 {
     const char *at = isempty(name) ? NULL : strcasestr(name, f->text);
     if (!at)
         return;
     if (f->n[c] == FUZZY_MAX) {
-        f->cut[c] = true;
+        f->truncated[c] = true;
         return;
     }
     if (!f->hits[c] && !(f->hits[c] = arena_array(f->arena, struct hit, FUZZY_MAX))) {
@@ -74,46 +74,46 @@ static const char *config_text(const struct task *t, const char *key)
     return v && v->type == VAL_STR ? v->s.p : NULL;
 }
 
-static void look_at_task(struct fuzzy *f, const struct job *j, const char *group,
-                         const struct task *t)
+static void search_task(struct fuzzy *f, const struct job *j, const char *group,
+                        const struct task *t)
 {
-    LOOK(f, IN_TASKS, t->name, j->ns, j->id, group);
+    MATCH(f, IN_TASKS, t->name, j->ns, j->id, group);
     OBJS_FOR (const struct service, s, t->services)
-        LOOK(f, IN_SERVICES, s->name, j->ns, j->id, group, t->name);
-    LOOK(f, IN_IMAGES, config_text(t, "image"), j->ns, j->id, group, t->name);
-    LOOK(f, IN_COMMANDS, config_text(t, "command"), j->ns, j->id, group, t->name);
-    LOOK(f, IN_CLASSES, config_text(t, "class"), j->ns, j->id, group, t->name);
+        MATCH(f, IN_SERVICES, s->name, j->ns, j->id, group, t->name);
+    MATCH(f, IN_IMAGES, config_text(t, "image"), j->ns, j->id, group, t->name);
+    MATCH(f, IN_COMMANDS, config_text(t, "command"), j->ns, j->id, group, t->name);
+    MATCH(f, IN_CLASSES, config_text(t, "class"), j->ns, j->id, group, t->name);
 }
 
-static void look_at_job(struct fuzzy *f, const void *o)
+static void search_job(struct fuzzy *f, const void *o)
 {
     const struct job *j = o;
     if ((!streq(f->ns, "*") && !streq(f->ns, j->ns)) ||
         !caller_may(f->call, CAP_READ_JOB, j->ns, NULL))
         return;
-    LOOK(f, IN_JOBS, j->name, j->ns, j->id);
+    MATCH(f, IN_JOBS, j->name, j->ns, j->id);
     OBJS_FOR (const struct task_group, g, j->task_groups) {
-        LOOK(f, IN_GROUPS, g->name, j->ns, j->id);
+        MATCH(f, IN_GROUPS, g->name, j->ns, j->id);
         OBJS_FOR (const struct service, s, g->services)
-            LOOK(f, IN_SERVICES, s->name, j->ns, j->id, g->name);
+            MATCH(f, IN_SERVICES, s->name, j->ns, j->id, g->name);
         OBJS_FOR (const struct task, t, g->tasks)
-            look_at_task(f, j, g->name, t);
+            search_task(f, j, g->name, t);
     }
 }
 
-static void look_at_alloc(struct fuzzy *f, const void *o)
+static void search_alloc(struct fuzzy *f, const void *o)
 {
     const struct allocation *a = o;
     if ((streq(f->ns, "*") || streq(f->ns, a->ns)) &&
         caller_may(f->call, CAP_READ_JOB, a->ns, NULL) && strcasestr(nonull(a->name), f->text))
-        LOOK(f, IN_ALLOCS, a->name, a->ns, arena_strdup(f->arena, UUID_Z(&a->id)));
+        MATCH(f, IN_ALLOCS, a->name, a->ns, arena_strdup(f->arena, UUID_Z(&a->id)));
 }
 
-static void look_at_node(struct fuzzy *f, const void *o)
+static void search_node(struct fuzzy *f, const void *o)
 {
     const struct node *n = o;
     if (caller_may(f->call, CAP_NODE_READ, NULL, NULL) && strcasestr(nonull(n->name), f->text))
-        LOOK(f, IN_NODES, n->name, arena_strdup(f->arena, UUID_Z(&n->id)));
+        MATCH(f, IN_NODES, n->name, arena_strdup(f->arena, UUID_Z(&n->id)));
 }
 
 static const struct {
@@ -122,12 +122,12 @@ static const struct {
     /* NULL for kinds that are matched only by name. */
     void (*look)(struct fuzzy *f, const void *o);
 } sources[] = {
-    {IN_JOBS, TABLE_JOBS, look_at_job},      {IN_ALLOCS, TABLE_ALLOCS, look_at_alloc},
-    {IN_NODES, TABLE_NODES, look_at_node},   {IN_NODE_POOLS, TABLE_NODE_POOLS, NULL},
+    {IN_JOBS, TABLE_JOBS, search_job},       {IN_ALLOCS, TABLE_ALLOCS, search_alloc},
+    {IN_NODES, TABLE_NODES, search_node},    {IN_NODE_POOLS, TABLE_NODE_POOLS, NULL},
     {IN_NAMESPACES, TABLE_NAMESPACES, NULL},
 };
 
-static int look_at_all(struct fuzzy *f, const struct snap *snap, size_t source)
+static int search_table(struct fuzzy *f, const struct snap *snap, size_t source)
 {
     struct state_iter it;
     struct objs named = {0};
@@ -141,7 +141,7 @@ static int look_at_all(struct fuzzy *f, const struct snap *snap, size_t source)
             const char *name = *(char *const *)named.items[i];
             if (scoped ? caller_may(f->call, CAP_READ_NODE_POOL, NULL, name)
                        : caller_may(f->call, CAP_ANY_IN_NAMESPACE, name, NULL))
-                LOOK(f, sources[source].context, name, scoped ? name : NULL);
+                MATCH(f, sources[source].context, name, scoped ? name : NULL);
         }
         return 0;
     }
@@ -186,17 +186,17 @@ static int match_val(struct arena *a, const char *id, const char *const *scope, 
 }
 
 /* The entries of the Matches and Truncations maps. */
-struct answer {
-    struct val_entry *found, *cut;
-    size_t n_found, n_cut;
+struct results {
+    struct val_entry *found, *truncations;
+    size_t n_found, n_truncations;
 };
 
-static void add_cut(struct answer *r, const char *context, bool cut)
+static void add_truncation(struct results *r, const char *context, bool cut)
 {
-    r->cut[r->n_cut++] = (struct val_entry){str_of(context), val_bool(cut)};
+    r->truncations[r->n_truncations++] = (struct val_entry){str_of(context), val_bool(cut)};
 }
 
-static int add_hits(struct fuzzy *f, enum context c, struct answer *r)
+static int add_hits(struct fuzzy *f, enum context c, struct results *r)
 {
     struct val *items = arena_array(f->arena, struct val, f->n[c] + 1);
     if (!items)
@@ -208,13 +208,13 @@ static int add_hits(struct fuzzy *f, enum context c, struct answer *r)
         if (match_val(f->arena, f->hits[c][i].name, f->hits[c][i].scope, &items[i]) < 0)
             return -ENOMEM;
     r->found[r->n_found++] = (struct val_entry){str_of(names[c]), list_of(items, f->n[c])};
-    if (f->cut[c])
-        add_cut(r, names[c], true);
+    if (f->truncated[c])
+        add_truncation(r, names[c], true);
     return 0;
 }
 
 static int add_prefixed(struct fuzzy *f, const struct snap *snap, const char *context,
-                        struct answer *r)
+                        struct results *r)
 {
     struct matches m = {.call = f->call, .arena = f->arena, .ns = f->ns, .prefix = f->text};
     if (search_prefix(&m, snap, context) < 0)
@@ -224,19 +224,20 @@ static int add_prefixed(struct fuzzy *f, const struct snap *snap, const char *co
         if (match_val(f->arena, m.items[i].s.p, NULL, &m.items[i]) < 0)
             return -ENOMEM;
     r->found[r->n_found++] = (struct val_entry){str_of(context), list_of(m.items, n)};
-    add_cut(r, context, m.n > MATCHES_MAX);
+    add_truncation(r, context, m.n > MATCHES_MAX);
     return 0;
 }
 
-static int collect(struct fuzzy *f, const struct snap *snap, const char *context, struct answer *r)
+static int collect_matches(struct fuzzy *f, const struct snap *snap, const char *context,
+                           struct results *r)
 {
     bool all = isempty(context) || streq(context, "all");
     for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
         const char *name = names[sources[i].context];
         if (!all && !streq(context, name))
             continue;
-        add_cut(r, name, false); /* A later entry for the key overrides this one. */
-        if (look_at_all(f, snap, i) < 0)
+        add_truncation(r, name, false); /* A later entry for the key overrides this one. */
+        if (search_table(f, snap, i) < 0)
             return -ENOMEM;
     }
     for (size_t c = 0; c < CONTEXTS; c++)
@@ -256,8 +257,8 @@ static int read_fuzzy(struct server *s, struct rpc_call *call, const struct snap
     enum { KEYS = 2 * CONTEXTS + ARRAY_LEN(by_prefix) };
     struct fuzzy f = {
         .call = call, .arena = call->arena, .text = nonull(args->text), .ns = nonull(args->c.ns)};
-    struct answer r = {.found = arena_array(call->arena, struct val_entry, KEYS),
-                       .cut = arena_array(call->arena, struct val_entry, KEYS)};
+    struct results r = {.found = arena_array(call->arena, struct val_entry, KEYS),
+                        .truncations = arena_array(call->arena, struct val_entry, KEYS)};
     *ret_key = state_key_table(TABLE_JOBS);
     if (strlen(f.text) < TEXT_MIN)
         return read_error(call, 400, "fuzzy search query must be at least %d characters, got %zu",
@@ -265,14 +266,14 @@ static int read_fuzzy(struct server *s, struct rpc_call *call, const struct snap
     if (strlen(f.text) > SEARCH_BYTES_MAX)
         return read_error(call, 400, "the fuzzy search query is too long (the limit is %d bytes)",
                           SEARCH_BYTES_MAX);
-    if (!r.found || !r.cut || collect(&f, snap, args->context, &r) < 0)
+    if (!r.found || !r.truncations || collect_matches(&f, snap, args->context, &r) < 0)
         return read_error(call, 503, "out of memory");
     reply->matches = val_map_of(r.found, r.n_found);
-    reply->truncations = val_map_of(r.cut, r.n_cut);
+    reply->truncations = val_map_of(r.truncations, r.n_truncations);
     return 0;
 }
 
-void search_fuzzy(void *impl, struct rpc_call *call)
+void search_handle_fuzzy(void *impl, struct rpc_call *call)
 {
     server_read(impl, call, read_fuzzy);
 }

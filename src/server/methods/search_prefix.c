@@ -142,7 +142,7 @@ static int read_search(struct server *s, struct rpc_call *call, const struct sna
     return 0;
 }
 
-void search_begins(void *impl, struct rpc_call *call)
+void search_handle_prefix(void *impl, struct rpc_call *call)
 {
     server_read(impl, call, read_search);
 }

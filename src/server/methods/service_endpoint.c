@@ -15,7 +15,7 @@
 
 /* --- writes --- */
 
-static bool too_old(const struct server *s, struct rpc_call *call)
+static bool reject_if_old(const struct server *s, struct rpc_call *call)
 {
     if (s->env->command_version >= 4)
         return false;
@@ -35,7 +35,7 @@ static bool names_another_alloc(const struct service_registration *r)
 
 /* The allocations are already authorized, but an ID must not overwrite another node's
  * registration. */
-static bool replaces_anothers(const struct rpc_call *call, const struct snap *snap)
+static bool overwrites_foreign(const struct rpc_call *call, const struct snap *snap)
 {
     const struct services_upsert_args *args = call->args;
     OBJS_FOR (const struct service_registration, r, args->services) {
@@ -49,12 +49,12 @@ static bool replaces_anothers(const struct rpc_call *call, const struct snap *sn
 }
 
 /* Clients resend all registrations when in doubt. Unchanged ones cost no log entry. */
-static int take_news(struct rpc_call *call, const struct snap *snap, struct objs *ret)
+static int collect_changed(struct rpc_call *call, const struct snap *snap, struct objs *ret)
 {
     const struct services_upsert_args *args = call->args;
     int r = 0;
     OBJS_FOR (struct service_registration, one, args->services)
-        if (r == 0 && fsm_service_is_news(snap, one))
+        if (r == 0 && fsm_service_changed(snap, one))
             r = objs_add(call->arena, ret, one);
     return r;
 }
@@ -62,12 +62,12 @@ static int take_news(struct rpc_call *call, const struct snap *snap, struct objs
 static void handle_upsert(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
-    struct command *c = too_old(s, call) ? NULL : server_command(s, call, CMD_SERVICES);
+    struct command *c = reject_if_old(s, call) ? NULL : server_command(s, call, CMD_SERVICES);
     if (!c)
         return;
     struct snap *snap = state_pin(s->state);
-    bool allowed = !replaces_anothers(call, snap);
-    int r = take_news(call, snap, &c->services.stored);
+    bool allowed = !overwrites_foreign(call, snap);
+    int r = collect_changed(call, snap, &c->services.stored);
     state_unpin(snap);
     if (!allowed)
         rpc_fail(call, 403, "Permission denied: another node has registered the service");
@@ -79,7 +79,7 @@ static void handle_upsert(void *impl, struct rpc_call *call)
         rpc_finish(call);
 }
 
-static int delete_one(struct rpc_call *call, struct command *c, const char *ns, const char *id)
+static int add_deletion(struct rpc_call *call, struct command *c, const char *ns, const char *id)
 {
     struct job_ref *ref = arena_new_of(call->arena, struct job_ref);
     if (!ref)
@@ -92,10 +92,10 @@ static void handle_delete(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct service_id_args *args = call->args;
-    struct command *c = too_old(s, call) ? NULL : server_command(s, call, CMD_SERVICES);
+    struct command *c = reject_if_old(s, call) ? NULL : server_command(s, call, CMD_SERVICES);
     if (!c)
         return;
-    if (delete_one(call, c, nonull(args->c.ns), nonull(args->id)) < 0)
+    if (add_deletion(call, c, nonull(args->c.ns), nonull(args->id)) < 0)
         rpc_fail(call, 503, "out of memory");
     else
         server_write(s, call, c, NULL);
@@ -112,7 +112,7 @@ static int delete_of_node(struct server *s, struct rpc_call *call, struct comman
     while ((a = state_next(&allocs))) {
         state_services_by_alloc(&it, snap, &a->id);
         while ((r = state_next(&it)))
-            if (delete_one(call, c, r->ns, r->id) < 0)
+            if (add_deletion(call, c, r->ns, r->id) < 0)
                 return -ENOMEM;
     }
     return 0;
@@ -121,7 +121,7 @@ static int delete_of_node(struct server *s, struct rpc_call *call, struct comman
 static void handle_delete_of_node(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
-    struct command *c = too_old(s, call) ? NULL : server_command(s, call, CMD_SERVICES);
+    struct command *c = reject_if_old(s, call) ? NULL : server_command(s, call, CMD_SERVICES);
     if (!c)
         return;
     if (delete_of_node(s, call, c) < 0)
@@ -134,7 +134,7 @@ static void handle_delete_of_node(void *impl, struct rpc_call *call)
 
 /* --- reads --- */
 
-static bool is_everywhere(const char *ns)
+static bool is_wildcard(const char *ns)
 {
     return streq(ns, "*");
 }
@@ -196,8 +196,8 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     struct tag_set tags = {.budget = budget_make(limits, NULL)};
     int error = 0;
     *ret_key = state_key_table(TABLE_SERVICES);
-    state_services_by_prefix(&it, snap, is_everywhere(c->ns) ? NULL : c->ns, nonull(c->prefix));
-    read_skip_old(call, snap, ret_key, &it);
+    state_services_by_prefix(&it, snap, is_wildcard(c->ns) ? NULL : c->ns, nonull(c->prefix));
+    read_skip_unchanged(call, snap, ret_key, &it);
     while (!error && (r = state_next(&it)))
         if (has_prefix(r->name, nonull(c->prefix)) &&
             caller_may(call, CAP_READ_SERVICES, r->ns, NULL))
@@ -209,7 +209,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     return error ? read_error(call, 503, "out of memory") : 0;
 }
 
-static int add_all(struct rpc_call *call, struct state_iter *it, const char *name)
+static int add_instances(struct rpc_call *call, struct state_iter *it, const char *name)
 {
     struct services_reply *reply = call->reply;
     const struct service_registration *r;
@@ -233,7 +233,7 @@ static int by_hash(const void *pa, const void *pb)
 
 /* Selects instances for a parameter such as "2|key" by rendezvous hashing: each key gets its own
  * subset, which is stable as long as those instances exist. */
-static int choose(struct rpc_call *call, const char *text, struct objs *list)
+static int choose_instances(struct rpc_call *call, const char *text, struct objs *list)
 {
     const char *bar = strchr(text, '|');
     int64_t n;
@@ -262,18 +262,19 @@ static int read_service(struct server *s, struct rpc_call *call, const struct sn
     const struct service_name_args *args = call->args;
     struct services_reply *reply = call->reply;
     struct state_iter it;
-    if (is_everywhere(args->c.ns)) {
+    if (is_wildcard(args->c.ns)) {
         *ret_key = state_key_table(TABLE_SERVICES);
         state_iter_all(&it, snap, TABLE_SERVICES);
     } else {
         *ret_key = state_key_text(TABLE_SERVICES, SERVICES_BY_NAME, args->c.ns, args->name);
         state_services_by_name(&it, snap, args->c.ns, args->name);
     }
-    read_skip_old(call, snap, ret_key, &it);
-    int code = add_all(call, &it, args->name);
+    read_skip_unchanged(call, snap, ret_key, &it);
+    int code = add_instances(call, &it, args->name);
     if (!code)
         code = read_page(call, &service_registration_schema, PAGE_BY_NAMESPACE, &reply->services);
-    return code || isempty(args->choose) ? code : choose(call, args->choose, &reply->services);
+    return code || isempty(args->choose) ? code
+                                         : choose_instances(call, args->choose, &reply->services);
 }
 
 static int read_of_alloc(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -285,7 +286,7 @@ static int read_of_alloc(struct server *s, struct rpc_call *call, const struct s
     if (!state_get_alloc(snap, &args->alloc_id))
         return read_error(call, 404, "Alloc not found");
     state_services_by_alloc(&it, snap, &args->alloc_id);
-    return add_all(call, &it, NULL);
+    return add_instances(call, &it, NULL);
 }
 
 static int read_of_job(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -297,7 +298,7 @@ static int read_of_job(struct server *s, struct rpc_call *call, const struct sna
     if (!state_get_job(snap, args->c.ns, args->job_id))
         return read_error(call, 404, "job not found");
     state_services_by_job(&it, snap, args->c.ns, args->job_id);
-    return add_all(call, &it, NULL);
+    return add_instances(call, &it, NULL);
 }
 
 #define READ(FN)                                                                                   \

@@ -168,7 +168,7 @@ static void find_outer(struct upload *u, struct state_reader *r)
     const struct root_key *k =
         args->without_keys || !state_is_sealed(snap, NULL) ? NULL : state_active_root_key(snap);
     if (k)
-        u->outer = k->outer_id;
+        u->outer = k->kek_id;
 }
 
 static void find_region(struct upload *u, struct state_reader *r)

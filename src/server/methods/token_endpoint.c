@@ -15,7 +15,7 @@
 /* --- bootstrap --- */
 
 /* An operator who can write <data_dir>/server/acl-bootstrap-reset may bootstrap again. */
-static uint64_t reset_index(const struct server *s)
+static uint64_t read_reset_index(const struct server *s)
 {
     char path[4096];
     unsigned long long index = 0;
@@ -36,7 +36,7 @@ static void handle_bootstrap(void *impl, struct rpc_call *call)
     struct server *s = impl;
     const struct acl_bootstrap_args *args = call->args;
     struct acl_token *t = model_new(&acl_token_schema, call->arena);
-    if (!access_is_on(s, call))
+    if (!require_acls(s, call))
         return;
     struct command *c = server_command(s, call, CMD_ACCESS);
     if (!c)
@@ -56,7 +56,7 @@ static void handle_bootstrap(void *impl, struct rpc_call *call)
     t->global = true;
     t->create_time = c->now;
     c->access.bootstrap = true;
-    c->access.reset_index = reset_index(s);
+    c->access.reset_index = read_reset_index(s);
     ((struct object_list_reply *)call->reply)->objects = c->access.tokens;
     server_write(s, call, c, object_reply_stored);
 }
@@ -69,8 +69,8 @@ static bool has_grants(const struct acl_token *t)
 }
 
 /* A token whose last role was deleted can still be updated. */
-static const char *refusal(const struct server *s, const struct acl_token *t,
-                           const struct acl_token *old, nsec_t now, struct err *err)
+static const char *validate_token(const struct server *s, const struct acl_token *t,
+                                  const struct acl_token *old, nsec_t now, struct err *err)
 {
     bool client = streq(t->type, "client"), management = streq(t->type, "management");
     nsec_t life = t->expiration_time ? t->expiration_time - now : 0;
@@ -143,7 +143,8 @@ static void *prepare_token(const struct object_upsert *u)
         if (!t->expiration_time && t->expiration_ttl)
             t->expiration_time = u->now + t->expiration_ttl;
     }
-    const char *why = refusal(s, t, token_with_current_roles(call->arena, snap, old), u->now, &err);
+    const char *why =
+        validate_token(s, t, token_with_current_roles(call->arena, snap, old), u->now, &err);
     if (why)
         rpc_fail(call, 400, "token %zu invalid: %s", u->index, why);
     return why ? NULL : t;
@@ -185,7 +186,7 @@ static int read_token_by_secret(struct server *s, struct rpc_call *call, const s
 
 static void handle_get_by_secret(void *server, struct rpc_call *call)
 {
-    if (access_is_on(server, call))
+    if (require_acls(server, call))
         server_read(server, call, read_token_by_secret);
 }
 

@@ -4,7 +4,7 @@
 #include "rpc/messages_node.h"
 #include "server/server_internal.h"
 
-static void take(struct rpc_call *call)
+static void acknowledge_call(struct rpc_call *call)
 {
     if (rpc_reply(call))
         rpc_finish(call);
@@ -28,11 +28,11 @@ static void handle_events(void *impl, struct rpc_call *call)
     if (count > LOGGED_EVENTS_MAX)
         log_info("server", "%zu further events of that node are not logged",
                  count - LOGGED_EVENTS_MAX);
-    take(call);
+    acknowledge_call(call);
 }
 
 static const struct rpc_method methods[] = {
     {"Node.EmitEvents", &node_events_args_schema, &index_reply_schema, RPC_SELF, CAP_NODE_SELF,
      handle_events, ON(OWN_NODE, "NodeEvents")},
 };
-const struct rpc_endpoint told_endpoint = {methods, ARRAY_LEN(methods)};
+const struct rpc_endpoint node_event_endpoint = {methods, ARRAY_LEN(methods)};

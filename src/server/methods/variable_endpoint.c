@@ -12,7 +12,7 @@
 #include "server/write.h"
 
 /* Only management tokens see the lock, because its ID is enough to release it. */
-static struct variable *copy_of(struct rpc_call *call, const struct variable *stored)
+static struct variable *copy_for_reply(struct rpc_call *call, const struct variable *stored)
 {
     struct variable *v = arena_memdup(call->arena, stored, sizeof(*stored));
     if (v && !caller_may(call, CAP_MANAGEMENT, NULL, NULL))
@@ -25,33 +25,33 @@ static struct variable *copy_of(struct rpc_call *call, const struct variable *st
 /* Returns the conflicting variable. A caller without read permission gets only its metadata. For a
  * lock conflict, the result shows only that it is locked. */
 static struct variable *find_conflict(struct server *s, struct rpc_call *call,
-                                      const struct variable *asked, bool locked)
+                                      const struct variable *wanted, bool locked)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    const struct variable *stored = state_get_variable(snap, asked->ns, asked->path);
+    const struct variable *stored = state_get_variable(snap, wanted->ns, wanted->path);
     struct variable *v = arena_new_of(call->arena, struct variable);
     struct err err;
     if (!v)
         return NULL;
-    *v = (struct variable){.ns = asked->ns, .path = asked->path};
+    *v = (struct variable){.ns = wanted->ns, .path = wanted->path};
     if (locked)
         v->lock = arena_new_of(call->arena, struct variable_lock);
     if (locked || !stored || !(v = model_copy(&variable_schema, call->arena, stored)))
         return v;
     v->lock = NULL;
     if (caller_may(call, CAP_READ_VARIABLE, v->ns, v->path) &&
-        keyring_open_variable(s->keys, snap, call->arena, v, &err) < 0)
+        keyring_decrypt_variable(s->keys, snap, call->arena, v, &err) < 0)
         log_warn("server", "%s", err.text);
-    if (variable_close(s, call, snap, v, &err) < 0)
+    if (variable_prepare_reply(s, call, snap, v, &err) < 0)
         log_warn("server", "%s", err.text);
     return v;
 }
 
-static void answer_conflict(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+static void reply_conflict(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {
     struct variable_apply_reply *reply = call->reply;
-    const struct variable *asked = take_ptr(reply->output);
-    reply->conflict = find_conflict(s, call, asked, res->variable == VARIABLE_IS_LOCKED);
+    const struct variable *wanted = take_ptr(reply->output);
+    reply->conflict = find_conflict(s, call, wanted, res->variable == VARIABLE_IS_LOCKED);
     if (!reply->conflict)
         return;
     reply->result = caller_may(call, CAP_READ_VARIABLE, reply->conflict->ns, reply->conflict->path)
@@ -61,8 +61,8 @@ static void answer_conflict(struct server *s, struct rpc_call *call, const struc
 }
 
 /* Returns the stored lock only if the caller holds it. */
-static struct variable_lock *lock_now(struct server *s, struct rpc_call *call,
-                                      const struct variable *v)
+static struct variable_lock *callers_lock(struct server *s, struct rpc_call *call,
+                                          const struct variable *v)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct variable *stored = state_get_variable(snap, v->ns, v->path);
@@ -71,11 +71,11 @@ static struct variable_lock *lock_now(struct server *s, struct rpc_call *call,
                : NULL;
 }
 
-static void close_written(struct server *s, struct rpc_call *call, struct variable *v)
+static void prepare_output(struct server *s, struct rpc_call *call, struct variable *v)
 {
     struct err err;
     cleanup_snap struct snap *snap = state_pin(s->state);
-    if (variable_close(s, call, snap, v, &err) < 0)
+    if (variable_prepare_reply(s, call, snap, v, &err) < 0)
         log_warn("server", "%s", err.text); /* The write itself has succeeded. */
 }
 
@@ -87,7 +87,7 @@ static void on_applied(struct server *s, struct rpc_call *call, const struct fsm
     reply->op = args->op;
     reply->result = "ok";
     if (res->variable != VARIABLE_DONE) {
-        answer_conflict(s, call, res);
+        reply_conflict(s, call, res);
         return;
     }
     struct variable *v = reply->output;
@@ -95,16 +95,16 @@ static void on_applied(struct server *s, struct rpc_call *call, const struct fsm
         reply->output = NULL;
         return;
     }
-    close_written(s, call, v);
+    prepare_output(s, call, v);
     v->create_index = res->create_index;
     v->create_time = res->create_time;
     v->modify_index = res->index;
     v->modify_time = res->modify_time;
-    v->lock = lock_now(s, call, v);
+    v->lock = callers_lock(s, call, v);
 }
 
 /* Returns a plaintext copy of the request's variable. On error, fails the call and returns NULL. */
-static struct variable *take_variable(struct server *s, struct rpc_call *call)
+static struct variable *copy_submitted(struct server *s, struct rpc_call *call)
 {
     const struct variable *sent = ((struct variable_apply_args *)call->args)->var;
     struct err err;
@@ -118,15 +118,15 @@ static struct variable *take_variable(struct server *s, struct rpc_call *call)
         return NULL;
     }
     cleanup_snap struct snap *snap = state_pin(s->state);
-    if (!isempty(v->path) && keyring_open_variable(s->keys, snap, call->arena, v, &err) < 0) {
+    if (!isempty(v->path) && keyring_decrypt_variable(s->keys, snap, call->arena, v, &err) < 0) {
         rpc_fail(call, 500, "%s", err.text);
         return NULL;
     }
-    variable_forget_seal(v);
+    variable_clear_ciphertext(v);
     return v;
 }
 
-static bool is_refused(struct server *s, struct rpc_call *call, int op, struct variable *v)
+static bool reject_invalid(struct server *s, struct rpc_call *call, int op, struct variable *v)
 {
     const struct variable_apply_args *args = call->args;
     struct uuid id;
@@ -142,10 +142,11 @@ static bool is_refused(struct server *s, struct rpc_call *call, int op, struct v
     return r < 0;
 }
 
-static int seal(struct server *s, struct rpc_call *call, struct variable *v, struct err *err)
+static int encrypt_items(struct server *s, struct rpc_call *call, struct variable *v,
+                         struct err *err)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    return keyring_seal_variable(s->keys, snap, call->arena, v, err);
+    return keyring_encrypt_variable(s->keys, snap, call->arena, v, err);
 }
 
 static void handle_apply(void *impl, struct rpc_call *call)
@@ -153,12 +154,12 @@ static void handle_apply(void *impl, struct rpc_call *call)
     struct server *s = impl;
     int op = variable_op(((const struct variable_apply_args *)call->args)->op);
     struct err err;
-    struct variable *v = take_variable(s, call);
+    struct variable *v = copy_submitted(s, call);
     struct command *c =
-        !v || is_refused(s, call, op, v) ? NULL : server_command(s, call, CMD_VARIABLE);
+        !v || reject_invalid(s, call, op, v) ? NULL : server_command(s, call, CMD_VARIABLE);
     if (!c)
         return;
-    int r = v->items.n ? seal(s, call, v, &err) : 0;
+    int r = v->items.n ? encrypt_items(s, call, v, &err) : 0;
     if (r == -ENOENT)
         server_await_root_key(s, call, handle_apply);
     else if (r < 0)
@@ -198,8 +199,8 @@ static void handle_renew(void *impl, struct rpc_call *call)
 
 /* --- reads --- */
 
-static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
-                    struct state_key *ret_key)
+static int read_variable(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         struct state_key *ret_key)
 {
     const struct variable_read_args *args = call->args;
     struct variable_reply *reply = call->reply;
@@ -208,16 +209,16 @@ static int read_one(struct server *s, struct rpc_call *call, const struct snap *
     *ret_key = state_key_text(TABLE_VARIABLES, STATE_BY_ID, args->c.ns, nonull(args->path));
     if (!stored)
         return 0;
-    if (!(reply->data = copy_of(call, stored)))
+    if (!(reply->data = copy_for_reply(call, stored)))
         return read_error(call, 503, "out of memory");
-    if (keyring_open_variable(s->keys, snap, call->arena, reply->data, &err) < 0 ||
-        variable_close(s, call, snap, reply->data, &err) < 0)
+    if (keyring_decrypt_variable(s->keys, snap, call->arena, reply->data, &err) < 0 ||
+        variable_prepare_reply(s, call, snap, reply->data, &err) < 0)
         return read_error(call, 500, "%s", err.text);
     return 0;
 }
 
 /* Re-encryption keeps the modify index, and so wakes no blocking query. */
-static uint64_t digest_one(const struct rpc_call *call, const struct snap *snap)
+static uint64_t digest_variable(const struct rpc_call *call, const struct snap *snap)
 {
     const struct variable_read_args *args = call->args;
     const struct variable *v = state_get_variable(snap, args->c.ns, nonull(args->path));
@@ -237,11 +238,11 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
         state_iter_all(&it, snap, TABLE_VARIABLES);
     else
         state_iter_id_prefix(&it, snap, TABLE_VARIABLES, c->ns, c->prefix);
-    read_skip_old(call, snap, ret_key, &it);
+    read_skip_unchanged(call, snap, ret_key, &it);
     while ((v = state_next(&it))) {
         if (!has_prefix(v->path, nonull(c->prefix)))
             continue;
-        if (v->lock && !(v = copy_of(call, v)))
+        if (v->lock && !(v = copy_for_reply(call, v)))
             return read_error(call, 503, "out of memory");
         if (objs_add(call->arena, &reply->data, (void *)v) < 0)
             return read_error(call, 503, "out of memory");
@@ -251,7 +252,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
 
 static void handle_read(void *impl, struct rpc_call *call)
 {
-    server_read_news(impl, call, read_one, digest_one);
+    server_read_digest(impl, call, read_variable, digest_variable);
 }
 
 static void handle_list(void *impl, struct rpc_call *call)

@@ -2,7 +2,7 @@
 #include "server/methods/variable_sent.h"
 #include "server/keys/keyring.h"
 
-void variable_forget_seal(struct variable *v)
+void variable_clear_ciphertext(struct variable *v)
 {
     v->key_id = (struct uuid){{0}};
     v->sealed = (struct str){0};
@@ -10,7 +10,7 @@ void variable_forget_seal(struct variable *v)
 
 /* Returns the field that names the response's key, or NULL if the call involves no variable
  * items. */
-static struct uuid *answer_key(struct rpc_call *call)
+static struct uuid *reply_key(struct rpc_call *call)
 {
     if (call->method->reply == &variable_reply_schema)
         return &((struct variable_read_args *)call->args)->key_id;
@@ -22,10 +22,10 @@ static struct uuid *answer_key(struct rpc_call *call)
 
 /* --- the forwarding server --- */
 
-void server_seal_call(void *ctx, struct rpc_call *call)
+void server_encrypt_call(void *ctx, struct rpc_call *call)
 {
     struct server *s = ctx;
-    struct uuid *key = answer_key(call);
+    struct uuid *key = reply_key(call);
     cleanup_ring_key struct ring_key *k = NULL;
     struct err err;
     if (!key || !uuid_is_zero(key))
@@ -36,7 +36,7 @@ void server_seal_call(void *ctx, struct rpc_call *call)
     if (call->method->args == &variable_apply_args_schema) {
         struct variable *v = ((struct variable_apply_args *)call->args)->var;
         if (v->items.n && !isempty(v->path)) {
-            if (keyring_seal_variable_with(s->keys, snap, call->arena, &k->id, v, &err) < 0)
+            if (keyring_encrypt_variable_with(s->keys, snap, call->arena, &k->id, v, &err) < 0)
                 return;
             v->items = (struct smap){0};
         }
@@ -44,52 +44,52 @@ void server_seal_call(void *ctx, struct rpc_call *call)
     *key = k->id;
 }
 
-static void open_here(struct server *s, struct rpc_call *call, struct variable *v)
+static void decrypt_in_place(struct server *s, struct rpc_call *call, struct variable *v)
 {
     struct err err;
     cleanup_snap struct snap *snap = state_pin(s->state);
-    if (v && keyring_open_variable(s->keys, snap, call->arena, v, &err) < 0) {
+    if (v && keyring_decrypt_variable(s->keys, snap, call->arena, v, &err) < 0) {
         call->code = 500;
         call->err = err;
     } else if (v) {
-        variable_forget_seal(v);
+        variable_clear_ciphertext(v);
     }
 }
 
-void server_open_call(struct server *s, struct rpc_call *call)
+void server_decrypt_call(struct server *s, struct rpc_call *call)
 {
-    struct uuid *key = answer_key(call);
+    struct uuid *key = reply_key(call);
     if (!key || uuid_is_zero(key) || (call->from && rpc_common_of(call)->forwarded))
         return;
     if (call->method->args == &variable_apply_args_schema)
-        open_here(s, call, ((struct variable_apply_args *)call->args)->var);
+        decrypt_in_place(s, call, ((struct variable_apply_args *)call->args)->var);
     *key = (struct uuid){{0}};
 }
 
-void server_open_answer(void *ctx, struct rpc_call *call)
+void server_decrypt_reply(void *ctx, struct rpc_call *call)
 {
-    const struct uuid *key = answer_key(call);
+    const struct uuid *key = reply_key(call);
     if (!key || uuid_is_zero(key) || !call->reply)
         return;
     if (call->method->reply == &variable_reply_schema) {
-        open_here(ctx, call, ((struct variable_reply *)call->reply)->data);
+        decrypt_in_place(ctx, call, ((struct variable_reply *)call->reply)->data);
         return;
     }
     struct variable_apply_reply *reply = call->reply;
-    open_here(ctx, call, reply->conflict);
-    open_here(ctx, call, reply->output);
+    decrypt_in_place(ctx, call, reply->conflict);
+    decrypt_in_place(ctx, call, reply->output);
 }
 
 /* --- the responding server --- */
 
-int variable_close(struct server *s, struct rpc_call *call, const struct snap *snap,
-                   struct variable *v, struct err *err)
+int variable_prepare_reply(struct server *s, struct rpc_call *call, const struct snap *snap,
+                           struct variable *v, struct err *err)
 {
-    const struct uuid *key = answer_key(call);
-    variable_forget_seal(v);
+    const struct uuid *key = reply_key(call);
+    variable_clear_ciphertext(v);
     if (!key || uuid_is_zero(key) || !v->items.n)
         return 0;
-    int r = keyring_seal_variable_with(s->keys, snap, call->arena, key, v, err);
+    int r = keyring_encrypt_variable_with(s->keys, snap, call->arena, key, v, err);
     v->items = (struct smap){0};
     return r;
 }

@@ -6,7 +6,7 @@
 #include "server/server_internal.h"
 #include "server/write.h"
 
-static bool is_meant(const struct volume_claims_args *args, const struct volume_claim *c)
+static bool matches_request(const struct volume_claims_args *args, const struct volume_claim *c)
 {
     const char *ns = args->c.ns;
     return (streq(ns, "*") || streq(c->ns, isempty(ns) ? "default" : ns)) &&
@@ -25,7 +25,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     *ret_key = state_key_table(TABLE_VOLUME_CLAIMS);
     state_iter_all(&it, snap, TABLE_VOLUME_CLAIMS);
     while ((c = state_next(&it)))
-        if (is_meant(call->args, c) && objs_add(call->arena, l, (void *)c) < 0)
+        if (matches_request(call->args, c) && objs_add(call->arena, l, (void *)c) < 0)
             return read_error(call, 503, "out of memory");
     return read_page(call, &volume_claim_schema, PAGE_BY_NAMESPACE, l);
 }
@@ -35,7 +35,7 @@ static void handle_list(void *impl, struct rpc_call *call)
     server_read(impl, call, read_list);
 }
 
-static bool is_there(struct server *s, const struct volume_claim_args *args)
+static bool claim_exists(struct server *s, const struct volume_claim_args *args)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct volume_claim *c = state_get_volume_claim(snap, &args->id);
@@ -46,7 +46,7 @@ static void handle_delete(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct volume_claim_args *args = call->args;
-    if (uuid_is_zero(&args->id) || !is_there(s, args)) {
+    if (uuid_is_zero(&args->id) || !claim_exists(s, args)) {
         rpc_fail(call, uuid_is_zero(&args->id) ? 400 : 404,
                  uuid_is_zero(&args->id) ? "missing claim ID to delete"
                                          : "task group volume claim does not exist");

@@ -18,20 +18,20 @@
 /* --- reads --- */
 
 /* Returns NULL unless the volume exists in the request's namespace. */
-static const struct volume *find(const struct rpc_call *call, const struct snap *snap,
-                                 const struct uuid *id)
+static const struct volume *find_volume(const struct rpc_call *call, const struct snap *snap,
+                                        const struct uuid *id)
 {
     const struct volume *v = state_get_volume(snap, id);
     const char *ns = ((const struct rpc_common *)call->args)->ns;
     return v && streq(v->ns, isempty(ns) ? "default" : ns) ? v : NULL;
 }
 
-static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
-                    struct state_key *ret_key)
+static int read_volume(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
 {
     const struct volume_args *args = call->args;
     struct volume_reply *reply = call->reply;
-    const struct volume *v = find(call, snap, &args->id);
+    const struct volume *v = find_volume(call, snap, &args->id);
     struct objs users = {0};
     *ret_key = state_key_uuid(TABLE_VOLUMES, STATE_BY_ID, &args->id);
     if (!v)
@@ -48,7 +48,7 @@ static int read_one(struct server *s, struct rpc_call *call, const struct snap *
     return 0;
 }
 
-static bool is_meant(const struct volume_list_args *args, const struct volume *v)
+static bool matches_request(const struct volume_list_args *args, const struct volume *v)
 {
     const char *prefix = nonull(args->c.prefix), *ns = args->c.ns;
     return (streq(ns, "*") || streq(v->ns, isempty(ns) ? "default" : ns)) &&
@@ -66,14 +66,14 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     *ret_key = state_key_table(TABLE_VOLUMES);
     state_iter_all(&it, snap, TABLE_VOLUMES);
     while ((v = state_next(&it)))
-        if (is_meant(call->args, v) && objs_add(call->arena, l, (void *)v) < 0)
+        if (matches_request(call->args, v) && objs_add(call->arena, l, (void *)v) < 0)
             return read_error(call, 503, "out of memory");
     return read_page(call, &volume_stub_schema, PAGE_BY_NAMESPACE, l);
 }
 
 static void handle_get(void *impl, struct rpc_call *call)
 {
-    server_read(impl, call, read_one);
+    server_read(impl, call, read_volume);
 }
 
 static void handle_list(void *impl, struct rpc_call *call)
@@ -83,12 +83,12 @@ static void handle_list(void *impl, struct rpc_call *call)
 
 /* --- create, register and update --- */
 
-static void fail(struct rpc_call *call, int r, const struct err *err)
+static void fail_call(struct rpc_call *call, int r, const struct err *err)
 {
     rpc_fail(call, r == -EINVAL ? 400 : 503, "%s", err->text);
 }
 
-static void show(struct rpc_call *call, const struct volume *v)
+static void reply_with_volume(struct rpc_call *call, const struct volume *v)
 {
     struct volume_write_reply *reply = call->reply;
     struct server *s = call->impl;
@@ -137,7 +137,7 @@ static int check_foreign_users(const struct snap *snap, const struct volume *v, 
     return 0;
 }
 
-static void begin(struct server *s, struct volume *v, bool registers)
+static void init_new_volume(struct server *s, struct volume *v, bool registers)
 {
     env_uuid(s->env, &v->id);
     v->state = VOLUME_PENDING;
@@ -150,8 +150,8 @@ static void begin(struct server *s, struct volume *v, bool registers)
 
 /* Validates the volume, fills in omitted fields and chooses the action. Returns 0, -EINVAL with a
  * message, or -ENOMEM. */
-static int complete(struct server *s, struct rpc_call *call, struct volume *v, bool registers,
-                    struct volume_order *o, struct err *err)
+static int prepare_volume(struct server *s, struct rpc_call *call, struct volume *v, bool registers,
+                          struct volume_action *o, struct err *err)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct volume *old = uuid_is_zero(&v->id) ? NULL : state_get_volume(snap, &v->id);
@@ -160,11 +160,11 @@ static int complete(struct server *s, struct rpc_call *call, struct volume *v, b
                        UUID_Z(&v->id));
     if (!registers && isempty(v->plugin_id) && !old)
         v->plugin_id = "mkdir";
-    const struct volume asked = *v;
+    const struct volume request = *v;
     int r = volume_check(call->arena, snap, v, old, err);
     if (r == 0 && old && registers) { /* No plugin reports these; the operator does. */
-        v->capacity = asked.capacity ?: old->capacity;
-        v->host_path = asked.host_path;
+        v->capacity = request.capacity ?: old->capacity;
+        v->host_path = request.host_path;
     }
     if (r == 0 && old)
         r = check_users(call, snap, v, old, err);
@@ -173,9 +173,9 @@ static int complete(struct server *s, struct rpc_call *call, struct volume *v, b
                       : volume_place(call->arena, snap, v, NULL, NULL, err);
     if (r < 0)
         return r;
-    o->job = old ? VOLUME_CHANGE : VOLUME_MAKE;
+    o->type = old ? VOLUME_CHANGE : VOLUME_ADD;
     if (!old)
-        begin(s, v, registers);
+        init_new_volume(s, v, registers);
     const struct volume *own = model_copy(&volume_schema, call->arena, v);
     if (!own)
         return err_set(err, -ENOMEM, "out of memory");
@@ -184,7 +184,7 @@ static int complete(struct server *s, struct rpc_call *call, struct volume *v, b
 }
 
 /* On error, fails the call and returns NULL. */
-static struct volume *take_volume(struct server *s, struct rpc_call *call)
+static struct volume *copy_submitted(struct server *s, struct rpc_call *call)
 {
     const struct volume_write_args *args = call->args;
     struct volume *v = args->volume ? model_copy(&volume_schema, call->arena, args->volume) : NULL;
@@ -200,20 +200,20 @@ static struct volume *take_volume(struct server *s, struct rpc_call *call)
 }
 
 /* Returns false if the request is not about a volume that the servers have lost track of. */
-static bool register_found(struct server *s, struct rpc_call *call, const struct volume *asked)
+static bool register_found(struct server *s, struct rpc_call *call, const struct volume *request)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct volume *v = NULL;
     struct err err;
     int r = s->env->command_version < 6
                 ? 0
-                : volume_recovery_choose(call->arena, snap, asked, server_stamp(s), &v, &err);
+                : volume_recovery_choose(call->arena, snap, request, server_stamp(s), &v, &err);
     if (r < 0) {
-        fail(call, r, &err);
+        fail_call(call, r, &err);
     } else if (r > 0) {
-        const struct volume_order o = {.job = v->modify_index ? VOLUME_CHOOSE : VOLUME_ADOPT,
-                                       .method = "Usage"};
-        volume_work(s, call, v, &o, show);
+        const struct volume_action o = {.type = v->modify_index ? VOLUME_CHOOSE : VOLUME_ADOPT,
+                                        .method = "Usage"};
+        volume_work_start(s, call, v, &o, reply_with_volume);
     }
     return r != 0;
 }
@@ -235,9 +235,9 @@ static bool refuse_unknown_name(struct server *s, struct rpc_call *call, const s
 
 static void write_volume(struct server *s, struct rpc_call *call, bool registers)
 {
-    struct volume_order o = {.method = registers ? "Register" : "Create",
-                             .fill = volume_take_answer};
-    struct volume *v = take_volume(s, call);
+    struct volume_action o = {.method = registers ? "Register" : "Create",
+                              .fill = volume_apply_response};
+    struct volume *v = copy_submitted(s, call);
     struct err err;
     if (!v)
         return;
@@ -251,11 +251,11 @@ static void write_volume(struct server *s, struct rpc_call *call, bool registers
     }
     if ((registers && register_found(s, call, v)) || refuse_unknown_name(s, call, v))
         return;
-    int r = complete(s, call, v, registers, &o, &err);
+    int r = prepare_volume(s, call, v, registers, &o, &err);
     if (r < 0)
-        fail(call, r, &err);
+        fail_call(call, r, &err);
     else
-        volume_work(s, call, v, &o, show);
+        volume_work_start(s, call, v, &o, reply_with_volume);
 }
 
 static bool allows_override(struct rpc_call *call, const struct allocation *alloc unused_arg)
@@ -277,10 +277,10 @@ static void handle_register(void *impl, struct rpc_call *call)
 /* --- delete and usage --- */
 
 /* Returns a copy in the call's arena. On error, fails the call and returns NULL. */
-static struct volume *take_stored(struct server *s, struct rpc_call *call, const struct uuid *id)
+static struct volume *copy_stored(struct server *s, struct rpc_call *call, const struct uuid *id)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    const struct volume *stored = find(call, snap, id);
+    const struct volume *stored = find_volume(call, snap, id);
     struct volume *v = stored ? model_copy(&volume_schema, call->arena, stored) : NULL;
     if (!stored)
         rpc_fail(call, 404, "no such volume: %s", UUID_Z(id));
@@ -302,19 +302,19 @@ static void delete_volume(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct volume_args *args = call->args;
-    struct volume *v = take_stored(s, call, &args->id);
+    struct volume *v = copy_stored(s, call, &args->id);
     if (!v)
         return;
     if (!args->force && node_is_gone(s, v))
         rpc_fail(call, 500, "volume cannot be removed from unknown node without force=true");
     else
-        volume_work(s, call, v, &(struct volume_order){.job = VOLUME_REMOVE, .force = args->force},
-                    NULL);
+        volume_work_start(
+            s, call, v, &(struct volume_action){.type = VOLUME_REMOVE, .force = args->force}, NULL);
 }
 
 static uint64_t has_only_purged_users(const struct rpc_call *call, const struct snap *snap)
 {
-    const struct volume *v = find(call, snap, &((const struct volume_args *)call->args)->id);
+    const struct volume *v = find_volume(call, snap, &((const struct volume_args *)call->args)->id);
     cleanup_arena struct arena *a = arena_new(0);
     struct objs users = {0};
     if (!v || !a || volume_users(a, snap, v, &users) < 0)
@@ -330,21 +330,21 @@ static void handle_delete(void *impl, struct rpc_call *call)
     server_await(impl, call, TABLE_ALLOCS, has_only_purged_users, PURGE_WAIT, delete_volume);
 }
 
-static void on_used(struct rpc_call *asked)
+static void on_usage_response(struct rpc_call *request)
 {
-    struct rpc_call *call = asked->ctx;
-    const struct node_volume_reply *r = asked->reply;
+    struct rpc_call *call = request->ctx;
+    const struct node_volume_reply *r = request->reply;
     struct node_volume_reply *reply = call->reply;
     call->cancel = NULL;
-    if (asked->code) {
-        rpc_fail(call, asked->code, "%s", asked->err.text);
+    if (request->code) {
+        rpc_fail(call, request->code, "%s", request->err.text);
     } else {
         *reply = (struct node_volume_reply){.id = r->id, .capacity = r->capacity, .used = r->used};
         reply->name = arena_strdup(call->arena, r->name);
         reply->host_path = arena_strdup(call->arena, r->host_path);
         rpc_finish(call);
     }
-    rpc_call_free(asked);
+    rpc_call_free(request);
 }
 
 static void cancel_usage(struct rpc_call *call)
@@ -355,17 +355,17 @@ static void cancel_usage(struct rpc_call *call)
 static void handle_usage(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
-    const struct volume *v = take_stored(s, call, &((const struct volume_args *)call->args)->id);
-    struct rpc_call *asked = v ? volume_question(s, v, "Usage", NULL) : NULL;
-    if (v && !asked)
+    const struct volume *v = copy_stored(s, call, &((const struct volume_args *)call->args)->id);
+    struct rpc_call *request = v ? volume_node_call(s, v, "Usage", NULL) : NULL;
+    if (v && !request)
         rpc_fail(call, 503, "out of memory");
-    if (!asked)
+    if (!request)
         return;
-    asked->done = on_used;
-    asked->ctx = call;
+    request->done = on_usage_response;
+    request->ctx = call;
     call->cancel = cancel_usage;
-    call->waiter = asked;
-    rpc_invoke(s->rpc, asked);
+    call->waiter = request;
+    rpc_invoke(s->rpc, request);
 }
 
 /* --- snapshots --- */
@@ -378,7 +378,7 @@ static struct volume_snapshot *snapshot_of(const struct volume *v, const char *n
     return NULL;
 }
 
-static int add_snapshot(struct arena *a, struct volume *v, const struct volume_order *o,
+static int add_snapshot(struct arena *a, struct volume *v, const struct volume_action *o,
                         const struct node_volume_reply *reply, nsec_t now)
 {
     struct volume_snapshot *x = model_new(&volume_snapshot_schema, a);
@@ -388,7 +388,8 @@ static int add_snapshot(struct arena *a, struct volume *v, const struct volume_o
     return objs_add(a, &v->snapshots, x);
 }
 
-static int drop_snapshot(struct arena *a unused_arg, struct volume *v, const struct volume_order *o,
+static int drop_snapshot(struct arena *a unused_arg, struct volume *v,
+                         const struct volume_action *o,
                          const struct node_volume_reply *reply unused_arg, nsec_t now unused_arg)
 {
     size_t n = 0;
@@ -399,10 +400,10 @@ static int drop_snapshot(struct arena *a unused_arg, struct volume *v, const str
     return 0;
 }
 
-static void work_on_snapshot(struct server *s, struct rpc_call *call, struct volume_order o)
+static void start_snapshot_action(struct server *s, struct rpc_call *call, struct volume_action o)
 {
     const struct volume_snapshot_args *args = call->args;
-    struct volume *v = take_stored(s, call, &args->id);
+    struct volume *v = copy_stored(s, call, &args->id);
     bool makes = streq(o.method, "Snapshot");
     if (!v)
         return;
@@ -417,27 +418,28 @@ static void work_on_snapshot(struct server *s, struct rpc_call *call, struct vol
         rpc_fail(call, 409, "volume \"%s\" has an unfinished operation (%s): try again later",
                  v->name, v->unfinished);
     else
-        volume_work(s, call, v, &o, show);
+        volume_work_start(s, call, v, &o, reply_with_volume);
 }
 
 static void handle_snapshot(void *impl, struct rpc_call *call)
 {
-    work_on_snapshot(
+    start_snapshot_action(
         impl, call,
-        (struct volume_order){.job = VOLUME_CHANGE, .method = "Snapshot", .fill = add_snapshot});
+        (struct volume_action){.type = VOLUME_CHANGE, .method = "Snapshot", .fill = add_snapshot});
 }
 
 static void handle_snapshot_delete(void *impl, struct rpc_call *call)
 {
-    work_on_snapshot(impl, call,
-                     (struct volume_order){
-                         .job = VOLUME_CHANGE, .method = "SnapshotDelete", .fill = drop_snapshot});
+    start_snapshot_action(impl, call,
+                          (struct volume_action){.type = VOLUME_CHANGE,
+                                                 .method = "SnapshotDelete",
+                                                 .fill = drop_snapshot});
 }
 
 static void handle_restore(void *impl, struct rpc_call *call)
 {
-    work_on_snapshot(impl, call,
-                     (struct volume_order){.job = VOLUME_ROLLBACK, .method = "Restore"});
+    start_snapshot_action(impl, call,
+                          (struct volume_action){.type = VOLUME_ROLLBACK, .method = "Restore"});
 }
 
 static const struct rpc_method methods[] = {

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/regions/region_round.h"
 
-struct region_rounds {
+struct fanouts {
     struct list active;
 };
 
-struct region_rounds *region_rounds_new(struct arena *a)
+struct fanouts *fanouts_new(struct arena *a)
 {
-    struct region_rounds *self = arena_new_of(a, struct region_rounds);
+    struct fanouts *self = arena_new_of(a, struct fanouts);
     if (self)
         list_init(&self->active);
     return self;
 }
 
-void round_free(struct region_round *r)
+void fanout_free(struct fanout *r)
 {
     for (size_t i = 0; r && i < r->n; i++)
         rpc_call_free(r->calls[i]);
@@ -33,33 +33,33 @@ static struct rpc_call *new_call(struct server *s, const char *method, const cha
     return c->region && c->ns && c->auth_token ? call : rpc_call_free(call);
 }
 
-struct region_round *round_new_in(struct server *s, const struct strs *regions, const char *method,
-                                  const char *ns, const char *token)
+struct fanout *fanout_new_in(struct server *s, const struct strs *regions, const char *method,
+                             const char *ns, const char *token)
 {
-    struct region_round *r = calloc(1, sizeof(*r) + regions->n * sizeof(struct rpc_call *));
+    struct fanout *r = calloc(1, sizeof(*r) + regions->n * sizeof(struct rpc_call *));
     for (; r && r->n < regions->n; r->n++) {
         r->s = s;
         if (!(r->calls[r->n] = new_call(s, method, regions->items[r->n], ns, token))) {
-            round_free(r);
+            fanout_free(r);
             return NULL;
         }
     }
     return r;
 }
 
-struct region_round *round_new(struct server *s, const struct multiregion *m, const char *method,
-                               const char *ns, const char *token)
+struct fanout *fanout_new(struct server *s, const struct multiregion *m, const char *method,
+                          const char *ns, const char *token)
 {
     cleanup_free const char **names = calloc(m->regions.n + 1, sizeof(*names));
     if (!names)
         return NULL;
     for (size_t i = 0; i < m->regions.n; i++)
         names[i] = multiregion_name(m, i);
-    return round_new_in(s, &(struct strs){names, m->regions.n}, method, ns, token);
+    return fanout_new_in(s, &(struct strs){names, m->regions.n}, method, ns, token);
 }
 
 /* A fan-out is in the server's list while its timer runs. */
-static void stop_timer(struct region_round *r)
+static void stop_timer(struct fanout *r)
 {
     if (!r->timer)
         return;
@@ -67,64 +67,64 @@ static void stop_timer(struct region_round *r)
     list_del(&r->link);
 }
 
-static void one_less(struct region_round *r)
+static void count_response(struct fanout *r)
 {
-    if (--r->open)
+    if (--r->pending)
         return;
     stop_timer(r);
     r->done(r->ctx, r);
-    round_free(r);
+    fanout_free(r);
 }
 
-static void on_answer(struct rpc_call *call)
+static void on_response(struct rpc_call *call)
 {
     if (call->cancelled && call->code)
         err_set(&call->err, 0, "the request timed out");
-    one_less(take_ptr(call->ctx));
+    count_response(take_ptr(call->ctx));
 }
 
-static void give_up(struct region_round *r)
+static void cancel_calls(struct fanout *r)
 {
-    r->open++;
+    r->pending++;
     for (size_t i = 0; i < r->n; i++)
         if (r->calls[i]->ctx)
             rpc_cancel(r->calls[i]);
-    one_less(r);
+    count_response(r);
 }
 
-static void on_timer(void *ctx)
+static void on_timeout(void *ctx)
 {
-    struct region_round *r = ctx;
+    struct fanout *r = ctx;
     r->timer = NULL;
     list_del(&r->link);
-    give_up(r);
+    cancel_calls(r);
 }
 
-void round_ask(struct region_round *r, nsec_t patience,
-               void (*done)(void *ctx, struct region_round *r), void *ctx)
+void fanout_send(struct fanout *r, nsec_t timeout, void (*done)(void *ctx, struct fanout *r),
+                 void *ctx)
 {
     struct server *s = r->s;
     r->done = done;
     r->ctx = ctx;
-    r->open = r->n + 1;
-    if (!s->closing && (r->timer = s->env->timer(s->env, patience, on_timer, r)))
-        list_add_tail(&s->rounds->active, &r->link);
+    r->pending = r->n + 1;
+    if (!s->closing && (r->timer = s->env->timer(s->env, timeout, on_timeout, r)))
+        list_add_tail(&s->fanouts->active, &r->link);
     for (size_t i = 0; i < r->n; i++) {
-        r->calls[i]->done = on_answer;
+        r->calls[i]->done = on_response;
         r->calls[i]->ctx = r;
         if (s->closing)
             rpc_fail(r->calls[i], 503, "agent is shutting down");
         else
             rpc_invoke(s->rpc, r->calls[i]);
     }
-    one_less(r);
+    count_response(r);
 }
 
-void rounds_end(struct server *s)
+void fanouts_cancel(struct server *s)
 {
-    while (!list_empty(&s->rounds->active)) {
-        struct region_round *r = list_item(s->rounds->active.next, struct region_round, link);
+    while (!list_empty(&s->fanouts->active)) {
+        struct fanout *r = list_item(s->fanouts->active.next, struct fanout, link);
         stop_timer(r);
-        give_up(r);
+        cancel_calls(r);
     }
 }

@@ -8,23 +8,24 @@
 #include "server/regions/region_round.h"
 #include "server/write.h"
 
-#define PAUSE NSEC_SEC
-#define PATIENCE (10 * NSEC_SEC)
+#define POLL_INTERVAL NSEC_SEC
+#define QUERY_TIMEOUT (10 * NSEC_SEC)
 
 struct region_watch {
     struct server *s; /* NULL once stopped. The last response then frees the watch. */
     struct store_listener listener;
     struct env_timer *timer;
-    struct map asked;   /* A struct status_query for each deployment ID. */
+    struct map queries; /* A struct status_query for each deployment ID. */
     nsec_t quiet_until; /* Warnings about unreachable regions pause until this monotonic time. */
 };
 
-struct question {
+struct status_query {
     struct region_watch *w;
     struct uuid deployment;
 };
 
-static int32_t status_in(struct region_watch *w, struct rpc_call *call, const struct deployment *d)
+static int32_t remote_status(struct region_watch *w, struct rpc_call *call,
+                             const struct deployment *d)
 {
     const struct deployments_reply *reply = call->reply;
     const struct deployment *peer = call->code ? NULL : multiregion_peer(&reply->deployments, d);
@@ -38,7 +39,7 @@ static int32_t status_in(struct region_watch *w, struct rpc_call *call, const st
 }
 
 /* Returns NULL if the deployment has ended or is not a multi-region one. */
-static const struct job *job_of(const struct snap *snap, const struct deployment *d)
+static const struct job *multiregion_job(const struct snap *snap, const struct deployment *d)
 {
     bool counts = d && d->multiregion && !deployment_terminal(d);
     const struct job *j = counts ? state_get_job(snap, d->ns, d->job_id) : NULL;
@@ -46,19 +47,19 @@ static const struct job *job_of(const struct snap *snap, const struct deployment
 }
 
 /* A failed write is retried by the next poll. */
-static void move(struct region_watch *w, const struct uuid *id, struct region_round *r)
+static void advance_deployment(struct region_watch *w, const struct uuid *id, struct fanout *r)
 {
     struct server *s = w->s;
     struct arena *a = r->calls[0]->arena;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct deployment *d = state_get_deployment(snap, id);
-    const struct job *j = job_of(snap, d);
+    const struct job *j = multiregion_job(snap, d);
     int own = j ? multiregion_find(j->multiregion, s->o->region) : -1;
     int32_t *statuses = arena_array(a, int32_t, r->n);
     if (own < 0 || !statuses)
         return;
     for (size_t i = 0; i < r->n; i++)
-        statuses[i] = i == (size_t)own ? d->status : status_in(w, r->calls[i], d);
+        statuses[i] = i == (size_t)own ? d->status : remote_status(w, r->calls[i], d);
     int e = multiregion_next(j->multiregion, statuses, (size_t)own);
     uint64_t seed[2] = {s->env->random(s->env), s->env->random(s->env)};
     struct command *c = e < 0 ? NULL
@@ -71,35 +72,35 @@ static void move(struct region_watch *w, const struct uuid *id, struct region_ro
     c->now = server_stamp(s);
     if (e == DEPLOYMENT_FAIL)
         deployment_set_failure(a, snap, d, c, DEPLOYMENT_FAILED_BY_PEER, job_auto_reverts(j, NULL));
-    (void)server_write_own(s, c);
+    (void)server_write_internal(s, c);
 }
 
-static void free_if_over(struct region_watch *w)
+static void free_if_stopped(struct region_watch *w)
 {
-    if (w->s || w->asked.n)
+    if (w->s || w->queries.n)
         return;
-    map_free(&w->asked);
+    map_free(&w->queries);
     free(w);
 }
 
-static void on_answers(void *ctx, struct region_round *r)
+static void on_responses(void *ctx, struct fanout *r)
 {
-    cleanup_free struct question *q = ctx;
+    cleanup_free struct status_query *q = ctx;
     if (q->w->s)
-        move(q->w, &q->deployment, r);
-    map_del(&q->w->asked, uuid_key(&q->deployment));
-    free_if_over(q->w);
+        advance_deployment(q->w, &q->deployment, r);
+    map_del(&q->w->queries, uuid_key(&q->deployment));
+    free_if_stopped(q->w);
 }
 
-static void ask(struct region_watch *w, const struct deployment *d, const struct job *j)
+static void query_regions(struct region_watch *w, const struct deployment *d, const struct job *j)
 {
-    struct region_round *r =
-        round_new(w->s, j->multiregion, "Job.Deployments", j->ns, w->s->o->replication_token);
-    struct question *q = r ? malloc(sizeof(*q)) : NULL;
+    struct fanout *r =
+        fanout_new(w->s, j->multiregion, "Job.Deployments", j->ns, w->s->o->replication_token);
+    struct status_query *q = r ? malloc(sizeof(*q)) : NULL;
     if (q)
-        *q = (struct question){w, d->id};
-    if (!q || map_put(&w->asked, uuid_key(&q->deployment), q, NULL) < 0) {
-        round_free(r);
+        *q = (struct status_query){w, d->id};
+    if (!q || map_put(&w->queries, uuid_key(&q->deployment), q, NULL) < 0) {
+        fanout_free(r);
         free(q);
         return;
     }
@@ -107,18 +108,18 @@ static void ask(struct region_watch *w, const struct deployment *d, const struct
         ((struct job_args *)r->calls[i]->args)->job_id = arena_strdup(r->calls[i]->arena, j->id);
         r->calls[i]->own = true;
     }
-    round_ask(r, PATIENCE, on_answers, q);
+    fanout_send(r, QUERY_TIMEOUT, on_responses, q);
 }
 
-static void look(void *ctx);
+static void poll_deployments(void *ctx);
 
-static void look_after(struct region_watch *w, nsec_t delay)
+static void schedule_poll(struct region_watch *w, nsec_t delay)
 {
     if (!w->timer)
-        w->timer = w->s->env->timer(w->s->env, delay, look, w);
+        w->timer = w->s->env->timer(w->s->env, delay, poll_deployments, w);
 }
 
-static void look(void *ctx)
+static void poll_deployments(void *ctx)
 {
     struct region_watch *w = ctx;
     cleanup_snap struct snap *snap = state_pin(w->s->state);
@@ -127,11 +128,11 @@ static void look(void *ctx)
     w->timer = NULL;
     state_deployments_active(&it, snap);
     while ((d = state_next(&it))) {
-        const struct job *j = job_of(snap, d);
+        const struct job *j = multiregion_job(snap, d);
         if (j)
-            look_after(w, PAUSE);
-        if (j && !map_get(&w->asked, uuid_key(&d->id)))
-            ask(w, d, j);
+            schedule_poll(w, POLL_INTERVAL);
+        if (j && !map_get(&w->queries, uuid_key(&d->id)))
+            query_regions(w, d, j);
     }
 }
 
@@ -142,7 +143,7 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
         const struct deployment *d =
             c->items[i].table == TABLE_DEPLOYMENTS ? state_data(c->items[i].now) : NULL;
         if (d && d->multiregion)
-            look_after(w, 0);
+            schedule_poll(w, 0);
     }
 }
 
@@ -153,7 +154,7 @@ struct region_watch *region_watch_start(struct server *s)
         return NULL;
     *w = (struct region_watch){.s = s, .listener.cb = on_changes};
     state_listen(s->state, &w->listener);
-    look_after(w, 0);
+    schedule_poll(w, 0);
     return w;
 }
 
@@ -165,6 +166,6 @@ struct region_watch *region_watch_stop(struct region_watch *w)
     if (w->timer)
         w->s->env->cancel(w->s->env, w->timer);
     w->s = NULL;
-    free_if_over(w);
+    free_if_stopped(w);
     return NULL;
 }

@@ -24,7 +24,7 @@ struct replicator *replicator_new(struct arena *a)
 /* A blocking query waits at most this long, because a postponed change may have become possible. */
 #define WAIT_MIN NSEC_SEC
 #define WAIT_MAX (30 * NSEC_SEC)
-#define AFTER_FAILURE (10 * NSEC_SEC)
+#define RETRY_DELAY (10 * NSEC_SEC)
 #define SHORT_PAUSE (200 * NSEC_MSEC)
 #define CATCH_UP_TIMEOUT (4 * NSEC_SEC) /* A call that waits for it gives up after RPC_HOLD. */
 
@@ -66,7 +66,7 @@ struct replication {
 
 /* --- catching up --- */
 
-static bool copies_from_elsewhere(const struct server *s)
+static bool is_replica_region(const struct server *s)
 {
     return !isempty(s->o->authoritative_region) && !streq(s->o->authoritative_region, s->o->region);
 }
@@ -78,7 +78,7 @@ static void set_outdated_until(struct server *s, nsec_t until)
 
 void replication_mark_outdated(struct server *s)
 {
-    if (s->o->acl && copies_from_elsewhere(s))
+    if (s->o->acl && is_replica_region(s))
         set_outdated_until(s, s->leader ? now_mono() + CATCH_UP_TIMEOUT : INT64_MAX);
 }
 
@@ -107,7 +107,7 @@ static bool is_token(const struct copier *c)
     return c->kind->table == TABLE_ACL_TOKENS;
 }
 
-static bool is_same(const struct schema *s, const void *own, void *o)
+static bool is_same_object(const struct schema *s, const void *own, void *o)
 {
     static const char *const bookkeeping[] = {"CreateIndex", "ModifyIndex"};
     for (size_t i = 0; own && i < ARRAY_LEN(bookkeeping); i++) {
@@ -124,14 +124,15 @@ static struct str key_of(const struct object_kind *k, const void *o)
 
 /* The secrets of auth methods arrive in plaintext, so the local copy is decrypted for
  * comparison. */
-static int open_own(struct server *s, const struct snap *snap, struct arena *a, const void **own)
+static int decrypt_local(struct server *s, const struct snap *snap, struct arena *a,
+                         const void **own)
 {
     struct auth_method *m = *own ? model_copy(&auth_method_schema, a, *own) : NULL;
     struct err err;
     if (*own && !m)
         return -ENOMEM;
     if (m)
-        (void)login_open(s->keys, snap, a, m, &err); /* On failure, the copy is replaced. */
+        (void)login_decrypt(s->keys, snap, a, m, &err); /* On failure, the copy is replaced. */
     *own = m;
     return 0;
 }
@@ -180,7 +181,7 @@ static bool can_store(struct difference *d, const void *o)
 }
 
 /* A role whose name has gone to another one is deleted, and then stored under its new name. */
-static void displace_namesake(struct difference *d, const struct acl_role *role)
+static void displace_same_name(struct difference *d, const struct acl_role *role)
 {
     const struct acl_role *same = state_get_role_by_name(d->trial.snap, role->name);
     if (same && !uuid_eq(&same->id, &role->id))
@@ -188,7 +189,7 @@ static void displace_namesake(struct difference *d, const struct acl_role *role)
 }
 
 /* Queues the object for storing, unless the local copy is equal. */
-static int compare(struct difference *d, void *o)
+static int compare_object(struct difference *d, void *o)
 {
     struct server *s = d->c->r->s;
     const struct object_kind *k = d->c->kind;
@@ -197,19 +198,19 @@ static int compare(struct difference *d, void *o)
     struct err *why = &d->trial.result->err;
     const void *own = state_get_object(snap, k, object_key_of(k, o));
     bool sealed = k->table == TABLE_AUTH_METHODS;
-    int r = sealed ? open_own(s, snap, a, &own) : 0;
-    if (r < 0 || is_same(k->schema, own, o))
+    int r = sealed ? decrypt_local(s, snap, a, &own) : 0;
+    if (r < 0 || is_same_object(k->schema, own, o))
         return r;
-    if (!can_store(d, o) || (sealed && login_seal(s->keys, snap, a, o, why) < 0)) {
+    if (!can_store(d, o) || (sealed && login_encrypt(s->keys, snap, a, o, why) < 0)) {
         postpone(d->c, key_of(k, o), why->text);
         return 0;
     }
     if (k->table == TABLE_ACL_ROLES)
-        displace_namesake(d, o);
+        displace_same_name(d, o);
     return objs_add(a, &d->fresh, o);
 }
 
-static int find_fresh(struct difference *d, const struct objs *all)
+static int find_changed(struct difference *d, const struct objs *all)
 {
     enum { BYTES_MAX = 2 << 20 };
     size_t bytes = 0;
@@ -218,7 +219,7 @@ static int find_fresh(struct difference *d, const struct objs *all)
         r = map_put(&d->listed, key_of(d->c->kind, all->items[i]), all->items[i], NULL);
     for (size_t i = 0; r == 0 && !d->more && i < all->n; i++) {
         const size_t before = d->fresh.n;
-        r = compare(d, all->items[i]);
+        r = compare_object(d, all->items[i]);
         bytes += d->fresh.n > before ? model_encoded_size(d->c->kind->schema, all->items[i]) : 0;
         if ((d->more = d->fresh.n > before && before > 0 && bytes > BYTES_MAX))
             d->fresh.n = before;
@@ -255,7 +256,7 @@ static bool can_delete(struct difference *d, const void *own, struct err *why)
     return d->c->seen > 1;
 }
 
-static int find_dead(struct difference *d)
+static int find_deleted(struct difference *d)
 {
     enum { DEAD_MAX = 5000 };
     const struct object_kind *k = d->c->kind;
@@ -281,7 +282,7 @@ static int find_dead(struct difference *d)
 static void end_pass(struct copier *c);
 
 /* Counts one response. Returns false if replication was stopped meanwhile. */
-static bool is_still_wanted(struct replication *r)
+static bool count_response(struct replication *r)
 {
     r->calls--;
     if (!r->stopped)
@@ -294,7 +295,7 @@ static bool is_still_wanted(struct replication *r)
 static void on_applied(void *ctx, int r, const struct fsm_result *res)
 {
     struct copier *c = ctx;
-    if (!is_still_wanted(c->r))
+    if (!count_response(c->r))
         return;
     if (r < 0) {
         c->pass.error = r;
@@ -354,7 +355,7 @@ static void start_pass(struct copier *c, struct arena *a, const struct objs *all
     struct fsm_result refusal = {0};
     struct difference d = {.c = c, .trial = {.snap = snap, .arena = a, .result = &refusal}};
     memset(&c->pass, 0, sizeof(c->pass));
-    c->pass.error = find_fresh(&d, all) ?: find_dead(&d);
+    c->pass.error = find_changed(&d, all) ?: find_deleted(&d);
     map_free(&d.listed);
     if (!c->pass.error) {
         write_changes(c, a, d.dead, true);
@@ -375,20 +376,20 @@ static void drop_replication_token(struct server *s, struct arena *a)
     const struct acl_token *t = find_replication_token(s, snap);
     if (t && t->global && streq(t->type, "management") && deletes &&
         uuids_add(a, &deletes->access.dead_tokens, &t->accessor_id) == 0)
-        (void)server_write_own(s, deletes);
+        (void)server_write_internal(s, deletes);
 }
 
 /* --- querying the authoritative region --- */
 
-static void ask_list(void *ctx);
+static void request_list(void *ctx);
 
-static void look_later(struct copier *c, nsec_t delay)
+static void schedule_list(struct copier *c, nsec_t delay)
 {
     struct server_env *env = c->r->s->env;
-    c->timer = env->timer(env, delay, ask_list, c);
+    c->timer = env->timer(env, delay, request_list, c);
 }
 
-static void fail(struct copier *c, const char *why)
+static void fail_pass(struct copier *c, const char *why)
 {
     const uint64_t failure = hash_bytes(why, strlen(why), 0) | 1;
     if (c->failure != failure)
@@ -397,10 +398,11 @@ static void fail(struct copier *c, const char *why)
     c->failure = failure;
     c->stats.is_healthy = false;
     c->seen = 0; /* The other region may come back with lower indexes. */
-    look_later(c, replication_is_outdated(c->r->s) ? SHORT_PAUSE : AFTER_FAILURE);
+    schedule_list(c, replication_is_outdated(c->r->s) ? SHORT_PAUSE : RETRY_DELAY);
 }
 
-static void ask(struct copier *c, struct rpc_call *call, void (*done)(struct rpc_call *call))
+static void send_request(struct copier *c, struct rpc_call *call,
+                         void (*done)(struct rpc_call *call))
 {
     struct rpc_common *common = rpc_common_of(call);
     common->region = c->r->s->o->authoritative_region;
@@ -415,10 +417,10 @@ static void ask(struct copier *c, struct rpc_call *call, void (*done)(struct rpc
 }
 
 /* Returns false, after freeing the call, if replication was stopped meanwhile. */
-static bool came_back(struct copier *c, struct rpc_call *call)
+static bool accept_response(struct copier *c, struct rpc_call *call)
 {
     c->call = NULL;
-    if (is_still_wanted(c->r))
+    if (count_response(c->r))
         return true;
     rpc_call_free(call);
     return false;
@@ -451,16 +453,16 @@ static void end_pass(struct copier *c)
     const bool repeats = c->pass.has_more || (c->pass.was_refused && !c->writes_singly);
     c->writes_singly = c->pass.was_refused;
     if (c->pass.error) {
-        fail(c, strerror(-c->pass.error));
+        fail_pass(c, strerror(-c->pass.error));
         return;
     }
     report_success(c);
     if (repeats) /* The remaining work must not wait for the next remote change. */
         c->seen = 0;
-    look_later(c, repeats ? SHORT_PAUSE : 0);
+    schedule_list(c, repeats ? SHORT_PAUSE : 0);
 }
 
-static void finish(struct copier *c, struct rpc_call *call, const struct objs *all)
+static void apply_objects(struct copier *c, struct rpc_call *call, const struct objs *all)
 {
     start_pass(c, call->arena, all);
     rpc_call_free(call);
@@ -471,17 +473,17 @@ static void on_objects(struct rpc_call *call)
     struct copier *c = call->ctx;
     struct objs all = {0};
     int r = 0;
-    if (!came_back(c, call))
+    if (!accept_response(c, call))
         return;
     const struct object_map_reply *reply = call->reply;
     for (size_t i = 0; !call->code && r == 0 && i < reply->items.n; i++)
         r = objs_add(call->arena, &all, reply->items.items[i].value);
     if (call->code || r < 0) {
-        fail(c, call->code ? call->err.text : strerror(-r));
+        fail_pass(c, call->code ? call->err.text : strerror(-r));
         rpc_call_free(call);
         return;
     }
-    finish(c, call, &all);
+    apply_objects(c, call, &all);
 }
 
 /* Adds the keys of the listed objects to the request. */
@@ -494,22 +496,22 @@ static int fill_keys(const struct copier *c, const struct objs *all, struct rpc_
     return r;
 }
 
-static void use_list(struct copier *c, struct rpc_call *call)
+static void process_list(struct copier *c, struct rpc_call *call)
 {
     const struct objs *all = &((struct object_list_reply *)call->reply)->objects;
     c->seen = rpc_meta_of(call)->index;
     /* Nomad lists only stubs of all ACL objects, so those are fetched by their keys. */
     if (!c->kind->needs_acls && !c->kind->stub_schema) {
-        finish(c, call, all);
+        apply_objects(c, call, all);
         return;
     }
     struct rpc_call *get = rpc_call_new(c->r->s->rpc, c->kind->methods[OBJECT_GET_MANY].name);
     if (!get || fill_keys(c, all, get) < 0) {
         rpc_call_free(get);
-        fail(c, "out of memory");
+        fail_pass(c, "out of memory");
     } else {
         rpc_common_of(get)->allow_stale = false;
-        ask(c, get, on_objects);
+        send_request(c, get, on_objects);
     }
     rpc_call_free(call);
 }
@@ -524,14 +526,14 @@ static bool has_only_first_token(const struct object_list_reply *reply)
 static void on_confirmed(struct rpc_call *call)
 {
     struct copier *c = call->ctx;
-    if (!came_back(c, call))
+    if (!accept_response(c, call))
         return;
     if (call->code && !rpc_failed_with(call, "ACL support disabled")) {
-        fail(c, call->err.text);
+        fail_pass(c, call->err.text);
         c->list = rpc_call_free(c->list);
     } else {
         c->is_new_region = !call->code && has_only_first_token(call->reply);
-        use_list(c, take_ptr(c->list));
+        process_list(c, take_ptr(c->list));
     }
     rpc_call_free(call);
 }
@@ -541,42 +543,42 @@ static void on_confirmed(struct rpc_call *call)
 static void on_list(struct rpc_call *call)
 {
     struct copier *c = call->ctx;
-    if (!came_back(c, call))
+    if (!accept_response(c, call))
         return;
     struct rpc_call *check = call->code ? NULL : rpc_call_new(c->r->s->rpc, "ACL.ListTokens");
     if (!check) {
         if (is_token(c) && rpc_failed_with(call, "Permission denied"))
             drop_replication_token(c->r->s, call->arena);
-        fail(c, call->code ? call->err.text : "out of memory");
+        fail_pass(c, call->code ? call->err.text : "out of memory");
         rpc_call_free(call);
         return;
     }
     c->list = call;
     rpc_common_of(check)->per_page = 2;
-    ask(c, check, on_confirmed);
+    send_request(c, check, on_confirmed);
 }
 
-static void ask_list(void *ctx)
+static void request_list(void *ctx)
 {
     struct copier *c = ctx;
     struct rpc_call *call = rpc_call_new(c->r->s->rpc, c->kind->methods[OBJECT_LIST].name);
     c->timer = NULL;
     if (!call) {
-        fail(c, "out of memory");
+        fail_pass(c, "out of memory");
         return;
     }
     rpc_common_of(call)->min_query_index = c->seen;
     rpc_common_of(call)->max_query_time = c->wait;
     if (c->kind->replication.global_offset)
         ((struct object_list_args *)call->args)->global_only = true;
-    ask(c, call, on_list);
+    send_request(c, call, on_list);
 }
 
 /* --- lifecycle --- */
 
 void replication_start(struct server *s)
 {
-    if (!copies_from_elsewhere(s) || s->replicator->running)
+    if (!is_replica_region(s) || s->replicator->running)
         return;
     if (replication_is_outdated(s))
         set_outdated_until(s, now_mono() + CATCH_UP_TIMEOUT);
@@ -588,7 +590,7 @@ void replication_start(struct server *s)
         if (!c->kind->replication.text || (c->kind->needs_acls && !s->o->acl))
             continue;
         c->stats.kind = c->kind->replication.label;
-        look_later(c, 0);
+        schedule_list(c, 0);
     }
 }
 

@@ -20,19 +20,19 @@ struct unfinished {
     struct uuid ids[];
 };
 
-static struct volume_order order_of(const struct volume *v)
+static struct volume_action unfinished_action(const struct volume *v)
 {
     if (has_prefix(v->unfinished, VOLUME_RESTORE))
-        return (struct volume_order){.job = VOLUME_ROLLBACK,
-                                     .method = "Restore",
-                                     .snapshot = v->unfinished + strlen(VOLUME_RESTORE)};
+        return (struct volume_action){.type = VOLUME_ROLLBACK,
+                                      .method = "Restore",
+                                      .snapshot = v->unfinished + strlen(VOLUME_RESTORE)};
     if (streq(v->unfinished, VOLUME_MOVE))
-        return (struct volume_order){
-            .job = VOLUME_TAKE, .method = "Create", .fill = volume_take_answer};
+        return (struct volume_action){
+            .type = VOLUME_TRANSFER, .method = "Create", .fill = volume_apply_response};
     if (streq(v->unfinished, VOLUME_REGISTER))
-        return (struct volume_order){.job = VOLUME_CHANGE, .method = "Register"};
-    return (struct volume_order){
-        .job = VOLUME_CHANGE, .method = "Create", .fill = volume_take_answer};
+        return (struct volume_action){.type = VOLUME_CHANGE, .method = "Register"};
+    return (struct volume_action){
+        .type = VOLUME_CHANGE, .method = "Create", .fill = volume_apply_response};
 }
 
 static bool target_is_lost(const struct snap *snap, const struct volume *v)
@@ -43,54 +43,54 @@ static bool target_is_lost(const struct snap *snap, const struct volume *v)
 
 /* Returns whether a move should be rolled back, because its target is lost, its drain was canceled,
  * or it keeps failing. *ret_failed is set in the last case. */
-static bool returns(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now,
-                    bool *ret_vain)
+static bool should_abort_move(struct arena *a, const struct snap *snap, const struct volume *v,
+                              nsec_t now, bool *ret_failed)
 {
     const struct node *from = state_get_node(snap, &v->from_node);
-    *ret_vain = false;
+    *ret_failed = false;
     if (!streq(v->unfinished, VOLUME_MOVE) || !from)
         return false;
-    bool anyhow =
+    bool is_obsolete =
         target_is_lost(snap, v) || (node_is_ready(from) && !drain_must_finish_move(a, snap, v));
-    *ret_vain = !anyhow && drain_gives_up(a, snap, v, now);
-    return anyhow || *ret_vain;
+    *ret_failed = !is_obsolete && drain_abandons_move(a, snap, v, now);
+    return is_obsolete || *ret_failed;
 }
 
 /* Returns the volume to its source node. The target's copy is then deleted. */
-static void take_back(struct server *s, const struct volume *v, bool vain)
+static void abort_move(struct server *s, const struct volume *v, bool failed)
 {
     struct volume old = *v;
     old.node_id = v->from_node;
     old.unfinished = NULL;
-    old.failed_node = vain ? v->node_id : (struct uuid){0};
-    if (!vain) {
+    old.failed_node = failed ? v->node_id : (struct uuid){0};
+    if (!failed) {
         old.failure = NULL;
         old.failing_since = 0;
     }
-    struct work *w = volume_work_new(s, &old, &(struct volume_order){.job = VOLUME_CHANGE});
+    struct work *w = volume_work_new(s, &old, &(struct volume_action){.type = VOLUME_CHANGE});
     if (!w)
         return;
-    if (vain)
+    if (failed)
         log_warn("server", "volume %s (%s): its data could not go from node %s to node %s: %s",
                  v->name, UUID_Z(&v->id), UUID_Z(&v->from_node), UUID_Z(&v->node_id),
                  nonull(v->failure));
     w->copy_on = v->node_id;
-    w->step = STEP_BACK;
+    w->step = STEP_ABORT_MOVE;
     volume_work_continue(w);
 }
 
-static void go_on(struct server *s, const struct volume *v)
+static void resume_operation(struct server *s, const struct volume *v)
 {
-    struct volume_order o = order_of(v);
+    struct volume_action o = unfinished_action(v);
     struct work *w = volume_work_new(s, v, &o);
     if (!w)
         return;
-    w->step = streq(v->unfinished, VOLUME_DELETE) ? STEP_DELETE : STEP_ASK;
+    w->step = streq(v->unfinished, VOLUME_DELETE) ? STEP_DELETE : STEP_EXECUTE;
     volume_work_continue(w);
 }
 
 /* Returns a node whose copy can be deleted now, or NULL. A copy on a purged node counts as gone. */
-static const struct uuid *old_copy_of(const struct snap *snap, const struct volume *v)
+static const struct uuid *find_obsolete_copy(const struct snap *snap, const struct volume *v)
 {
     for (size_t i = 0; i < v->copies.n; i++) {
         const struct node *n = state_get_node(snap, &v->copies.items[i]);
@@ -103,52 +103,52 @@ static const struct uuid *old_copy_of(const struct snap *snap, const struct volu
 static void drop_copy(struct server *s, const struct snap *snap, const struct volume *v,
                       const struct uuid *node)
 {
-    struct work *w = volume_work_new(s, v, &(struct volume_order){.job = VOLUME_CHANGE});
+    struct work *w = volume_work_new(s, v, &(struct volume_action){.type = VOLUME_CHANGE});
     if (!w)
         return;
     w->copy_on = *node;
-    w->step = state_get_node(snap, node) ? STEP_VERIFY : STEP_LEFT;
+    w->step = state_get_node(snap, node) ? STEP_VERIFY : STEP_COPY_GONE;
     volume_work_continue(w);
 }
 
 /* Returns the node that can continue the volume's unfinished operation now, or NULL. */
-static const struct node *worker_of(const struct snap *snap, const struct volume *v)
+static const struct node *responsible_node(const struct snap *snap, const struct volume *v)
 {
     const struct node *n = isempty(v->unfinished) ? NULL : state_get_node(snap, &v->node_id);
     return n && !node_is_away(n) ? n : NULL;
 }
 
 /* A node can keep its connection open and never respond, even after it has left the cluster. */
-static bool waits_in_vain(const struct work *w, const struct snap *snap, const struct volume *v)
+static bool is_request_stuck(const struct work *w, const struct snap *snap, const struct volume *v)
 {
-    const struct node_volume_args *args = w->asked->args;
+    const struct node_volume_args *args = w->request->args;
     if (streq(v->unfinished, VOLUME_MOVE) && target_is_lost(snap, v))
         return true;
     if (uuid_eq(&args->node_id, &v->node_id))
         return false;
     return !state_get_node(snap, &args->node_id) ||
-           w->s->env->mono(w->s->env) > w->asked_at + OTHER_NODE_TIMEOUT;
+           w->s->env->mono(w->s->env) > w->sent_at + OTHER_NODE_TIMEOUT;
 }
 
-static void finish(struct server *s, struct arena *a, const struct snap *snap,
-                   const struct volume *v)
+static void resume_volume(struct server *s, struct arena *a, const struct snap *snap,
+                          const struct volume *v)
 {
-    const struct uuid *copy = old_copy_of(snap, v);
+    const struct uuid *copy = find_obsolete_copy(snap, v);
     const struct work *w = volume_work_find(s, &v->id);
-    bool vain;
-    if (w && w->asked && waits_in_vain(w, snap, v))
-        rpc_cancel(w->asked);
+    bool failed;
+    if (w && w->request && is_request_stuck(w, snap, v))
+        rpc_cancel(w->request);
     if (w || v->unconfirmed)
         return;
-    if (returns(a, snap, v, s->env->now(s->env), &vain))
-        take_back(s, v, vain);
-    else if (worker_of(snap, v))
-        go_on(s, v);
+    if (should_abort_move(a, snap, v, s->env->now(s->env), &failed))
+        abort_move(s, v, failed);
+    else if (responsible_node(snap, v))
+        resume_operation(s, v);
     else if (copy)
         drop_copy(s, snap, v, copy);
 }
 
-static void finish_all(void *arg)
+static void resume_volumes(void *arg)
 {
     struct unfinished *u = arg;
     struct server *s = u->s;
@@ -157,7 +157,7 @@ static void finish_all(void *arg)
     for (size_t i = 0; a && s->leader && !s->closing && i < u->n; i++) {
         const struct volume *v = state_get_volume(snap, &u->ids[i]);
         if (v)
-            finish(s, a, snap, v);
+            resume_volume(s, a, snap, v);
     }
     free(u);
 }
@@ -168,17 +168,17 @@ struct adoptions {
     struct objs volumes;
 };
 
-static void adopt_all(void *arg)
+static void adopt_volumes(void *arg)
 {
-    static const struct volume_order order = {.job = VOLUME_ADOPT, .method = "Usage"};
+    static const struct volume_action action = {.type = VOLUME_ADOPT, .method = "Usage"};
     struct adoptions *all = arg;
     struct server *s = all->s;
     for (size_t i = 0; s->leader && !s->closing && i < all->volumes.n; i++) {
         const struct volume *v = all->volumes.items[i];
-        struct work *w = volume_work_find(s, &v->id) ? NULL : volume_work_new(s, v, &order);
+        struct work *w = volume_work_find(s, &v->id) ? NULL : volume_work_new(s, v, &action);
         if (!w)
             continue;
-        w->step = STEP_ASK;
+        w->step = STEP_EXECUTE;
         volume_work_continue(w);
     }
     arena_free(all->arena);
@@ -194,14 +194,14 @@ static int post_adoptions(struct server *s, const struct objs *volumes)
         r = v ? objs_add(a, &all->volumes, v) : -ENOMEM;
     }
     if (r == 0)
-        r = rpc_post(s->rpc, adopt_all, all);
+        r = rpc_post(s->rpc, adopt_volumes, all);
     if (r < 0)
         arena_free(a);
     return r;
 }
 
-static int recover(struct server *s, struct arena *a, const struct snap *snap, nsec_t now,
-                   uint64_t seed[2], struct duty_result *ret)
+static int run_recovery(struct server *s, struct arena *a, const struct snap *snap, nsec_t now,
+                        uint64_t seed[2], struct controller_result *ret)
 {
     struct volume_recovery found;
     int r = volume_recovery_decide(a, snap, now, seed, &found);
@@ -217,22 +217,23 @@ static bool is_unfinished(const struct volume *v)
     return !isempty(v->unfinished) || v->copies.n;
 }
 
-static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
-                  struct duty_result *ret)
+static int reconcile_volumes(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,
+                             uint64_t seed[2], struct controller_result *ret)
 {
     struct server *s = ctx;
     struct state_iter it;
     const struct volume *v;
     struct uuids ids = {0};
-    int r = recover(s, a, snap, now, seed, ret);
+    int r = run_recovery(s, a, snap, now, seed, ret);
     if (r < 0)
         return r;
     state_iter_all(&it, snap, TABLE_VOLUMES);
     while ((v = state_next(&it))) {
-        bool vain;
+        bool failed;
         ret->busy |= is_unfinished(v);
         if (is_unfinished(v) &&
-            (worker_of(snap, v) || v->copies.n || returns(a, snap, v, now, &vain)) &&
+            (responsible_node(snap, v) || v->copies.n ||
+             should_abort_move(a, snap, v, now, &failed)) &&
             uuids_add(a, &ids, &v->id) < 0)
             return -ENOMEM;
     }
@@ -245,20 +246,20 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
     u->n = ids.n;
     memcpy(u->ids, ids.items, ids.n * sizeof(*u->ids));
     ret->next = MIN(ret->next ? ret->next : INT64_MAX, now + RETRY_AFTER);
-    r = rpc_post(s->rpc, finish_all, u);
+    r = rpc_post(s->rpc, resume_volumes, u);
     if (r < 0)
         free(u);
     return r;
 }
 
 /* Node changes matter while an operation is unfinished. A failed one waits for the retry timer. */
-static bool cares(const struct store_change *c, bool busy)
+static bool is_relevant_change(const struct store_change *c, bool busy)
 {
     const struct volume *v = c->table == TABLE_VOLUMES ? state_data(c->now) : NULL,
                         *before = v ? state_data(c->old) : NULL;
     const struct node *old = c->table == TABLE_NODES ? state_data(c->old) : NULL,
                       *now = c->table == TABLE_NODES ? state_data(c->now) : NULL;
-    if (volume_recovery_cares(c))
+    if (volume_recovery_is_relevant(c))
         return true;
     if (busy && c->table == TABLE_NODES)
         return !now || !old || node_is_away(now) != node_is_away(old) ||
@@ -267,4 +268,4 @@ static bool cares(const struct store_change *c, bool busy)
     return v && is_unfinished(v) && !failed;
 }
 
-const struct duty_rules volume_rules = {cares, decide};
+const struct controller_ops volume_controller = {is_relevant_change, reconcile_volumes};

@@ -53,8 +53,8 @@ int volume_move_check_new_node(const struct snap *snap, const struct node *n, st
     return 0;
 }
 
-static int read_check(struct server *s unused_arg, struct rpc_call *call, const struct snap *snap,
-                      struct state_key *ret_key)
+static int check_move_token(struct server *s unused_arg, struct rpc_call *call,
+                            const struct snap *snap, struct state_key *ret_key)
 {
     const struct volume_data_args *args = call->args;
     const struct volume *v = state_get_volume(snap, &args->id);
@@ -63,7 +63,7 @@ static int read_check(struct server *s unused_arg, struct rpc_call *call, const 
     if (v && source && streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->from_node, &source->id) &&
         state_get_node(snap, &v->node_id)) {
         const struct uuid id = signed_id(v, source);
-        if (move_token_is(args->c.auth_token, &id, &source->secret_id))
+        if (move_token_is_valid(args->c.auth_token, &id, &source->secret_id))
             return 0;
     }
     return read_error(call, 403, "Permission denied: the token is not for a current move");
@@ -71,5 +71,5 @@ static int read_check(struct server *s unused_arg, struct rpc_call *call, const 
 
 void volume_move_handle_check(void *impl, struct rpc_call *call)
 {
-    server_read(impl, call, read_check);
+    server_read(impl, call, check_move_token);
 }

@@ -80,7 +80,7 @@ static int survey_node(struct survey *s, const struct node *n)
     return 0;
 }
 
-static int survey_take(struct survey *s)
+static int survey_nodes(struct survey *s)
 {
     struct state_iter it;
     int r = 0;
@@ -108,7 +108,7 @@ static bool is_moving(const struct volume *v)
 }
 
 /* The record can know of the end of a move before its target does. */
-static bool is_whole(const struct holder *h, const struct volume *v)
+static bool has_full_copy(const struct holder *h, const struct volume *v)
 {
     return h && (!h->report->arriving || (uuid_eq(&h->node->id, &v->node_id) && !is_moving(v) &&
                                           h->report->since <= v->modify_time));
@@ -134,7 +134,7 @@ static bool recorded_nodes_lack(const struct survey *s, const struct volume *v)
     const struct uuid *const nodes[] = {&v->node_id, is_moving(v) ? &v->from_node : &v->node_id};
     for (size_t i = 0; i < ARRAY_LEN(nodes); i++)
         if (!reports_all(state_get_node(s->snap, nodes[i])) ||
-            is_whole(holder_on(s, v, nodes[i]), v))
+            has_full_copy(holder_on(s, v, nodes[i]), v))
             return false;
     return true;
 }
@@ -152,8 +152,8 @@ static const struct volume_report *report_of(const struct node *n, const struct 
 }
 
 /* The volume came back to the node of the copy after the snapshot. `own` may be NULL. */
-static bool is_newer(const struct volume_report *copy, const struct volume_report *own,
-                     const struct volume *v)
+static bool is_newer_copy(const struct volume_report *copy, const struct volume_report *own,
+                          const struct volume *v)
 {
     const int64_t since = own && own->since ? own->since : v->modify_time;
     return copy && !copy->arriving && copy->since > MAX(since, v->chosen_time);
@@ -162,7 +162,7 @@ static bool is_newer(const struct volume_report *copy, const struct volume_repor
 bool volume_copy_is_obsolete(const struct snap *snap, const struct volume *v, const struct node *n)
 {
     const struct volume_report *own = report_of(state_get_node(snap, &v->node_id), &v->id);
-    return !n->outdated && !(snap_restored(snap) && is_newer(report_of(n, &v->id), own, v));
+    return !n->outdated && !(snap_restored(snap) && is_newer_copy(report_of(n, &v->id), own, v));
 }
 
 static int add_copy(struct arena *a, struct volume *v, const struct uuid *node)
@@ -192,7 +192,7 @@ static int review_copies(const struct survey *s, struct volume *v)
         if (h->report->arriving && !v->unconfirmed && could_hold(s, h, v))
             r = add_copy(s->a, v, &h->node->id);
         else if (!h->report->arriving &&
-                 (is_missing || is_newer(h->report, own ? own->report : NULL, v)))
+                 (is_missing || is_newer_copy(h->report, own ? own->report : NULL, v)))
             remove_copy(v, &h->node->id);
     }
     return r;
@@ -201,7 +201,7 @@ static int review_copies(const struct survey *s, struct volume *v)
 /* --- a record from the snapshot --- */
 
 /* A rollback is not repeated: its node has finished it, and tasks may have written since. */
-static void confirm_on(struct volume *v, const struct holder *h)
+static void confirm_on_node(struct volume *v, const struct holder *h)
 {
     const struct volume_report *r = h->report;
     if (is_moving(v) || has_prefix(v->unfinished, VOLUME_RESTORE) ||
@@ -223,7 +223,7 @@ static void confirm_on(struct volume *v, const struct holder *h)
     }
 }
 
-static bool is_awaited(const struct node *n)
+static bool awaits_report(const struct node *n)
 {
     return n && n->outdated && !node_is_away(n);
 }
@@ -236,19 +236,19 @@ static int confirm_move(const struct survey *s, struct volume *v)
                       *from = state_get_node(s->snap, &v->from_node);
     const struct holder *target = holder_on(s, v, &v->node_id),
                         *source = holder_on(s, v, &v->from_node);
-    if (is_awaited(to) || is_awaited(from))
+    if (awaits_report(to) || awaits_report(from))
         return 0;
-    source = is_whole(source, v) ? source : NULL;
-    target = is_whole(target, v) ? target : NULL;
+    source = has_full_copy(source, v) ? source : NULL;
+    target = has_full_copy(target, v) ? target : NULL;
     if (target && (target->report->since ? !source || source->report->since < target->report->since
                                          : !source && from && !from->outdated)) {
-        confirm_on(v, target);
+        confirm_on_node(v, target);
         return from && (source || !reports_all(from)) ? add_copy(s->a, v, &from->id) : 0;
     }
     if (source && !target && to && !to->outdated) {
         v->unconfirmed = false; /* The move continues. */
     } else if (source && source->offered) {
-        confirm_on(v, source);
+        confirm_on_node(v, source);
         return target && target->report->since ? add_copy(s->a, v, &to->id) : 0;
     }
     return 0;
@@ -261,7 +261,7 @@ static const struct holder *find_unrecorded(const struct survey *s, const struct
     const struct holder *found = NULL;
     *ret_count = 0;
     for (const struct holder *h = holders_of(s, &v->id); h; h = h->next)
-        if (!is_recorded(h, v) && is_whole(h, v) && could_hold(s, h, v) &&
+        if (!is_recorded(h, v) && has_full_copy(h, v) && could_hold(s, h, v) &&
             !volume_has_copy_on(v, &h->node->id)) {
             found = h;
             ++*ret_count;
@@ -276,7 +276,7 @@ static void confirm_elsewhere(const struct survey *s, struct volume *v)
     const struct holder *h = find_unrecorded(s, v, &count);
     if (s->is_complete && count == 1 && h->offered && recorded_nodes_lack(s, v) &&
         (!h->report->since || h->report->since > v->modify_time))
-        confirm_on(v, h);
+        confirm_on_node(v, h);
 }
 
 static bool is_claimed(const struct snap *snap, const struct volume *v)
@@ -302,7 +302,7 @@ static const char *describe_conflict(const struct survey *s, const struct volume
     size_t count;
     const struct holder *h = find_unrecorded(s, v, &count);
     if (!h)
-        return v->unconfirmed && !is_awaited(state_get_node(s->snap, &v->node_id))
+        return v->unconfirmed && !awaits_report(state_get_node(s->snap, &v->node_id))
                    ? "no node has reported a whole copy of it since a snapshot was restored"
                    : "";
     return arena_printf(
@@ -342,8 +342,8 @@ static int review_record(const struct survey *s, const struct volume *old, uint6
     int r = v ? 0 : -ENOMEM;
     if (r == 0 && v->unconfirmed && is_moving(v))
         r = confirm_move(s, v);
-    else if (r == 0 && v->unconfirmed && is_whole(own, v))
-        confirm_on(v, own);
+    else if (r == 0 && v->unconfirmed && has_full_copy(own, v))
+        confirm_on_node(v, own);
     if (r < 0 || review_copies(s, v) < 0)
         return -ENOMEM;
     if (v->unconfirmed)
@@ -373,7 +373,7 @@ int volume_recovery_add_evals(struct arena *a, const struct snap *snap, uint64_t
     int r = volume_displaced_users(a, snap, old, &users);
     for (size_t i = 0; r == 0 && i < users.n; i++) {
         const struct allocation *x = users.items[i];
-        struct evaluation *e = duty_eval(a, seed, x->job, TRIGGER_ALLOC_STOP);
+        struct evaluation *e = controller_new_eval(a, seed, x->job, TRIGGER_ALLOC_STOP);
         r = e ? objs_add(a, &c->evals, e) : -ENOMEM;
     }
     return r;
@@ -395,8 +395,8 @@ static bool was_replaced(const struct snap *snap, const struct holder *h)
     return false;
 }
 
-static struct volume *to_adopt(struct arena *a, const struct node *n, const struct host_volume *h,
-                               const char *ns)
+static struct volume *adoption_new(struct arena *a, const struct node *n,
+                                   const struct host_volume *h, const char *ns)
 {
     const struct volume v = {.id = h->id, .ns = ns, .name = h->name, .node_id = n->id};
     return model_copy(&volume_schema, a, &v);
@@ -414,7 +414,7 @@ static int review_unknown(const struct survey *s, const struct holder *first, st
     if (count != 1 || !h->offered || !h->report->ns || node_is_away(h->node) ||
         h->report->since > state_restore_stamp(s->snap) || was_replaced(s->snap, h))
         return 0;
-    struct volume *v = to_adopt(s->a, h->node, h->offered, h->report->ns);
+    struct volume *v = adoption_new(s->a, h->node, h->offered, h->report->ns);
     return v ? objs_add(s->a, ret, v) : -ENOMEM;
 }
 
@@ -482,7 +482,7 @@ int volume_recovery_decide(struct arena *a, const struct snap *snap, nsec_t now,
     *ret = (struct volume_recovery){0};
     if (!snap_restored(snap) || snap_entry_version(snap) < 6)
         return 0;
-    int r = survey_take(&s);
+    int r = survey_nodes(&s);
     s.is_complete = now >= end_of_survey(&s, now);
     ret->next = s.is_complete ? 0 : end_of_survey(&s, now);
     state_iter_all(&it, snap, TABLE_VOLUMES);
@@ -509,7 +509,7 @@ static bool have_same_reports(const struct node *a, const struct node *b)
     return same && nodes_have_same_volumes(a, b);
 }
 
-bool volume_recovery_cares(const struct store_change *c)
+bool volume_recovery_is_relevant(const struct store_change *c)
 {
     if (c->table == TABLE_VOLUMES) {
         const struct volume *old = state_data(c->old), *now = state_data(c->now);
@@ -537,7 +537,7 @@ static int choose_copy(const struct survey *s, struct volume *v, const struct ho
             "the node has not reported volume %s since the restore, or is not in its pool",
             UUID_Z(&v->id));
     for (const struct holder *h = holders_of(s, &v->id); h; h = h->next) {
-        if (h == chosen || !is_whole(h, v) || !could_hold(s, h, v))
+        if (h == chosen || !has_full_copy(h, v) || !could_hold(s, h, v))
             continue;
         if (!names_id)
             return err_set(err, -EINVAL,
@@ -547,24 +547,24 @@ static int choose_copy(const struct survey *s, struct volume *v, const struct ho
         if (add_copy(s->a, v, &h->node->id) < 0)
             return err_set(err, -ENOMEM, "out of memory");
     }
-    confirm_on(v, chosen);
+    confirm_on_node(v, chosen);
     v->conflict = NULL;
     v->chosen_time = now;
     return 1;
 }
 
-int volume_recovery_choose(struct arena *a, const struct snap *snap, const struct volume *asked,
+int volume_recovery_choose(struct arena *a, const struct snap *snap, const struct volume *wanted,
                            nsec_t now, struct volume **ret, struct err *err)
 {
-    const struct node *n = state_get_node(snap, &asked->node_id);
-    const struct host_volume *h = n ? omap_get(&n->host_volumes, nonull(asked->name)) : NULL;
-    const bool names_id = !uuid_is_zero(&asked->id);
-    if (!h || uuid_is_zero(&h->id) || (names_id && !uuid_eq(&asked->id, &h->id)) ||
-        !streq(h->path, asked->host_path))
+    const struct node *n = state_get_node(snap, &wanted->node_id);
+    const struct host_volume *h = n ? omap_get(&n->host_volumes, nonull(wanted->name)) : NULL;
+    const bool names_id = !uuid_is_zero(&wanted->id);
+    if (!h || uuid_is_zero(&h->id) || (names_id && !uuid_eq(&wanted->id, &h->id)) ||
+        !streq(h->path, wanted->host_path))
         return 0;
     const struct volume *old = state_get_volume(snap, &h->id);
     const struct volume_report *report = report_of(n, &h->id);
-    if (old && (!streq(old->ns, asked->ns) || (!old->unconfirmed && isempty(old->conflict))))
+    if (old && (!streq(old->ns, wanted->ns) || (!old->unconfirmed && isempty(old->conflict))))
         return 0;
     if (report && report->arriving && !names_id)
         return err_set(
@@ -572,13 +572,13 @@ int volume_recovery_choose(struct arena *a, const struct snap *snap, const struc
             "the node's copy is from an unfinished move and may be incomplete. To use it "
             "anyway, add `id = \"%s\"`",
             UUID_Z(&h->id));
-    struct volume *v = old ? model_copy(&volume_schema, a, old) : to_adopt(a, n, h, asked->ns);
+    struct volume *v = old ? model_copy(&volume_schema, a, old) : adoption_new(a, n, h, wanted->ns);
     struct survey s = {.a = a, .snap = snap};
-    int r = !v || (old && survey_take(&s) < 0) ? err_set(err, -ENOMEM, "out of memory") : 1;
+    int r = !v || (old && survey_nodes(&s) < 0) ? err_set(err, -ENOMEM, "out of memory") : 1;
     if (r > 0 && old)
         r = choose_copy(&s, v, holder_on(&s, v, &n->id), names_id, now, err);
     else if (r > 0)
-        v->capabilities = asked->capabilities;
+        v->capabilities = wanted->capabilities;
     survey_free(&s);
     if (r > 0)
         *ret = v;

@@ -29,7 +29,7 @@ struct volume_recovery {
 int volume_recovery_decide(struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
                            struct volume_recovery *ret);
 /* Returns whether the change requires another volume_recovery_decide(). */
-bool volume_recovery_cares(const struct store_change *c);
+bool volume_recovery_is_relevant(const struct store_change *c);
 
 /* Returns whether the node's copy, which `v` lists, may be deleted now. */
 bool volume_copy_is_obsolete(const struct snap *snap, const struct volume *v, const struct node *n);
@@ -37,7 +37,7 @@ bool volume_copy_is_obsolete(const struct snap *snap, const struct volume *v, co
 /* Handles `volume register` for a volume that the node in `wanted` holds, although the servers do
  * not record it there. Returns 1 and the record to store, which has no modify_index if it is to be
  * adopted; 0 if the request is an ordinary one; -EINVAL with a message; or -ENOMEM. */
-int volume_recovery_choose(struct arena *a, const struct snap *snap, const struct volume *asked,
+int volume_recovery_choose(struct arena *a, const struct snap *snap, const struct volume *wanted,
                            nsec_t now, struct volume **ret, struct err *err);
 
 /* Checks the node's description of a volume to adopt, and completes `v` with it. Returns 0, -EINVAL

@@ -28,7 +28,7 @@ struct volume_works *volume_works_new(struct arena *a)
 
 enum { VOLUME_KIB = 256 };
 
-static void note(struct work *w, int code, const char *text)
+static void set_error(struct work *w, int code, const char *text)
 {
     if (w->code)
         return;
@@ -38,10 +38,10 @@ static void note(struct work *w, int code, const char *text)
 
 static bool removes_copy(const struct work *w)
 {
-    return w->step == STEP_VERIFY || w->step == STEP_MATCH || w->step == STEP_LEAVE;
+    return w->step == STEP_VERIFY || w->step == STEP_MATCH || w->step == STEP_DROP_COPY;
 }
 
-static void end(struct work *w)
+static void finish_work(struct work *w)
 {
     struct rpc_call *call = w->call;
     list_del(&w->link);
@@ -54,14 +54,14 @@ static void end(struct work *w)
     } else if (w->code && removes_copy(w)) {
         log_warn("server", "volume %s (%s): its old copy on node %s is not deleted yet: %s",
                  w->v->name, UUID_Z(&w->v->id), UUID_Z(&w->copy_on), w->err.text);
-    } else if (w->o.job == VOLUME_ADOPT && w->code) {
+    } else if (w->o.type == VOLUME_ADOPT && w->code) {
         if (w->code != 404) /* The node has deleted it since its report. */
             log_warn("server", "volume %s (%s) of node %s is not adopted yet: %s", w->v->name,
                      UUID_Z(&w->v->id), UUID_Z(&w->v->node_id), w->err.text);
-    } else if (w->o.job == VOLUME_ADOPT) {
+    } else if (w->o.type == VOLUME_ADOPT) {
         log_warn("server", "volume %s (%s) of node %s was not in the snapshot and is adopted",
                  w->v->name, UUID_Z(&w->v->id), UUID_Z(&w->v->node_id));
-    } else if (w->noted) { /* Each new reason is logged once. */
+    } else if (w->error_saved) { /* Each new reason is logged once. */
         log_warn("server", "volume %s (%s) on node %s is not finished yet: %s", w->v->name,
                  UUID_Z(&w->v->id), UUID_Z(&w->v->node_id), w->err.text);
     }
@@ -71,7 +71,7 @@ static void end(struct work *w)
 /* --- log entries --- */
 
 /* The messages must not make a caller retry a call whose volume is being created. */
-static const char *refusal(int r)
+static const char *log_error_text(int r)
 {
     return r == -ENOTCONN || r == -ECANCELED
                ? "leadership lost while its node was at work: `nomad volume status` shows what "
@@ -79,16 +79,16 @@ static const char *refusal(int r)
                : "the Raft log rejected the entry";
 }
 
-static enum step step_after(const struct work *w)
+static enum step step_after_entry(const struct work *w)
 {
     switch (w->step) {
     case STEP_STORE:
     case STEP_RESERVE:
-        return STEP_ASK;
-    case STEP_DOOM:
-        return w->o.job == VOLUME_ROLLBACK ? STEP_ASK : STEP_DELETE;
-    case STEP_SETTLE:
-    case STEP_BACK:
+        return STEP_EXECUTE;
+    case STEP_MARK_DELETED:
+        return w->o.type == VOLUME_ROLLBACK ? STEP_EXECUTE : STEP_DELETE;
+    case STEP_COMMIT:
+    case STEP_ABORT_MOVE:
         return uuid_is_zero(&w->copy_on) ? STEP_END : STEP_VERIFY;
     default:
         return STEP_END;
@@ -107,20 +107,20 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
     if (r == -ENOTCONN && first && w->call) {
         struct rpc_call *call = take_ptr(w->call);
         struct server *s = w->s;
-        end(w);
+        finish_work(w);
         rpc_invoke(s->rpc, call); /* This forwards it to the new leader. */
         return;
     }
     if (r < 0) {
-        note(w, 500, refusal(r));
+        set_error(w, 500, log_error_text(r));
         w->step = STEP_END;
     } else if (res->code) {
-        note(w, res->code, res->err.text);
+        set_error(w, res->code, res->err.text);
         w->step = STEP_END;
     } else {
         if (w->call)
             rpc_meta_of(w->call)->index = res->index;
-        w->step = step_after(w);
+        w->step = step_after_entry(w);
     }
     volume_work_continue(w);
 }
@@ -146,7 +146,7 @@ static int add_evals_for_arrival(struct arena *a, const struct snap *snap, uint6
     for (const struct job *j; (j = state_next(&it));) {
         if (j->type != JOB_SYSTEM || !streq(j->ns, v->ns) || !has_volumes(j))
             continue;
-        struct evaluation *e = duty_eval(a, seed, j, TRIGGER_NODE_UPDATE);
+        struct evaluation *e = controller_new_eval(a, seed, j, TRIGGER_NODE_UPDATE);
         if (!e || objs_add(a, &c->evals, e) < 0)
             return -ENOMEM;
     }
@@ -187,42 +187,42 @@ static int send_command(struct work *w, enum volume_op op, struct volume *v, env
     return r;
 }
 
-static void propose(struct work *w, enum volume_op op, struct volume *v)
+static void propose_volume(struct work *w, enum volume_op op, struct volume *v)
 {
     const int r = send_command(w, op, v, on_applied);
     if (r == 0)
         return;
     if (is_first_entry(w) && w->call) { /* Nothing has happened yet. */
         struct rpc_call *call = take_ptr(w->call);
-        end(w);
+        finish_work(w);
         server_refuse(call, r);
         return;
     }
-    note(w, 500, refusal(r));
+    set_error(w, 500, log_error_text(r));
     w->step = STEP_END;
     volume_work_continue(w);
 }
 
-static void tell_log(struct work *w, enum volume_op op)
+static void propose_op(struct work *w, enum volume_op op)
 {
-    propose(w, op, w->v);
+    propose_volume(w, op, w->v);
 }
 
 /* A volume cannot shrink, so the quota has to count its growth before the node acts. */
-static void reserve(struct work *w)
+static void reserve_quota(struct work *w)
 {
     struct volume grown = *w->before;
     *(grown.capacity ? &grown.capacity : &grown.capacity_max) =
         w->v->capacity > grown.capacity ? w->v->capacity
                                         : MAX(w->v->capacity_min, w->v->capacity_max);
-    propose(w, VOLUME_OP_SET, &grown);
+    propose_volume(w, VOLUME_OP_SET, &grown);
 }
 
 /* --- requests to nodes --- */
 
 /* Snapshots share unchanged data with their predecessor. So each is copied into the volume and
  * snapshotted there, oldest first, and the volume has no size limit meanwhile. */
-static enum step take_next(struct work *w)
+static enum step copy_next_snapshot(struct work *w)
 {
     const struct objs *all = &w->v->snapshots;
     w->o.snapshot = w->snapshot < all->n
@@ -236,16 +236,16 @@ static enum step step_after_data(struct work *w)
     if (w->step != STEP_SIZE && w->v->snapshots.n)
         return STEP_SIZE;
     w->copy_on = w->v->from_node;
-    return STEP_SETTLE;
+    return STEP_COMMIT;
 }
 
 static enum step step_after_fill(struct work *w)
 {
     if (w->step == STEP_FILL && w->o.snapshot)
-        return STEP_KEEP;
-    if (w->step == STEP_KEEP) {
+        return STEP_SNAPSHOT;
+    if (w->step == STEP_SNAPSHOT) {
         w->snapshot++;
-        return take_next(w);
+        return copy_next_snapshot(w);
     }
     return step_after_data(w);
 }
@@ -271,16 +271,17 @@ static enum step step_after_marker(struct work *w, const struct node_volume_repl
         w->inode = reply->inode;
         w->birth_time = reply->birth_time;
         w->marked = reply->marker_done;
-        return w->inode ? STEP_SEEK : take_next(w);
+        return w->inode ? STEP_SEEK : copy_next_snapshot(w);
     }
     w->keep_data = w->marked && reply->marker_done;
     if (w->keep_data)
         return step_after_data(w);
     if (w->marked || !is_same_directory(w, reply))
-        return take_next(w);
-    note(w, 500,
-         "both nodes seem to share its directory, but the new node's agent cannot create a file "
-         "there to confirm that");
+        return copy_next_snapshot(w);
+    set_error(
+        w, 500,
+        "both nodes seem to share its directory, but the new node's agent cannot create a file "
+        "there to confirm that");
     return STEP_END;
 }
 
@@ -293,22 +294,22 @@ static enum step step_after_description(struct work *w, const struct node_volume
     if (r == 0 && model_encoded_size(&volume_schema, w->v) > VOLUME_KIB << 10)
         r = err_set(&err, -EINVAL, "its definition is too large (the limit is %d KiB)", VOLUME_KIB);
     if (r < 0)
-        note(w, r == -EINVAL ? 400 : 503, err.text);
+        set_error(w, r == -EINVAL ? 400 : 503, err.text);
     return r < 0 ? STEP_END : STEP_FOUND;
 }
 
-static void on_answered(struct rpc_call *call)
+static void on_node_response(struct rpc_call *call)
 {
     struct work *w = call->ctx;
     const struct node_volume_reply *reply = call->reply;
     bool deletes = w->step == STEP_DELETE;
-    w->asked = NULL;
+    w->request = NULL;
     if (!w->s) {
         rpc_call_free(call);
         arena_free(w->arena);
         return;
     }
-    if (!call->code && w->step == STEP_ASK && strlen(nonull(reply->host_path)) >= PATH_MAX)
+    if (!call->code && w->step == STEP_EXECUTE && strlen(nonull(reply->host_path)) >= PATH_MAX)
         call->code = err_set(&call->err, 500, "the node's path is too long (the limit is %d bytes)",
                              PATH_MAX - 1);
     /* Without a record or a directory there is no copy, and a plugin could only delete shared data.
@@ -316,28 +317,28 @@ static void on_answered(struct rpc_call *call)
     const bool has_no_copy =
         w->step == STEP_MATCH && call->code == 404 && strstr(call->err.text, "unknown volume");
     if (call->code && !has_no_copy && !(deletes && w->o.force))
-        note(w, call->code, call->err.text);
+        set_error(w, call->code, call->err.text);
     if (removes_copy(w) && call->code && !has_no_copy) {
-        end(w);
+        finish_work(w);
         rpc_call_free(call);
         return;
     }
-    if (w->o.job == VOLUME_ADOPT) {
+    if (w->o.type == VOLUME_ADOPT) {
         w->step = call->code ? STEP_END : step_after_description(w, reply);
     } else if (w->step == STEP_VERIFY) {
         w->inode = reply->inode;
         w->birth_time = reply->birth_time;
-        w->step = w->inode ? STEP_MATCH : STEP_LEAVE;
+        w->step = w->inode ? STEP_MATCH : STEP_DROP_COPY;
     } else if (w->step == STEP_MATCH) {
         w->keep_data |= has_no_copy || is_same_directory(w, reply);
-        w->step = STEP_LEAVE;
+        w->step = STEP_DROP_COPY;
     } else if (w->step == STEP_CLEAR) {
-        w->step = call->code ? STEP_END : STEP_ASK;
-    } else if (w->step == STEP_LEAVE) {
-        w->step = STEP_LEFT;
+        w->step = call->code ? STEP_END : STEP_EXECUTE;
+    } else if (w->step == STEP_DROP_COPY) {
+        w->step = STEP_COPY_GONE;
     } else if (w->step == STEP_MARK || w->step == STEP_SEEK) {
         w->step = call->code ? STEP_END : step_after_marker(w, reply);
-    } else if (w->step == STEP_FILL || w->step == STEP_KEEP || w->step == STEP_SIZE) {
+    } else if (w->step == STEP_FILL || w->step == STEP_SNAPSHOT || w->step == STEP_SIZE) {
         if (w->step == STEP_SIZE && !call->code)
             w->v->capacity = reported_capacity(reply);
         w->step = call->code ? STEP_END : step_after_fill(w);
@@ -348,15 +349,15 @@ static void on_answered(struct rpc_call *call)
     } else if (!w->call && rpc_failed_with(call, "No path to node")) {
         w->step = STEP_END; /* The node has not connected to a new leader yet. */
     } else if (call->code) {
-        w->step = w->o.job == VOLUME_MAKE       ? STEP_DOOM
-                  : w->o.job == VOLUME_ROLLBACK ? STEP_SETTLE /* The volume stays usable. */
-                  : w->before                   ? STEP_RELEASE
-                                                : STEP_END;
+        w->step = w->o.type == VOLUME_ADD        ? STEP_MARK_DELETED
+                  : w->o.type == VOLUME_ROLLBACK ? STEP_COMMIT /* The volume stays usable. */
+                  : w->before                    ? STEP_RELEASE
+                                                 : STEP_END;
     } else if (w->o.fill && w->o.fill(w->arena, w->v, &w->o, reply, server_stamp(w->s)) < 0) {
-        note(w, 503, "out of memory");
+        set_error(w, 503, "out of memory");
         w->step = STEP_END;
     } else {
-        w->step = w->o.job == VOLUME_TAKE ? STEP_MARK : STEP_SETTLE;
+        w->step = w->o.type == VOLUME_TRANSFER ? STEP_MARK : STEP_COMMIT;
     }
     rpc_call_free(call);
     volume_work_continue(w);
@@ -377,8 +378,8 @@ static int add_origin(struct server *s, const struct volume *v, struct arena *ar
     return a->from_address && a->from_token ? 0 : -ENOMEM;
 }
 
-struct rpc_call *volume_question(struct server *s, const struct volume *v, const char *name,
-                                 const char *snapshot)
+struct rpc_call *volume_node_call(struct server *s, const struct volume *v, const char *name,
+                                  const char *snapshot)
 {
     char method[64];
     snprintf(method, sizeof(method), "ClientHostVolume.%s", name);
@@ -430,10 +431,10 @@ static int add_step_arguments(const struct work *w, struct arena *arena, struct 
     switch (w->step) {
     case STEP_VERIFY: /* The target of a move learns of its success before the source is deleted. */
         return add_definition(w, arena, a);
-    case STEP_ASK:
-        a->describe = w->o.job == VOLUME_ADOPT;
+    case STEP_EXECUTE:
+        a->describe = w->o.type == VOLUME_ADOPT;
         a->must_exist = isempty(w->v->unfinished) && !isempty(w->v->plugin_id);
-        if (w->o.job == VOLUME_TAKE && w->v->snapshots.n)
+        if (w->o.type == VOLUME_TRANSFER && w->v->snapshots.n)
             a->capacity_min = a->capacity_max = a->capacity = 0;
         return a->describe ? 0 : add_definition(w, arena, a);
     case STEP_MARK:
@@ -446,7 +447,7 @@ static int add_step_arguments(const struct work *w, struct arena *arena, struct 
     case STEP_FILL:
         return add_origin(w->s, w->v, arena, a);
     case STEP_MATCH:
-    case STEP_LEAVE:
+    case STEP_DROP_COPY:
         a->node_id = w->copy_on;
         a->keep_data = w->keep_data;
         return 0;
@@ -455,7 +456,7 @@ static int add_step_arguments(const struct work *w, struct arena *arena, struct 
     }
 }
 
-static void on_confirmed(void *ctx, int r)
+static void on_leader_confirmed(void *ctx, int r)
 {
     struct work *w = ctx;
     w->deposed |= r < 0;
@@ -463,37 +464,37 @@ static void on_confirmed(void *ctx, int r)
         volume_work_continue(w);
         return;
     }
-    struct rpc_call *call = volume_question(w->s, w->v, w->method, w->o.snapshot);
+    struct rpc_call *call = volume_node_call(w->s, w->v, w->method, w->o.snapshot);
     if (call && add_step_arguments(w, call->arena, call->args) < 0)
         call = rpc_call_free(call);
     if (!call) {
-        note(w, 503, "out of memory");
+        set_error(w, 503, "out of memory");
         w->step = STEP_END;
         volume_work_continue(w);
         return;
     }
-    call->done = on_answered;
+    call->done = on_node_response;
     call->ctx = w;
-    w->asked = call;
-    w->asked_at = w->s->env->mono(w->s->env);
+    w->request = call;
+    w->sent_at = w->s->env->mono(w->s->env);
     rpc_invoke(w->s->rpc, call);
 }
 
 /* Confirms the leadership first: nodes obey every server, even a former leader that was frozen. */
-static void ask_node(struct work *w, const char *method)
+static void call_node(struct work *w, const char *method)
 {
     struct server_env *env = w->s->env;
     w->method = method;
-    const int r = env->confirm ? env->confirm(env, on_confirmed, w) : 0;
+    const int r = env->confirm ? env->confirm(env, on_leader_confirmed, w) : 0;
     if (r < 0 || !env->confirm)
-        on_confirmed(w, r);
+        on_leader_confirmed(w, r);
 }
 
 /* A caller gets the error in its response. A controller's error is stored for `volume status`, once
  * per reason. */
-static bool is_to_be_noted(const struct work *w)
+static bool has_new_failure(const struct work *w)
 {
-    return w->code && !w->call && !w->noted && !isempty(w->v->unfinished) &&
+    return w->code && !w->call && !w->error_saved && !isempty(w->v->unfinished) &&
            !streq(w->err.text, w->v->failure);
 }
 
@@ -501,83 +502,83 @@ void volume_work_continue(struct work *w)
 {
     if (w->deposed) {
         if (w->step != STEP_END)
-            note(w, 500, refusal(-ECANCELED));
-        end(w);
+            set_error(w, 500, log_error_text(-ECANCELED));
+        finish_work(w);
         return;
     }
     switch (w->step) {
     case STEP_STORE:
-        tell_log(w, VOLUME_OP_NEW);
+        propose_op(w, VOLUME_OP_NEW);
         break;
     case STEP_RESERVE:
-        reserve(w);
+        reserve_quota(w);
         break;
     case STEP_RELEASE:
-        propose(w, VOLUME_OP_SET, w->before);
+        propose_volume(w, VOLUME_OP_SET, w->before);
         break;
     case STEP_CLEAR:
-        ask_node(w, "SnapshotDelete");
+        call_node(w, "SnapshotDelete");
         break;
-    case STEP_ASK:
-        ask_node(w, w->o.method);
+    case STEP_EXECUTE:
+        call_node(w, w->o.method);
         break;
     case STEP_FILL:
-        ask_node(w, "Fill");
+        call_node(w, "Fill");
         break;
-    case STEP_KEEP:
-        ask_node(w, "Snapshot");
+    case STEP_SNAPSHOT:
+        call_node(w, "Snapshot");
         break;
     case STEP_SIZE:
-        ask_node(w, "Create");
+        call_node(w, "Create");
         break;
     case STEP_MARK:
     case STEP_SEEK:
     case STEP_VERIFY:
     case STEP_MATCH:
-        ask_node(w, "Usage");
+        call_node(w, "Usage");
         break;
-    case STEP_LEAVE:
-        ask_node(w, "Delete");
+    case STEP_DROP_COPY:
+        call_node(w, "Delete");
         break;
-    case STEP_SETTLE:
+    case STEP_COMMIT:
         w->v->unfinished = w->v->failure = NULL;
         w->v->failing_since = 0;
         w->v->from_node = w->v->failed_node = (struct uuid){0};
-        tell_log(w, VOLUME_OP_SET);
+        propose_op(w, VOLUME_OP_SET);
         break;
-    case STEP_BACK:
-        tell_log(w, VOLUME_OP_SET);
+    case STEP_ABORT_MOVE:
+        propose_op(w, VOLUME_OP_SET);
         break;
-    case STEP_LEFT:
+    case STEP_COPY_GONE:
         w->v->from_node = w->copy_on;
-        tell_log(w, VOLUME_OP_LEFT);
+        propose_op(w, VOLUME_OP_LEFT);
         break;
     case STEP_FOUND:
-        tell_log(w, VOLUME_OP_FOUND);
+        propose_op(w, VOLUME_OP_FOUND);
         break;
-    case STEP_NOTE:
-        w->noted = true;
+    case STEP_SAVE_ERROR:
+        w->error_saved = true;
         w->v->failure = w->err.text;
-        tell_log(w, VOLUME_OP_FAILED);
+        propose_op(w, VOLUME_OP_FAILED);
         break;
-    case STEP_DOOM:
-        w->v->unfinished = w->o.job == VOLUME_ROLLBACK
+    case STEP_MARK_DELETED:
+        w->v->unfinished = w->o.type == VOLUME_ROLLBACK
                                ? arena_printf(w->arena, VOLUME_RESTORE "%s", w->o.snapshot)
                                : VOLUME_DELETE;
-        tell_log(w, VOLUME_OP_DOOM);
+        propose_op(w, VOLUME_OP_MARK_DELETED);
         break;
     case STEP_DELETE:
-        ask_node(w, "Delete");
+        call_node(w, "Delete");
         break;
     case STEP_FORGET:
-        tell_log(w, VOLUME_OP_FORGET);
+        propose_op(w, VOLUME_OP_FORGET);
         break;
     case STEP_END:
-        if (is_to_be_noted(w)) {
-            w->step = STEP_NOTE;
+        if (has_new_failure(w)) {
+            w->step = STEP_SAVE_ERROR;
             volume_work_continue(w);
         } else {
-            end(w);
+            finish_work(w);
         }
         break;
     }
@@ -593,7 +594,8 @@ struct work *volume_work_find(struct server *s, const struct uuid *id)
     return NULL;
 }
 
-struct work *volume_work_new(struct server *s, const struct volume *v, const struct volume_order *o)
+struct work *volume_work_new(struct server *s, const struct volume *v,
+                             const struct volume_action *o)
 {
     struct arena *a = arena_new(0);
     struct work *w = a ? arena_new_of(a, struct work) : NULL;
@@ -619,17 +621,17 @@ static bool grows_under_quota(const struct server *s, const struct snap *snap,
 
 /* Every entry about a volume contains all of it, and none may fail after the node has acted. */
 static int check_limits(struct server *s, const struct snap *snap, const struct volume *v,
-                        const struct volume_order *o, struct err *err)
+                        const struct volume_action *o, struct err *err)
 {
     const bool adds =
-        o->job == VOLUME_MAKE || (o->job == VOLUME_CHANGE && !streq(o->method, "SnapshotDelete"));
+        o->type == VOLUME_ADD || (o->type == VOLUME_CHANGE && !streq(o->method, "SnapshotDelete"));
     if (adds && model_encoded_size(&volume_schema, v) + strlen(nonull(o->snapshot)) > VOLUME_KIB
                                                                                           << 10)
         return err_set(
             err, -E2BIG,
             "the volume's definition and list of snapshots are too large (the limit is %d KiB)",
             VOLUME_KIB);
-    if (o->job != VOLUME_MAKE)
+    if (o->type != VOLUME_ADD)
         return 0;
     size_t pending = 0;
     list_for_each (it, &s->volume_works->active) {
@@ -646,25 +648,26 @@ static bool drain_is_overdue(struct server *s, const struct snap *snap, const st
     return n && n->drain && !drain_has_time(n, s->env->now(s->env));
 }
 
-void volume_work(struct server *s, struct rpc_call *call, const struct volume *v,
-                 const struct volume_order *o,
-                 void (*done)(struct rpc_call *call, const struct volume *v))
+void volume_work_start(struct server *s, struct rpc_call *call, const struct volume *v,
+                       const struct volume_action *o,
+                       void (*done)(struct rpc_call *call, const struct volume *v))
 {
     static const enum step first[] = {
-        [VOLUME_MAKE] = STEP_STORE,    [VOLUME_CHANGE] = STEP_ASK, [VOLUME_REMOVE] = STEP_DOOM,
-        [VOLUME_ROLLBACK] = STEP_DOOM, [VOLUME_ADOPT] = STEP_ASK,  [VOLUME_CHOOSE] = STEP_FOUND};
+        [VOLUME_ADD] = STEP_STORE,           [VOLUME_CHANGE] = STEP_EXECUTE,
+        [VOLUME_REMOVE] = STEP_MARK_DELETED, [VOLUME_ROLLBACK] = STEP_MARK_DELETED,
+        [VOLUME_ADOPT] = STEP_EXECUTE,       [VOLUME_CHOOSE] = STEP_FOUND};
     struct work *w = NULL;
     struct snap *snap = state_pin(s->state);
     const struct volume *old = state_get_volume(snap, &v->id);
-    const bool reserves = o->job == VOLUME_CHANGE && grows_under_quota(s, snap, old, v);
-    const bool may_withdraw = o->job == VOLUME_REMOVE && !o->force && old;
+    const bool reserves = o->type == VOLUME_CHANGE && grows_under_quota(s, snap, old, v);
+    const bool may_withdraw = o->type == VOLUME_REMOVE && !o->force && old;
     struct err err;
     if (volume_work_find(s, &v->id))
         rpc_fail(call, 409, "volume %s is being changed: try again", UUID_Z(&v->id));
-    else if (o->job == VOLUME_REMOVE && !o->force && old && !isempty(old->conflict) &&
+    else if (o->type == VOLUME_REMOVE && !o->force && old && !isempty(old->conflict) &&
              !old->unconfirmed)
         rpc_fail(call, 409, "volume %s: %s", UUID_Z(&v->id), old->conflict);
-    else if (o->job == VOLUME_CHANGE && drain_is_overdue(s, snap, v))
+    else if (o->type == VOLUME_CHANGE && drain_is_overdue(s, snap, v))
         rpc_fail(call, 409, "the node of volume %s is finishing a drain: try again",
                  UUID_Z(&v->id));
     else if (check_limits(s, snap, v, o, &err) < 0)
@@ -672,13 +675,13 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
     else if (!(w = volume_work_new(s, v, o)))
         rpc_fail(call, 503, "out of memory");
     else if ((reserves || may_withdraw) && !(w->before = model_copy(&volume_schema, w->arena, old)))
-        note(w, 503, "out of memory");
+        set_error(w, 503, "out of memory");
     state_unpin(snap);
     if (!w)
         return;
     w->call = call;
     w->done = done;
-    w->step = w->code ? STEP_END : reserves ? STEP_RESERVE : first[o->job];
+    w->step = w->code ? STEP_END : reserves ? STEP_RESERVE : first[o->type];
     if (streq(o->method, "Snapshot"))
         w->step = STEP_CLEAR;
     volume_work_continue(w);
@@ -687,7 +690,7 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
 static void on_move_applied(void *ctx, int r, const struct fsm_result *res)
 {
     const struct work w = *(struct work *)ctx;
-    end(ctx);
+    finish_work(ctx);
     w.move_cb(w.move_ctx, r, res);
 }
 
@@ -700,7 +703,7 @@ int volume_propose_move(void *ctx, const struct command *c, env_proposed_cb cb, 
         volume_work_find(s, &v->id))
         return -EAGAIN;
     /* The operation blocks other changes until the command is applied. */
-    struct work *w = volume_work_new(s, v, &(struct volume_order){.job = VOLUME_TAKE});
+    struct work *w = volume_work_new(s, v, &(struct volume_action){.type = VOLUME_TRANSFER});
     if (!w)
         return -ENOMEM;
     w->step = STEP_END;
@@ -708,39 +711,39 @@ int volume_propose_move(void *ctx, const struct command *c, env_proposed_cb cb, 
     w->move_ctx = cb_ctx;
     const int r = send_command(w, VOLUME_OP_SET, w->v, on_move_applied);
     if (r < 0)
-        end(w);
+        finish_work(w);
     return r;
 }
 
-void volume_works_depose(struct server *s)
+void volume_works_abort(struct server *s)
 {
     list_for_each_safe (it, &s->volume_works->active) {
         struct work *w = list_item(it, struct work, link);
         w->deposed = true;
-        if (!w->asked)
+        if (!w->request)
             continue;
-        note(w, 500, refusal(-ECANCELED));
-        rpc_cancel(w->asked);
+        set_error(w, 500, log_error_text(-ECANCELED));
+        rpc_cancel(w->request);
     }
 }
 
-void server_end_volumes(struct server *s)
+void volume_works_shutdown(struct server *s)
 {
     list_for_each_safe (it, &s->volume_works->active) {
         struct work *w = list_item(it, struct work, link);
         w->deposed = true;
-        if (!w->asked)
+        if (!w->request)
             continue;
         list_del(&w->link);
         w->s = NULL;
         if (w->call)
             rpc_fail(take_ptr(w->call), 503, "agent is shutting down");
-        rpc_cancel(w->asked);
+        rpc_cancel(w->request);
     }
 }
 
-int volume_take_answer(struct arena *a, struct volume *v, const struct volume_order *o,
-                       const struct node_volume_reply *reply, nsec_t now unused_arg)
+int volume_apply_response(struct arena *a, struct volume *v, const struct volume_action *o,
+                          const struct node_volume_reply *reply, nsec_t now unused_arg)
 {
     if (streq(o->method, "Register"))
         return 0;

@@ -10,23 +10,23 @@ enum step {
     STEP_RESERVE, /* The log reserves the new size in the quota. */
     STEP_RELEASE, /* The node has failed, so the log restores the previous record. */
     STEP_CLEAR,   /* The node deletes an unlisted snapshot of that name, left by a lost response. */
-    STEP_ASK,     /* The node creates or changes the volume. */
+    STEP_EXECUTE, /* The node creates or changes the volume. */
     STEP_MARK,    /* The target of a move creates a marker in its directory. */
     STEP_SEEK,    /* The source looks for it: a shared directory must not be copied over itself. */
     STEP_FILL,    /* The target copies the source's data: each snapshot, then the volume. */
-    STEP_KEEP,    /* The target creates a snapshot of the copied data. */
-    STEP_SIZE,    /* The target sets the volume's capacity. */
-    STEP_SETTLE,  /* The log records that the operation is complete. */
-    STEP_BACK,    /* The log records that the volume stays on the source. */
-    STEP_VERIFY,  /* The node confirms that it has the volume, as the state may be outdated. */
-    STEP_MATCH,   /* The node with the copy says which directory that is. */
-    STEP_LEAVE,   /* A node deletes its obsolete copy. */
-    STEP_LEFT,    /* The log records that the copy is deleted. */
-    STEP_DOOM,    /* The log records the pending deletion or rollback. */
-    STEP_DELETE,  /* The node deletes the volume. */
-    STEP_FORGET,  /* The log removes the volume. */
-    STEP_FOUND,   /* The log records the location that the nodes report. */
-    STEP_NOTE,    /* The log records the error. */
+    STEP_SNAPSHOT,     /* The target creates a snapshot of the copied data. */
+    STEP_SIZE,         /* The target sets the volume's capacity. */
+    STEP_COMMIT,       /* The log records that the operation is complete. */
+    STEP_ABORT_MOVE,   /* The log records that the volume stays on the source. */
+    STEP_VERIFY,       /* The node confirms that it has the volume, as the state may be outdated. */
+    STEP_MATCH,        /* The node with the copy says which directory that is. */
+    STEP_DROP_COPY,    /* A node deletes its obsolete copy. */
+    STEP_COPY_GONE,    /* The log records that the copy is deleted. */
+    STEP_MARK_DELETED, /* The log records the pending deletion or rollback. */
+    STEP_DELETE,       /* The node deletes the volume. */
+    STEP_FORGET,       /* The log removes the volume. */
+    STEP_FOUND,        /* The log records the location that the nodes report. */
+    STEP_SAVE_ERROR,   /* The log records the error. */
     STEP_END,
 };
 
@@ -36,10 +36,10 @@ struct work {
     struct arena *arena;   /* Holds this struct. */
     struct rpc_call *call; /* The caller's request, or NULL for the controller. */
     /* The request to a node that is in flight, or NULL. */
-    struct rpc_call *asked;
-    nsec_t asked_at;
+    struct rpc_call *request;
+    nsec_t sent_at;
     struct volume *v;
-    struct volume_order o;
+    struct volume_action o;
     void (*done)(struct rpc_call *call, const struct volume *v);
     size_t snapshot;           /* The number of snapshots that STEP_FILL has copied. */
     struct uuid copy_on;       /* The node with the copy to delete, or zero. */
@@ -52,7 +52,7 @@ struct work {
     enum step step;
     const char *method; /* The node method to call once the leadership is confirmed. */
     bool deposed;       /* Leadership was lost, so `v` may be outdated. */
-    bool noted;
+    bool error_saved;
     int code; /* The HTTP status of the first error, or 0. */
     struct err err;
 };
@@ -62,6 +62,6 @@ struct work *volume_work_find(struct server *s, const struct uuid *id);
 /* Registers an operation on a copy of `v`. The caller sets its first step and then continues it.
  * Returns NULL when memory is short. */
 struct work *volume_work_new(struct server *s, const struct volume *v,
-                             const struct volume_order *o);
+                             const struct volume_action *o);
 /* Runs the current step. The operation frees itself when it ends, which may be within this call. */
 void volume_work_continue(struct work *w);

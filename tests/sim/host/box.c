@@ -20,24 +20,24 @@ void box_enter(struct box *b)
     here = b;
 }
 
-struct box *box_here(void)
+struct box *box_current(void)
 {
     return here;
 }
 
-uint64_t box_roll(struct box *b, uint64_t n)
+uint64_t box_random(struct box *b, uint64_t n)
 {
     return random_stream_below(&b->timing, n);
 }
 
-nsec_t box_moment(struct box *b)
+nsec_t box_latency(struct box *b)
 {
-    return (nsec_t)(1 + box_roll(b, box_roll(b, 20) ? 5000 : 200000)) * NSEC_USEC;
+    return (nsec_t)(1 + box_random(b, box_random(b, 20) ? 5000 : 200000)) * NSEC_USEC;
 }
 
-bool box_refuses(struct box *b)
+bool box_should_fail(struct box *b)
 {
-    return b->fails && random_stream_below(&b->refusals, 1000) < b->fails;
+    return b->failure_rate && random_stream_below(&b->refusals, 1000) < b->failure_rate;
 }
 
 struct env_timer *box_later(struct box *b, nsec_t delay, void (*cb)(void *ctx), void *ctx)
@@ -52,7 +52,7 @@ void box_init(struct box *b, struct server_env *world, const struct box_ops *ops
     b->own = random_stream_named(seed, "agent", number);
     b->timing = random_stream_named(seed, "host timing", number);
     b->refusals = random_stream_named(seed, "host refusals", number);
-    list_init(&b->asks);
+    list_init(&b->requests);
 }
 
 void box_agent_died(struct box *b)
@@ -100,7 +100,7 @@ void box_free(struct box *b)
 
 /* ---- base/clock_random.c ---- */
 
-static nsec_t real(clockid_t id)
+static nsec_t real_clock(clockid_t id)
 {
     struct timespec ts;
     clock_gettime(id, &ts);
@@ -110,13 +110,13 @@ static nsec_t real(clockid_t id)
 nsec_t now_wall(void)
 {
     struct server_env *env = here ? here->world : outside;
-    return env ? env->now(env) : real(CLOCK_REALTIME);
+    return env ? env->now(env) : real_clock(CLOCK_REALTIME);
 }
 
 nsec_t now_mono(void)
 {
     struct server_env *env = here ? here->world : outside;
-    return env ? env->mono(env) : real(CLOCK_MONOTONIC);
+    return env ? env->mono(env) : real_clock(CLOCK_MONOTONIC);
 }
 
 void uuid_random(struct uuid *ret)
@@ -160,7 +160,7 @@ struct loop_timer *loop_timer_free(struct loop_timer *t)
     return NULL;
 }
 
-static void on_time(void *ctx)
+static void on_timer(void *ctx)
 {
     struct loop_timer *t = ctx;
     t->timer = NULL;
@@ -172,7 +172,7 @@ void loop_timer_start(struct loop_timer *t, loop_timer_cb cb, uint64_t ms)
 {
     loop_timer_stop(t);
     t->cb = cb;
-    t->timer = box_later(t->b, (nsec_t)ms * NSEC_MSEC, on_time, t);
+    t->timer = box_later(t->b, (nsec_t)ms * NSEC_MSEC, on_timer, t);
 }
 
 bool loop_timer_is_set(const struct loop_timer *t)
@@ -192,7 +192,7 @@ struct queued {
     struct env_work *w;
 };
 
-static void on_worked(void *ctx)
+static void on_work_due(void *ctx)
 {
     struct queued *j = ctx;
     struct env_work *w = j->w;
@@ -208,10 +208,10 @@ void env_work_queue(struct client_env *env, struct env_work *w)
     *j = (struct queued){here, w};
     w->env = env;
     list_add_tail(&env->works, &w->node);
-    nsec_t now = here->world->mono(here->world), due = now + box_moment(here);
+    nsec_t now = here->world->mono(here->world), due = now + box_latency(here);
     due = MAX(due, here->dead_agent_work_until);
     here->work_until = MAX(here->work_until, due);
-    box_later(here, due - now, on_worked, j);
+    box_later(here, due - now, on_work_due, j);
 }
 
 /* ---- net/blocking.c ---- */

@@ -22,18 +22,18 @@ struct rpc_call;
 struct box_ops {
     /* Called when a task starts. Returns its run time, or 0 to run until stopped, and sets its exit
      * code. */
-    nsec_t (*life)(struct box *b, const struct unit_name_parts *task, int *ret_code);
+    nsec_t (*task_lifetime)(struct box *b, const struct unit_name_parts *task, int *ret_code);
     /* A running task is being stopped. */
     void (*stopping)(struct box *b, const struct unit_name_parts *task);
     /* A task has exited by itself. */
     void (*ended)(struct box *b, const struct unit_name_parts *task, int code);
     /* A task that is running has been started again. */
-    void (*doubled)(struct box *b, const struct unit_name_parts *task);
+    void (*started_twice)(struct box *b, const struct unit_name_parts *task);
     /* The agent has requested a systemd or disk operation. May be NULL. */
-    void (*asked)(struct box *b);
+    void (*requested)(struct box *b);
     void (*send)(struct box *b, struct rpc_call *call); /* Delivers an RPC call to a server. */
     /* The following members may be NULL. */
-    void (*answered)(struct box *b, const struct rpc_call *call, bool is_wanted);
+    void (*responded)(struct box *b, const struct rpc_call *call, bool is_wanted);
     void (*signalled)(struct box *b, const struct unit_name_parts *task);
     void (*describe)(struct box *b, struct arena *a, struct node *n);
 };
@@ -47,7 +47,7 @@ struct box_record {
 /* The ephemeral disk data of an allocation whose group migrates it. */
 struct box_data {
     struct uuid alloc;
-    bool aside; /* The data is still in the staging directory of a transfer. */
+    bool staged; /* The data is still in the staging directory of a transfer. */
 };
 
 struct box_file {
@@ -58,13 +58,13 @@ struct box_file {
 struct box {
     struct server_env *world;      /* clock and timers */
     struct random_stream own;      /* The agent draws from it through uuid_random(). */
-    struct random_stream timing;   /* box_roll() and box_moment() draw from it. */
-    struct random_stream refusals; /* box_refuses() draws from it. */
+    struct random_stream timing;   /* box_random() and box_latency() draw from it. */
+    struct random_stream refusals; /* box_should_fail() draws from it. */
     const struct box_ops *ops;
     struct host *host;
     struct client *client; /* The most recently started agent. */
     struct map files;      /* box_file, by path */
-    unsigned fails;        /* The number of operations per thousand that fail. */
+    unsigned failure_rate; /* The number of operations per thousand that fail. */
     VEC(struct box_unit *) units;
     VEC(struct box_record) records;
     VEC(struct uuid) dirs;     /* The allocations that have a directory. */
@@ -72,7 +72,7 @@ struct box {
     VEC(struct box_data) data;
     nsec_t work_until;            /* When the last work that was queued so far is due. */
     nsec_t dead_agent_work_until; /* The value of work_until when the agent last died. */
-    struct list asks;             /* The pending requests to systemd. */
+    struct list requests;         /* The pending requests to systemd. */
 };
 
 /* Sets the clocks and random numbers of all code that runs outside of a machine. With NULL, the
@@ -81,7 +81,7 @@ void box_set_outside(struct server_env *env);
 /* Selects the machine on which the following code runs, or none with NULL. box_current() returns
  * it. */
 void box_enter(struct box *b);
-struct box *box_here(void);
+struct box *box_current(void);
 void box_init(struct box *b, struct server_env *world, const struct box_ops *ops, uint64_t seed,
               uint64_t number);
 /* The agent's process has ended. Its queued work may still take effect, but not after any work of
@@ -97,11 +97,11 @@ void box_each_task(struct box *b,
                    void (*cb)(struct box *b, const struct unit_name_parts *task, void *ctx),
                    void *ctx);
 
-bool box_has_data(const struct box *b, const struct uuid *alloc, bool aside);
-void box_set_data(struct box *b, const struct uuid *alloc, bool aside, bool there);
+bool box_has_data(const struct box *b, const struct uuid *alloc, bool staged);
+void box_set_data(struct box *b, const struct uuid *alloc, bool staged, bool present);
 /* Extracts the allocation ID from the path of a staging directory. Returns false for other
  * paths. */
-bool box_parse_aside(const char *path, struct uuid *ret);
+bool box_parse_staging(const char *path, struct uuid *ret);
 bool box_has_network(const struct box *b, const struct uuid *alloc);
 
 /* Returns the real directory in which all agents find their artifact cache empty. */
@@ -111,10 +111,10 @@ struct str box_read_file(const struct box *b, const struct uuid *alloc, const ch
 
 /* The remaining functions are mainly for the files of this directory. */
 void box_remove_file(struct box *b, struct box_file *f);
-uint64_t box_roll(struct box *b, uint64_t n); /* Returns a random number below `n`. */
-nsec_t box_moment(struct box *b);             /* Returns a random duration for one operation. */
+uint64_t box_random(struct box *b, uint64_t n); /* Returns a random number below `n`. */
+nsec_t box_latency(struct box *b);              /* Returns a random duration for one operation. */
 /* Decides at random whether the next operation fails. */
-bool box_refuses(struct box *b);
+bool box_should_fail(struct box *b);
 struct env_timer *box_later(struct box *b, nsec_t delay, void (*cb)(void *ctx), void *ctx);
 void box_forget_records(struct box *b, bool all);
 void box_forget_units(struct box *b);

@@ -9,7 +9,7 @@
 #include "client/env/records.h"
 #include "tests/sim/host/box.h"
 
-#define LAZY (100 * NSEC_MSEC)
+#define LAZY_WRITE_DELAY (100 * NSEC_MSEC)
 
 /* ---- client/env/record_store.c ---- */
 
@@ -32,7 +32,7 @@ struct record_store {
     struct list writes; /* Each allocation's writes are ordered by time. */
 };
 
-static struct box_record *find(struct box *b, const struct uuid *alloc)
+static struct box_record *find_record(struct box *b, const struct uuid *alloc)
 {
     for (size_t i = 0; i < b->records.n; i++)
         if (uuid_eq(&b->records.items[i].alloc, alloc))
@@ -47,15 +47,15 @@ static void drop_record(struct box *b, struct box_record *r)
     vec_swap_del(&b->records, (size_t)(r - b->records.items));
 }
 
-static void set(struct buf *to, const struct buf *from)
+static void copy_buf(struct buf *to, const struct buf *from)
 {
     buf_free(to);
     buf_add(to, from->p, from->n);
 }
 
-static void perform(struct box *b, struct write *w)
+static void apply_write(struct box *b, struct write *w)
 {
-    struct box_record *r = find(b, &w->alloc);
+    struct box_record *r = find_record(b, &w->alloc);
     if (w->remove) {
         if (r)
             drop_record(b, r);
@@ -63,10 +63,10 @@ static void perform(struct box *b, struct write *w)
     }
     if (!r && vec_push(&b->records, (struct box_record){.alloc = w->alloc}) < 0)
         abort();
-    r = find(b, &w->alloc);
-    set(&r->written, &w->bytes);
+    r = find_record(b, &w->alloc);
+    copy_buf(&r->written, &w->bytes);
     if (w->sync)
-        set(&r->durable, &w->bytes);
+        copy_buf(&r->durable, &w->bytes);
 }
 
 static void drop_write(struct write *w)
@@ -89,10 +89,10 @@ static void on_written(void *ctx)
     struct box *b = w->store->b;
     record_saved_cb cb = w->cb;
     void *user = w->user;
-    bool refused = !w->remove && box_refuses(b);
+    bool refused = !w->remove && box_should_fail(b);
     encode_now(w);
     if (!refused)
-        perform(b, w);
+        apply_write(b, w);
     drop_write(w);
     box_enter(b);
     if (cb)
@@ -100,9 +100,10 @@ static void on_written(void *ctx)
 }
 
 /* Returns a time after the allocation's pending writes. Drops those that nobody waits for. */
-static nsec_t time_of(struct record_store *s, struct write *new)
+static nsec_t schedule_write(struct record_store *s, struct write *new)
 {
-    nsec_t now = s->b->world->mono(s->b->world), at = now + (new->cb ? box_moment(s->b) : LAZY);
+    nsec_t now = s->b->world->mono(s->b->world),
+           at = now + (new->cb ? box_latency(s->b) : LAZY_WRITE_DELAY);
     list_for_each_safe (it, &s->writes) {
         struct write *w = list_item(it, struct write, node);
         if (!uuid_eq(&w->alloc, &new->alloc))
@@ -118,14 +119,14 @@ static nsec_t time_of(struct record_store *s, struct write *new)
     return at;
 }
 
-static int put(struct record_store *s, struct write new)
+static int queue_write(struct record_store *s, struct write new)
 {
     struct write *w = malloc(sizeof(*w));
     nsec_t now = s->b->world->mono(s->b->world);
-    if (s->b->ops->asked)
-        s->b->ops->asked(s->b);
+    if (s->b->ops->requested)
+        s->b->ops->requested(s->b);
     new.store = s;
-    new.at = time_of(s, &new);
+    new.at = schedule_write(s, &new);
     *w = new;
     list_init(&w->node);
     list_add_tail(&s->writes, &w->node);
@@ -138,7 +139,7 @@ int record_store_save(struct record_store *s, const struct uuid *alloc, struct b
 {
     struct buf taken = *bytes;
     *bytes = (struct buf){0};
-    return put(
+    return queue_write(
         s, (struct write){.alloc = *alloc, .bytes = taken, .sync = sync, .cb = cb, .user = user});
 }
 
@@ -151,12 +152,12 @@ int record_store_save_latest(struct record_store *s, const struct uuid *alloc,
         .alloc = *alloc, .encode = encode, .owner = owner, .sync = sync, .cb = cb, .user = user};
     if (cb)
         encode_now(&w);
-    return put(s, w);
+    return queue_write(s, w);
 }
 
 int record_store_remove(struct record_store *s, const struct uuid *alloc)
 {
-    return put(s, (struct write){.alloc = *alloc, .remove = true});
+    return queue_write(s, (struct write){.alloc = *alloc, .remove = true});
 }
 
 bool record_store_is_behind(struct record_store *s, const struct uuid *alloc)
@@ -182,7 +183,7 @@ int record_store_create(uv_loop_t *loop, const char *dir, struct record_store **
                         struct err *err)
 {
     struct record_store *s = calloc(1, sizeof(*s));
-    s->b = box_here();
+    s->b = box_current();
     list_init(&s->writes);
     *ret = s;
     return 0;
@@ -193,12 +194,12 @@ struct record_store *record_store_free(struct record_store *s)
 {
     if (!s)
         return NULL;
-    uint64_t done = box_roll(s->b, 3);
+    uint64_t done = box_random(s->b, 3);
     list_for_each_safe (it, &s->writes) {
         struct write *w = list_item(it, struct write, node);
         s->b->world->cancel(s->b->world, w->timer);
         if (done && done--)
-            perform(s->b, w);
+            apply_write(s->b, w);
         drop_write(w);
     }
     free(s);
@@ -209,7 +210,7 @@ struct record_store *record_store_free(struct record_store *s)
 
 int records_load(const char *dir, records_load_cb cb, void *user, struct err *err)
 {
-    struct box *b = box_here();
+    struct box *b = box_current();
     for (size_t i = 0; i < b->records.n; i++) {
         struct arena *a = arena_new(0);
         struct alloc_record *rec;
@@ -238,7 +239,7 @@ void box_forget_records(struct box *b, bool all)
     for (size_t i = b->records.n; i-- > 0;) {
         struct box_record *r = &b->records.items[i];
         if (!all && r->durable.n) {
-            set(&r->written, &r->durable);
+            copy_buf(&r->written, &r->durable);
             continue;
         }
         forget_dir(b, &r->alloc);
@@ -248,31 +249,31 @@ void box_forget_records(struct box *b, bool all)
 
 /* ---- ephemeral disk data ---- */
 
-static size_t find_data(const struct box *b, const struct uuid *alloc, bool aside)
+static size_t find_data(const struct box *b, const struct uuid *alloc, bool staged)
 {
     size_t i = 0;
     while (i < b->data.n &&
-           !(uuid_eq(&b->data.items[i].alloc, alloc) && b->data.items[i].aside == aside))
+           !(uuid_eq(&b->data.items[i].alloc, alloc) && b->data.items[i].staged == staged))
         i++;
     return i;
 }
 
-bool box_has_data(const struct box *b, const struct uuid *alloc, bool aside)
+bool box_has_data(const struct box *b, const struct uuid *alloc, bool staged)
 {
-    return find_data(b, alloc, aside) < b->data.n;
+    return find_data(b, alloc, staged) < b->data.n;
 }
 
-void box_set_data(struct box *b, const struct uuid *alloc, bool aside, bool there)
+void box_set_data(struct box *b, const struct uuid *alloc, bool staged, bool present)
 {
-    const struct box_data d = {*alloc, aside};
-    size_t i = find_data(b, alloc, aside);
-    if (!there && i < b->data.n)
+    const struct box_data d = {*alloc, staged};
+    size_t i = find_data(b, alloc, staged);
+    if (!present && i < b->data.n)
         vec_swap_del(&b->data, i);
-    else if (there && i == b->data.n && vec_push(&b->data, d) < 0)
+    else if (present && i == b->data.n && vec_push(&b->data, d) < 0)
         abort();
 }
 
-bool box_parse_aside(const char *path, struct uuid *ret)
+bool box_parse_staging(const char *path, struct uuid *ret)
 {
     const char *end = strstr(path, "/.nomad-moved-");
     return end && end - path > UUID_TEXT_LEN &&
@@ -283,7 +284,7 @@ bool box_parse_aside(const char *path, struct uuid *ret)
 static bool parse_dir(const struct alloc_dir *d, struct uuid *ret, bool *ret_aside)
 {
     const char *name = strrchr(d->path, '/');
-    *ret_aside = box_parse_aside(d->path, ret);
+    *ret_aside = box_parse_staging(d->path, ret);
     return *ret_aside || (name && alloc_dir_parse_name(name + 1, ret) == 0);
 }
 
@@ -305,9 +306,9 @@ void alloc_dir_free(struct alloc_dir *d)
     free(take_ptr(d->path));
 }
 
-static size_t place_of(const struct alloc_dir *d)
+static size_t find_dir_index(const struct alloc_dir *d)
 {
-    const struct box *b = box_here();
+    const struct box *b = box_current();
     struct uuid id = {0};
     size_t i = 0;
     const char *name = strrchr(d->path, '/');
@@ -318,7 +319,7 @@ static size_t place_of(const struct alloc_dir *d)
     return i < b->dirs.n ? i : SIZE_MAX;
 }
 
-static int fail(struct err *err, const char *what)
+static int fail_no_space(struct err *err, const char *what)
 {
     return err_errno(err, -ENOSPC, "%s", what);
 }
@@ -326,10 +327,11 @@ static int fail(struct err *err, const char *what)
 int alloc_dir_make(const struct alloc_dir *d, struct err *err)
 {
     struct uuid id;
-    if (box_refuses(box_here()))
-        return fail(err, "cannot make the directory of an allocation");
-    if (place_of(d) == SIZE_MAX && alloc_dir_parse_name(strrchr(d->path, '/') + 1, &id) == 0 &&
-        vec_push(&box_here()->dirs, id) < 0)
+    if (box_should_fail(box_current()))
+        return fail_no_space(err, "cannot make the directory of an allocation");
+    if (find_dir_index(d) == SIZE_MAX &&
+        alloc_dir_parse_name(strrchr(d->path, '/') + 1, &id) == 0 &&
+        vec_push(&box_current()->dirs, id) < 0)
         abort();
     return 0;
 }
@@ -337,9 +339,11 @@ int alloc_dir_make(const struct alloc_dir *d, struct err *err)
 int alloc_dir_make_task(const struct alloc_dir *d, const char *task, uid_t uid, gid_t gid,
                         struct err *err)
 {
-    if (place_of(d) == SIZE_MAX)
+    if (find_dir_index(d) == SIZE_MAX)
         return err_errno(err, -ENOENT, "%s", d->path);
-    return box_refuses(box_here()) ? fail(err, "cannot make the directory of a task") : 0;
+    return box_should_fail(box_current())
+               ? fail_no_space(err, "cannot make the directory of a task")
+               : 0;
 }
 
 int alloc_dir_close_task(const struct alloc_dir *d, const char *task, struct err *err)
@@ -367,8 +371,9 @@ int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *re
                       struct err *err)
 {
     struct uuid id;
-    bool aside;
-    if (streq(rel, "data") && parse_dir(d, &id, &aside) && box_has_data(box_here(), &id, aside))
+    bool staged;
+    if (streq(rel, "data") && parse_dir(d, &id, &staged) &&
+        box_has_data(box_current(), &id, staged))
         return open("/", flags | O_CLOEXEC); /* Any non-empty directory will do. */
     return err_errno(err, -ENOENT, "%s/%s", dir, rel);
 }
@@ -391,28 +396,28 @@ int alloc_dir_open_or_make(const struct alloc_dir *d, const char *rel, struct er
 int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, const char *dir,
                    const char *name, struct err *err)
 {
-    struct box *b = box_here();
+    struct box *b = box_current();
     struct uuid old, new;
-    bool aside, unused;
-    if (!streq(name, "data") || !parse_dir(from, &old, &aside) || !parse_dir(to, &new, &unused) ||
-        !box_has_data(b, &old, aside) || box_has_data(b, &new, false))
+    bool staged, unused;
+    if (!streq(name, "data") || !parse_dir(from, &old, &staged) || !parse_dir(to, &new, &unused) ||
+        !box_has_data(b, &old, staged) || box_has_data(b, &new, false))
         return 0;
-    box_set_data(b, &old, aside, false);
+    box_set_data(b, &old, staged, false);
     box_set_data(b, &new, false, true);
     return 0;
 }
 
 int alloc_dir_destroy(const struct alloc_dir *d, struct err *err)
 {
-    size_t i = place_of(d);
+    size_t i = find_dir_index(d);
     struct uuid id;
-    bool aside;
-    if (parse_dir(d, &id, &aside))
-        box_set_data(box_here(), &id, aside, false);
-    if (i != SIZE_MAX && box_refuses(box_here()))
-        return fail(err, "cannot remove the directory of an allocation");
+    bool staged;
+    if (parse_dir(d, &id, &staged))
+        box_set_data(box_current(), &id, staged, false);
+    if (i != SIZE_MAX && box_should_fail(box_current()))
+        return fail_no_space(err, "cannot remove the directory of an allocation");
     if (i != SIZE_MAX)
-        vec_swap_del(&box_here()->dirs, i);
+        vec_swap_del(&box_current()->dirs, i);
     return 0;
 }
 
@@ -433,7 +438,7 @@ void secrets_remove_mountpoint(const struct client_env *env)
 }
 
 int secrets_tmpfs_request(struct client_env *env, enum helper_verb verb, void *user,
-                          void (*done)(struct client_env *env, struct helper_op *ask))
+                          void (*done)(struct client_env *env, struct helper_op *op))
 {
     return -ENOTSUP;
 }
@@ -441,7 +446,8 @@ int secrets_tmpfs_request(struct client_env *env, enum helper_verb verb, void *u
 int secrets_link(const struct alloc_dir *d, const char *task, const struct user_ids *user,
                  bool for_all, struct err *err)
 {
-    return box_refuses(box_here()) ? fail(err, "cannot make the secrets of a task") : 0;
+    return box_should_fail(box_current()) ? fail_no_space(err, "cannot make the secrets of a task")
+                                          : 0;
 }
 
 bool secrets_exist(const struct alloc_dir *d, const char *task)
@@ -459,7 +465,7 @@ const char *secrets_base_dir(const struct alloc_dir *d, const char *rel)
     return d->path;
 }
 
-struct helper_directory *secrets_add(struct helper_op *ask, const char *top, const char *task)
+struct helper_directory *secrets_add(struct helper_op *op, const char *top, const char *task)
 {
     return NULL;
 }

@@ -12,9 +12,9 @@
 #include "client/node/client_internal.h"
 #include "tests/sim/host/box.h"
 
-static struct box_file *find(const struct box *b, const char *path, bool creates)
+static struct box_file *find_file(const struct box *b, const char *path, bool creates)
 {
-    return creates ? map_get_or_create(&box_here()->files, path, offsetof(struct box_file, path))
+    return creates ? map_get_or_create(&box_current()->files, path, offsetof(struct box_file, path))
                    : map_get(&b->files, str_of(path));
 }
 
@@ -24,7 +24,7 @@ static struct box_file *find_in_alloc(const struct box *b, const char *alloc, co
     cleanup_buf struct buf path = {0};
     buf_printf(&path, "%s/%s/%s", in_memory || strstr(rel, "/secrets/") ? "memory" : "disk", alloc,
                rel);
-    return find(b, path.p, creates);
+    return find_file(b, path.p, creates);
 }
 
 static const char *alloc_of(const struct alloc_dir *d)
@@ -84,26 +84,26 @@ const char *box_data_dir(void)
 int alloc_file_write(const struct alloc_dir *d, const char *task, const char *rel, struct str bytes,
                      const struct alloc_file_owner *own, struct err *err)
 {
-    set_content(find_in_alloc(box_here(), alloc_of(d), rel, false, true), bytes);
+    set_content(find_in_alloc(box_current(), alloc_of(d), rel, false, true), bytes);
     return 0;
 }
 
 int alloc_file_read(const struct alloc_dir *d, const char *task, const char *rel, size_t max,
                     struct buf *out, struct err *err)
 {
-    return get_content(find_in_alloc(box_here(), alloc_of(d), rel, false, false), rel, out, err);
+    return get_content(find_in_alloc(box_current(), alloc_of(d), rel, false, false), rel, out, err);
 }
 
 int plain_file_read(const char *path, size_t max, struct buf *out, struct err *err)
 {
-    return get_content(find(box_here(), path, false), path, out, err);
+    return get_content(find_file(box_current(), path, false), path, out, err);
 }
 
 /* ---- client/node/client_identity.c ---- */
 
 int client_write_text(const char *dir, const char *path, const char *text, struct err *err)
 {
-    set_content(find(box_here(), path, true), str_of(text));
+    set_content(find_file(box_current(), path, true), str_of(text));
     return 0;
 }
 
@@ -112,7 +112,7 @@ int client_write_text(const char *dir, const char *path, const char *text, struc
 void memory_file_write(const struct alloc_dir *d, const char *name, const struct schema *s,
                        const void *obj)
 {
-    struct box_file *f = find_in_alloc(box_here(), alloc_of(d), name, true, true);
+    struct box_file *f = find_in_alloc(box_current(), alloc_of(d), name, true, true);
     buf_reset(&f->content);
     model_encode(s, obj, &f->content);
 }
@@ -120,7 +120,7 @@ void memory_file_write(const struct alloc_dir *d, const char *name, const struct
 void *memory_file_read(const struct alloc_dir *d, const char *name, const struct schema *s,
                        struct arena *a)
 {
-    const struct box_file *f = find_in_alloc(box_here(), alloc_of(d), name, true, false);
+    const struct box_file *f = find_in_alloc(box_current(), alloc_of(d), name, true, false);
     void *obj = NULL;
     if (!f)
         return NULL;
@@ -130,7 +130,7 @@ void *memory_file_read(const struct alloc_dir *d, const char *name, const struct
 
 void memory_file_remove(const struct alloc_dir *d, const char *name)
 {
-    struct box_file *f = find_in_alloc(box_here(), alloc_of(d), name, true, false);
+    struct box_file *f = find_in_alloc(box_current(), alloc_of(d), name, true, false);
     if (f)
-        box_remove_file(box_here(), f);
+        box_remove_file(box_current(), f);
 }

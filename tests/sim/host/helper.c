@@ -6,7 +6,7 @@
 #include "client/env/network.h"
 #include "tests/sim/host/box.h"
 
-static size_t find(const struct box *b, const struct uuid *alloc)
+static size_t find_network(const struct box *b, const struct uuid *alloc)
 {
     size_t i = 0;
     while (i < b->networks.n && !uuid_eq(&b->networks.items[i], alloc))
@@ -16,10 +16,10 @@ static size_t find(const struct box *b, const struct uuid *alloc)
 
 bool box_has_network(const struct box *b, const struct uuid *alloc)
 {
-    return find(b, alloc) < b->networks.n;
+    return find_network(b, alloc) < b->networks.n;
 }
 
-static void add(struct box *b, const struct uuid *alloc, struct helper_response *x)
+static void add_network(struct box *b, const struct uuid *alloc, struct helper_response *x)
 {
     if (!box_has_network(b, alloc) && vec_push(&b->networks, *alloc) < 0)
         abort();
@@ -27,9 +27,9 @@ static void add(struct box *b, const struct uuid *alloc, struct helper_response 
     x->address = "172.26.64.2";
 }
 
-static void remove_one(struct box *b, const struct uuid *alloc)
+static void remove_network(struct box *b, const struct uuid *alloc)
 {
-    size_t i = find(b, alloc);
+    size_t i = find_network(b, alloc);
     if (i < b->networks.n)
         vec_swap_del(&b->networks, i);
 }
@@ -44,7 +44,7 @@ const char *network_files_dir(const struct client_env *env unused_arg, struct ar
 int network_files_write(const struct client_env *env unused_arg,
                         const struct network_files *f unused_arg, struct err *err)
 {
-    return box_refuses(box_here()) ? err_set(err, -ENOSPC, "no room for files") : 0;
+    return box_should_fail(box_current()) ? err_set(err, -ENOSPC, "no room for files") : 0;
 }
 
 void network_files_remove(const struct client_env *env unused_arg,
@@ -56,18 +56,18 @@ int helper_call_step(struct helper_call *c, struct helper_response **ret, struct
 {
     const struct helper_request *q = c->request;
     struct arena *a = c->a;
-    struct box *b = box_here();
+    struct box *b = box_current();
     struct helper_response *x = model_new(&helper_response_schema, a);
     const struct helper_network *w = q->networks.n ? q->networks.items[0] : NULL;
-    if (box_refuses(b))
+    if (box_should_fail(b))
         return err_set(err, -EIO, "the helper fails");
     if (q->verb == HELPER_ADD)
-        add(b, &w->alloc, x);
+        add_network(b, &w->alloc, x);
     else if (q->verb == HELPER_REMOVE)
-        remove_one(b, &w->alloc);
+        remove_network(b, &w->alloc);
     for (size_t i = 0; q->verb == HELPER_LIST && i < b->networks.n; i++)
         uuids_add(a, &x->allocs, &b->networks.items[i]);
-    x->state = 1 + box_roll(b, 2);
+    x->state = 1 + box_random(b, 2);
     *ret = x;
     return 0;
 }

@@ -38,12 +38,12 @@ struct rpc_call *client_call_new(struct client *c, const char *method)
     return call;
 }
 
-static void answer_cb(struct rpc_call *call)
+static void response_cb(struct rpc_call *call)
 {
     struct pending *p = call->ctx;
     list_del(&p->node);
-    if (p->b->ops->answered)
-        p->b->ops->answered(p->b, call, p->c);
+    if (p->b->ops->responded)
+        p->b->ops->responded(p->b, call, p->c);
     if (p->c) {
         box_enter(p->b);
         p->cb(p->c, call, p->user);
@@ -55,16 +55,16 @@ static void answer_cb(struct rpc_call *call)
 bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
 {
     struct pending *p = malloc(sizeof(*p));
-    *p = (struct pending){.b = box_here(), .c = c, .call = call, .cb = cb, .user = user};
+    *p = (struct pending){.b = box_current(), .c = c, .call = call, .cb = cb, .user = user};
     list_add_tail(&c->calls->pending, &p->node);
     call->ctx = p;
-    call->done = answer_cb;
+    call->done = response_cb;
     p->b->ops->send(p->b, call);
     return true;
 }
 
 /* NULL stands for all calls. */
-static void drop(struct client *c, const struct rpc_call *call)
+static void drop_calls(struct client *c, const struct rpc_call *call)
 {
     list_for_each_safe (it, &c->calls->pending) {
         struct pending *p = list_item(it, struct pending, node);
@@ -77,21 +77,21 @@ static void drop(struct client *c, const struct rpc_call *call)
 
 void client_call_drop(struct rpc_call *call)
 {
-    drop(box_here()->client, call);
+    drop_calls(box_current()->client, call);
 }
 
 void client_calls_drop(struct client *c)
 {
-    drop(c, NULL);
+    drop_calls(c, NULL);
 }
 
 /* ---- identity, hardware and drivers ---- */
 
 int client_load_identity(struct client *c, struct err *err)
 {
-    box_here()->client = c;
-    c->env.node_id = box_here()->host->id;
-    c->facts.secret_id = box_here()->host->secret;
+    box_current()->client = c;
+    c->env.node_id = box_current()->host->id;
+    c->facts.secret_id = box_current()->host->secret;
     return 0;
 }
 
@@ -101,7 +101,7 @@ void client_save_identity(struct client *c unused_arg)
 
 int client_node_build(struct client *c, struct err *err)
 {
-    struct box *b = box_here();
+    struct box *b = box_current();
     struct node *n = host_describe(c->arena, b->host);
     n->http_addr = "host:4646";
     if (b->ops->describe)
@@ -114,7 +114,7 @@ void client_look(struct client *c)
 {
 }
 
-bool node_is_news(const struct node *told, const struct node *now)
+bool node_is_news(const struct node *reported, const struct node *now)
 {
     return false;
 }
@@ -129,7 +129,7 @@ void client_fingerprint_drivers(struct client *c)
     struct err err = {0};
     c->facts.drivers_known = true;
     if (client_restore(c, &err) < 0)
-        world_fail(box_here()->host->w, "an agent cannot begin: %s", err.text);
+        world_fail(box_current()->host->w, "an agent cannot begin: %s", err.text);
 }
 
 bool client_node_new(struct client *c)

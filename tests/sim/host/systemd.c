@@ -35,12 +35,12 @@ struct unit_watch {
     void *user;
     uint8_t invocation_id[16];
     bool has_invocation, armed;
-    struct env_timer *news;
+    struct env_timer *notify_timer;
     struct unit_exit end;
 };
 
 /* A request that is in flight, or is waiting for its unit to stop. */
-struct ask {
+struct bus_request {
     struct list node; /* box.requests */
     struct box *b;
     struct units *u; /* NULL if the caller has cancelled or died. */
@@ -49,7 +49,7 @@ struct ask {
     struct uuid node_id;
     nsec_t life; /* The run time of the unit to start. */
     int code;
-    void (*act)(struct ask *q); /* Completes the request or leaves it waiting. */
+    void (*act)(struct bus_request *q); /* Completes the request or leaves it waiting. */
     units_done_cb done;
     units_started_cb started;
     units_list_cb list;
@@ -58,7 +58,7 @@ struct ask {
     bool late; /* The loss is reported only once the bus is back. */
 };
 
-static struct box_unit *find(struct box *b, const char *name)
+static struct box_unit *find_unit(struct box *b, const char *name)
 {
     for (size_t i = 0; i < b->units.n; i++)
         if (streq(b->units.items[i]->name.z, name))
@@ -66,7 +66,7 @@ static struct box_unit *find(struct box *b, const char *name)
     return NULL;
 }
 
-static bool runs(const struct box_unit *unit)
+static bool unit_is_running(const struct box_unit *unit)
 {
     return unit->state.main_pid;
 }
@@ -76,13 +76,13 @@ void box_each_task(struct box *b,
                    void *ctx)
 {
     for (size_t i = 0; i < b->units.n; i++)
-        if (runs(b->units.items[i]))
+        if (unit_is_running(b->units.items[i]))
             cb(b, &b->units.items[i]->parts, ctx);
 }
 
 /* ---- requests ---- */
 
-static void ask_free(struct ask *q)
+static void request_free(struct bus_request *q)
 {
     if (q->timer)
         q->b->world->cancel(q->b->world, q->timer);
@@ -90,11 +90,11 @@ static void ask_free(struct ask *q)
     free(q);
 }
 
-static void answer(struct ask *q, int r)
+static void complete_request(struct bus_request *q, int r)
 {
-    struct ask a = *q;
+    struct bus_request a = *q;
     struct err err = {0};
-    ask_free(q);
+    request_free(q);
     if (r < 0)
         err_errno(&err, r, "%s", a.name.z);
     box_enter(a.b);
@@ -106,9 +106,9 @@ static void answer(struct ask *q, int r)
         a.list(a.user, r, NULL, 0, &err);
 }
 
-static void on_turn(void *ctx)
+static void on_request_due(void *ctx)
 {
-    struct ask *q = ctx;
+    struct bus_request *q = ctx;
     q->timer = NULL;
     box_enter(q->b);
     q->act(q);
@@ -116,25 +116,25 @@ static void on_turn(void *ctx)
 
 static void lose_bus(struct units *u);
 
-static int ask(struct units *u, struct ask q)
+static int send_request(struct units *u, struct bus_request q)
 {
-    if (units_is_up(u) && box_refuses(u->b))
+    if (units_is_up(u) && box_should_fail(u->b))
         lose_bus(u);
     if (!units_is_up(u))
         return -ENOTCONN;
-    struct ask *new = malloc(sizeof(*new));
-    if (u->b->ops->asked)
-        u->b->ops->asked(u->b);
+    struct bus_request *new = malloc(sizeof(*new));
+    if (u->b->ops->requested)
+        u->b->ops->requested(u->b);
     q.b = u->b;
     q.u = u;
     *new = q;
     list_init(&new->node);
-    list_add_tail(&u->b->asks, &new->node);
-    new->timer = box_later(u->b, box_moment(u->b), on_turn, new);
+    list_add_tail(&u->b->requests, &new->node);
+    new->timer = box_later(u->b, box_latency(u->b), on_request_due, new);
     return 0;
 }
 
-static struct unit_name name_of(const char *name)
+static struct unit_name make_unit_name(const char *name)
 {
     struct unit_name n;
     snprintf(n.z, sizeof(n.z), "%s", name);
@@ -143,25 +143,25 @@ static struct unit_name name_of(const char *name)
 
 /* ---- unit exits ---- */
 
-static void on_news(void *ctx)
+static void on_exit_due(void *ctx)
 {
     struct unit_watch *w = ctx;
-    w->news = NULL;
+    w->notify_timer = NULL;
     box_enter(w->u->b);
     w->cb(w->user, &w->end, &(struct unit_state){0});
 }
 
-static void tell(struct unit_watch *w, const struct unit_exit *end)
+static void notify_watch(struct unit_watch *w, const struct unit_exit *end)
 {
     w->armed = false;
     w->end = *end;
-    w->news = box_later(w->u->b, box_moment(w->u->b), on_news, w);
+    w->notify_timer = box_later(w->u->b, box_latency(w->u->b), on_exit_due, w);
 }
 
 /* Returns the unit manager of the machine's current agent, or NULL. */
 static struct units *manager_of(const struct box *b);
 
-static void tell_all(struct box_unit *unit)
+static void notify_watches(struct box_unit *unit)
 {
     struct units *u = manager_of(unit->b);
     if (!u)
@@ -169,7 +169,7 @@ static void tell_all(struct box_unit *unit)
     list_for_each (it, &u->watches) {
         struct unit_watch *w = list_item(it, struct unit_watch, node);
         if (w->armed && streq(w->name.z, unit->name.z))
-            tell(w, &unit->end);
+            notify_watch(w, &unit->end);
     }
 }
 
@@ -187,16 +187,16 @@ static void unit_free(struct box_unit *unit)
 }
 
 /* Retries the requests that are waiting for a unit to stop. */
-static void go_on(struct box *b)
+static void retry_waiting(struct box *b)
 {
-    list_for_each (it, &b->asks) {
-        struct ask *q = list_item(it, struct ask, node);
+    list_for_each (it, &b->requests) {
+        struct bus_request *q = list_item(it, struct bus_request, node);
         if (q->waits && !q->timer)
-            q->timer = box_later(b, 0, on_turn, q);
+            q->timer = box_later(b, 0, on_request_due, q);
     }
 }
 
-static void on_end(void *ctx)
+static void on_unit_exit(void *ctx)
 {
     struct box_unit *unit = ctx;
     struct box *b = unit->b;
@@ -207,27 +207,27 @@ static void on_end(void *ctx)
         b->ops->ended(b, &unit->parts, unit->end.code);
     else
         unit->end = (struct unit_exit){.end = UNIT_END_SIGNAL, .sig = 2, .stopped = true};
-    tell_all(unit);
+    notify_watches(unit);
     if (unit->stopping) /* a stopped transient unit leaves nothing */
         unit_free(unit);
-    go_on(b);
+    retry_waiting(b);
 }
 
-static void stop(struct box_unit *unit)
+static void stop_unit(struct box_unit *unit)
 {
     struct box *b = unit->b;
-    if (unit->stopping || !runs(unit))
+    if (unit->stopping || !unit_is_running(unit))
         return;
     b->ops->stopping(b, &unit->parts);
     unit->stopping = true;
     if (unit->life)
         b->world->cancel(b->world, unit->life);
-    unit->life = box_later(b, (nsec_t)box_roll(b, 2000) * NSEC_MSEC, on_end, unit);
+    unit->life = box_later(b, (nsec_t)box_random(b, 2000) * NSEC_MSEC, on_unit_exit, unit);
 }
 
 /* ---- operations ---- */
 
-static struct box_unit *add(struct ask *q)
+static struct box_unit *add_unit(struct bus_request *q)
 {
     struct box_unit *unit = calloc(1, sizeof(*unit));
     unit->b = q->b;
@@ -239,34 +239,34 @@ static struct box_unit *add(struct ask *q)
     return unit;
 }
 
-static void act_start(struct ask *q)
+static void act_start(struct bus_request *q)
 {
     struct box *b = q->b;
-    if (box_refuses(b)) {
-        answer(q, box_roll(b, 2) ? -ECONNRESET : -EIO);
+    if (box_should_fail(b)) {
+        complete_request(q, box_random(b, 2) ? -ECONNRESET : -EIO);
         return;
     }
-    struct box_unit *unit = add(q);
+    struct box_unit *unit = add_unit(q);
     struct uuid run;
     /* Real systemd handles requests in order, so the next agent would have found this unit. */
     unit->late = !q->u;
     for (size_t i = 0; i < b->units.n; i++)
-        if (!unit->late && runs(b->units.items[i]) && !b->units.items[i]->stopping &&
+        if (!unit->late && unit_is_running(b->units.items[i]) && !b->units.items[i]->stopping &&
             !b->units.items[i]->late &&
             uuid_eq(&b->units.items[i]->parts.alloc, &unit->parts.alloc) &&
             streq(b->units.items[i]->parts.task, unit->parts.task))
-            b->ops->doubled(b, &unit->parts);
+            b->ops->started_twice(b, &unit->parts);
     uuid_random(&run);
     memcpy(unit->state.invocation_id, run.b, sizeof(run.b));
-    unit->state.main_pid = unit->state.exec_main_pid = 1 + (int)box_roll(b, 30000);
+    unit->state.main_pid = unit->state.exec_main_pid = 1 + (int)box_random(b, 30000);
     unit->end = (struct unit_exit){.end = UNIT_END_EXIT, .code = q->code};
     if (q->life)
-        unit->life = box_later(b, q->life, on_end, unit);
+        unit->life = box_later(b, q->life, on_unit_exit, unit);
     struct units *u = q->u;
     units_started_cb started = q->started;
     void *user = q->user;
     struct unit_state state = unit->state;
-    ask_free(q);
+    request_free(q);
     if (!u || !started)
         return;
     list_for_each (it, &u->watches) {
@@ -279,65 +279,69 @@ static void act_start(struct ask *q)
 int units_start(struct units *u, const struct unit_spec *spec, units_started_cb cb, void *user,
                 struct err *err)
 {
-    struct ask q = {.act = act_start, .name = name_of(spec->name), .started = cb, .user = user};
+    struct bus_request q = {
+        .act = act_start, .name = make_unit_name(spec->name), .started = cb, .user = user};
     struct unit_name_parts task;
     if (uuid_parse(str_of(spec->node_id), &q.node_id) < 0 ||
         unit_name_parse(str_of(spec->name), &task) < 0)
         return -EINVAL;
     if (!units_is_up(u))
         return -ENOTCONN;
-    q.life = u->b->ops->life(u->b, &task, &q.code);
-    return ask(u, q);
+    q.life = u->b->ops->task_lifetime(u->b, &task, &q.code);
+    return send_request(u, q);
 }
 
-static void act_slice(struct ask *q)
+static void act_slice(struct bus_request *q)
 {
-    if (!find(q->b, q->name.z))
-        add(q);
-    answer(q, 0);
+    if (!find_unit(q->b, q->name.z))
+        add_unit(q);
+    complete_request(q, 0);
 }
 
 int units_ensure_slice(struct units *u, const struct unit_spec *spec, units_done_cb cb, void *user,
                        struct err *err)
 {
-    return ask(
-        u, (struct ask){.act = act_slice, .name = name_of(spec->name), .done = cb, .user = user});
+    return send_request(
+        u, (struct bus_request){
+               .act = act_slice, .name = make_unit_name(spec->name), .done = cb, .user = user});
 }
 
 /* Stops the slice's units, and returns whether none of them is still running. */
-static bool is_empty(struct box *b, const struct box_unit *slice)
+static bool empty_slice(struct box *b, const struct box_unit *slice)
 {
     bool empty = true;
     for (size_t i = b->units.n; i-- > 0;) {
         struct box_unit *unit = b->units.items[i];
         if (unit == slice || !uuid_eq(&unit->parts.alloc, &slice->parts.alloc))
             continue;
-        empty &= !runs(unit);
-        if (runs(unit))
-            stop(unit);
+        empty &= !unit_is_running(unit);
+        if (unit_is_running(unit))
+            stop_unit(unit);
         else
             unit_free(unit);
     }
     return empty;
 }
 
-static void act_stop(struct ask *q)
+static void act_stop(struct bus_request *q)
 {
-    struct box_unit *unit = find(q->b, q->name.z);
+    struct box_unit *unit = find_unit(q->b, q->name.z);
     bool slice = unit && unit->parts.kind == UNIT_NAME_SLICE;
     q->waits = true;
     if (unit && !slice)
-        stop(unit);
-    if (unit && (slice ? !is_empty(q->b, unit) : runs(unit)))
+        stop_unit(unit);
+    if (unit && (slice ? !empty_slice(q->b, unit) : unit_is_running(unit)))
         return;
     if (unit)
         unit_free(unit);
-    answer(q, 0);
+    complete_request(q, 0);
 }
 
 int units_stop(struct units *u, const char *name, units_done_cb cb, void *user)
 {
-    return ask(u, (struct ask){.act = act_stop, .name = name_of(name), .done = cb, .user = user});
+    return send_request(
+        u, (struct bus_request){
+               .act = act_stop, .name = make_unit_name(name), .done = cb, .user = user});
 }
 
 int units_reap(struct units *u, const char *name, units_done_cb cb, void *user)
@@ -345,27 +349,29 @@ int units_reap(struct units *u, const char *name, units_done_cb cb, void *user)
     return units_stop(u, name, cb, user);
 }
 
-static void act_nothing(struct ask *q)
+static void act_nothing(struct bus_request *q)
 {
-    answer(q, 0);
+    complete_request(q, 0);
 }
 
 int units_kill(struct units *u, const char *name, enum unit_kill_who who, int sig, units_done_cb cb,
                void *user)
 {
-    const struct box_unit *unit = find(u->b, name);
-    if (unit && runs(unit) && units_is_up(u) && u->b->ops->signalled)
+    const struct box_unit *unit = find_unit(u->b, name);
+    if (unit && unit_is_running(unit) && units_is_up(u) && u->b->ops->signalled)
         u->b->ops->signalled(u->b, &unit->parts);
-    return ask(u,
-               (struct ask){.act = act_nothing, .name = name_of(name), .done = cb, .user = user});
+    return send_request(
+        u, (struct bus_request){
+               .act = act_nothing, .name = make_unit_name(name), .done = cb, .user = user});
 }
 
 int units_set_limits(struct units *u, const char *name, const char *slice,
                      const struct unit_limits *limits, bool best_effort, units_done_cb cb,
                      void *user)
 {
-    return ask(u,
-               (struct ask){.act = act_nothing, .name = name_of(name), .done = cb, .user = user});
+    return send_request(
+        u, (struct bus_request){
+               .act = act_nothing, .name = make_unit_name(name), .done = cb, .user = user});
 }
 
 int units_get(struct units *u, const char *name, units_started_cb cb, void *user)
@@ -373,7 +379,7 @@ int units_get(struct units *u, const char *name, units_started_cb cb, void *user
     return -ENOTCONN;
 }
 
-static void act_list(struct ask *q)
+static void act_list(struct bus_request *q)
 {
     struct box *b = q->b;
     struct unit_item *items = calloc(b->units.n + 1, sizeof(*items));
@@ -385,12 +391,12 @@ static void act_list(struct ask *q)
     if (q->u && q->list)
         q->list(q->user, 0, items, b->units.n, NULL);
     free(items);
-    ask_free(q);
+    request_free(q);
 }
 
 int units_list(struct units *u, units_list_cb cb, void *user)
 {
-    return ask(u, (struct ask){.act = act_list, .list = cb, .user = user});
+    return send_request(u, (struct bus_request){.act = act_list, .list = cb, .user = user});
 }
 
 /* ---- watches ---- */
@@ -399,7 +405,7 @@ int unit_watch_create(struct units *u, const char *name, bool launched, unit_exi
                       struct unit_watch **ret)
 {
     struct unit_watch *w = calloc(1, sizeof(*w));
-    *w = (struct unit_watch){.u = u, .name = name_of(name), .cb = cb, .user = user};
+    *w = (struct unit_watch){.u = u, .name = make_unit_name(name), .cb = cb, .user = user};
     list_init(&w->node);
     list_add_tail(&u->watches, &w->node);
     assert(!*ret); /* An existing watch would leak. */
@@ -418,15 +424,15 @@ bool units_is_watched(const struct units *u, const char *name)
 static void on_attached(void *ctx)
 {
     struct unit_watch *w = ctx;
-    const struct box_unit *unit = find(w->u->b, w->name.z);
+    const struct box_unit *unit = find_unit(w->u->b, w->name.z);
     bool ours = unit && (!w->has_invocation ||
                          memcmp(w->invocation_id, unit->state.invocation_id, 16) == 0);
-    w->news = NULL;
+    w->notify_timer = NULL;
     w->armed = true;
     if (!ours)
-        tell(w, &(struct unit_exit){.end = UNIT_END_GONE});
-    else if (!runs(unit))
-        tell(w, &unit->end);
+        notify_watch(w, &(struct unit_exit){.end = UNIT_END_GONE});
+    else if (!unit_is_running(unit))
+        notify_watch(w, &unit->end);
 }
 
 int unit_watch_attach(struct units *u, const char *name, bool launched,
@@ -438,14 +444,14 @@ int unit_watch_attach(struct units *u, const char *name, bool launched,
     w->has_invocation = invocation_id;
     if (invocation_id)
         memcpy(w->invocation_id, invocation_id, sizeof(w->invocation_id));
-    w->news = box_later(u->b, box_moment(u->b), on_attached, w);
+    w->notify_timer = box_later(u->b, box_latency(u->b), on_attached, w);
     return 0;
 }
 
 struct unit_watch *unit_watch_free(struct unit_watch *w)
 {
-    if (w && w->news)
-        w->u->b->world->cancel(w->u->b->world, w->news);
+    if (w && w->notify_timer)
+        w->u->b->world->cancel(w->u->b->world, w->notify_timer);
     if (w)
         list_del(&w->node);
     free(w);
@@ -465,7 +471,7 @@ static struct units *manager_of(const struct box *b)
     return NULL;
 }
 
-static void on_hello(void *ctx)
+static void on_connected(void *ctx)
 {
     struct units *u = ctx;
     u->hello = NULL;
@@ -475,39 +481,39 @@ static void on_hello(void *ctx)
 
 /* As in the real manager, a lost start or slice request fails only after the reconnect, and any
  * other at once. */
-static void act_lost(struct ask *q)
+static void act_lost(struct bus_request *q)
 {
     if (q->u && q->late && !units_is_up(q->u))
-        q->timer = box_later(q->b, box_moment(q->b), on_turn, q);
+        q->timer = box_later(q->b, box_latency(q->b), on_request_due, q);
     else
-        answer(q, -ECONNRESET);
+        complete_request(q, -ECONNRESET);
 }
 
 /* Disconnects the bus for a while. Each request in flight either arrives or is lost. */
 static void lose_bus(struct units *u)
 {
     struct box *b = u->b;
-    u->hello = box_later(b, NSEC_MSEC + (nsec_t)box_roll(b, 500) * NSEC_MSEC, on_hello, u);
-    list_for_each (it, &b->asks) {
-        struct ask *q = list_item(it, struct ask, node);
+    u->hello = box_later(b, NSEC_MSEC + (nsec_t)box_random(b, 500) * NSEC_MSEC, on_connected, u);
+    list_for_each (it, &b->requests) {
+        struct bus_request *q = list_item(it, struct bus_request, node);
         /* Without a timer, it is being completed. */
-        if (q->u != u || q->waits || box_roll(b, 2) || !q->timer)
+        if (q->u != u || q->waits || box_random(b, 2) || !q->timer)
             continue;
         q->late = q->act == act_start || q->act == act_slice;
         q->act = act_lost;
         if (q->late)
             continue;
         b->world->cancel(b->world, q->timer);
-        q->timer = box_later(b, 0, on_turn, q);
+        q->timer = box_later(b, 0, on_request_due, q);
     }
 }
 
 int units_create(uv_loop_t *loop, const struct units_ops *ops, void *user, struct units **ret)
 {
     struct units *u = calloc(1, sizeof(*u));
-    *u = (struct units){.b = box_here(), .ops = ops, .user = user};
+    *u = (struct units){.b = box_current(), .ops = ops, .user = user};
     list_init(&u->watches);
-    u->hello = box_later(u->b, box_moment(u->b), on_hello, u);
+    u->hello = box_later(u->b, box_latency(u->b), on_connected, u);
     *ret = u;
     return vec_push(&managers, u);
 }
@@ -516,8 +522,8 @@ struct units *units_free(struct units *u)
 {
     if (!u)
         return NULL;
-    list_for_each (it, &u->b->asks)
-        list_item(it, struct ask, node)->u = NULL;
+    list_for_each (it, &u->b->requests)
+        list_item(it, struct bus_request, node)->u = NULL;
     if (u->hello)
         u->b->world->cancel(u->b->world, u->hello);
     for (size_t i = 0; i < managers.n; i++)
@@ -538,8 +544,8 @@ bool units_is_up(const struct units *u)
 
 void units_cancel(struct units *u, void *user)
 {
-    list_for_each (it, &u->b->asks) {
-        struct ask *q = list_item(it, struct ask, node);
+    list_for_each (it, &u->b->requests) {
+        struct bus_request *q = list_item(it, struct bus_request, node);
         if (q->user == user)
             q->u = NULL;
     }
@@ -554,8 +560,8 @@ void box_forget_units(struct box *b)
 {
     while (b->units.n)
         unit_free(b->units.items[b->units.n - 1]);
-    list_for_each_safe (it, &b->asks)
-        ask_free(list_item(it, struct ask, node));
+    list_for_each_safe (it, &b->requests)
+        request_free(list_item(it, struct bus_request, node));
 }
 
 /* ---- systemd/socket_unit.h, systemd/relay_unit.h ---- */
@@ -564,20 +570,20 @@ int socket_unit_ensure(struct units *u, const struct socket_unit *s,
                        const struct socket_unit_paths *at, units_done_cb cb, void *user,
                        struct err *err)
 {
-    return ask(u, (struct ask){.act = act_nothing, .done = cb, .user = user});
+    return send_request(u, (struct bus_request){.act = act_nothing, .done = cb, .user = user});
 }
 
 int relay_ensure(struct units *u, const struct relay_config *c, units_done_cb cb, void *user,
                  struct err *err)
 {
-    return ask(u, (struct ask){.act = act_nothing, .done = cb, .user = user});
+    return send_request(u, (struct bus_request){.act = act_nothing, .done = cb, .user = user});
 }
 
 int relay_stream_register(const struct relay_stream_spec *s, struct err *err,
                           struct relay_stream *ret)
 {
     *ret = (struct relay_stream){.write_fd = -1};
-    return box_refuses(box_here()) ? err_errno(err, -ENOTCONN, "%s", s->prefix) : 0;
+    return box_should_fail(box_current()) ? err_errno(err, -ENOTCONN, "%s", s->prefix) : 0;
 }
 
 bool relay_is_writing(const char *dir, const char *target_dir, const char *prefix)

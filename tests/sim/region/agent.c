@@ -8,7 +8,7 @@
 #include "sched/sched.h"
 #include "tests/sim/region/region.h"
 
-#define LONG (10 * NSEC_SEC) /* The longest normal gap. */
+#define HEARTBEAT_GAP (10 * NSEC_SEC) /* The longest normal gap. */
 
 static nsec_t now_of(const struct agent *m)
 {
@@ -22,7 +22,7 @@ static struct agent *agent_of(struct box *b)
 
 /* ---- RPC calls ---- */
 
-static void note_contact(struct agent *m, const struct rpc_call *call)
+static void record_contact(struct agent *m, const struct rpc_call *call)
 {
     if (streq(call->method->name, "Node.GetClientAllocs") && !call->code)
         m->listed = ((const struct client_allocs_reply *)call->reply)->m.index;
@@ -30,19 +30,19 @@ static void note_contact(struct agent *m, const struct rpc_call *call)
         return;
     if (call->code)
         m->in_touch_since = 0;
-    else if (!m->in_touch_since || now_of(m) - m->heard > LONG)
+    else if (!m->in_touch_since || now_of(m) - m->heard > HEARTBEAT_GAP)
         m->in_touch_since = now_of(m);
     if (!call->code)
         m->heard = now_of(m);
 }
 
-static void answered(struct box *b, const struct rpc_call *call, bool is_wanted)
+static void on_response(struct box *b, const struct rpc_call *call, bool is_wanted)
 {
     struct agent *m = agent_of(b);
     if (call->code >= 500) /* Tries another server. */
         m->server = random_stream_below(&m->server_choices, m->g->n);
     if (is_wanted)
-        note_contact(m, call);
+        record_contact(m, call);
 }
 
 /* Occasionally switches to another server, which may be behind or ahead, as after a broken
@@ -57,7 +57,7 @@ static void send_call(struct box *b, struct rpc_call *call)
 
 /* ---- task behaviour ---- */
 
-static uint64_t fate(const struct uuid *alloc)
+static uint64_t alloc_hash(const struct uuid *alloc)
 {
     return hash_bytes(alloc->b, sizeof(alloc->b), 7);
 }
@@ -72,9 +72,10 @@ static bool is_batch(const struct job *j)
     return j->type == JOB_BATCH || j->type == JOB_SYSBATCH;
 }
 
-static nsec_t life_of_main(const struct agent *m, const struct alloc_runner *ar, int *ret_code)
+static nsec_t main_task_lifetime(const struct agent *m, const struct alloc_runner *ar,
+                                 int *ret_code)
 {
-    uint64_t f = fate(&ar->ctx.id);
+    uint64_t f = alloc_hash(&ar->ctx.id);
     bool quiet = m->g->w.quiet;
     *ret_code = 1;
     if (group_is_bad(ar->ctx.group) || (!quiet && (f >> 16) % 10 == 0))
@@ -86,7 +87,7 @@ static nsec_t life_of_main(const struct agent *m, const struct alloc_runner *ar,
     return !quiet && (f >> 24) % 6 == 0 ? (nsec_t)(1 + f % 20000) * NSEC_MSEC : 0;
 }
 
-static struct uuid *find_cut(struct agent *m, const struct uuid *alloc)
+static struct uuid *find_interrupted(struct agent *m, const struct uuid *alloc)
 {
     for (size_t i = 0; i < m->cut_short.n; i++)
         if (uuid_eq(&m->cut_short.items[i], alloc))
@@ -94,14 +95,14 @@ static struct uuid *find_cut(struct agent *m, const struct uuid *alloc)
     return NULL;
 }
 
-static void ended(struct box *b, const struct unit_name_parts *task, int code)
+static void on_task_ended(struct box *b, const struct unit_name_parts *task, int code)
 {
     struct agent *m = agent_of(b);
     if (code == 0 && streq(task->task, "main") && vec_push(&m->done, task->alloc) < 0)
         abort();
 }
 
-static void doubled(struct box *b, const struct unit_name_parts *task)
+static void on_started_twice(struct box *b, const struct unit_name_parts *task)
 {
     world_fail(&agent_of(b)->g->w, "host %u runs task %s of %.8s twice", agent_of(b)->h->number,
                task->task, UUID_Z(&task->alloc));
@@ -127,10 +128,11 @@ static bool was_wiped(const struct agent *m, const struct uuid *alloc,
 
 /* Returns the allocation whose data `ar` must inherit, or NULL if there is none or it may be
  * lost. */
-static const struct allocation *bequeather(const struct snap *snap, const struct alloc_runner *ar)
+static const struct allocation *find_data_source(const struct snap *snap,
+                                                 const struct alloc_runner *ar)
 {
     const struct allocation *a = state_get_alloc(snap, &ar->ctx.alloc->previous_allocation);
-    while (a && alloc_passes_data(a))
+    while (a && alloc_never_ran(a))
         a = state_get_alloc(snap, &a->previous_allocation);
     const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
     bool ended = a && (a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED);
@@ -153,7 +155,7 @@ static void check_data(struct agent *m, const struct alloc_runner *ar)
     if (!leader || m->g->restored_at)
         return;
     cleanup_snap struct snap *snap = state_pin(leader->v.state);
-    const struct allocation *a = bequeather(snap, ar);
+    const struct allocation *a = find_data_source(snap, ar);
     const struct agent *had = a ? &m->g->agents[a->node_id.b[0] / 2] : NULL;
     if (had && (box_has_data(&had->box, &a->id, false) || was_wiped(had, &a->id, ar->ctx.alloc)))
         world_fail(&m->g->w, "host %u starts %s (%.8s) without the data that host %u %s",
@@ -190,12 +192,12 @@ static void check_predecessors(struct agent *m, const struct alloc_runner *ar)
             a->client_status == ALLOC_RUNNING && !node_is_lost(n))
             box_each_task(&m->g->agents[a->node_id.b[0] / 2].box, must_have_ended,
                           &(struct overlap){ar, a});
-        if (!alloc_passes_data(a))
+        if (!alloc_never_ran(a))
             break;
     }
 }
 
-static nsec_t life(struct box *b, const struct unit_name_parts *task, int *ret_code)
+static nsec_t on_task_start(struct box *b, const struct unit_name_parts *task, int *ret_code)
 {
     struct agent *m = agent_of(b);
     const struct alloc_runner *ar = runner_of(m, &task->alloc);
@@ -208,14 +210,14 @@ static nsec_t life(struct box *b, const struct unit_name_parts *task, int *ret_c
     if (alloc_task_is_sidecar(role))
         return 0;
     if (role != ROLE_MAIN)
-        return (nsec_t)(1 + box_roll(b, 500)) * NSEC_MSEC;
-    struct uuid *cut = find_cut(m, &task->alloc);
+        return (nsec_t)(1 + box_random(b, 500)) * NSEC_MSEC;
+    struct uuid *cut = find_interrupted(m, &task->alloc);
     if (cut)
         vec_swap_del(&m->cut_short, (size_t)(cut - m->cut_short.items));
     check_done(m, ar);
     check_data(m, ar);
     check_predecessors(m, ar);
-    return life_of_main(m, ar, ret_code);
+    return main_task_lifetime(m, ar, ret_code);
 }
 
 /* A client must not stop a live allocation just because a lagging server did not list it. */
@@ -236,14 +238,14 @@ static void check_unlisted(struct agent *m, const struct alloc_runner *ar)
                    UUID_Z(&ar->ctx.id));
 }
 
-static void stopping(struct box *b, const struct unit_name_parts *task)
+static void on_task_stopping(struct box *b, const struct unit_name_parts *task)
 {
     struct agent *m = agent_of(b);
     const struct alloc_runner *ar = runner_of(m, &task->alloc);
     const struct task_runner *tr = ar ? alloc_context_task(&ar->ctx, task->task) : NULL;
     if (!tr || alloc_task_role(tr->task) != ROLE_MAIN)
         return;
-    if (is_batch(ar->ctx.alloc->job) && !find_cut(m, &task->alloc) &&
+    if (is_batch(ar->ctx.alloc->job) && !find_interrupted(m, &task->alloc) &&
         vec_push(&m->cut_short, task->alloc) < 0)
         abort();
     if (ar->removed && ar->ctx.alloc->desired_status == ALLOC_RUN)
@@ -252,7 +254,7 @@ static void stopping(struct box *b, const struct unit_name_parts *task)
 
 /* ---- agent lifecycle ---- */
 
-static void die(struct agent *m)
+static void kill_agent(struct agent *m)
 {
     box_enter(&m->box);
     m->c = client_free(m->c);
@@ -260,7 +262,7 @@ static void die(struct agent *m)
     m->in_touch_since = 0;
 }
 
-static void start(void *ctx)
+static void start_agent(void *ctx)
 {
     struct agent *m = ctx;
     static const struct raw_exec_options raw_exec = {.enabled = true};
@@ -289,10 +291,10 @@ static void start(void *ctx)
         world_fail(&m->g->w, "an agent does not start: %s", err.text);
 }
 
-static void start_in(struct agent *m, nsec_t delay)
+static void schedule_start(struct agent *m, nsec_t delay)
 {
     if (!m->start)
-        m->start = box_later(&m->box, delay, start, m);
+        m->start = box_later(&m->box, delay, start_agent, m);
 }
 
 static void on_death(void *ctx)
@@ -300,25 +302,25 @@ static void on_death(void *ctx)
     struct agent *m = ctx;
     m->death = NULL;
     m->g->deaths++;
-    die(m);
-    start_in(m, (nsec_t)random_stream_below(&m->crashes, 3000) * NSEC_MSEC);
+    kill_agent(m);
+    schedule_start(m, (nsec_t)random_stream_below(&m->crashes, 3000) * NSEC_MSEC);
 }
 
 /* The agent may crash at any operation, before or after it takes effect. */
-static void asked(struct box *b)
+static void maybe_crash(struct box *b)
 {
     struct agent *m = agent_of(b);
     if (m->g->chaos && !m->death && random_stream_below(&m->crashes, 400) == 0)
         m->death =
-            box_later(b, random_stream_below(&m->crashes, 2) ? 0 : box_moment(b), on_death, m);
+            box_later(b, random_stream_below(&m->crashes, 2) ? 0 : box_latency(b), on_death, m);
 }
 
-static struct agent *machine(struct host *h)
+static struct agent *agent_of_host(struct host *h)
 {
     return &container_of(h->w, struct region, w)->agents[h->number];
 }
 
-static void forget(struct agent *m, struct env_timer **t)
+static void cancel_timer(struct agent *m, struct env_timer **t)
 {
     if (*t)
         m->box.world->cancel(m->box.world, *t);
@@ -328,7 +330,7 @@ static void forget(struct agent *m, struct env_timer **t)
 /* Tasks keep running during the restart. */
 void host_restart_agent(struct host *h)
 {
-    struct agent *m = machine(h);
+    struct agent *m = agent_of_host(h);
     if (h->alive && !m->death && m->c)
         m->death = box_later(&m->box, 0, on_death, m);
 }
@@ -336,19 +338,19 @@ void host_restart_agent(struct host *h)
 void host_boot(struct host *h)
 {
     if (!h->alive)
-        start_in(machine(h), NSEC_MSEC);
+        schedule_start(agent_of_host(h), NSEC_MSEC);
     h->alive = true;
 }
 
 void host_kill(struct host *h)
 {
-    struct agent *m = machine(h);
+    struct agent *m = agent_of_host(h);
     if (!h->alive)
         return;
     h->alive = false;
-    forget(m, &m->death);
-    forget(m, &m->start);
-    die(m);
+    cancel_timer(m, &m->death);
+    cancel_timer(m, &m->start);
+    kill_agent(m);
     box_cut_power(&m->box);
     m->done.n = 0; /* A completion may not have reached the disk. */
 }
@@ -360,13 +362,13 @@ size_t agent_end(const struct agent *m)
 
 void agent_init(struct region *g, size_t number)
 {
-    static const struct box_ops ops = {.life = life,
-                                       .stopping = stopping,
-                                       .ended = ended,
-                                       .doubled = doubled,
-                                       .asked = asked,
+    static const struct box_ops ops = {.task_lifetime = on_task_start,
+                                       .stopping = on_task_stopping,
+                                       .ended = on_task_ended,
+                                       .started_twice = on_started_twice,
+                                       .requested = maybe_crash,
                                        .send = send_call,
-                                       .answered = answered};
+                                       .responded = on_response};
     struct agent *m = &g->agents[number];
     struct host *h = &g->w.hosts[number];
     *h = (struct host){.w = &g->w, .number = (unsigned)number};
@@ -377,7 +379,7 @@ void agent_init(struct region *g, size_t number)
     m->server_choices = random_stream_named(g->seed.timing, "agent's servers", number);
     box_init(&m->box, &g->w.v.env, &ops, g->seed.timing, number);
     m->box.host = h;
-    m->box.fails = g->mishaps;
+    m->box.failure_rate = g->mishaps;
 }
 
 void agent_free(struct agent *m)
@@ -391,7 +393,7 @@ void agent_free(struct agent *m)
 
 /* ---- invariants ---- */
 
-#define PATIENCE (25 * NSEC_SEC) /* Allows for a lost poll, clock skew and a slow stop. */
+#define GRACE_PERIOD (25 * NSEC_SEC) /* Allows for a lost poll, clock skew and a slow stop. */
 
 void agent_note_reaped(struct agent *m, const struct allocation *a)
 {
@@ -405,27 +407,27 @@ static bool was_just_given_up(const struct agent *m, const struct uuid *alloc)
 {
     for (size_t i = 0; i < m->given_up.n; i++)
         if (uuid_eq(&m->given_up.items[i].alloc, alloc))
-            return now_of(m) - m->given_up.items[i].at <= PATIENCE;
+            return now_of(m) - m->given_up.items[i].at <= GRACE_PERIOD;
     return false;
 }
 
-static const char *stray(const struct agent *m, const struct snap *snap,
-                         const struct alloc_runner *ar)
+static const char *stray_reason(const struct agent *m, const struct snap *snap,
+                                const struct alloc_runner *ar)
 {
     const struct allocation *a = state_get_alloc(snap, &ar->ctx.id);
     if (m->g->chaos && ar->ctx.alloc->alloc_modify_index > state_index(snap))
         return NULL; /* This server may be lagging. */
     if (!a)
         return was_just_given_up(m, &ar->ctx.id) ? NULL : "nobody knows of it";
-    if (a->desired_status != ALLOC_RUN && now_of(m) - a->modify_time > PATIENCE)
+    if (a->desired_status != ALLOC_RUN && now_of(m) - a->modify_time > GRACE_PERIOD)
         return "it was to stop";
     return alloc_client_terminal(a) && a->client_status != ALLOC_LOST ? "it had ended" : NULL;
 }
 
 static bool is_in_touch(const struct agent *m)
 {
-    return m->h->alive && m->c && m->in_touch_since && now_of(m) - m->in_touch_since > PATIENCE &&
-           now_of(m) - m->heard < LONG;
+    return m->h->alive && m->c && m->in_touch_since &&
+           now_of(m) - m->in_touch_since > GRACE_PERIOD && now_of(m) - m->heard < HEARTBEAT_GAP;
 }
 
 /* Returns the allocation of a main task, or NULL for any other task. */
@@ -455,9 +457,9 @@ void agent_check_empty(struct agent *m, uint64_t owed_until)
     while (m->box.data.n) {
         const struct box_data d = m->box.data.items[0];
         const struct wiped wiped = {d.alloc, owed_until};
-        if (!d.aside && vec_push(&m->wiped, wiped) < 0)
+        if (!d.staged && vec_push(&m->wiped, wiped) < 0)
             abort();
-        box_set_data(&m->box, &d.alloc, d.aside, false);
+        box_set_data(&m->box, &d.alloc, d.staged, false);
     }
 }
 
@@ -465,14 +467,14 @@ static void must_be_wanted(struct box *b, const struct unit_name_parts *task, vo
 {
     struct agent *m = agent_of(b);
     const struct alloc_runner *ar = main_of(m, task);
-    const char *why = ar ? stray(m, ctx, ar) : NULL;
+    const char *why = ar ? stray_reason(m, ctx, ar) : NULL;
     if (why)
         world_fail(&m->g->w, "host %u runs %s (%.8s), and %s", m->h->number, ar->ctx.alloc->name,
                    UUID_Z(&ar->ctx.id), why);
 }
 
 /* Returns whether the allocation has work left that nothing will trigger. */
-static bool is_forgotten(const struct agent *m, const struct alloc_runner *ar)
+static bool is_stalled(const struct agent *m, const struct alloc_runner *ar)
 {
     const struct alloc_runner *before = runner_of(m, &ar->ctx.alloc->previous_allocation);
     while (before &&
@@ -485,11 +487,11 @@ static bool is_forgotten(const struct agent *m, const struct alloc_runner *ar)
                                     : alloc_runner_awaits_setup(ar) && !before;
 }
 
-static void must_go_on(const struct agent *m)
+static void check_progress(const struct agent *m)
 {
     list_for_each (it, &m->c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (is_forgotten(m, ar))
+        if (is_stalled(m, ar))
             world_fail(&m->g->w, "host %u does not go on with %s (%.8s)", m->h->number,
                        ar->ctx.alloc->name, UUID_Z(&ar->ctx.id));
     }
@@ -499,10 +501,10 @@ void agents_check(struct region *g)
 {
     for (size_t i = 0; i < AGENTS; i++)
         if (g->agents[i].c)
-            must_go_on(&g->agents[i]);
+            check_progress(&g->agents[i]);
     struct voter *leader = region_leader(g);
-    if (!leader || g->blank || !g->led_since || g->w.v.now - g->led_since < PATIENCE ||
-        g->w.v.now - g->restored_at < PATIENCE)
+    if (!leader || g->blank || !g->led_since || g->w.v.now - g->led_since < GRACE_PERIOD ||
+        g->w.v.now - g->restored_at < GRACE_PERIOD)
         return;
     cleanup_snap struct snap *snap = state_pin(leader->v.state);
     for (size_t i = 0; i < AGENTS; i++)
@@ -541,7 +543,7 @@ struct search {
     bool found;
 };
 
-static void is_it(struct box *b, const struct unit_name_parts *task, void *ctx)
+static void match_alloc(struct box *b, const struct unit_name_parts *task, void *ctx)
 {
     struct search *s = ctx;
     s->found |= uuid_eq(&task->alloc, &s->alloc);
@@ -563,9 +565,9 @@ void agents_rest(struct region *g)
     while ((a = state_next(&it))) {
         struct agent *m = &g->agents[a->node_id.b[0] / 2];
         struct search s = {.alloc = a->id};
-        box_each_task(&m->box, is_it, &s);
+        box_each_task(&m->box, match_alloc, &s);
         if (a->desired_status == ALLOC_RUN && a->client_status == ALLOC_COMPLETE &&
-            find_cut(m, &a->id))
+            find_interrupted(m, &a->id))
             world_fail(&g->w, "at rest: %s was stopped, and counts as done", a->name);
         if (a->client_status == ALLOC_RUNNING && m->h->alive && !s.found)
             world_fail(&g->w, "at rest: %s does not run on host %u", a->name, m->h->number);

@@ -13,37 +13,37 @@ static struct hook tables[2][ROWS_MAX]; /* tasks, allocations */
 static const struct hook *faulty[2][ROWS_MAX + 1];
 static size_t failures[2][ROWS_MAX];
 
-static const struct hook *const *table(size_t which)
+static const struct hook *const *real_hooks(size_t which)
 {
     return which ? client_alloc_hooks : client_task_hooks;
 }
 
-static int begin(size_t which, size_t row, void *of, struct hook_failure *f)
+static int begin_or_fail(size_t which, size_t row, void *of, struct hook_failure *f)
 {
-    const struct hook *s = table(which)[row];
-    if (box_refuses(box_here())) {
+    const struct hook *s = real_hooks(which)[row];
+    if (box_should_fail(box_current())) {
         failures[which][row]++;
         return err_set(&f->err, -EIO, "%s fails", s->name);
     }
     return s->begin ? s->begin(of, f) : 0;
 }
 
-static int undo(size_t which, size_t row, void *of, struct err *err)
+static int undo_or_fail(size_t which, size_t row, void *of, struct err *err)
 {
-    const struct hook *s = table(which)[row];
+    const struct hook *s = real_hooks(which)[row];
     int r = s->undo ? s->undo(of, err) : 0;
-    return r || !box_refuses(box_here()) ? r : err_set(err, -EIO, "%s fails", s->name);
+    return r || !box_should_fail(box_current()) ? r : err_set(err, -EIO, "%s fails", s->name);
 }
 
 /* A hook's callbacks receive no context, so each hook needs its own wrapper functions. */
 #define ROW(t, i)                                                                                  \
     static int begin_##t##_##i(void *of, struct hook_failure *f)                                   \
     {                                                                                              \
-        return begin(t, i, of, f);                                                                 \
+        return begin_or_fail(t, i, of, f);                                                         \
     }                                                                                              \
     static int undo_##t##_##i(void *of, struct err *err)                                           \
     {                                                                                              \
-        return undo(t, i, of, err);                                                                \
+        return undo_or_fail(t, i, of, err);                                                        \
     }
 #define EIGHT(F, t) F(t, 0) F(t, 1) F(t, 2) F(t, 3) F(t, 4) F(t, 5) F(t, 6) F(t, 7)
 #define ROWS(F, t)                                                                                 \
@@ -74,12 +74,12 @@ static bool is_spared(const struct hook *s)
 void steps_let_fail(struct client_env *env)
 {
     for (size_t t = 0; t < 2; t++)
-        for (size_t i = 0; table(t)[i]; i++) {
+        for (size_t i = 0; real_hooks(t)[i]; i++) {
             assert(i < ROWS_MAX);
-            tables[t][i] = *table(t)[i];
+            tables[t][i] = *real_hooks(t)[i];
             tables[t][i].begin = functions[t][i].begin;
             tables[t][i].undo = functions[t][i].undo;
-            faulty[t][i] = is_spared(table(t)[i]) ? table(t)[i] : &tables[t][i];
+            faulty[t][i] = is_spared(real_hooks(t)[i]) ? real_hooks(t)[i] : &tables[t][i];
         }
     env->task_hooks = faulty[0];
     env->alloc_hooks = faulty[1];
@@ -88,8 +88,8 @@ void steps_let_fail(struct client_env *env)
 const char *steps_without_failure(void)
 {
     for (size_t t = 0; t < 2; t++)
-        for (size_t i = 0; table(t)[i]; i++)
-            if (!failures[t][i] && !is_spared(table(t)[i]))
-                return table(t)[i]->name;
+        for (size_t i = 0; real_hooks(t)[i]; i++)
+            if (!failures[t][i] && !is_spared(real_hooks(t)[i]))
+                return real_hooks(t)[i]->name;
     return NULL;
 }

@@ -20,11 +20,11 @@ struct fetch_unit {
 int fetch_unit_make_target(const struct client_env *env unused_arg, const char *path unused_arg,
                            struct err *err)
 {
-    return box_refuses(box_here()) ? err_set(err, -ENOSPC, "no room for data") : 0;
+    return box_should_fail(box_current()) ? err_set(err, -ENOSPC, "no room for data") : 0;
 }
 
 /* Returns the machine whose agent can currently serve the data, or NULL. */
-static struct agent *giver(const struct fetch_unit *u)
+static struct agent *find_source(const struct fetch_unit *u)
 {
     struct region *g = container_of(u->b, struct agent, box)->g;
     for (size_t i = 0; i < AGENTS; i++) {
@@ -42,24 +42,24 @@ static bool is_deleted(const struct fetch_unit *u)
     struct region *g = container_of(u->b, struct agent, box)->g;
     for (size_t i = 0; i < AGENTS; i++) {
         const struct agent *m = &g->agents[i];
-        if (move_token_is(u->token, &u->from, &m->h->secret))
+        if (move_token_is_valid(u->token, &u->from, &m->h->secret))
             return m->c && !client_find(m->c, &u->from);
     }
     return false;
 }
 
-static void on_end(void *ctx)
+static void on_transfer_end(void *ctx)
 {
     struct fetch_unit *u = ctx;
-    struct agent *m = giver(u);
+    struct agent *m = find_source(u);
     struct oneshot_result r = {0};
     u->timer = NULL;
     box_enter(u->b);
     if (is_deleted(u))
         r = (struct oneshot_result){.error = -EREMOTEIO, .text = PACK_GONE};
-    else if (!m || box_refuses(u->b))
+    else if (!m || box_should_fail(u->b))
         r = (struct oneshot_result){.error = -EHOSTUNREACH, .text = "nobody answers"};
-    else if (!move_token_is(u->token, &u->from, &m->h->secret))
+    else if (!move_token_is_valid(u->token, &u->from, &m->h->secret))
         r = (struct oneshot_result){.error = -EACCES, .text = "Permission denied"};
     else
         box_set_data(u->b, &u->to, true, box_has_data(&m->box, &u->from, false));
@@ -76,13 +76,13 @@ int fetch_unit_start(struct client_env *env unused_arg, const struct fetch_unit_
     static const char before[] = "/v1/client/allocation/";
     const char *id = strstr(spec->order->url, before);
     struct fetch_unit *u = calloc(1, sizeof(*u));
-    *u = (struct fetch_unit){.b = box_here(), .ops = ops, .user = user};
+    *u = (struct fetch_unit){.b = box_current(), .ops = ops, .user = user};
     snprintf(u->token, sizeof(u->token), "%s",
              nonull(smap_get(&spec->order->headers, "X-Nomad-Token")));
-    if (!id || !box_parse_aside(spec->target, &u->to) ||
+    if (!id || !box_parse_staging(spec->target, &u->to) ||
         uuid_parse(str_n(id + strlen(before), UUID_TEXT_LEN), &u->from) < 0)
         abort();
-    u->timer = box_later(u->b, (nsec_t)box_roll(u->b, 2000) * NSEC_MSEC, on_end, u);
+    u->timer = box_later(u->b, (nsec_t)box_random(u->b, 2000) * NSEC_MSEC, on_transfer_end, u);
     *ret = u;
     return 0;
 }

@@ -81,7 +81,7 @@ static void send_part(struct server *s, struct restore_part *p)
     struct command *c = command_new(a, CMD_RESTORE);
     c->now = server_stamp(s);
     c->restore.part = p;
-    server_write_own(s, c);
+    server_write_internal(s, c);
 }
 
 static void send_copy(struct region *g, struct voter *leader)
@@ -200,7 +200,7 @@ void trouble_end(struct region *g)
 {
     g->chaos = false;
     for (size_t i = 0; i < AGENTS; i++) {
-        g->agents[i].box.fails = 0;
+        g->agents[i].box.failure_rate = 0;
         host_restart_agent(g->agents[i].h); /* what could not be removed is tried again */
     }
     g->disk_delay = g->delay = 2 * NSEC_MSEC;

@@ -26,7 +26,7 @@ static void lead(struct voter *m)
     m->g->elections++;
     region_note(m->g, "server %zu leads term %llu from entry %llu", m->number,
                 (unsigned long long)m->led_term, (unsigned long long)m->r.applied);
-    server_start_duties(&m->s);
+    server_start_controllers(&m->s);
 }
 
 static void depose(struct voter *m)
@@ -34,7 +34,7 @@ static void depose(struct voter *m)
     region_note(m->g, "server %zu does not lead any more", m->number);
     m->led_term = 0;
     m->s.leader = false;
-    server_stop_duties(&m->s);
+    server_stop_controllers(&m->s);
 }
 
 /* --- proposals --- */
@@ -397,13 +397,13 @@ void voter_kill(struct voter *m, bool power)
     m->up = false;
     m->g->crashes++;
     check_versions(&m->g->w);
-    server_end_waiting(&m->s);
-    server_end_reports(&m->s);
+    server_cancel_queries(&m->s);
+    server_cancel_reports(&m->s);
     if (m->led_term)
         depose(m);
     fail_proposals(m, -ESHUTDOWN);
     fail_questions(m);
-    server_free_duties(&m->s, freed, &done);
+    server_free_controllers(&m->s, freed, &done);
     while (venv_step(&m->v))
         ;
     if (!done)

@@ -30,7 +30,7 @@ void world_lead(struct world *w)
 {
     w->led_from = ++w->v.index;
     w->v.leading = the_server.leader = true;
-    server_start_duties(&the_server);
+    server_start_controllers(&the_server);
     w->leads++;
 }
 
@@ -42,7 +42,7 @@ void world_depose(struct world *w)
     the_server.leader = false;
     if (first)
         venv_depose(&w->v);
-    server_stop_duties(&the_server);
+    server_stop_controllers(&the_server);
     if (!first)
         venv_depose(&w->v);
 }
@@ -60,7 +60,7 @@ void world_free(struct world *w)
     w->v.after = NULL;
     for (size_t i = 0; i < w->n_hosts; i++)
         w->hosts[i].alive = false;
-    server_free_duties(&the_server, freed, &done);
+    server_free_controllers(&the_server, freed, &done);
     while (venv_step(&w->v))
         world_turn();
     if (!done)

@@ -548,7 +548,7 @@ static bool live(struct seed seeds, void *ctx)
     bool ok = !w.failure[0];
     for (size_t i = 0; i < w.v.log.n; i++)
         world_digest_entry(w.v.log.items[i].at, w.v.log.items[i].p, w.v.log.items[i].n);
-    server_end_waiting(world_server());
+    server_cancel_queries(world_server());
     world_free(&w);
     return ok;
 }

@@ -123,7 +123,7 @@ static bool forced_since(const struct command *c, const struct allocation *a,
 {
     const struct evaluation *e = c->evals.n ? c->evals.items[0] : NULL;
     const struct task_group *g = job_find_group(a->job, a->task_group);
-    return uuid_eq(&a->id, &placed->previous_allocation) && alloc_is_told_to_migrate(a) && g &&
+    return uuid_eq(&a->id, &placed->previous_allocation) && alloc_should_migrate(a) && g &&
            g->migrate && g->migrate->start_first == 1 && e && a->modify_index > e->snapshot_index;
 }
 
@@ -431,8 +431,8 @@ void check_entry(struct world *w, const struct command *c, const struct fsm_resu
 {
     struct snap *snap = state_pin(w->v.state);
     w->drops += r->dropped;
-    if (r->no_room && (!w->misled_at || w->v.now - w->misled_at > NSEC_SEC))
-        world_fail(w, "%llu placements found no room", (unsigned long long)r->no_room);
+    if (r->no_capacity && (!w->misled_at || w->v.now - w->misled_at > NSEC_SEC))
+        world_fail(w, "%llu placements found no room", (unsigned long long)r->no_capacity);
     check_finished(w, snap, c);
     check_quota(w, snap, c);
     if (c->type == CMD_PLAN)

@@ -3,7 +3,7 @@
  * volume. */
 #include "tests/sim/server/world.h"
 
-static bool writes_alone(const struct allocation *x)
+static bool is_exclusive_writer(const struct allocation *x)
 {
     const struct task_group *g = job_find_group(x->job, x->task_group);
     const struct volume_request *q = g ? omap_get(&g->volumes, "data") : NULL;
@@ -16,7 +16,7 @@ static void check_writers(struct world *w, const struct snap *snap, const struct
     const struct allocation *x, *first = NULL;
     state_allocs_by_node(&it, snap, &n->id);
     while ((x = state_next(&it))) {
-        if (!writes_alone(x))
+        if (!is_exclusive_writer(x))
             continue;
         if (first)
             world_fail(w, "%s and %s write to one volume of %s", first->name, x->name, n->name);

@@ -27,7 +27,7 @@ struct rpc_call *launcher_call(const char *id, const struct periodic_config *p, 
     return call;
 }
 
-static struct rpc_call *dispatch(struct world *w)
+static struct rpc_call *new_dispatch_call(struct world *w)
 {
     struct rpc_call *call = world_call("Job.Dispatch");
     struct dispatch_args *args = call->args;
@@ -47,7 +47,7 @@ void people_launch(struct world *w)
                by_clock ? launcher_call("nightly", &often, 1) : launcher_call("convert", NULL, 1));
     world_run(w, NSEC_SEC / 10);
     if (!by_clock)
-        world_send(w, dispatch(w));
+        world_send(w, new_dispatch_call(w));
 }
 
 void people_end_launches(struct world *w)

@@ -580,10 +580,10 @@ void people_plan_wrongly(struct world *w)
         e->wait_until = w->v.now + NSEC_SEC;
         objs_add(a, &c->evals, e);
         c->now = w->v.now;
-        server_write_own(s, c);
+        server_write_internal(s, c);
         fill_rogue(w, a, plan, j);
         plan->plan.eval_id = e->id;
-        server_write_own(s, plan);
+        server_write_internal(s, plan);
     }
     state_unpin(snap);
     arena_free(a);

@@ -24,7 +24,7 @@ static void set_limits(struct world *w)
     world_send(w, call);
 }
 
-static void give(struct world *w, const char *ns, const char *quota)
+static void assign_quota(struct world *w, const char *ns, const char *quota)
 {
     struct rpc_call *call = world_call("Namespace.UpsertNamespaces");
     struct namespace *n = model_new(&namespace_schema, call->arena);
@@ -41,7 +41,7 @@ void people_change_quota(struct world *w)
         set_limits(w);
     } else if (what < 7) {
         const char *ns = namespaces[venv_roll(&w->v, 2)];
-        give(w, ns, venv_roll(&w->v, 3) ? QUOTA : NULL);
+        assign_quota(w, ns, venv_roll(&w->v, 3) ? QUOTA : NULL);
     } else {
         struct rpc_call *call = world_call("Quota.DeleteQuotaSpecs");
         strs_add(call->arena, &((struct object_keys_args *)call->args)->keys.names, QUOTA);
@@ -55,10 +55,10 @@ void people_lift_quotas(struct world *w)
     bool any = state_get_quota(snap, QUOTA);
     state_unpin(snap);
     for (size_t i = 0; any && i < ARRAY_LEN(namespaces); i++)
-        give(w, namespaces[i], NULL);
+        assign_quota(w, namespaces[i], NULL);
 }
 
-static struct quota_use count(const struct snap *snap)
+static struct quota_use recount_usage(const struct snap *snap)
 {
     struct quota_use sum = {{0}};
     struct state_iter it;
@@ -90,7 +90,7 @@ void check_quota(struct world *w, const struct snap *snap, const struct command 
     const struct quota_resources *limits = q ? quota_limits(q, "global") : NULL;
     if (!q)
         return;
-    struct quota_use used = state_quota_used(snap, QUOTA), sum = count(snap);
+    struct quota_use used = state_quota_used(snap, QUOTA), sum = recount_usage(snap);
     bool moved = c->type == CMD_NAMESPACES || c->type == CMD_QUOTAS || c->type == CMD_RESTORE;
     for (int i = 0; i < QUOTA_DIMENSIONS; i++) {
         int64_t limit = limits ? limits->limit.of[i] : 0;

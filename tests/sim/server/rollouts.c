@@ -6,7 +6,7 @@
 #include "rpc/messages_job.h"
 #include "tests/sim/server/world.h"
 
-static const void *any_of(struct world *w, struct state_iter it)
+static const void *pick_random(struct world *w, struct state_iter it)
 {
     struct state_iter again = it;
     size_t n = 0;
@@ -17,16 +17,16 @@ static const void *any_of(struct world *w, struct state_iter it)
     return n ? state_next(&again) : NULL;
 }
 
-static void answered(struct rpc_call *call)
+static void count_refusal(struct rpc_call *call)
 {
     struct world *w = call->ctx;
     w->refused += call->code != 0;
     rpc_call_free(call);
 }
 
-static void ask(struct world *w, struct rpc_call *call)
+static void send_call(struct world *w, struct rpc_call *call)
 {
-    call->done = answered;
+    call->done = count_refusal;
     call->ctx = w;
     world_send(w, call);
 }
@@ -37,7 +37,7 @@ bool group_is_bad(const struct task_group *g)
 }
 
 /* Changes an environment variable, so that every allocation is replaced. */
-static void update(struct world *w, const struct job *old, bool plain)
+static void update_job(struct world *w, const struct job *old, bool plain)
 {
     struct rpc_call *call = world_call("Job.Register");
     struct job_register_args *args = call->args;
@@ -64,21 +64,21 @@ static void update(struct world *w, const struct job *old, bool plain)
                  arena_printf(call->arena, "%s%llu", is_bad ? "bad" : "",
                               (unsigned long long)w->v.index));
     }
-    ask(w, call);
+    send_call(w, call);
 }
 
-static void update_some(struct world *w)
+static void update_random_job(struct world *w)
 {
     struct snap *snap = state_pin(w->v.state);
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_JOBS);
-    const struct job *j = any_of(w, it);
+    const struct job *j = pick_random(w, it);
     if (j && (j->type == JOB_SERVICE || j->type == JOB_SYSTEM) && !j->stop)
-        update(w, j, false);
+        update_job(w, j, false);
     state_unpin(snap);
 }
 
-static struct rpc_call *change(const struct deployment *d, const char *method)
+static struct rpc_call *new_change_call(const struct deployment *d, const char *method)
 {
     struct rpc_call *call = world_call(method);
     struct deployment_change_args *args = call->args;
@@ -88,19 +88,19 @@ static struct rpc_call *change(const struct deployment *d, const char *method)
     return call;
 }
 
-static void say_health(struct world *w, const struct snap *snap, const struct deployment *d)
+static void set_alloc_health(struct world *w, const struct snap *snap, const struct deployment *d)
 {
-    struct rpc_call *call = change(d, "Deployment.SetAllocHealth");
+    struct rpc_call *call = new_change_call(d, "Deployment.SetAllocHealth");
     struct deployment_change_args *args = call->args;
     struct state_iter it;
     state_allocs_by_deployment(&it, snap, &d->id);
-    const struct allocation *a = any_of(w, it);
+    const struct allocation *a = pick_random(w, it);
     if (a)
         uuids_add(call->arena, venv_roll(&w->v, 4) ? &args->healthy : &args->unhealthy, &a->id);
-    ask(w, call);
+    send_call(w, call);
 }
 
-static void change_some(struct world *w)
+static void change_deployment(struct world *w)
 {
     static const char *const methods[] = {"Deployment.Promote", "Deployment.Promote",
                                           "Deployment.Pause", "Deployment.Pause",
@@ -108,23 +108,23 @@ static void change_some(struct world *w)
     struct snap *snap = state_pin(w->v.state);
     struct state_iter it;
     state_deployments_active(&it, snap);
-    const struct deployment *d = any_of(w, it);
+    const struct deployment *d = pick_random(w, it);
     if (d && !venv_roll(&w->v, 5)) {
-        say_health(w, snap, d);
+        set_alloc_health(w, snap, d);
     } else if (d) {
-        struct rpc_call *call = change(d, methods[venv_roll(&w->v, ARRAY_LEN(methods))]);
+        struct rpc_call *call = new_change_call(d, methods[venv_roll(&w->v, ARRAY_LEN(methods))]);
         ((struct deployment_change_args *)call->args)->pause = d->status == DEPLOYMENT_RUNNING;
-        ask(w, call);
+        send_call(w, call);
     }
     state_unpin(snap);
 }
 
-static void tag_some(struct world *w)
+static void tag_random_version(struct world *w)
 {
     struct snap *snap = state_pin(w->v.state);
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_JOB_VERSIONS);
-    const struct job *j = any_of(w, it);
+    const struct job *j = pick_random(w, it);
     struct rpc_call *call = j ? world_call("Job.TagVersion") : NULL;
     if (call) {
         struct job_tag_args *args = call->args;
@@ -134,14 +134,15 @@ static void tag_some(struct world *w)
         args->version = j->version;
         if (!j->tag && (args->tag = model_new(&version_tag_schema, call->arena)))
             args->tag->name = args->name;
-        ask(w, call);
+        send_call(w, call);
     }
     state_unpin(snap);
 }
 
 void people_keep_deployments(struct world *w)
 {
-    static void (*const acts[])(struct world * w) = {update_some, change_some, tag_some};
+    static void (*const acts[])(struct world * w) = {update_random_job, change_deployment,
+                                                     tag_random_version};
     acts[world_decide(w, "deployment action", ARRAY_LEN(acts))](w);
 }
 
@@ -158,7 +159,7 @@ void people_end_deployments(struct world *w)
         OBJS_FOR (const struct task_group, g, j->task_groups)
             is_open |= group_is_bad(g);
         if (!j->stop && is_open)
-            update(w, j, true);
+            update_job(w, j, true);
     }
     state_unpin(snap);
 }

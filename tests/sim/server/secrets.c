@@ -9,16 +9,16 @@
 
 static const char *const paths[] = {"a", "a/b", "nomad/jobs/web", "z"};
 
-static void ended(struct rpc_call *call)
+static void free_call(struct rpc_call *call)
 {
     rpc_call_free(call);
 }
 
-static void rotate(struct world *w)
+static void rotate_key(struct world *w)
 {
     struct rpc_call *call = world_call("Keyring.Rotate");
     ((struct key_rotate_args *)call->args)->full = !venv_roll(&w->v, 2);
-    call->done = ended;
+    call->done = free_call;
     world_send(w, call);
 }
 
@@ -29,18 +29,18 @@ static void change_access(struct world *w)
     p->name = "people";
     p->rules = venv_roll(&w->v, 2) ? "node { policy = \"read\" }" : "agent { policy = \"read\" }";
     objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, p);
-    call->done = ended;
+    call->done = free_call;
     world_send(w, call);
     call = world_call("ACL.UpsertTokens");
     struct acl_token *t = model_new(&acl_token_schema, call->arena);
     t->type = "client";
     strs_add(call->arena, &t->policies, "people");
     objs_add(call->arena, &((struct object_upsert_args *)call->args)->objects, t);
-    call->done = ended;
+    call->done = free_call;
     world_send(w, call);
 }
 
-static void show_token_once(struct world *w)
+static void create_one_time_token(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     struct state_iter it;
@@ -52,7 +52,7 @@ static void show_token_once(struct world *w)
     }
     struct rpc_call *call = world_call("ACL.UpsertOneTimeToken");
     rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&t->secret_id));
-    call->done = ended;
+    call->done = free_call;
     world_send(w, call);
 }
 
@@ -62,7 +62,8 @@ void people_keep_secrets(struct world *w)
     static const char *const ops[] = {"set",    "set",        "set",          "cas",
                                       "delete", "delete-cas", "lock-acquire", "lock-release"};
     if (!venv_roll(&w->v, 10)) {
-        static void (*const rare[])(struct world * w) = {rotate, change_access, show_token_once};
+        static void (*const rare[])(struct world * w) = {rotate_key, change_access,
+                                                         create_one_time_token};
         rare[world_decide(w, "key or token action", ARRAY_LEN(rare))](w);
         return;
     }
@@ -80,7 +81,7 @@ void people_keep_secrets(struct world *w)
     }
     if (has_prefix(args->op, "set") || streq(args->op, "cas"))
         smap_set(call->arena, &v->items, "path", v->path);
-    call->done = ended;
+    call->done = free_call;
     world_send(w, call);
 }
 
@@ -101,7 +102,7 @@ void check_secrets(struct world *w, const struct snap *snap)
     while ((v = state_next(&it))) {
         cleanup_arena struct arena *a = arena_new(0);
         struct variable open = *v;
-        if (keyring_open_variable(world_keys(), snap, a, &open, &err) < 0)
+        if (keyring_decrypt_variable(world_keys(), snap, a, &open, &err) < 0)
             world_fail(w, "%s", err.text);
         else if (open.items.n && !streq(smap_get(&open.items, "path"), v->path))
             world_fail(w, "variable %s says something else", v->path);

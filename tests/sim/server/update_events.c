@@ -21,7 +21,7 @@ enum {
     LAST = 1 << 7,         /* The last one by name is wanted instead of the first. */
 };
 
-static bool matches(const struct moment *m, const struct allocation *a, unsigned wanted)
+static bool alloc_matches(const struct moment *m, const struct allocation *a, unsigned wanted)
 {
     const struct node *n = state_get_node(m->snap, &a->node_id);
     const int8_t health = deployment_health_of(a);
@@ -35,7 +35,7 @@ static bool matches(const struct moment *m, const struct allocation *a, unsigned
 }
 
 /* IDs are random, so the order is that of names, versions and nodes. */
-static int compare(const struct allocation *a, const struct allocation *b)
+static int compare_allocs(const struct allocation *a, const struct allocation *b)
 {
     int d = strcmp(a->name, b->name);
     if (!d && a->job_version != b->job_version)
@@ -43,16 +43,16 @@ static int compare(const struct allocation *a, const struct allocation *b)
     return d ? d : strcmp(a->node_name, b->node_name);
 }
 
-static const struct allocation *choose(const struct moment *m, unsigned wanted)
+static const struct allocation *choose_alloc(const struct moment *m, unsigned wanted)
 {
     struct state_iter it;
     const struct allocation *first = NULL, *last = NULL;
     state_allocs_by_job(&it, m->snap, "default", "web");
     for (const struct allocation *a; (a = state_next(&it));) {
-        if (!matches(m, a, wanted))
+        if (!alloc_matches(m, a, wanted))
             continue;
-        first = !first || compare(a, first) < 0 ? a : first;
-        last = !last || compare(a, last) > 0 ? a : last;
+        first = !first || compare_allocs(a, first) < 0 ? a : first;
+        last = !last || compare_allocs(a, last) > 0 ? a : last;
     }
     return !(wanted & LAST) ? first : last != first ? last : NULL;
 }
@@ -61,7 +61,7 @@ static const struct allocation *choose(const struct moment *m, unsigned wanted)
 
 static bool is_judged(const struct moment *m, unsigned which)
 {
-    const struct allocation *a = choose(m, which | NO_VERDICT);
+    const struct allocation *a = choose_alloc(m, which | NO_VERDICT);
     if (!a)
         return false;
     const struct task_group *g = a->job->task_groups.items[0];
@@ -74,9 +74,9 @@ static bool is_judged(const struct moment *m, unsigned which)
 }
 
 /* A client never retracts a health report. */
-static bool fails(const struct moment *m, unsigned which)
+static bool fail_alloc(const struct moment *m, unsigned which)
 {
-    const struct allocation *a = choose(m, which);
+    const struct allocation *a = choose_alloc(m, which);
     if (a)
         update_report(m->w, a, ALLOC_FAILED, deployment_health_of(a) == 1);
     return a;
@@ -84,7 +84,7 @@ static bool fails(const struct moment *m, unsigned which)
 
 static bool is_found_unhealthy(const struct moment *m, unsigned which)
 {
-    const struct allocation *a = choose(m, which | NO_VERDICT);
+    const struct allocation *a = choose_alloc(m, which | NO_VERDICT);
     if (a)
         update_report(m->w, a, ALLOC_RUNNING, 0);
     return a;
@@ -92,7 +92,7 @@ static bool is_found_unhealthy(const struct moment *m, unsigned which)
 
 static bool relapses(const struct moment *m, unsigned which, enum relapse how)
 {
-    const struct allocation *a = choose(m, which & IS_UNHEALTHY ? which : which | IS_HEALTHY);
+    const struct allocation *a = choose_alloc(m, which & IS_UNHEALTHY ? which : which | IS_HEALTHY);
     if (a)
         update_report_relapse(m->w, a, how);
     return a;
@@ -103,14 +103,14 @@ static bool all_recover(const struct moment *m)
     struct state_iter it;
     state_allocs_by_job(&it, m->snap, "default", "web");
     for (const struct allocation *a; (a = state_next(&it));)
-        if (matches(m, a, IS_HEALTHY))
+        if (alloc_matches(m, a, IS_HEALTHY))
             update_report(m->w, a, ALLOC_RUNNING, 1);
     return true;
 }
 
 static bool unhealthy_one_recovers(const struct moment *m)
 {
-    const struct allocation *a = choose(m, IS_UNHEALTHY);
+    const struct allocation *a = choose_alloc(m, IS_UNHEALTHY);
     if (a)
         update_report_recovery(m->w, a);
     return a;
@@ -118,7 +118,7 @@ static bool unhealthy_one_recovers(const struct moment *m)
 
 static bool is_stopped(const struct moment *m, unsigned which)
 {
-    const struct allocation *a = choose(m, which);
+    const struct allocation *a = choose_alloc(m, which);
     if (!a)
         return false;
     struct rpc_call *call = world_call("Alloc.Stop");
@@ -130,7 +130,7 @@ static bool is_stopped(const struct moment *m, unsigned which)
 /* --- nodes --- */
 
 /* A deadline of 0 ends the drain. */
-static void drain(const struct moment *m, const struct uuid *node_id, nsec_t deadline)
+static void set_drain(const struct moment *m, const struct uuid *node_id, nsec_t deadline)
 {
     struct rpc_call *call = world_call("Node.UpdateDrain");
     struct node_drain_args *args = call->args;
@@ -145,10 +145,10 @@ static void drain(const struct moment *m, const struct uuid *node_id, nsec_t dea
 
 static bool is_drained(const struct moment *m, unsigned which)
 {
-    const struct allocation *a = choose(m, which);
+    const struct allocation *a = choose_alloc(m, which);
     if (!a || state_get_node(m->snap, &a->node_id)->drain)
         return false;
-    drain(m, &a->node_id, 1000 * NSEC_HOUR);
+    set_drain(m, &a->node_id, 1000 * NSEC_HOUR);
     return true;
 }
 
@@ -159,7 +159,7 @@ static bool ineligible_nodes_get(const struct moment *m, nsec_t deadline)
     state_iter_all(&it, m->snap, TABLE_NODES);
     for (const struct node *n; (n = state_next(&it));)
         if (deadline ? n->drain != NULL : n->eligibility != NODE_ELIGIBLE) {
-            drain(m, &n->id, deadline);
+            set_drain(m, &n->id, deadline);
             any = true;
         }
     return any;
@@ -167,7 +167,7 @@ static bool ineligible_nodes_get(const struct moment *m, nsec_t deadline)
 
 static bool is_lost(const struct moment *m, unsigned which)
 {
-    const struct allocation *a = choose(m, which);
+    const struct allocation *a = choose_alloc(m, which);
     if (a)
         server_node_expired(world_server(), &a->node_id, NODE_IS_LOST);
     return a;
@@ -207,7 +207,8 @@ static bool node_joins(const struct moment *m)
 
 /* --- the deployment --- */
 
-static bool change(const struct moment *m, bool is_possible, const char *method, bool pause)
+static bool change_deployment(const struct moment *m, bool is_possible, const char *method,
+                              bool pause)
 {
     if (!is_possible)
         return false;
@@ -384,7 +385,7 @@ bool update_has_timer(const struct snap *snap, nsec_t now)
     return e;
 }
 
-static bool passes(const struct moment *m, bool is_possible, nsec_t t)
+static bool pass_time(const struct moment *m, bool is_possible, nsec_t t)
 {
     if (is_possible)
         update_pass(m->w, t + NSEC_SEC);
@@ -394,7 +395,7 @@ static bool passes(const struct moment *m, bool is_possible, nsec_t t)
 /* Nothing is about to happen, so only the deadline can end the wait. */
 static bool is_idle(const struct moment *m)
 {
-    return deployment_runs(m->d) && !choose(m, NO_VERDICT) &&
+    return deployment_runs(m->d) && !choose_alloc(m, NO_VERDICT) &&
            (!update_has_timer(m->snap, m->w->v.now) || *update_content(m->job) != VERSION_GOOD ||
             streq(m->d->status_description, DEPLOYMENT_NEEDS_CAPACITY));
 }
@@ -402,12 +403,13 @@ static bool is_idle(const struct moment *m)
 #define EVENTS(X)                                                                                  \
     X(first_is_judged, "the first one is judged", CERTAIN, is_judged(m, 0))                        \
     X(last_is_judged, "the last one is judged", CERTAIN, is_judged(m, LAST))                       \
-    X(promoted, "promoted", CERTAIN, change(m, awaits_promotion(m), "Deployment.Promote", false))  \
+    X(promoted, "promoted", CERTAIN,                                                               \
+      change_deployment(m, awaits_promotion(m), "Deployment.Promote", false))                      \
     X(resumed, "resumed", OPTIONAL,                                                                \
-      change(m, m->d && m->d->status == DEPLOYMENT_PAUSED, "Deployment.Pause", false))             \
+      change_deployment(m, m->d && m->d->status == DEPLOYMENT_PAUSED, "Deployment.Pause", false))  \
     X(timer, "half a minute passes", CERTAIN,                                                      \
-      passes(m, update_has_timer(m->snap, m->w->v.now), UPDATE_RESCHEDULE_DELAY))                  \
-    X(idle, "the deadline passes idly", CERTAIN, passes(m, is_idle(m), UPDATE_DEADLINE))           \
+      pass_time(m, update_has_timer(m->snap, m->w->v.now), UPDATE_RESCHEDULE_DELAY))               \
+    X(idle, "the deadline passes idly", CERTAIN, pass_time(m, is_idle(m), UPDATE_DEADLINE))        \
     X(evaluated, "the system job is evaluated", CERTAIN, system_job_is_evaluated(m))               \
     X(returns, "the node returns", OPTIONAL, nodes_return(m))                                      \
     X(undrained, "the drain is ended", OPTIONAL, ineligible_nodes_get(m, 0))                       \
@@ -421,11 +423,13 @@ static bool is_idle(const struct moment *m)
     X(up, "the count rises", ACTION, is_scaled(m, 1))                                              \
     X(down, "the count falls", ACTION, is_scaled(m, -1))                                           \
     X(reverted, "the job is reverted", ACTION, is_reverted(m))                                     \
-    X(paused, "paused", ACTION, change(m, deployment_runs(m->d), "Deployment.Pause", true))        \
-    X(given_up, "failed by a person", ACTION, change(m, is_active(m), "Deployment.Fail", false))   \
-    X(new_fails, "a new one fails", ACTION, fails(m, IS_NEW | NO_CANARY))                          \
-    X(old_fails, "an old one fails", ACTION, fails(m, IS_OLD))                                     \
-    X(canary_fails, "a canary fails", ACTION, fails(m, IS_CANARY))                                 \
+    X(paused, "paused", ACTION,                                                                    \
+      change_deployment(m, deployment_runs(m->d), "Deployment.Pause", true))                       \
+    X(given_up, "failed by a person", ACTION,                                                      \
+      change_deployment(m, is_active(m), "Deployment.Fail", false))                                \
+    X(new_fails, "a new one fails", ACTION, fail_alloc(m, IS_NEW | NO_CANARY))                     \
+    X(old_fails, "an old one fails", ACTION, fail_alloc(m, IS_OLD))                                \
+    X(canary_fails, "a canary fails", ACTION, fail_alloc(m, IS_CANARY))                            \
     X(new_drained, "a new one's node is drained", ACTION, is_drained(m, IS_NEW | NO_CANARY))       \
     X(old_drained, "an old one's node is drained", ACTION, is_drained(m, IS_OLD))                  \
     X(canary_drained, "a canary's node is drained", ACTION, is_drained(m, IS_CANARY))              \
@@ -437,7 +441,7 @@ static bool is_idle(const struct moment *m)
     X(other_well, "another gets well", STORY, is_judged(m, IS_NEW | NO_CANARY))                    \
     X(old_stopped, "an old one is stopped", STORY, is_stopped(m, IS_OLD))                          \
     X(canary_stopped, "a canary is stopped", STORY, is_stopped(m, IS_CANARY))                      \
-    X(deadline, "the deadline passes", STORY, passes(m, true, UPDATE_DEADLINE))                    \
+    X(deadline, "the deadline passes", STORY, pass_time(m, true, UPDATE_DEADLINE))                 \
     X(good_narrowed, "a good version is run on one node", STORY, is_narrowed(m, VERSION_GOOD))     \
     X(bad_narrowed, "a bad version is run on one node", STORY, is_narrowed(m, VERSION_BAD))        \
     X(typo_renamed, "a misspelt group is renamed", STORY, is_renamed(m, VERSION_TYPO))             \
@@ -476,7 +480,7 @@ bool update_happen(struct world *w, const struct setting *set, const struct upda
     struct snap *snap = state_pin(w->v.state);
     const struct moment m = {w, set, snap, state_get_job(snap, "default", "web"),
                              state_latest_deployment(snap, "default", "web")};
-    const bool happens = m.job && e->does(&m);
+    const bool happens = m.job && e->apply(&m);
     state_unpin(snap);
     if (happens)
         update_settle(w);

@@ -19,7 +19,7 @@ void update_join(struct world *w, const struct host *h)
     world_send(w, host_status_call(h, "ready"));
 }
 
-static bool answers(const struct snap *snap, const struct uuid *node_id)
+static bool node_is_reachable(const struct snap *snap, const struct uuid *node_id)
 {
     const struct node *n = state_get_node(snap, node_id);
     return n && !node_is_away(n);
@@ -30,14 +30,14 @@ void update_pass(struct world *w, nsec_t t)
     for (; t > 0; t -= 5 * NSEC_SEC) {
         cleanup_snap struct snap *snap = state_pin(w->v.state);
         for (size_t i = 0; i < HOSTS; i++)
-            if (answers(snap, &w->hosts[i].id))
+            if (node_is_reachable(snap, &w->hosts[i].id))
                 world_send(w, host_status_call(&w->hosts[i], "ready"));
         world_run(w, MIN(t, 5 * NSEC_SEC));
     }
 }
 
-static void report(struct world *w, const struct allocation *a, int status, int8_t health,
-                   enum relapse how, bool recovered)
+static void send_alloc_update(struct world *w, const struct allocation *a, int status,
+                              int8_t health, enum relapse how, bool recovered)
 {
     struct rpc_call *call = world_call("Node.UpdateAlloc");
     struct alloc_update_args *args = call->args;
@@ -60,46 +60,46 @@ static void report(struct world *w, const struct allocation *a, int status, int8
 
 void update_report(struct world *w, const struct allocation *a, int status, int8_t health)
 {
-    report(w, a, status, health, RELAPSE_NONE,
-           health == 0 && a->deployment_status && a->deployment_status->recovered);
+    send_alloc_update(w, a, status, health, RELAPSE_NONE,
+                      health == 0 && a->deployment_status && a->deployment_status->recovered);
 }
 
 void update_report_relapse(struct world *w, const struct allocation *a, enum relapse how)
 {
-    report(w, a, ALLOC_RUNNING, deployment_health_of(a), how, false);
+    send_alloc_update(w, a, ALLOC_RUNNING, deployment_health_of(a), how, false);
 }
 
 void update_report_recovery(struct world *w, const struct allocation *a)
 {
-    report(w, a, ALLOC_RUNNING, 0, RELAPSE_NONE, true);
+    send_alloc_update(w, a, ALLOC_RUNNING, 0, RELAPSE_NONE, true);
 }
 
 /* Acts as the clients, which start and stop allocations at once. Returns whether anything
  * changed. */
-static bool follow(struct world *w)
+static bool run_clients(struct world *w)
 {
     struct snap *snap = state_pin(w->v.state);
     struct state_iter it;
     const struct allocation *a;
-    bool news = false;
+    bool changed = false;
     state_iter_all(&it, snap, TABLE_ALLOCS);
     while ((a = state_next(&it))) {
-        if (alloc_client_terminal(a) || !answers(snap, &a->node_id))
+        if (alloc_client_terminal(a) || !node_is_reachable(snap, &a->node_id))
             continue;
         bool ends = a->desired_status != ALLOC_RUN;
         if (ends || a->client_status == ALLOC_PENDING)
             update_report(w, a, ends ? ALLOC_COMPLETE : ALLOC_RUNNING, TRI_UNSET);
-        news |= ends || a->client_status == ALLOC_PENDING;
+        changed |= ends || a->client_status == ALLOC_PENDING;
     }
     state_unpin(snap);
-    return news;
+    return changed;
 }
 
 void update_settle(struct world *w)
 {
     do
         world_run(w, NSEC_SEC / 4);
-    while (!w->failure[0] && follow(w));
+    while (!w->failure[0] && run_clients(w));
 }
 
 static void add_group(const struct setting *set, struct arena *a, struct job *j)
@@ -233,7 +233,7 @@ void update_begin(struct world *w, const struct setting *set)
         run_version(w, set, 1);
 }
 
-static int by_text(const void *a, const void *b)
+static int compare_strings(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
@@ -242,7 +242,7 @@ const char *update_join_sorted(struct arena *a, struct strs *texts)
 {
     cleanup_buf struct buf b = {0};
     if (texts->n > 1)
-        qsort(texts->items, texts->n, sizeof(*texts->items), by_text);
+        qsort(texts->items, texts->n, sizeof(*texts->items), compare_strings);
     for (size_t i = 0; i < texts->n; i++)
         buf_addz(&b, texts->items[i]);
     return b.n ? arena_strdup(a, b.p) : "";

@@ -59,7 +59,7 @@ static bool is_placed_again(const struct plan_view *p, const struct allocation *
 static int64_t least_serving(const struct plan_view *p, const struct task_group *g,
                              const struct allocation *a, const struct stop_record *s)
 {
-    const bool is_forced = alloc_is_told_to_migrate(a) && alloc_migrate_mode(a) == MIGRATE_NOW;
+    const bool is_forced = alloc_should_migrate(a) && alloc_migrate_mode(a) == MIGRATE_NOW;
     const bool is_chosen = streq(s->description, STOP_RECONNECTED) && g->disconnect &&
                            has_prefix(nonull(g->disconnect->reconcile), "keep_");
     if (is_forced || is_chosen || s->client_status == ALLOC_LOST)

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "tests/sim/server/updates.h"
 
-enum { TOLD_MAX = 1200 };
+enum { TRACE_MAX = 1200 };
 
 struct story {
     struct setting set;
@@ -438,21 +438,21 @@ static const struct update_event *event_named(const char *what)
     return e;
 }
 
-static bool tell_one(const struct story *s, char told[TOLD_MAX])
+static bool run_story(const struct story *s, char trace[TRACE_MAX])
 {
     static struct world w;
     cleanup_arena struct arena *a = arena_new(0);
     size_t n = 0;
     update_begin(&w, &s->set);
     for (size_t i = 0; i < ARRAY_LEN(s->steps) && s->steps[i]; i++) {
-        n += (size_t)snprintf(told + n, TOLD_MAX - n, "%s, ", s->steps[i]);
+        n += (size_t)snprintf(trace + n, TRACE_MAX - n, "%s, ", s->steps[i]);
         if (!update_happen(&w, &s->set, event_named(s->steps[i])))
             world_fail(&w, "\"%s\" cannot happen", s->steps[i]);
     }
     struct snap *snap = state_pin(w.v.state);
     const char *is = update_state(a, snap);
     bool ok = streq(is, s->want) && !w.failure[0];
-    snprintf(told + n, TOLD_MAX - n, "then %s, not %s %s", is, s->want, w.failure);
+    snprintf(trace + n, TRACE_MAX - n, "then %s, not %s %s", is, s->want, w.failure);
     state_unpin(snap);
     world_free(&w);
     return ok;
@@ -461,12 +461,12 @@ static bool tell_one(const struct story *s, char told[TOLD_MAX])
 int main(void)
 {
     size_t bad = 0;
-    char told[TOLD_MAX];
+    char trace[TRACE_MAX];
     log_set_level(LOGL_ERROR + 1);
     for (size_t i = 0; i < ARRAY_LEN(stories); i++) {
-        if (tell_one(&stories[i], told))
+        if (run_story(&stories[i], trace))
             continue;
-        printf("%zu: %s\n", i, told);
+        printf("%zu: %s\n", i, trace);
         bad++;
     }
     const char *name = "what_happens_during_an_update_is_what_the_manual_says";

@@ -93,7 +93,7 @@ static void print_history(const struct search *s, uint32_t at)
     printf("  %-32s %s\n", at ? p->event->what : "at the beginning", p->key);
 }
 
-static void fail(struct search *s, uint32_t at, const char *why)
+static void report_failure(struct search *s, uint32_t at, const char *why)
 {
     if (s->has_failed)
         return;
@@ -122,10 +122,11 @@ static const char *alloc_key(struct arena *arena, const struct snap *snap, const
                         uuid_is_zero(&a->followup_eval_id) ? "" : ",waits",
                         uuid_is_zero(&a->next_allocation) ? "" : ",replaced",
                         n && n->drain ? ",drains" : "",
-                        alloc_is_told_to_migrate(a) ? 1 + (int)alloc_migrate_mode(a) : 0, "!!!!");
+                        alloc_should_migrate(a) ? 1 + (int)alloc_migrate_mode(a) : 0, "!!!!");
 }
 
-static const char *key_of(struct arena *arena, const struct snap *snap, const struct place *p)
+static const char *describe_state(struct arena *arena, const struct snap *snap,
+                                  const struct place *p)
 {
     const struct job *j = state_get_job(snap, "default", "web"), *stable;
     const struct deployment *d = state_latest_deployment(snap, "default", "web");
@@ -206,7 +207,7 @@ static struct census take_census(const struct setting *set, const struct snap *s
     return c;
 }
 
-static void note_goals(const struct setting *set, const struct snap *snap, struct place *p)
+static void record_goals(const struct setting *set, const struct snap *snap, struct place *p)
 {
     const struct job *j = state_get_job(snap, "default", "web");
     const struct deployment *d = state_latest_deployment(snap, "default", "web");
@@ -235,7 +236,7 @@ static int to_buf(void *arg, const void *p, size_t n)
 
 static uint32_t add_place(struct search *s, const struct snap *snap, struct place *p)
 {
-    note_goals(s->set, snap, p);
+    record_goals(s->set, snap, p);
     state_write(snap, to_buf, &p->image);
     p->key = arena_strdup(s->keys, p->key);
     if (vec_push(&s->places, *p) < 0)
@@ -266,7 +267,7 @@ static void check_verdicts(struct world *w, const struct snap *snap)
             world_fail(w, "safety: %s counts as healthy since an in-place update", a->name);
 }
 
-static void arrive(struct search *s, struct world *w, struct place p)
+static void visit_state(struct search *s, struct world *w, struct place p)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     cleanup_arena struct arena *a = arena_new(0);
@@ -276,18 +277,18 @@ static void arrive(struct search *s, struct world *w, struct place p)
     p.now = w->v.now;
     p.is_repaired &=
         take_census(s->set, snap, state_get_job(snap, "default", "web")).has_spare_node;
-    p.key = key_of(a, snap, &p);
+    p.key = describe_state(a, snap, &p);
     uint32_t n = (uint32_t)(uintptr_t)map_get(&s->seen, str_of(p.key));
     if (!n || w->failure[0])
         n = add_place(s, snap, &p);
     if (w->failure[0])
-        fail(s, n - 1, w->failure);
+        report_failure(s, n - 1, w->failure);
     if (p.event && p.event->class == EVENT_CERTAIN &&
         vec_push(&s->certain, ((struct edge){p.parent, n - 1, p.event})) < 0)
         abort();
 }
 
-static struct state *revive(const struct place *p)
+static struct state *restore_state(const struct place *p)
 {
     struct state_reader *r = state_reader_new();
     struct state *st = state_new();
@@ -311,20 +312,20 @@ static void explore_place(struct search *s, uint32_t at)
         if (e->class == EVENT_STORY || (is_action && !from.actions_left))
             continue;
         if (!is_led) {
-            update_lead(&w, from.now, revive(&from), from.index);
+            update_lead(&w, from.now, restore_state(&from), from.index);
             update_settle(&w);
         }
         const nsec_t began = w.v.now;
         is_led = !update_happen(&w, s->set, e);
         if (is_led)
             continue;
-        arrive(s, &w,
-               (struct place){.now = began,
-                              .actions_left = from.actions_left - is_action,
-                              .is_repaired =
-                                  is_action ? has_prefix(e->what, "a good ") : from.is_repaired,
-                              .parent = at,
-                              .event = e});
+        visit_state(s, &w,
+                    (struct place){.now = began,
+                                   .actions_left = from.actions_left - is_action,
+                                   .is_repaired = is_action ? has_prefix(e->what, "a good ")
+                                                            : from.is_repaired,
+                                   .parent = at,
+                                   .event = e});
         world_free(&w);
     }
     if (is_led)
@@ -357,7 +358,7 @@ static void check_goal(struct search *s, enum goal goal)
         at++;
     if (at == s->places.n || s->has_failed)
         return;
-    fail(s, at, missed[goal]);
+    report_failure(s, at, missed[goal]);
     print_continuation(s, at);
 }
 
@@ -365,7 +366,7 @@ struct totals {
     uint64_t actions, states;
 };
 
-static bool explore(struct seed seed, void *ctx)
+static bool explore_setting(struct seed seed, void *ctx)
 {
     static struct world w;
     struct totals *t = ctx;
@@ -373,7 +374,7 @@ static bool explore(struct seed seed, void *ctx)
                        .seed = seed.scenario,
                        .keys = arena_new(0)};
     update_begin(&w, s.set);
-    arrive(&s, &w, (struct place){.now = w.v.now, .actions_left = t->actions});
+    visit_state(&s, &w, (struct place){.now = w.v.now, .actions_left = t->actions});
     world_free(&w);
     for (uint32_t at = 0; at < s.places.n && !s.has_failed; at++)
         explore_place(&s, at);
@@ -396,7 +397,7 @@ int main(int argc, char **argv)
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {.actions = seed_range_number(actions)};
     log_set_level(LOGL_ERROR + 1);
-    seed_range_run(&range, explore, &t);
+    seed_range_run(&range, explore_setting, &t);
     seed_range_summary(&range, "%llu states", (unsigned long long)t.states);
     return !seed_range_report("every_history_of_a_small_job_keeps_the_rules_of_updates",
                               !range.failed);

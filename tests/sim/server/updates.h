@@ -55,7 +55,7 @@ struct update_event {
     const char *what;
     enum event_class class;
     /* Causes the event, or returns false if it is impossible. */
-    bool (*does)(const struct moment *m);
+    bool (*apply)(const struct moment *m);
 };
 /* The array ends with an entry whose `what` is NULL. */
 extern const struct update_event update_events[];

@@ -32,7 +32,7 @@ void host_add_volumes(const struct world *w, struct arena *a, struct node *n)
 static struct world *the_world;
 
 /* Restarts the host's agent, which then reports its volumes. */
-static void tell(const struct uuid *node)
+static void report_volumes(const struct uuid *node)
 {
     for (size_t i = 0; i < the_world->n_hosts; i++)
         if (uuid_eq(&the_world->hosts[i].id, node))
@@ -40,7 +40,7 @@ static void tell(const struct uuid *node)
 }
 
 /* Fails about one creation in five. */
-static void answer(void *impl unused_arg, struct rpc_call *call)
+static void handle_volume_call(void *impl unused_arg, struct rpc_call *call)
 {
     const struct node_volume_args *args = call->args;
     struct node_volume_reply *r = rpc_reply(call);
@@ -51,7 +51,7 @@ static void answer(void *impl unused_arg, struct rpc_call *call)
         streq(call->method->name, "ClientHostVolume.Create"))
         rpc_fail(call, 500, "no room");
     else {
-        tell(&args->node_id);
+        report_volumes(&args->node_id);
         rpc_finish(call);
     }
 }
@@ -59,7 +59,7 @@ static void answer(void *impl unused_arg, struct rpc_call *call)
 #define OF_HOST(NAME)                                                                              \
     {                                                                                              \
         "ClientHostVolume." NAME, &node_volume_args_schema, &node_volume_reply_schema, 0,          \
-            CAP_NONE, answer, NULL                                                                 \
+            CAP_NONE, handle_volume_call, NULL                                                     \
     }
 static const struct rpc_method of_hosts[] = {OF_HOST("Create"), OF_HOST("Register"),
                                              OF_HOST("Delete")};
@@ -93,7 +93,7 @@ static void make_volume(struct world *w)
 }
 
 /* Returns a random row of the table, or NULL if it is empty. */
-static const void *any(struct world *w, const struct snap *snap, enum state_table t)
+static const void *pick_random_row(struct world *w, const struct snap *snap, enum state_table t)
 {
     struct state_iter it;
     const void *o, *found = NULL;
@@ -108,7 +108,7 @@ static const void *any(struct world *w, const struct snap *snap, enum state_tabl
 static void delete_volume(struct world *w)
 {
     struct snap *snap = state_pin(w->v.state);
-    const struct volume *v = any(w, snap, TABLE_VOLUMES);
+    const struct volume *v = pick_random_row(w, snap, TABLE_VOLUMES);
     struct rpc_call *call = v ? world_call("HostVolume.Delete") : NULL;
     if (call) {
         ((struct volume_args *)call->args)->id = v->id;
@@ -122,7 +122,7 @@ static void delete_volume(struct world *w)
 static void delete_claim(struct world *w)
 {
     struct snap *snap = state_pin(w->v.state);
-    const struct volume_claim *c = any(w, snap, TABLE_VOLUME_CLAIMS);
+    const struct volume_claim *c = pick_random_row(w, snap, TABLE_VOLUME_CLAIMS);
     struct rpc_call *call = c ? world_call("TaskGroupHostVolumeClaim.Delete") : NULL;
     if (call)
         ((struct volume_claim_args *)call->args)->id = c->id;

@@ -64,12 +64,12 @@ static int admit_nodes(void *ctx unused_arg, struct rpc_call *call)
 
 struct rpc_table *world_table(void)
 {
-    static const struct rpc_gate gate = {.admit = admit_nodes};
+    static const struct rpc_authorizer gate = {.authorize = admit_nodes};
     if (the_table)
         return the_table;
     uv_loop_init(&the_loop);
     the_table = rpc_table_new(&the_loop);
-    rpc_table_guard(the_table, &gate);
+    rpc_set_authorizer(the_table, &gate);
     uv_prepare_init(&the_loop, &awake);
     uv_prepare_start(&awake, nothing); /* else the loop sees nothing to do */
     rpc_register_endpoint(the_table, &job_endpoint, NULL);
@@ -103,7 +103,7 @@ void world_turn(void)
 struct region_keys *world_keys(void)
 {
     static const uint8_t outer[KEY_SIZE] = {1};
-    if (!the_keys && (!(the_keys = keyring_new(false)) || keyring_add_outer(the_keys, outer) < 0))
+    if (!the_keys && (!(the_keys = keyring_new(false)) || keyring_add_kek(the_keys, outer) < 0))
         abort();
     return the_keys;
 }
@@ -143,9 +143,9 @@ struct arena *world_server_init(struct server *s, struct venv *v)
         .state = v->state,
         .keys = world_keys(),
     };
-    if (server_components_new(s, a, &options) < 0 || server_new_duties(s) < 0)
+    if (server_components_new(s, a, &options) < 0 || server_new_controllers(s) < 0)
         abort();
-    s->key_care->ready = true;
+    s->key_rotation->ready = true;
     return a;
 }
 

@@ -23,7 +23,7 @@ static void after_entry(void *ctx, const struct command *c, const struct fsm_res
         assert_int_equal(vec_push(&launched, strtoll(strrchr(e->job_id, '-') + 1, NULL, 10)), 0);
 }
 
-static void pass(nsec_t t)
+static void advance_time(nsec_t t)
 {
     venv_run(&w.v, w.v.now + t);
 }
@@ -34,7 +34,7 @@ static void set_clock(int64_t second)
 }
 
 /* There are no nodes, so a run with a non-zero count never ends. */
-static void begin(struct periodic_config p, int64_t count)
+static void start_periodic_job(struct periodic_config p, int64_t count)
 {
     p.enabled = true;
     world_init(&w, 1, START * NSEC_SEC, NULL, 0);
@@ -43,17 +43,17 @@ static void begin(struct periodic_config p, int64_t count)
     w.v.after = after_entry;
     world_lead(&w);
     world_send(&w, launcher_call("night", &p, count));
-    pass(NSEC_SEC / 2);
+    advance_time(NSEC_SEC / 2);
 }
 
-static int end(void **state)
+static int teardown(void **state)
 {
     world_free(&w);
     vec_free(&launched);
     return 0;
 }
 
-static struct run_record runs(void)
+static struct run_record get_run_record(void)
 {
     cleanup_snap struct snap *snap = state_pin(w.v.state);
     const struct run_record *r = state_get_job_summary(snap, "default", "night")->runs;
@@ -63,7 +63,7 @@ static struct run_record runs(void)
 static void change_leader(nsec_t gap)
 {
     world_depose(&w);
-    pass(gap);
+    advance_time(gap);
     world_lead(&w);
 }
 
@@ -76,7 +76,8 @@ static nsec_t up_to_ms(uint64_t n)
 static void three_years_have_each_launch_once_whoever_leads(void **state)
 {
     size_t n = 0;
-    begin((struct periodic_config){.spec = "30 2 * * *", .time_zone = "Europe/Berlin"}, 0);
+    start_periodic_job((struct periodic_config){.spec = "30 2 * * *", .time_zone = "Europe/Berlin"},
+                       0);
     setenv("TZ", "Europe/Berlin", 1);
     tzset();
     for (time_t t = START; t < month_start(2026, 1) * DAY_SECONDS; t += 1800) {
@@ -86,29 +87,30 @@ static void three_years_have_each_launch_once_whoever_leads(void **state)
         set_clock(t - 3);
         while (w.v.now + w.v.ahead < (t + 3) * NSEC_SEC) {
             change_leader(up_to_ms(300));
-            pass(up_to_ms(venv_roll(&w.v, 2) ? 100 : 1000)); /* An entry is often in flight. */
+            advance_time(
+                up_to_ms(venv_roll(&w.v, 2) ? 100 : 1000)); /* An entry is often in flight. */
         }
         set_clock(t - 1); /* The next leader's clock is slow. */
         change_leader(0);
-        pass(2 * NSEC_SEC);
+        advance_time(2 * NSEC_SEC);
         assert_int_equal(launched.n, ++n);
         assert_int_equal(launched.items[n - 1], t);
     }
     assert_int_equal(n, 365 + 366 + 365);
-    assert_int_equal(runs().succeeded, n);
-    assert_int_equal(runs().missed, 0);
+    assert_int_equal(get_run_record().succeeded, n);
+    assert_int_equal(get_run_record().missed, 0);
 }
 
 static void a_short_outage_and_updates_lose_no_launch(void **state)
 {
     const struct periodic_config each_second = {.enabled = true, .spec = "* * * * * * *"};
-    begin(each_second, 0);
+    start_periodic_job(each_second, 0);
     for (int i = 0; i < 10; i++) {
         change_leader(up_to_ms(50000));
         struct rpc_call *update = launcher_call("night", &each_second, 0);
         ((struct job_register_args *)update->args)->job->priority = 1 + i;
         world_send(&w, update);
-        pass(5 * NSEC_SEC);
+        advance_time(5 * NSEC_SEC);
     }
     assert_true((int64_t)launched.n >= w.v.now / NSEC_SEC - START - 1);
     for (size_t i = 0; i < launched.n; i++)
@@ -117,45 +119,45 @@ static void a_short_outage_and_updates_lose_no_launch(void **state)
 
 static void after_a_long_outage_the_last_launch_is_made_up_for(void **state)
 {
-    begin((struct periodic_config){.spec = "@hourly"}, 0);
+    start_periodic_job((struct periodic_config){.spec = "@hourly"}, 0);
     change_leader(5 * NSEC_HOUR + 20 * NSEC_MIN);
-    pass(NSEC_MIN);
+    advance_time(NSEC_MIN);
     assert_int_equal(launched.n, 1);
     assert_int_equal(launched.items[0] - START, 18000);
-    assert_int_equal(runs().missed, 4);
+    assert_int_equal(get_run_record().missed, 4);
 }
 
 static void a_clock_that_was_a_year_ahead_costs_one_launch_and_stops_none(void **state)
 {
-    begin((struct periodic_config){.spec = "*/10 * * * *"}, 0);
+    start_periodic_job((struct periodic_config){.spec = "*/10 * * * *"}, 0);
     set_clock(START + 365 * DAY_SECONDS + 100);
-    pass(NSEC_MIN);
+    advance_time(NSEC_MIN);
     set_clock(START + 500);
-    pass(2 * NSEC_MIN);
+    advance_time(2 * NSEC_MIN);
     assert_int_equal(launched.n, 2);
     assert_int_equal(launched.items[1], START + 600);
 }
 
 static void no_leader_launches_beside_a_run_that_forbids_it(void **state)
 {
-    begin((struct periodic_config){.spec = "* * * * *", .prohibit_overlap = true}, 1);
+    start_periodic_job((struct periodic_config){.spec = "* * * * *", .prohibit_overlap = true}, 1);
     for (int i = 0; i < 5; i++) {
         change_leader(NSEC_SEC);
-        pass(NSEC_MIN);
+        advance_time(NSEC_MIN);
     }
     assert_int_equal(launched.n, 1);
-    assert_int_equal(runs().skipped, 4);
+    assert_int_equal(get_run_record().skipped, 4);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(three_years_have_each_launch_once_whoever_leads, end),
-        cmocka_unit_test_teardown(a_short_outage_and_updates_lose_no_launch, end),
-        cmocka_unit_test_teardown(after_a_long_outage_the_last_launch_is_made_up_for, end),
+        cmocka_unit_test_teardown(three_years_have_each_launch_once_whoever_leads, teardown),
+        cmocka_unit_test_teardown(a_short_outage_and_updates_lose_no_launch, teardown),
+        cmocka_unit_test_teardown(after_a_long_outage_the_last_launch_is_made_up_for, teardown),
         cmocka_unit_test_teardown(a_clock_that_was_a_year_ahead_costs_one_launch_and_stops_none,
-                                  end),
-        cmocka_unit_test_teardown(no_leader_launches_beside_a_run_that_forbids_it, end),
+                                  teardown),
+        cmocka_unit_test_teardown(no_leader_launches_beside_a_run_that_forbids_it, teardown),
     };
     log_set_level(LOGL_ERROR + 1);
     return cmocka_run_group_tests(tests, NULL, NULL);

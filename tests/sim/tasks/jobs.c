@@ -39,7 +39,7 @@ static const char *service_block(struct arena *a, size_t job, const char *settin
                         names[job], settings);
 }
 
-static void submit(struct rpc_call *call, size_t job, const char *in_group, const char *in_task)
+static void submit_job(struct rpc_call *call, size_t job, const char *in_group, const char *in_task)
 {
     struct job_register_args *args = call->args;
     struct err err;
@@ -98,16 +98,16 @@ static void register_db(void)
                                    "{{ (pkiCert \"pki/issue/app\" \"common_name=a\").Cert }}"));
     buf_addz(&task, template_block(a, "local/word", "env = true\n", "WORD={{ key \"word\" }}"));
     buf_addz(&task, service_block(a, DB, "tags = [\"${WORD}\"]"));
-    submit(call, DB, "", task.p);
+    submit_job(call, DB, "", task.p);
 }
 
 static void register_block(void)
 {
-    submit(new_call(), BLOCK, "",
-           "shutdown_delay = \"10m\"\n"
-           "vault {\n env = false\n}\n"
-           "secret \"db\" {\n provider = \"vault\"\n path = \"database/creds/app\"\n}\n"
-           "env {\n PASSWORD = \"${secret.db.password}\"\n}\n");
+    submit_job(new_call(), BLOCK, "",
+               "shutdown_delay = \"10m\"\n"
+               "vault {\n env = false\n}\n"
+               "secret \"db\" {\n provider = \"vault\"\n path = \"database/creds/app\"\n}\n"
+               "env {\n PASSWORD = \"${secret.db.password}\"\n}\n");
 }
 
 static void register_reader(size_t job, size_t of)
@@ -129,18 +129,18 @@ static void register_reader(size_t job, size_t of)
     if (world_decide(&scene.w, "timestamp", 3) == 0)
         list = arena_printf(a, "{{ timestamp }} %s", list);
     const char *peers = template_block(a, "local/peers", "", list);
-    submit(call, job, in_group ? service : "",
-           arena_printf(a, "%s%s%s", delay, in_group ? "" : service, peers));
+    submit_job(call, job, in_group ? service : "",
+               arena_printf(a, "%s%s%s", delay, in_group ? "" : service, peers));
 }
 
 void jobs_deploy(bool is_broken)
 {
     struct rpc_call *call = new_call();
     struct arena *a = call->arena;
-    submit(call, WEB,
-           arena_printf(a, "update {\n auto_revert = true\n}\n%s", service_block(a, WEB, "")),
-           arena_printf(a, "env {\n VERSION = \"%lld\"\n %s\n}\n", (long long)scene_now(),
-                        is_broken ? "BROKEN = \"yes\"" : ""));
+    submit_job(call, WEB,
+               arena_printf(a, "update {\n auto_revert = true\n}\n%s", service_block(a, WEB, "")),
+               arena_printf(a, "env {\n VERSION = \"%lld\"\n %s\n}\n", (long long)scene_now(),
+                            is_broken ? "BROKEN = \"yes\"" : ""));
 }
 
 void jobs_register(void)

@@ -52,11 +52,11 @@ static void send_call(struct box *b, struct rpc_call *call)
 
 /* ---- client/template/spawn.c ---- */
 
-int renderer_spawn(const char *program, struct str order, struct child *ret, struct buf *reply,
+int renderer_spawn(const char *program, struct str request, struct child *ret, struct buf *reply,
                    struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct reader r = reader_of(order.p, order.n);
+    struct reader r = reader_of(request.p, request.n);
     struct render_reply results = {0};
     void *decoded;
     if (model_decode(&render_request_schema, a, &r, &decoded) < 0 ||
@@ -78,7 +78,7 @@ struct probe_request {
 
 struct probe_thread *probe_thread_new(uv_loop_t *loop)
 {
-    return (struct probe_thread *)container_of(box_here(), struct machine, box);
+    return (struct probe_thread *)container_of(box_current(), struct machine, box);
 }
 
 struct probe_thread *probe_thread_free(struct probe_thread *t)
@@ -117,7 +117,7 @@ struct probe_request *probe_request_cancel(struct probe_request *q)
 
 /* ---- the machine ---- */
 
-static void describe(struct box *b, struct arena *a, struct node *n)
+static void describe_node(struct box *b, struct arena *a, struct node *n)
 {
     struct node_network *network = model_new(&node_network_schema, a);
     struct node_address *address = model_new(&node_address_schema, a);
@@ -132,7 +132,7 @@ static void describe(struct box *b, struct arena *a, struct node *n)
     smap_set(a, &n->attributes, "nomad.version", "2.0.0");
 }
 
-static void doubled(struct box *b, const struct unit_name_parts *task)
+static void on_started_twice(struct box *b, const struct unit_name_parts *task)
 {
     world_fail(&scene.w, "%.8s runs twice", UUID_Z(&task->alloc));
 }
@@ -152,11 +152,11 @@ static void crash_cb(void *ctx)
     m->crash = scene_later(500 * NSEC_MSEC, restart_cb, m);
 }
 
-static void asked(struct box *b)
+static void maybe_crash(struct box *b)
 {
     struct machine *m = container_of(b, struct machine, box);
     if (scene.agents_crash && !m->crash && random_stream_below(&scene.delays, 30) == 0)
-        m->crash = scene_later(box_moment(b) * (nsec_t)box_roll(b, 20), crash_cb, m);
+        m->crash = scene_later(box_latency(b) * (nsec_t)box_random(b, 20), crash_cb, m);
 }
 
 static void cancel_crash(struct machine *m)
@@ -167,13 +167,13 @@ static void cancel_crash(struct machine *m)
 
 void machine_init(struct machine *m, unsigned number, uint64_t seed)
 {
-    static const struct box_ops ops = {.life = process_start,
+    static const struct box_ops ops = {.task_lifetime = process_start,
                                        .stopping = process_stop,
                                        .signalled = process_signal,
-                                       .doubled = doubled,
-                                       .asked = asked,
+                                       .started_twice = on_started_twice,
+                                       .requested = maybe_crash,
                                        .send = send_call,
-                                       .describe = describe};
+                                       .describe = describe_node};
     struct host *h = &scene.w.hosts[number];
     *h = (struct host){.w = &scene.w, .number = number};
     h->id.b[0] = (uint8_t)(number * 2 + 1);

@@ -36,7 +36,7 @@ static void read_files(const struct box *b, const struct process *p, struct buf 
     }
 }
 
-bool process_has_news(const struct machine *m, const struct process *p)
+bool process_files_changed(const struct machine *m, const struct process *p)
 {
     cleanup_buf struct buf files = {0};
     read_files(&m->box, p, &files);
@@ -103,7 +103,8 @@ static unsigned count_changes(const char *before, const char *after)
     return n - (differs[0] && differs[1]);
 }
 
-static struct process *notify(struct box *b, const struct unit_name_parts *task, const char *notice)
+static struct process *notify_process(struct box *b, const struct unit_name_parts *task,
+                                      const char *notice)
 {
     struct process *p = process_named(machine_of(b), UUID_Z(&task->alloc));
     cleanup_buf struct buf files = {0};
@@ -121,11 +122,11 @@ static struct process *notify(struct box *b, const struct unit_name_parts *task,
 
 void process_stop(struct box *b, const struct unit_name_parts *task)
 {
-    notify(b, task, "stopped")->is_running = false;
+    notify_process(b, task, "stopped")->is_running = false;
 }
 
 void process_signal(struct box *b, const struct unit_name_parts *task)
 {
-    notify(b, task, "signalled");
+    notify_process(b, task, "signalled");
     scene.signals++;
 }

@@ -17,7 +17,7 @@ struct remote_call {
     nsec_t deadline, block_until;
     int status;
     bool is_absent;
-    remote_response_cb answer;
+    remote_response_cb on_response;
     void *user;
 };
 
@@ -56,7 +56,7 @@ static void deliver_cb(void *ctx)
     k->timer = NULL;
     list_del(&k->node);
     box_enter(&k->q.from->box);
-    k->answer(k->user, k->status, buf_str(&k->q.response));
+    k->on_response(k->user, k->status, buf_str(&k->q.response));
     remote_cancel(k);
 }
 
@@ -90,7 +90,7 @@ void peer_wake(struct mock_peer *p)
         set_timer(list_item(it, struct remote_call, blocked_node), 0, arrive_cb);
 }
 
-int remote_send(struct remote *c, const struct remote_request *q, remote_response_cb answer,
+int remote_send(struct remote *c, const struct remote_request *q, remote_response_cb on_response,
                 void *user, struct remote_call **ret)
 {
     struct remote_call *k = malloc(sizeof(*k));
@@ -103,7 +103,7 @@ int remote_send(struct remote *c, const struct remote_request *q, remote_respons
                                     .token = arena_strdup(a, nonull(q->headers[0].value))},
                               .deadline = scene_now() + c->timeout + q->wait,
                               .block_until = q->wait ? scene_now() + 10 * NSEC_MIN : 0,
-                              .answer = answer,
+                              .on_response = on_response,
                               .user = user};
     if (q->body.n && val_from_json_exact(a, q->body, &k->q.body, NULL) < 0)
         world_fail(&scene.w, "the body of %s is not JSON", q->path);
@@ -128,7 +128,7 @@ bool remote_is_unreachable(const struct remote_call *k)
 struct remote *remote_new(uv_loop_t *loop, const struct remote_config *cf)
 {
     struct remote *c = malloc(sizeof(*c));
-    *c = (struct remote){.m = container_of(box_here(), struct machine, box),
+    *c = (struct remote){.m = container_of(box_current(), struct machine, box),
                          .peer = streq(cf->address, "vault") ? &scene.vault : &scene.consul,
                          .timeout = cf->timeout ?: 5 * NSEC_SEC};
     list_init(&c->calls);

@@ -22,12 +22,12 @@ static void fail_process(const struct process *p, const char *what, const char *
 
 static bool is_recovering(void)
 {
-    return scene_now() - scene.trouble_until < RECOVERY;
+    return scene_now() - scene.outage_until < RECOVERY;
 }
 
 static bool is_settled(void)
 {
-    return scene_now() - MAX(scene.trouble_until, scene.changes_until) > SETTLING;
+    return scene_now() - MAX(scene.outage_until, scene.changes_until) > SETTLING;
 }
 
 /* An agent that dies right after an action may not have recorded it, and the next one repeats it.
@@ -53,7 +53,7 @@ static void check_credentials_in(const struct process *p, const char *text)
     for (const struct issued *c; (c = ledger_next(&text));) {
         nsec_t end;
         const bool is_revoked = ledger_end(c, &end)->revoked_at;
-        if (is_revoked ? scene_now() - MAX(end, scene.trouble_until) > DISCOVERY
+        if (is_revoked ? scene_now() - MAX(end, scene.outage_until) > DISCOVERY
                        : end <= scene_now() && !is_recovering())
             fail_process(p,
                          is_revoked ? "holds a revoked credential" : "holds an expired credential",
@@ -77,7 +77,7 @@ void rule_replacement_is_due(const struct issued *c)
     const struct issued *old = c->earlier;
     nsec_t end;
     if (!old || c->type == IDENTITY || old->parent != c->parent || is_recovering() ||
-        old->since < scene.trouble_until + RECOVERY || agent_died_after(old->since))
+        old->since < scene.outage_until + RECOVERY || agent_died_after(old->since))
         return;
     ledger_end(old, &end);
     if (end - scene_now() > scene.life[c->type] * 2 / 3 ||
@@ -125,7 +125,7 @@ void rule_service_may_go(const struct machine *m, const char *id)
     /* The request for a task's service races with the stop and with the next start. */
     const bool is_restarted =
         p && !streq(p->job, "web") &&
-        (process_has_news(m, p) || p->early_changes || scene_now() - p->started_at < NSEC_MIN);
+        (process_files_changed(m, p) || p->early_changes || scene_now() - p->started_at < NSEC_MIN);
     if (p && p->has_shutdown_delay) /* Its file may have changed back already. */
         p->withdrawn_at = is_restarted ? 0 : scene_now();
     else if (p && p->is_running && should_run(snap, &p->alloc) && !is_restarted)
@@ -170,7 +170,8 @@ static void check_reader(const struct snap *snap, const struct process *p)
 }
 
 /* A task that is restarted for a new credential is down for a few seconds. */
-static void check_at_rest(const struct snap *snap, const struct machine *m, const struct process *p)
+static void check_steady_state(const struct snap *snap, const struct machine *m,
+                               const struct process *p)
 {
     const struct allocation *a = state_get_alloc(snap, &p->alloc);
     if (!should_run(snap, &p->alloc)) {
@@ -180,7 +181,7 @@ static void check_at_rest(const struct snap *snap, const struct machine *m, cons
         return;
     }
     if (scene_now() - MAX(p->started_at, p->notified_at) < NSEC_MIN ||
-        (p->is_running && process_has_news(m, p)))
+        (p->is_running && process_files_changed(m, p)))
         return;
     const struct task_state *s = omap_get(&a->task_states, "main");
     if (!p->is_running)
@@ -221,7 +222,7 @@ void rules_check(void)
             check_process(snap, m->processes.items[i]);
             wanted += should_run(snap, &m->processes.items[i]->alloc);
             if (is_settled())
-                check_at_rest(snap, m, m->processes.items[i]);
+                check_steady_state(snap, m, m->processes.items[i]);
         }
     if (is_settled() && wanted != JOBS * COUNT)
         world_fail(&scene.w, "%zu allocations have had a process, of %d", wanted, JOBS * COUNT);

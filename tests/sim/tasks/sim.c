@@ -40,7 +40,7 @@ static nsec_t decide_time(const char *decision, nsec_t most)
     return (nsec_t)decide(decision, (uint64_t)(most / NSEC_MSEC)) * NSEC_MSEC;
 }
 
-static void pass(nsec_t t)
+static void advance_time(nsec_t t)
 {
     for (; t > 0 && !scene.w.failure[0]; t -= CHECK_INTERVAL) {
         world_run(&scene.w, MIN(t, CHECK_INTERVAL));
@@ -95,9 +95,9 @@ static void begin_outage(void)
     struct machine *m = &scene.machines[decide("machine", MACHINES)];
     const uint64_t what = decide("outage", 9);
     const enum peer_mode mode = 1 + decide("mode", PEER_MODES - 1);
-    const bool is_first = scene.trouble_until != INT64_MAX / 2;
+    const bool is_first = scene.outage_until != INT64_MAX / 2;
     scene.faults++;
-    scene.trouble_until = INT64_MAX / 2;
+    scene.outage_until = INT64_MAX / 2;
     scene.vault_away_since = is_first && what < 3 && mode != PEER_REFUSING ? scene_now() : 0;
     if (what < 6)
         set_mode(what < 3 ? &scene.vault : &scene.consul, mode);
@@ -117,7 +117,7 @@ static void end_outages(void)
     for (size_t i = 0; i < MACHINES; i++)
         if (!scene.machines[i].c)
             machine_start_agent(&scene.machines[i]);
-    scene.trouble_until = scene_now();
+    scene.outage_until = scene_now();
     scene.vault_away_since = 0;
 }
 
@@ -142,21 +142,21 @@ static void run_episode(void)
         begin_outage();
         if (decide("with a change", 2))
             change_something();
-        pass(decide_time("outage time", length));
+        advance_time(decide_time("outage time", length));
     }
     end_outages();
     for (uint64_t n = decide("changes", 4); n > 0; n--) {
-        pass(decide_time("pause", 20 * NSEC_MIN));
+        advance_time(decide_time("pause", 20 * NSEC_MIN));
         change_something();
     }
     if (scene.is_key_deleted) {
-        pass(decide_time("without the key", 2 * NSEC_HOUR));
+        advance_time(decide_time("without the key", 2 * NSEC_HOUR));
         set_key_deleted(false);
     }
-    pass(30 * NSEC_MIN + decide_time("calm", NSEC_HOUR));
+    advance_time(30 * NSEC_MIN + decide_time("calm", NSEC_HOUR));
     scene.agents_crash = false;
     restart_agent(&scene.machines[decide("machine", MACHINES)]);
-    pass(decide_time("calm", NSEC_HOUR));
+    advance_time(decide_time("calm", NSEC_HOUR));
 }
 
 /* ---- a run ---- */
@@ -189,7 +189,7 @@ static void choose_parameters(void)
     scene.warm_up = (decide("slow start", 2) ? 25 : 2) * NSEC_SEC;
 }
 
-static void begin(struct seed seed, struct identity *vault_identity)
+static void setup_scene(struct seed seed, struct identity *vault_identity)
 {
     scene = (struct scene){.vault.handle = vault_handle, .consul.handle = consul_handle, .word = 1};
     scene.delays = random_stream_named(seed.timing, "delays", 0);
@@ -211,7 +211,7 @@ static void begin(struct seed seed, struct identity *vault_identity)
     box_enter(NULL);
 }
 
-static void end(void)
+static void teardown_scene(void)
 {
     for (size_t i = 0; i < MACHINES; i++)
         machine_cut_power(&scene.machines[i]);
@@ -231,13 +231,13 @@ static bool run_seed(struct seed seed, void *ctx)
     const char *audience = "vault.io";
     struct identity identity = {.name = "vault_default", .audience = {&audience, 1}};
     void *identities[] = {&identity};
-    begin(seed, &identity);
+    setup_scene(seed, &identity);
     static struct server_options options;
     options = *world_server()->o;
     world_server()->o = &options;
     options.vault_identities = (struct objs){identities, 1};
     jobs_register();
-    pass(30 * NSEC_MIN);
+    advance_time(30 * NSEC_MIN);
     const nsec_t until = START + (nsec_t)seed_range_number(hours) * NSEC_HOUR;
     while (scene_now() < until && !scene.w.failure[0])
         run_episode();
@@ -251,7 +251,7 @@ static bool run_seed(struct seed seed, void *ctx)
     totals->starts += scene.starts;
     totals->signals += scene.signals;
     totals->faults += scene.faults;
-    end();
+    teardown_scene();
     return has_passed;
 }
 

@@ -113,7 +113,7 @@ void machine_free(struct machine *m);
 struct process *process_named(const struct machine *m, const char *text);
 bool process_passes_checks(const struct process *p);
 /* Returns whether a file has changed since the process has read it. */
-bool process_has_news(const struct machine *m, const struct process *p);
+bool process_files_changed(const struct machine *m, const struct process *p);
 /* These three are callbacks of struct box_ops. */
 nsec_t process_start(struct box *b, const struct unit_name_parts *task, int *ret_code);
 void process_stop(struct box *b, const struct unit_name_parts *task);
@@ -155,7 +155,7 @@ struct scene {
     uint64_t extra_index;
     uint64_t word; /* The value of the key "word" in Consul, and its index. */
     /* The end of the last outage, which is far in the future while it lasts. */
-    nsec_t trouble_until;
+    nsec_t outage_until;
     /* The end of the last change that may affect tasks. A short agent restart counts for
      * neither. */
     nsec_t changes_until;

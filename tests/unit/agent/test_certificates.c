@@ -127,7 +127,7 @@ static void collect(void *ctx, const struct metric *m)
     buf_printf(ctx, "%s{%s=%s} %g\n", m->name, m->labels[0].key, m->labels[0].value, m->value);
 }
 
-static void the_days_that_are_left_are_told(void **state)
+static void the_remaining_days_are_reported(void **state)
 {
     static const struct {
         const char *cert;
@@ -162,7 +162,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_certificate_that_others_would_refuse_is_no_valid_configuration),
-        cmocka_unit_test(the_days_that_are_left_are_told),
+        cmocka_unit_test(the_remaining_days_are_reported),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -200,7 +200,7 @@ static void a_restart_stops_at_an_error_despite_yes(void **state)
     assert_has(run("job restart -yes web", 1).out, "finished with errors");
 }
 
-static void a_restart_that_cannot_ask_does_not_begin(void **state)
+static void a_restart_that_cannot_prompt_does_not_begin(void **state)
 {
     assert_has(run("job restart -batch-wait=ask web", 1).err, "terminal is not interactive");
 }
@@ -296,7 +296,7 @@ int main(void)
         cmocka_unit_test(input_without_an_effect_gets_one_warning),
         cmocka_unit_test(ordinary_command_lines_get_no_warning),
         cmocka_unit_test(a_restart_stops_at_an_error_despite_yes),
-        cmocka_unit_test(a_restart_that_cannot_ask_does_not_begin),
+        cmocka_unit_test(a_restart_that_cannot_prompt_does_not_begin),
         cmocka_unit_test(self_does_not_replace_another_node),
         cmocka_unit_test(a_ca_is_not_created_without_the_requested_constraint),
         cmocka_unit_test(a_dry_run_prints_the_request_that_would_be_sent),

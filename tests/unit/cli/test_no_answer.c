@@ -115,7 +115,7 @@ static void without_tls_it_says_where_nobody_listens(void **state)
 }
 
 /* One line whichever command it is, and nothing of the page. */
-static void a_web_server_is_told_from_an_agent(void **state)
+static void a_web_server_is_not_taken_for_an_agent(void **state)
 {
     static const char page[] = "<!DOCTYPE html>\n<html><body>It works!</body></html>";
     static const struct {
@@ -161,7 +161,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(over_tls_it_says_what_is_wrong_with_the_certificate),
-        cmocka_unit_test(a_web_server_is_told_from_an_agent),
+        cmocka_unit_test(a_web_server_is_not_taken_for_an_agent),
         cmocka_unit_test(tls_and_plain_http_are_told_apart),
         cmocka_unit_test(without_tls_it_says_where_nobody_listens),
     };

@@ -117,7 +117,7 @@ static void running_allocations_are_restarted_in_their_place(void **state)
     has(run_with(list, "job restart -task=main -reschedule web").err, "-task cannot be used with");
 }
 
-static void a_batch_is_restarted_as_a_whole_and_each_failure_told(void **state)
+static void a_whole_batch_is_restarted_and_each_failure_reported(void **state)
 {
     const struct canned list[] = {
         JOBS,
@@ -194,7 +194,7 @@ int main(void)
         cmocka_unit_test(a_change_is_followed_until_it_is_healthy_or_fails),
         cmocka_unit_test(only_a_stopped_job_is_started),
         cmocka_unit_test(running_allocations_are_restarted_in_their_place),
-        cmocka_unit_test(a_batch_is_restarted_as_a_whole_and_each_failure_told),
+        cmocka_unit_test(a_whole_batch_is_restarted_and_each_failure_reported),
         cmocka_unit_test(a_restart_can_wait_for_what_comes_instead),
         cmocka_unit_test(the_status_of_a_job_as_json_has_all_that_belongs_to_it),
     };

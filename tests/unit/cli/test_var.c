@@ -51,7 +51,7 @@ static void every_format_shows_the_variable(void **state)
     assert_string_equal(run_with(list, "var get -out=none a/b").out, "");
 }
 
-static void mistakes_are_refused_before_anything_is_asked(void **state)
+static void mistakes_are_refused_before_any_request(void **state)
 {
     static const struct {
         const char *line, *want;
@@ -154,7 +154,7 @@ int main(void)
     unsetenv("NOMAD_NAMESPACE");
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_format_shows_the_variable),
-        cmocka_unit_test(mistakes_are_refused_before_anything_is_asked),
+        cmocka_unit_test(mistakes_are_refused_before_any_request),
         cmocka_unit_test(put_expects_what_the_specification_knew),
         cmocka_unit_test(a_conflict_says_which_index_would_do),
         cmocka_unit_test(a_command_runs_while_its_lock_is_held),

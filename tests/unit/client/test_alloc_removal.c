@@ -199,7 +199,7 @@ static void an_allocation_is_removed_although_its_end_cannot_be_written(void **s
 {
     struct alloc_runner *runner = add_allocation();
     venv_run(&w.clock, w.clock.now + NSEC_SEC);
-    w.box.fails = 1000;
+    w.box.failure_rate = 1000;
     alloc_runner_remove(runner);
     venv_run(&w.clock, w.clock.now + NSEC_MIN);
     assert_int_equal(w.freed, 1);

@@ -162,7 +162,7 @@ static int move(const struct strs *what, struct err *err)
     return r;
 }
 
-static struct stat look(const char *path)
+static struct stat stat_target(const char *path)
 {
     struct stat st;
     if (fstatat(to, path, &st, AT_SYMLINK_NOFOLLOW) < 0)
@@ -178,8 +178,8 @@ static void all_arrives_as_it_was_over_connections_that_break(void **state)
         fail_msg("%s", err.text);
     assert_true(source.answers >= 4);
 
-    struct stat a = look("alloc/data/a"), again = look("alloc/data/again"),
-                b = look("alloc/data/deep/b"), big = look("web/local/big");
+    struct stat a = stat_target("alloc/data/a"), again = stat_target("alloc/data/again"),
+                b = stat_target("alloc/data/deep/b"), big = stat_target("web/local/big");
     assert_int_equal(a.st_uid, there.uid); /* the user of tasks has another number */
     assert_int_equal(a.st_gid, there.gid);
     assert_int_equal(a.st_mode & 07777, 0640);
@@ -188,11 +188,11 @@ static void all_arrives_as_it_was_over_connections_that_break(void **state)
     assert_int_equal(a.st_ino, again.st_ino);
     assert_int_equal(b.st_uid, 999); /* others have not */
     assert_int_equal(b.st_gid, 998);
-    assert_int_equal(look("alloc/data/deep").st_mtim.tv_sec, 1000000000);
-    assert_int_equal(look("alloc/data/no/read").st_size, 5);
+    assert_int_equal(stat_target("alloc/data/deep").st_mtim.tv_sec, 1000000000);
+    assert_int_equal(stat_target("alloc/data/no/read").st_size, 5);
     assert_int_equal(big.st_size, 3 << 20);
     assert_true(big.st_blocks * 512 < 1 << 20); /* holes stay holes */
-    assert_true(S_ISLNK(look("alloc/data/out").st_mode));
+    assert_true(S_ISLNK(stat_target("alloc/data/out").st_mode));
     assert_int_equal(faccessat(to, "alloc/logs", F_OK, 0), -1);
     assert_int_equal(faccessat(to, "web/secrets", F_OK, 0), -1);
 }
@@ -213,10 +213,10 @@ static void a_whole_directory_arrives_where_a_part_is(void **state)
     close(part);
     if (move(&whole, &err) < 0)
         fail_msg("%s", err.text);
-    assert_int_equal(look(".").st_mode & 07777, 0750);
-    assert_int_equal(look(".").st_uid, 999);
-    assert_int_equal(look("alloc/data/a").st_size, 3);
-    assert_int_equal(look("alloc/logs/web.stdout.0").st_size, 3);
+    assert_int_equal(stat_target(".").st_mode & 07777, 0750);
+    assert_int_equal(stat_target(".").st_uid, 999);
+    assert_int_equal(stat_target("alloc/data/a").st_size, 3);
+    assert_int_equal(stat_target("alloc/logs/web.stdout.0").st_size, 3);
 }
 
 static void an_abandoned_archive_is_not_completed(void **state)
@@ -268,7 +268,7 @@ static void a_volume_keeps_its_acls_and_user_attributes(void **state)
     assert_int_equal(arrived_attribute_size("alloc/data/deep", "system.posix_acl_default"),
                      rules.n);
     assert_int_equal(arrived_attribute_size("alloc/data/deep/b", "system.posix_acl_access"), -1);
-    assert_int_equal(look("alloc/data/deep/b").st_mode & 07777, 0755);
+    assert_int_equal(stat_target("alloc/data/deep/b").st_mode & 07777, 0755);
     assert_int_equal(arrived_attribute_size(".", "user.stale"), -1);
     cleanup_fd int fd = openat(to, "alloc/data/a", O_RDONLY);
     unsigned char arrived[sizeof(acl)];
@@ -326,7 +326,7 @@ static void what_a_directory_has_already_stays_and_the_rest_goes(void **state)
     pack_all(&whole);
     if (move(&whole, &err) < 0)
         fail_msg("%s", err.text);
-    const struct stat big = look("web/local/big"), linked = look("alloc/data/a");
+    const struct stat big = stat_target("web/local/big"), linked = stat_target("alloc/data/a");
 
     int f = openat(from, "web/local/big", O_WRONLY);
     assert_int_equal(pwrite(f, "middle", 6, 1 << 20), 6);
@@ -345,10 +345,10 @@ static void what_a_directory_has_already_stays_and_the_rest_goes(void **state)
     source.breaks_after = 1000001;
     if (move(&whole, &err) < 0) /* by digest */
         fail_msg("%s", err.text);
-    assert_int_equal(look("web/local/big").st_ino, big.st_ino);
-    assert_int_equal(look("web/local/big").st_size, 2 << 20);
-    assert_int_equal(look("alloc/data/a").st_size, linked.st_size);
-    assert_int_equal(look("alloc/data/again").st_size, 7);
+    assert_int_equal(stat_target("web/local/big").st_ino, big.st_ino);
+    assert_int_equal(stat_target("web/local/big").st_size, 2 << 20);
+    assert_int_equal(stat_target("alloc/data/a").st_size, linked.st_size);
+    assert_int_equal(stat_target("alloc/data/again").st_size, 7);
     assert_int_equal(faccessat(to, "alloc/logs/web.stdout.0", F_OK, 0), -1);
 }
 
@@ -360,7 +360,7 @@ static void an_owner_may_have_the_id_of_the_receivers_task_user(void **state)
     assert_int_equal(fchownat(from, "alloc/data/deep", here.uid, there.gid, 0), 0);
     pack_all(&moved);
     assert_int_equal(move(&moved, &err), 0);
-    assert_int_equal(look("alloc/data/user").st_uid, there.uid);
+    assert_int_equal(stat_target("alloc/data/user").st_uid, there.uid);
     assert_int_equal(fchown(from, there.uid, there.gid), 0);
     const struct strs volume = {(const char *[]){"."}, 1};
     pack_all(&volume);
@@ -389,7 +389,7 @@ static void a_fifo_loses_its_set_id_bits(void **state)
     assert_int_equal(fchmodat(from, "alloc/data/marked", 07660, 0), 0);
     pack_all(&moved);
     assert_int_equal(move(&moved, &err), 0);
-    assert_int_equal(look("alloc/data/marked").st_mode, S_IFIFO | 0660);
+    assert_int_equal(stat_target("alloc/data/marked").st_mode, S_IFIFO | 0660);
 }
 
 static void a_copy_that_differs_is_refused(void **state)
@@ -447,7 +447,7 @@ static void a_volume_needs_its_digest(void **state)
     assert_non_null(strstr(err.text, "the archive has none"));
 }
 
-static void packing_goes_on_at_any_byte(void **state)
+static void packing_resumes_at_any_byte(void **state)
 {
     struct err err = {0};
     for (int64_t skip = 1; skip < (int64_t)packed.n + 1; skip += 399989) {
@@ -494,9 +494,9 @@ static void an_archive_changes_no_directory_outside(void **state)
     static const struct hostile_entry link[] = {{"d", S_IFDIR | 0777},
                                                 {"d", S_IFLNK | 0777, "../from"}};
     assert_true(move_hostile(dots, ARRAY_LEN(dots)) < 0);
-    assert_int_equal(look("../from").st_mode & 07777, 0700);
+    assert_int_equal(stat_target("../from").st_mode & 07777, 0700);
     assert_true(move_hostile(link, ARRAY_LEN(link)) < 0);
-    assert_int_equal(look("../from").st_mode & 07777, 0700);
+    assert_int_equal(stat_target("../from").st_mode & 07777, 0700);
 }
 
 static void an_entry_that_is_refused_fails_a_move_without_a_digest(void **state)
@@ -522,7 +522,7 @@ static void an_archive_makes_no_set_id_file(void **state)
 {
     static const struct hostile_entry entries[] = {{"sh", S_IFREG | 06755}};
     assert_int_equal(move_hostile(entries, ARRAY_LEN(entries)), 0);
-    assert_int_equal(look("sh").st_mode & 07777, 0755);
+    assert_int_equal(stat_target("sh").st_mode & 07777, 0755);
 }
 
 static const char *replaced; /* This file is replaced once its header has been written. */
@@ -577,7 +577,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_foreign_archive_has_no_digest, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_volume_needs_its_digest, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(packing_goes_on_at_any_byte, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(packing_resumes_at_any_byte, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_archive_changes_no_directory_outside, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_archive_makes_no_set_id_file, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_file_that_was_examined_is_the_one_that_is_read, set_up,

@@ -18,7 +18,7 @@ static void assert_conf(const struct resolv_conf *c, const char *expected)
     assert_string_equal(nonull(b.p), expected);
 }
 
-static void a_job_says_whom_to_ask(void **state unused_arg)
+static void a_job_chooses_its_name_servers(void **state unused_arg)
 {
     const char *servers[] = {"1.1.1.1", "fd00::1"}, *searches[] = {"a", "b"};
     const struct dns_config dns = {.servers = {servers, 2}, .searches = {searches, 2}};
@@ -43,7 +43,7 @@ static void the_machines_file_is_read_as_the_c_library_does(void **state unused_
     assert_conf(&c, "nameserver 10.0.0.1\nsearch b\noptions ndots:2\noptions rotate\n");
 }
 
-static void who_has_a_loopback_of_its_own_asks_elsewhere(void **state unused_arg)
+static void a_task_with_its_own_loopback_uses_other_name_servers(void **state unused_arg)
 {
     struct resolv_conf c = {.machine = str_of(machine)};
     assert_conf(&c, "nameserver 127.0.0.53\nnameserver 10.0.0.1\nsearch lan example.org\n"
@@ -111,10 +111,10 @@ static void a_short_write_reports_its_own_error(void **state unused_arg)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_job_says_whom_to_ask),
+        cmocka_unit_test(a_job_chooses_its_name_servers),
         cmocka_unit_test(each_list_comes_from_the_first_source_that_has_it),
         cmocka_unit_test(the_machines_file_is_read_as_the_c_library_does),
-        cmocka_unit_test(who_has_a_loopback_of_its_own_asks_elsewhere),
+        cmocka_unit_test(a_task_with_its_own_loopback_uses_other_name_servers),
         cmocka_unit_test(an_allocation_knows_its_name),
         cmocka_unit_test(a_task_has_the_machines_entries_but_keeps_its_own_names),
         cmocka_unit_test(a_short_write_reports_its_own_error),

@@ -564,7 +564,7 @@ static void a_disk_is_requested_from_a_node_that_is_back(void **state)
     pass(NSEC_MIN);
     assert_true(alloc_runner_awaits_setup(b));
     assert_int_equal(count_events(b, "Cannot take over the data"), 1);
-    pass(MOVE_PATIENCE);
+    pass(MOVE_RETRY_TIME);
     assert_false(alloc_runner_awaits_setup(b));
     assert_int_equal(b->health, TRI_UNSET);
 }

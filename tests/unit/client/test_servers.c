@@ -161,7 +161,7 @@ static void assert_at_rest_as(const char *name)
     assert_int_equal(w.due_ms, TTL_MS * 9 / 10);
 }
 
-static void a_change_is_told_at_once_and_holds_up_no_report(void **state)
+static void a_change_is_sent_at_once_and_delays_no_report(void **state)
 {
     assert_at_rest_as("first");
     change("second");
@@ -180,7 +180,7 @@ static void a_node_without_identity_retries_soon_but_not_for_ever(void **state)
     assert_at_rest_as("first");
 }
 
-static void a_change_during_the_first_registration_is_told(void **state)
+static void a_change_during_the_first_registration_is_sent(void **state)
 {
     change("second");
     assert_at_rest_as("second");
@@ -204,7 +204,7 @@ static void a_change_during_a_heartbeat_follows_it_at_once(void **state)
     assert_at_rest_as("second");
 }
 
-static void a_change_that_did_not_arrive_is_told_again(void **state)
+static void a_change_that_did_not_arrive_is_sent_again(void **state)
 {
     settle();
     change("second");
@@ -215,7 +215,7 @@ static void a_change_that_did_not_arrive_is_told_again(void **state)
     assert_at_rest_as("second");
 }
 
-static void a_node_asks_for_an_identity_until_it_has_one(void **state)
+static void a_node_requests_an_identity_until_it_has_one(void **state)
 {
     settle();
     ring();
@@ -240,13 +240,13 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(a_change_is_told_at_once_and_holds_up_no_report),
-        TEST(a_change_during_the_first_registration_is_told),
+        TEST(a_change_is_sent_at_once_and_delays_no_report),
+        TEST(a_change_during_the_first_registration_is_sent),
         TEST(a_node_without_identity_retries_soon_but_not_for_ever),
         TEST(a_change_during_a_later_registration_waits_for_it),
         TEST(a_change_during_a_heartbeat_follows_it_at_once),
-        TEST(a_change_that_did_not_arrive_is_told_again),
-        TEST(a_node_asks_for_an_identity_until_it_has_one),
+        TEST(a_change_that_did_not_arrive_is_sent_again),
+        TEST(a_node_requests_an_identity_until_it_has_one),
         TEST(a_node_that_leaves_does_not_register),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

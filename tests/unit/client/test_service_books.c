@@ -156,7 +156,7 @@ static void a_name_or_provider_that_the_job_has_no_more_is_taken_back(void **sta
     expect(w, "-api+Capi");
 }
 
-static void an_address_that_changes_is_told(void **state)
+static void a_changed_address_is_reported(void **state)
 {
     struct world *w = *state;
     expect(w, "+web");
@@ -165,7 +165,7 @@ static void an_address_that_changes_is_told(void **state)
     assert_string_equal(web(w)->is->address, "192.0.2.9");
 }
 
-static void what_checks_say_is_told(void **state)
+static void check_results_are_reported(void **state)
 {
     struct world *w = *state;
     expect(w, "+web");
@@ -231,8 +231,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_groups_service_lasts_from_the_setup_until_the_stop),
         TEST(a_name_or_provider_that_the_job_has_no_more_is_taken_back),
-        TEST(an_address_that_changes_is_told),
-        TEST(what_checks_say_is_told),
+        TEST(a_changed_address_is_reported),
+        TEST(check_results_are_reported),
         TEST(a_refusal_is_reported_once_and_delays_health),
         TEST(an_unresolved_reference_is_registered_with_one_warning),
         TEST(many_services_are_registered_and_updated),

@@ -438,7 +438,7 @@ static void names_and_certificates_are_answers_too(void **state)
     template_source_vault.end(w);
 }
 
-static void what_no_try_would_mend_fails_at_once(void **state)
+static void a_permanent_error_fails_at_once(void **state)
 {
     static const struct task plain = {.name = "t"};
     struct template_watch w = {.context = &place, .key = "secret kv/x"};
@@ -500,7 +500,7 @@ int main(void)
         cmocka_unit_test(what_is_missing_is_said_and_looked_for),
         cmocka_unit_test(names_and_certificates_are_answers_too),
         cmocka_unit_test(a_template_does_not_log_in_with_the_agents_certificate),
-        cmocka_unit_test(what_no_try_would_mend_fails_at_once),
+        cmocka_unit_test(a_permanent_error_fails_at_once),
     };
     venv_init(&clock_env, 1, 1000 * NSEC_HOUR, NULL, 0);
     box_init(&box, &clock_env.env, NULL, 1, 0);

@@ -18,7 +18,7 @@ static int read_query(struct arena *a, const char *const *w, struct nomad_query 
     return nomad_query_parse(a, &words, "own", q, err);
 }
 
-static void a_key_is_a_question(void **state)
+static void a_key_becomes_a_query(void **state)
 {
     static const struct {
         const char *words[4], *field, *name, *ns, *region, *more;
@@ -51,7 +51,7 @@ static void a_key_is_a_question(void **state)
     }
 }
 
-static void what_is_no_question_is_named(void **state)
+static void an_invalid_query_is_named(void **state)
 {
     static const char *const all[][4] = {
         {"nomadVar", ""},         {"nomadVar", "a@"},          {"nomadVar", "a@*"},
@@ -173,8 +173,8 @@ static void no_consul_block_spells_the_scope_of_another_tasks_token(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_key_is_a_question),
-        cmocka_unit_test(what_is_no_question_is_named),
+        cmocka_unit_test(a_key_becomes_a_query),
+        cmocka_unit_test(an_invalid_query_is_named),
         cmocka_unit_test(no_consul_block_spells_the_scope_of_another_tasks_token),
         cmocka_unit_test(answers_are_those_of_the_http_api),
         cmocka_unit_test(instances_whose_checks_fail_are_left_out),

@@ -24,7 +24,7 @@ static void say(struct life *l, char what, int row)
     snprintf(l->said + n, sizeof(l->said) - n, "%s%c%d", n ? " " : "", what, row);
 }
 
-static int do_as_told(struct life *l, enum how how, int row, struct err *err)
+static int scripted_result(struct life *l, enum how how, int row, struct err *err)
 {
     l->waiting[row] = how >= WAITS;
     return l->waiting[row] ? HOOK_WAITS : how == FAILS ? err_set(err, -EIO, "row %d", row) : 0;
@@ -35,7 +35,7 @@ static int do_as_told(struct life *l, enum how how, int row, struct err *err)
     {                                                                                              \
         struct life *l = of;                                                                       \
         say(l, 'b', i);                                                                            \
-        return do_as_told(l, l->begin[i], i, &f->err);                                             \
+        return scripted_result(l, l->begin[i], i, &f->err);                                        \
     }                                                                                              \
     static void cancel_##i(void *of)                                                               \
     {                                                                                              \
@@ -48,7 +48,7 @@ static int do_as_told(struct life *l, enum how how, int row, struct err *err)
     {                                                                                              \
         struct life *l = of;                                                                       \
         say(l, 'u', i);                                                                            \
-        return do_as_told(l, l->undo[i], i, err);                                                  \
+        return scripted_result(l, l->undo[i], i, err);                                             \
     }                                                                                              \
     static const struct hook row_##i = {.name = #i,                                                \
                                         .per_attempt = (is_each),                                  \
@@ -84,7 +84,7 @@ static void on_undone(void *of, bool all, bool broken)
 }
 
 /* Completes each waiting hook with its scripted result. */
-static void go_on(struct life *l)
+static void finish_waiting(struct life *l)
 {
     for (int i = 0; i < ROWS; i++) {
         if (!l->waiting[i])
@@ -121,17 +121,17 @@ static void attempts_repeat_what_is_done_each_time(void **state)
         struct life l = begin(how);
         l.s.owner = &l;
         hooks_begin(&l.s);
-        go_on(&l);
+        finish_waiting(&l);
         SAID(&l, "b0 b1 b2 b3 b4 R0");
         assert_true(hooks_setup_done(&l.s));
         hooks_undo(&l.s, false);
-        go_on(&l);
+        finish_waiting(&l);
         SAID(&l, "u4 u3 u1 U0");
         hooks_begin(&l.s);
-        go_on(&l);
+        finish_waiting(&l);
         SAID(&l, "b1 b3 b4 R0");
         hooks_undo(&l.s, true);
-        go_on(&l);
+        finish_waiting(&l);
         SAID(&l, "u4 u3 u2 u1 u0 U1");
         hooks_undo(&l.s, true);
         SAID(&l, "U1");
@@ -149,7 +149,7 @@ static void a_failure_in_any_row_undoes_what_began(void **state)
             l.s.owner = &l;
             l.begin[bad] = how;
             hooks_begin(&l.s);
-            go_on(&l);
+            finish_waiting(&l);
             SAID(&l, said[bad]);
             hooks_undo(&l.s, true);
             SAID(&l, later[bad]);
@@ -166,7 +166,7 @@ static void what_cannot_be_undone_keeps_no_other_from_it(void **state)
             hooks_begin(&l.s);
             SAID(&l, "b0 b1 b2 b3 b4 R0");
             hooks_undo(&l.s, true);
-            go_on(&l);
+            finish_waiting(&l);
             SAID(&l, "u4 u3 u2 u1 u0 X1");
         }
 }
@@ -200,14 +200,14 @@ static void what_cannot_be_cancelled_ends_first(void **state)
         hooks_undo(&l.s, false);
         SAID(&l, fails ? "b1" : "b0 b1");
         hooks_undo(&l.s, fails);
-        go_on(&l);
+        finish_waiting(&l);
         SAID(&l, fails ? "u1 u0 U1" : "u1 U0");
     }
     hooks_begin(&l.s);
     hooks_undo(&l.s, false);
     hooks_begin(&l.s);
     l.begin[1] = FINE;
-    go_on(&l);
+    finish_waiting(&l);
     SAID(&l, "b0 b1 u1 b1 b2 R0");
 }
 
@@ -220,7 +220,7 @@ static void the_next_attempt_waits_until_the_last_is_undone(void **state)
     hooks_undo(&l.s, false);
     hooks_begin(&l.s);
     SAID(&l, "b0 b1 b2 b3 b4 R0 u4 u3");
-    go_on(&l);
+    finish_waiting(&l);
     SAID(&l, "u1 b1 b3 b4 R0");
 }
 
@@ -262,7 +262,7 @@ static void an_end_that_comes_while_an_attempt_is_undone_undoes_all(void **state
     hooks_begin(&l.s);
     hooks_undo(&l.s, false);
     hooks_undo(&l.s, true);
-    go_on(&l);
+    finish_waiting(&l);
     SAID(&l, "b0 b1 b2 b3 b4 R0 u4 u3 u1 u2 u0 U1");
 }
 

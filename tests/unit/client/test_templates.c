@@ -122,7 +122,7 @@ static void a_task_that_hears_of_any_change_at_once_does_not_wait_for_its_turn(v
 }
 
 /* Of one allocation, from the first change to the agent after the next. */
-static void a_turn_is_asked_for_used_once_and_given_back(void **state)
+static void a_restart_slot_is_requested_used_once_and_released(void **state)
 {
     const struct {
         struct restart_slot_state own;
@@ -183,12 +183,12 @@ struct asker {
     bool leaves;
 };
 
-static const struct template_reader *who_asks(struct key_user *u)
+static const struct template_reader *get_requester(struct key_user *u)
 {
     return &container_of(u, struct asker, user)->who;
 }
 
-static void on_news(struct key_user *u)
+static void on_key_changed(struct key_user *u)
 {
     struct asker *a = container_of(u, struct asker, user);
     a->news++;
@@ -199,11 +199,11 @@ static void on_news(struct key_user *u)
 static struct asker asker(const char *region)
 {
     static const struct allocation alloc = {.ns = "a"};
-    return (struct asker){.user = {.reader = who_asks, .changed = on_news},
+    return (struct asker){.user = {.reader = get_requester, .changed = on_key_changed},
                           .who = {.alloc = &alloc, .region = region}};
 }
 
-static void one_watch_serves_all_who_ask_the_same(void **state)
+static void identical_queries_share_one_watch(void **state)
 {
     struct err err = {0};
     struct template_keys *all = template_keys_new(&(struct source_context){0}, sources);
@@ -323,8 +323,8 @@ int main(void)
         cmocka_unit_test(changes_within_moments_are_one),
         cmocka_unit_test(a_restart_is_all_of_it_and_the_longest_splay_counts),
         cmocka_unit_test(a_task_that_hears_of_any_change_at_once_does_not_wait_for_its_turn),
-        cmocka_unit_test(a_turn_is_asked_for_used_once_and_given_back),
-        cmocka_unit_test(one_watch_serves_all_who_ask_the_same),
+        cmocka_unit_test(a_restart_slot_is_requested_used_once_and_released),
+        cmocka_unit_test(identical_queries_share_one_watch),
         cmocka_unit_test(what_nobody_answers_is_refused),
         cmocka_unit_test(keys_have_words),
         cmocka_unit_test(many_variables_take_linear_memory),

@@ -29,7 +29,7 @@ static struct token_record lasting = {.name = "default", .jwt = "a.b.c", .since 
 static void *all[] = {&lasting, &hourly, &third};
 static const struct objs tokens = {all, 3}, two = {all, 2};
 
-static void only_what_the_task_is_shown_is_asked_for(void **state)
+static void only_identities_exposed_to_the_task_are_requested(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct strs due = {0};
@@ -44,7 +44,7 @@ static void only_what_the_task_is_shown_is_asked_for(void **state)
     assert_string_equal(due.items[2], "f");
 }
 
-static void what_the_agent_shows_for_it_is_asked_for_too(void **state)
+static void identities_that_the_agent_uses_are_requested_too(void **state)
 {
     static struct template reads = {.data = "{{ with nomadVar \"a\" }}{{ end }}"},
                            fetched = {.source = "local/x.tpl"}, text = {.data = "a = 1"};
@@ -201,8 +201,8 @@ static void a_token_follows_no_link(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_what_the_task_is_shown_is_asked_for),
-        cmocka_unit_test(what_the_agent_shows_for_it_is_asked_for_too),
+        cmocka_unit_test(only_identities_exposed_to_the_task_are_requested),
+        cmocka_unit_test(identities_that_the_agent_uses_are_requested_too),
         cmocka_unit_test(a_token_is_renewed_when_half_of_its_life_is_over),
         cmocka_unit_test(tokens_are_in_the_environment),
         cmocka_unit_test_setup_teardown(tokens_are_in_files_of_the_tasks_alone, set_up, tear_down),

@@ -117,7 +117,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void news(int32_t status)
+static void change_status(int32_t status)
 {
     w.ar.client_status = status;
     w.ar.version++;
@@ -145,14 +145,14 @@ static void answer(int code)
 static void events_wait_for_their_record_and_a_new_status_does_not(void **state)
 {
     w.is_record_behind = true;
-    news(ALLOC_RUNNING);
+    change_status(ALLOC_RUNNING);
     assert_int_equal(send_report(), 0);
     answer(0);
-    news(ALLOC_RUNNING); /* Neither does a health verdict. */
+    change_status(ALLOC_RUNNING); /* Neither does a health verdict. */
     assert_int_equal(send_report(), 200);
     answer(0);
     w.ar.ctx.has_unreported_events = true;
-    news(ALLOC_RUNNING);
+    change_status(ALLOC_RUNNING);
     w.now = w.due;
     client_on_update_timer(&w.c);
     assert_false(w.answered);
@@ -162,13 +162,13 @@ static void events_wait_for_their_record_and_a_new_status_does_not(void **state)
 
 static void a_new_status_goes_at_once_and_events_wait_for_more(void **state)
 {
-    news(ALLOC_PENDING);
+    change_status(ALLOC_PENDING);
     assert_int_equal(w.due - w.now, 200 * NSEC_MSEC);
-    news(ALLOC_RUNNING);
+    change_status(ALLOC_RUNNING);
     assert_int_equal(send_report(), 0);
     answer(0);
     assert_false(w.due);
-    news(ALLOC_RUNNING);
+    change_status(ALLOC_RUNNING);
     assert_int_equal(send_report(), 200);
 }
 
@@ -184,10 +184,10 @@ static void expect_another_report_later(void)
 
 static void a_report_that_may_arrive_late_is_followed_by_another(void **state)
 {
-    news(ALLOC_PENDING);
+    change_status(ALLOC_PENDING);
     send_report();
     answer(500);
-    news(ALLOC_RUNNING);
+    change_status(ALLOC_RUNNING);
     send_report();
     answer(0);
     expect_another_report_later();
@@ -200,7 +200,7 @@ static void a_report_that_may_arrive_late_is_followed_by_another(void **state)
 
 static void an_end_goes_at_once_when_nothing_is_left(void **state)
 {
-    news(ALLOC_COMPLETE);
+    change_status(ALLOC_COMPLETE);
     assert_int_equal(w.due - w.now, 200 * NSEC_MSEC);
     w.ar.phase = PHASE_GONE;
     client_update_alloc(&w.ar);
@@ -210,31 +210,31 @@ static void an_end_goes_at_once_when_nothing_is_left(void **state)
 static void reports_in_a_row_get_further_apart(void **state)
 {
     static const nsec_t pauses[] = {0, 12, 25, 50, 100, 200, 200};
-    news(ALLOC_RUNNING);
+    change_status(ALLOC_RUNNING);
     for (size_t i = 0; i < ARRAY_LEN(pauses); i++) {
         assert_int_equal(send_report(), pauses[i]);
-        news(i % 2 ? ALLOC_RUNNING : ALLOC_PENDING);
+        change_status(i % 2 ? ALLOC_RUNNING : ALLOC_PENDING);
         assert_false(w.due); /* one at a time */
         answer(0);
     }
     send_report();
     answer(0);
     w.now += NSEC_SEC;
-    news(ALLOC_RUNNING);
+    change_status(ALLOC_RUNNING);
     assert_int_equal(send_report(), 0);
 }
 
 static void a_refused_report_is_retried_with_back_off(void **state)
 {
     static const unsigned limits[] = {1000, 2000, 4000, 4000};
-    news(ALLOC_RUNNING);
+    change_status(ALLOC_RUNNING);
     send_report();
     for (size_t i = 0; i < ARRAY_LEN(limits); i++) {
         answer(500);
         assert_in_range(send_report(), limits[i] / 2, limits[i]);
     }
     answer(0);
-    news(ALLOC_PENDING);
+    change_status(ALLOC_PENDING);
     send_report();
     answer(500);
     assert_in_range(send_report(), 500, 1000);

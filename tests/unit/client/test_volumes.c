@@ -48,7 +48,7 @@ static bool has(const struct strs *l, const char *line)
     return false;
 }
 
-static void a_program_is_told_what_nomad_tells_it(void **state)
+static void a_plugin_gets_the_same_input_as_in_nomad(void **state)
 {
     struct arena *a = *state;
     const struct volume_record *v = sample(a);
@@ -206,7 +206,7 @@ static void a_record_comes_back_or_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_program_is_told_what_nomad_tells_it),
+        cmocka_unit_test(a_plugin_gets_the_same_input_as_in_nomad),
         cmocka_unit_test(its_answer_has_a_path_or_an_error),
         cmocka_unit_test(its_version_is_that_of_an_attribute),
         cmocka_unit_test(the_owner_of_a_directory_is_as_its_parameters_say),

@@ -71,7 +71,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static const struct job_args *question(struct client *x)
+static const struct job_args *await_query(struct client *x)
 {
     while (!x->call)
         uv_run(&x->loop, UV_RUN_ONCE);
@@ -80,7 +80,7 @@ static const struct job_args *question(struct client *x)
 
 static void answer(struct client *x, uint64_t index, const char *source, int code)
 {
-    (void)question(x);
+    (void)await_query(x);
     struct rpc_call *call = take_ptr(x->call);
     struct submission_reply *reply = model_new(call->method->reply, call->arena);
     call->reply = reply;
@@ -99,7 +99,7 @@ struct user {
     struct watcher *ends; /* The watcher to end when this one is notified. */
 };
 
-static void on_news(struct watcher *w)
+static void on_watch_changed(struct watcher *w)
 {
     struct user *u = container_of(w, struct user, w);
     u->told++;
@@ -113,21 +113,21 @@ static const char *text_of(const struct user *u)
     return reply ? reply->submission->source : NULL;
 }
 
-static void who_wants_the_same_shares_one_question(void **state)
+static void identical_watches_share_one_query(void **state)
 {
     struct client *x = *state;
-    struct user a = {.w.changed = on_news}, b = {.w.changed = on_news},
-                late = {.w.changed = on_news};
+    struct user a = {.w.changed = on_watch_changed}, b = {.w.changed = on_watch_changed},
+                late = {.w.changed = on_watch_changed};
     assert_int_equal(watch_begin(x->all, &web, &a.w), 0);
     assert_int_equal(watch_begin(x->all, &web, &b.w), 0);
-    assert_string_equal(question(x)->job_id, "web");
-    assert_string_equal(question(x)->c.ns, "default");
-    assert_int_equal(question(x)->c.min_query_index, 0);
+    assert_string_equal(await_query(x)->job_id, "web");
+    assert_string_equal(await_query(x)->c.ns, "default");
+    assert_int_equal(await_query(x)->c.min_query_index, 0);
     assert_null(text_of(&a));
     answer(x, 7, "one", 0);
     assert_string_equal(text_of(&a), "one");
     assert_int_equal(a.told + b.told, 2);
-    assert_int_equal(question(x)->c.min_query_index, 7);
+    assert_int_equal(await_query(x)->c.min_query_index, 7);
     watch_begin(x->all, &web, &late.w);
     assert_string_equal(text_of(&late), "one");
     assert_int_equal(x->asked, 2);
@@ -139,10 +139,10 @@ static void who_wants_the_same_shares_one_question(void **state)
     assert_null(x->call); /* No watcher is left to notify. */
 }
 
-static void only_changes_are_news(void **state)
+static void only_changes_notify(void **state)
 {
     struct client *x = *state;
-    struct user a = {.w.changed = on_news};
+    struct user a = {.w.changed = on_watch_changed};
     watch_begin(x->all, &web, &a.w);
     answer(x, 7, "one", 0);
     answer(x, 8, "one", 0); /* something else has changed */
@@ -150,22 +150,23 @@ static void only_changes_are_news(void **state)
     answer(x, 0, NULL, 500);
     assert_string_equal(text_of(&a), "one"); /* without a leader, too */
     assert_string_equal(watch_last_error(&a.w), "no leader");
-    assert_int_equal(question(x)->c.min_query_index, 7); /* The outage ends without a change. */
+    assert_int_equal(await_query(x)->c.min_query_index, 7); /* The outage ends without a change. */
     answer(x, 9, "two", 0);
-    assert_int_equal(question(x)->c.min_query_index, 9);
+    assert_int_equal(await_query(x)->c.min_query_index, 9);
     assert_string_equal(text_of(&a), "two");
     assert_string_equal(watch_last_error(&a.w), "");
     assert_int_equal(a.told, 2);
     answer(x, 3, "restored", 0); /* an older state, which is read from its beginning */
-    assert_int_equal(question(x)->c.min_query_index, 0);
+    assert_int_equal(await_query(x)->c.min_query_index, 0);
     assert_string_equal(text_of(&a), "restored");
     watch_end(&a.w);
 }
 
-static void whoever_is_told_may_end_anyone(void **state)
+static void a_callback_may_end_any_watcher(void **state)
 {
     struct client *x = *state;
-    struct user a = {.w.changed = on_news}, b = {.w.changed = on_news}, c = {.w.changed = on_news};
+    struct user a = {.w.changed = on_watch_changed}, b = {.w.changed = on_watch_changed},
+                c = {.w.changed = on_watch_changed};
     a.ends = &b.w;
     c.ends = &c.w;
     watch_begin(x->all, &other, &a.w);
@@ -187,23 +188,25 @@ static const char *token_of(struct watcher *w unused_arg)
 
 static size_t troubles;
 
-static void on_trouble(struct watcher *w unused_arg)
+static void on_watch_error(struct watcher *w unused_arg)
 {
     troubles++;
 }
 
-static void each_asks_with_its_own_rights(void **state)
+static void each_queries_with_its_own_permissions(void **state)
 {
     struct client *x = *state;
     struct watch_key mine = web, theirs = web;
-    struct user a = {.w = {.changed = on_news, .token = token_of, .error_changed = on_trouble}},
-                b = {.w = {.changed = on_news}};
+    struct user a = {.w = {.changed = on_watch_changed,
+                           .token = token_of,
+                           .error_changed = on_watch_error}},
+                b = {.w = {.changed = on_watch_changed}};
     mine.principal = "default/api";
     mine.region = "eu";
     theirs.principal = "default/db";
     watch_begin(x->all, &mine, &a.w);
-    assert_string_equal(question(x)->c.auth_token, "eyJ.of.task");
-    assert_string_equal(question(x)->c.region, "eu");
+    assert_string_equal(await_query(x)->c.auth_token, "eyJ.of.task");
+    assert_string_equal(await_query(x)->c.region, "eu");
     answer(x, 7, "one", 0);
     answer(x, 0, NULL, 403);
     assert_int_equal(troubles, 1);
@@ -214,14 +217,14 @@ static void each_asks_with_its_own_rights(void **state)
     watch_end(&a.w);
     watch_begin(x->all, &theirs, &b.w);
     assert_null(text_of(&b));
-    assert_string_equal(nonull(question(x)->c.auth_token), "");
+    assert_string_equal(nonull(await_query(x)->c.auth_token), "");
     watch_end(&b.w);
 }
 
 static void answers_of_servers_that_may_be_empty_are_ignored(void **state)
 {
     struct client *x = *state;
-    struct user a = {.w.changed = on_news};
+    struct user a = {.w.changed = on_watch_changed};
     assert_int_equal(watch_begin(x->all, &web, &a.w), 0);
     answer(x, 7, "one", 0);
     x->env.servers_in_doubt = true;
@@ -235,10 +238,10 @@ static void answers_of_servers_that_may_be_empty_are_ignored(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(who_wants_the_same_shares_one_question, setup, teardown),
-        cmocka_unit_test_setup_teardown(only_changes_are_news, setup, teardown),
-        cmocka_unit_test_setup_teardown(whoever_is_told_may_end_anyone, setup, teardown),
-        cmocka_unit_test_setup_teardown(each_asks_with_its_own_rights, setup, teardown),
+        cmocka_unit_test_setup_teardown(identical_watches_share_one_query, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_changes_notify, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_callback_may_end_any_watcher, setup, teardown),
+        cmocka_unit_test_setup_teardown(each_queries_with_its_own_permissions, setup, teardown),
         cmocka_unit_test_setup_teardown(answers_of_servers_that_may_be_empty_are_ignored, setup,
                                         teardown),
     };

@@ -50,7 +50,7 @@ static struct consul_service example(struct arena *a, struct consul_check *check
     return s;
 }
 
-static void a_service_is_told_with_its_checks(void **state)
+static void a_service_is_registered_with_its_checks(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct consul_check checks[3];
@@ -150,7 +150,7 @@ static void a_node_says_what_its_consul_is(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_service_is_told_with_its_checks),
+        cmocka_unit_test(a_service_is_registered_with_its_checks),
         cmocka_unit_test(what_consul_has_lost_or_changed_is_seen),
         cmocka_unit_test(a_check_that_the_client_runs_replaces_the_one_that_consul_ran),
         cmocka_unit_test(a_node_says_what_its_consul_is),

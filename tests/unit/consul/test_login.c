@@ -35,7 +35,7 @@ static void a_token_may_end(void **state)
     assert_int_equal(until, 9 * NSEC_SEC);
 }
 
-static void who_is_refused_does_not_ask_again(void **state)
+static void a_refused_login_is_not_retried(void **state)
 {
     static const struct {
         int status, error;
@@ -64,7 +64,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_identity_is_shown),
         cmocka_unit_test(a_token_may_end),
-        cmocka_unit_test(who_is_refused_does_not_ask_again),
+        cmocka_unit_test(a_refused_login_is_not_retried),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

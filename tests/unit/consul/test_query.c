@@ -123,7 +123,7 @@ static void values_of_keys_are_decoded(void **state)
     "{\"Checks\":[" CHECKS "],\"Node\":{\"Node\":\"" NODE "\"},\"Service\":{\"ID\":\"" ID "\"}}"
 #define CHECK(ID, STATUS) "{\"CheckID\":\"" ID "\",\"Status\":\"" STATUS "\"}"
 
-static void services_are_those_in_the_asked_state_and_sorted(void **state)
+static void services_are_filtered_by_state_and_sorted(void **state)
 {
     static const char passing[] = ENTRY("a", "2", ""),
                       also[] = ENTRY("a", "1", CHECK("x", "passing")),
@@ -175,7 +175,7 @@ int main(void)
         cmocka_unit_test(a_key_is_a_request),
         cmocka_unit_test(what_consul_template_refuses_is_named),
         cmocka_unit_test(values_of_keys_are_decoded),
-        cmocka_unit_test(services_are_those_in_the_asked_state_and_sorted),
+        cmocka_unit_test(services_are_filtered_by_state_and_sorted),
         cmocka_unit_test(an_index_makes_it_wait),
         cmocka_unit_test(lists_have_an_order),
     };

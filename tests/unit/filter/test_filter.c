@@ -56,7 +56,8 @@ static int teardown(void **state)
     return 0;
 }
 
-static bool ask(struct fixture *x, const struct schema *s, const void *obj, const char *text)
+static bool eval_filter(struct fixture *x, const struct schema *s, const void *obj,
+                        const char *text)
 {
     struct err err = {{0}};
     struct filter *f;
@@ -131,10 +132,10 @@ static void jobs_are_found_by_their_fields(void **state)
 {
     struct fixture *x = *state;
     for (size_t i = 0; i < ARRAY_LEN(of_job); i++) {
-        if (!ask(x, &job_schema, x->job, of_job[i]))
+        if (!eval_filter(x, &job_schema, x->job, of_job[i]))
             fail_msg("not true: %s", of_job[i]);
         const char *opposite = arena_printf(x->a, "not (%s)", of_job[i]);
-        if (ask(x, &job_schema, x->job, opposite))
+        if (eval_filter(x, &job_schema, x->job, opposite))
             fail_msg("true: %s", opposite);
     }
 }
@@ -153,9 +154,9 @@ static void nodes_are_found_by_ids_enumerations_and_maps_of_objects(void **state
         "DrainStrategy.IgnoreSystemJobs == false",
     };
     for (size_t i = 0; i < ARRAY_LEN(yes); i++)
-        if (!ask(x, &node_schema, x->node, yes[i]))
+        if (!eval_filter(x, &node_schema, x->node, yes[i]))
             fail_msg("not true: %s", yes[i]);
-    assert_false(ask(x, &node_schema, x->node, "Status == ready"));
+    assert_false(eval_filter(x, &node_schema, x->node, "Status == ready"));
 }
 
 static void what_does_not_parse_says_where(void **state)

@@ -24,8 +24,8 @@ static struct networks *nets;
 static struct arena *a;
 static struct helper_bridge bridge = {"nomad", "172.26.64.0/20", "fd00:a110:c8::/64"};
 
-static struct helper_response ask(enum helper_verb verb, struct helper_bridge *b,
-                                  struct helper_network *w)
+static struct helper_response call_helper(enum helper_verb verb, struct helper_bridge *b,
+                                          struct helper_network *w)
 {
     struct err err = {0};
     struct helper_response answer = {0};
@@ -131,14 +131,15 @@ static size_t count_links(void)
 
 static void a_host_is_probed_without_a_trace(void **state unused_arg)
 {
-    assert_int_equal(ask(HELPER_PROBE, &bridge, NULL).error, 0);
+    assert_int_equal(call_helper(HELPER_PROBE, &bridge, NULL).error, 0);
     assert_int_equal(access("/proc/sys/net/ipv4/conf/nomad", F_OK), -1);
 }
 
 static void a_mapped_port_answers_everywhere(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80), *two = network(2, 20081, 80);
-    struct helper_response x = ask(HELPER_ADD, &bridge, one), y = ask(HELPER_ADD, &bridge, two);
+    struct helper_response x = call_helper(HELPER_ADD, &bridge, one),
+                           y = call_helper(HELPER_ADD, &bridge, two);
     assert_int_equal(x.error, 0);
     assert_int_equal(y.error, 0);
     assert_string_equal(x.interface, "eth0");
@@ -155,24 +156,25 @@ static void a_mapped_port_answers_everywhere(void **state unused_arg)
     assert_int_equal(call(one, "172.26.64.1", 20080), 'x'); /* itself */
     assert_int_equal(call(two, "172.26.64.1", 20082), 0);
     end(server);
-    assert_int_equal(ask(HELPER_REMOVE, &bridge, one).error, 0);
-    assert_int_equal(ask(HELPER_REMOVE, &bridge, two).error, 0);
+    assert_int_equal(call_helper(HELPER_REMOVE, &bridge, one).error, 0);
+    assert_int_equal(call_helper(HELPER_REMOVE, &bridge, two).error, 0);
     assert_int_equal(count_links(), 0);
-    assert_int_equal(ask(HELPER_REMOVE, &bridge, two).error, 0);
+    assert_int_equal(call_helper(HELPER_REMOVE, &bridge, two).error, 0);
 }
 
 static void a_repetition_gives_the_same(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
-    struct helper_response x = ask(HELPER_ADD, &bridge, one), y = ask(HELPER_ADD, &bridge, one);
+    struct helper_response x = call_helper(HELPER_ADD, &bridge, one),
+                           y = call_helper(HELPER_ADD, &bridge, one);
     assert_string_equal(x.address, y.address);
     assert_string_equal(x.address6, y.address6);
     assert_int_equal(count_links(), 1);
-    x = ask(HELPER_LIST, &bridge, NULL);
+    x = call_helper(HELPER_LIST, &bridge, NULL);
     assert_int_equal(x.allocs.n, 1);
     assert_true(uuid_eq(&x.allocs.items[0], &one->alloc));
-    ask(HELPER_REMOVE, &bridge, one);
-    assert_int_equal(ask(HELPER_LIST, &bridge, NULL).allocs.n, 0);
+    call_helper(HELPER_REMOVE, &bridge, one);
+    assert_int_equal(call_helper(HELPER_LIST, &bridge, NULL).allocs.n, 0);
 }
 
 static void run_nft(const char *commands)
@@ -199,7 +201,7 @@ static void what_was_flushed_comes_back(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
     struct err err;
-    ask(HELPER_ADD, &bridge, one);
+    call_helper(HELPER_ADD, &bridge, one);
     pid_t server = serve(one, 80, 'x');
     run_nft("flush ruleset");
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 0);
@@ -207,29 +209,29 @@ static void what_was_flushed_comes_back(void **state unused_arg)
     assert_int_equal(networks_new(DIR_OF_RUN, &nets, &err), 0);
     repair();
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
-    const uint64_t before = ask(HELPER_KEEP, &bridge, NULL).state;
+    const uint64_t before = call_helper(HELPER_KEEP, &bridge, NULL).state;
     assert_int_equal(system("ip link delete nomad"), 0);
     repair();
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
-    assert_int_not_equal(ask(HELPER_KEEP, &bridge, NULL).state, before);
+    assert_int_not_equal(call_helper(HELPER_KEEP, &bridge, NULL).state, before);
     assert_int_equal(system("test $(grep -c nmp /proc/net/dev) = 1"), 0);
     struct helper_bridge other = {"other", "172.26.96.0/24"};
     struct helper_network *two = network(2, 20081, 80);
-    assert_int_equal(ask(HELPER_ADD, &other, two).error, 0);
+    assert_int_equal(call_helper(HELPER_ADD, &other, two).error, 0);
     run_nft("flush ruleset");
     repair();
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
     assert_int_equal(call(two, "172.26.96.1", 20080), 'x');
-    ask(HELPER_REMOVE, &other, two);
+    call_helper(HELPER_REMOVE, &other, two);
     end(server);
-    ask(HELPER_REMOVE, &bridge, one);
+    call_helper(HELPER_REMOVE, &bridge, one);
 }
 
 static void a_change_during_the_helpers_own_commands_is_noticed(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
     struct nft *reader = NULL;
-    one->address = ask(HELPER_ADD, &bridge, one).address;
+    one->address = call_helper(HELPER_ADD, &bridge, one).address;
     assert_int_equal(nft_new(&reader, NULL), 0);
     for (int i = 0; i < 10; i++) {
         const uint64_t before = nft_state(reader);
@@ -242,10 +244,10 @@ static void a_change_during_the_helpers_own_commands_is_noticed(void **state unu
     }
     repair();
     const uint64_t before = nft_state(reader); /* A repetition has to be a transaction too. */
-    assert_int_equal(ask(HELPER_KEEP, &bridge, one).error, 0);
+    assert_int_equal(call_helper(HELPER_KEEP, &bridge, one).error, 0);
     assert_int_not_equal(nft_state(reader), before);
     nft_free(reader);
-    ask(HELPER_REMOVE, &bridge, one);
+    call_helper(HELPER_REMOVE, &bridge, one);
 }
 
 static void elements_of_other_tables_need_no_repair(void **state unused_arg)
@@ -274,9 +276,9 @@ static void what_dockerd_drops_goes_through(void **state unused_arg)
                             "iptables -A DOCKER-USER -j RETURN && "
                             "iptables -A FORWARD -j DOCKER-USER"),
                      0);
-    x = ask(HELPER_ADD, &bridge, one);
+    x = call_helper(HELPER_ADD, &bridge, one);
     assert_int_equal(x.warnings.n, 0);
-    ask(HELPER_ADD, &bridge, two);
+    call_helper(HELPER_ADD, &bridge, two);
     pid_t server = serve(one, 80, 'x');
     assert_int_equal(call(two, "172.26.64.1", 20080), 'x');
     assert_int_equal(system("iptables -S FORWARD | tail -1 | grep -q -- '-o nomad .*-j ACCEPT'"),
@@ -285,9 +287,9 @@ static void what_dockerd_drops_goes_through(void **state unused_arg)
     repair();
     assert_int_equal(call(two, "172.26.64.1", 20080), 'x');
     end(server);
-    ask(HELPER_REMOVE, &bridge, one);
-    ask(HELPER_REMOVE, &bridge, two);
-    assert_int_equal(ask(HELPER_CLEAR, &bridge, NULL).error, 0);
+    call_helper(HELPER_REMOVE, &bridge, one);
+    call_helper(HELPER_REMOVE, &bridge, two);
+    assert_int_equal(call_helper(HELPER_CLEAR, &bridge, NULL).error, 0);
     assert_int_not_equal(system("iptables -S | grep -q nomad"), 0);
     run_nft("flush ruleset");
 }
@@ -296,25 +298,25 @@ static void who_may_drop_packets_is_named(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
     run_nft("table inet own { chain gate { type filter hook forward priority 0; policy drop; }; }");
-    struct helper_response x = ask(HELPER_ADD, &bridge, one);
+    struct helper_response x = call_helper(HELPER_ADD, &bridge, one);
     assert_int_equal(x.warnings.n, 1);
     assert_non_null(strstr(x.warnings.items[0], "chain \"gate\" of nftables' table \"inet own\""));
-    ask(HELPER_REMOVE, &bridge, one);
+    call_helper(HELPER_REMOVE, &bridge, one);
     run_nft("add rule inet own gate iifname nomad accept");
-    assert_int_equal(ask(HELPER_ADD, &bridge, one).warnings.n, 1);
-    ask(HELPER_REMOVE, &bridge, one);
+    assert_int_equal(call_helper(HELPER_ADD, &bridge, one).warnings.n, 1);
+    call_helper(HELPER_REMOVE, &bridge, one);
     run_nft("add rule inet own gate oifname nomad accept");
-    assert_int_equal(ask(HELPER_ADD, &bridge, one).warnings.n, 0);
-    ask(HELPER_REMOVE, &bridge, one);
+    assert_int_equal(call_helper(HELPER_ADD, &bridge, one).warnings.n, 0);
+    call_helper(HELPER_REMOVE, &bridge, one);
     run_nft("delete table inet own");
     run_nft("table inet own { chain deny { log prefix \"no: \" counter reject; }; "
             "chain gate { type filter hook forward priority 0; jump deny; }; }");
-    assert_int_equal(ask(HELPER_ADD, &bridge, one).warnings.n, 1);
-    ask(HELPER_REMOVE, &bridge, one);
+    assert_int_equal(call_helper(HELPER_ADD, &bridge, one).warnings.n, 1);
+    call_helper(HELPER_REMOVE, &bridge, one);
     run_nft("delete table inet own");
     assert_int_equal(system("iptables -A FORWARD -j REJECT"), 0);
-    assert_int_equal(ask(HELPER_ADD, &bridge, one).warnings.n, 1);
-    ask(HELPER_REMOVE, &bridge, one);
+    assert_int_equal(call_helper(HELPER_ADD, &bridge, one).warnings.n, 1);
+    call_helper(HELPER_REMOVE, &bridge, one);
     run_nft("delete table ip filter");
 }
 
@@ -322,8 +324,8 @@ static void who_may_drop_packets_is_named(void **state unused_arg)
 static const char *find_obstacle(void)
 {
     struct helper_network *one = network(1, 20080, 80);
-    const struct helper_response x = ask(HELPER_ADD, &bridge, one);
-    ask(HELPER_REMOVE, &bridge, one);
+    const struct helper_response x = call_helper(HELPER_ADD, &bridge, one);
+    call_helper(HELPER_REMOVE, &bridge, one);
     assert_int_equal(x.error, 0);
     assert_in_range(x.warnings.n, 0, 1);
     return x.warnings.n ? x.warnings.items[0] : "";
@@ -389,14 +391,14 @@ static void a_firewalld_that_owns_its_table_is_reported_until_it_has_a_zone(void
 static void a_port_of_the_dead_is_taken_over(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80), *two = network(2, 20080, 81);
-    ask(HELPER_ADD, &bridge, one);
-    assert_int_equal(ask(HELPER_ADD, &bridge, two).error, 0);
+    call_helper(HELPER_ADD, &bridge, one);
+    assert_int_equal(call_helper(HELPER_ADD, &bridge, two).error, 0);
     pid_t server = serve(two, 81, 'y');
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 'y');
-    ask(HELPER_REMOVE, &bridge, one); /* late */
+    call_helper(HELPER_REMOVE, &bridge, one); /* late */
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 'y');
     end(server);
-    ask(HELPER_REMOVE, &bridge, two);
+    call_helper(HELPER_REMOVE, &bridge, two);
 }
 
 static void no_allocation_reaches_the_loopback_of_the_host(void **state unused_arg)
@@ -407,7 +409,7 @@ static void no_allocation_reaches_the_loopback_of_the_host(void **state unused_a
     int s = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), status;
     assert_int_equal(bind(s, (struct sockaddr *)&at, sizeof(at)), 0);
     assert_int_equal(listen(s, 1), 0);
-    ask(HELPER_ADD, &bridge, one);
+    call_helper(HELPER_ADD, &bridge, one);
     pid_t child = fork();
     if (child == 0) { /* as a task with the right to change its routes would try */
         enter(one);
@@ -419,7 +421,7 @@ static void no_allocation_reaches_the_loopback_of_the_host(void **state unused_a
     waitpid(child, &status, 0);
     assert_int_equal(WEXITSTATUS(status), 0);
     close(s);
-    ask(HELPER_REMOVE, &bridge, one);
+    call_helper(HELPER_REMOVE, &bridge, one);
 }
 
 static int listen_on_host(int type, const char *ip, uint16_t port)
@@ -457,10 +459,10 @@ static void a_listener_of_the_host_is_not_mapped_over(void **state unused_arg)
         struct helper_port *p = one->ports.items[0];
         int s = listen_on_host(rows[i].type, rows[i].listener, 7100);
         p->address = rows[i].mapped;
-        assert_int_equal(ask(HELPER_ADD, &bridge, one).error, rows[i].error);
+        assert_int_equal(call_helper(HELPER_ADD, &bridge, one).error, rows[i].error);
         p->overrides_listener = true;
-        assert_int_equal(ask(HELPER_ADD, &bridge, one).error, 0);
-        ask(HELPER_REMOVE, &bridge, one);
+        assert_int_equal(call_helper(HELPER_ADD, &bridge, one).error, 0);
+        call_helper(HELPER_REMOVE, &bridge, one);
         close(s);
     }
 }
@@ -472,7 +474,7 @@ static void ports_become_elements_and_lost_ones_are_removed(void **state unused_
     void *ports[] = {&all, &one, &six, &one};
     struct helper_network w = {.alloc = {{1}}, .ports = {ports, ARRAY_LEN(ports)}};
     for (int is_lost = 0; is_lost < 2; is_lost++) {
-        const struct helper_response x = ask(HELPER_ADD, &bridge, &w);
+        const struct helper_response x = call_helper(HELPER_ADD, &bridge, &w);
         const char *const rows[][3] = {
             {"map inet nomad ports4", "tcp . 8080 : %s . 8080", x.address},
             {"map inet nomad ports6", "udp . 8080 : %s . 8080", x.address6},
@@ -486,9 +488,9 @@ static void ports_become_elements_and_lost_ones_are_removed(void **state unused_
                              0);
         assert_int_equal(system("test $(nft list table inet nomad | grep -c ' . 808') = 10"), 0);
         w.ports.n = is_lost ? 0 : w.ports.n;
-        ask(HELPER_REMOVE, &bridge, &w);
+        call_helper(HELPER_REMOVE, &bridge, &w);
         if (is_lost)
-            ask(HELPER_LIST, &bridge, NULL);
+            call_helper(HELPER_LIST, &bridge, NULL);
         assert_int_not_equal(system("nft list ruleset | grep -q ' . 808\\|\"nmd'"), 0);
     }
 }
@@ -499,38 +501,38 @@ static void thousands_of_ports_are_taken_over(void **state unused_arg)
     for (int port = 21000; port < 24000; port++)
         assert_int_equal(objs_add(a, &one->ports, network(1, port, 80)->ports.items[0]), 0);
     two->ports = one->ports;
-    assert_int_equal(ask(HELPER_ADD, &bridge, one).error, 0);
-    assert_int_equal(ask(HELPER_ADD, &bridge, two).error, 0);
+    assert_int_equal(call_helper(HELPER_ADD, &bridge, one).error, 0);
+    assert_int_equal(call_helper(HELPER_ADD, &bridge, two).error, 0);
     const pid_t server = serve(two, 80, 'y');
     assert_int_equal(call(NULL, "127.0.0.1", 23999), 'y');
     end(server);
-    ask(HELPER_REMOVE, &bridge, one);
-    ask(HELPER_REMOVE, &bridge, two);
+    call_helper(HELPER_REMOVE, &bridge, one);
+    call_helper(HELPER_REMOVE, &bridge, two);
 }
 
 static void a_withdrawn_port_is_unmapped(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
-    one->address = ask(HELPER_ADD, &bridge, one).address;
+    one->address = call_helper(HELPER_ADD, &bridge, one).address;
     pid_t server = serve(one, 80, 'x');
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
     one->withdrawn = one->ports;
     one->ports = (struct objs){0};
-    assert_int_equal(ask(HELPER_KEEP, &bridge, one).error, 0);
+    assert_int_equal(call_helper(HELPER_KEEP, &bridge, one).error, 0);
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 0);
     assert_int_equal(call(NULL, one->address, 80), 'x');
     end(server);
-    ask(HELPER_REMOVE, &bridge, one);
+    call_helper(HELPER_REMOVE, &bridge, one);
 }
 
 static void a_machine_is_left_as_it_was(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
-    ask(HELPER_ADD, &bridge, one);
-    assert_int_equal(ask(HELPER_CLEAR, &bridge, NULL).allocs.n, 1);
+    call_helper(HELPER_ADD, &bridge, one);
+    assert_int_equal(call_helper(HELPER_CLEAR, &bridge, NULL).allocs.n, 1);
     assert_int_equal(count_links(), 1);
-    ask(HELPER_REMOVE, &bridge, one);
-    assert_int_equal(ask(HELPER_CLEAR, &bridge, NULL).error, 0);
+    call_helper(HELPER_REMOVE, &bridge, one);
+    assert_int_equal(call_helper(HELPER_CLEAR, &bridge, NULL).error, 0);
     assert_int_equal(access("/proc/sys/net/ipv4/conf/nomad", F_OK), -1);
     assert_int_equal(access(DIR_OF_RUN "/netns", F_OK), -1);
     assert_int_equal(system("nft list tables | grep -q . || "
@@ -543,12 +545,12 @@ static void a_subnet_that_the_host_routes_elsewhere_is_reported(void **state unu
     struct helper_network *one = network(1, 20080, 80);
     assert_int_equal(
         system("ip link add vpn up type bridge && ip route add 172.26.64.0/20 dev vpn"), 0);
-    assert_int_equal(ask(HELPER_ADD, &bridge, one).error, -EADDRINUSE);
+    assert_int_equal(call_helper(HELPER_ADD, &bridge, one).error, -EADDRINUSE);
     assert_int_equal(system("ip route flush dev vpn && ip route add 172.16.0.0/12 dev vpn"), 0);
-    const struct helper_response x = ask(HELPER_ADD, &bridge, one);
+    const struct helper_response x = call_helper(HELPER_ADD, &bridge, one);
     assert_int_equal(x.warnings.n, 1);
     assert_non_null(strstr(x.warnings.items[0], "route to 172.16.0.0/12 by vpn"));
-    ask(HELPER_REMOVE, &bridge, one);
+    call_helper(HELPER_REMOVE, &bridge, one);
     assert_int_equal(system("ip link delete vpn"), 0);
 }
 
@@ -572,14 +574,14 @@ static void forwarding_that_others_turn_on_during_a_repair_is_theirs(void **stat
 static void without_a_bridge_there_is_a_loopback(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
-    struct helper_response x = ask(HELPER_ADD, NULL, one);
+    struct helper_response x = call_helper(HELPER_ADD, NULL, one);
     assert_int_equal(x.error, 0);
     assert_null(x.address);
     pid_t server = serve(one, 80, 'z');
     assert_int_equal(call(one, "127.0.0.1", 80), 'z');
     assert_int_equal(call(NULL, "127.0.0.1", 20080), 0);
     end(server);
-    assert_int_equal(ask(HELPER_REMOVE, NULL, one).error, 0);
+    assert_int_equal(call_helper(HELPER_REMOVE, NULL, one).error, 0);
 }
 
 static int set_up(void **state unused_arg)

@@ -13,7 +13,7 @@ static void programs_and_the_agents_own_pages_pass(void **state)
     assert_false(FORGED(NULL, .agent = "Mozilla/5.0 WindowsPowerShell/5.1"));
     assert_false(FORGED(NULL, .origin = "http://Agent:4646"));
     assert_false(FORGED(NULL, .origin = "https://proxy", .fetch_site = "same-origin"));
-    assert_false(FORGED(NULL, .origin = "http://proxy", .own_header = true));
+    assert_false(FORGED(NULL, .origin = "http://proxy", .has_custom_header = true));
 }
 
 static void other_sites_pass_only_if_they_are_allowed(void **state)

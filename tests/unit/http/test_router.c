@@ -479,8 +479,8 @@ static void jobs_are_asked_for_by_page_or_by_name(void **state)
     a = ask(f, HTTP_WRITE, "/v1/jobs/statuses?namespace=*",
             "{\"jobs\":[{\"id\":\"a\"},{\"id\":\"b\",\"namespace\":\"x\"}]}");
     assert_int_equal(a->jobs.n, 2);
-    assert_string_equal(((const struct asked_job *)a->jobs.items[0])->ns, "default");
-    assert_string_equal(((const struct asked_job *)a->jobs.items[1])->ns, "x");
+    assert_string_equal(((const struct namespaced_id *)a->jobs.items[0])->ns, "default");
+    assert_string_equal(((const struct namespaced_id *)a->jobs.items[1])->ns, "x");
     refused(f, HTTP_WRITE, "/v1/jobs/statuses", "{}", 400, "no jobs in request");
 }
 

@@ -12,7 +12,7 @@ struct said {
     struct strs errors, warnings;
 };
 
-static struct said ask(const char *task)
+static struct said check_task_json(const char *task)
 {
     struct said s = {.a = arena_new(0)};
     struct job *j;
@@ -37,7 +37,7 @@ static void what_a_node_would_refuse_is_an_error(void **state)
          "Task group g: Task t: not supported: artifact source \"gcs::\""},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct said s = ask(cases[i][0]);
+        struct said s = check_task_json(cases[i][0]);
         assert_int_equal(s.errors.n, 1);
         assert_memory_equal(s.errors.items[0], cases[i][1], strlen(cases[i][1]));
         assert_int_equal(s.warnings.n, 0);
@@ -67,7 +67,7 @@ static void an_artifact_that_the_task_cannot_see_is_a_warning(void **state)
                  "\"GetterSource\":\"https://h/x\",\"RelativeDest\":\"%s\"}]",
                  cases[i].driver, streq(cases[i].driver, "docker") ? ",\"image\":\"x\"" : "",
                  cases[i].destination);
-        struct said s = ask(task);
+        struct said s = check_task_json(task);
         if (s.errors.n || s.warnings.n != cases[i].warns)
             fail_msg("%s %s: %s", cases[i].driver, cases[i].destination,
                      s.warnings.n ? s.warnings.items[0] : "no warning");
@@ -104,7 +104,7 @@ static void settings_that_do_not_work_as_they_seem_are_warnings(void **state)
         {PROCESS("exec") MOUNT("/d") TEMPLATE("d/a", ",\"Envvars\":true"), NULL},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct said s = ask(cases[i][0]);
+        struct said s = check_task_json(cases[i][0]);
         const char *text = s.warnings.n ? s.warnings.items[0] : "no warning";
         if (s.errors.n || s.warnings.n != !!cases[i][1] || !strstr(text, nonull(cases[i][1])))
             fail_msg("%s: %s", cases[i][0], s.errors.n ? s.errors.items[0] : text);
@@ -123,7 +123,7 @@ static void a_driver_that_another_agent_may_have_is_a_warning(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         char task[64];
         snprintf(task, sizeof(task), "\"Driver\":\"%s\"", cases[i][0]);
-        struct said s = ask(task);
+        struct said s = check_task_json(task);
         assert_int_equal(s.errors.n, 0);
         assert_int_equal(s.warnings.n, 1);
         assert_string_equal(s.warnings.items[0] + strlen("Task group g: Task t: "), cases[i][1]);
@@ -133,7 +133,8 @@ static void a_driver_that_another_agent_may_have_is_a_warning(void **state)
 
 static void what_the_node_fills_in_is_left_to_it(void **state)
 {
-    struct said s = ask("\"Driver\":\"exec\",\"Config\":{\"command\":\"date\",\"pids_limit\":"
+    struct said s =
+        check_task_json("\"Driver\":\"exec\",\"Config\":{\"command\":\"date\",\"pids_limit\":"
                         "\"${meta.pids}\"},\"Artifacts\":[{\"GetterSource\":\"${meta.at}::x\"}]");
     assert_int_equal(s.errors.n + s.warnings.n, 0);
     arena_free(s.a);
@@ -141,7 +142,8 @@ static void what_the_node_fills_in_is_left_to_it(void **state)
 
 static void settings_that_an_s3_source_ignores_are_warnings(void **state)
 {
-    struct said s = ask("\"Driver\":\"exec\",\"Config\":{\"command\":\"date\"},\"Artifacts\":[{"
+    struct said s =
+        check_task_json("\"Driver\":\"exec\",\"Config\":{\"command\":\"date\"},\"Artifacts\":[{"
                         "\"GetterSource\":\"b.s3.eu-1.amazonaws.com/k\","
                         "\"GetterHeaders\":{\"A\":\"b\"},\"GetterOptions\":{\"region\":\"r\"}}]");
     assert_int_equal(s.errors.n, 0);

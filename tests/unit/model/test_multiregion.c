@@ -18,7 +18,7 @@ static int next_of(int64_t parallel, const char *on_failure, const char *state, 
         statuses[i] =
             state[i] == '?' ? REGION_UNKNOWN : (int32_t)(strchr(letters, state[i]) - letters);
     int e = multiregion_next(&m, statuses, own);
-    int status = e < 0 ? -1 : deployment_move(statuses[own], (enum deployment_event)e);
+    int status = e < 0 ? -1 : deployment_transition(statuses[own], (enum deployment_event)e);
     return status < 0 ? state[own] : letters[status];
 }
 

@@ -51,7 +51,7 @@ static void limits_of_devices_are_kept_and_named(void **state)
     assert_string_equal(why.items[1], "device tpu exhausted (1 needed > 0 limit)");
 }
 
-static void disk_is_counted_as_groups_ask_for_it(void **state)
+static void disk_is_counted_as_groups_request_it(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct allocated_shared shared = {.disk_mb = 300};
@@ -91,7 +91,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_counts_where_it_might_get_what_is_limited),
         cmocka_unit_test(limits_of_devices_are_kept_and_named),
-        cmocka_unit_test(disk_is_counted_as_groups_ask_for_it),
+        cmocka_unit_test(disk_is_counted_as_groups_request_it),
         cmocka_unit_test(variables_are_limited_in_either_form),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

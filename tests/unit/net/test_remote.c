@@ -107,7 +107,7 @@ static void response_cb(void *user, int status, struct str body)
 
 /* Sends a request that the server redirects to `to`, unless that is NULL, and returns the status.
  */
-static int ask(struct remote_config cf, const char *method, const char *to)
+static int send_request(struct remote_config cf, const char *method, const char *to)
 {
     char path[200];
     snprintf(path, sizeof(path), "/%s%s", to ? "?to=" : "", nonull(to));
@@ -131,23 +131,23 @@ static struct remote_config secure(const char *ca)
 static void a_standby_redirects_once_with_method_token_and_body(void **state)
 {
     const struct remote_config vault = {.address = w.urls[PLAIN], .redirects = REDIRECT_ONCE};
-    assert_int_equal(ask(vault, "POST", w.urls[OTHER]), 200);
+    assert_int_equal(send_request(vault, "POST", w.urls[OTHER]), 200);
     assert_string_equal(w.body, "POST t {}");
-    assert_int_equal(ask(vault, "POST", "/%3Fto=/"), 307);
-    assert_int_equal(ask(secure("ca"), "POST", w.urls[SECURE]), 200);
-    assert_int_equal(ask(secure("ca"), "POST", w.urls[PLAIN]), 307);
+    assert_int_equal(send_request(vault, "POST", "/%3Fto=/"), 307);
+    assert_int_equal(send_request(secure("ca"), "POST", w.urls[SECURE]), 200);
+    assert_int_equal(send_request(secure("ca"), "POST", w.urls[PLAIN]), 307);
 }
 
 static void other_tokens_stay_with_their_server(void **state)
 {
     const struct remote_config consul = {.address = w.urls[PLAIN]};
-    assert_int_equal(ask(consul, "GET", "/cleaned"), 200);
+    assert_int_equal(send_request(consul, "GET", "/cleaned"), 200);
     assert_string_equal(w.body, "GET t ");
-    assert_int_equal(ask(consul, "GET", w.urls[OTHER]), 307);
-    assert_int_equal(ask(consul, "PUT", "/cleaned"), 307);
+    assert_int_equal(send_request(consul, "GET", w.urls[OTHER]), 307);
+    assert_int_equal(send_request(consul, "PUT", "/cleaned"), 307);
     assert_int_equal(
-        ask((struct remote_config){.address = w.urls[PLAIN], .redirects = REDIRECT_PUBLIC}, "GET",
-            w.urls[OTHER]),
+        send_request((struct remote_config){.address = w.urls[PLAIN], .redirects = REDIRECT_PUBLIC},
+                     "GET", w.urls[OTHER]),
         307);
 }
 
@@ -159,18 +159,19 @@ static void a_directory_of_authorities_needs_no_hashed_names(void **state)
     snprintf(file, sizeof(file), "%s/any.name", directory);
     assert_int_equal(mkdir(directory, 0700), 0);
     cf.ca_path = directory;
-    assert_int_equal(ask(cf, "GET", NULL), 0);
+    assert_int_equal(send_request(cf, "GET", NULL), 0);
     assert_int_equal(symlink(rig_tls_options(&w.rig, "ca", NULL).ca_file, file), 0);
-    assert_int_equal(ask(cf, "GET", NULL), 200);
+    assert_int_equal(send_request(cf, "GET", NULL), 200);
     assert_int_equal(unlink(file) + rmdir(directory), 0);
-    assert_int_equal(ask(secure("stranger"), "GET", NULL), 0);
+    assert_int_equal(send_request(secure("stranger"), "GET", NULL), 0);
     assert_non_null(strstr(w.body, "certificate"));
 }
 
 static void a_failure_has_the_same_text_each_time_and_no_password(void **state)
 {
-    assert_int_equal(
-        ask((struct remote_config){.address = "http://me:secret@127.0.0.1:1"}, "GET", NULL), 0);
+    assert_int_equal(send_request((struct remote_config){.address = "http://me:secret@127.0.0.1:1"},
+                                  "GET", NULL),
+                     0);
     assert_string_equal(w.body, "cannot connect to 127.0.0.1:1: Connection refused");
 }
 

@@ -219,7 +219,7 @@ static void *there_and_back(struct arena *a, const struct schema *s, const void 
     return back;
 }
 
-static void servers_are_told_of_as_serf_does_it(void **state)
+static void servers_are_described_as_in_serf(void **state)
 {
     struct fixture *x = *state;
     static const char *const addresses[] = {"10.58.46.1", "2001:db8::3a2e"};
@@ -248,17 +248,17 @@ static void what_changes_something_is_known(void **state)
     const struct fixture *x = *state;
     size_t n = 0;
     for (size_t i = 0; i < ARRAY_LEN(looks); i++)
-        assert_false(rpc_changes(rpc_find(x->rpc, looks[i])));
+        assert_false(rpc_is_privileged(rpc_find(x->rpc, looks[i])));
     for (size_t i = 0; i < ARRAY_LEN(acts); i++)
-        if (!rpc_find(x->rpc, acts[i]) || !rpc_changes(rpc_find(x->rpc, acts[i])))
+        if (!rpc_find(x->rpc, acts[i]) || !rpc_is_privileged(rpc_find(x->rpc, acts[i])))
             fail_msg("%s", acts[i]);
     for (size_t i = 0; i < ARRAY_LEN(nomad_methods); i++) {
         const struct rpc_method *m = rpc_find(x->rpc, nomad_methods[i].name);
         if (!m || streq(m->name, looks[0]) || streq(m->name, looks[1]))
             continue;
-        if (m->flags & RPC_WRITE && !rpc_changes(m))
+        if (m->flags & RPC_WRITE && !rpc_is_privileged(m))
             fail_msg("%s", m->name);
-        n += !rpc_changes(m);
+        n += !rpc_is_privileged(m);
     }
     assert_true(n > 20);
 }
@@ -273,7 +273,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(every_method_of_nomads_is_answered_or_refused_by_name,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(what_changes_something_is_known, setup, teardown),
-        cmocka_unit_test_setup_teardown(servers_are_told_of_as_serf_does_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(servers_are_described_as_in_serf, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -56,14 +56,14 @@ static const struct {
 
 static void judge(size_t i, const char *group, const char *expected)
 {
-    const struct neighbour_rule rule = {.group = group,
-                                        .tasks = "/nomad.slice",
-                                        .bridge = "nomad",
-                                        .agent = AGENT,
-                                        .is_member = is_member};
+    const struct local_policy rule = {.group = group,
+                                      .task_cgroup = "/nomad.slice",
+                                      .bridge = "nomad",
+                                      .agent_uid = AGENT,
+                                      .is_member = is_member};
     struct err err = {{0}};
     struct net_owner owner = cases[i].owner;
-    int r = neighbour_judge(&rule, &owner, &err);
+    int r = local_policy_check(&rule, &owner, &err);
     if (r != (*expected ? -EPERM : 0) || !strstr(err.text, expected) ||
         (r && !has_prefix(err.text, "Permission denied: ")))
         fail_msg("%s, \"%s\": %d %s", cases[i].what, nonull(group), r, err.text);

@@ -11,7 +11,7 @@
 struct world {
     uv_loop_t loop;
     struct rpc_table *table;
-    struct rpc_gate gate;
+    struct rpc_authorizer gate;
     int verdict, checks;
     uint64_t epoch;
     struct rpc_call *asked; /* The call whose token the servers are resolving. */
@@ -109,9 +109,9 @@ static int set_up(void **state)
     struct world *w = *state = calloc(1, sizeof(*w));
     uv_loop_init(&w->loop);
     w->table = rpc_table_new(&w->loop);
-    w->gate = (struct rpc_gate){w, admit, learn, epoch};
+    w->gate = (struct rpc_authorizer){w, admit, learn, epoch};
     rpc_register(w->table, &method, 1, w);
-    rpc_table_guard(w->table, &w->gate);
+    rpc_set_authorizer(w->table, &w->gate);
     return 0;
 }
 
@@ -131,7 +131,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void change_rights(struct world *w, int verdict)
+static void set_permission(struct world *w, int verdict)
 {
     w->verdict = verdict;
     w->epoch++;
@@ -143,11 +143,11 @@ static void recheck_now(struct world *w)
     w->table->guard_timer->timer_cb(w->table->guard_timer);
 }
 
-static void the_gate_is_consulted_only_after_a_change(void **state)
+static void the_authorizer_runs_only_after_a_change(void **state)
 {
     struct world *w = *state;
     start(w, false);
-    change_rights(w, 0);
+    set_permission(w, 0);
     for (int i = 0; i < 10; i++)
         assert_int_equal(w->writer->write(w->writer, "x", 1), 1);
     assert_int_equal(w->checks, 2);
@@ -161,7 +161,7 @@ static void output_after_a_revocation_ends_the_stream(void **state)
 {
     struct world *w = *state;
     start(w, false);
-    change_rights(w, 403);
+    set_permission(w, 403);
     assert_int_equal(w->writer->write(w->writer, "x", 1), 0);
     assert_int_equal(w->cancelled, 0);
     settle(w);
@@ -174,7 +174,7 @@ static void input_after_a_revocation_ends_the_stream(void **state)
     struct world *w = *state;
     start(w, false);
     w->reader.input(&w->reader, "x", 1);
-    change_rights(w, 403);
+    set_permission(w, 403);
     w->reader.input(&w->reader, "x", 1);
     settle(w);
     assert_true(w->cancelled == 1 && w->ended == 1 && w->bytes_in == 1);
@@ -184,7 +184,7 @@ static void an_idle_stream_ends_after_a_revocation(void **state)
 {
     struct world *w = *state;
     start(w, false);
-    change_rights(w, -EAGAIN);
+    set_permission(w, -EAGAIN);
     recheck_now(w);
     assert_non_null(w->asked);
     w->asked->code = 403;
@@ -198,7 +198,7 @@ static void a_stream_that_lost_output_does_not_end_cleanly(void **state)
 {
     struct world *w = *state;
     start(w, false);
-    change_rights(w, 403);
+    set_permission(w, 403);
     w->writer->write(w->writer, "x", 1);
     w->writer->end(w->writer, NULL);
     settle(w);
@@ -210,7 +210,7 @@ static void a_stream_continues_while_the_servers_are_away(void **state)
 {
     struct world *w = *state;
     start(w, false);
-    change_rights(w, -EAGAIN);
+    set_permission(w, -EAGAIN);
     assert_int_equal(w->writer->write(w->writer, "x", 1), 1);
     w->asked->code = 500;
     w->learned(w->learned_arg);
@@ -219,11 +219,11 @@ static void a_stream_continues_while_the_servers_are_away(void **state)
     w->reader.cancel(&w->reader);
 }
 
-static void the_caller_may_leave_while_the_servers_are_asked(void **state)
+static void the_caller_may_leave_during_a_token_lookup(void **state)
 {
     struct world *w = *state;
     start(w, false);
-    change_rights(w, -EAGAIN);
+    set_permission(w, -EAGAIN);
     w->writer->write(w->writer, "x", 1);
     w->reader.cancel(&w->reader);
     w->asked->code = 403;
@@ -244,13 +244,13 @@ int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        T(the_gate_is_consulted_only_after_a_change),
+        T(the_authorizer_runs_only_after_a_change),
         T(output_after_a_revocation_ends_the_stream),
         T(input_after_a_revocation_ends_the_stream),
         T(an_idle_stream_ends_after_a_revocation),
         T(a_stream_that_lost_output_does_not_end_cleanly),
         T(a_stream_continues_while_the_servers_are_away),
-        T(the_caller_may_leave_while_the_servers_are_asked),
+        T(the_caller_may_leave_during_a_token_lookup),
         T(a_stream_that_never_opens_is_not_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

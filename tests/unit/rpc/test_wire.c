@@ -468,7 +468,7 @@ struct log_book {
     bool full;
 };
 
-static int came(void *ctx, struct rpc_call *call, const struct rpc_visitor *v, void **ret_note)
+static int came(void *ctx, struct rpc_call *call, const struct rpc_origin *v, void **ret_note)
 {
     struct log_book *b = ctx;
     size_t n = strlen(b->text);
@@ -504,13 +504,13 @@ static void test_a_change_is_noted_once_on_its_way(void **state)
 {
     struct world *w = *state;
     struct log_book book = {0};
-    const struct rpc_witness log = {&book, came, noted_end};
-    rpc_table_witness(w->server.table, &log);
+    const struct rpc_audit_hook log = {&book, came, noted_end};
+    rpc_set_audit_hook(w->server.table, &log);
     assert_int_equal(said(w, "T.Count"), 0); /* it changes nothing */
     assert_string_equal(book.text, "");
     assert_int_equal(said(w, "T.Write"), 0);
     assert_string_equal(book.text, "T.Write 127.0.0.1:; 200; ");
-    rpc_table_witness(w->client.table, &log); /* A stranger says that it has noted the call. */
+    rpc_set_audit_hook(w->client.table, &log); /* A stranger says that it has noted the call. */
     *book.text = '\0';
     assert_int_equal(said(w, "T.Poll"), 0);
     assert_int_equal(said(w, "T.Write"), 0);
@@ -523,7 +523,7 @@ static void test_a_change_is_noted_once_on_its_way(void **state)
     assert_int_equal(said_in(w, "east", "T.Register"), 0);
     assert_int_equal(said_in(w, "east", "T.Write"), 0);
     assert_string_equal(book.text, "T.Write 127.0.0.1:; 200; ");
-    rpc_table_witness(w->client.table, NULL);
+    rpc_set_audit_hook(w->client.table, NULL);
     book.full = true;
     int calls = w->server.calls;
     assert_int_equal(said(w, "T.Write"), 500);

@@ -185,8 +185,8 @@ void fx_server(struct arena *a, struct server *s)
         abort();
 }
 
-void fx_guard(struct server *s, struct rpc_gate *gate)
+void fx_guard(struct server *s, struct rpc_authorizer *gate)
 {
-    *gate = (struct rpc_gate){.ctx = s, .admit = admit, .epoch = epoch};
-    rpc_table_guard(s->rpc, gate);
+    *gate = (struct rpc_authorizer){.ctx = s, .authorize = admit, .epoch = epoch};
+    rpc_set_authorizer(s->rpc, gate);
 }

@@ -20,7 +20,7 @@ void fx_server(struct arena *a, struct server *s);
 #define OPTIONS(server) ((struct server_options *)(server).o)
 #define SETTINGS(server) ((struct server_settings *)(server).settings)
 /* Puts the server's gate before the methods of s->rpc, as the agent does. */
-void fx_guard(struct server *s, struct rpc_gate *gate);
+void fx_guard(struct server *s, struct rpc_authorizer *gate);
 
 int fx_setup(void **state);
 int fx_teardown(void **state);

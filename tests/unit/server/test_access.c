@@ -155,8 +155,8 @@ static void fill_subject(struct rpc_call *call)
 }
 
 /* About what is in the namespace "default". */
-static int ask_as(struct srv *x, const char *method, const char *secret,
-                  const struct acl_task *task)
+static int call_method_as(struct srv *x, const char *method, const char *secret,
+                          const struct acl_task *task)
 {
     struct node_pool pool = {.name = "default"};
     struct rpc_call *call = rpc_call_new(x->rpc, method);
@@ -184,9 +184,9 @@ static int ask_as(struct srv *x, const char *method, const char *secret,
     return r;
 }
 
-static int ask(struct srv *x, const char *method, const char *secret)
+static int call_method(struct srv *x, const char *method, const char *secret)
 {
-    return ask_as(x, method, secret, NULL);
+    return call_method_as(x, method, secret, NULL);
 }
 
 static const char *const subjects[SUBJECT_KIND_MAX] = {
@@ -211,17 +211,17 @@ static void add_line(void *ctx, const struct rpc_method *m)
     static const struct acl_task task = {"default", "web", "g", "main"};
     struct srv *x = ctx;
     char marks[64] = "", need[64];
-    strcat(marks, ask(x, m->name, NULL) ? " -" : " +");
+    strcat(marks, call_method(x, m->name, NULL) ? " -" : " +");
     for (unsigned i = 0; i < ARRAY_LEN(callers); i++) {
         struct uuid secret = fx_id('s', i);
-        strcat(marks, ask(x, m->name, UUID_Z(&secret)) ? " -" : " +");
+        strcat(marks, call_method(x, m->name, UUID_Z(&secret)) ? " -" : " +");
     }
-    strcat(marks, ask_as(x, m->name, NULL, &task) ? " -" : " +");
+    strcat(marks, call_method_as(x, m->name, NULL, &task) ? " -" : " +");
     for (unsigned n = 1; n <= OTHER_NODE; n += OTHER_NODE - 1) {
         struct uuid secret = fx_id('S', n);
-        strcat(marks, ask(x, m->name, UUID_Z(&secret)) ? " -" : " +");
+        strcat(marks, call_method(x, m->name, UUID_Z(&secret)) ? " -" : " +");
     }
-    snprintf(need, sizeof(need), "%s%s", cap_kind(m->capability),
+    snprintf(need, sizeof(need), "%s%s", cap_prefix(m->capability),
              m->capability == CAP_NONE       ? "(everybody)"
              : m->capability == CAP_FILTERED ? "(everybody sees their own)"
                                              : cap_name(m->capability));
@@ -295,7 +295,7 @@ static void take_out(void *ctx, const struct rpc_method *m)
 {
     struct srv *x = ctx;
     bool of_node = m->subject.kind > SUBJECT_NODE_SESSION;
-    assert_int_equal(ask(x, m->name, NULL), of_node ? 403 : 0);
+    assert_int_equal(call_method(x, m->name, NULL), of_node ? 403 : 0);
 }
 
 static void without_access_control_only_nodes_prove_themselves(void **state)
@@ -309,19 +309,19 @@ static void a_changed_policy_counts_at_once(void **state)
 {
     struct srv *x = *state;
     struct uuid secret = fx_id('s', 0);
-    assert_int_equal(ask(x, "Job.Plan", UUID_Z(&secret)), 403);
+    assert_int_equal(call_method(x, "Job.Plan", UUID_Z(&secret)), 403);
     struct command *c = fx_command(x->f, CMD_ACL_POLICIES);
     struct acl_policy *p = model_new(&acl_policy_schema, x->f->a);
     p->name = "policy-0";
     p->rules = callers[1].rules;
     objs_add(x->f->a, &c->objects.stored, p);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    assert_int_equal(ask(x, "Job.Plan", UUID_Z(&secret)), 0);
+    assert_int_equal(call_method(x, "Job.Plan", UUID_Z(&secret)), 0);
     c = fx_command(x->f, CMD_ACCESS);
     struct uuid accessor = fx_id('t', 0);
     uuids_add(x->f->a, &c->access.dead_tokens, &accessor);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    assert_int_equal(ask(x, "Job.Plan", UUID_Z(&secret)), 403);
+    assert_int_equal(call_method(x, "Job.Plan", UUID_Z(&secret)), 403);
 }
 
 static void there_is_one_first_token(void **state)
@@ -440,11 +440,11 @@ static void add_root_key(struct srv *x)
 {
     struct command *c = fx_command(x->f, CMD_ROOT_KEYS);
     struct root_key *k = model_new(&root_key_schema, x->f->a);
-    struct uuid id = fx_id('k', 1), outer_id = outer_key_id(outer);
+    struct uuid id = fx_id('k', 1), outer_id = kek_id_of(outer);
     struct err err;
     OPTIONS(x->s)->region = "eu";
-    assert_int_equal(keyring_add_outer(x->s.keys, outer), 0);
-    assert_int_equal(keyring_make(x->s.keys, x->f->a, &id, &outer_id, k, &err), 0);
+    assert_int_equal(keyring_add_kek(x->s.keys, outer), 0);
+    assert_int_equal(keyring_generate(x->s.keys, x->f->a, &id, &outer_id, k, &err), 0);
     k->state = ROOT_KEY_ACTIVE;
     objs_add(x->f->a, &c->root_keys.stored, k);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
@@ -470,7 +470,7 @@ static void a_node_proves_itself_by_what_the_region_has_signed(void **state)
     common->auth_token = arena_strdup(call->arena, UUID_Z(&n->secret_id));
     assert_true(server_is_node(&x->s, call, n));
     common->auth_token = server_node_identity(&x->s, call, snap, n, false);
-    assert_true(node_shows_identity(call));
+    assert_true(node_sends_identity(call));
     for (int again = 0; again < 2; again++) {
         assert_true(server_is_node(&x->s, call, n));
         assert_false(server_is_node(&x->s, call, other));
@@ -516,7 +516,7 @@ static void who_lets_new_nodes_in_is_a_setting(void **state)
         rpc_common_of(call)->auth_token = cases[i].token;
         call->done = answered;
         OPTIONS(x->s)->introduction = cases[i].rule;
-        assert_int_equal(server_welcomes_node(&x->s, call, fx_snap(x->f), n), cases[i].welcome);
+        assert_int_equal(server_accepts_node(&x->s, call, fx_snap(x->f), n), cases[i].welcome);
         if (!cases[i].welcome)
             assert_non_null(strstr(call->err.text, "nomad node intro create"));
         rpc_call_free(call);
@@ -529,7 +529,7 @@ static int welcomes(struct srv *x, const struct node *n, const char *token)
     struct rpc_call *call = rpc_call_new(x->rpc, "Node.Register");
     rpc_common_of(call)->auth_token = token;
     call->done = answered;
-    bool welcome = server_welcomes_node(&x->s, call, fx_snap(x->f), n);
+    bool welcome = server_accepts_node(&x->s, call, fx_snap(x->f), n);
     rpc_call_free(call);
     return welcome;
 }
@@ -567,17 +567,17 @@ static void a_node_reads_what_its_allocations_migrate_from(void **state)
     struct srv *x = *state;
     const struct uuid other = fx_id('S', OTHER_NODE);
     const char *secret = arena_strdup(x->f->a, UUID_Z(&other));
-    assert_int_equal(ask(x, "Node.GetNode", secret), 403);
+    assert_int_equal(call_method(x, "Node.GetNode", secret), 403);
     fx_add_job(x->f, fx_job(x->f, "web", 2), 2);
     struct command *plan = fx_plan(x->f, 2, "web");
     struct allocation *next = fx_alloc(x->f, 2, "web", OTHER_NODE, 1);
     next->previous_allocation = fx_id('a', 1);
     objs_add(x->f->a, &plan->plan.placed, next);
     assert_int_equal(fx_apply(x->f, plan)->code, 0);
-    assert_int_equal(ask(x, "Node.GetNode", secret), 0);
-    assert_int_equal(ask(x, "Alloc.GetAlloc", secret), 0);
-    assert_int_equal(ask(x, "Node.UpdateDrain", secret), 403);
-    assert_int_equal(ask(x, "Alloc.SignIdentities", secret), 403);
+    assert_int_equal(call_method(x, "Node.GetNode", secret), 0);
+    assert_int_equal(call_method(x, "Alloc.GetAlloc", secret), 0);
+    assert_int_equal(call_method(x, "Node.UpdateDrain", secret), 403);
+    assert_int_equal(call_method(x, "Alloc.SignIdentities", secret), 403);
 }
 
 /* The servers of earlier releases sign with the root key's ID, and accept no other. */

@@ -10,7 +10,7 @@ enum { NODES = 3, SMALL = NODES };
 struct lead {
     struct leader l;
     struct deployment_options options;
-    struct duty *duty;
+    struct controller *duty;
     unsigned evals;
 };
 
@@ -18,8 +18,8 @@ static int open_lead(void **state)
 {
     struct lead *x = calloc(1, sizeof(*x));
     leader_open(&x->l);
-    x->duty = duty_new(&x->l.v.env, x->l.f->st, &deployment_rules, &x->options);
-    duty_start(x->duty);
+    x->duty = controller_new(&x->l.v.env, x->l.f->st, &deployment_controller, &x->options);
+    controller_start(x->duty);
     *state = x;
     return 0;
 }
@@ -31,8 +31,8 @@ static void freed_cb(void *ctx)
 static int close_lead(void **state)
 {
     struct lead *x = *state;
-    duty_stop(x->duty);
-    duty_free(x->duty, freed_cb, NULL);
+    controller_stop(x->duty);
+    controller_free(x->duty, freed_cb, NULL);
     leader_close(&x->l);
     free(x);
     return 0;
@@ -261,7 +261,7 @@ static void one_a_rack_is_added(struct lead *x, int64_t mhz)
     report(x);
 }
 
-static void a_job_that_begins_to_ask_for_one_a_rack_leaves_the_other_nodes(void **state)
+static void a_job_newly_limited_to_one_per_rack_leaves_the_other_nodes(void **state)
 {
     struct lead *x = *state;
     one_a_rack_is_added(x, 100);
@@ -348,7 +348,7 @@ int main(void)
         T(a_node_whose_rack_has_its_allocation_is_not_waited_for),
         T(a_rack_without_room_is_waited_for),
         T(a_rack_without_room_is_not_waited_for_once_it_is_down),
-        T(a_job_that_begins_to_ask_for_one_a_rack_leaves_the_other_nodes),
+        T(a_job_newly_limited_to_one_per_rack_leaves_the_other_nodes),
         T(old_allocations_of_one_rack_do_not_keep_each_other_from_an_update),
         T(the_place_of_a_rack_goes_to_a_node_with_capacity),
         T(what_stays_on_a_closed_node_has_the_place_of_its_rack),

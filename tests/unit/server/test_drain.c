@@ -78,9 +78,9 @@ static const struct node *drain(struct fx *f, unsigned node, struct drain_strate
 static const char *look(struct fx *f, nsec_t now, nsec_t *ret_next)
 {
     uint64_t seed[2] = {f->index, 1};
-    struct duty_result r = {{0}};
+    struct controller_result r = {{0}};
     const char *text = "";
-    assert_int_equal(drain_rules.decide(NULL, f->a, fx_snap(f), now, seed, &r), 0);
+    assert_int_equal(drain_controller.reconcile(NULL, f->a, fx_snap(f), now, seed, &r), 0);
     OBJS_FOR (struct command, c, r.commands) {
         const struct uuids *ids = &c->alloc_transition.ids;
         for (size_t i = 0; c->type == CMD_ALLOC_TRANSITION && i < ids->n; i++)
@@ -416,8 +416,8 @@ static void the_leader_sees_to_it(void **state)
     const struct node *n = drain(f, 1, strategy(f, NSEC_MIN, false));
     nsec_t deadline = n->drain->force_deadline;
     venv_init(&v, 1, NOW, f->st, f->index);
-    struct duty *d = duty_new(&v.env, f->st, &drain_rules, NULL);
-    duty_start(d);
+    struct controller *d = controller_new(&v.env, f->st, &drain_controller, NULL);
+    controller_start(d);
     venv_run(&v, deadline - NSEC_SEC);
     assert_null(state_get_alloc(fx_snap(f), &alloc)->desired_transition);
     venv_run(&v, deadline + NSEC_SEC);
@@ -427,8 +427,8 @@ static void the_leader_sees_to_it(void **state)
     v.index = f->index;
     venv_run(&v, deadline + 2 * NSEC_SEC);
     assert_null(state_get_node(fx_snap(f), &id)->drain);
-    duty_stop(d);
-    duty_free(d, freed, &gone);
+    controller_stop(d);
+    controller_free(d, freed, &gone);
     assert_true(gone);
     venv_free(&v);
 }

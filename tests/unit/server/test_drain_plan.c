@@ -16,7 +16,7 @@ static int set_up(void **state)
     open_srv(state);
     struct srv *x = *state;
     rpc_register_endpoint(x->rpc, &node_endpoint, &x->s);
-    fx_add_node(x->f, maker(x->f, 1));
+    fx_add_node(x->f, volume_node(x->f, 1));
     n_allocs = 0;
     return 0;
 }
@@ -66,7 +66,7 @@ static struct response request(struct srv *x, unsigned node_number, struct drain
     pause->scheduler_config.config = model_new(&scheduler_config_schema, x->f->a);
     pause->scheduler_config.config->pause_eval_broker = true;
     assert_int_equal(fx_apply(x->f, pause)->code, 0);
-    begin(x);
+    sync_index(x);
     x->s.scheduling = scheduling_new(&x->v.env, x->f->st);
     scheduling_start(x->s.scheduling);
     settle(x);
@@ -108,7 +108,7 @@ static const char *summary(struct srv *x, struct objs entries)
 static void services_move_to_other_nodes(void **state)
 {
     struct srv *x = *state;
-    fx_add_node(x->f, maker(x->f, 2));
+    fx_add_node(x->f, volume_node(x->f, 2));
     run_on(x, fx_job(x->f, "web", 2), 1);
     const struct drain_plan_reply *p = plan(x, NULL);
     assert_string_equal(summary(x, p->allocs), "web.g[0] move node-2, web.g[1] move node-2");
@@ -120,7 +120,7 @@ static void jobs_take_capacity_from_each_other_in_the_order_of_priority(void **s
     struct srv *x = *state;
     struct job *urgent = fx_job(x->f, "urgent", 1);
     urgent->priority = 90;
-    fx_add_node(x->f, maker(x->f, 2));
+    fx_add_node(x->f, volume_node(x->f, 2));
     run_on(x, fx_job(x->f, "settled", 1), 2);
     run_on(x, fx_job(x->f, "api", 1), 1);
     run_on(x, urgent, 1);
@@ -137,7 +137,7 @@ static void a_constraint_that_only_the_drained_node_meets_is_named(void **state)
     struct job *j = fx_job(x->f, "pinned", 1);
     struct constraint here = {"${node.unique.name}", "node-1", "="};
     objs_add(x->f->a, &j->constraints, &here);
-    fx_add_node(x->f, maker(x->f, 2));
+    fx_add_node(x->f, volume_node(x->f, 2));
     run_on(x, j, 1);
     const struct drain_plan_entry *e = plan(x, NULL)->allocs.items[0];
     assert_int_equal(e->action, DRAIN_ACTION_NO_PLACE);
@@ -151,7 +151,7 @@ static void instances_on_other_nodes_count_for_distinct_hosts(void **state)
     struct job *j = fx_job(x->f, "web", 2);
     struct constraint distinct = {.operand = "distinct_hosts"};
     objs_add(x->f->a, &j->constraints, &distinct);
-    fx_add_node(x->f, maker(x->f, 2));
+    fx_add_node(x->f, volume_node(x->f, 2));
     fx_add_job(x->f, j, 1);
     struct command *c = fx_plan(x->f, 1, "web");
     for (unsigned i = 0; i < 2; i++)
@@ -174,17 +174,17 @@ static void batch_and_system_work_follow_the_strategy(void **state)
 
 static void create_data(struct srv *x)
 {
-    begin(x);
-    create(x, "data", NULL, 0);
-    const struct uuid id = stored(x)->id;
-    report(x, 1, &id, "data");
+    sync_index(x);
+    create_volume(x, "data", NULL, 0);
+    const struct uuid id = stored_volume(x)->id;
+    report_volume(x, 1, &id, "data");
 }
 
 static void run_database(struct srv *x)
 {
     struct job *j = fx_job(x->f, "db", 1);
     create_data(x);
-    ask_for_data(x->f, j)->access_mode = VOLUME_WRITER;
+    request_data_volume(x->f, j)->access_mode = VOLUME_WRITER;
     run_on(x, j, 1);
 }
 
@@ -193,7 +193,7 @@ static void a_service_follows_its_volume(void **state)
     struct srv *x = *state;
     run_database(x);
     fx_add_node(x->f, fx_node(x->f, 2)); /* It cannot make volumes. */
-    fx_add_node(x->f, maker(x->f, 3));
+    fx_add_node(x->f, volume_node(x->f, 3));
     const struct drain_plan_reply *p = plan(x, NULL);
     assert_string_equal(summary(x, p->volumes), "data move node-3");
     assert_string_equal(summary(x, p->allocs), "db.g[0] move node-3");
@@ -214,7 +214,7 @@ static void a_volume_that_nobody_needs_stays(void **state)
 {
     struct srv *x = *state;
     create_data(x);
-    fx_add_node(x->f, maker(x->f, 2));
+    fx_add_node(x->f, volume_node(x->f, 2));
     const struct drain_plan_reply *p = plan(x, NULL);
     assert_string_equal(summary(x, p->volumes), "data stay");
     assert_string_equal(((struct drain_plan_entry *)p->volumes.items[0])->reason,

@@ -39,7 +39,7 @@ static void listen_from(struct srv *x, struct listener *l, const char *topic, ui
         str_of(topic), {.type = VAL_LIST, .list = {arena_memdup(a, &any, sizeof(any)), 1}}};
     const struct event_filter f = {val_map_of(arena_memdup(a, &keys, sizeof(keys)), 1), "*", NULL};
     l->stream = (struct rpc_stream){.write = on_write, .end = on_end, .ctx = l};
-    assert_int_equal(event_feed_read(x->s.events, a, &f, NULL, index, &l->stream), 0);
+    assert_int_equal(event_feed_subscribe(x->s.events, a, &f, NULL, index, &l->stream), 0);
     venv_settle(&x->v);
 }
 
@@ -79,7 +79,7 @@ static void who_comes_late_gets_what_is_kept(void **state)
     assert_string_equal(all.end.text, "agent is shutting down");
 }
 
-static void a_slow_reader_misses_nothing_or_is_told(void **state)
+static void a_slow_reader_misses_nothing_or_is_notified(void **state)
 {
     struct srv *x = *state;
     struct listener slow = {.slow = true}, stuck = {.slow = true}, quick = {0}, other = {0};
@@ -132,7 +132,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(large_events_leave_the_buffer_and_a_stuck_reader_early,
                                         open_srv, srv_close),
         cmocka_unit_test_setup_teardown(who_comes_late_gets_what_is_kept, open_srv, srv_close),
-        cmocka_unit_test_setup_teardown(a_slow_reader_misses_nothing_or_is_told, open_srv,
+        cmocka_unit_test_setup_teardown(a_slow_reader_misses_nothing_or_is_notified, open_srv,
                                         srv_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -83,7 +83,7 @@ static void each_namespace_has_its_own_objects(void **state)
 
 static void a_token_reaches_only_the_objects_of_its_namespace(void **state)
 {
-    static struct rpc_gate gate;
+    static struct rpc_authorizer gate;
     struct srv *x = *state;
     OPTIONS(x->s)->acl = true;
     EXPECT(200, "", WRITE, "/v1/acl/policy/p",

@@ -342,7 +342,7 @@ static void nothing_is_placed_on_a_node_that_is_not_ready(void **state)
     struct node *n = fx_node(*state, 2);
     n->status = NODE_INIT;
     expect_drop(*state, two_placed(*state, n), 2, 1);
-    assert_int_equal(((struct fx *)*state)->r->no_room, 0);
+    assert_int_equal(((struct fx *)*state)->r->no_capacity, 0);
 }
 
 static void nothing_is_placed_on_an_ineligible_node(void **state)
@@ -365,7 +365,7 @@ static void nothing_is_placed_beyond_a_nodes_room(void **state)
     place(f, c, 2, 1, 1);
     place(f, c, 3, 1, 2);
     expect_drop(f, c, 3, 2);
-    assert_int_equal(f->r->no_room, 1);
+    assert_int_equal(f->r->no_capacity, 1);
 }
 
 static void nothing_is_placed_beyond_a_quota_of_devices(void **state)
@@ -390,7 +390,7 @@ static void nothing_is_placed_beyond_a_quota_of_devices(void **state)
     place(f, c, 1, 1, 0);
     place(f, c, 2, 1, 1);
     expect_drop(f, c, 2, 1);
-    assert_int_equal(f->r->no_room, 0);
+    assert_int_equal(f->r->no_capacity, 0);
 }
 
 /* The plan of evaluation 2: allocation 1 stops for allocation n, under its name. */
@@ -415,7 +415,7 @@ static void a_node_gets_no_more_allocations_than_it_may_have(void **state)
     place(f, c, 1, 1, 0);
     place(f, c, 2, 1, 1);
     expect_drop(f, c, 2, 1);
-    assert_int_equal(f->r->no_room, 1);
+    assert_int_equal(f->r->no_capacity, 1);
     c = replace(f, 3, 1); /* it makes way */
     assert_int_equal(fx_apply(f, c)->dropped, 0);
 }

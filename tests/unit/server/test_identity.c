@@ -50,7 +50,7 @@ static int claims_of(const struct allocation *al, struct identity_handle of, con
                      json_t **ret, nsec_t *ret_end, struct err *err)
 {
     of.alloc_id = al->id;
-    const struct identity_place at = {issuer, &ns, &node};
+    const struct identity_context at = {issuer, &ns, &node};
     return identity_claims(al, &of, &at, NOW, ret, ret_end, err);
 }
 
@@ -184,7 +184,7 @@ static void a_node_is_let_in_by_what_introduces_it(void **state)
         assert_int_equal(node_claims_read(j, &c, &err), 0);
         assert_true(c.introduces);
         assert_int_equal(c.end, NOW / NSEC_SEC * NSEC_SEC + NSEC_MIN);
-        assert_int_equal(node_claims_welcome(&c, n, &err), !cases[i].why);
+        assert_int_equal(node_claims_admit(&c, n, &err), !cases[i].why);
         assert_non_null(strstr(err.text, nonull(cases[i].why)));
         json_decref(j);
     }
@@ -192,12 +192,12 @@ static void a_node_is_let_in_by_what_introduces_it(void **state)
     struct node_claims c;
     json_t *j = node_identity_claims(n, "eu", NOW, NSEC_HOUR);
     assert_int_equal(node_claims_read(j, &c, &err), 0);
-    assert_true(node_claims_welcome(&c, n, &err));
-    assert_false(node_claims_welcome(&c, other, &err));
+    assert_true(node_claims_admit(&c, n, &err));
+    assert_false(node_claims_admit(&c, other, &err));
     struct node renamed = *n, successor = *n;
     renamed.name = "db-1";
     successor.secret_id.b[0] ^= 1;
-    assert_false(node_claims_welcome(&c, &renamed, &err));
+    assert_false(node_claims_admit(&c, &renamed, &err));
     assert_false(node_claims_identify(&c, &successor));
     c.secret_digest = ""; /* as in an identity of an earlier release */
     assert_true(node_claims_identify(&c, n));

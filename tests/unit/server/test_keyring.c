@@ -13,7 +13,7 @@ static const uint8_t one[KEY_SIZE] = {1, 2, 3}, other[KEY_SIZE] = {4, 5, 6};
 static struct region_keys *ring_with(const uint8_t *outer)
 {
     struct region_keys *r = keyring_new(false);
-    assert_int_equal(keyring_add_outer(r, outer), 0);
+    assert_int_equal(keyring_add_kek(r, outer), 0);
     return r;
 }
 
@@ -23,9 +23,9 @@ static struct command *new_root(struct fx *f, struct region_keys *r, const uint8
 {
     struct command *c = fx_command(f, CMD_ROOT_KEYS);
     struct root_key *k = model_new(&root_key_schema, f->a);
-    struct uuid id = fx_id('k', n), outer_id = outer_key_id(outer);
+    struct uuid id = fx_id('k', n), outer_id = kek_id_of(outer);
     struct err err;
-    assert_int_equal(keyring_make(r, f->a, &id, &outer_id, k, &err), 0);
+    assert_int_equal(keyring_generate(r, f->a, &id, &outer_id, k, &err), 0);
     k->state = ROOT_KEY_ACTIVE;
     objs_add(f->a, &c->root_keys.stored, k);
     return c;
@@ -53,15 +53,15 @@ static void a_sealed_variable_opens_with_its_key_and_under_its_name_alone(void *
     struct variable *v = new_variable(f, "a/b", "correct horse"), stored;
     struct err err;
     add_root(f, r, 1);
-    assert_int_equal(keyring_seal_variable(r, fx_snap(f), f->a, v, &err), 0);
+    assert_int_equal(keyring_encrypt_variable(r, fx_snap(f), f->a, v, &err), 0);
     assert_null(memmem(v->sealed.p, v->sealed.n, "horse", 5));
     stored = *v;
     stored.items = (struct smap){0};
-    assert_int_equal(keyring_open_variable(r, f->snap, f->a, &stored, &err), 0);
+    assert_int_equal(keyring_decrypt_variable(r, f->snap, f->a, &stored, &err), 0);
     assert_string_equal(smap_get(&stored.items, "password"), "correct horse");
     assert_string_equal(smap_get(&stored.items, "user"), "bob");
     stored.path = "a/c";
-    assert_int_equal(keyring_open_variable(r, f->snap, f->a, &stored, &err), -EBADMSG);
+    assert_int_equal(keyring_decrypt_variable(r, f->snap, f->a, &stored, &err), -EBADMSG);
     keyring_free(r);
 }
 
@@ -87,20 +87,20 @@ static void what_goes_to_the_leader_and_back_is_sealed(void **state)
     struct rpc_call *call = rpc_call_new(rpc, "Variables.Apply");
     struct variable_apply_args *args = call->args;
     args->var = new_variable(f, "a/b", "correct horse");
-    server_seal_call(&s, call); /* there is no key yet */
+    server_encrypt_call(&s, call); /* there is no key yet */
     assert_true(says(call->method->args, args, "horse"));
     add_root(f, s.keys, 1);
-    server_seal_call(&s, call);
+    server_encrypt_call(&s, call);
     assert_false(says(call->method->args, args, "horse"));
     add_root(f, s.keys, 2); /* the leader has a newer one */
     struct variable_apply_reply *reply = rpc_reply(call);
     reply->conflict = new_variable(f, "a/b", "battery staple");
-    assert_int_equal(variable_close(&s, call, fx_snap(f), reply->conflict, &err), 0);
+    assert_int_equal(variable_prepare_reply(&s, call, fx_snap(f), reply->conflict, &err), 0);
     assert_false(says(call->method->reply, reply, "staple"));
-    server_open_answer(&s, call);
+    server_decrypt_reply(&s, call);
     assert_string_equal(smap_get(&reply->conflict->items, "password"), "battery staple");
     assert_int_equal(reply->conflict->sealed.n, 0);
-    server_open_call(&s, call); /* or it leads itself by now */
+    server_decrypt_call(&s, call); /* or it leads itself by now */
     assert_string_equal(smap_get(&args->var->items, "password"), "correct horse");
     assert_true(uuid_is_zero(&args->var->key_id));
     rpc_call_free(call);
@@ -110,17 +110,17 @@ static void what_goes_to_the_leader_and_back_is_sealed(void **state)
     keyring_free(s.keys);
 }
 
-static void a_server_without_the_outer_key_names_it(void **state)
+static void a_server_without_the_kek_names_it(void **state)
 {
     struct fx *f = *state;
     struct region_keys *r = ring_with(one), *stranger = ring_with(other);
     cleanup_ring_key struct ring_key *k = NULL;
     struct err err;
-    struct uuid id = outer_key_id(one);
+    struct uuid id = kek_id_of(one);
     add_root(f, r, 1);
     assert_int_equal(keyring_active(stranger, fx_snap(f), &k, &err), -ENOKEY);
     assert_non_null(strstr(err.text, UUID_Z(&id)));
-    assert_int_equal(keyring_add_outer(stranger, one), 0);
+    assert_int_equal(keyring_add_kek(stranger, one), 0);
     assert_int_equal(keyring_active(stranger, f->snap, &k, &err), 0);
     assert_non_null(k->ed25519);
     keyring_free(r);
@@ -131,16 +131,16 @@ static void a_server_without_the_outer_key_names_it(void **state)
 
 static bool region_has(struct fx *f, struct region_keys *r, const uint8_t *outer)
 {
-    struct uuid id = outer_key_id(outer), is;
-    return keyring_region_outer(r, fx_snap(f), &is) && uuid_eq(&is, &id);
+    struct uuid id = kek_id_of(outer), is;
+    return keyring_region_kek(r, fx_snap(f), &is) && uuid_eq(&is, &id);
 }
 
 /* Somebody who is about to restore a snapshot gives its key: nothing else changes. */
-static void another_outer_key_is_not_in_use_until_the_state_says_so(void **state)
+static void another_kek_is_not_in_use_until_the_state_says_so(void **state)
 {
     struct fx *f = *state;
     struct region_keys *r = ring_with(other);
-    assert_int_equal(keyring_add_outer(r, one), 0);
+    assert_int_equal(keyring_add_kek(r, one), 0);
     assert_true(region_has(f, r, other));
     add_root(f, r, 1);
     assert_true(region_has(f, r, one));
@@ -152,7 +152,7 @@ static void a_root_key_made_for_the_state_before_a_restore_is_refused(void **sta
 {
     struct fx *f = *state;
     struct region_keys *r = ring_with(other);
-    assert_int_equal(keyring_add_outer(r, one), 0);
+    assert_int_equal(keyring_add_kek(r, one), 0);
     struct command *late = new_root(f, r, other, 2);
     add_root(f, r, 1); /* what is restored */
     assert_true(fx_apply(f, late)->outdated);
@@ -176,7 +176,7 @@ static void a_change_of_a_root_key_that_has_changed_meanwhile_is_refused(void **
     keyring_free(r);
 }
 
-static void what_a_lost_outer_key_sealed_is_sealed_anew_when_that_comes_back(void **state)
+static void keys_are_reencrypted_when_their_lost_kek_returns(void **state)
 {
     struct fx *f = *state;
     struct region_keys *before = ring_with(one), *r = ring_with(other), *later = ring_with(other);
@@ -185,16 +185,16 @@ static void what_a_lost_outer_key_sealed_is_sealed_anew_when_that_comes_back(voi
     struct err err;
     add_root(f, before, 1);
     struct command *c = new_root(f, r, other, 2);
-    c->root_keys.lost = outer_key_id(one);
+    c->root_keys.lost = kek_id_of(one);
     assert_int_equal(fx_apply(f, c)->code, 0);
-    assert_null(keyring_stray(r, fx_snap(f)));
-    assert_int_equal(keyring_add_outer(r, one), 0);
-    assert_true(uuid_eq(&keyring_stray(r, f->snap)->id, &first));
+    assert_null(keyring_find_stray(r, fx_snap(f)));
+    assert_int_equal(keyring_add_kek(r, one), 0);
+    assert_true(uuid_eq(&keyring_find_stray(r, f->snap)->id, &first));
     c = fx_command(f, CMD_ROOT_KEYS);
-    assert_int_equal(keyring_unite(r, f->snap, f->a, &c->root_keys.stored), 0);
+    assert_int_equal(keyring_rewrap(r, f->snap, f->a, &c->root_keys.stored), 0);
     assert_int_equal(c->root_keys.stored.n, 1);
     assert_int_equal(fx_apply(f, c)->code, 0);
-    assert_null(keyring_stray(r, fx_snap(f)));
+    assert_null(keyring_find_stray(r, fx_snap(f)));
     assert_int_equal(keyring_find(later, f->snap, &first, &k, &err), 0); /* with one KEK */
     keyring_free(before);
     keyring_free(r);
@@ -225,22 +225,22 @@ static void add_variables(struct fx *f, struct region_keys *r, unsigned n)
     for (unsigned i = 0; i < n; i++) {
         struct command *c = fx_command(f, CMD_VARIABLE);
         struct variable *v = new_variable(f, arena_printf(f->a, "v/%u", i), "correct horse");
-        assert_int_equal(keyring_seal_variable(r, fx_snap(f), f->a, v, &err), 0);
+        assert_int_equal(keyring_encrypt_variable(r, fx_snap(f), f->a, v, &err), 0);
         c->variable.object = v;
         assert_int_equal(fx_apply(f, c)->code, 0);
     }
 }
 
-static void the_leader_makes_and_rotates_keys_and_seals_variables_anew(void **state)
+static void the_leader_makes_and_rotates_keys_and_reencrypts_variables(void **state)
 {
     struct fx *f = *state;
     struct venv v;
     bool gone = false;
-    struct key_care care = {
+    struct key_rotation care = {
         .ring = keyring_new(false), .rotate_after = 100 * NSEC_HOUR, .keep_for = NSEC_HOUR};
     venv_init(&v, 1, NOW, f->st, f->index);
-    struct duty *d = duty_new(&v.env, f->st, &key_care_rules, &care);
-    duty_start(d);
+    struct controller *d = controller_new(&v.env, f->st, &key_rotation_controller, &care);
+    controller_start(d);
     venv_run(&v, NOW + 10 * NSEC_SEC);
     assert_null(state_active_root_key(fx_snap(f))); /* the others lack the KEK */
     care.ready = true;
@@ -274,11 +274,11 @@ static void the_leader_makes_and_rotates_keys_and_seals_variables_anew(void **st
     assert_int_equal(one_of_them->modify_index, index); /* it says what it said */
     struct variable open = *one_of_them;
     struct err err;
-    assert_int_equal(keyring_open_variable(care.ring, f->snap, f->a, &open, &err), 0);
+    assert_int_equal(keyring_decrypt_variable(care.ring, f->snap, f->a, &open, &err), 0);
     assert_string_equal(smap_get(&open.items, "password"), "correct horse");
     assert_null(state_get_root_key(f->snap, &first)); /* nobody needs it any more */
-    duty_stop(d);
-    duty_free(d, freed, &gone);
+    controller_stop(d);
+    controller_free(d, freed, &gone);
     assert_true(gone);
     venv_free(&v);
     keyring_free(care.ring);
@@ -291,23 +291,23 @@ static nsec_t until_another_key(struct fx *f, unsigned variables)
     struct venv v;
     bool gone = false;
     struct region_keys *lost = keyring_new(false);
-    struct key_care care = {.ring = lost, .ready = true, .rotate_after = NSEC_HOUR};
+    struct key_rotation care = {.ring = lost, .ready = true, .rotate_after = NSEC_HOUR};
     venv_init(&v, 1, NOW, f->st, f->index);
-    struct duty *d = duty_new(&v.env, f->st, &key_care_rules, &care);
-    duty_start(d);
+    struct controller *d = controller_new(&v.env, f->st, &key_rotation_controller, &care);
+    controller_start(d);
     venv_run(&v, NOW + 5 * NSEC_SEC);
     struct uuid first = state_active_root_key(fx_snap(f))->id;
     f->index = v.index;
     add_variables(f, lost, variables);
     v.index = f->index;
     care.ring = keyring_new(false);
-    duty_stop(d); /* another leader */
-    duty_start(d);
+    controller_stop(d); /* another leader */
+    controller_start(d);
     nsec_t now = NOW + 5 * NSEC_SEC;
     while (now < NOW + NSEC_MIN && uuid_eq(&state_active_root_key(fx_snap(f))->id, &first))
         venv_run(&v, now += NSEC_SEC);
-    duty_stop(d);
-    duty_free(d, freed, &gone);
+    controller_stop(d);
+    controller_free(d, freed, &gone);
     while (!gone)
         venv_run(&v, now += NSEC_SEC);
     venv_free(&v);
@@ -330,26 +330,24 @@ static void a_key_that_is_lost_with_variables_is_awaited(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(another_outer_key_is_not_in_use_until_the_state_says_so,
-                                        fx_setup, fx_teardown),
+        cmocka_unit_test_setup_teardown(another_kek_is_not_in_use_until_the_state_says_so, fx_setup,
+                                        fx_teardown),
         cmocka_unit_test_setup_teardown(a_root_key_made_for_the_state_before_a_restore_is_refused,
                                         fx_setup, fx_teardown),
         cmocka_unit_test_setup_teardown(
             a_change_of_a_root_key_that_has_changed_meanwhile_is_refused, fx_setup, fx_teardown),
-        cmocka_unit_test_setup_teardown(
-            what_a_lost_outer_key_sealed_is_sealed_anew_when_that_comes_back, fx_setup,
-            fx_teardown),
+        cmocka_unit_test_setup_teardown(keys_are_reencrypted_when_their_lost_kek_returns, fx_setup,
+                                        fx_teardown),
         cmocka_unit_test_setup_teardown(
             a_sealed_variable_opens_with_its_key_and_under_its_name_alone, fx_setup, fx_teardown),
         cmocka_unit_test_setup_teardown(what_goes_to_the_leader_and_back_is_sealed, fx_setup,
                                         fx_teardown),
-        cmocka_unit_test_setup_teardown(a_server_without_the_outer_key_names_it, fx_setup,
-                                        fx_teardown),
+        cmocka_unit_test_setup_teardown(a_server_without_the_kek_names_it, fx_setup, fx_teardown),
         cmocka_unit_test_setup_teardown(a_key_that_is_lost_and_sealed_nothing_is_replaced, fx_setup,
                                         fx_teardown),
         cmocka_unit_test_setup_teardown(a_key_that_is_lost_with_variables_is_awaited, fx_setup,
                                         fx_teardown),
-        cmocka_unit_test_setup_teardown(the_leader_makes_and_rotates_keys_and_seals_variables_anew,
+        cmocka_unit_test_setup_teardown(the_leader_makes_and_rotates_keys_and_reencrypts_variables,
                                         fx_setup, fx_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -109,42 +109,43 @@ static void a_copied_method_without_a_configuration_refuses_logins(void **state)
     assert_non_null(strstr(err.text, "has no configuration"));
 }
 
-static void a_key_set_is_kept_for_minutes_and_asked_for_again_when_a_key_is_missing(void **state)
+static void a_key_set_is_cached_and_fetched_again_when_a_key_is_missing(void **state)
 {
-    struct documents d;
-    documents_init(&d);
-    assert_null(documents_find(&d, "u", "", NOW));
-    documents_keep(&d, "u", NULL, str_of("one"), NOW);
-    assert_true(str_eqz(*documents_find(&d, "u", "", NOW + 5 * NSEC_MIN), "one"));
-    assert_null(documents_find(&d, "u", "another ca", NOW));
-    assert_false(documents_forget(&d, "u", "", NOW + NSEC_SEC)); /* it is new */
-    assert_true(documents_forget(&d, "u", "", NOW + 10 * NSEC_SEC));
-    assert_false(documents_forget(&d, "u", "", NOW + 10 * NSEC_SEC));
-    documents_keep(&d, "u", "", str_of("two"), NOW);
-    documents_keep(&d, "u", "", str_of("three"), NOW);
-    assert_true(str_eqz(*documents_find(&d, "u", "", NOW), "three"));
-    assert_null(documents_find(&d, "u", "", NOW + 5 * NSEC_MIN + 1));
+    struct provider_cache d;
+    provider_cache_init(&d);
+    assert_null(provider_cache_find(&d, "u", "", NOW));
+    provider_cache_put(&d, "u", NULL, str_of("one"), NOW);
+    assert_true(str_eqz(*provider_cache_find(&d, "u", "", NOW + 5 * NSEC_MIN), "one"));
+    assert_null(provider_cache_find(&d, "u", "another ca", NOW));
+    assert_false(provider_cache_evict(&d, "u", "", NOW + NSEC_SEC)); /* it is new */
+    assert_true(provider_cache_evict(&d, "u", "", NOW + 10 * NSEC_SEC));
+    assert_false(provider_cache_evict(&d, "u", "", NOW + 10 * NSEC_SEC));
+    provider_cache_put(&d, "u", "", str_of("two"), NOW);
+    provider_cache_put(&d, "u", "", str_of("three"), NOW);
+    assert_true(str_eqz(*provider_cache_find(&d, "u", "", NOW), "three"));
+    assert_null(provider_cache_find(&d, "u", "", NOW + 5 * NSEC_MIN + 1));
     for (unsigned i = 0; i < 1000; i++) {
         struct uuid id = fx_id('d', i);
-        documents_keep(&d, UUID_Z(&id), "", str_of("x"), NOW);
+        provider_cache_put(&d, UUID_Z(&id), "", str_of("x"), NOW);
     }
     assert_true(d.n <= 64);
-    documents_free(&d);
+    provider_cache_free(&d);
 }
 
 static void a_browser_may_come_back_for_five_minutes(void **state)
 {
-    struct sent_list l;
-    sent_init(&l);
-    const struct sent_out *a = sent_add(&l, "corp", "n1", "http://x", true, NOW);
-    const struct sent_out *b = sent_add(&l, "corp", "n2", "http://x", false, NOW + NSEC_MIN);
+    struct pending_logins l;
+    pending_logins_init(&l);
+    const struct pending_login *a = pending_logins_add(&l, "corp", "n1", "http://x", true, NOW);
+    const struct pending_login *b =
+        pending_logins_add(&l, "corp", "n2", "http://x", false, NOW + NSEC_MIN);
     assert_true(strlen(a->r.verifier) >= 43 && !b->r.verifier); /* RFC 7636 */
     assert_string_not_equal(a->r.state, b->r.state);
-    assert_ptr_equal(sent_find(&l, "n1", NOW + NSEC_MIN), a);
-    assert_null(sent_find(&l, "n3", NOW + NSEC_MIN));
-    assert_null(sent_find(&l, "n1", NOW + 5 * NSEC_MIN));
+    assert_ptr_equal(pending_logins_find(&l, "n1", NOW + NSEC_MIN), a);
+    assert_null(pending_logins_find(&l, "n3", NOW + NSEC_MIN));
+    assert_null(pending_logins_find(&l, "n1", NOW + 5 * NSEC_MIN));
     assert_int_equal(l.n, 1);
-    sent_free(&l);
+    pending_logins_free(&l);
 }
 
 int main(void)
@@ -157,7 +158,7 @@ int main(void)
         cmocka_unit_test_teardown(a_copied_method_without_a_configuration_refuses_logins,
                                   srv_close),
         cmocka_unit_test(a_browser_may_come_back_for_five_minutes),
-        cmocka_unit_test(a_key_set_is_kept_for_minutes_and_asked_for_again_when_a_key_is_missing),
+        cmocka_unit_test(a_key_set_is_cached_and_fetched_again_when_a_key_is_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

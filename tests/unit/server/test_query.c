@@ -121,7 +121,7 @@ static void a_read_that_was_woken_may_end_before_its_turn(void **state)
     get_job(x, "web", 2, 0, &gone);
     fx_add_job(x->f, fx_job(x->f, "web", 3), 3);
     assert_false(gone.done);
-    server_end_waiting(&x->s);
+    server_cancel_queries(&x->s);
     assert_int_equal(gone.code, 503);
     srv_run_loop(x);
 }
@@ -190,7 +190,7 @@ static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
     struct answer a[3], sure;
     struct uuid secret, dead = fx_id('t', 1);
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
-    struct rpc_gate gate;
+    struct rpc_authorizer gate;
     close_to_most(x);
     fx_guard(&x->s, &gate);
     for (unsigned i = 0; i < 3; i++) {
@@ -222,7 +222,7 @@ static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
     srv_run_loop(x);
     assert_int_equal(a[2].code, 403);
     server_components_free(&x->s);
-    rpc_table_guard(x->rpc, NULL);
+    rpc_set_authorizer(x->rpc, NULL);
     reader = NULL;
 }
 
@@ -233,7 +233,7 @@ static void waiting_reads_end_when_the_server_does(void **state)
     for (size_t i = 0; i < ARRAY_LEN(a); i++)
         get_job(x, "web", 1, 0, &a[i]);
     x->s.closing = true;
-    server_end_waiting(&x->s);
+    server_cancel_queries(&x->s);
     for (size_t i = 0; i < ARRAY_LEN(a); i++)
         assert_int_equal(a[i].code, 503);
     get_job(x, "web", 1, 0, &a[0]);

@@ -13,7 +13,7 @@
 struct two_regions {
     struct srv *eu, *us;
     struct rpc_router router;
-    struct rpc_gate gate;
+    struct rpc_authorizer gate;
     bool is_down, is_older; /* These describe region "us". */
     const char *token;
     unsigned calls_to_us;

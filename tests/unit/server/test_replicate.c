@@ -11,7 +11,7 @@
 
 struct regions_fixture {
     struct srv *home, *copy;
-    struct rpc_gate gate;
+    struct rpc_authorizer gate;
     struct rpc_router router;
     struct uuid secret; /* This is the secret of a management token of the authoritative region. */
 };
@@ -214,7 +214,7 @@ static void put_global_token(struct srv *x, int number, struct uuid secret)
 }
 
 /* The recovery begins with `acl bootstrap`, which can make the replication token valid again. */
-static void a_region_that_has_only_been_bootstrapped_removes_no_rights(void **state)
+static void a_freshly_bootstrapped_region_removes_no_permissions(void **state)
 {
     struct regions_fixture *r = *state;
     const struct uuid first = fx_id('t', 1);
@@ -339,7 +339,7 @@ int main(void)
         T(a_filtered_list_deletes_nothing),
         T(a_refusal_that_the_leader_cannot_foresee_affects_one_object),
         T(an_authoritative_region_that_has_no_state_deletes_nothing),
-        T(a_region_that_has_only_been_bootstrapped_removes_no_rights),
+        T(a_freshly_bootstrapped_region_removes_no_permissions),
         T(the_last_but_one_token_is_revoked_everywhere),
         T(a_namespace_follows_soon_after_the_quota_that_it_names),
         T(an_entry_that_the_state_machine_refuses_is_repeated_without_the_cause),

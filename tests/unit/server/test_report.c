@@ -68,7 +68,7 @@ static struct rpc_call *report(struct world *w, const char *first, const char *s
     assert_int_equal(objs_add(call->arena, &args->allocs, u), 0);
     call->done = note_answer;
     call->ctx = w;
-    server_take_report(&w->s, call);
+    server_handle_report(&w->s, call);
     return call;
 }
 

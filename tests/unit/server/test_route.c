@@ -21,7 +21,7 @@ struct world {
     struct fx *f;
     struct venv v;
     struct server s;
-    struct rpc_gate gate;
+    struct rpc_authorizer gate;
     struct rig rig;
     struct rpc_table *table, *client; /* the client agent is node 1 */
     struct rpc_wire *wire, *client_wire;
@@ -131,7 +131,7 @@ static int close_world(void **state)
     rpc_wire_free(w->client_wire);
     rpc_wire_free(w->wire);
     server_forget_nodes(&w->s);
-    server_end_waiting(&w->s);
+    server_cancel_queries(&w->s);
     heartbeat_free(w->s.heartbeat);
     server_components_free(&w->s);
     venv_free(&w->v);
@@ -393,7 +393,7 @@ static void a_client_hears_of_its_own_allocations_and_not_of_its_own_reports(voi
     assert_int_equal(one.code, 0);
     assert_string_equal(one.text, "1");
     assert_false(two.done);
-    server_end_waiting(&w->s);
+    server_cancel_queries(&w->s);
 }
 
 /* ---- calls about client agents ---- */

@@ -20,7 +20,7 @@ static int open_srv(void **state)
     OPTIONS(x->s)->acl = true;
     OPTIONS(x->s)->token_max_ttl = NSEC_HOUR;
     x->s.keys = keyring_new(false);
-    assert_int_equal(keyring_add_outer(x->s.keys, outer), 0);
+    assert_int_equal(keyring_add_kek(x->s.keys, outer), 0);
     rpc_register_endpoint(x->rpc, &object_endpoint, &x->s);
     *state = x;
     return 0;
@@ -40,9 +40,9 @@ static struct uuid add_root(struct srv *x, unsigned n, bool rekey)
 {
     struct command *c = fx_command(x->f, CMD_ROOT_KEYS);
     struct root_key *k = model_new(&root_key_schema, x->f->a);
-    struct uuid id = fx_id('k', n), outer_id = outer_key_id(outer);
+    struct uuid id = fx_id('k', n), outer_id = kek_id_of(outer);
     struct err err;
-    assert_int_equal(keyring_make(x->s.keys, x->f->a, &id, &outer_id, k, &err), 0);
+    assert_int_equal(keyring_generate(x->s.keys, x->f->a, &id, &outer_id, k, &err), 0);
     k->create_time = NOW;
     k->state = ROOT_KEY_ACTIVE;
     objs_add(x->f->a, &c->root_keys.stored, k);
@@ -210,12 +210,12 @@ static void sealed_secrets_open_under_the_name_of_their_method_alone(void **stat
     struct auth_method *m = new_method(x->f->a, "horse", NULL);
     struct err err;
     add_root(x, 1, false);
-    assert_int_equal(login_seal(x->s.keys, fx_snap(x->f), x->f->a, m, &err), 0);
+    assert_int_equal(login_encrypt(x->s.keys, fx_snap(x->f), x->f->a, m, &err), 0);
     m->name = "other";
-    assert_int_equal(login_open(x->s.keys, x->f->snap, x->f->a, m, &err), -EBADMSG);
+    assert_int_equal(login_decrypt(x->s.keys, x->f->snap, x->f->a, m, &err), -EBADMSG);
     assert_string_equal(m->config->client_secret, "redacted");
     m->name = "corp";
-    assert_int_equal(login_open(x->s.keys, x->f->snap, x->f->a, m, &err), 0);
+    assert_int_equal(login_decrypt(x->s.keys, x->f->snap, x->f->a, m, &err), 0);
     assert_string_equal(m->config->client_secret, "horse");
 }
 
@@ -277,7 +277,7 @@ static void an_entry_whose_key_is_gone_changes_nothing(void **state)
     struct auth_method *m = new_method(x->f->a, "horse", NULL);
     struct err err;
     struct uuid first = add_root(x, 1, false);
-    assert_int_equal(login_seal(x->s.keys, fx_snap(x->f), x->f->a, m, &err), 0);
+    assert_int_equal(login_encrypt(x->s.keys, fx_snap(x->f), x->f->a, m, &err), 0);
     add_root(x, 2, false);
     assert_int_equal(drop_root(x, &first, false), 0);
     objs_add(x->f->a, &c->access.methods, m);
@@ -290,10 +290,10 @@ static void freed(void *ctx)
     *(bool *)ctx = true;
 }
 
-static void a_full_rotation_seals_secrets_anew(void **state)
+static void a_full_rotation_reencrypts_secrets(void **state)
 {
     struct srv *x = *state;
-    struct key_care care = {.ring = x->s.keys, .ready = true, .rotate_after = 100 * NSEC_HOUR};
+    struct key_rotation care = {.ring = x->s.keys, .ready = true, .rotate_after = 100 * NSEC_HOUR};
     bool gone = false;
     struct uuid first = add_root(x, 1, false);
     put_clear(x);
@@ -301,13 +301,13 @@ static void a_full_rotation_seals_secrets_anew(void **state)
     struct auth_method *other = new_method(x->f->a, "battery", NULL);
     struct err err;
     other->name = "other";
-    assert_int_equal(login_seal(x->s.keys, fx_snap(x->f), x->f->a, other, &err), 0);
+    assert_int_equal(login_encrypt(x->s.keys, fx_snap(x->f), x->f->a, other, &err), 0);
     objs_add(x->f->a, &c->access.methods, other);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     uint64_t index = stored(x)->modify_index;
     struct uuid second = add_root(x, 2, true);
-    struct duty *d = duty_new(&x->v.env, x->f->st, &key_care_rules, &care);
-    duty_start(d);
+    struct controller *d = controller_new(&x->v.env, x->f->st, &key_rotation_controller, &care);
+    controller_start(d);
     venv_run(&x->v, NOW + NSEC_MIN);
     assert_true(uuid_eq(&stored(x)->key_id, &second));
     assert_int_equal(stored(x)->modify_index, index); /* it says what it said */
@@ -315,8 +315,8 @@ static void a_full_rotation_seals_secrets_anew(void **state)
     assert_string_equal(given_to_servers(x), "horse staple");
     const struct root_key *k = state_get_root_key(fx_snap(x->f), &first);
     assert_true(!k || k->state == ROOT_KEY_INACTIVE);
-    duty_stop(d);
-    duty_free(d, freed, &gone);
+    controller_stop(d);
+    controller_free(d, freed, &gone);
     assert_true(gone);
 }
 
@@ -352,7 +352,7 @@ int main(void)
         T(secrets_whose_key_is_lost_are_not_taken_for_others),
         T(an_entry_whose_key_is_gone_changes_nothing),
         T(an_identity_counts_where_the_clock_is_behind_its_signers),
-        T(a_full_rotation_seals_secrets_anew),
+        T(a_full_rotation_reencrypts_secrets),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

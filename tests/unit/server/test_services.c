@@ -17,7 +17,7 @@ struct world {
     struct rpc_table *rpc;
     struct venv v;
     struct server s;
-    struct rpc_gate gate;
+    struct rpc_authorizer gate;
 };
 
 /* Allocations `eval` and `eval` + 2 on these nodes; 0: none. */
@@ -60,7 +60,7 @@ static int tear_down(void **state)
 {
     struct world *w = *state;
     void *f = w->f;
-    server_end_waiting(&w->s);
+    server_cancel_queries(&w->s);
     server_components_free(&w->s);
     venv_free(&w->v);
     rpc_table_free(w->rpc);
@@ -215,7 +215,7 @@ static struct rpc_call *call_of(struct world *w, const char *method, struct answ
     return call;
 }
 
-static void asked_for(struct world *w, struct rpc_call *call, const char *text)
+static void expect_response(struct world *w, struct rpc_call *call, const char *text)
 {
     struct answer *a = call->ctx;
     w->v.index = MAX(w->f->index, w->v.index);
@@ -229,33 +229,34 @@ static void instances_are_found_by_name_job_and_allocation(void **state)
     struct world *w = *state;
     struct answer a;
     put_all(w);
-    asked_for(w, call_of(w, "ServiceRegistration.List", &a), "default/api[even] default/web[odd] ");
+    expect_response(w, call_of(w, "ServiceRegistration.List", &a),
+                    "default/api[even] default/web[odd] ");
     struct rpc_call *call = call_of(w, "ServiceRegistration.List", &a);
     rpc_common_of(call)->ns = "*";
     rpc_common_of(call)->prefix = "we";
-    asked_for(w, call, "default/web[odd] ");
+    expect_response(w, call, "default/web[odd] ");
     call = call_of(w, "ServiceRegistration.List", &a);
     rpc_common_of(call)->ns = "other";
-    asked_for(w, call, "");
+    expect_response(w, call, "");
     for (int everywhere = 0; everywhere < 2; everywhere++) {
         call = call_of(w, "ServiceRegistration.GetService", &a);
         rpc_common_of(call)->ns = everywhere ? "*" : "default";
         ((struct service_name_args *)call->args)->name = "web";
-        asked_for(w, call, "web:8001 web:8003 ");
+        expect_response(w, call, "web:8001 web:8003 ");
     }
     call = call_of(w, "ServiceRegistration.GetService", &a);
     ((struct service_name_args *)call->args)->name = "web";
     rpc_common_of(call)->filter = "Port == 8003";
-    asked_for(w, call, "web:8003 ");
+    expect_response(w, call, "web:8003 ");
     call = call_of(w, "Alloc.GetServiceRegistrations", &a);
     ((struct alloc_args *)call->args)->alloc_id = fx_id('a', 2);
-    asked_for(w, call, "api:8002 ");
+    expect_response(w, call, "api:8002 ");
     call = call_of(w, "Job.GetServiceRegistrations", &a);
     ((struct job_args *)call->args)->job_id = "web";
-    asked_for(w, call, "web:8001 web:8003 ");
+    expect_response(w, call, "web:8001 web:8003 ");
     call = call_of(w, "Job.GetServiceRegistrations", &a);
     ((struct job_args *)call->args)->job_id = "nope";
-    asked_for(w, call, "job not found");
+    expect_response(w, call, "job not found");
 }
 
 static void a_choice_is_the_same_as_long_as_its_instances_are_there(void **state)
@@ -281,7 +282,8 @@ static void a_choice_is_the_same_as_long_as_its_instances_are_there(void **state
     struct rpc_call *call = call_of(w, "ServiceRegistration.GetService", &first);
     ((struct service_name_args *)call->args)->name = "web";
     ((struct service_name_args *)call->args)->choose = "two";
-    asked_for(w, call, "failed to choose services: parameter must be in form '<number>|<key>'");
+    expect_response(w, call,
+                    "failed to choose services: parameter must be in form '<number>|<key>'");
 }
 
 static void only_its_own_node_speaks_for_an_allocation(void **state)
@@ -294,7 +296,7 @@ static void only_its_own_node_speaks_for_an_allocation(void **state)
         objs_add(call->arena, &args->services, instance(call->arena, "web", 1));
         struct uuid secret = fx_id('s', 3 - i);
         args->c.auth_token = arena_strdup(call->arena, UUID_Z(&secret));
-        asked_for(w, call, i == 1 ? "Permission denied: it belongs to another node" : "");
+        expect_response(w, call, i == 1 ? "Permission denied: it belongs to another node" : "");
     }
     assert_int_equal(count(w), 1);
 
@@ -309,21 +311,21 @@ static void only_its_own_node_speaks_for_an_allocation(void **state)
         same_id->id = ids[i];
         objs_add(call->arena, &((struct services_upsert_args *)call->args)->services, same_id);
         rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&secret));
-        asked_for(w, call, "Permission denied: another node has registered the service");
+        expect_response(w, call, "Permission denied: another node has registered the service");
     }
 
     call = call_of(w, "ServiceRegistration.DeleteByID", &a);
     ((struct service_id_args *)call->args)->id = "_nomad-task-1-web";
-    asked_for(w, call, "");
+    expect_response(w, call, "");
     assert_int_equal(count(w), 0);
     call = call_of(w, "ServiceRegistration.DeleteByID", &a);
     ((struct service_id_args *)call->args)->id = "_nomad-task-1-web";
-    asked_for(w, call, "service registration not found");
+    expect_response(w, call, "service registration not found");
     assert_int_equal(a.code, 404);
     put_all(w);
     call = call_of(w, "ServiceRegistration.DeleteByNodeID", &a);
     ((struct services_of_node_args *)call->args)->node_id = fx_id('n', 1);
-    asked_for(w, call, "");
+    expect_response(w, call, "");
     assert_int_equal(count(w), 1);
 }
 
@@ -341,7 +343,7 @@ static void a_cluster_without_consul_says_so_or_keeps_its_services(void **state)
     objs_add(a, &t->services, &two);
     objs_add(a, &t->services, &three);
     struct strs warnings = {0};
-    assert_int_equal(server_settle_services(&w->s, a, j, &warnings), 0);
+    assert_int_equal(server_prepare_services(&w->s, a, j, &warnings), 0);
     assert_int_equal(warnings.n, 1);
     assert_non_null(strstr(warnings.items[0], "nobody is told of service \"db\", \"web\":"));
     assert_string_equal(one.provider, "consul");
@@ -349,7 +351,7 @@ static void a_cluster_without_consul_says_so_or_keeps_its_services(void **state)
     smap_set(a, &n->attributes, "consul.version", "1.15.0");
     fx_add_node(w->f, n);
     warnings.n = 0;
-    assert_int_equal(server_settle_services(&w->s, a, j, &warnings), 0);
+    assert_int_equal(server_prepare_services(&w->s, a, j, &warnings), 0);
     assert_int_equal(warnings.n, 1);
     assert_non_null(strstr(warnings.items[0], "2 of the job's nodes have never had Consul"));
     for (int i = 1; i <= 2; i++) {
@@ -358,10 +360,10 @@ static void a_cluster_without_consul_says_so_or_keeps_its_services(void **state)
         fx_add_node(w->f, n);
     }
     warnings.n = 0;
-    assert_int_equal(server_settle_services(&w->s, a, j, &warnings), 0);
+    assert_int_equal(server_prepare_services(&w->s, a, j, &warnings), 0);
     assert_int_equal(warnings.n, 0);
     SETTINGS(w->s)->services_without_consul = true;
-    assert_int_equal(server_settle_services(&w->s, a, j, &warnings), 0);
+    assert_int_equal(server_prepare_services(&w->s, a, j, &warnings), 0);
     assert_string_equal(one.provider, "nomad");
     assert_string_equal(two.provider, "nomad");
 }
@@ -374,7 +376,7 @@ static void nothing_is_registered_while_a_server_cannot_read_it(void **state)
     struct rpc_call *call = call_of(w, "ServiceRegistration.Upsert", &a);
     struct uuid secret = fx_id('s', 1);
     rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&secret));
-    asked_for(w, call, "services are registered once all servers of the region are upgraded");
+    expect_response(w, call, "services are registered once all servers of the region are upgraded");
 }
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)

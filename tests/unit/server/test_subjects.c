@@ -16,7 +16,7 @@
 #include "tests/unit/model/filled.h"
 #include "tests/unit/server/served.h"
 
-static struct rpc_gate gate;
+static struct rpc_authorizer gate;
 static struct agent agent;
 
 static int open_srv(void **state)
@@ -139,16 +139,17 @@ struct probe {
 /* Grants every capability but one, without those that a policy would add as implied. */
 static struct acl *all_except(enum capability c)
 {
-    uint64_t caps[ABOUT_MAX];
+    uint64_t caps[CAP_SCOPE_MAX];
     memset(caps, 0xff, sizeof(caps));
-    caps[cap_about(c)] &= ~cap_bit(c);
+    caps[cap_scope(c)] &= ~cap_bit(c);
     if (c == CAP_MOUNT_READONLY) /* Who may write a volume may read it. */
-        caps[ABOUT_HOST_VOLUME] = 0;
-    struct acl_rule items[] = {{ABOUT_NAMESPACE, "*", NULL, caps[ABOUT_NAMESPACE]},
-                               {ABOUT_VARIABLE, "*", "*", caps[ABOUT_VARIABLE]},
-                               {ABOUT_NODE_POOL, "*", NULL, caps[ABOUT_NODE_POOL]},
-                               {ABOUT_HOST_VOLUME, "*", NULL, caps[ABOUT_HOST_VOLUME]}};
-    const struct acl_rules rules = {caps[ABOUT_AREA], 0, items, ARRAY_LEN(items)}, *all = &rules;
+        caps[CAP_SCOPE_HOST_VOLUME] = 0;
+    struct acl_rule items[] = {{CAP_SCOPE_NAMESPACE, "*", NULL, caps[CAP_SCOPE_NAMESPACE]},
+                               {CAP_SCOPE_VARIABLE, "*", "*", caps[CAP_SCOPE_VARIABLE]},
+                               {CAP_SCOPE_NODE_POOL, "*", NULL, caps[CAP_SCOPE_NODE_POOL]},
+                               {CAP_SCOPE_HOST_VOLUME, "*", NULL, caps[CAP_SCOPE_HOST_VOLUME]}};
+    const struct acl_rules rules = {caps[CAP_SCOPE_AREA], 0, items, ARRAY_LEN(items)},
+                           *all = &rules;
     return acl_new(&all, 1, NULL, true);
 }
 
@@ -230,7 +231,7 @@ static void every_capability_that_a_policy_grants_is_enforced(void **state)
             continue;
         rpc_each(p.x->rpc, try_method, &p);
         if (p.enforced == needs_no_check(p.x, c))
-            fail_msg("%s%s is %s", cap_kind(c), cap_name(c),
+            fail_msg("%s%s is %s", cap_prefix(c), cap_name(c),
                      p.enforced ? "enforced, but listed as an exception" : "enforced nowhere");
     }
 }

@@ -41,18 +41,19 @@ static void report(struct fx *f, unsigned alloc, int32_t status, int8_t healthy,
     fx_apply(f, c);
 }
 
-static void ask(struct fx *f, unsigned alloc, int number)
+static void request_slot(struct fx *f, unsigned alloc, int number)
 {
     report(f, alloc, ALLOC_RUNNING, 1, number);
 }
 
 /* Whose turns come, and when to look again: "a1 a2 60s". */
-static const char *look(struct fx *f, nsec_t after)
+static const char *run_controller(struct fx *f, nsec_t after)
 {
     uint64_t seed[2] = {1, 1};
-    struct duty_result r = {{0}};
+    struct controller_result r = {{0}};
     const char *text = "";
-    assert_int_equal(turn_rules.decide(NULL, f->a, fx_snap(f), NOW + after, seed, &r), 0);
+    assert_int_equal(
+        restart_slot_controller.reconcile(NULL, f->a, fx_snap(f), NOW + after, seed, &r), 0);
     OBJS_FOR (struct command, c, r.commands) {
         const struct uuids *ids = &c->alloc_transition.ids;
         for (size_t i = 0; i < ids->n; i++)
@@ -70,17 +71,17 @@ static void who_waits_longest_is_first_and_the_next_comes_when_it_is_well(void *
     set_up(f, 4, 2);
     for (unsigned i = 1; i <= 4; i++)
         report(f, i, ALLOC_RUNNING, 1, -1);
-    assert_string_equal(look(f, 0), "");
-    ask(f, 1, 30);
-    ask(f, 2, 10);
-    ask(f, 3, 20);
-    assert_string_equal(look(f, 0), "a2 a3 ");
-    assert_string_equal(look(f, 0), "60s");
+    assert_string_equal(run_controller(f, 0), "");
+    request_slot(f, 1, 30);
+    request_slot(f, 2, 10);
+    request_slot(f, 3, 20);
+    assert_string_equal(run_controller(f, 0), "a2 a3 ");
+    assert_string_equal(run_controller(f, 0), "60s");
     report(f, 2, ALLOC_RUNNING, 1, -1); /* no word of its turn */
-    assert_string_equal(look(f, 0), "60s");
-    ask(f, 2, 0);
-    assert_string_equal(look(f, 0), "a1 60s");
-    assert_string_equal(look(f, 0), "");
+    assert_string_equal(run_controller(f, 0), "60s");
+    request_slot(f, 2, 0);
+    assert_string_equal(run_controller(f, 0), "a1 60s");
+    assert_string_equal(run_controller(f, 0), "");
 }
 
 static void a_turn_ends_in_time_whatever_became_of_it(void **state)
@@ -88,26 +89,26 @@ static void a_turn_ends_in_time_whatever_became_of_it(void **state)
     struct fx *f = *state;
     set_up(f, 3, 1);
     for (unsigned i = 1; i <= 3; i++)
-        ask(f, i, (int)i);
-    assert_string_equal(look(f, 0), "a1 ");
+        request_slot(f, i, (int)i);
+    assert_string_equal(run_controller(f, 0), "a1 ");
     report(f, 1, ALLOC_FAILED, 1, -1);
-    assert_string_equal(look(f, 59 * NSEC_SEC), "60s");
-    assert_string_equal(look(f, 60 * NSEC_SEC), "a2 ");
-    assert_string_equal(look(f, 60 * NSEC_SEC), "120s");
-    assert_string_equal(look(f, 120 * NSEC_SEC), "a3 ");
+    assert_string_equal(run_controller(f, 59 * NSEC_SEC), "60s");
+    assert_string_equal(run_controller(f, 60 * NSEC_SEC), "a2 ");
+    assert_string_equal(run_controller(f, 60 * NSEC_SEC), "120s");
+    assert_string_equal(run_controller(f, 120 * NSEC_SEC), "a3 ");
 }
 
-static void who_has_its_turn_may_go_on_but_not_for_longer(void **state)
+static void a_slot_holder_may_continue_but_gets_no_extension(void **state)
 {
     struct fx *f = *state;
     set_up(f, 2, 1);
     report(f, 2, ALLOC_RUNNING, 1, -1);
-    ask(f, 1, 1);
-    assert_string_equal(look(f, 0), "a1 ");
-    ask(f, 1, 5);
-    ask(f, 2, 2);
-    assert_string_equal(look(f, 30 * NSEC_SEC), "a1 60s");
-    assert_string_equal(look(f, 60 * NSEC_SEC), "a2 ");
+    request_slot(f, 1, 1);
+    assert_string_equal(run_controller(f, 0), "a1 ");
+    request_slot(f, 1, 5);
+    request_slot(f, 2, 2);
+    assert_string_equal(run_controller(f, 30 * NSEC_SEC), "a1 60s");
+    assert_string_equal(run_controller(f, 60 * NSEC_SEC), "a2 ");
 }
 
 static void who_is_not_well_yet_is_first_and_the_others_wait_for_it(void **state)
@@ -116,16 +117,16 @@ static void who_is_not_well_yet_is_first_and_the_others_wait_for_it(void **state
     set_up(f, 4, 1);
     report(f, 1, ALLOC_RUNNING, TRI_UNSET, 7);
     report(f, 2, ALLOC_RUNNING, TRI_UNSET, 8);
-    ask(f, 3, 1);
+    request_slot(f, 3, 1);
     report(f, 4, ALLOC_RUNNING, TRI_UNSET, -1);
-    assert_string_equal(look(f, 0), "a1 62s");
-    assert_string_equal(look(f, 0), "60s");
+    assert_string_equal(run_controller(f, 0), "a1 62s");
+    assert_string_equal(run_controller(f, 0), "60s");
     report(f, 1, ALLOC_RUNNING, 1, 0);
-    assert_string_equal(look(f, 0), "a2 62s");
+    assert_string_equal(run_controller(f, 0), "a2 62s");
     report(f, 2, ALLOC_RUNNING, 1, 0);
-    assert_string_equal(look(f, 0), "62s");
+    assert_string_equal(run_controller(f, 0), "62s");
     report(f, 4, ALLOC_RUNNING, 1, -1);
-    assert_string_equal(look(f, 0), "a3 ");
+    assert_string_equal(run_controller(f, 0), "a3 ");
 }
 
 static void a_deadline_may_be_any_number(void **state)
@@ -135,10 +136,10 @@ static void a_deadline_may_be_any_number(void **state)
     struct job *j = model_copy(&job_schema, f->a, state_get_job(fx_snap(f), "default", "web"));
     ((struct task_group *)j->task_groups.items[0])->update->healthy_deadline = INT64_MAX;
     fx_add_job(f, j, 2);
-    ask(f, 1, 1);
-    ask(f, 2, 2);
-    assert_string_equal(look(f, 0), "a1 ");
-    assert_string_equal(look(f, 0), "31536000s");
+    request_slot(f, 1, 1);
+    request_slot(f, 2, 2);
+    assert_string_equal(run_controller(f, 0), "a1 ");
+    assert_string_equal(run_controller(f, 0), "31536000s");
 }
 
 static void without_limits_all_go_at_once(void **state)
@@ -146,8 +147,8 @@ static void without_limits_all_go_at_once(void **state)
     struct fx *f = *state;
     set_up(f, 3, 0);
     for (unsigned i = 1; i <= 3; i++)
-        ask(f, i, 1);
-    assert_string_equal(look(f, 0), "a1 a2 a3 ");
+        request_slot(f, i, 1);
+    assert_string_equal(run_controller(f, 0), "a1 a2 a3 ");
 }
 
 int main(void)
@@ -157,7 +158,7 @@ int main(void)
             who_waits_longest_is_first_and_the_next_comes_when_it_is_well, fx_setup, fx_teardown),
         cmocka_unit_test_setup_teardown(a_turn_ends_in_time_whatever_became_of_it, fx_setup,
                                         fx_teardown),
-        cmocka_unit_test_setup_teardown(who_has_its_turn_may_go_on_but_not_for_longer, fx_setup,
+        cmocka_unit_test_setup_teardown(a_slot_holder_may_continue_but_gets_no_extension, fx_setup,
                                         fx_teardown),
         cmocka_unit_test_setup_teardown(who_is_not_well_yet_is_first_and_the_others_wait_for_it,
                                         fx_setup, fx_teardown),

@@ -38,7 +38,7 @@ static void a_task_gets_an_identity_and_nodes_that_reach_vault(void **state)
     struct strs errors = {0};
     const size_t before = g->constraints.n;
     for (int i = 0; i < 2; i++) /* what was registered is registered again */
-        assert_int_equal(server_settle_vault(&s, f->a, j, &errors), 0);
+        assert_int_equal(server_prepare_vault(&s, f->a, j, &errors), 0);
     assert_int_equal(errors.n, 0);
     assert_int_equal(t->identities.n, 1);
     const struct identity *id = t->identities.items[0];
@@ -61,7 +61,7 @@ static void an_identity_of_the_jobs_own_stays(void **state)
     struct identity own = {.name = "vault_infra"};
     struct strs errors = {0};
     objs_add(f->a, &t->identities, &own);
-    assert_int_equal(server_settle_vault(&s, f->a, j, &errors), 0);
+    assert_int_equal(server_prepare_vault(&s, f->a, j, &errors), 0);
     assert_int_equal(t->identities.n, 1);
     const struct constraint *c = g->constraints.items[g->constraints.n - 1];
     assert_string_equal(c->ltarget, "${attr.vault.infra.version}");
@@ -75,7 +75,7 @@ static void a_vault_that_nobody_knows_is_an_error(void **state)
     struct job *j = fx_job(f, "web", 1);
     struct strs errors = {0};
     task_with(f, j, "other");
-    assert_int_equal(server_settle_vault(&s, f->a, j, &errors), 0);
+    assert_int_equal(server_prepare_vault(&s, f->a, j, &errors), 0);
     assert_int_equal(errors.n, 1);
     assert_non_null(strstr(errors.items[0], "Vault \"other\" not enabled but used in the job"));
 }
@@ -93,7 +93,7 @@ static void a_secret_of_a_program_wants_nodes_that_have_it(void **state)
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         objs_add(f->a, &t->secrets, &all[i]);
     for (int i = 0; i < 2; i++)
-        assert_int_equal(server_settle_secrets(f->a, j), 0);
+        assert_int_equal(server_prepare_secrets(f->a, j), 0);
     assert_int_equal(g->constraints.n, before + 1);
     const struct constraint *c = g->constraints.items[before];
     assert_string_equal(c->ltarget, "${attr.plugins.secrets.sops.version}");

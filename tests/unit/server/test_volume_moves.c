@@ -13,11 +13,11 @@
 /* As a drain of node 1 orders it. */
 static void send_to_node_2(struct srv *x, bool drained)
 {
-    fx_add_node(x->f, maker(x->f, 1));
-    fx_add_node(x->f, maker(x->f, 2));
-    begin(x);
-    create(x, "data", NULL, 0);
-    struct volume *v = model_copy(&volume_schema, x->f->a, stored(x));
+    fx_add_node(x->f, volume_node(x->f, 1));
+    fx_add_node(x->f, volume_node(x->f, 2));
+    sync_index(x);
+    create_volume(x, "data", NULL, 0);
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored_volume(x));
     if (drained) {
         struct command *drain = fx_command(x->f, CMD_NODE_DRAIN);
         drain->node_drain.id = fx_id('n', 1);
@@ -31,19 +31,20 @@ static void send_to_node_2(struct srv *x, bool drained)
     c->volume.op = VOLUME_OP_SET;
     c->volume.object = v;
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    begin(x);
-    node.asked[0] = 0;
+    sync_index(x);
+    node.calls[0] = 0;
 }
 
 static void a_volume_moves_with_its_data_and_leaves_nothing(void **state)
 {
     struct srv *x = *state;
     send_to_node_2(x, true);
-    lead(x);
-    assert_string_equal(node.asked, "Create Usage Fill Usage Delete ");
-    assert_true(isempty(stored(x)->unfinished) && uuid_is_zero(&stored(x)->from_node));
+    run_controller(x);
+    assert_string_equal(node.calls, "Create Usage Fill Usage Delete ");
+    assert_true(isempty(stored_volume(x)->unfinished) &&
+                uuid_is_zero(&stored_volume(x)->from_node));
     const struct uuid there = fx_id('n', 2);
-    assert_true(uuid_eq(&stored(x)->node_id, &there));
+    assert_true(uuid_eq(&stored_volume(x)->node_id, &there));
 }
 
 static void send_with_snapshots(struct srv *x)
@@ -51,7 +52,7 @@ static void send_with_snapshots(struct srv *x)
     static const char *const names[] = {"monday", "tuesday"};
     send_to_node_2(x, true);
     struct command *c = fx_command(x->f, CMD_VOLUME);
-    struct volume *v = model_copy(&volume_schema, x->f->a, stored(x));
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored_volume(x));
     v->capacity_min = 5 << 20;
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         struct volume_snapshot *s = model_new(&volume_snapshot_schema, x->f->a);
@@ -61,7 +62,7 @@ static void send_with_snapshots(struct srv *x)
     c->volume.op = VOLUME_OP_SET;
     c->volume.object = v;
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    begin(x);
+    sync_index(x);
 }
 
 static void a_move_survives_a_failure_of_each_step(void **state)
@@ -73,11 +74,11 @@ static void a_move_survives_a_failure_of_each_step(void **state)
     node.code = 500;
     node.text = "no room";
     for (int i = 0; i <= STEPS; i++) {
-        assert_string_equal(stored(x)->unfinished, VOLUME_MOVE);
+        assert_string_equal(stored_volume(x)->unfinished, VOLUME_MOVE);
         node.successes = i;
-        lead(x);
+        run_controller(x);
     }
-    assert_true(isempty(stored(x)->unfinished));
+    assert_true(isempty(stored_volume(x)->unfinished));
 }
 
 /* Each is made of the volume as it was, and only then the volume has its size. */
@@ -85,12 +86,12 @@ static void snapshots_go_along_in_their_order(void **state)
 {
     struct srv *x = *state;
     send_with_snapshots(x);
-    lead(x);
-    assert_string_equal(node.asked,
+    run_controller(x);
+    assert_string_equal(node.calls,
                         "Create Usage Fill Snapshot Fill Snapshot Fill Create Usage Delete ");
     assert_string_equal(node.snapshots, "monday monday tuesday tuesday ");
-    assert_int_equal(stored(x)->snapshots.n, 2);
-    assert_int_equal(stored(x)->capacity, 5 << 20);
+    assert_int_equal(stored_volume(x)->snapshots.n, 2);
+    assert_int_equal(stored_volume(x)->capacity, 5 << 20);
 }
 
 /* The drain was canceled before the data had left. */
@@ -98,35 +99,36 @@ static void a_volume_whose_node_is_back_stays(void **state)
 {
     struct srv *x = *state;
     send_to_node_2(x, false);
-    lead(x);
-    assert_string_equal(node.asked, "Usage Delete ");
-    assert_true(isempty(stored(x)->unfinished) && uuid_is_zero(&stored(x)->from_node));
+    run_controller(x);
+    assert_string_equal(node.calls, "Usage Delete ");
+    assert_true(isempty(stored_volume(x)->unfinished) &&
+                uuid_is_zero(&stored_volume(x)->from_node));
     const struct uuid here = fx_id('n', 1);
-    assert_true(uuid_eq(&stored(x)->node_id, &here));
+    assert_true(uuid_eq(&stored_volume(x)->node_id, &here));
 }
 
 /* Runs both of the leader's controllers while time passes. */
 static void lead_for(struct srv *x, nsec_t time)
 {
     const nsec_t end = x->v.now + time;
-    struct duty *volumes = duty_new(&x->v.env, x->f->st, &volume_rules, &x->s),
-                *drain = duty_new(&x->v.env, x->f->st, &drain_rules, &x->s);
-    duty_delegate(drain, CMD_VOLUME, volume_propose_move);
+    struct controller *volumes = controller_new(&x->v.env, x->f->st, &volume_controller, &x->s),
+                      *drain = controller_new(&x->v.env, x->f->st, &drain_controller, &x->s);
+    controller_delegate(drain, CMD_VOLUME, volume_propose_move);
     x->s.leader = true;
-    duty_start(volumes);
-    duty_start(drain);
+    controller_start(volumes);
+    controller_start(drain);
     while (x->v.now < end) {
         venv_run(&x->v, x->v.now + NSEC_SEC);
-        turn(x);
+        run_posted(x);
     }
-    duty_stop(volumes);
-    duty_stop(drain);
+    controller_stop(volumes);
+    controller_stop(drain);
     settle(x);
-    duty_free(volumes, free, NULL);
-    duty_free(drain, free, NULL);
+    controller_free(volumes, free, NULL);
+    controller_free(drain, free, NULL);
 }
 
-static void tell_of_work(struct srv *x, unsigned n, int32_t status)
+static void report_alloc_status(struct srv *x, unsigned n, int32_t status)
 {
     struct command *c = fx_command(x->f, CMD_ALLOC_CLIENT);
     struct allocation *a = model_new(&allocation_schema, x->f->a);
@@ -136,41 +138,41 @@ static void tell_of_work(struct srv *x, unsigned n, int32_t status)
     a->deployment_status->healthy = 1;
     objs_add(x->f->a, &c->alloc_client.allocs, a);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    begin(x);
+    sync_index(x);
 }
 
 /* A job that had its data on node 1, which is drained. */
 static void drain_node_1(struct srv *x, nsec_t deadline, unsigned others)
 {
-    fx_add_node(x->f, maker(x->f, 1));
-    begin(x);
-    create(x, "data", NULL, 0);
-    struct uuid id = stored(x)->id;
-    report(x, 1, &id, "data");
+    fx_add_node(x->f, volume_node(x->f, 1));
+    sync_index(x);
+    create_volume(x, "data", NULL, 0);
+    struct uuid id = stored_volume(x)->id;
+    report_volume(x, 1, &id, "data");
     for (unsigned i = 2; i < 2 + others; i++)
-        fx_add_node(x->f, maker(x->f, i));
+        fx_add_node(x->f, volume_node(x->f, i));
     struct job *j = fx_job(x->f, "db", 1);
-    ask_for_data(x->f, j);
+    request_data_volume(x->f, j);
     fx_add_job(x->f, j, 1);
     struct command *c = fx_plan(x->f, 1, "db");
     objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
     assert_int_equal(fx_apply(x->f, c)->dropped, 0);
-    tell_of_work(x, 1, ALLOC_RUNNING);
+    report_alloc_status(x, 1, ALLOC_RUNNING);
     c = fx_command(x->f, CMD_NODE_DRAIN);
     c->now = x->v.now;
     c->node_drain.id = fx_id('n', 1);
     c->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
     c->node_drain.strategy->deadline = deadline;
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    begin(x);
-    node.asked[0] = 0;
+    sync_index(x);
+    node.calls[0] = 0;
 }
 
 static void take_snapshot(struct srv *x, const char *name)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Snapshot");
     struct volume_snapshot_args *args = call->args;
-    args->id = stored(x)->id;
+    args->id = stored_volume(x)->id;
     args->name = name;
     invoke(x, call);
 }
@@ -184,14 +186,14 @@ static void a_move_waits_for_a_snapshot_and_takes_it_along(void **state)
     node.silent = true;
     take_snapshot(x, "slow");
     node.silent = false;
-    tell_of_work(x, 1, ALLOC_COMPLETE);
+    report_alloc_status(x, 1, ALLOC_COMPLETE);
     lead_for(x, 5 * NSEC_SEC);
     rpc_finish(node.held);
     lead_for(x, NSEC_MIN);
     assert_int_equal(x->code, 0);
-    assert_true(uuid_eq(&stored(x)->node_id, &there));
-    assert_non_null(strstr(node.asked, "Fill Snapshot Fill Create"));
-    assert_null(strstr(strstr(node.asked, " Delete ") + 1, " Delete "));
+    assert_true(uuid_eq(&stored_volume(x)->node_id, &there));
+    assert_non_null(strstr(node.calls, "Fill Snapshot Fill Create"));
+    assert_null(strstr(strstr(node.calls, " Delete ") + 1, " Delete "));
 }
 
 static void a_move_that_was_decided_before_a_snapshot_is_refused(void **state)
@@ -199,7 +201,7 @@ static void a_move_that_was_decided_before_a_snapshot_is_refused(void **state)
     struct srv *x = *state;
     drain_node_1(x, NSEC_HOUR, 1);
     struct command *c = command_new(x->f->a, CMD_VOLUME);
-    c->volume.object = model_copy(&volume_schema, x->f->a, stored(x));
+    c->volume.object = model_copy(&volume_schema, x->f->a, stored_volume(x));
     take_snapshot(x, "new");
     assert_int_equal(volume_propose_move(&x->s, c, NULL, NULL), -EAGAIN);
 }
@@ -228,8 +230,8 @@ static void an_instance_is_kept_until_its_volume_has_a_node_to_go_to(void **stat
     lead_for(x, NSEC_SEC);
     assert_int_equal(alloc_migrate_mode(state_get_alloc(fx_snap(x->f), &id)), MIGRATE_KEEP_LAST);
     x->f->index = x->v.index;
-    fx_add_node(x->f, maker(x->f, 2));
-    begin(x);
+    fx_add_node(x->f, volume_node(x->f, 2));
+    sync_index(x);
     lead_for(x, NSEC_SEC);
     assert_int_equal(alloc_migrate_mode(state_get_alloc(fx_snap(x->f), &id)), MIGRATE_WITHIN_LIMIT);
 }
@@ -243,21 +245,21 @@ static void data_that_cannot_leave_stay_and_the_drain_says_so(void **state)
     node.fails = "Fill";
     node.text = "10.0.0.1:4646: Couldn't connect to server";
     lead_for(x, NSEC_SEC);
-    tell_of_work(x, 1, ALLOC_COMPLETE);
+    report_alloc_status(x, 1, ALLOC_COMPLETE);
     lead_for(x, NSEC_MIN);
-    assert_string_equal(stored(x)->unfinished, VOLUME_MOVE);
-    assert_string_equal(stored(x)->failure, node.text);
-    const int64_t since = stored(x)->failing_since;
+    assert_string_equal(stored_volume(x)->unfinished, VOLUME_MOVE);
+    assert_string_equal(stored_volume(x)->failure, node.text);
+    const int64_t since = stored_volume(x)->failing_since;
     assert_true(since > 0);
     assert_non_null(node_1(x)->drain);
     lead_for(x, 5 * NSEC_MIN);
     assert_null(node_1(x)->drain);
-    assert_true(uuid_eq(&stored(x)->node_id, &here) && !stored(x)->copies.n);
-    assert_true(uuid_eq(&stored(x)->failed_node, &there));
-    assert_int_equal(stored(x)->failing_since, since);
-    assert_non_null(strstr(node.asked, "Fill Usage Delete "));
+    assert_true(uuid_eq(&stored_volume(x)->node_id, &here) && !stored_volume(x)->copies.n);
+    assert_true(uuid_eq(&stored_volume(x)->failed_node, &there));
+    assert_int_equal(stored_volume(x)->failing_since, since);
+    assert_non_null(strstr(node.calls, "Fill Usage Delete "));
     const struct node_event *e = node_1(x)->events.items[node_1(x)->events.n - 1];
-    const char *key = arena_printf(x->f->a, "volume data (%.8s)", UUID_Z(&stored(x)->id));
+    const char *key = arena_printf(x->f->a, "volume data (%.8s)", UUID_Z(&stored_volume(x)->id));
     assert_string_equal(smap_get(&e->details, key), "its data could not go to node node-2: "
                                                     "10.0.0.1:4646: Couldn't connect to server");
     assert_string_equal(smap_get(&e->details, "transfer_failed"), "true");
@@ -270,36 +272,38 @@ static void another_node_gets_what_one_cannot_have(void **state)
     const struct uuid here = fx_id('n', 1);
     drain_node_1(x, NSEC_HOUR, 2);
     lead_for(x, NSEC_SEC);
-    tell_of_work(x, 1, ALLOC_COMPLETE);
+    report_alloc_status(x, 1, ALLOC_COMPLETE);
     node.code = 500;
     node.fails = "Fill";
     node.text = "no room";
     lead_for(x, NSEC_MIN);
-    const struct uuid first = stored(x)->node_id;
+    const struct uuid first = stored_volume(x)->node_id;
     lead_for(x, 5 * NSEC_MIN);
-    const struct uuid second = stored(x)->node_id;
+    const struct uuid second = stored_volume(x)->node_id;
     assert_false(uuid_eq(&first, &second) || uuid_eq(&second, &here));
     node.code = 0;
     lead_for(x, NSEC_MIN);
-    assert_true(uuid_eq(&stored(x)->node_id, &second) && isempty(stored(x)->unfinished));
-    assert_true(isempty(stored(x)->failure) && !stored(x)->failing_since && !stored(x)->copies.n);
+    assert_true(uuid_eq(&stored_volume(x)->node_id, &second) &&
+                isempty(stored_volume(x)->unfinished));
+    assert_true(isempty(stored_volume(x)->failure) && !stored_volume(x)->failing_since &&
+                !stored_volume(x)->copies.n);
     assert_null(node_1(x)->drain);
 }
 
 static void a_volume_goes_only_where_its_job_can_run(void **state)
 {
     struct srv *x = *state;
-    struct node *without_driver = maker(x->f, 2);
+    struct node *without_driver = volume_node(x->f, 2);
     drain_node_1(x, NSEC_HOUR, 0);
     without_driver->drivers = (struct omap){0};
     fx_add_node(x->f, without_driver);
-    fx_add_node(x->f, maker(x->f, 3));
-    begin(x);
+    fx_add_node(x->f, volume_node(x->f, 3));
+    sync_index(x);
     lead_for(x, NSEC_SEC);
-    tell_of_work(x, 1, ALLOC_COMPLETE);
+    report_alloc_status(x, 1, ALLOC_COMPLETE);
     lead_for(x, NSEC_MIN);
     const struct uuid there = fx_id('n', 3);
-    assert_true(uuid_eq(&stored(x)->node_id, &there));
+    assert_true(uuid_eq(&stored_volume(x)->node_id, &there));
 }
 
 static void require_node(struct srv *x, struct job *j, const char *operand, unsigned n)
@@ -314,13 +318,13 @@ static void require_node(struct srv *x, struct job *j, const char *operand, unsi
 static unsigned move_during_update(struct srv *x, unsigned wanted, int32_t deployment_status)
 {
     drain_node_1(x, NSEC_HOUR, 1);
-    struct node *without_old_driver = maker(x->f, 3);
+    struct node *without_old_driver = volume_node(x->f, 3);
     struct driver_info *driver = omap_get(&without_old_driver->drivers, "raw_exec");
     without_old_driver->drivers = (struct omap){0};
     omap_set(x->f->a, &without_old_driver->drivers, "exec", driver);
     fx_add_node(x->f, without_old_driver);
     struct job *next = fx_job(x->f, "db", 1);
-    ask_for_data(x->f, next);
+    request_data_volume(x->f, next);
     ((struct task *)job_find_group(next, "g")->tasks.items[0])->driver = "exec";
     require_node(x, next, "=", wanted);
     fx_add_job(x->f, next, 2);
@@ -335,12 +339,12 @@ static unsigned move_during_update(struct srv *x, unsigned wanted, int32_t deplo
     state_begin(x->f->st, ++x->f->index, CMD_NONE);
     state_upsert_deployment(x->f->st, &d);
     state_commit(x->f->st);
-    begin(x);
+    sync_index(x);
     lead_for(x, NSEC_SEC);
-    tell_of_work(x, 1, ALLOC_COMPLETE);
+    report_alloc_status(x, 1, ALLOC_COMPLETE);
     lead_for(x, NSEC_MIN);
     unsigned n = 1;
-    while (n < 4 && !uuid_eq(&stored(x)->node_id, (struct uuid[]){fx_id('n', n)}))
+    while (n < 4 && !uuid_eq(&stored_volume(x)->node_id, (struct uuid[]){fx_id('n', n)}))
         n++;
     return n;
 }
@@ -365,14 +369,14 @@ static void a_volume_does_not_wait_for_a_version_that_fits_nowhere(void **state)
 /* Returns a job that is not registered yet. */
 static struct job *job_without_allocations(struct srv *x)
 {
-    fx_add_node(x->f, maker(x->f, 1));
-    begin(x);
-    create(x, "data", NULL, 0);
-    const struct uuid id = stored(x)->id;
-    report(x, 1, &id, "data");
-    fx_add_node(x->f, maker(x->f, 2));
+    fx_add_node(x->f, volume_node(x->f, 1));
+    sync_index(x);
+    create_volume(x, "data", NULL, 0);
+    const struct uuid id = stored_volume(x)->id;
+    report_volume(x, 1, &id, "data");
+    fx_add_node(x->f, volume_node(x->f, 2));
     struct job *j = fx_job(x->f, "db", 1);
-    ask_for_data(x->f, j);
+    request_data_volume(x->f, j);
     return j;
 }
 
@@ -390,10 +394,10 @@ static struct uuid drain_with(struct srv *x, struct job *j)
     c->node_drain.id = fx_id('n', 1);
     c->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    begin(x);
+    sync_index(x);
     lead_for(x, NSEC_MIN);
     assert_null(node_1(x)->drain);
-    return stored(x)->node_id;
+    return stored_volume(x)->node_id;
 }
 
 static void assert_drain_leaves_volume_on(struct srv *x, struct job *j, unsigned number)
@@ -405,7 +409,7 @@ static void assert_drain_leaves_volume_on(struct srv *x, struct job *j, unsigned
 /* The job also mounts the volume "logs", which is ready on that node. */
 static void add_second_volume(struct srv *x, struct job *j, unsigned on)
 {
-    struct volume *v = model_copy(&volume_schema, x->f->a, stored(x));
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored_volume(x));
     struct volume_request *q =
         arena_memdup(x->f->a, group_of(j)->volumes.items[0].value, sizeof(*q));
     q->name = q->source = v->name = "logs";
@@ -437,10 +441,10 @@ static void a_canceled_drain_does_not_part_the_volumes_of_a_job(void **state)
     const struct uuid target = fx_id('n', 2);
     struct job *j = fx_job(x->f, "db", 1);
     send_to_node_2(x, false);
-    ask_for_data(x->f, j);
+    request_data_volume(x->f, j);
     add_second_volume(x, j, 2);
-    begin(x);
-    lead(x);
+    sync_index(x);
+    run_controller(x);
     assert_true(uuid_eq(&volume_named(x, "data")->node_id, &target));
 }
 
@@ -450,7 +454,7 @@ static void volumes_on_two_drained_nodes_do_not_wait_for_each_other(void **state
     const struct uuid first = fx_id('n', 1), third = fx_id('n', 3);
     struct job *j = job_without_allocations(x);
     struct objs outlooks = {0};
-    fx_add_node(x->f, maker(x->f, 3));
+    fx_add_node(x->f, volume_node(x->f, 3));
     add_second_volume(x, j, 2);
     for (unsigned i = 1; i <= 2; i++) {
         struct command *c = fx_command(x->f, CMD_NODE_DRAIN);
@@ -462,7 +466,7 @@ static void volumes_on_two_drained_nodes_do_not_wait_for_each_other(void **state
     assert_int_equal(
         drain_volumes_preview(x->f->a, snap, state_get_node(snap, &first), NOW, false, &outlooks),
         0);
-    const struct volume *moved = ((struct volume_outlook *)outlooks.items[0])->moved;
+    const struct volume *moved = ((struct volume_preview *)outlooks.items[0])->moved;
     assert_true(moved && uuid_eq(&moved->node_id, &third));
 }
 
@@ -512,14 +516,14 @@ static void the_volume_of_an_idle_job_goes_only_where_the_job_can_run(void **sta
     struct job *j = job_without_allocations(x);
     struct constraint not_2 = {"${node.unique.name}", "node-2", "!="};
     objs_add(x->f->a, &j->constraints, &not_2);
-    fx_add_node(x->f, maker(x->f, 3));
+    fx_add_node(x->f, volume_node(x->f, 3));
     assert_drain_leaves_volume_on(x, j, 3);
 }
 
 /* Stores a ready volume without asking its node. */
 static struct uuid put_volume(struct srv *x, unsigned number, const char *name, unsigned on)
 {
-    struct volume *v = model_copy(&volume_schema, x->f->a, stored(x));
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored_volume(x));
     v->id = fx_id('v', number);
     v->name = name;
     v->node_id = fx_id('n', on);
@@ -554,7 +558,7 @@ static void a_job_that_means_another_volume_of_that_name_moves_nothing(void **st
     struct job *j = job_without_allocations(x);
     struct constraint not_1 = {"${node.unique.name}", "node-1", "!="};
     objs_add(x->f->a, &j->constraints, &not_1);
-    fx_add_node(x->f, maker(x->f, 3));
+    fx_add_node(x->f, volume_node(x->f, 3));
     fx_add_job(x->f, j, 1);
     assert_int_equal(count_moves(x), 1);
     put_volume(x, 1, "data", 3);
@@ -567,20 +571,20 @@ static void the_volumes_of_a_drained_namespace_share_one_budget(void **state)
     enum { VOLUMES = 20 };
     struct srv *x = *state;
     struct arena *a = x->f->a;
-    struct node *from = maker(x->f, 1), *to = maker(x->f, 2);
+    struct node *from = volume_node(x->f, 1), *to = volume_node(x->f, 2);
     struct job *j = fx_job(x->f, "db", 1);
     struct task_group *g = j->task_groups.items[0];
     struct constraint costly = {"${meta.long}", "\\X", "regexp"};
     objs_add(a, &g->constraints, &costly);
     smap_set(a, &to->meta, "long", arena_printf(a, "%20000d", 0));
     fx_add_node(x->f, from);
-    begin(x);
+    sync_index(x);
     for (int i = 0; i < VOLUMES; i++) {
         struct volume_request *q = model_new(&volume_request_schema, a);
         struct host_volume *h = model_new(&host_volume_schema, a);
         q->type = "host";
         q->source = h->name = arena_printf(a, "v%d", i);
-        create(x, h->name, NULL, 0);
+        create_volume(x, h->name, NULL, 0);
         h->id = node.last;
         omap_set(a, &g->volumes, h->name, q);
         omap_set(a, &from->host_volumes, h->name, h);
@@ -591,7 +595,7 @@ static void the_volumes_of_a_drained_namespace_share_one_budget(void **state)
     struct command *c = fx_plan(x->f, 1, "db");
     objs_add(a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
     assert_int_equal(fx_apply(x->f, c)->dropped, 0);
-    tell_of_work(x, 1, ALLOC_FAILED);
+    report_alloc_status(x, 1, ALLOC_FAILED);
 
     struct objs commands = {0};
     struct drained_volumes result = {0};
@@ -608,7 +612,7 @@ static int check_move(struct srv *x, const char *token)
     struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.CheckMove");
     assert_non_null(call);
     *(struct volume_data_args *)call->args = (struct volume_data_args){
-        .c.auth_token = token, .id = stored(x)->id, .node_id = fx_id('n', 1)};
+        .c.auth_token = token, .id = stored_volume(x)->id, .node_id = fx_id('n', 1)};
     invoke(x, call);
     return x->code;
 }
@@ -618,7 +622,7 @@ static void a_token_is_valid_only_during_the_move_to_its_node(void **state)
     struct srv *x = *state;
     drain_node_1(x, NSEC_HOUR, 2);
     lead_for(x, NSEC_SEC);
-    tell_of_work(x, 1, ALLOC_COMPLETE);
+    report_alloc_status(x, 1, ALLOC_COMPLETE);
     node.code = 500;
     node.fails = "Fill";
     node.text = "no room";
@@ -637,17 +641,17 @@ static void a_moving_volume_is_not_changed(void **state)
 {
     struct srv *x = *state;
     send_to_node_2(x, true);
-    const struct uuid id = stored(x)->id;
+    const struct uuid id = stored_volume(x)->id;
     struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Snapshot");
     assert_non_null(call);
     *(struct volume_snapshot_args *)call->args =
         (struct volume_snapshot_args){.id = id, .name = "nightly"};
     invoke(x, call);
     assert_int_equal(x->code, 409);
-    create(x, "data", &id, 1 << 20);
+    create_volume(x, "data", &id, 1 << 20);
     assert_in_range(x->code, 400, 409);
-    assert_string_equal(node.asked, "");
-    assert_string_equal(stored(x)->unfinished, VOLUME_MOVE);
+    assert_string_equal(node.calls, "");
+    assert_string_equal(stored_volume(x)->unfinished, VOLUME_MOVE);
 }
 
 /* A restored snapshot of the servers can describe a move that has finished since. */
@@ -659,8 +663,8 @@ static void a_copy_is_kept_unless_the_volumes_node_has_the_volume(void **state)
     node.fails = "Usage";
     node.text = "unknown volume";
     lead_for(x, NSEC_MIN);
-    assert_null(strstr(node.asked, "Delete"));
-    assert_int_equal(stored(x)->copies.n, 1);
+    assert_null(strstr(node.calls, "Delete"));
+    assert_int_equal(stored_volume(x)->copies.n, 1);
 }
 
 /* Two clones of a disk image have the same inode numbers. */
@@ -670,12 +674,12 @@ static void only_a_marker_decides_whether_equal_directories_are_copied(void **st
     send_to_node_2(x, true);
     node.inode = 2;
     lead_for(x, NSEC_SEC);
-    assert_null(strstr(node.asked, "Fill"));
-    assert_non_null(strstr(stored(x)->failure, "cannot create a file"));
+    assert_null(strstr(node.calls, "Fill"));
+    assert_non_null(strstr(stored_volume(x)->failure, "cannot create a file"));
     node.creates_marker = true;
     lead_for(x, NSEC_MIN);
-    assert_non_null(strstr(node.asked, "Fill"));
-    assert_true(isempty(stored(x)->unfinished));
+    assert_non_null(strstr(node.calls, "Fill"));
+    assert_true(isempty(stored_volume(x)->unfinished));
 }
 
 static void fail_cancelled(struct rpc_call *call)
@@ -689,7 +693,7 @@ static int refuse_to_confirm(struct server_env *env, void (*cb)(void *ctx, int r
 }
 
 /* Another leader may have finished the move, and a task may have written since. */
-static void a_leader_that_is_not_confirmed_asks_no_node(void **state)
+static void an_unconfirmed_leader_calls_no_node(void **state)
 {
     struct srv *x = *state;
     send_to_node_2(x, true);
@@ -699,7 +703,7 @@ static void a_leader_that_is_not_confirmed_asks_no_node(void **state)
     x->v.env.confirm = refuse_to_confirm;
     rpc_finish(node.held);
     settle(x);
-    assert_string_equal(node.asked, "Create ");
+    assert_string_equal(node.calls, "Create ");
 }
 
 static void work_of_an_earlier_term_is_not_continued(void **state)
@@ -709,11 +713,11 @@ static void work_of_an_earlier_term_is_not_continued(void **state)
     node.silent = true;
     lead_for(x, NSEC_SEC);
     node.silent = false;
-    volume_works_depose(&x->s);
+    volume_works_abort(&x->s);
     rpc_finish(node.held);
-    assert_string_equal(node.asked, "Create ");
+    assert_string_equal(node.calls, "Create ");
     lead_for(x, NSEC_SEC);
-    assert_true(isempty(stored(x)->unfinished));
+    assert_true(isempty(stored_volume(x)->unfinished));
 }
 
 static void purge_node(struct srv *x, unsigned n)
@@ -721,7 +725,7 @@ static void purge_node(struct srv *x, unsigned n)
     struct command *c = fx_command(x->f, CMD_NODE_PURGE);
     c->node_purge.id = fx_id('n', n);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    begin(x);
+    sync_index(x);
 }
 
 static void another_pool_cannot_take_over_either_end_of_a_move(void **state)
@@ -732,7 +736,7 @@ static void another_pool_cannot_take_over_either_end_of_a_move(void **state)
     for (unsigned n = 1; n <= 2; n++) {
         purge_node(x, n);
         struct rpc_call *call = rpc_call_new(x->rpc, "Node.Register");
-        struct node *other = ((struct node_register_args *)call->args)->node = maker(x->f, n);
+        struct node *other = ((struct node_register_args *)call->args)->node = volume_node(x->f, n);
         other->node_pool = "other";
         other->secret_id = fx_id('s', 9);
         invoke(x, call);
@@ -745,7 +749,7 @@ static void a_silent_node_with_an_old_copy_does_not_hold_the_volume(void **state
     struct srv *x = *state;
     send_to_node_2(x, true);
     node.silent = true;
-    while (!strstr(node.asked, "Delete")) {
+    while (!strstr(node.calls, "Delete")) {
         if (node.held)
             rpc_finish(take_ptr(node.held));
         lead_for(x, NSEC_SEC);
@@ -799,14 +803,14 @@ static void a_move_to_a_purged_node_ends_without_its_answer(void **state)
     lead_for(x, NSEC_SEC);
     rpc_finish(take_ptr(node.held));
     rpc_finish(take_ptr(node.held));
-    assert_string_equal(node.asked, "Create Usage Fill ");
+    assert_string_equal(node.calls, "Create Usage Fill ");
     node.held->cancel = fail_cancelled;
     node.silent = false;
     purge_node(x, 2);
     assert_int_equal(check_move(x, node.move_token), 403);
     lead_for(x, NSEC_MIN);
-    assert_true(isempty(stored(x)->unfinished));
-    assert_true(uuid_eq(&stored(x)->node_id, &node_1(x)->id));
+    assert_true(isempty(stored_volume(x)->unfinished));
+    assert_true(uuid_eq(&stored_volume(x)->node_id, &node_1(x)->id));
 }
 
 static void a_purge_does_not_forget_a_volume_that_is_still_elsewhere(void **state)
@@ -814,15 +818,15 @@ static void a_purge_does_not_forget_a_volume_that_is_still_elsewhere(void **stat
     struct srv *x = *state;
     rpc_register_endpoint(x->rpc, &node_endpoint, &x->s);
     send_to_node_2(x, true);
-    struct node *target = maker(x->f, 2);
+    struct node *target = volume_node(x->f, 2);
     target->gc_volumes = true;
     fx_add_node(x->f, target);
-    begin(x);
+    sync_index(x);
     struct rpc_call *call = rpc_call_new(x->rpc, "Node.Deregister");
     assert_non_null(call);
     ((struct node_args *)call->args)->node_id = target->id;
     invoke(x, call);
-    assert_non_null(stored(x));
+    assert_non_null(stored_volume(x));
     assert_int_equal(x->code, 409);
 }
 
@@ -832,34 +836,34 @@ static void a_node_that_dies_over_a_move_does_not_end_the_drain(void **state)
     struct srv *x = *state;
     drain_node_1(x, NSEC_HOUR, 2);
     lead_for(x, NSEC_SEC);
-    tell_of_work(x, 1, ALLOC_COMPLETE);
+    report_alloc_status(x, 1, ALLOC_COMPLETE);
     node.code = 500;
     node.fails = "Fill";
     node.text = "it broke";
     lead_for(x, NSEC_MIN);
-    const struct uuid first = stored(x)->node_id;
+    const struct uuid first = stored_volume(x)->node_id;
     struct command *c = fx_command(x->f, CMD_NODE_STATUS);
     c->node_status.id = first;
     c->node_status.status = NODE_DOWN;
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    begin(x);
+    sync_index(x);
     node.fails = "Delete";
     lead_for(x, NSEC_MIN);
-    assert_false(uuid_eq(&stored(x)->node_id, &first));
-    assert_true(isempty(stored(x)->unfinished)); /* it may be used */
+    assert_false(uuid_eq(&stored_volume(x)->node_id, &first));
+    assert_true(isempty(stored_volume(x)->unfinished)); /* it may be used */
     assert_null(node_1(x)->drain);
-    assert_int_equal(stored(x)->copies.n, 2);
-    const struct uuid id = stored(x)->id;
-    about(x, "HostVolume.Delete", &id, false); /* nobody would delete the copies */
+    assert_int_equal(stored_volume(x)->copies.n, 2);
+    const struct uuid id = stored_volume(x)->id;
+    call_on_volume(x, "HostVolume.Delete", &id, false); /* nobody would delete the copies */
     assert_int_equal(x->code, 409);
     c->node_status.status = NODE_READY;
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    begin(x);
+    sync_index(x);
     node.code = 0;
-    node.asked[0] = 0;
+    node.calls[0] = 0;
     lead_for(x, NSEC_MIN);
-    assert_string_equal(node.asked, "Usage Delete Usage Delete ");
-    assert_int_equal(stored(x)->copies.n, 0);
+    assert_string_equal(node.calls, "Usage Delete Usage Delete ");
+    assert_int_equal(stored_volume(x)->copies.n, 0);
 }
 
 /* --- any history --- */
@@ -887,7 +891,7 @@ static unsigned host_of(const struct uuid *id)
 /* Where jobs will find it. */
 static void its_data_are_safe(struct srv *x)
 {
-    const struct volume *v = stored(x);
+    const struct volume *v = stored_volume(x);
     assert_true(
         hosts.data[host_of(streq(v->unfinished, VOLUME_MOVE) ? &v->from_node : &v->node_id)]);
 }
@@ -917,7 +921,7 @@ static void act(struct srv *x, struct rpc_call *call)
         hosts.data[i] = true;
         hosts.moves++;
     }
-    if (stored(x))
+    if (stored_volume(x))
         its_data_are_safe(x);
     if (happens(x, 8))
         rpc_fail(call, 500, "the connection broke");
@@ -927,13 +931,13 @@ static void act(struct srv *x, struct rpc_call *call)
 
 static void register_hosts(struct srv *x)
 {
-    const struct uuid id = stored(x)->id;
+    const struct uuid id = stored_volume(x)->id;
     for (unsigned i = 1; i < HOSTS; i++)
         if (hosts.exists[i] && !hosts.down[i])
-            report(x, i, &id, "data");
+            report_volume(x, i, &id, "data");
         else if (!hosts.down[i])
-            fx_add_node(x->f, maker(x->f, i));
-    begin(x);
+            fx_add_node(x->f, volume_node(x->f, i));
+    sync_index(x);
 }
 
 /* Stops a migrating allocation and places its replacement on any node. The plan is applied only if
@@ -945,7 +949,7 @@ static void work(struct srv *x, unsigned on)
     const struct node *n = state_get_node(fx_snap(x->f), &there);
     if (a && !alloc_client_terminal(a)) {
         if (a->desired_transition && !hosts.down[host_of(&a->node_id)])
-            tell_of_work(x, hosts.allocs, ALLOC_COMPLETE);
+            report_alloc_status(x, hosts.allocs, ALLOC_COMPLETE);
         return;
     }
     if (!n || !node_is_ready(n))
@@ -959,12 +963,12 @@ static void work(struct srv *x, unsigned on)
     new->previous_allocation = a ? a->id : (struct uuid){0};
     objs_add(x->f->a, &c->plan.placed, new);
     bool placed = !fx_apply(x->f, c)->dropped;
-    begin(x);
+    sync_index(x);
     if (!placed)
         return;
-    assert_true(hosts.data[on] && uuid_eq(&stored(x)->node_id, &there));
+    assert_true(hosts.data[on] && uuid_eq(&stored_volume(x)->node_id, &there));
     hosts.allocs = next;
-    tell_of_work(x, next, ALLOC_RUNNING);
+    report_alloc_status(x, next, ALLOC_RUNNING);
 }
 
 static void set_drain(struct srv *x, unsigned i, bool on)
@@ -979,7 +983,7 @@ static void set_drain(struct srv *x, unsigned i, bool on)
         c->node_drain.strategy->deadline = deadlines[venv_roll(&x->v, ARRAY_LEN(deadlines))];
     }
     fx_apply(x->f, c);
-    begin(x);
+    sync_index(x);
 }
 
 static void lose(struct srv *x, unsigned i)
@@ -989,7 +993,7 @@ static void lose(struct srv *x, unsigned i)
     c->node_status.id = fx_id('n', i);
     c->node_status.status = NODE_DOWN;
     fx_apply(x->f, c);
-    begin(x);
+    sync_index(x);
 }
 
 static void make_history(struct srv *x)
@@ -1022,14 +1026,14 @@ static void data_survive_any_history_and_leave_no_copy(void **state)
     struct srv *x = *state;
     memset(&hosts, 0, sizeof(hosts));
     for (unsigned i = 1; i < HOSTS; i++)
-        fx_add_node(x->f, maker(x->f, i));
-    begin(x);
-    create(x, "data", NULL, 0);
-    const unsigned first = host_of(&stored(x)->node_id);
+        fx_add_node(x->f, volume_node(x->f, i));
+    sync_index(x);
+    create_volume(x, "data", NULL, 0);
+    const unsigned first = host_of(&stored_volume(x)->node_id);
     hosts.exists[first] = hosts.data[first] = true;
     node.act = act;
     struct job *j = fx_job(x->f, "db", 1);
-    ask_for_data(x->f, j);
+    request_data_volume(x->f, j);
     fx_add_job(x->f, j, 1);
     register_hosts(x);
     for (int i = 0; i < 3000; i++)
@@ -1041,8 +1045,8 @@ static void data_survive_any_history_and_leave_no_copy(void **state)
     }
     register_hosts(x);
     lead_for(x, 5 * NSEC_MIN);
-    assert_true(isempty(stored(x)->unfinished));
-    assert_int_equal(stored(x)->copies.n, 0);
+    assert_true(isempty(stored_volume(x)->unfinished));
+    assert_int_equal(stored_volume(x)->copies.n, 0);
     assert_true(hosts.moves > 20);
     assert_int_equal(hosts.exists[1] + hosts.exists[2] + hosts.exists[3], 1);
     its_data_are_safe(x);
@@ -1063,7 +1067,7 @@ int main(void)
         TEST(the_volume_of_an_idle_job_goes_only_where_the_job_can_run),
         TEST(the_volumes_of_instances_beyond_the_count_move),
         TEST(a_job_that_means_another_volume_of_that_name_moves_nothing),
-        TEST(a_leader_that_is_not_confirmed_asks_no_node),
+        TEST(an_unconfirmed_leader_calls_no_node),
         TEST(a_volume_moves_with_its_data_and_leaves_nothing),
         TEST(a_move_survives_a_failure_of_each_step),
         TEST(snapshots_go_along_in_their_order),

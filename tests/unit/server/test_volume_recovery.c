@@ -23,7 +23,7 @@ struct held {
 
 static struct node *current_agent(struct srv *x, unsigned n)
 {
-    struct node *m = maker(x->f, n);
+    struct node *m = volume_node(x->f, n);
     smap_set(x->f->a, &m->attributes, VOLUME_REPORTS_ATTRIBUTE, "true");
     return m;
 }
@@ -32,7 +32,7 @@ static void apply(struct srv *x, struct command *c)
 {
     c->now = x->v.now;
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    begin(x);
+    sync_index(x);
 }
 
 static void join(struct srv *x, struct node *m)
@@ -101,7 +101,7 @@ static int set_up(void **state)
 
 static void begin_move(struct srv *x)
 {
-    struct volume v = *stored(x);
+    struct volume v = *stored_volume(x);
     v.node_id = fx_id('n', 2);
     v.from_node = fx_id('n', 1);
     v.unfinished = VOLUME_MOVE;
@@ -110,7 +110,7 @@ static void begin_move(struct srv *x)
 
 static void finish_move(struct srv *x)
 {
-    struct volume v = *stored(x);
+    struct volume v = *stored_volume(x);
     v.unfinished = NULL;
     store(x, VOLUME_OP_SET, v);
 }
@@ -132,18 +132,18 @@ static void restore(struct srv *x)
         .type = CMD_RESTORE, .version = COMMAND_VERSION, .now = RESTORED, .restore.part = &p};
     assert_true(restore_apply(&r, x->f->st, x->f->index + 1, &c, &res, &x->f->index));
     x->v.now = RESTORED;
-    begin(x);
+    sync_index(x);
 }
 
 static void lead_for(struct srv *x, nsec_t time)
 {
-    struct duty *d = duty_new(&x->v.env, x->f->st, &volume_rules, &x->s);
-    duty_start(d);
-    for (const nsec_t end = x->v.now + time; x->v.now < end; turn(x))
+    struct controller *d = controller_new(&x->v.env, x->f->st, &volume_controller, &x->s);
+    controller_start(d);
+    for (const nsec_t end = x->v.now + time; x->v.now < end; run_posted(x))
         venv_run(&x->v, x->v.now + NSEC_SEC);
-    duty_stop(d);
+    controller_stop(d);
     settle(x);
-    duty_free(d, free, NULL);
+    controller_free(d, free, NULL);
 }
 
 static void run(struct srv *x)
@@ -154,21 +154,21 @@ static void run(struct srv *x)
 static void assert_on(struct srv *x, unsigned n)
 {
     const struct uuid id = fx_id('n', n);
-    assert_non_null(stored(x));
-    assert_true(uuid_eq(&stored(x)->node_id, &id));
+    assert_non_null(stored_volume(x));
+    assert_true(uuid_eq(&stored_volume(x)->node_id, &id));
 }
 
 static void assert_usable_on(struct srv *x, unsigned n)
 {
     assert_on(x, n);
-    assert_null(volume_refusal(stored(x), &(struct volume_request){0}));
-    assert_string_equal(stored(x)->host_path, arena_printf(x->f->a, "/srv/%u", n));
+    assert_null(volume_refusal(stored_volume(x), &(struct volume_request){0}));
+    assert_string_equal(stored_volume(x)->host_path, arena_printf(x->f->a, "/srv/%u", n));
 }
 
 static void assert_untouched(struct srv *x)
 {
-    assert_string_equal(node.asked, "");
-    assert_int_equal(stored(x)->copies.n, 0);
+    assert_string_equal(node.calls, "");
+    assert_int_equal(stored_volume(x)->copies.n, 0);
 }
 
 static int register_on(struct srv *x, unsigned n, const char *ns, bool with_id)
@@ -194,7 +194,7 @@ static void a_volume_is_not_used_until_its_node_confirms_it(void **state)
     struct srv *x = *state;
     restore(x);
     lead_for(x, NSEC_SEC);
-    assert_non_null(volume_refusal(stored(x), &(struct volume_request){0}));
+    assert_non_null(volume_refusal(stored_volume(x), &(struct volume_request){0}));
     holds(x, 1, (struct held){EARLIER});
     lead_for(x, NSEC_SEC);
     assert_usable_on(x, 1);
@@ -204,7 +204,7 @@ static void a_volume_is_not_used_until_its_node_confirms_it(void **state)
 static void add_user(struct srv *x, unsigned n, const char *job, int32_t status)
 {
     struct job *j = fx_job(x->f, job, 1);
-    ask_for_data(x->f, j);
+    request_data_volume(x->f, j);
     fx_add_job(x->f, j, n);
     struct command *c = fx_plan(x->f, n, job);
     objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, n, job, 1, 0));
@@ -250,12 +250,12 @@ static void a_silent_node_keeps_its_volume_until_the_operator_decides(void **sta
     holds(x, 2, (struct held){LATER});
     run(x);
     assert_on(x, 1);
-    assert_non_null(strstr(stored(x)->conflict, "node-2"));
+    assert_non_null(strstr(stored_volume(x)->conflict, "node-2"));
     assert_int_equal(register_on(x, 2, "default", false), 0);
     run(x);
     assert_usable_on(x, 2);
     assert_untouched(x);
-    assert_true(isempty(stored(x)->conflict));
+    assert_true(isempty(stored_volume(x)->conflict));
 }
 
 static void no_node_takes_a_volume_that_its_node_holds(void **state)
@@ -270,7 +270,7 @@ static void no_node_takes_a_volume_that_its_node_holds(void **state)
     run(x);
     assert_usable_on(x, 1);
     assert_untouched(x);
-    assert_non_null(strstr(stored(x)->conflict, "may be newer"));
+    assert_non_null(strstr(stored_volume(x)->conflict, "may be newer"));
 }
 
 static void only_a_request_with_the_id_gives_up_another_copy(void **state)
@@ -285,8 +285,8 @@ static void only_a_request_with_the_id_gives_up_another_copy(void **state)
     assert_int_equal(register_on(x, 1, "default", true), 0);
     run(x);
     assert_usable_on(x, 1);
-    assert_string_equal(node.asked, "Usage Delete ");
-    assert_true(isempty(stored(x)->conflict));
+    assert_string_equal(node.calls, "Usage Delete ");
+    assert_true(isempty(stored_volume(x)->conflict));
 }
 
 static void no_node_takes_a_volume_of_another_namespace_or_pool(void **state)
@@ -315,7 +315,7 @@ static void the_first_of_two_holders_does_not_win(void **state)
     run(x);
     assert_on(x, 1);
     assert_untouched(x);
-    assert_non_null(strstr(stored(x)->conflict, "other nodes"));
+    assert_non_null(strstr(stored_volume(x)->conflict, "other nodes"));
 }
 
 static void a_partial_copy_is_deleted_and_never_used(void **state)
@@ -331,7 +331,7 @@ static void a_partial_copy_is_deleted_and_never_used(void **state)
     holds(x, 1, (struct held){EARLIER});
     run(x);
     assert_usable_on(x, 1);
-    assert_string_equal(node.asked, "Usage Delete ");
+    assert_string_equal(node.calls, "Usage Delete ");
 }
 
 /* --- an operation in the snapshot --- */
@@ -347,10 +347,10 @@ static void a_move_that_has_finished_is_not_repeated(void **state)
     holds(x, 1, (struct held){EARLIER});
     run(x);
     assert_usable_on(x, 2);
-    assert_string_equal(node.asked, "Usage Delete ");
+    assert_string_equal(node.calls, "Usage Delete ");
 }
 
-static void a_move_that_has_not_finished_goes_on(void **state)
+static void an_unfinished_move_continues(void **state)
 {
     struct srv *x = *state;
     struct command *drain = fx_command(x->f, CMD_NODE_DRAIN);
@@ -363,7 +363,7 @@ static void a_move_that_has_not_finished_goes_on(void **state)
     holds(x, 2, (struct held){SAVED, .arriving = true});
     run(x);
     assert_on(x, 2);
-    assert_string_equal(node.asked, "Create Usage Fill Usage Delete ");
+    assert_string_equal(node.calls, "Create Usage Fill Usage Delete ");
 }
 
 static void a_volume_that_has_moved_on_is_found(void **state)
@@ -391,7 +391,7 @@ static void the_copy_of_a_silent_target_is_not_given_up(void **state)
     holds(x, 2, (struct held){SAVED});
     run(x);
     assert_untouched(x);
-    assert_non_null(strstr(stored(x)->conflict, "node-2"));
+    assert_non_null(strstr(stored_volume(x)->conflict, "node-2"));
 }
 
 static void an_old_copy_is_kept_if_the_volume_has_returned_there(void **state)
@@ -402,7 +402,7 @@ static void an_old_copy_is_kept_if_the_volume_has_returned_there(void **state)
     restore(x);
     holds(x, 2, (struct held){SAVED});
     run(x);
-    assert_string_equal(node.asked, "");
+    assert_string_equal(node.calls, "");
     holds(x, 1, (struct held){LATER});
     run(x);
     assert_untouched(x);
@@ -419,15 +419,15 @@ static void the_only_copy_is_not_listed_for_deletion(void **state)
     run(x);
     assert_untouched(x);
     assert_on(x, 2); /* The copy is from before the move, so the operator has to accept it. */
-    assert_non_null(strstr(stored(x)->conflict, "node-1"));
+    assert_non_null(strstr(stored_volume(x)->conflict, "node-1"));
 }
 
 static void a_rollback_is_not_repeated(void **state)
 {
     struct srv *x = *state;
-    struct volume v = *stored(x);
+    struct volume v = *stored_volume(x);
     v.unfinished = VOLUME_RESTORE "monday";
-    store(x, VOLUME_OP_DOOM, v);
+    store(x, VOLUME_OP_MARK_DELETED, v);
     restore(x);
     run(x);
     holds(x, 1, (struct held){EARLIER});
@@ -446,10 +446,10 @@ static void a_deleted_volume_is_forgotten_once_all_nodes_have_reported(void **st
     lacks(x, 2);
     set_down(x, 3);
     run(x);
-    assert_non_null(stored(x));
+    assert_non_null(stored_volume(x));
     lacks(x, 3);
     run(x);
-    assert_null(stored(x));
+    assert_null(stored_volume(x));
 }
 
 /* The volume has moved to a node that the snapshot does not know, and that node reports late. */
@@ -457,7 +457,7 @@ static void a_claimed_volume_is_not_forgotten(void **state)
 {
     struct srv *x = *state;
     struct job *j = fx_job(x->f, "db", 1);
-    ask_for_data(x->f, j)->sticky = true;
+    request_data_volume(x->f, j)->sticky = true;
     fx_add_job(x->f, j, 1);
     struct command *c = fx_plan(x->f, 1, "db");
     objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
@@ -466,8 +466,8 @@ static void a_claimed_volume_is_not_forgotten(void **state)
     for (unsigned n = 1; n <= 3; n++)
         lacks(x, n);
     run(x);
-    assert_non_null(stored(x));
-    assert_non_null(strstr(stored(x)->conflict, "no node has reported"));
+    assert_non_null(stored_volume(x));
+    assert_non_null(strstr(stored_volume(x)->conflict, "no node has reported"));
     holds(x, 4, (struct held){LATER});
     run(x);
     assert_usable_on(x, 4);
@@ -480,7 +480,7 @@ static void a_deletion_that_the_node_refuses_is_withdrawn(void **state)
     const struct uuid id = ID;
     node.code = 409;
     node.text = "volume \"data\" is in use by allocation 1";
-    about(x, "HostVolume.Delete", &id, false);
+    call_on_volume(x, "HostVolume.Delete", &id, false);
     assert_int_equal(x->code, 409);
     node.code = 0;
     run(x);
@@ -510,7 +510,7 @@ static void a_volume_that_was_created_again_takes_the_name(void **state)
     holds(x, 1, (struct held){LATER, .id = 2});
     run(x);
     assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUMES), 1);
-    assert_true(uuid_eq(&stored(x)->id, &second));
+    assert_true(uuid_eq(&stored_volume(x)->id, &second));
     assert_usable_on(x, 1);
 }
 
@@ -532,9 +532,9 @@ static void register_adopts_a_forgotten_volume_of_its_own_namespace(void **state
     objs_add(x->f->a, &c->objects.stored, &(struct namespace){.name = "other"});
     apply(x, c);
     node.act = describe;
-    store(x, VOLUME_OP_FORGET, *stored(x));
+    store(x, VOLUME_OP_FORGET, *stored_volume(x));
     run(x);
-    assert_null(stored(x));
+    assert_null(stored_volume(x));
     assert_int_equal(register_on(x, 1, "other", false), 400);
     assert_non_null(strstr(x->text, "another namespace"));
     assert_int_equal(register_on(x, 1, "default", false), 0);
@@ -555,7 +555,7 @@ int main(void)
         TEST(the_first_of_two_holders_does_not_win),
         TEST(a_partial_copy_is_deleted_and_never_used),
         TEST(a_move_that_has_finished_is_not_repeated),
-        TEST(a_move_that_has_not_finished_goes_on),
+        TEST(an_unfinished_move_continues),
         TEST(a_volume_that_has_moved_on_is_found),
         TEST(the_copy_of_a_silent_target_is_not_given_up),
         TEST(an_old_copy_is_kept_if_the_volume_has_returned_there),

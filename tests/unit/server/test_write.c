@@ -143,7 +143,7 @@ static void a_failure_that_overtakes_its_placement_is_evaluated(void **state)
     objs_add(call->arena, &((struct alloc_update_args *)call->args)->allocs, failed);
     call->done = on_done;
     applied = 0;
-    server_take_report(&x->s, call);
+    server_handle_report(&x->s, call);
     server_write(&x->s, new_call(x), plan, NULL);
     venv_run(&x->v, x->v.now + NSEC_SEC);
     srv_run_loop(x);

@@ -21,9 +21,9 @@ static void handle(void *impl, struct rpc_call *call)
     }
     const struct node_volume_args *args = call->args;
     struct node_volume_reply *r = rpc_reply(call);
-    size_t n = strlen(node.asked);
+    size_t n = strlen(node.calls);
     const char *name = strchr(call->method->name, '.') + 1;
-    snprintf(node.asked + n, sizeof(node.asked) - n, "%s ", name);
+    snprintf(node.calls + n, sizeof(node.calls) - n, "%s ", name);
     n = strlen(node.snapshots);
     if (!isempty(args->snapshot))
         snprintf(node.snapshots + n, sizeof(node.snapshots) - n, "%s ", args->snapshot);
@@ -56,7 +56,7 @@ static const struct rpc_method of_node[] = {
     OF_NODE("SnapshotDelete"), OF_NODE("Restore"),  OF_NODE("Usage"),  OF_NODE("Fill"),
 };
 
-void begin(struct srv *x)
+void sync_index(struct srv *x)
 {
     x->v.index = x->f->index;
 }
@@ -81,7 +81,7 @@ int open_srv(void **state)
     return 0;
 }
 
-struct node *maker(struct fx *f, unsigned n)
+struct node *volume_node(struct fx *f, unsigned n)
 {
     struct node *x = fx_node(f, n);
     smap_set(f->a, &x->attributes, "nomad.release", "0.2.0");
@@ -90,18 +90,18 @@ struct node *maker(struct fx *f, unsigned n)
     return x;
 }
 
-void report(struct srv *x, unsigned n, const struct uuid *id, const char *name)
+void report_volume(struct srv *x, unsigned n, const struct uuid *id, const char *name)
 {
-    struct node *m = maker(x->f, n);
+    struct node *m = volume_node(x->f, n);
     struct host_volume *h = model_new(&host_volume_schema, x->f->a);
     h->id = *id;
     h->name = name;
     omap_set(x->f->a, &m->host_volumes, name, h);
     fx_add_node(x->f, m);
-    begin(x);
+    sync_index(x);
 }
 
-static void answered(struct rpc_call *call)
+static void store_result(struct rpc_call *call)
 {
     struct srv *x = call->ctx;
     x->code = call->code;
@@ -114,13 +114,13 @@ static void answered(struct rpc_call *call)
 void invoke(struct srv *x, struct rpc_call *call)
 {
     x->code = -1;
-    call->done = answered;
+    call->done = store_result;
     call->ctx = x;
     rpc_invoke(x->rpc, call);
     settle(x);
 }
 
-void create(struct srv *x, const char *name, const struct uuid *id, int64_t min)
+void create_volume(struct srv *x, const char *name, const struct uuid *id, int64_t min)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Create");
     struct volume_write_args *args = call->args;
@@ -132,7 +132,7 @@ void create(struct srv *x, const char *name, const struct uuid *id, int64_t min)
     invoke(x, call);
 }
 
-void about(struct srv *x, const char *method, const struct uuid *id, bool force)
+void call_on_volume(struct srv *x, const char *method, const struct uuid *id, bool force)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, method);
     struct volume_args *args = call->args;
@@ -141,14 +141,14 @@ void about(struct srv *x, const char *method, const struct uuid *id, bool force)
     invoke(x, call);
 }
 
-const struct volume *stored(struct srv *x)
+const struct volume *stored_volume(struct srv *x)
 {
     struct state_iter it;
     state_iter_all(&it, fx_snap(x->f), TABLE_VOLUMES);
     return state_next(&it);
 }
 
-struct volume_request *ask_for_data(struct fx *f, struct job *j)
+struct volume_request *request_data_volume(struct fx *f, struct job *j)
 {
     struct volume_request *q = model_new(&volume_request_schema, f->a);
     q->type = "host";
@@ -157,29 +157,29 @@ struct volume_request *ask_for_data(struct fx *f, struct job *j)
     return q;
 }
 
-static void ring(uv_timer_t *t unused_arg)
+static void noop_timer_cb(uv_timer_t *t unused_arg)
 {
 }
 
-void turn(struct srv *x)
+void run_posted(struct srv *x)
 {
     uv_timer_t t; /* the table's handle does not keep a loop running */
     uv_timer_init(&x->loop, &t);
-    uv_timer_start(&t, ring, 0, 0);
+    uv_timer_start(&t, noop_timer_cb, 0, 0);
     uv_run(&x->loop, UV_RUN_NOWAIT);
     uv_close((uv_handle_t *)&t, NULL);
     uv_run(&x->loop, UV_RUN_NOWAIT);
 }
 
-void lead(struct srv *x)
+void run_controller(struct srv *x)
 {
-    struct duty *d = duty_new(&x->v.env, x->f->st, &volume_rules, &x->s);
-    duty_start(d);
+    struct controller *d = controller_new(&x->v.env, x->f->st, &volume_controller, &x->s);
+    controller_start(d);
     for (int i = 0; i < 8; i++) {
         settle(x);
-        turn(x);
+        run_posted(x);
     }
-    duty_stop(d);
+    controller_stop(d);
     settle(x);
-    duty_free(d, free, NULL);
+    controller_free(d, free, NULL);
 }

@@ -14,7 +14,7 @@ extern struct mock_node {
     const char *fails; /* The only method that fails, or NULL for all. */
     int successes;     /* The number of such calls that succeed first. */
     const char *path;
-    char asked[2000]; /* The methods called so far, as in "Create Delete ". */
+    char calls[2000]; /* The methods called so far, as in "Create Delete ". */
     struct uuid last;
     char snapshots[200];                               /* The snapshot names in those calls. */
     void (*act)(struct srv *x, struct rpc_call *call); /* Replaces the handler if set. */
@@ -28,23 +28,23 @@ extern struct mock_node {
 /* Creates the server and resets the mock. This is a cmocka setup function. */
 int open_srv(void **state);
 /* Call this after changing the state directly, so that the server continues from that log index. */
-void begin(struct srv *x);
+void sync_index(struct srv *x);
 /* Runs the server until its pending log entries are applied. */
 void settle(struct srv *x);
 /* Returns node number `n` with the attributes that allow it to create volumes. */
-struct node *maker(struct fx *f, unsigned n);
+struct node *volume_node(struct fx *f, unsigned n);
 /* Registers node number `n` as having the volume. */
-void report(struct srv *x, unsigned n, const struct uuid *id, const char *name);
+void report_volume(struct srv *x, unsigned n, const struct uuid *id, const char *name);
 /* Runs the call and stores its result in `x`. x->code is -1 while the call is pending. */
 void invoke(struct srv *x, struct rpc_call *call);
-void create(struct srv *x, const char *name, const struct uuid *id, int64_t min);
+void create_volume(struct srv *x, const char *name, const struct uuid *id, int64_t min);
 /* Calls a method that takes a volume_args. */
-void about(struct srv *x, const char *method, const struct uuid *id, bool force);
+void call_on_volume(struct srv *x, const char *method, const struct uuid *id, bool force);
 /* Returns the first volume in the state, or NULL. */
-const struct volume *stored(struct srv *x);
+const struct volume *stored_volume(struct srv *x);
 /* Adds a request for the volume "data" to the job's first group. */
-struct volume_request *ask_for_data(struct fx *f, struct job *j);
+struct volume_request *request_data_volume(struct fx *f, struct job *j);
 /* Runs the callbacks that the volume controller has posted to the event loop. */
-void turn(struct srv *x);
+void run_posted(struct srv *x);
 /* Runs the leader's volume controller for a few iterations. */
-void lead(struct srv *x);
+void run_controller(struct srv *x);

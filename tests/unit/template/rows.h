@@ -20,8 +20,8 @@ static inline struct str row_field(struct arena *a, const char **at, const char 
 
 /* Calls `check` for each line, with the unquoted template in `text` and the rest of the line from
  * `want` to `end`. Fails the test if any call returns false. */
-static inline void each_row(const char *path, void *with,
-                            bool (*check)(void *with, struct arena *a, struct str text,
+static inline void each_row(const char *path, void *ctx,
+                            bool (*check)(void *ctx, struct arena *a, struct str text,
                                           const char *want, const char *end))
 {
     char *line = NULL;
@@ -32,7 +32,7 @@ static inline void each_row(const char *path, void *with,
         cleanup_arena struct arena *a = arena_new(0);
         const char *at = line;
         struct str text = row_field(a, &at, line + n);
-        bad += !check(with, a, text, at + 1, line + n);
+        bad += !check(ctx, a, text, at + 1, line + n);
     }
     free(line);
     fclose(f);

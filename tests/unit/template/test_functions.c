@@ -97,7 +97,7 @@ static void functions_give_what_consul_template_gives(void **state)
     assert_true(rows.list.n > 1500);
 }
 
-static void an_address_of_the_machine_is_asked_for(void **state)
+static void an_address_of_the_machine_is_queried(void **state)
 {
     static const char answers[] =
         "{\"sockaddr\":[{\"Interface\":\"eth0\",\"CIDR\":\"10.0.0.7/8\",\"Default\":true}]}";
@@ -123,7 +123,7 @@ static void an_address_of_the_machine_is_asked_for(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_address_of_the_machine_is_asked_for),
+        cmocka_unit_test(an_address_of_the_machine_is_queried),
         cmocka_unit_test(functions_give_what_consul_template_gives),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

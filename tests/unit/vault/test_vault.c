@@ -215,7 +215,7 @@ static void a_login_gives_a_token_with_a_lease(void **state)
     assert_int_equal(vault_refresh_delay(&x, 0, NSEC_MIN), 40 * NSEC_MIN);
 }
 
-static void secrets_are_read_anew_before_they_end(void **state)
+static void secrets_are_read_again_before_they_expire(void **state)
 {
     static const struct {
         const char *body;
@@ -303,7 +303,7 @@ int main(void)
         cmocka_unit_test(a_mount_says_whether_it_has_versions),
         cmocka_unit_test(answers_say_what_to_do_next),
         cmocka_unit_test(a_login_gives_a_token_with_a_lease),
-        cmocka_unit_test(secrets_are_read_anew_before_they_end),
+        cmocka_unit_test(secrets_are_read_again_before_they_expire),
         cmocka_unit_test(a_deleted_version_is_none),
         cmocka_unit_test(a_node_says_which_vault_it_reaches),
     };
