@@ -8,7 +8,7 @@
 
 #include "agent/parts.h"
 #include "jwt/jwt.h"
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages_access.h"
 #include "rpc/messages_object.h"
 #include "server/access/access.h"

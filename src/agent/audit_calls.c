@@ -5,7 +5,7 @@
 
 #include "agent/audit.h"
 #include "agent/parts.h"
-#include "rpc/witness.h"
+#include "rpc/audit_hook.h"
 #include "server/access/access.h"
 
 static int audit_call_received(void *ctx, struct rpc_call *call, const struct rpc_origin *v,

@@ -3,12 +3,12 @@
 #include <pthread.h>
 
 #include "agent/agent.h"
-#include "agent/callers.h"
+#include "agent/token_cache.h"
 #include "base/hash.h"
 #include "client/client.h"
 #include "http/server.h"
 #include "net/dispatch.h"
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages.h"
 #include "server/server.h"
 #include "systemd/notify.h"
@@ -92,7 +92,7 @@ void agent_consul_look(struct agent *a, nsec_t now); /* every second */
 struct consul_config agent_consul_config(const struct agent_config *c);
 /* Of tasks with a consul block, as the servers give it; NULL: none, or memory is short. */
 const struct identity *agent_consul_identity(struct arena *a, const struct agent_config *c);
-/* entrance.c: after the table, before anybody can call. Warns of doors that are open. -ENOMEM. */
+/* peer_check.c: after the table, before anybody can call. Warns of doors that are open. -ENOMEM. */
 int agent_watch_entrance(struct agent *a);
 /* Where the kernel has tasks: what tells them from other callers on this machine. */
 struct cgroup_tree agent_cgroups(void);

@@ -4,7 +4,7 @@
 #include "cli/drain.h"
 #include "model/deployment.h"
 #include "model/job_services.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "rpc/messages_stub.h"
 #include "rpc/messages_volume.h"
 #include "sched/availability.h"

@@ -2,7 +2,7 @@
 /* Explains why a drain has not finished: allocations that cannot be placed elsewhere, and data that
  * is still migrating. */
 #include "cli/drain.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "rpc/messages_volume.h"
 
 static bool must_move(const struct allocation *a, const struct evaluation *e)

@@ -7,7 +7,7 @@
 #include "base/vec.h"
 #include "cli/drain.h"
 #include "cli/verbs.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "rpc/messages_node.h"
 
 /* --- following --- */

@@ -3,7 +3,7 @@
 
 #include "http/caller.h"
 #include "http/exchange.h"
-#include "rpc/witness.h"
+#include "rpc/audit_hook.h"
 
 static const char *copy_header(struct http_exchange *x, const char *name)
 {

@@ -4,7 +4,7 @@
  * ready. The request's arena owns the event. */
 #pragma once
 #include "base/uuid.h"
-#include "rpc/entrance.h"
+#include "rpc/peer_check.h"
 
 struct http_event {
     struct uuid id;        /* The request ID, which is the same in both stages. */

@@ -9,7 +9,7 @@
 #include "http/caller.h"
 #include "http/cross_site.h"
 #include "http/exchange.h"
-#include "rpc/entrance.h"
+#include "rpc/peer_check.h"
 
 struct http_server *server_unref(struct http_server *s)
 {

@@ -6,7 +6,7 @@
 #include <microhttpd.h>
 
 #include "base/list.h"
-#include "http/answers.h"
+#include "http/response_cache.h"
 #include "http/server.h"
 #include "http/upload.h"
 #include "net/net.h"
@@ -146,7 +146,7 @@ enum MHD_Result exchange_refuse_call(struct http_exchange *x, struct rpc_call *c
 bool exchange_enter(struct http_exchange *x, struct rpc_call *call);
 /* Keeps the next part of the body in memory, unless the bodies of tasks already take too much. */
 void exchange_add_body(struct http_exchange *x, const char *data, size_t n);
-/* screen.c: called after the headers of a request with a body, and again if the connection is
+/* preauthorize.c: called after the headers of a request with a body, and again if the connection is
  * resumed before x->screened is set. */
 enum MHD_Result exchange_screen(struct http_exchange *x);
 /* Keeps the connection open for a moment after the library has closed it. A caller that writes its

@@ -26,7 +26,7 @@ struct http_config {
     struct tls_config *tls;   /* IP addresses speak HTTPS only; NULL: HTTP. Borrowed likewise: */
     bool verify_client;       /* ... with who shows a certificate of our CA */
     nsec_t handshake_timeout; /* 0: 5 s */
-    bool names_callers;       /* it matters who on this machine calls (rpc/entrance.h) */
+    bool names_callers;       /* it matters who on this machine calls (rpc/peer_check.h) */
     const struct http_auditor *auditor; /* NULL: nobody keeps account. Borrowed, too: */
     struct http_api api;                /* borrowed until the server is freed */
 };

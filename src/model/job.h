@@ -186,7 +186,8 @@ struct template
     const char *left_delim, *right_delim;
     int64_t uid, gid; /* INT_UNSET: the task's user */
     bool envvars, once, error_missing_key;
-    bool rolling; /* its task hears of changes when it is its turn: server/controllers/turns.h */
+    bool rolling; /* its task hears of changes when it is its turn:
+                     server/controllers/restart_slots.h */
     struct wait_config *wait;
 };
 struct artifact {

@@ -26,7 +26,7 @@ static inline bool rpc_is_crowded(size_t own, size_t total, size_t max)
 struct rpc_request_head {
     uint64_t seq;
     const char *method;
-    bool noted;          /* rpc/witness.h */
+    bool noted;          /* rpc/audit_hook.h */
     uint64_t max_answer; /* See struct rpc_call. Nomad and earlier releases ignore it. */
 };
 struct rpc_answer_head {

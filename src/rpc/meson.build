@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 rpc_lib = static_library(
   'rpc',
-  'absent.c', 'answer.c', 'answer_stream.c', 'ask.c', 'ask_stream.c', 'bodies.c', 'call.c', 'entrance.c', 'envelope.c', 'gate.c',
+  'unsupported.c', 'answer.c', 'answer_stream.c', 'ask.c', 'ask_stream.c', 'bodies.c', 'call.c', 'peer_check.c', 'envelope.c', 'authorize.c',
   'measure.c',
   'messages.c', 'messages_access.c', 'messages_alloc.c', 'messages_client.c', 'messages_cluster.c',
   'messages_deployment.c', 'messages_drain.c', 'messages_eval.c', 'messages_identity.c',
@@ -9,7 +9,7 @@ rpc_lib = static_library(
   'messages_monitor.c', 'messages_node.c', 'messages_object.c', 'messages_operator.c',
   'messages_plan.c', 'messages_scaling.c', 'messages_search.c', 'messages_service.c',
   'messages_statuses.c', 'messages_stub.c', 'messages_variable.c', 'messages_volume.c',
-  'move_token.c', 'neighbour.c', 'origin.c', 'post.c', 'route.c', 'rpc.c', 'stream_guard.c', 'subject.c', 'wire.c', 'witness.c',
+  'move_token.c', 'local_policy.c', 'origin.c', 'post.c', 'route.c', 'rpc.c', 'stream_guard.c', 'subject.c', 'wire.c', 'audit_hook.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [acl, model, net, libuv, openssl, threads],

@@ -3,7 +3,7 @@
  * server, because after forwarding the next one sees a server as the caller. */
 #include <stdio.h>
 
-#include "rpc/entrance.h"
+#include "rpc/peer_check.h"
 #include "rpc/table.h"
 #include "rpc/wire_impl.h"
 

@@ -49,7 +49,7 @@ struct rpc_method {
     const struct schema *args;  /* first member is struct rpc_common */
     const struct schema *reply; /* first member is struct rpc_meta; NULL for streams */
     unsigned flags;             /* enum rpc_flags */
-    enum capability capability; /* that the caller needs (rpc/gate.h) */
+    enum capability capability; /* that the caller needs (rpc/authorize.h) */
     /* Fills call->reply and calls rpc_finish(), at once or later, on the loop's thread, or on the
      * calling thread for RPC_ANY_THREAD. `impl` was registered with the method. */
     void (*handle)(void *impl, struct rpc_call *call);
@@ -135,7 +135,7 @@ struct rpc_call {
     struct rpc_stream *stream; /* RPC_STREAM: given by the caller before invoking */
     struct rpc_peer *from;     /* where it came from (rpc/wire.h), until it is finished; NULL: this
                                   process */
-    struct acl *acl;           /* what the caller may do (rpc/gate.h); NULL: everything */
+    struct acl *acl;           /* what the caller may do (rpc/authorize.h); NULL: everything */
     const char *who;           /* the caller, for people; in the arena, or NULL */
     bool own;                  /* this agent's own call, for nobody else */
     nsec_t began;              /* to be answered here, monotonic; 0: elsewhere */

@@ -6,10 +6,10 @@
 #include "base/fair_queue.h"
 #include "base/hash.h"
 #include "base/list.h"
-#include "rpc/gate.h"
-#include "rpc/entrance.h"
+#include "rpc/authorize.h"
+#include "rpc/peer_check.h"
 #include "rpc/route.h"
-#include "rpc/witness.h"
+#include "rpc/audit_hook.h"
 
 struct rpc_table {
     struct map methods, of_client; /* name, client_name -> entry */
@@ -55,7 +55,7 @@ void rpc_drain(struct rpc_table *t);
 void rpc_measure(const struct rpc_call *call);
 /* Runs the method, whoever the router would choose, if the gate lets the caller. */
 void rpc_run(struct rpc_table *t, struct rpc_call *call);
-/* gate.c: the caller may. False: the call has its error. Not for agents that have to ask. */
+/* authorize.c: the caller may. False: the call has its error. Not for agents that have to ask. */
 bool rpc_may(struct rpc_table *t, struct rpc_call *call);
 /* The same where a call is answered. False: it is finished, or comes back to `again`. */
 typedef void (*rpc_again_fn)(struct rpc_table *t, struct rpc_call *call);
@@ -65,7 +65,7 @@ void rpc_check(struct rpc_table *t, struct rpc_call *call);
 /* stream_guard.c: while the stream lasts, copies of its call are passed to `check`, and the stream
  * ends when one is refused. Returns false if there is no memory. */
 bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call, rpc_again_fn check);
-/* witness.c: a call that came from another agent, and that nobody has noted. False: it may go
+/* audit_hook.c: a call that came from another agent, and that nobody has noted. False: it may go
  * nowhere and has its error. */
 bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_origin *v);
 /* Takes a call that is not answered here. Loop only. */

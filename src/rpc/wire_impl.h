@@ -33,7 +33,7 @@ struct rpc_peer {
     size_t answered;  /* The same for the answers of a node. */
 };
 
-/* Returns whether calls to this peer count as logged (rpc/witness.h). Another region logs them
+/* Returns whether calls to this peer count as logged (rpc/audit_hook.h). Another region logs them
  * again, because only it knows its local tokens. */
 bool rpc_peer_skips_audit(const struct rpc_peer *p);
 
@@ -70,7 +70,7 @@ void rpc_peer_note_success(struct rpc_peer *peer, const struct rpc_call *call);
 size_t rpc_request_max(const struct rpc_wire *w, const struct rpc_peer *peer,
                        const struct net_stream *s);
 /* Normalizes a call that came by `s` and returns whether it may continue. If not, it is finished.
- * `noted` (rpc/witness.h) counts only if the other end is an agent. */
+ * `noted` (rpc/audit_hook.h) counts only if the other end is an agent. */
 bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call *call, bool noted);
 
 /* The arguments of a call that came: decoded, and where they came from. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Allocations whose node is not heard of but may return, and those that have returned beside their
  * replacement. */
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/reconcile_impl.h"
 
 struct absence {

@@ -2,7 +2,7 @@
 /* Decides which running allocations may stay when a job gains a distinct_hosts or distinct_property
  * constraint. Allocations that the update does not affect are counted first. Each of the others
  * stays only if it still satisfies the constraints. */
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 

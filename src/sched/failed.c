@@ -3,7 +3,7 @@
  * otherwise as its reschedule policy says. After a deployment has failed, stuck allocations are
  * replaced too. */
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/reconcile_impl.h"
 
 #define RESCHEDULE_WINDOW NSEC_SEC

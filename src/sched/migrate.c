@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Moves the allocations that a drain or `alloc stop` has marked for migration, under the condition
  * that each mark states (enum migrate_mode). */
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/reconcile_impl.h"
 
 static int move_now(struct reconciler *r, struct task_group *g, const struct allocation *x,

@@ -3,7 +3,7 @@
  * job were the last version that had it and that version's deployment had failed. Its allocations
  * are thus rescheduled, moved and waited for as usual, but never updated. */
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/reconcile_impl.h"
 
 /* --- the input --- */

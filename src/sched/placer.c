@@ -2,7 +2,7 @@
 /* The flow of one call: for each request the best slot, its claim, and what the next sees. */
 #include <errno.h>
 
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/cost.h"
 #include "sched/run.h"
 

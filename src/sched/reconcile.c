@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reconcile: sorts a job's allocations into sets by group, then lets reconcile_group() decide. */
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/cost.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What one task group needs: how many to stop, update and place, and under which names. */
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 

@@ -3,7 +3,7 @@
  * nowhere else. A sysbatch job is done with a node when its work there has ended; that of a node
  * which died is done again. */
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 

@@ -3,7 +3,7 @@
  * and adds another may be a renaming, so the rules of docs/updates.md apply across the two names:
  * the removed group is outgoing (outgoing.c) until the added one, its successor, serves. Only the
  * allocations that keep the successor from being placed stop earlier, max_parallel at a time. */
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/reconcile_impl.h"
 
 struct removed_group {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The lists that reconcile builds: allocations, stops, placements and later evaluations. */
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/reconcile_impl.h"
 
 int arena_grow(struct arena *a, void **items, size_t n, size_t *cap, size_t size)

@@ -3,7 +3,7 @@
  * previous ones are healthy. While the deployment is paused, has failed or awaits promotion, it
  * holds the newest version back (versions.c). */
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "model/version.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"

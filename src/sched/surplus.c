@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Chooses the allocations to stop when a group has more than its count: failed ones first, then
  * those that do not serve, and serving ones last. */
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/reconcile_impl.h"
 
 struct ranked {

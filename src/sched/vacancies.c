@@ -3,7 +3,7 @@
  * vacancy). The placer takes an offer only if the request fits nowhere else, and then stops the
  * allocation in the same plan entry. So no allocation stops needlessly, and no other job gets the
  * capacity in between. */
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/placer.h"
 #include "sched/reconcile_impl.h"
 

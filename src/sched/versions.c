@@ -3,7 +3,7 @@
  * newest version, unless a deployment holds it back or no node has capacity for it. The group's
  * count is then maintained with a version that has worked. */
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/reconcile_impl.h"
 
 static bool is_forbidden(struct reconciler *r, const struct job *j)

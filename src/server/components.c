@@ -15,7 +15,7 @@
 #include "server/metrics.h"
 #include "server/node_path.h"
 #include "server/query.h"
-#include "server/regions/region_round.h"
+#include "server/regions/fanout.h"
 #include "server/regions/replicate.h"
 #include "server/route.h"
 #include "server/server_internal.h"

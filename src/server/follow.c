@@ -4,7 +4,7 @@
 #include "base/hash.h"
 #include "jobspec/follow.h"
 #include "raft/types.h"
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "server/follow.h"
 #include "server/keys/keyring.h"
 #include "server/server_internal.h"

@@ -8,7 +8,7 @@
 #include "server/controllers/locks.h"
 #include "server/controllers/periodic.h"
 #include "server/controllers/scheduling.h"
-#include "server/controllers/turns.h"
+#include "server/controllers/restart_slots.h"
 #include "server/follow.h"
 #include "server/leader.h"
 #include "server/keys/rotation.h"

@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages_scaling.h"
 #include "server/await.h"
 #include "server/write.h"

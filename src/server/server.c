@@ -23,7 +23,7 @@
 #include "server/node_path.h"
 #include "server/keys/kek_store.h"
 #include "server/query.h"
-#include "server/regions/region_round.h"
+#include "server/regions/fanout.h"
 #include "server/regions/regions.h"
 #include "server/regions/replicate.h"
 #include "server/route.h"

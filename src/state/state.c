@@ -2,7 +2,7 @@
 #include <errno.h>
 
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "model/msgpack.h"
 #include "state/state_impl.h"
 

@@ -17,7 +17,7 @@
 #include "client/env/migration_request.h"
 #include "client/env/user.h"
 #include "client/fetch/pack.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "rpc/messages.h"
 #include "rpc/messages_node.h"
 #include "base/dir.h"

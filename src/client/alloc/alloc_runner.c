@@ -6,7 +6,7 @@
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_runner.h"
 #include "model/launch.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "systemd/relay_unit.h"
 
 /* A broken log relay must not keep the directory from being removed. */

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_watch.h"
-#include "model/moving.h"
+#include "model/migration.h"
 
 /* Most allocations of this node stop sooner, and an event for each of them would be noise. */
 #define LOCAL_EVENT_DELAY_MS 1000

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "base/retry.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "rpc/messages.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_node.h"

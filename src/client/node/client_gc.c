@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "client/env/artifact_cache.h"
 #include "client/node/client_gone.h"
-#include "model/moving.h"
+#include "model/migration.h"
 
 struct client_gc {
     struct client_timer *timer;

@@ -9,7 +9,7 @@
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
 #include "base/signals.h"
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_client.h"
 #include "rpc/messages_launch.h"

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The client's side of rolling template changes. So that a change does not restart all allocations
- * of a group at once, each must get a "restart slot" from the servers (server/controllers/turns.h)
- * before its tasks are notified. An allocation requests one slot for all of its tasks, and releases
- * it when it is healthy again. Everything runs on the event loop. */
+ * of a group at once, each must get a "restart slot" from the servers
+ * (server/controllers/restart_slots.h) before its tasks are notified. An allocation requests one
+ * slot for all of its tasks, and releases it when it is healthy again. Everything runs on the event
+ * loop. */
 #pragma once
 #include "client/alloc/alloc_runner.h"
 

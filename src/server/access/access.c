@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "server/access/node_auth.h"
 #include "server/server_internal.h"
 #include "server/keys/signing.h"

@@ -4,7 +4,7 @@
 #include <openssl/evp.h>
 
 #include "base/hash.h"
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "server/keys/signing.h"
 
 struct node_auth_cache {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/access/subject.h"
 
-#include "model/moving.h"
-#include "rpc/gate.h"
+#include "model/migration.h"
+#include "rpc/authorize.h"
 #include "rpc/messages.h"
 #include "rpc/messages_variable.h"
 #include "server/access/access.h"

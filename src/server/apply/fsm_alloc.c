@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Applies the clients' updates of allocations, and the desired transitions that servers set. */
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "server/apply/fsm_parts.h"
 
 /* The client reports the health and its timestamp. The canary flag belongs to the servers. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A node's drain begins, changes and ends. What moves meanwhile is decided in drain.c. */
-#include "model/moving.h"
+#include "model/migration.h"
 #include "server/apply/fsm_parts.h"
 
 static struct drain_metadata *metadata(struct fsm_apply *f, struct node *n)

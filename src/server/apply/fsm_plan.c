@@ -5,7 +5,7 @@
  * is tried again. */
 #include "base/hash.h"
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/availability.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_volumes.h"

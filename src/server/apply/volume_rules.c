@@ -5,7 +5,7 @@
 
 #include "model/constraint.h"
 #include "sched/feasible.h"
-#include "server/apply/fsm_home.h"
+#include "server/apply/fsm_namespace.h"
 
 static struct budget loop_budget(void)
 {

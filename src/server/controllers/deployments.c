@@ -5,11 +5,11 @@
 
 #include "base/log.h"
 #include "model/constraint.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/availability.h"
 #include "sched/sched.h"
-#include "server/apply/fsm_home.h"
-#include "server/controllers/places.h"
+#include "server/apply/fsm_namespace.h"
+#include "server/controllers/system_slots.h"
 #include "state/by_group.h"
 
 struct deployment_pass {

@@ -3,10 +3,10 @@
 
 #include <errno.h>
 
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/sched.h"
 #include "server/controllers/drain_pass.h"
-#include "server/controllers/drain_room.h"
+#include "server/controllers/drain_capacity.h"
 #include "server/controllers/drain_volumes.h"
 
 /* --- one node --- */

@@ -2,11 +2,11 @@
 /* Decides which allocations a drain marks for migration, and with which enum migrate_mode. */
 #include <errno.h>
 
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/availability.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/drain_pass.h"
-#include "server/controllers/drain_room.h"
+#include "server/controllers/drain_capacity.h"
 #include "server/controllers/drain_volumes.h"
 #include "state/by_group.h"
 

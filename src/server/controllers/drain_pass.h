@@ -4,7 +4,7 @@
  * files. A pass runs on a worker thread, and the functions return 0 or -ENOMEM. */
 #pragma once
 #include "base/hash.h"
-#include "server/controllers/drain_room.h"
+#include "server/controllers/drain_capacity.h"
 #include "server/controllers/controller.h"
 
 struct drain_pass {

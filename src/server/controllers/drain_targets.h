@@ -4,7 +4,7 @@
  * All volumes of a move set (drain_set.h) get the same node. These functions are pure. */
 #pragma once
 #include "base/err.h"
-#include "server/controllers/drain_party.h"
+#include "server/controllers/drain_set.h"
 
 /* The caller sets the first four fields and zeroes the rest. */
 struct drain_targets {

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "model/constraint.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/feasible.h"
 #include "sched/volumes.h"
 #include "server/apply/fsm_volumes.h"

@@ -3,7 +3,7 @@
  * controller and the dry run of a drain use these functions, which are pure. drain_set.h defines
  * the term "move set". */
 #pragma once
-#include "server/controllers/drain_party.h"
+#include "server/controllers/drain_set.h"
 #include "server/controllers/controller.h"
 
 struct drained_volumes {

@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "base/vec.h"
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/sched.h"
 #include "server/apply/references.h"
 

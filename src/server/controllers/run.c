@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
-#include "server/apply/fsm_home.h"
+#include "server/apply/fsm_namespace.h"
 #include "server/controllers/scheduling_parts.h"
 
 void run_free(struct eval_run *r)

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/scheduling_parts.h"
-#include "server/controllers/waiting.h"
+#include "server/controllers/delayed_evals.h"
 
 void scheduling_landed(struct scheduling *s)
 {

@@ -12,7 +12,7 @@
 #include "base/child.h"
 #include "base/log.h"
 #include "base/write.h"
-#include "server/keys/seal.h"
+#include "server/keys/aead.h"
 
 #define SEALED ".cred"
 #define CLEAR ".key"

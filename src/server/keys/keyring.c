@@ -7,7 +7,7 @@
 #include <pthread.h>
 
 #include "base/vec.h"
-#include "server/keys/seal.h"
+#include "server/keys/aead.h"
 
 enum { CACHED_MAX = 64, MATERIAL_VERSION = 1 };
 

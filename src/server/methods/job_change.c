@@ -4,7 +4,7 @@
 
 #include "model/deployment.h"
 #include "rpc/messages_job.h"
-#include "server/apply/fsm_home.h"
+#include "server/apply/fsm_namespace.h"
 #include "server/follow.h"
 #include "server/methods/job_endpoint.h"
 #include "server/methods/job_submitted.h"

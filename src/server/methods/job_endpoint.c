@@ -9,7 +9,7 @@
 #include "rpc/messages_job.h"
 #include "rpc/messages_plan.h"
 #include "rpc/messages_statuses.h"
-#include "server/apply/fsm_home.h"
+#include "server/apply/fsm_namespace.h"
 #include "server/follow.h"
 #include "server/methods/alloc_endpoint.h"
 #include "server/methods/job_endpoint.h"
@@ -17,7 +17,7 @@
 #include "server/methods/job_submitted.h"
 #include "server/methods/job_view.h"
 #include "server/methods/plan_endpoint.h"
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "server/server_internal.h"
 #include "server/write.h"
 

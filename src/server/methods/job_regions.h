@@ -3,7 +3,7 @@
  * token. The handlers in job_endpoint.c pass their call to these functions, which finish it. They
  * run on the event loop. */
 #pragma once
-#include "server/regions/region_round.h"
+#include "server/regions/fanout.h"
 
 /* Handles Job.Register. No region is changed unless all of them respond and accept the job's
  * plan. */

@@ -4,7 +4,7 @@
  * the capabilities that the job's content needs beyond that of the RPC method. */
 #pragma once
 #include "model/job.h"
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 
 struct server;
 

@@ -2,7 +2,7 @@
 /* The read handlers of object_endpoint.h. */
 #include <errno.h>
 
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages_object.h"
 #include "server/access/access.h"
 #include "server/apply/object_rules.h"

@@ -3,7 +3,7 @@
 
 #include "rpc/messages_object.h"
 #include "server/access/access.h"
-#include "server/regions/region_round.h"
+#include "server/regions/fanout.h"
 
 #define TIMEOUT (10 * NSEC_SEC)
 

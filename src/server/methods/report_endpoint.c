@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "base/pace.h"
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "rpc/messages_node.h"
 #include "sched/availability.h"
 #include "server/methods/report_endpoint.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements the Scaling.* methods, with which an autoscaler reads scaling policies. The policies
  * are stored inside their jobs, and their IDs are derived from their targets. */
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages_scaling.h"
 #include "server/methods/job_view.h"
 #include "server/query.h"

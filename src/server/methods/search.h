@@ -3,7 +3,7 @@
  * "context" is Nomad's term for a type of object, such as "jobs". The handlers run on any
  * thread. */
 #pragma once
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "server/methods/object_endpoint.h"
 
 enum { MATCHES_MAX = 20 };

@@ -5,7 +5,7 @@
 
 #include "base/budget.h"
 #include "base/hash.h"
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_job.h"
 #include "rpc/messages_service.h"

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages_access.h"
 #include "rpc/messages_object.h"
 #include "server/access/access.h"

@@ -3,11 +3,11 @@
  * for each response. */
 #include <errno.h>
 
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "server/await.h"
 #include "server/controllers/locks.h"
 #include "server/keys/keyring.h"
-#include "server/methods/variable_sent.h"
+#include "server/methods/variable_forward.h"
 #include "server/variable_rules.h"
 #include "server/write.h"
 

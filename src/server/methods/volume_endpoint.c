@@ -2,7 +2,7 @@
 /* Implements the HostVolume.* methods for dynamic host volumes. */
 #include <errno.h>
 
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "sched/volumes.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/apply/references.h"

@@ -5,7 +5,7 @@
 #include "rpc/messages_deployment.h"
 #include "rpc/messages_job.h"
 #include "server/controllers/deployments.h"
-#include "server/regions/region_round.h"
+#include "server/regions/fanout.h"
 #include "server/write.h"
 
 #define POLL_INTERVAL NSEC_SEC

@@ -4,7 +4,7 @@
  * what volume_recovery.h decides after a restore. */
 #include <errno.h>
 
-#include "model/moving.h"
+#include "model/migration.h"
 #include "server/apply/volume_rules.h"
 #include "server/controllers/drain_volumes.h"
 #include "server/volumes/volume_recovery.h"

@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "base/log.h"
-#include "server/apply/fsm_home.h"
+#include "server/apply/fsm_namespace.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/apply/volume_rules.h"
 

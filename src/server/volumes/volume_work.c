@@ -5,7 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "model/moving.h"
+#include "model/migration.h"
 #include "server/apply/volume_rules.h"
 #include "server/controllers/drain_volumes.h"
 #include "server/controllers/controller.h"

@@ -3,7 +3,7 @@
  * checks its invariants. */
 #include "client/node/client_internal.h"
 #include "drivers/raw_exec.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "rpc/messages_node.h"
 #include "sched/sched.h"
 #include "tests/sim/region/region.h"

@@ -2,7 +2,7 @@
 /* The rules of docs/updates.md that can be checked for a single log entry. All simulators check
  * them. They use none of the scheduler's own functions. */
 #include "model/deployment.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "sched/sched.h"
 #include "tests/sim/server/world.h"
 

@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "state/image.h"
 #include "tests/sim/seed_range.h"
 #include "tests/sim/server/updates.h"

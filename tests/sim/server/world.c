@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/table.h"
 
 static struct region_keys *the_keys; /* all servers have the outer key */

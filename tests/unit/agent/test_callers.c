@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "agent/callers.h"
+#include "agent/token_cache.h"
 #include "base/arena.h"
 
 static bool is_known(struct token_cache *c, const char *secret)

@@ -2,7 +2,7 @@
 /* A replacement waits for the allocation that it replaces. The machine is simulated, and the
  * servers are a mock that knows a few allocations and one other node. */
 #include "client/alloc/alloc_runner.h"
-#include "model/moving.h"
+#include "model/migration.h"
 #include "rpc/messages.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_node.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests the HTTP response cache. */
 #include "acl/acl.h"
-#include "http/answers.h"
+#include "http/response_cache.h"
 #include "tests/unit/cmocka_all.h"
 
 static const struct response_key jobs = {"/v1/jobs", "secret", NULL, CODING_GZIP};

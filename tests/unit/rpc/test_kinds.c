@@ -8,7 +8,7 @@
 
 #include "client/client.h"
 #include "model/msgpack.h"
-#include "rpc/entrance.h"
+#include "rpc/peer_check.h"
 #include "rpc/messages.h"
 #include "server/server.h"
 #include "tests/unit/model/all_schemas.h"

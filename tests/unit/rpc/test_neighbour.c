@@ -5,7 +5,7 @@
 #include <errno.h>
 
 #include "base/str.h"
-#include "rpc/neighbour.h"
+#include "rpc/local_policy.h"
 
 enum { ROOT = 0, AGENT = 900, MEMBER = 1000, STRANGER = 1001 };
 

@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages.h"
 #include "rpc/table.h"
 

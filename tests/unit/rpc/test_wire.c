@@ -13,7 +13,7 @@
 #include "rpc/envelope.h"
 #include "rpc/messages.h"
 #include "rpc/route.h"
-#include "rpc/witness.h"
+#include "rpc/audit_hook.h"
 #include "tests/support/net/rig.h"
 
 #define S struct rpc_common

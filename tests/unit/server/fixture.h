@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Small objects for tests of the server, all in one arena, and a state to apply commands to. */
 #pragma once
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "server/apply/fsm.h"
 #include "tests/support/server/venv.h"
 

@@ -11,7 +11,7 @@
 
 #include "client/client.h"
 #include "http/router.h"
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages_identity.h"
 #include "rpc/table.h"
 #include "server/keys/keyring.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A node is emptied: who goes when, and when it is done. */
-#include "model/moving.h"
+#include "model/migration.h"
 #include "server/controllers/drain.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"

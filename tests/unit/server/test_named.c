@@ -4,7 +4,7 @@
 #include "rpc/messages_job.h"
 #include "rpc/messages_object.h"
 #include "rpc/messages_search.h"
-#include "server/apply/fsm_home.h"
+#include "server/apply/fsm_namespace.h"
 #include "server/endpoints.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"

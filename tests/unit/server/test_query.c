@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reads that wait, and writes the log refuses, through the method table. */
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_eval.h"
 #include "rpc/messages_job.h"

@@ -2,7 +2,7 @@
 /* Tests moving volumes to another node during a drain. The nodes are mocked. */
 #include <errno.h>
 
-#include "model/moving.h"
+#include "model/migration.h"
 #include "rpc/messages_node.h"
 #include "server/controllers/drain.h"
 #include "server/controllers/drain_volumes.h"

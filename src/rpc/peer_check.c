@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rpc/entrance.h"
+#include "rpc/peer_check.h"
 
 #include "rpc/table.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "agent/callers.h"
+#include "agent/token_cache.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/keys/seal.h"
+#include "server/keys/aead.h"
 
 #include <errno.h>
 #include <openssl/evp.h>

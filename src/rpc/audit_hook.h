@@ -3,7 +3,7 @@
  * agents. An agent with an audit log marks the calls that it forwards, so each change is logged
  * once per region, by the first agent that has a log. Nomad's agents never set that mark. */
 #pragma once
-#include "rpc/entrance.h"
+#include "rpc/peer_check.h"
 
 struct rpc_audit_hook {
     void *ctx;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/controllers/turns.h"
+#include "server/controllers/restart_slots.h"
 
 #include <errno.h>
 

@@ -5,7 +5,7 @@
 
 #include "http/caller.h"
 #include "http/exchange.h"
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 
 #define PREAUTHORIZE_TIMEOUT (60 * NSEC_SEC)
 

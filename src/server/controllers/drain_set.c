@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/controllers/drain_party.h"
+#include "server/controllers/drain_set.h"
 
 #include <errno.h>
 
-#include "model/moving.h"
+#include "model/migration.h"
 #include "model/volume.h"
 #include "sched/availability.h"
 #include "sched/feasible.h"

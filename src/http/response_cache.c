@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "http/answers.h"
+#include "http/response_cache.h"
 
 #include <microhttpd.h>
 

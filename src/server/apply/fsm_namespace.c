@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Checks that a job's namespace and node pool exist, and that the namespace allows what it uses. */
-#include "server/apply/fsm_home.h"
+#include "server/apply/fsm_namespace.h"
 
 #include <errno.h>
 

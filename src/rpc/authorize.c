@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rpc/gate.h"
+#include "rpc/authorize.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/controllers/waiting.h"
+#include "server/controllers/delayed_evals.h"
 
 #include "sched/sched.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/controllers/drain_room.h"
+#include "server/controllers/drain_capacity.h"
 
 #include <errno.h>
 
-#include "model/moving.h"
+#include "model/migration.h"
 #include "server/apply/fsm_volumes.h"
 
 static bool has_pending_evaluation(const struct snap *snap, const struct job *j)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rpc/neighbour.h"
+#include "rpc/local_policy.h"
 
 #include <errno.h>
 #include <stdio.h>

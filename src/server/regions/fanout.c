@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/regions/region_round.h"
+#include "server/regions/fanout.h"
 
 struct fanouts {
     struct list active;

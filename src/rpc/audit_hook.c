@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rpc/witness.h"
+#include "rpc/audit_hook.h"
 
 #include "rpc/table.h"
 

@@ -3,7 +3,7 @@
  * can move, and the scheduler reserves no capacity for them meanwhile. These pure functions decide
  * when they can safely stop. drain_set.h defines the term "move set". */
 #pragma once
-#include "server/controllers/drain_party.h"
+#include "server/controllers/drain_set.h"
 
 /* The service allocations that drains have marked, and the capacity that they will soon need on
  * other nodes. */

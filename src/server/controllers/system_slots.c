@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/controllers/places.h"
+#include "server/controllers/system_slots.h"
 
 #include <errno.h>
 
