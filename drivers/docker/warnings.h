@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Finds the options of a Docker task that are accepted but have no effect, for job validation. */
 #pragma once
 #include "drivers/driver.h"
 

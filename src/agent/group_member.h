@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Looks up whether a local user is in a Unix group, for the `local_operators` setting. */
 #pragma once
 #include <sys/types.h>
 

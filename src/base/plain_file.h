@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Opens files that an untrusted user may have replaced with a link, a FIFO or a device. */
 #pragma once
 #include <sys/stat.h>
 

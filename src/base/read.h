@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Reads whole files. The function blocks and may be called from any thread. */
 #pragma once
 #include "base/buf.h"
 

@@ -159,7 +159,7 @@ static void consider_founding(struct server *s, const struct peer *seen, size_t 
         found(s, others, with);
 }
 
-/* ---- the leader's duty ---- */
+/* ---- the leader's work ---- */
 
 int64_t cluster_command_version(const struct raft_config *c, const struct uuid *self, int64_t own,
                                 int64_t written, const struct peer *seen, size_t n)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Assembly: log, state, duties, methods. */
+/* Assembly: log, state, controllers, methods. */
 #include "server/server.h"
 
 #include <errno.h>
@@ -103,7 +103,7 @@ static int env_confirm(struct server_env *env, void (*cb)(void *ctx, int r), voi
     return raft_host_read(((struct server *)env->owner)->raft, cb, ctx);
 }
 
-/* --- duties --- */
+/* --- controllers --- */
 
 /* A burst of work leaves freed memory scattered in the heap, and a log that is long to replay. */
 static void tidy_when_quiet(struct server *s)

@@ -66,8 +66,8 @@ void server_declare_methods(struct rpc_table *rpc);
 /* Before closing: lets another server lead, if this one does; `for_good`: and ends its membership.
  * Calls back when that has happened or cannot. */
 void server_leave(struct server *s, bool for_good, void (*done_cb)(void *ctx), void *ctx);
-/* Ends duties and the log, then calls closed_cb from the loop; the server is freed. Nothing is sent
- * to other agents any more when this returns. */
+/* Ends controllers and the log, then calls closed_cb from the loop; the server is freed. Nothing is
+ * sent to other agents any more when this returns. */
 void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx);
 bool server_is_leader(const struct server *s);
 bool server_knows_leader(const struct server *s);

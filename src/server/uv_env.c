@@ -70,13 +70,13 @@ static struct env_timer *env_timer(struct server_env *env, nsec_t delay, void (*
     struct uv_env *e = container_of(env, struct uv_env, env);
     struct env_timer *t = calloc(1, sizeof(*t));
     if (!t || uv_timer_init(e->loop, &t->uv) < 0)
-        abort(); /* a duty whose timer is missing would hang for good */
+        abort(); /* a controller whose timer is missing would hang for good */
     t->uv.data = t;
     t->cb = cb;
     t->ctx = ctx;
     uv_update_time(e->loop);
-    /* Never 0: libuv runs a timer that is due in the same turn, so a duty that goes on "at once"
-     * would keep the loop to itself. */
+    /* Never 0: libuv runs a timer that is due in the same turn, so a controller that goes on "at
+     * once" would keep the loop to itself. */
     uv_timer_start(&t->uv, timer_fired, (uint64_t)MAX((delay + NSEC_MSEC - 1) / NSEC_MSEC, 1), 0);
     return t;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The real world for the server's duties: libuv's clock, timers and pool, a thread for the placer,
- * and a log function to be filled in by the owner. */
+/* The real world for the server's controllers: libuv's clock, timers and pool, a thread for the
+ * placer, and a log function to be filled in by the owner. */
 #pragma once
 #include <uv.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Commands through the log, for calls and for the server's own duties. */
+/* Commands through the log, for calls and for the server's own controllers. */
 #include <errno.h>
 
 #include "base/hash.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* One run of the fetcher: an errand with nobody's rights and one writable directory. */
+/* One run of the fetcher: a one-shot unit with nobody's rights and one writable directory. */
 #pragma once
 #include "client/env/oneshot.h"
 #include "client/fetch/fetch.h"

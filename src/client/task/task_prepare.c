@@ -54,7 +54,7 @@ static void on_done(void *user, const struct oneshot_result *result)
     hooks_complete(&tr->hooks, result->error, &why);
 }
 
-/* Nothing to do: without an errand. */
+/* Nothing to do: without a one-shot unit. */
 static int start(struct task_prepare *p, const struct driver *d, struct err *err)
 {
     static const struct oneshot_ops ops = {

@@ -54,7 +54,7 @@ static int restore_told(struct task_runner *tr, const struct ints *from)
     return 0;
 }
 
-/* ---- steps ---- */
+/* ---- hooks ---- */
 
 static void resume_completed(struct task_runner *tr)
 {
@@ -73,7 +73,7 @@ static void on_ready(void *of)
         task_runner_event(tr, &(struct task_fsm_event){.type = TFE_SETUP_DONE});
 }
 
-static void on_failed(void *of, const struct hook *step unused_arg, const struct hook_failure *f)
+static void on_failed(void *of, const struct hook *hook unused_arg, const struct hook_failure *f)
 {
     struct task_runner *tr = of;
     if (tr->fsm.state == TFS_DEAD)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The leader's duty of forgetting: every `interval`, sooner when much has ended, and when asked. It
+/* The leader's garbage collector: every `interval`, sooner when much has ended, and when asked. It
  * looks for garbage on a worker and deletes it through the log, a piece at a time. */
 #pragma once
 #include "server/controllers/env.h"

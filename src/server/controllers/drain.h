@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What draining nodes need next:
+/* The drain controller. It decides the next action for each draining node:
  *  - the allocations of a service are marked for migration as far as the safety rule allows
  *    (sched/availability.h), and each mark states the condition for the stop (enum migrate_mode);
  *  - batch work goes on until the deadline, and is then stopped for good;

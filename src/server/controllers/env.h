@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the server's duties need from the world: clock, timers, randomness, other threads, the log.
- * The real one runs on libuv, threads and a raft host; simulation supplies virtual time and runs
- * workers and placer inline. All callbacks arrive on the core loop. */
+/* What the server's controllers need from the world: clock, timers, randomness, other threads, the
+ * log. The real one runs on libuv, threads and a raft host; simulation supplies virtual time and
+ * runs workers and placer inline. All callbacks arrive on the core loop. */
 #pragma once
 #include "base/clock.h"
 #include "base/uuid.h"
