@@ -222,14 +222,14 @@ REGION = [
     (
         "a client follows no list older than the last",
         "src/client/node/listing.c",
-        ".doubtful = less && !consistent",
-        ".doubtful = false",
+        ".is_stale = less && !consistent",
+        ".is_stale = false",
     ),
     (
         "a client follows an older list that the leader confirms",
         "src/client/node/listing.c",
-        ".doubtful = less && !consistent",
-        ".doubtful = less",
+        ".is_stale = less && !consistent",
+        ".is_stale = less",
     ),
     (
         "a client ends what the servers have forgotten",
@@ -276,14 +276,14 @@ REGION = [
     (
         "a drain waits until the data of its allocations have been read",
         "src/server/controllers/drain.c",
-        "empty = empty && !has_data_to_give(p, x, over);",
-        "(void)has_data_to_give(p, x, over);",
+        "empty = empty && !has_data_to_migrate(p, x, over);",
+        "(void)has_data_to_migrate(p, x, over);",
     ),
     (
         "who takes data from another node says so from the first report on",
         "src/client/alloc/alloc_runner.c",
-        "    if (status == ALLOC_PENDING && alloc_runner_moves_data(ar))\n",
-        "    if (status == ALLOC_PENDING && alloc_runner_moves_data(ar) && !ar)\n",
+        "    if (status == ALLOC_PENDING && alloc_runner_migrates(ar))\n",
+        "    if (status == ALLOC_PENDING && alloc_runner_migrates(ar) && !ar)\n",
     ),
     (
         "an end is on disk before its unit is forgotten",
@@ -300,14 +300,14 @@ REGION = [
     (
         "nothing begins before the units are known",
         "src/client/alloc/alloc_runner.c",
-        "    if (!ar->allocs->units_known && !ar->home.env->stopping)\n        return;\n",
+        "    if (!ar->allocs->units_known && !ar->ctx.env->stopping)\n        return;\n",
         "",
     ),
     (
         "an allocation whose slice systemd has forgotten is set up again",
         "src/client/alloc/alloc_runner.c",
-        "if (ar->steps.doing == STEPS_BEGIN)",
-        "if (ar->steps.doing != STEPS_REST)",
+        "if (ar->hooks.phase == HOOKS_BEGIN)",
+        "if (ar->hooks.phase != HOOKS_IDLE)",
     ),
     (
         "a processor that a task has reserved is its alone",
@@ -330,7 +330,7 @@ REGION = [
     (
         "before its deadline, a drain waits for a replacement that is not placed yet",
         "src/server/controllers/drain.c",
-        "!over && (last != x || alloc_is_told_to_leave(x)) && is_awaited(p, last)",
+        "!over && (last != x || alloc_should_leave(x)) && awaits_replacement(p, last)",
         "false",
     ),
     (
@@ -385,7 +385,7 @@ UPDATES = [
     (
         "termination: a renaming that cannot be placed fails at its deadline",
         "src/server/controllers/deployments.c",
-        "c.open |= is_renaming;",
+        "c.incomplete |= is_renaming;",
         "",
     ),
     (
@@ -451,7 +451,7 @@ UPDATES = [
     (
         "liveness: a healthy replacement leads to the next step",
         "src/server/methods/report_endpoint.c",
-        "a->job_version != j->version || alloc_is_told_to_migrate(a)",
+        "a->job_version != j->version || alloc_should_migrate(a)",
         "a->job_version != j->version",
     ),
     (
@@ -557,14 +557,14 @@ TASKS = [
     (
         "a new credential is rendered with the last usable inputs",
         "src/client/template/deps.c",
-        "o->has_new_lease && o->has_stored_inputs && !o->first_news",
+        "o->has_new_lease && o->has_stored_inputs && !o->first_change",
         "false",
     ),
     (
         "a template that is rendered once keeps its leases",
         "src/client/template/deps.c",
         "        drop_unleased_keys(o);",
-        "        one_template_rest(o), (void)drop_unleased_keys;",
+        "        task_template_unwatch(o), (void)drop_unleased_keys;",
     ),
     (
         "an instance that returns after each restart is awaited",
@@ -575,7 +575,7 @@ TASKS = [
     (
         "a check that fails in Consul after a restart is a sign of a loop",
         "src/client/template/service_lists.c",
-        "tr->home->unlisted_at > d->restarted_at",
+        "tr->ctx->unlisted_at > d->restarted_at",
         "false",
     ),
     (
@@ -611,7 +611,7 @@ TASKS = [
     (
         "a task hears of a new token together with its leases",
         "src/client/task/task_notify.c",
-        "!steps_are_refreshing(&tr->steps)",
+        "!hooks_are_refreshing(&tr->hooks)",
         "true",
     ),
     (
@@ -629,7 +629,7 @@ TASKS = [
     (
         "a lease outlives the agent",
         "src/client/template/source_vault.c",
-        "memory_file_write(&s->tr->home->dir, s->file_name, &held_schema, s->held);",
+        "memory_file_write(&s->tr->ctx->dir, s->file_name, &held_schema, s->held);",
         "",
     ),
     (
@@ -648,7 +648,7 @@ TASKS = [
         "checks count while Consul is away",
         "src/client/check/checks.c",
         "    nsec_t since = 1;\n",
-        "if (ar->checks && !consul_is_there(ar->checks->all->consul)) return 1; nsec_t since = 1;",
+        "if (ar->checks && !consul_is_available(ar->checks->all->consul)) return 1; nsec_t since = 1;",
     ),
     (
         "what Consul has lost is registered again",
