@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Linters for files that came after the first release; those that it had keep their shape.
+"""Runs linters on the files added since the first release. Older files are exempt.
 
 `tests/run lint` calls them. The C linters use the compile commands of build-san.
 """
@@ -20,7 +20,7 @@ TYPED += ["tests/cluster/peer_servers.py", "tests/cluster/consul_login.py"]
 
 
 def added_files() -> list[str] | None:
-    """What the first release did not have, moved files left out; None without its history."""
+    """Returns the files added (not moved) since the first release, or None without Git history."""
     added = run(
         ["git", "diff", "--name-only", "--diff-filter=A", "--find-renames=40%", FIRST_RELEASE]
     )
@@ -67,7 +67,7 @@ def type_findings() -> list[str]:
 
 
 def page_findings() -> list[str]:
-    """Of the web interface: types, linter and format."""
+    """Runs the type checker, the linter and the formatter on the web UI."""
     found = []
     for tool, *args in (
         ["tsc", "-p", "tests/ui"],

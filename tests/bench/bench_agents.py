@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A development agent beside Nomad's: its start, one task, many tasks, tasks that log.
+"""Compares a development agent with Nomad's: startup, one task, many tasks, and tasks that log.
 
   tests/bench/bench_agents.py [--build DIR] [--peer NOMAD] [--tasks N]
 
-Processor time is that of all processes of the host but the tasks: systemd and its bus count.
+CPU time covers all processes of the host except the tasks, so it includes systemd and D-Bus.
 """
 
 import argparse
@@ -28,7 +28,7 @@ client {
 
 
 def until(condition, pause=0.003):
-    """Milliseconds."""
+    """Polls until the condition holds, and returns the elapsed milliseconds."""
     began = time.monotonic()
     while time.monotonic() - began < 60:
         with contextlib.suppress(OSError, AssertionError):
@@ -75,10 +75,10 @@ def measure(host, binary, pause, tasks):
     agent.http("DELETE", "/v1/job/logs")
     agent.wait_allocs("logs", "complete", 20)
     time.sleep(2)
-    starts.wait(25)  # those above
+    starts.wait(25)  # the tasks that were started above
     before = cpu(host)
     agent.put("/v1/jobs", job(tasks, pause, None, "many"))
-    starts.wait(tasks, timeout=300)  # Nomad's API may say so much later
+    starts.wait(tasks, timeout=300)  # Nomad's API may report the starts much later.
     figures[f"{tasks} tasks started, CPU seconds"] = cpu(host) - before
     return figures
 

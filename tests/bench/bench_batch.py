@@ -1,11 +1,13 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Short runs a second: an array of /bin/true on three nodes, beside xargs on one, Slurm and Nomad.
+"""Measures batch throughput: a job array of /bin/true on three nodes, compared with Slurm, Nomad,
+and xargs on one node.
 
   tests/bench/bench_batch.py [--count N] [--seconds N] [--peer NOMAD] [SIDE]...
 
-Each node has room for the same number of runs at a time. Who is not done after --seconds is counted
-until then. Slurm takes part where slurmctld, slurmd, slurm-client and munge are installed.
+Each node has capacity for the same number of concurrent runs. A scheduler that has not finished
+after --seconds is measured up to that point. Slurm is included if slurmctld, slurmd, slurm-client
+and munge are installed.
 """
 
 import argparse
@@ -61,7 +63,7 @@ consul {
   client_auto_join = false
 }
 """
-# Without the delays by which Slurm gathers batch jobs before it schedules them.
+# This configuration removes the delays with which Slurm collects jobs before scheduling them.
 SLURM = f"""
 ClusterName=bench
 SlurmctldHost=%s(10.99.0.1)
@@ -122,7 +124,7 @@ def ours(hosts, options):
 
 
 def nomad(hosts, options):
-    """It has no arrays: one job with that count is its fastest way."""
+    """Nomad has no job arrays; one job with the same count is its fastest equivalent."""
     return options.peer and agents(hosts, options, options.peer, options.count, {})[1]
 
 

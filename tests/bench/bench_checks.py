@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Health checks on one node: what 1,000 of them cost the agent, and whether any runs late.
+"""Measures the cost of 1,000 health checks on one node, and whether any of them runs late.
 
   tests/bench/bench_checks.py [--checks N] [--seconds S]
 
-One throwaway host. Half of the checks are http, half tcp; then a tenth more ask a port that takes
-connections and never answers. A figure never fails the run.
+The agent runs on a throwaway host. Half of the checks use HTTP and half TCP. Another 10% then probe
+a port that accepts connections and never responds. No measurement fails the run.
 """
 
 import argparse
@@ -67,7 +67,7 @@ def results(agent, alloc):
 
 
 def cpu_share(pid, seconds):
-    """Percent of a core that a process uses."""
+    """Returns the CPU usage of a process as a percentage of one core."""
 
     def used():
         with open(f"/proc/{pid}/stat", encoding="ascii") as stat:
@@ -79,7 +79,7 @@ def cpu_share(pid, seconds):
 
 
 def agent_pid(host):
-    """As this machine counts processes."""
+    """Returns the agent's PID in this machine's PID namespace."""
     inside = host.unit("nomad", "MainPID")["MainPID"]
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
@@ -94,7 +94,7 @@ def agent_pid(host):
 
 
 def late(agent, alloc, prefix):
-    """How much older than an interval the oldest of these results is, in seconds."""
+    """Returns the seconds by which the age of the oldest result exceeds the check interval."""
     found = [r["Timestamp"] for r in results(agent, alloc) if r["Check"].startswith(prefix)]
     return max(0, time.time() - min(found) - INTERVAL)
 

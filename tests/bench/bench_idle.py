@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The CPU time and memory of an agent with 5,000 idle templates, or with 1,000 checks.
+"""Measures an agent's CPU time and memory with 5,000 idle templates, or with 1,000 checks.
 
   tests/bench/bench_idle.py [--baseline BINARY] [--seconds S]
 
-The baseline is the `nomad` of another build. It runs at the same time on a host of its own, so
-other load affects both alike. A figure never fails the run.
+The baseline is the `nomad` of another build. It runs at the same time on its own host, so
+background load affects both equally. No measurement fails the run.
 """
 
 import argparse

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""How fast data go to another node: a volume whose node is drained, beside `tar | ssh`.
+"""Measures how fast a drain moves a volume to another node, compared with `tar | ssh`.
 
   tests/bench/bench_moves.py [--rounds N] [--mb N]
 
-Both bring the same files over the same link: one of half the size, and ten thousand small ones.
-Ours also proves the copy by its digest. Needs openssh-server. Rounds alternate.
+Both copy the same files over the same link, in alternating rounds: one file of half the total size,
+and 10,000 small ones. The drain also verifies a digest. Requires openssh-server.
 """
 
 import argparse
@@ -69,7 +69,7 @@ ssh -i /tmp/key -o StrictHostKeyChecking=no -o LogLevel=ERROR root@{to} \
 
 
 def moved(host):
-    """Seconds between the volume's beginning on that host and its last byte's proof."""
+    """Returns the seconds from the volume's creation on the host until its data is verified."""
     text = host.run("journalctl", "-o", "short-monotonic", "-u", "nomad").stdout
     times = {}
     for at, what in re.findall(r"\[ *([\d.]+)\].*volume \"data\".* (created|has its data)", text):

@@ -1,12 +1,12 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""What a bridge network costs: starts, bytes and connections through a mapped port, and DNS.
+"""Measures the overhead of bridge networks: starts, traffic through a mapped port, and DNS.
 
   tests/bench/bench_networks.py [--rounds N] [starts] [ports] [dns]
 
-Needs iperf3, wrk and dnsperf of Debian. Two throwaway hosts are on one wire. Rounds alternate
-between a group with `mode = "bridge"` and the same without, between the mapped port and the bare
-address, and between the node's DNS responder and dnsmasq.
+Requires Debian's iperf3, wrk and dnsperf. Two throwaway hosts share a link. Rounds alternate
+between a group with and without `mode = "bridge"`, between the mapped port and the direct address,
+and between the node's DNS responder and dnsmasq.
 """
 
 import argparse
@@ -93,7 +93,7 @@ def row(name, values, unit):
 
 
 def starts(agent, mode):
-    """Allocations a second until the servers know that all run, and until they are removed."""
+    """Returns allocations per second until all are reported running, and until all are removed."""
     began = time.monotonic()
     agent.run_job(STARTS % (mode, mode))
     agent.wait_allocs(mode, "running", COUNT, 120)
@@ -157,7 +157,7 @@ def measure_ports(here, other, rounds):
 
 
 def measure_dns(here, other, alloc, rounds):
-    """dnsmasq has a second address of the bridge, and has no cache, as the responder has none."""
+    """dnsmasq listens on a second address of the bridge. Like the responder, it has no cache."""
     peer, ours, record = "172.26.79.254", "172.26.64.1", "--host-record=api.service.nomad,192.0.2.1"
     other.start_unit("upstream", *DNSMASQ, "--no-resolv", "--address=/test/192.0.2.1")
     here.write("/etc/resolv.conf", f"nameserver {other.address}\n")

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Five typical templates, rendered by our engine and by consul-template's own library in turn.
+"""Compares the rendering time of five typical templates with consul-template's library.
 
   tests/bench/bench_templates.py [--times N] [--rounds N]
 
-Needs Go for the library; without it there is only our figure. A figure never fails the run.
+The library requires Go; without it, only our engine is measured. No measurement fails the run.
 """
 
 import argparse
@@ -20,12 +20,12 @@ OURS = f"{ROOT}/build-bench/tests/bench/render-templates"
 
 
 def nanoseconds(argv: list[str]) -> int:
-    """Of one rendering."""
+    """Returns the duration of one rendering."""
     return int(subprocess.run(argv, stdout=subprocess.PIPE, text=True, check=True).stdout)
 
 
 def measure(times: int, rounds: int, work: str) -> None:
-    """Rounds alternate, so that other load meets both."""
+    """Rounds alternate, so that background load affects both engines."""
     library = f"{work}/library"
     if shutil.which("go"):
         facts = f"{ROOT}/tests/unit/template/facts"
@@ -44,7 +44,7 @@ def measure(times: int, rounds: int, work: str) -> None:
 
 
 def main() -> None:
-    """The command line."""
+    """Parses the command line and runs the benchmark."""
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--times", type=int, default=10000)
     parser.add_argument("--rounds", type=int, default=5)

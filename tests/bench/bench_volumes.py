@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""What volumes cost: a hundred allocations at once, with two mounts each and without.
+"""Measures the overhead of volumes: 100 allocations start at once, with and without two mounts.
 
   tests/bench/bench_volumes.py [--rounds N]
 
-Rounds alternate. A start counts once the servers know that the task runs.
+Rounds alternate. A start is complete when the servers report the task as running.
 """
 
 import argparse
@@ -59,7 +59,7 @@ MOUNT = 'volume_mount {\n volume = "%s"\n destination = "/data/%s"\n}\n'
 
 
 def starts(agent, driver, names):
-    """Allocations a second."""
+    """Returns the number of allocations started per second."""
     volumes = "".join(VOLUME % (name, name) for name in names)
     mounts = "".join(MOUNT % (name, name) for name in names)
     began = time.monotonic()

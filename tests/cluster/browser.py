@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A real browser in a host's network. Its methods are the steps of tests/ui/browser.js."""
+"""Drives a real browser in a host's network. Its methods are defined in tests/ui/browser.js."""
 
 import json
 import subprocess

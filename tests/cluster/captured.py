@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Facts about an agent's answers to captured_requests.py: status, headers, fields and their types.
+"""Records an agent's responses to captured_requests.py: status, headers, fields and their types.
 
-Beside a fresh agent of Nomad, where raw_exec is enabled:
+To regenerate the reference, start a fresh Nomad agent with raw_exec enabled and run:
 
     python3 tests/cluster/captured.py http://127.0.0.1:4646 >tests/cluster/captured.json
 """
@@ -22,12 +22,12 @@ Answer = tuple[int, Mapping[str, str], Any]
 Send = Callable[[str, str, Any], Answer]
 Fact = dict[str, Any]
 
-# Longer texts are for people; no program looks for them.
+# Longer texts are meant for people; no program matches them.
 SENTENCE = 90
 
 
 def place(answer: Answer, path: str) -> Any:
-    """The value at "0.Status" of the body, the header "X-...", or the "status"."""
+    """Returns a part of the response: a body path like "0.Status", a header "X-..." or "status"."""
     status, headers, found = answer
     if path == "status":
         return status
@@ -39,7 +39,7 @@ def place(answer: Answer, path: str) -> Any:
 
 
 def seen(answer: Answer, path: str) -> Any:
-    """The value there, or that there is none."""
+    """Returns the value at the path, or "(missing)"."""
     try:
         return place(answer, path)
     except (LookupError, TypeError):
@@ -47,7 +47,7 @@ def seen(answer: Answer, path: str) -> Any:
 
 
 def named(value: Any, kept: dict[str, Any]) -> Any:
-    """A value that is another on each run, by the name that it was kept under."""
+    """Replaces values that differ between runs with the names under which they were saved."""
     if value == kept.get("index"):
         return "{index}"
     if isinstance(value, str):
@@ -65,7 +65,7 @@ def filled(template: Any, kept: dict[str, Any]) -> Any:
 
 
 def differences(theirs: Fact, ours: Fact) -> Iterator[str]:
-    """One line for each fact of theirs that is not one of ours."""
+    """Describes each difference between Nomad's responses and ours in one line."""
     for name, value in theirs.items():
         if name == "shape":
             found = list(missing(value, ours.get(name, "no JSON")))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What scripts, the Go API, Terraform's provider and python-nomad ask an agent, in order.
+"""The requests that scripts, the Go API, Terraform's provider and python-nomad send, in order.
 
-captured.py plays it. {name} in a path or body is what an earlier answer held there.
+captured.py sends them. {name} in a path or body stands for a value saved from an earlier response.
 """
 
 from dataclasses import dataclass, field
@@ -15,13 +15,13 @@ class Ask:
     method: str
     path: str
     body: Any = None
-    # What a program reads of the answer beside its fields and their types: "0.Status" of a list.
+    # Paths whose values are compared in addition to fields and types, such as "0.Status".
     values: tuple[str, ...] = ()
-    # For later requests: name to place in the answer, or to a header.
+    # Values to save for later requests. Maps a name to a path in the response, or to a header.
     keep: dict[str, str] = field(default_factory=dict)
-    # Asked again until the answer has these values; "status" is that of HTTP.
+    # The request is repeated until the response has these values; "status" is the HTTP status.
     until: dict[str, Any] = field(default_factory=dict)
-    # A field whose own fields do not count, or "text": an error that no program looks for.
+    # A field whose contents are ignored, or "text" for an error message that no program matches.
     skip: str = ""
 
 
@@ -30,7 +30,7 @@ def nulls(names: str) -> dict[str, Any]:
 
 
 def go_job(name: str, count: int = 1) -> dict[str, Any]:
-    """As Go's API makes it from a job file: every field is there."""
+    """Returns a job as the Go API builds it from a job file, with every field present."""
     resources = nulls("Cores MemoryMaxMB DiskMB Networks Devices NUMA SecretsMB IOPS")
     task = nulls(
         "Lifecycle Constraints Affinities Services RestartPolicy Meta KillTimeout LogConfig"
@@ -64,7 +64,7 @@ def go_job(name: str, count: int = 1) -> dict[str, Any]:
 
 
 def short_job(name: str, script: str) -> dict[str, Any]:
-    """As people write it for a script."""
+    """Returns a minimal job, as people write it in a script."""
     task = {
         "Name": "t",
         "Driver": "raw_exec",
@@ -183,7 +183,7 @@ SCRIPTS = [
         "PUT",
         "/v1/job/web/scale",
         {"Count": 2, "Target": {"Group": "g"}, "Message": "more"},
-        until={"status": 200},  # not while a deployment is under way
+        until={"status": 200},  # fails during a deployment
     ),
     Ask("GET", "/v1/job/web/scale", values=("JobStopped",), until={"TaskGroups.g.Running": 2}),
     Ask("PUT", "/v1/job/web/scale", {"Count": 2, "Target": {"Group": "nope"}}),

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A real OpenID Connect provider: Debian's glewlwyd with a database of its own, on loopback. It
-knows the clients "nomad" and "signer" and the user "ann", who is in the groups "dev" and "qa".
+"""Runs a real OpenID Connect provider on loopback: Debian's glewlwyd with a private database. It
+has the clients "nomad" and "signer", and the user "ann" in the groups "dev" and "qa".
 
-    oidc_provider.py serve FOLDER PORT     until it is ended; FOLDER/ready is there once it is
-    oidc_provider.py sign-in PORT URL      what ann does in her browser; prints where she is sent
-    oidc_provider.py token FOLDER CLAIMS   a token that the provider's key has signed
+    oidc_provider.py serve FOLDER PORT     runs until killed; creates FOLDER/ready once it is up
+    oidc_provider.py sign-in PORT URL      signs in as ann and prints the redirect URL
+    oidc_provider.py token FOLDER CLAIMS   prints a token signed with the provider's key
 """
 import base64
 import json
@@ -58,7 +58,7 @@ class NoRedirect(urllib.request.HTTPRedirectHandler):
 
 
 class Session:
-    """A browser: it keeps cookies and does not follow where it is sent."""
+    """An HTTP client that stores cookies like a browser, but does not follow redirects."""
 
     def __init__(self, url):
         self.url = url
@@ -84,7 +84,7 @@ class Session:
 
 
 def key_pair(work):
-    """An RSA key as PEM, private and public."""
+    """Returns a private and a public RSA key in PEM format."""
     command = ["openssl", "genrsa", "-out", f"{work}/key.pem", "2048"]
     subprocess.run(command, check=True, capture_output=True)
     public = subprocess.run(["openssl", "rsa", "-in", f"{work}/key.pem", "-pubout"], check=True,

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Debian packages inside throwaway hosts only: some change a machine that they are installed on.
+"""Unpacks Debian packages in throwaway hosts, because installing them would change the machine.
 
-tests/run calls this file before the tests, which therefore need no registry.
+tests/run runs this file first to download them, so the tests need no package registry.
 """
 
 import glob
@@ -12,7 +12,7 @@ import subprocess
 from peers import CACHE
 
 PACKAGES = ["firewalld", "systemd-resolved", "ufw", "unbound"]
-# Its files by way of /tmp: /lib and the like are links, which unpacking would replace.
+# Files are copied via /tmp, because unpacking in place would replace symbolic links such as /lib.
 UNPACK = """
 set -e
 dpkg -x "$1" /tmp/unpacked

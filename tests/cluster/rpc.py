@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Calls on the agents' port, made as any program could make them."""
+"""A minimal client for the agent's RPC port."""
 
 import itertools
 import socket
@@ -20,7 +20,7 @@ def connect(host: Host, port: int) -> socket.socket:
 
 
 def exchange(host: Host, request: bytes, tls: ssl.SSLContext | None) -> list[Any]:
-    """Returns the first two values of the answer, or fewer if the server closes the connection."""
+    """Returns the first two values of the response, or fewer if the server disconnects."""
     values: list[Any] = []
     unpacker = msgpack.Unpacker(unicode_errors="replace")
     with connect(host, 4647) as plain:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The shape of JSON: fields with the types of their values."""
+"""Computes and compares the shapes of JSON values: their field names and types."""
 
 import functools
 import json
@@ -11,7 +11,7 @@ MAPS = {"Attributes", "Drivers", "Labels", "Links", "Meta", "Pids", "Tags"}
 
 
 def merged(one: Any, other: Any) -> Any:
-    """The shape of both."""
+    """Returns the union of two shapes."""
     if one == "null" or one == other:
         return other
     if other == "null":
@@ -24,8 +24,8 @@ def merged(one: Any, other: Any) -> Any:
 
 
 def shape(value: Any, name: str = "") -> Any:
-    """Its fields with their JSON types, without those that are null; of a list or map, that of all
-    its items in one."""
+    """Returns the non-null fields of a value with their JSON types. The items of a list or map are
+    merged into one shape."""
     if isinstance(value, dict) and name not in MAPS:
         return {key: shape(item, key) for key, item in value.items() if item is not None}
     if isinstance(value, dict):
@@ -38,7 +38,7 @@ def shape(value: Any, name: str = "") -> Any:
 
 
 def missing(theirs: Any, ours: Any, where: str = "") -> Iterator[str]:
-    """What a program that reads the one shape does not find in the other."""
+    """Lists the parts of the shape `theirs` that a program would not find in `ours`."""
     if isinstance(theirs, dict) and isinstance(ours, dict):
         for key, kind in theirs.items():
             if key in ours:
@@ -59,7 +59,7 @@ def word(kind: Any) -> str:
 
 
 def packed(kind: Any, objects: dict[str, str]) -> Any:
-    """A shape where each larger object is the name under which `objects` has it, once."""
+    """Deduplicates a shape: each large object is stored in `objects` and replaced by its name."""
     if isinstance(kind, list):
         return [packed(item, objects) for item in kind]
     if not isinstance(kind, dict):

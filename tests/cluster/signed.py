@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Signed tokens (JWT), checked by openssl and published keys alone."""
+"""Verifies JWTs using only openssl and the published keys."""
 
 import base64
 import json
@@ -27,7 +27,7 @@ def rsa_der(n, e):
 
 
 def is_signed(token, published):
-    """By the one key of that name."""
+    """Returns whether exactly one published key matches the token and verifies its signature."""
     head, body, signature = token.split(".")
     kid, alg = (json.loads(decode(head))[key] for key in ("kid", "alg"))
     keys = [k for k in published if (k["kid"], k["alg"]) == (kid, alg)]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Whatever a request carries has its effect, or is named in a warning or an error."""
+"""Tests that every input of a request takes effect or is named in a warning or an error."""
 
 import json
 import re

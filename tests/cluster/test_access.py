@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Access control: from an open cluster to a closed one, and what callers may do there."""
+"""Tests enabling ACLs in a running cluster, and the permissions of each kind of caller."""
 
 import json
 
@@ -41,7 +41,7 @@ def pid_of(agent, alloc):
 
 
 def close(agents):
-    """As docs/access.md says: one line in each configuration, a restart, one command."""
+    """Enables ACLs as in docs/access.md: configures and restarts each agent, then bootstraps."""
     for agent in agents:
         agent.stop()
         agent.config += CLOSED
@@ -67,7 +67,7 @@ def refused(agent, method, path, body=None):
 
 @pytest.fixture(name="closed", scope="module")
 def closed_cluster(module_hosts):
-    """A server and two clients that were open before; a job goes on."""
+    """A server and two clients on which ACLs were enabled while a job was running."""
     agents = fleet.start(module_hosts(3))
     agents[0].run_job(JOB % {"name": "web", "namespace": "default"})
     alloc = agents[0].wait_allocs("web")[0]
@@ -91,7 +91,7 @@ def test_who_has_no_token_sees_and_changes_nothing(closed):
 
 
 def test_a_developer_has_one_namespace(closed):
-    """At every agent, also at those that have to ask a server who it is."""
+    """This holds at every agent, including clients, which resolve the token through a server."""
     server = closed[0]
     server.put("/v1/namespace/ops", {"Name": "ops"})
     server.run_job(JOB % {"name": "backup", "namespace": "ops"})
@@ -115,7 +115,7 @@ def test_a_developer_has_one_namespace(closed):
 
 
 def test_a_task_has_the_rights_of_its_identity(closed):
-    """By its own socket, at an agent that has no policies itself."""
+    """The task uses its own API socket, at an agent that stores no policies."""
     server = closed[0]
     for job in ("own", "other"):
         path = f"nomad/jobs/{job}"
@@ -147,7 +147,7 @@ def test_a_task_has_the_rights_of_its_identity(closed):
 
 
 def test_a_node_reads_the_data_that_are_meant_for_it(closed):
-    """With a token of the servers', and with none of a user's."""
+    """The node uses a token from the servers; a user's token is not accepted."""
     script = "cat $NOMAD_ALLOC_DIR/data/x || echo kept > $NOMAD_ALLOC_DIR/data/x; exec sleep 100000"
     disk = 'migrate {\n min_healthy_time = "0s"\n}\nephemeral_disk {\n migrate = true\n}'
     closed[0].run_job(jobs.job("moves", script, in_group=disk), "moves")
@@ -163,7 +163,7 @@ def test_a_node_reads_the_data_that_are_meant_for_it(closed):
     )[0]
     log = f"/v1/client/fs/logs/{after['ID']}?task=t&type=stdout&plain=true"
     wait_until(lambda: closed[0].http("GET", log)[2] == "kept\n", what="the data")
-    # The right to read has ended, so the task must not wait for it again after a reboot.
+    # The read permission has ended, so the task must not wait for it again after a reboot.
     new_home = next(a for a in closed[1:] if a is not home)
     new_home.stop()
     new_home.host.restart()
@@ -194,18 +194,18 @@ def test_a_browser_is_signed_in_by_a_secret_that_counts_once(closed):
 
 
 def test_a_new_node_is_introduced(closed):
-    """The last one here: from now on the servers let no other node in."""
+    """This test uses the cluster last, because afterwards the servers admit no other node."""
     server, client = closed[0], closed[2]
     server.stop()
     strict = '\n  client_introduction {\n    enforcement = "strict"\n  }\n}\n'
     server.config = server.config.replace("\n}\n", strict, 1)
     server.start()
     server.wait_leader()
-    server.wait_nodes(2)  # those that it knows
+    server.wait_nodes(2)  # the nodes that are already registered
     old = next(n["ID"] for n in server.get("/v1/nodes") if n["Name"] == client.host.label)
 
     def identity():
-        """None before the node has come back to its server."""
+        """Returns None until the node has reconnected to its server."""
         said = server.cli("node", "identity", "get", "-json", old, check=False)
         return json.loads(said.stdout) if said.returncode == 0 else None
 
@@ -318,8 +318,8 @@ def test_a_conflict_does_not_stop_the_copying_between_regions(hosts):
 
 
 def test_what_regions_share_is_made_in_one(hosts):
-    """Policies, roles, global tokens and namespaces of the authoritative region are copied; a token
-    of one region alone stays there."""
+    """Policies, roles, global tokens and namespaces are replicated from the authoritative region.
+    Local tokens are not."""
     one, two = hosts(2)
     home = region(one, "eu", 'authoritative_region = "eu"', beside="audit {\n  enabled = true\n}\n")
     token = home.put("/v1/acl/bootstrap")["SecretID"]
@@ -332,7 +332,7 @@ def test_what_regions_share_is_made_in_one(hosts):
     )
     there.token = token
     wait_until(lambda: there.get("/v1/acl/token/self"), what="the first token in the other region")
-    # Asked there, made at home, and copied back.
+    # The request is forwarded to the authoritative region, and the policy is replicated back.
     there.put("/v1/acl/policy/dev", {"Name": "dev", "Rules": DEVELOPER})
     limit = {"Region": "us", "RegionLimit": {"CPU": 1000}}
     there.put("/v1/quota", {"Name": "few", "Limits": [limit]})
@@ -357,15 +357,15 @@ def test_what_regions_share_is_made_in_one(hosts):
     there.put("/v1/acl/auth-method", method | {"Config": client})
     there.put("/v1/acl/binding-rule", {"AuthMethod": "corp", "BindType": "management"})
     wait_until(lambda: there.get("/v1/acl/auth-methods"), what="how people sign in")
-    # What an agent without a log has sent is in the log of the server that took it, once.
+    # A request from an agent without an audit log is logged once, by the server that receives it.
     lines = home.host.read(f"{home.data_dir}/audit/audit.log").splitlines()
     asked = [json.loads(line)["payload"]["request"] for line in lines]
     how = [(r.get("method"), r["operation"], r.get("object")) for r in asked]
-    # When it came, and when it was answered.
+    # There is one entry for the request and one for the response.
     assert [h for h in how if h[0] == "ACL.UpsertPolicies"] == [
         ("ACL.UpsertPolicies", "RPC", "dev")] * 2
-    assert ("ACL.Bootstrap", "RPC", None) not in how  # it came by the API here
-    for agent in (home, there):  # each sealed it with its own key
+    assert ("ACL.Bootstrap", "RPC", None) not in how  # It arrived over HTTP.
+    for agent in (home, there):  # Each region has encrypted it with its own key.
         kept = agent.host.run("grep", "-rlF", "https://idp.example", agent.data_dir).stdout
         assert kept and not agent.host.run(
             "grep", "-rlF", "correct-horse", agent.data_dir, check=False).stdout

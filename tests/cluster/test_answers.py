@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Answers that are written once for many are never old, and never somebody else's."""
+"""Tests that the HTTP response cache never serves stale data or another caller's response."""
 
 import json
 import time
@@ -60,7 +60,7 @@ def test_who_asks_again_gets_the_next_page_and_waits_again(agent):
 
 
 def test_a_list_that_is_made_of_its_last_version_is_the_one_written_whole(agent):
-    """With `pretty` no row is taken over."""
+    """With `pretty`, no cached row is reused."""
     paths = [
         f"/v1/{kind}?namespace=*{more}"
         for kind in ("jobs", "allocations", "evaluations", "deployments", "nodes")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Services keep answering through failed updates, scaling, drains and a restore."""
+"""Tests that services stay available through failed updates, scaling, drains and a restore."""
 
 import itertools
 import threading

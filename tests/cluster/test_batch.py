@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Work that starts by the clock or on demand, as docs/batch.md has it."""
+"""Tests periodic and dispatched jobs as described in docs/batch.md."""
 
 import base64
 import re

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What limited tokens, nodes and certificates cannot do, tried over RPC as well as over HTTP."""
+"""Tests the authorization of restricted tokens, nodes and certificates, over RPC and HTTP."""
 
 import base64
 import json
@@ -85,7 +85,7 @@ def using(token):
 
 
 def matrix():
-    """Yields each method of access.txt that the gate decides, with its marks."""
+    """Yields each method of access.txt that the authorization check decides, with its marks."""
     with open(f"{cluster.ROOT}/tests/unit/server/access.txt", encoding="utf-8") as table:
         for line in table:
             if found := re.match(r"(\w+\.\w+) .*?((?: [+-]){9})", line):
@@ -328,7 +328,7 @@ def test_exec_on_the_machine_itself_needs_its_own_capability(c):
 
 
 def answer_to_headers(agent, path, length, token=None):
-    """Returns what the agent answers before it has got any of the body."""
+    """Returns the response that the agent sends before it has received any of the body."""
     head = f"PUT {path} HTTP/1.1\r\nHost: x\r\n{length}\r\n"
     head += f"X-Nomad-Token: {token}\r\n" if token else ""
     with rpc.connect(agent.host, 4646) as line:
@@ -345,7 +345,7 @@ def test_the_token_is_checked_before_the_body_is_read(c):
                 assert " 403 " in answer_to_headers(agent, "/v1/operator/snapshot", length, token)
         assert " 403 " in answer_to_headers(agent, "/v1/jobs", "Content-Length: 10")
         assert "larger than" in answer_to_headers(agent, "/v1/operator/snapshot", huge, c.root)
-        # A caller that writes its whole body before it reads still gets the answer.
+        # A caller that writes its whole body before it reads still gets the response.
         assert agent.http("PUT", "/v1/jobs", "x" * 4_000_000, headers=using(""))[0] == 403
 
 

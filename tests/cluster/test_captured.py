@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Terraform's provider, python-nomad and scripts find in our answers what they find in Nomad's:
-captured_requests.py has what they ask, captured.json what Nomad 2.0.5 answers."""
+"""Tests that our API responses match Nomad's for Terraform's provider, python-nomad and scripts.
+
+captured_requests.py holds the requests, and captured.json the responses of Nomad 2.0.5.
+"""
 
 import os
 import re
@@ -32,7 +34,7 @@ FIELDS = {
     " member.ProtocolMin member.ProtocolMax member.ProtocolCur"
     " member.DelegateMin member.DelegateMax member.DelegateCur",
 }
-# Other answers that differ on purpose: expressions that fit what differences() says.
+# Other intentional differences, as regular expressions for the output of differences().
 ANSWERS = {
     "a mistake of the caller is none of the server": [r" status: 40[04], not 500$"],
     "an error has its text": [r"^GET /v1/nope type: "],
@@ -63,7 +65,7 @@ def test_programs_find_in_our_answers_what_they_find_in_nomads(host, theirs):
 
 
 def test_a_field_that_is_missing_or_another_is_a_difference(theirs):
-    """Of the comparison itself, which needs no agent."""
+    """Tests the comparison itself, which needs no agent."""
     job = next(fact for fact in theirs if "TaskGroups.0.Count" in fact.get("values", {}))
     group = job["shape"]["TaskGroups"][0]
     other = {key: kind for key, kind in group.items() if key != "Name"} | {"Count": "string"}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three machines, and groups that call each other by name while machines come and go."""
+"""Tests a chain of services that find each other by DNS on three nodes that are drained or fail."""
 
 import json
 import threading
@@ -20,7 +20,7 @@ plugin "raw_exec" {
   }
 }
 """
-# Says who it is, and what the next service says.
+# This server responds with its own identity and the response of the next service.
 SERVER = """
 import http.server, json, os, urllib.request
 class Answer(http.server.BaseHTTPRequestHandler):
@@ -100,7 +100,7 @@ def chain():
 
 
 class Caller:
-    """Calls the first group by its name, again and again."""
+    """Sends requests to the DNS name of the first group in a loop."""
 
     def __init__(self, host):
         self.host = host

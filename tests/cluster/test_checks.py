@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Health checks of services: what they find, what the command line says of it, what follows."""
+"""Tests service health checks: their results, their CLI output and their effects."""
 
 import json
 import shlex
@@ -10,12 +10,12 @@ from cluster import wait_until
 from conftest import need_binary
 from jobs import alloc_path, events, job, purge, restart_hard, start_agent, wait_evals
 
-# Pages are the files of its directory, so a test makes one or takes it away.
+# This server serves its directory, so a test controls a check by creating or removing a file.
 SERVER = (
     "cd $NOMAD_TASK_DIR; touch fine; echo 0 >code; "
     "exec python3 -m http.server --bind 127.0.0.1 %d"
 )
-# Health by gRPC's own library: of the server as a whole (1: it serves), and of "app" (2: not).
+# A health server from the gRPC library. The server is SERVING (1), and "app" is NOT_SERVING (2).
 GRPC = """
 import grpc
 from concurrent import futures
@@ -41,7 +41,7 @@ service {
 
 
 def check(kind, **fields):
-    """Text of a check that runs each second."""
+    """Returns the HCL of a check that runs every second."""
     inner = fields.pop("inner", "")
     fields = {"name": kind, "type": kind, "interval": "1s", "timeout": "1s"} | fields
     lines = "\n".join(f"{key} = {json.dumps(value)}" for key, value in fields.items())
@@ -61,7 +61,7 @@ def run(agent, name, port, checks, script=None, **more):
 
 
 def results(agent, alloc):
-    """{name of a check: its result}"""
+    """Returns the check results by check name."""
     found = agent.get(f"/v1/client/allocation/{alloc['ID']}/checks") or {}
     return {result["Check"]: result for result in found.values()}
 
@@ -137,7 +137,7 @@ def test_a_grpc_server_that_keeps_sending_is_disconnected(agent):
 
 
 def test_certificates_are_checked_as_the_job_says(agent):
-    """The server's is for app.example, from a CA that the machine trusts."""
+    """The server's certificate is for app.example, from a CA that the machine trusts."""
     crt, key = "/usr/local/share/ca-certificates/app.crt", "/etc/app.key"
     name = "-subj /CN=app.example -addext subjectAltName=DNS:app.example"
     new = f"openssl req -x509 -newkey rsa:2048 -nodes -days 2 {name} -keyout {key} -out {crt}"

@@ -13,7 +13,7 @@ from test_input_limits import peak_mib
 from test_volumes import group
 
 PORT = 8200
-# It records each connection, and answers a request for /NAME once /run/NAME exists.
+# This server records each connection, and responds to /NAME once /run/NAME exists.
 SERVER = f"""
 import os, socket, threading, time
 def serve(connection):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What arrives on a WebSocket or an RPC connection costs an agent limited time and memory."""
+"""Tests the limits on the time and memory that WebSocket and RPC connections can consume."""
 
 import json
 import select
@@ -86,7 +86,7 @@ def test_unread_rpc_answers_hold_back_further_requests(agent):
     before = peak_mib(agent)
     with rpc.connect(agent.host, 4647) as peer:
         peer.sendall(rpc.CALLS + request * 200)
-        for _ in range(200):  # The reads of both callers take turns.
+        for _ in range(200):  # The agent alternates between the reads of the two callers.
             assert rpc.call(agent.host, "Job.GetJob", args)[0] == ""
         assert peak_mib(agent) - before < 50
         values = msgpack.Unpacker(peer.makefile("rb", buffering=0))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Services and agents in a real Consul."""
+"""Tests the registration of services and agents in a real Consul."""
 
 import cluster
 import pytest
@@ -49,7 +49,7 @@ def wait_node(agent, version):
 
 
 def test_a_service_is_in_consul_as_long_as_it_runs(agent, consul):
-    """Consul comes late; what it has lost or was told wrongly, and what is left over, is mended."""
+    """Consul starts late. Missing, incorrect and leftover registrations are repaired."""
     soon = 'migrate {\n min_healthy_time = "1s"\n}'
     text = check("http", path="/fine") + check("script", command="/bin/true")
     service = SERVICE % ("web", 8111, text)
@@ -382,8 +382,8 @@ consul {
 
 
 def test_agents_find_each_other_in_consul(hosts):
-    """Servers and a client that know nothing else; over a Unix socket, TCP and TLS. With these
-    hosts it also tests the warning for a region in which only some nodes have Consul."""
+    """The agents have no other addresses to join, and reach Consul over a Unix socket, TCP and TLS.
+    This also tests the warning for a region in which only some nodes have Consul."""
     need_binary()
     require("consul")
     one, two, three = hosts(3)

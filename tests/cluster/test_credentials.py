@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Credentials of a real Vault that reach a task indirectly, and agents that restart meanwhile."""
+"""Tests Vault credentials that reach a task indirectly, including across agent restarts."""
 
 import pytest
 import test_vault
@@ -54,7 +54,7 @@ def wait_starts(agent, alloc, count):
 
 @pytest.fixture(scope="module")
 def allocs(agent, vault, database):
-    """Starts the jobs of the tests that wait for short terms, so that they wait together."""
+    """Starts the jobs of all tests that wait for short TTLs, so that the waits overlap."""
     role(vault, "batch", token_type="batch", token_ttl=15)
     role(vault, "periodic", token_period=15)
     user = {"db_name": "postgres", "creation_statements": CREATE_USER, "default_ttl": 15}

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The database of docs/volumes.md under constant writes: whatever is killed, every acknowledged row
-is there, and never do two servers run on one directory.
+"""Tests the database of docs/volumes.md under constant writes. Whatever is killed, no acknowledged
+row may be lost, and two database servers may never share a directory.
 
-NOMAD_TEST_ROUNDS: how often each thing happens; 1 is enough for every day."""
+NOMAD_TEST_ROUNDS sets how often each disruption occurs; 1 is enough for routine runs.
+"""
 
 import os
 import shutil
@@ -14,7 +15,7 @@ from conftest import need_binary
 from jobs import CONFIG, commands, example, main_pid, purge, ready, restart_hard
 
 ROUNDS = int(os.environ.get("NOMAD_TEST_ROUNDS", "1"))
-# Remembers what was acknowledged, and each moment with two servers.
+# The writer records acknowledged rows, and each time that two servers are running.
 WRITER = """
 n=$(tail -n 1 /srv/acknowledged || echo 0)
 while :; do
@@ -108,7 +109,7 @@ parameters {
   uid = "%s"
 }
 """
-# Each host's own numbers.
+# Each host inserts its own sequence of numbers.
 REMOTE = """
 while :; do
   n=$((n+1))
@@ -119,7 +120,7 @@ done 2>/dev/null
 
 
 def test_a_database_goes_along_when_its_node_is_drained(hosts):
-    """Its volume was made by nomad, and nobody stops writing."""
+    """The database uses a dynamic host volume, and writes continue throughout."""
     need_binary()
     if not shutil.which("pg_createcluster"):
         pytest.skip("PostgreSQL is not installed (dist/deps test)")

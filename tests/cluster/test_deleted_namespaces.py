@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a deleted namespace leaves neither runs again nor reaches the next owner of its name."""
+"""Tests that leftovers of a deleted namespace neither run nor leak to a new one of that name."""
 
 import fleet
 import pytest

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Deployments: a new version comes step by step, and goes again if it is no good."""
+"""Tests deployments: rolling updates, canaries and automatic reverts."""
 
 import ast
 from datetime import UTC, datetime
@@ -43,10 +43,10 @@ service {
   }
 }
 """
-# Longer than the balancer takes to ask for names again, each second: so docs/services.md says.
+# As docs/services.md advises, this exceeds the load balancer's DNS refresh interval of one second.
 SLOW = FAST.replace("100ms", "3s").replace("task_states", "checks")
 SERVES = "cd $NOMAD_TASK_DIR; echo %s >index.html; exec python3 -m http.server $NOMAD_PORT_http"
-# Asks without a pause, and writes down each version that answers, and each failure.
+# This client sends requests continuously, and records each responding version and each failure.
 VISITOR = """
 import collections, urllib.request
 seen = collections.Counter()
@@ -92,7 +92,8 @@ def wait_status(agent, name, version, status):
 
 
 def running(agent, name):
-    """Versions of what is to run, by name; a canary has a star."""
+    """Returns the job versions of the allocations that should run, by name. A star marks a
+    canary."""
     found = [a for a in agent.allocs(name) if a["DesiredStatus"] == "run"]
     star = [(a.get("DeploymentStatus") or {}).get("Canary") for a in found]
     return sorted(f"{a['Name'][-2]}:{a['JobVersion']}{'*' * bool(c)}" for a, c in zip(found, star))
@@ -238,7 +239,7 @@ def test_a_paused_deployment_goes_on_after_the_server_died(agent):
 
 
 def serve(agent, version, update, script=SERVES):
-    """`job run` as people use it: its exit code and what it says."""
+    """Runs `job run` as a user would, and returns its exit code and output."""
     script = script % version if "%s" in script else script
     text = job("api", script, 2, in_group=SERVICE + SLOW % update, memory=64)
     agent.host.write("/tmp/api.hcl", text)
@@ -251,7 +252,7 @@ def answers(agent):
 
 
 def test_who_asks_all_the_time_notices_no_update(agent):
-    """Behind HAProxy, as docs/services.md has it."""
+    """The service runs behind HAProxy, as in docs/services.md."""
     host = agent.host
     assert serve(agent, "1.3", "").returncode == 0
     host.write("/etc/haproxy/haproxy.cfg", blocks_of("services.md", "Load balancers")[0])
@@ -277,7 +278,7 @@ def test_who_asks_all_the_time_notices_no_update(agent):
     assert "| no database" in bad.stdout, bad.stdout
     asked = sum(answers(agent).values())
     wait_until(lambda: sum(answers(agent).values()) > asked + 100, 60, "more answers")
-    host.run("systemctl", "stop", "visitor")  # first, or it would see the balancer go
+    host.run("systemctl", "stop", "visitor")  # It must stop before the load balancer.
     host.run("systemctl", "stop", "balancer")
     assert set(answers(agent)) == {"1.3", "1.4", "1.4.1"}
     purge(agent, "api")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A drain stops the user of a volume, and moves the volume, only if another node has room."""
+"""Tests that a drain moves a volume and stops its users only if another node has capacity."""
 
 import fleet
 import pytest

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Without access control, who may change things from the agent's own machine: root and a group, at
-every address and on both ports, and no task, whatever its user and network."""
+"""Tests the local peer check. With ACLs disabled, only root and one group may make changes from the
+agent's machine, at any address and on both ports. Tasks may not, whatever their user and
+network."""
 
 import json
 import os
@@ -16,7 +17,7 @@ HERE = "10.99.0.1"
 HANGING_USERS = f"{cluster.ROOT}/build-san/tests/cluster/hanging_users.so"
 ADDRESSES = ["127.0.0.1", "127.0.0.9", HERE, "[::ffff:127.0.0.1]"]
 CHANGE = "curl -sS -m 20 -w '%%{http_code}' -X PUT http://%s:4646/v1/system/gc"
-# One call on the agents' port, as msgpack: the answer is an error's text, or empty.
+# This script makes one msgpack RPC call. Its result is the error message, or empty on success.
 CALL = r"""
 import socket, sys
 s = socket.create_connection((sys.argv[1], 4647), 20)
@@ -155,7 +156,7 @@ def test_no_task_changes_anything(agent, driver, user, network):
 
 
 def test_another_machine_is_not_asked(agent):
-    """Its door is TLS or access control; the agent says at its start that there is none."""
+    """Only TLS or ACLs restrict remote callers. The agent warns at startup if it has neither."""
     other = boot("door2", f"{cluster.BRIDGE}=10.99.0.2/24")
     assert other.run("sh", "-c", CHANGE % HERE).stdout.endswith("200")
     assert "has no access control" in agent.host.journal(agent.unit)
@@ -163,7 +164,7 @@ def test_another_machine_is_not_asked(agent):
 
 
 def payloads(agent, **wanted):
-    """What the audit log says of requests."""
+    """Returns the audit log payloads whose request has the given fields."""
     lines = agent.host.read("/var/log/nomad-audit/audit.log").splitlines()
     found = [json.loads(line)["payload"] for line in lines]
     return [p for p in found if all(p["request"].get(k) == v for k, v in wanted.items())]
@@ -209,7 +210,7 @@ def test_a_conflict_shows_no_variable_to_the_audit_log(agent):
 
 
 def test_what_cannot_be_logged_is_not_done(agent):
-    """A reload opens the file again, and there is no directory for it then."""
+    """A reload reopens the audit log, which fails because its directory is missing."""
     agent.host.run("mv", "/var/log/nomad-audit", "/var/log/elsewhere")
     agent.host.run("systemctl", "kill", "--kill-whom=main", "--signal=HUP", agent.unit)
     change = CHANGE % "127.0.0.1"
@@ -259,7 +260,7 @@ def test_a_user_database_that_hangs_delays_only_its_users(agent):
 
 
 def test_with_access_control_tokens_decide(agent):
-    """But for the first token: who makes that has all rights."""
+    """Bootstrapping is the exception, because the first token has all permissions."""
     agent.stop()
     agent.config += "acl { enabled = true }\n"
     agent.start()
@@ -279,8 +280,8 @@ def test_with_access_control_tokens_decide(agent):
 
 
 def test_https_hides_nobody(agent):
-    """TLS ends in a thread of its own, which passes on who called; a certificate is as good as
-    root."""
+    """The thread that terminates TLS passes on the caller's identity. A client certificate grants
+    the same access as root."""
     host = agent.host
     agent.stop()
     make = "mkdir -p /etc/nomad-tls; cd /etc/nomad-tls; {0} tls ca create; "

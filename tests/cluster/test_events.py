@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The event stream with access control, read at a server and through a client."""
+"""Tests the event stream with ACLs, at a server and through a client."""
 
 import http.client
 import json
@@ -25,7 +25,7 @@ def agents(module_hosts):
 
 
 def listen(agent, query, token=None):
-    """The events as they come, once the stream is open."""
+    """Opens the stream and returns an iterator over its events."""
     connection = http.client.HTTPConnection(agent.host.address, agent.port, timeout=PATIENCE)
     with Namespace(agent.host.leader):
         connection.request("GET", f"/v1/event/stream?{query}",

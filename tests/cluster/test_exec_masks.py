@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the sandbox hides stays hidden, whatever the job, its other tasks or the host do."""
+"""Tests that paths masked by the exec sandbox stay hidden, whatever the job or the host does."""
 
 import pytest
 from cluster import Agent, wait_until

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The bridge beside firewalls: their defaults let it through, and their rules still hold."""
+"""Tests bridges with host firewalls: default policies let traffic pass, explicit rules apply."""
 
 
 import dockerd

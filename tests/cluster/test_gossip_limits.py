@@ -27,7 +27,7 @@ def member(name, region="us", state=ALIVE):
 
 
 def push(server, listed=(), serf=None):
-    """Sends a state, and returns the first part of the answer."""
+    """Sends a state, and returns the first part of the response."""
     state = SERF_STATE + msgpack.packb(serf) if serf else b""
     head = msgpack.packb({"Nodes": len(listed), "UserStateLen": len(state)})
     with rpc.connect(server.host, 4648) as line:

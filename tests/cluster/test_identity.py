@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Who a task is: its signed identities, their renewal, and the API by the task's socket."""
+"""Tests workload identities, their renewal, and the Task API socket."""
 
 import fleet
 import pytest
@@ -22,7 +22,7 @@ identity {
   file = true
 }
 """
-# Counts its starts and signals, and keeps what its environment was.
+# This task counts its starts and signals, and saves its environment.
 SCRIPT = """
 echo >>$NOMAD_TASK_DIR/starts; env >$NOMAD_TASK_DIR/env
 trap 'echo >>$NOMAD_TASK_DIR/signals' USR1
@@ -93,7 +93,7 @@ def test_a_task_reaches_the_api_with_its_token(agent):
 
 
 def test_an_isolated_task_asks_for_itself(agent):
-    """As its own user, in its own root."""
+    """The task calls the API as its own user, from its own root file system."""
     script = """
 ask() { curl -s -w ' %%{http_code}\\n' --unix-socket /secrets/api.sock "$@" http://x/v1/services; }
 ask; ask -H "Authorization: Bearer $(cat /secrets/nomad_token)"; exec sleep 100000

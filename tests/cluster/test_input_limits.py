@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests beyond a limit are refused with its name, and the agent goes on answering."""
+"""Tests that requests beyond a limit get an error that names it, and the agent stays responsive."""
 
 import json
 from contextlib import closing

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a task does with its own files and streams reaches neither the host nor other tasks."""
+"""Tests that a task cannot use its files and streams to affect the host or other tasks."""
 
 import json
 import re
@@ -13,7 +13,7 @@ from test_alloc_exec import argv
 from test_exec_driver import exec_job, output, say
 from test_volumes import group
 
-# It writes a line and then holds the lock of its standard output until it is killed.
+# This task writes a line and then holds the lock of its stdout until it is killed.
 HOLD_PIPE = """
 import os, socket, threading, time
 open("/alloc/ready", "w").close()
@@ -34,7 +34,7 @@ fcntl.fcntl(os.open("/alloc/leased", os.O_RDWR | os.O_CREAT), fcntl.F_SETLEASE, 
 open("/alloc/held", "w").close()
 signal.pause()
 """
-# While it answers, it turns the artifact's destination into a link to the top of the secrets.
+# While responding, this server turns the artifact's destination into a link to the secrets root.
 REDIRECT = """
 import http.server, os
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -44,7 +44,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 http.server.HTTPServer(("127.0.0.1", 7100), Handler).serve_forever()
 """
-# It serves an archive whose only entry, "d/link", leads to the directory above the archive's.
+# This server's archive has one entry, "d/link", which points above the archive's directory.
 SERVE_LINK = """
 import http.server, os, tarfile
 os.chdir("/local")
@@ -54,7 +54,7 @@ with tarfile.open("link.tar", "w") as archive:
     archive.addfile(entry)
 http.server.test(http.server.SimpleHTTPRequestHandler, port=7101, bind="127.0.0.1")
 """
-# The paths of its files are longer than the kernel accepts. Its first attempt fails.
+# This task creates paths that are longer than the kernel accepts. Its first attempt fails.
 DEEP_SECRETS = """
 import os
 os.chdir("/secrets")
@@ -83,7 +83,7 @@ while True:
     peer.sendall(b"HTTP/1.1 200 OK\\r\\nTransfer-Encoding: chunked\\r\\n\\r\\n0\\r\\n")
     peer.sendall(b"A: b\\r\\n" * 20000 + b"\\r\\n")
 """
-# It polls for the tokens that the agent writes, and removes each but keeps it open.
+# This task polls for the tokens that the agent writes, and removes each but keeps it open.
 HOLD_SECRETS = """
 import glob, os, time
 while True:
@@ -99,7 +99,7 @@ os.system("mkdir -p d/e; echo key >d/e/f; chmod 640 d/e/f; ln -s e/f d/link; tar
 os.system("head -c 2000000 /dev/urandom >large")
 http.server.test(http.server.SimpleHTTPRequestHandler, port=%d, bind="127.0.0.1")
 """
-# It opens connections to its API socket until the agent closes one.
+# This task opens connections to its API socket until the agent closes one.
 FILL_API = """
 import select, signal, socket
 held = [socket.socket(socket.AF_UNIX) for _ in range(110)]
@@ -109,7 +109,7 @@ select.select(held, [], [])
 open("/alloc/held", "w").close()
 signal.pause()
 """
-# It begins 80 large requests before it ends any, and then sends one alone.
+# This task begins 80 large requests before it completes any, and then sends one alone.
 HOLD_BODIES = """
 import os, socket
 head = "PUT /v1/jobs HTTP/1.0\\r\\nX-Nomad-Token: %s\\r\\nContent-Length: 4000001\\r\\n\\r\\n"

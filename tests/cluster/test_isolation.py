@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The agent lends a job none of its privileges: the node's files, its network, secrets."""
+"""Tests that a job cannot use the agent's privileges to reach host files, networks or secrets."""
 
 import hashlib
 import json
@@ -74,7 +74,8 @@ def finish(agent, name, script="true", group="", **more):
 
 
 def requests(agent, path):
-    """The address of each request for a path; for a proxy's target, whether it had credentials."""
+    """Returns the address of each request for a path or, for a proxy's target, whether the request
+    had credentials."""
     lines = [line.split() for line in agent.host.read("/run/requests").splitlines()]
     return [address for asked, address in lines if asked == path]
 
@@ -127,11 +128,11 @@ def test_a_download_sees_little_of_the_machine(agent):
     (alloc,) = agent.wait_allocs("slow", "complete")
     host.run("rm", "/run/answer")
     assert (seen, processes) == (["usr/bin"], ["1"])
-    assert f"/nomad.slice/nomad-{hexid(alloc)}.slice/" in cgroup  # The API takes it for a task.
+    assert f"/nomad.slice/nomad-{hexid(alloc)}.slice/" in cgroup  # The API treats the download as a task.
 
 
 def test_a_download_runs_in_its_allocations_network(agent):
-    """The cache does not hand it what only the host's network reaches, either."""
+    """The cache does not serve it artifacts that only the host's network can reach, either."""
     loopback = artifact("http://127.0.0.1:8125/file", checksum=DIGEST)
     assert finish(agent, "on-host", task=loopback)[0]["ClientStatus"] == "complete"
     alloc, said = finish(agent, "on-bridge", group=BRIDGE, task=loopback)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Signing in with a real OpenID Connect provider (oidc_provider.py)."""
+"""Tests login with a real OpenID Connect provider (oidc_provider.py)."""
 import json
 import os
 import re
@@ -77,7 +77,7 @@ OPS = ["-bind-type=policy", "-bind-name=ops", '-selector=value.email == "ann@exa
 
 
 def browse(agent, method):
-    """What `nomad login` says while ann signs in with her browser."""
+    """Runs `nomad login` while ann signs in with a browser, and returns its output."""
     host = agent.host
     out = f"/run/login-{method}"
     command = f"env -i {NOMAD} login -method={method} -oidc-callback-addr=127.0.0.1:4649"
@@ -98,7 +98,7 @@ CLIENT = {"OIDCDiscoveryURL": URL, "OIDCClientSecret": SECRET,
 def test_a_browser_brings_a_token(agent):
     add_method(agent, "corp", "oidc",
                {**CLIENT, "OIDCClientID": "nomad", "OIDCEnablePKCE": True}, DEV, OPS)
-    nomad(agent, "acl", "auth-method", "update", "-default", "corp")  # and the secret stays
+    nomad(agent, "acl", "auth-method", "update", "-default", "corp")  # The update preserves the secret.
     assert SECRET not in nomad(agent, "acl", "auth-method", "info", "corp").stdout
     said = browse(agent, "corp")
     assert "Successfully logged in via OIDC and corp" in said

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One job file in two regions, with ACLs and TLS: in turns, and what a failure in one does."""
+"""Tests multi-region deployments in two regions with ACLs and TLS: order and failure handling."""
 
 import fleet
 import pytest

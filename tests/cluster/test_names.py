@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Services by name, as any program on the node asks for them."""
+"""Tests DNS lookups of services by ordinary programs on the node."""
 
 import packages
 import pytest

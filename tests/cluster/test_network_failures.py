@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Slow plugins, failed removals and changed settings give no job the ports or time of another."""
+"""Tests that slow CNI plugins, failed teardowns and changed settings do not let one job take the
+ports of another or delay it."""
 
 import json
 from itertools import count

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Each driver in each kind of network keeps its ports and names through each disruption.
+"""Tests that ports and DNS survive each disruption, for each driver and network mode.
 
-The gate has each disruption once; with NOMAD_TEST_SCALE above 1, each runs on both IP stacks."""
+By default each disruption runs once; with NOMAD_TEST_SCALE above 1, it runs on both IP stacks.
+"""
 
 import json
 import os

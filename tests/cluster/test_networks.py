@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Groups with a network of their own, on two hosts that see each other."""
+"""Tests groups with their own network namespace, on two connected hosts."""
 
 import threading
 
@@ -46,7 +46,7 @@ job "%(name)s" {
 
 @pytest.fixture(scope="module")
 def pair():
-    """An agent on one host, and another host beside it on the same wire."""
+    """An agent on one host, and a second host on the same link."""
     need_binary()
     import cluster
 
@@ -70,7 +70,7 @@ def has_network(agent, mode):
 
 
 def fetch(host, address, port, namespace=None):
-    """What an allocation answers to that host, or to a process in a namespace of it."""
+    """Returns an allocation's response to a request from the host or one of its namespaces."""
     argv = ["curl", "-sS", "--max-time", "5", f"http://{address}:{port}/"]
     if namespace:
         argv = ["nsenter", f"--net={namespace}", *argv]
@@ -82,7 +82,7 @@ def run_in(agent, alloc, *argv):
 
 
 def left(host):
-    """Of all that an allocation's network has: namespaces, links, mapped ports."""
+    """Returns the namespaces, links and port mappings of allocations that remain on the host."""
     names = host.run("sh", "-c", "ls /run/nomad/netns 2>/dev/null || true").stdout.split()
     links = [line for line in host.read("/proc/net/dev").splitlines() if "nmd" in line]
     rules = host.run("nft", "list", "table", "inet", "nomad", check=False).stdout
@@ -127,7 +127,7 @@ def test_a_mapped_port_answers_everywhere(pair, driver):
 
 
 def test_checks_ask_where_users_do(pair):
-    """The mapped port, the allocation's own, and from inside."""
+    """Checks probe the mapped port and the allocation's own port, and run inside its network."""
     agent, _ = pair
     inside = {"command": "/usr/bin/curl", "args": ["-sf", "http://127.0.0.1:8080/"]}
     checks = check("http", path="/") + check("tcp", address_mode="alloc")
@@ -142,7 +142,7 @@ def test_checks_ask_where_users_do(pair):
 
 
 def test_what_was_flushed_comes_back(pair):
-    """Also the bridge itself; and with mode "none" there is a loopback and nothing else."""
+    """The bridge itself is restored too. Mode "none" provides only a loopback interface."""
     agent, other = pair
     agent.run_job(JOB % {"name": "web", "count": 1, "driver": "exec"})
     alloc = agent.get("/v1/allocation/" + agent.wait_allocs("web")[0]["ID"])
@@ -264,7 +264,7 @@ def test_containers_and_processes_share_a_network(docked):
 
 
 def answers_of_plugged(agent, count):
-    """Those of all its allocations, by the mapped port and by their own address."""
+    """Queries all allocations of the CNI job, through the mapped port and at their own address."""
     for alloc in agent.wait_allocs("plugged", count=count):
         alloc = agent.get(f"/v1/allocation/{alloc['ID']}")
         address = alloc["NetworkStatus"]["Address"]
@@ -274,8 +274,7 @@ def answers_of_plugged(agent, count):
 
 
 def test_plugins_make_a_network(docked):
-    """Of a list that the machine's owner wrote. It outlives the agent, and what a plugin does not
-    remove at first it is asked for again."""
+    """The operator's CNI network survives an agent restart, and a failed CNI DEL is retried."""
     agent, host = docked, docked.host
     wait_until(lambda: has_network(agent, "cni/own"), what="the network on the node")
     args = '{ COLOUR = "${meta.rack}", AT = "${NOMAD_ALLOC_DIR}" }'
@@ -381,7 +380,7 @@ def count_links(host):
 
 
 def test_nothing_leaks_when_the_helper_dies_all_the_time(pair):
-    """They are made and removed by the hundred while who does it is killed in every step."""
+    """Hundreds of networks are created and removed while the helper is killed at every stage."""
     agent, host = pair[0], pair[0].host
     agent.run_job(MANY.replace("250", "1").replace('"many"', '"one"'))
     agent.wait_allocs("one", "complete")

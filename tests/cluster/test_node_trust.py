@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a node says of itself and the tokens that it was given reach nothing of other nodes."""
+"""Tests that a node cannot use its registration or its tokens to reach the data of other nodes."""
 
 import base64
 import hashlib

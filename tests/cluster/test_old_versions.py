@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An old version of a job comes back only if it could be submitted."""
+"""Tests that an old job version is restored only if submitting it would be allowed."""
 
 from concurrent.futures import ThreadPoolExecutor
 

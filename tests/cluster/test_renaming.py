@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Updates that rename, split or merge groups whose static ports are in each other's way."""
+"""Tests updates that rename, split or merge groups with conflicting static ports."""
 
 import re
 

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A restore does not cost a service its migrating disk. Each start adds a line to a file there."""
+"""Tests that a snapshot restore preserves migrating ephemeral disks.
+
+Each start of a task appends a line to a file on its disk.
+"""
 
 import re
 import time

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Rights that were taken away stay away when servers restart and when regions copy them."""
+"""Tests that revoked permissions stay revoked across server restarts and region replication."""
 
 import re
 from concurrent.futures import ThreadPoolExecutor
@@ -11,7 +11,7 @@ from conftest import need_binary
 from jobs import CONFIG, commands, job, ready
 from test_access import CLOSED, new_token, refused, region
 
-# A server answers these by itself: one from its state, and one about its own process.
+# A server handles these locally: one from its state, and one about its own process.
 LOCAL_PATHS = ("/v1/acl/tokens?stale", "/v1/agent/self")
 
 
@@ -76,7 +76,7 @@ def test_a_server_without_a_quorum_remembers_a_deletion(servers):
 
 
 def test_a_token_is_deleted_after_a_restart_with_one_server_down(servers):
-    """The others have not heard which log format that server reads."""
+    """The other servers do not know which log format that server supports."""
     agents, token = servers
     for agent in agents:
         agent.kill()
@@ -104,7 +104,7 @@ def regions(hosts):
 
 
 def test_a_region_copies_deletions_before_it_accepts_a_token(regions):
-    """First after a restart, then after a restore, and last for the token that it copies with."""
+    """This is checked after a restart, after a restore, and for the replication token itself."""
     home, there, token, copying = regions
     there.cli("operator", "snapshot", "save", "/tmp/old.snap")
     there.stop()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a command prints of an object, the matching command reads back without losing a field."""
+"""Tests that an object printed by one command is read back by its counterpart without loss."""
 
 import json
 import pathlib

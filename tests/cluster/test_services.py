@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Services: registered as long as what answers for them runs, found by name."""
+"""Tests service registration and discovery. A service is registered while its task runs."""
 
 import re
 import signal
@@ -102,11 +102,11 @@ def test_a_service_is_there_while_its_task_runs(agent):
     ]
     assert len(agent.get(f"/v1/allocation/{alloc['ID']}/services")) == 2
     assert len(agent.get("/v1/job/web/services")) == 2
-    # Changed in place: the same instance has other tags.
+    # An in-place update changes the tags of the same instance.
     agent.run_job(web("v2"))
     wait_until(lambda: instances(agent, "web")[0]["Tags"][0] == "v2")
     assert [a["ID"] for a in agent.allocs("web")] == [alloc["ID"]]
-    # The agent dies, and its task meanwhile: nobody is told of what does not answer.
+    # The task dies while the agent is down. The dead instance must not be advertised.
     agent.kill(signal.SIGKILL)
     agent.start()
     agent.wait_leader()
@@ -160,7 +160,7 @@ def test_a_service_goes_before_its_shutdown_delay(agent):
 SERVICE = 'service {\n name = "%s"\n provider = "nomad"\n port = "%s"\n %s\n}\n'
 TEMPLATE = 'template {\n destination = "local/%s"\n data = %s\n splay = "0s"\n %s\n}\n'
 PORTS = '{{ range nomadService "%s" }}{{ .Port }} {{ end }}'
-# Is slow to stop, and copies its list of peers once it has been left alone for three seconds.
+# This task stops slowly, and copies its peer list after running undisturbed for three seconds.
 PEER = """
 cd $NOMAD_TASK_DIR; rm -f settled; trap 'sleep 0.5; exit' INT TERM
 sleep 3 & wait; cp peers settled
@@ -397,7 +397,7 @@ def test_status_names_services_and_says_what_nobody_is_told_of(agent):
     assert re.search(table, status, re.M), status
     shown = agent.cli("alloc", "status", alloc["ID"]).stdout
     assert re.search(r"^seen-admin +[0-9.]+:9000 +registered$", shown, re.M)
-    # One line for the servers, and the same file is registered.
+    # After one line is added to the server configuration, the same job file is registered.
     agent.stop()
     agent.config = agent.config.replace("server {", "server {\n  services_without_consul = true")
     agent.start()
@@ -411,7 +411,7 @@ def test_status_names_services_and_says_what_nobody_is_told_of(agent):
 
 
 def reached(host, port, times=12):
-    """Who answers there: one instance after the other tells its own allocation."""
+    """Sends several requests to the port, and returns the allocations that responded."""
     found = set()
     for _ in range(times):
         status, _, body = host.http("GET", "/id", port=port)
@@ -421,7 +421,7 @@ def reached(host, port, times=12):
 
 
 def wait_reached(agent, port, count):
-    """Exactly the instances that run answer."""
+    """Waits until the responses come from exactly the running instances."""
 
     def all_answer():
         ids = {a["ID"] for a in agent.allocs("api") if a["ClientStatus"] == "running"}
@@ -431,7 +431,7 @@ def wait_reached(agent, port, count):
 
 
 def test_haproxy_nginx_and_prometheus_follow_a_service(agent):
-    """As docs/services.md shows it, with Debian's packages."""
+    """Follows the examples of docs/services.md with Debian's packages."""
     host = agent.host
     changes = {
         '"exec"': '"raw_exec"',
@@ -503,7 +503,7 @@ def test_a_system_job_with_a_failed_task_is_not_healthy(agent):
 
 
 def test_a_task_that_fails_during_a_deployment_makes_its_allocation_unhealthy(agent):
-    """The deployment waits for an allocation that has no place."""
+    """The deployment waits for an allocation that cannot be placed."""
     group = task("after", "raw_exec", SLEEP, LIFE % ("poststop", "false")) + NO_RETRY
     group += 'update {\n min_healthy_time = "100ms"\n}\nconstraint {\n distinct_hosts = true\n}'
     agent.run_job(job("doubted", count=2, in_group=group))

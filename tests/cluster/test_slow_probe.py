@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A client keeps its tasks if it restarts while drivers and volume plugins are slow to answer."""
+"""Tests that a client keeps its tasks if it restarts while drivers and volume plugins are slow."""
 
 import fleet
 from cluster import wait_until

@@ -14,7 +14,7 @@ from test_networks import has_bridge, left
 SETTINGS = CONFIG.replace("client {", 'client {\n bridge_network_subnet_ipv6 = "fd00:a::/64"\n')
 PEERS = ["::ffff:10.99.0.2", "fd99::2"]
 TCP, UDP = 1, 2
-# Answers with the source port that it sees.
+# This server responds with the source port that it sees.
 MIRROR = """
 import socket, sys
 s = socket.socket(socket.AF_INET6, int(sys.argv[1]))

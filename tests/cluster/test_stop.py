@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An agent that is told to stop, or that cannot start, waits for nobody. What tasks need outlives
-them."""
+"""Tests shutdown: an agent that is stopped or cannot start exits without waiting for its peers, and
+tasks stop before the units that they depend on."""
 
 import os
 import shutil
@@ -13,7 +13,7 @@ from dockerd import IMAGE, SOCKET, api, run
 from jobs import CONFIG, job, ready, said
 
 THREADS_LEFT = f"{cluster.ROOT}/build-san/tests/cluster/threads_left.so"
-# It is there, and its answers never end.
+# A fake dockerd that is reachable but never completes its responses.
 DOCKERD = """
 import socketserver, time
 
@@ -40,7 +40,8 @@ plugin "docker" {
   }
 }
 """
-# Nothing but the tasks says in which order these end. The first to go looks for tasks.
+# Only the tasks' dependencies order the shutdown of these units. The first to stop lists the
+# remaining tasks.
 CONTAINERD = """
 [Service]
 ExecStart=containerd --log-level error
@@ -55,7 +56,7 @@ ExecStart=dockerd --host unix://{SOCKET} --containerd /run/containerd/containerd
     --iptables=false --ip6tables=false
 Delegate=yes
 """
-# A part of the machine that brings up a target, and ends when the machine goes down.
+# A system service that brings up a target and stops at shutdown.
 PART = """
 [Unit]
 DefaultDependencies=no
@@ -90,7 +91,7 @@ def test_an_agent_stops_while_dockerd_answers(endless):
 
 
 def test_no_thread_outlives_the_agent(host):
-    """One that runs while the libraries clean up can crash, or keep the process."""
+    """A thread that runs during library cleanup can crash or keep the process alive."""
     need_binary()
     if not os.access(THREADS_LEFT, os.R_OK):
         pytest.skip("threads_left.so is not built")
@@ -101,7 +102,7 @@ def test_no_thread_outlives_the_agent(host):
 
 
 def test_an_agent_that_cannot_start_ends(endless):
-    """Its client has asked dockerd already when the port turns out to be taken."""
+    """The client has already sent a request to dockerd when the port turns out to be in use."""
     endless.start_unit("port", "python3", "-m", "http.server", "--bind", "127.0.0.1", "4646")
     wait_until(lambda: endless.http("GET", "/")[0] == 200, what="the other server")
     agent = cluster.Agent(endless, args=[], config=CONFIG + ENDLESS).start()
@@ -111,7 +112,7 @@ def test_an_agent_that_cannot_start_ends(endless):
 
 
 def test_containers_end_before_what_runs_them():
-    """All is stopped at once, as when the machine goes down."""
+    """All units are stopped at once, as in a system shutdown."""
     need_binary()
     if not shutil.which("dockerd") or not shutil.which("containerd"):
         pytest.skip("dockerd is not installed (dist/deps test)")

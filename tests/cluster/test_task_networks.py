@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a task sees of its network: its name files, its holder, and the address of its services."""
+"""Tests a task's view of its network: /etc/hosts and resolv.conf, the pause container ("holder"),
+and the addresses of its services."""
 
 import json
 
@@ -60,7 +61,7 @@ def sh(agent, alloc, name, script):
 
 
 def seen_by_process(agent, alloc, name, path):
-    """A session of raw_exec has mounts of its own, so this looks through the task's process."""
+    """A raw_exec session has its own mounts, so this reads through the task's process."""
     (unit,) = agent.host.units(f"nomad-{alloc['ID'].replace('-', '')}-{name}-*.service")
     pid = agent.host.unit(unit, "MainPID")["MainPID"]
     return agent.host.run("nsenter", f"-t{pid}", "-m", "cat", path).stdout

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Where values of templates come from, with access control here and in a real Consul."""
+"""Tests the data sources of templates, with ACLs enabled in the agent and in a real Consul."""
 
 import json
 import signal
@@ -61,7 +61,7 @@ def template(name, text):
 
 
 def put_variable(agent, path, **items):
-    """A new region has no key for them in its first moments."""
+    """A new region briefly has no key to encrypt variables with."""
     body = {"Path": path, "Items": items}
     wait_until(lambda: agent.http("PUT", f"/v1/var/{path}", body)[0] == 200, what="a variable")
 
@@ -165,7 +165,7 @@ def test_services_that_consul_has_lost_count_as_deregistered(agent, consul):
 
 
 def test_the_last_value_stays_while_consul_is_away(agent, consul):
-    """Its new agent has lost all keys, and takes questions without a token."""
+    """The new Consul agent has lost all keys, and accepts queries without a token."""
     consul.stop()
     consul.start()
     consul.put_key("app/a", "1")
@@ -218,7 +218,7 @@ artifact {
 
 
 def test_a_job_follows_a_key_of_consul(agent, consul):
-    """Each value once, over the death of the leader too."""
+    """Each value is deployed once, even if the leader is killed."""
     host = agent.host
     for name in ("1.0", "2.0"):
         host.write(f"/srv/files/{name}", "x\n")
@@ -276,7 +276,7 @@ def test_a_key_is_copied_although_its_variable_has_the_same_index(agent, consul)
 
 
 def test_keys_are_followed_in_a_consul_whose_index_went_back(agent, consul):
-    """As after a restored snapshot. It happens while the agent has no question under way."""
+    """This simulates a snapshot restore in Consul while the agent has no query in flight."""
 
     def index():
         return consul.call("GET", "kv/deployments/back")[0]["ModifyIndex"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Templates of tasks: what they are made of, where it lies, and how a task hears of changes."""
+"""Tests task templates: their inputs, their destinations and their change modes."""
 
 import pytest
 from cluster import Agent, wait_until
@@ -63,7 +63,7 @@ def test_a_template_is_there_before_its_task(agent):
 
 
 VALUE = '{{ with nomadVar "nomad/jobs/%s" }}{{ .%s }}{{ end }}'
-# Counts its starts and signals.
+# This task counts its starts and signals.
 SCRIPT = """
 echo "$WORD" >>$NOMAD_TASK_DIR/starts
 trap 'echo >>$NOMAD_TASK_DIR/signals' USR1
@@ -91,7 +91,7 @@ def messages(agent, alloc, kind="Template"):
 
 
 def test_a_task_waits_for_its_values_and_says_so(agent):
-    """Also over the death of its agent; then it starts once."""
+    """The task keeps waiting when its agent is killed, and then starts exactly once."""
     both = template("WORD=" + VALUE % ("waits", "word"), "secrets/env", "env = true")
     agent.run_job(job("waits", SCRIPT, in_task=both))
     (alloc,) = agent.wait_allocs("waits", "pending")
@@ -108,7 +108,7 @@ def test_a_task_waits_for_its_values_and_says_so(agent):
 
 
 def test_several_changes_are_one_restart(agent):
-    """It costs no attempt, and an agent that dies before it neither forgets nor doubles it."""
+    """The restart uses no restart attempt, and happens exactly once even if the agent is killed."""
     put(agent, "again", one=1, two=1)
     env = template("WORD=" + VALUE % ("again", "one"), "local/env", 'env = true\n  splay = "6s"')
     other = template(VALUE % ("again", "two"), more='splay = "0s"')
@@ -176,7 +176,7 @@ def test_a_script_that_ends_with_the_agent_is_run_again(agent):
     (alloc,) = agent.wait_allocs("again")
     put(agent, "again", word=2)
     wait_lines(agent, alloc, "began", 1)
-    agent.stop()  # Unlike a kill, this records that the task has heard of the change.
+    agent.stop()  # Unlike a kill, this records that the task has been notified of the change.
     ready(agent.start())
     wait_lines(agent, alloc, "began", 2)
     agent.host.write(alloc_path(agent, alloc, "t/local/go"), "")
@@ -255,7 +255,7 @@ def test_an_error_in_a_running_tasks_template_is_an_outage(agent):
 
 
 def test_a_task_that_is_not_notified_keeps_its_variables_until_it_restarts(agent):
-    """Its checks would otherwise ask for something that its process does not know."""
+    """Its checks would otherwise use values that its process does not have."""
     put(agent, "quiet", word="one")
     text = template("WORD=" + VALUE % ("quiet", "word"), more='env = true\n change_mode = "noop"')
     agent.run_job(job("quiet", SCRIPT, in_task=text))
@@ -307,7 +307,7 @@ secret "own" {
 
 
 def test_a_program_of_the_operators_gives_secrets(agent):
-    """That of the guide, which comes after the job that wants it."""
+    """The provider is the manual's example, and is installed after the job that needs it."""
     program, encrypt = commands("templates.md", "creds"), commands("templates.md", "encrypt")
     (block,) = blocks_of("templates.md", "Secret provider plugins")
     block = block.replace("env {", 'env {\n SAID = "${secret.own.said}"')

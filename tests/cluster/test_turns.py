@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A changed value reaches all instances of a service at once, and they restart in turns."""
+"""Tests restart slots: all instances get a changed value at once, but restart a few at a time."""
 
 import os
 import time
@@ -42,10 +42,10 @@ SCRIPT = "echo $WORD >>$NOMAD_TASK_DIR/starts; exec sleep 100000"
 
 @pytest.fixture(scope="module")
 def agents(module_hosts):
-    """A server with a client, and two clients more, of which the last may be made to die."""
+    """A combined server and client, and two more clients. The last supports crash injection."""
     need_binary()
     one, two, three = module_hosts(3)
-    patient = 'heartbeat_grace = "10m"'  # with the node whose agent dies again and again
+    patient = 'heartbeat_grace = "10m"'  # for the node whose agent is killed repeatedly
     server = fleet.server(one, patient, more=CLIENT).start()
     server.wait_leader()
     mortal = Mortal(three, config=fleet.client(three, [one]).config)
@@ -60,7 +60,7 @@ def put(agents, word):
 
 
 def read_all(agents, name):
-    """What the tasks have in such files, by the directory of the allocation."""
+    """Returns the contents of the named file of each task, by allocation directory."""
     found = {}
     for agent in agents:
         script = f"grep -H . {agent.data_dir}/alloc/*/t/local/{name}"
@@ -71,7 +71,7 @@ def read_all(agents, name):
 
 
 def wait_all(agents, name, texts, timeout=60):
-    """Until all of them have just that."""
+    """Waits until the files of all tasks have exactly the expected contents."""
 
     def there():
         return list(read_all(agents, name).values()) == [texts] * COUNT
@@ -86,14 +86,14 @@ def last_written(agents, name):
 
 
 def restart_after(server, alloc, since):
-    """The times of a restart's signal and start, or None until the server has heard of both."""
+    """Returns the times of a restart's signal and start, or None until both are reported."""
     last = {event["Type"]: event["Time"] for event in events(server, alloc)}
     begun, started = last["Restart Signaled"], last["Started"]
     return (begun, started) if since * 1e9 < begun < started else None
 
 
 def most_at_once(agents, since):
-    """Of the restarts after that time, by the tasks' events."""
+    """Returns the peak number of concurrent restarts after `since`, according to task events."""
     times = []
     for alloc in agents[0].wait_allocs("many", count=COUNT):
         begun, started = wait_until(lambda: restart_after(agents[0], alloc, since), what="restart")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The web interface in a real browser. NOMAD_PICTURES=FOLDER keeps a picture of each page."""
+"""Tests the web UI in a real browser. NOMAD_PICTURES=FOLDER saves a screenshot of each page."""
 
 import os
 import subprocess
@@ -55,7 +55,7 @@ def deploy(agent, text):
 
 
 def look(page, name):
-    """On a desk and on a phone."""
+    """Checks accessibility and page width at desktop and phone sizes."""
     for width, scheme in ((1200, "light"), (400, "dark")):
         page.screen(width, scheme)
         if "NOMAD_PICTURES" in os.environ:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An agent of the release before is replaced: its data directory opens whole, its tasks go on.
+"""Tests an upgrade from the previous release: all data is loaded, and tasks keep running.
 
-NOMAD_TEST_PREVIOUS names the binary of that release; without it the same one begins and goes on.
+NOMAD_TEST_PREVIOUS names the binary of that release. Without it, the current binary is used twice.
 """
 
 import os
@@ -17,7 +17,7 @@ PREVIOUS = os.environ.get("NOMAD_TEST_PREVIOUS")
 
 @pytest.fixture
 def agent(host):
-    """One of the release before."""
+    """An agent of the previous release."""
     need_binary()
     one = cluster.Agent(host, args=[], config=CONFIG)
     one.binary = PREVIOUS or one.binary
@@ -25,7 +25,8 @@ def agent(host):
 
 
 def test_an_upgraded_agent_goes_on_with_everything(agent):
-    """Services keep their processes, batch work is not repeated, logs and states are there."""
+    """Services keep their processes, batch jobs are not rerun, and logs and states are
+    preserved."""
     agent.run_job(job("stays", "echo begun; exec sleep 100000", count=2))
     agent.run_job(job("once", "echo ran >>/tmp/ran; echo said", kind="batch"))
     stays = agent.wait_allocs("stays", count=2)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A Unix user for each namespace, on a machine whose tasks shared one before."""
+"""Tests per-namespace Unix users, on a machine whose tasks previously shared one user."""
 
 import os
 import re

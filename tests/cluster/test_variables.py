@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Variables on three servers: who has the key, what a stranger finds, and what a restore needs."""
+"""Tests variables on three servers: key distribution, encryption at rest, and snapshot restores."""
 
 import fleet
 import pytest
@@ -12,7 +12,7 @@ DATA = "/var/lib/nomad"
 
 @pytest.fixture(scope="module")
 def servers():
-    """They stay for all tests of this file: the last one takes two of them out."""
+    """Three servers that all tests of this file share. The last test removes two of them."""
     need_binary()
     made = [boot(f"h{i}", f"{BRIDGE}=10.99.0.{i}/24") for i in (1, 2, 3)]
     yield fleet.start_servers(made, 3)
@@ -31,7 +31,7 @@ def test_all_servers_answer_and_nobody_finds_it_on_disk(servers):
     one.cli("var", "put", "db/web", "user=web", "password=@/srv/password")
     one.host.run("rm", "/srv/password")
     assert [password(agent) for agent in servers] == [SECRET] * 3
-    for agent in servers:  # those that follow send it on to the leader, sealed
+    for agent in servers:  # Followers forward the variable to the leader in encrypted form.
         agent.cli("var", "put", "-force", "db/web", "user=web", f"password={SECRET}")
         refused = agent.cli("var", "put", "db/web", "password=x", check=False)
         assert refused.returncode == 1 and "does not match" in refused.stderr
@@ -83,20 +83,20 @@ def test_a_restore_elsewhere_needs_the_key_and_names_it(servers):
 
 
 def lose(servers):
-    """All that they knew, keys included."""
+    """Stops the servers and deletes all their state, including the keys."""
     for agent in servers:
         agent.host.run("systemctl", "stop", agent.unit, check=False)
         agent.host.run("rm", "-rf", f"{DATA}/server")
 
 
 def keep(agent, name):
-    """A snapshot, and the key that is exported beside it."""
+    """Saves a snapshot and returns the exported key."""
     agent.cli("operator", "snapshot", "save", name)
     return agent.cli("operator", "root", "keyring", "export").stdout
 
 
 def begin(agent, key, name):
-    """In a region that has begun this moment: its own keys are on their way."""
+    """Restores the snapshot in a fresh region, which is still creating its own keys."""
     lose([agent])
     agent.start()
     agent.wait_leader()
@@ -115,7 +115,7 @@ def test_each_snapshot_opens_with_what_is_exported_beside_it(servers):
         if i % 2 == 0:
             one.cli("operator", "root", "keyring", "rotate", "-now")
         assert password(one) == SECRET
-    # A region that has done without its key, and gets it later, has one key again.
+    # A region that ran without its key and imports it later ends up with one key again.
     key = keep(one, "/srv/lost.snap")
     lose([one])
     one.start()
@@ -156,7 +156,7 @@ def test_a_follower_brings_a_lost_key_back(servers):
 
 
 def test_after_a_disaster_keys_that_sealed_nothing_are_replaced(servers):
-    """No variable needs them, so nobody is asked for the key-encryption key."""
+    """No variable depends on them, so the key-encryption key is not required."""
     for again in range(2):
         lose(servers)
         for agent in servers:

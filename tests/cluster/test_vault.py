@@ -48,7 +48,7 @@ TRUST = f"""
 cat {Vault.CERTIFICATE} >>/etc/ssl/certs/ca-certificates.crt
 cp {Vault.CERTIFICATE} /etc/ssl/certs/$(openssl x509 -hash -noout -in {Vault.CERTIFICATE}).0
 """
-# Counts its starts and signals, and keeps what its environment was.
+# This task counts its starts and signals, and saves its environment.
 SCRIPT = """
 echo >>$NOMAD_TASK_DIR/starts; env >$NOMAD_TASK_DIR/env
 trap 'echo >>$NOMAD_TASK_DIR/signals' USR1
@@ -422,7 +422,7 @@ def test_secrets_are_in_templates_and_in_the_environment(agent, vault, database)
     assert "s3cret" not in shown + agent.host.journal()
     (lease,) = leases(vault, "database/creds/app")
     assert lease["last_renewal"] is None
-    restart_hard(agent)  # the user of the database stays, and so does the task
+    restart_hard(agent)  # The database user and the task both survive the restart.
     wait_until(
         lambda: leases(vault, "database/creds/app")[0]["last_renewal"], what="a renewed lease"
     )

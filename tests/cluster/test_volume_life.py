@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A volume from its specification to the jobs that use it, by commands."""
+"""Tests the lifecycle of a volume through the CLI, from its specification to its use by jobs."""
 
 import json
 import re
@@ -54,7 +54,7 @@ def create(agent, name):
 
 
 def blocked(agent, name):
-    """What a job that cannot be placed is told."""
+    """Returns the reported reason why a job cannot be placed."""
     return wait_until(
         lambda: re.search(r"(?s)Placement Failure.*", agent.cli("job", "status", name).stdout),
         what=f"the reason why {name} waits",
@@ -62,7 +62,8 @@ def blocked(agent, name):
 
 
 def test_a_job_waits_for_its_volume_and_keeps_it(agent):
-    """It starts when the volume appears, has it alone, and what takes its place finds the data."""
+    """The job starts when the volume appears and uses it exclusively. Its replacement finds the
+    data."""
     agent.run_job(volume_job("db", "data"))
     assert 'host volume "data" is not there: ' in blocked(agent, "db")
     volume = create(agent, "data")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Volumes that are made on a node: by plain directories, and by the owner's programs."""
+"""Tests the volume backends of a node: plain directories and the operator's plugins."""
 
 import socket
 import uuid
@@ -20,8 +20,8 @@ client {{
   host_volume_plugin_dir = "{PLUGINS}"
 }}
 """
-# A volume is a directory, and /srv/said has what the program was asked. With /srv/wait it takes its
-# time.
+# This plugin creates a directory for each volume and records its request in /srv/said. It is slow
+# while /srv/wait exists.
 PLUGIN = r"""#!/bin/sh
 set -eu
 case $1 in
@@ -105,7 +105,7 @@ def test_a_directory_is_made_once_and_removed(agent):
 
 
 def test_a_node_does_not_confirm_a_volume_whose_directory_is_missing(agent):
-    """The servers delete the other copy of a volume on the strength of this answer."""
+    """The servers rely on this response when they delete the other copy of a volume."""
     one = Volume(agent, "missing")
     agent.host.run("rmdir", one.ask("Create")["HostPath"])
     with pytest.raises(RuntimeError, match="unknown volume .* cannot read /srv/volumes/"):
@@ -133,7 +133,7 @@ def test_deleting_a_volume_ends_the_transfer_into_it(agent):
 
 
 def test_the_source_of_a_move_does_not_choose_the_request(agent):
-    """Its address is what it has told the servers, and the receiver runs as root."""
+    """The source node reports its own address, and the receiver runs as root."""
     with Namespace(agent.host.leader):
         source = socket.create_server(("127.0.0.1", 0))
     source.settimeout(30)
@@ -205,7 +205,7 @@ def ask_and_leave(volume, verb):
 
 
 def begin(agent, volume, verb):
-    """Kills the agent while the program does it, and starts the next one."""
+    """Kills the agent while the plugin handles the request, and starts it again."""
     agent.host.run("rm", "-f", "/srv/said")
     agent.host.write("/srv/wait", "")
     ask_and_leave(volume, verb)
@@ -235,7 +235,7 @@ MOUNT = 'volume_mount {\n volume = "v"\n destination = "data"\n}'
 
 
 def test_a_job_writes_where_the_node_was_told_to_make_room(agent):
-    """The guide's volume, made by the guide's plugin, over a restart of the agent."""
+    """Uses the manual's volume and plugin, across a restart of the agent."""
     agent.host.write("/tmp/shop.hcl", SPEC.replace('"quota"', '"guide"'))
     agent.cli("volume", "create", "/tmp/shop.hcl")
 
@@ -270,7 +270,7 @@ def test_a_job_writes_where_the_node_was_told_to_make_room(agent):
 
 
 def test_a_task_waits_for_a_volume_that_comes_back_slowly(agent):
-    """The agent goes on without a slow volume after its start. That costs the task no attempt."""
+    """A starting agent does not wait for a slow volume. The task waits without using an attempt."""
     agent.host.write("/tmp/slow.hcl", SPEC.replace('"quota"', '"shelf"'))
     agent.cli("volume", "create", "/tmp/slow.hcl")
     (made,) = agent.get("/v1/volumes?type=host")
@@ -293,7 +293,7 @@ def test_a_task_waits_for_a_volume_that_comes_back_slowly(agent):
     agent.kill()
     agent.host.write("/srv/wait", "")
     agent.start()
-    # A task that still runs has its volume, so commands in it and script checks go on working.
+    # A running task still has its volume, so exec sessions and script checks keep working.
     command = ["alloc", "exec", "-i=false", patient["ID"], "cat", "data/runs"]
     wait_until(lambda: agent.cli(*command, check=False).stdout == "ran\nran\n", 30, "a command")
     for alloc in (patient, stopped):
@@ -316,7 +316,7 @@ def delete_when_unused(agent, volume):
 
 @pytest.fixture
 def shelved(agent):
-    """A volume that the servers know, and whose plugin waits from now on."""
+    """A volume that is registered with the servers, and whose plugin blocks from now on."""
     agent.host.write("/tmp/slow.hcl", SPEC.replace('"quota"', '"shelf"'))
     agent.cli("volume", "create", "/tmp/slow.hcl")
     (made,) = agent.get("/v1/volumes?type=host")

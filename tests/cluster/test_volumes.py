@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Directories of a node that jobs mount by name: client.host_volume, volume and volume_mount."""
+"""Tests static host volumes: client.host_volume, volume and volume_mount."""
 
 import shutil
 import signal
@@ -78,7 +78,7 @@ def group(name, *parts):
 
 
 def tasks(script, mounts, drivers=DRIVERS):
-    """One for each driver, which says its name to the script."""
+    """Yields one task for each driver, with the driver's name in $DRIVER."""
     for driver in drivers:
         more = mounts + f'env {{\n DRIVER = "{driver}"\n }}\n'
         config = {"image": "box:1", "network_mode": "host"} if driver == "docker" else {}
@@ -97,7 +97,7 @@ echo $DRIVER >/data/$DRIVER; cat local/here/$DRIVER; touch /see/x 2>/dev/null ||
 
 
 def test_every_driver_mounts_them(agent):
-    """To an absolute path, below the task's directory, and read-only where anybody says so."""
+    """Covers absolute paths, paths in the task's directory, and every way to set read-only."""
     mounts = mount("data", "/data") + mount("data", "${NOMAD_TASK_DIR}/here")
     mounts += mount("data", "/see", "read_only = true") + mount("fixed", "fixed")
     agent.run_job(
@@ -126,8 +126,8 @@ PLACES = [
 
 
 def test_a_volume_may_be_anywhere_in_an_isolated_task(agent):
-    """Also where the machine's read-only directories are, which stay as they are. That the volume
-    is root's is no obstacle to the default capabilities."""
+    """This includes paths in the host's read-only directories, which stay unchanged. The default
+    capabilities suffice for a volume that root owns."""
     script = f"for d in {' '.join(PLACES)}; do touch $d/mine 2>&1; ls -d $d/it; done"
     script += "; ls -d /etc/passwd /usr/share/doc"
     mounts = "".join(mount("rooted", place) for place in PLACES)
@@ -162,8 +162,8 @@ def offered(agent):
 
 
 def test_directories_are_made_once(agent):
-    """As the configuration says; one that is gone is no volume of the node, and no empty one takes
-    its place. A reload looks at once."""
+    """A configured directory that disappears is no longer offered as a volume, and is not recreated
+    empty. A reload checks immediately."""
     host = agent.host
     wait_until(
         lambda: "made" in offered(agent) and "gone" not in offered(agent), what="the volumes"
@@ -185,7 +185,7 @@ def test_directories_are_made_once(agent):
 
 @pytest.mark.parametrize("driver", ["exec", "docker"])
 def test_a_directory_that_vanishes_is_named(agent, driver):
-    """No driver makes one: an empty directory in place of a lost disk would be a trap."""
+    """No driver recreates it, because an empty directory would hide the loss of a disk."""
     host = agent.host
     host.run("mkdir", "-p", "/srv/gone")
     agent.send(signal.SIGHUP)
@@ -202,7 +202,7 @@ def test_a_directory_that_vanishes_is_named(agent, driver):
 
 
 def test_no_link_of_a_tasks_leads_out_of_a_volume(agent):
-    """Of two volumes, one in the other: who writes to the outer one decides on no other."""
+    """With nested volumes, a task that writes to the outer one cannot redirect the inner one."""
     agent.host.run("ln", "-sfn", "/etc", "/srv/data/inner")
     agent.send(signal.SIGHUP)
     wait_until(lambda: "inner" in offered(agent), what="the volume")
@@ -218,7 +218,7 @@ WATCH = "echo up; until [ -e $AT/sub/new ]; do sleep .1; done; echo $AT"
 
 
 def test_mounts_are_passed_on_as_the_job_says(agent):
-    """What the machine mounts below a volume later: seen with host-to-task and bidirectional."""
+    """Later host mounts below a volume are visible with host-to-task and bidirectional."""
     host, modes = agent.host, ["private", "host-to-task", "bidirectional"]
     host.run("mkdir", "-p", "/srv/one/sub")
     for driver in ["exec", "docker"]:

@@ -25,8 +25,9 @@ SCALE = int(os.environ.get("NOMAD_TEST_SCALE") or 1)
 ROUNDS = 2 * SCALE  # Every kind of step occurs in each round.
 SANITIZED = f"{cluster.ROOT}/build-san/nomad"
 RENDERER = f"{cluster.ROOT}/build-san/src/client/render/nomad-render"
-# An agent ends at its first fault; what a sanitizer says of it is in the journal. So is where one
-# stands that does not end when told to: it says that it stops, and systemd counts from there.
+# The agent exits at its first error, and the sanitizer's report goes to the journal. So does the
+# stack of an agent that hangs in shutdown; systemd's timeout starts when the agent reports
+# stopping.
 OPTIONS = [
     "Environment=ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1:handle_abort=1",
     "Environment=UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1",
@@ -52,14 +53,14 @@ def start_agent(host, config):
 
 
 def reports(host):
-    """Also of the helpers that systemd runs."""
+    """Returns the sanitizer reports, including those of helpers that systemd runs."""
     journal = host.run("journalctl", "--no-pager", "-o", "cat").stdout
     return re.findall(r"^.*(?:AddressSanitizer|LeakSanitizer|runtime error:).*$", journal, re.M)
 
 
 @pytest.fixture(scope="module")
 def finished(host):
-    """Takes the walk with the peers that are installed, and returns it after the agent's exit."""
+    """Runs the walk with the peers that are installed, and returns it after the agent's exit."""
     need_sanitized_binary()
     assert SCALE >= 1, "NOMAD_TEST_SCALE must be at least 1"
     servers = {}

@@ -16,7 +16,7 @@ from walk_base import PEER_OF_STEP, STEPS
 from walk_jobs import add_namespace
 
 STEP_MODULES = (walk_jobs, walk_features, walk_agent)  # Importing them registers their steps.
-# What the agent's configuration needs for the steps of each peer.
+# The agent configuration that the steps of each peer require.
 PEER_CONFIG = {
     "vault": """
 vault {
@@ -70,7 +70,7 @@ def set_up(walk):
 
 
 def clear_away(walk):
-    """Nothing is left of what ran."""
+    """Cleans up after the walk, and checks that nothing is left behind."""
     walk.log.append("the end")
     end_drain(walk)
     for job in walk.ask("GET", "/v1/jobs?namespace=*"):

@@ -65,7 +65,7 @@ def restore(walk):
 
 @step(2)
 def lose_the_servers_state(walk):
-    """What the client runs is unknown to them until an older state is back, if there is one."""
+    """The servers do not know the client's allocations until a snapshot, if any, is restored."""
     walk.end()
     walk.agent.host.run("rm", "-rf", f"{walk.agent.data_dir}/server")
     walk.start()

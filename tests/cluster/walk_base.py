@@ -12,7 +12,7 @@ from jobs import ready
 # A job keeps its type for life.
 KINDS = {f"walk-{i}": "service" for i in range(4)}
 KINDS |= {"walk-batch": "batch", "walk-system": "system", "walk-sysbatch": "sysbatch"}
-SPACES = {"walk-2": "team", "walk-3": "team"}  # the others' is the default one
+SPACES = {"walk-2": "team", "walk-3": "team"}  # Other jobs use the default namespace.
 UNKNOWN = "00000000-0000-0000-0000-000000000000"
 SNAPSHOT = "/var/tmp/walk.snap"
 OUTER_KEY = "/var/tmp/walk.key"
@@ -107,9 +107,11 @@ class Walk:
         wait_until(lambda: self.agent.get("/v1/operator/keyring/keys"), what="a root key")
 
     def end(self):
-        """Told to stop, it ends well: a report of a sanitizer is no success. `systemctl stop` would
-        send SIGCONT after SIGTERM, and LeakSanitizer hangs if that comes while it stops the
-        threads."""
+        """Stops the agent and checks that it exits cleanly, without a sanitizer report.
+
+        `systemctl stop` would send SIGCONT after SIGTERM, and LeakSanitizer hangs if that signal
+        arrives while it stops the threads.
+        """
         self.agent.kill(signal.SIGTERM)
         ended = self.agent.host.unit(self.agent.unit, "Result", "ExecMainStatus")
         assert ended["Result"] == "success", ended

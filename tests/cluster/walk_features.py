@@ -161,7 +161,7 @@ def fail_a_check(walk):
 
 @step(2)
 def use_an_identity(walk):
-    """The short-lived identity goes on being renewed during later steps."""
+    """The short-lived identity continues to be renewed during later steps."""
     blocks = "identity {\n file = true\n}\n"
     blocks += 'identity {\n name = "short"\n aud = ["walk"]\n ttl = "8s"\n file = true\n}'
     value = walk.unique("own")
@@ -199,7 +199,7 @@ env {
 
 @step(2, "vault")
 def read_vault_secrets(walk):
-    """The short-lived certificate goes on being reissued during later steps."""
+    """The short-lived certificate continues to be reissued during later steps."""
     value = walk.unique("secret")
     walk.vault.call("POST", "kv/data/walk", {"data": {"value": value}})
     certificate = '{{ with pkiCert "pki/issue/web" "common_name=a" "ttl=10s" }}{{ .Cert }}{{ end }}'

@@ -51,7 +51,7 @@ def rotate_the_keys(walk):
 
 @step(2)
 def limit_the_team(walk):
-    """Or lift the limit."""
+    """Sets or lifts the limit of the namespace "team"."""
     cpu = walk.dice.choice([100, 1000])
     limit = {"Region": "global", "RegionLimit": {"CPU": cpu}}
     walk.ask("PUT", "/v1/quota", {"Name": "team", "Limits": [limit]})
@@ -72,7 +72,7 @@ def add_namespace(walk):
 
 
 def ask_for_a_place(dice, group, first):
-    """Constraints come and go with the versions; ports are the group's or a task's."""
+    """Adds random constraints, which vary between versions, and ports to the group or a task."""
     if dice.random() < 0.2:
         group["Constraints"] = [{"Operand": "distinct_hosts", "RTarget": "true"}]
     if dice.random() < 0.2:
@@ -88,7 +88,7 @@ def ask_for_a_place(dice, group, first):
 
 @step(8)
 def run(walk, name=None):
-    """A job or another version of it: in place where only `Meta` differs."""
+    """Submits a job or a new version of it. The update is in place if only `Meta` differs."""
     dice, name = walk.dice, name or walk.name()
     script = dice.choice(["exec sleep 100000"] * 6 + ["exit 0", "sleep 0.2; exit 1"])
     tasks = [task("main", script)]
@@ -131,7 +131,8 @@ def some_job(walk):
 
 @step(4)
 def change_in_place(walk):
-    """Nothing but the job's texts: tasks go on, and the agent has other copies of their names."""
+    """Changes only strings of the job: tasks keep running while the agent replaces its copies of
+    their names."""
     name = some_job(walk)
     job, changes = walk.find_job(name), walk.dice.randint(1, 8)
     for i in range(changes):
@@ -178,7 +179,7 @@ def revert(walk):
 
 @step(2)
 def launch(walk):
-    """A run by hand, which may be too slow. The clock's own time never comes."""
+    """Forces a periodic launch or dispatches a job. The run may exceed its time limit."""
     group = {"Name": "g", "Tasks": [task("t", walk.dice.choice(["true", "sleep 5"]))]}
     name, how, verb = walk.alternate(
         ("walk-nightly", {"Periodic": {"Spec": "0 0 1 1 * 2099"}}, "/periodic/force"),
@@ -202,7 +203,7 @@ def evaluate(walk):
 
 @step(2)
 def ask_for_too_much(walk):
-    """What cannot be kept is refused, and nothing else comes of it."""
+    """A job that is nested too deeply to be stored is rejected without side effects."""
     deep = []
     for _ in range(walk.dice.randint(30, 70)):
         deep = [deep]

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Chromium for tests/cluster/browser.py: a line of JSON names a step, and one answers.
+// Drives Chromium for tests/cluster/browser.py. Each command and each result is a line of JSON.
 import axe from "axe-core";
 import { createInterface } from "node:readline";
 import { chromium } from "playwright-core";
@@ -33,7 +33,7 @@ const steps = {
   see: (text) => page.getByText(text).filter({ visible: true }).first().waitFor(),
   miss: (text) => page.getByText(text).first().waitFor({ state: "detached" }),
   evaluate: (expression) => page.evaluate(expression),
-  // What the browser asks for there is answered here.
+  // These commands intercept the requests that match a URL pattern.
   serve: (pattern, body) =>
     page.route(pattern, (r) => r.fulfill({ contentType: "text/html", body })),
   serveFile: (pattern, path) => page.route(pattern, (r) => r.fulfill({ path })),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What an allocation has beside others, on a node that is said to be a large one."""
+"""Tests the CPU weights and memory protection of allocations on a node configured as very large."""
 
 import json
 
@@ -52,8 +52,8 @@ def wait_value(vm, path, value):
 
 
 def test_allocations_keep_their_proportion(agent):
-    """Also when one comes that is larger than any weight, and beside what an agent before this one,
-    or runc, has weighed otherwise."""
+    """This also holds when an allocation exceeds the maximum weight, and when an earlier agent or
+    runc has set different weights."""
     small = run(agent, "small", "sleep", "1000", cpu=400)
     twice = run(agent, "twice", "sleep", "1000", cpu=800)
     wait_value(agent, f"{group_of(small)}/cpu.weight", 400)
@@ -79,7 +79,8 @@ def test_allocations_keep_their_proportion(agent):
 
 
 def test_what_a_task_asks_for_counts_on_the_whole_machine(agent):
-    """Its slice and nomad.slice protect the memory that it is to keep; its slice has its weight."""
+    """The task's slice and nomad.slice protect its reserved memory, and its slice has its
+    weight."""
     alloc = run(
         agent,
         "asks",
@@ -96,7 +97,7 @@ def test_what_a_task_asks_for_counts_on_the_whole_machine(agent):
 
 
 def test_a_machine_out_of_memory_is_no_limit_of_the_tasks(agent):
-    """The kernel is asked to end somebody, as it does by itself once nothing is left."""
+    """The test triggers the kernel's OOM killer, as if the machine had run out of memory."""
     run(agent, "victim", "sleep", "1000", config="oom_score_adj = 1000")
     agent.sh("echo f >/proc/sysrq-trigger")
     until(agent, "job/victim/allocations", 'any(.ClientStatus == "failed")')

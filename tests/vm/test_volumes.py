@@ -22,7 +22,7 @@ KINDS = {
     BTRFS: ("btrfs", f"mount {BTRFS} {HERE}"),
     LVM: ("lvm", thin.PREPARE),
 }
-# Appends so many MB as the volume's user; says how many were written.
+# Appends the given number of MB as the volume's user, and prints how many were written.
 FILL = (
     "setpriv --reuid=nobody --clear-groups "
     "dd if=/dev/zero bs=1M count={0} oflag=append conv=notrunc of={1}"
@@ -52,7 +52,7 @@ class Volumes:
         return ast.literal_eval(out)
 
     def fill(self, mb, name="file"):
-        """True: it had room."""
+        """Appends to a file in the volume, and returns whether the data fit."""
         out, code = self.vm.sh(FILL.format(mb, f"{self.path}/{name}"), check=False)
         self.vm.run("sync", "-f", self.path)
         assert code == 0 or "Disk quota exceeded" in out or "No space left" in out, out
@@ -80,7 +80,7 @@ def volume(vm, plugin):
 
 
 def test_a_volume_takes_no_more_than_its_size(volume):
-    """It grows in place, and says how full it is."""
+    """The volume can grow in place, and reports its usage."""
     assert volume.ask("Create", 20)["CapacityBytes"] == 20 * MB
     assert volume.fill(12) and not volume.fill(12)
     assert 12 * MB <= volume.ask("Usage")["UsedBytes"] <= 20 * MB
@@ -100,7 +100,7 @@ def test_a_volume_goes_back_to_its_snapshot(volume):
             volume.ask("Snapshot", Snapshot="monday")
         volume.ask("Delete")
         return
-    volume.ask("SnapshotDelete", Snapshot="monday")  # The servers always begin with that.
+    volume.ask("SnapshotDelete", Snapshot="monday")  # The servers always send this first.
     volume.ask("Snapshot", Snapshot="monday")
     assert volume.vm.run("ls", f"{HERE}/.snapshots/{volume.id}/monday") == "early\n"
     volume.vm.run("rm", f"{volume.path}/early")
@@ -219,7 +219,7 @@ def test_a_copied_snapshot_has_every_kind_of_file(vm, plugin):
     assert after == before
 
 
-# Another node, as far as this one can tell: what the volume is there, and what it was on Monday.
+# A fake source node that serves the volume's current data and its snapshot "monday".
 SOURCE = """
 import socket
 server = socket.create_server(("127.0.0.1", 7070))
@@ -248,7 +248,7 @@ def transfer(volume, archive, **source):
 
 @pytest.mark.parametrize("plugin", [XFS, BTRFS], indirect=True, ids=["xfs", "btrfs"])
 def test_a_volume_comes_from_another_node_with_its_snapshots(vm, volume):
-    """They share what is the same, as they did there."""
+    """The snapshots share unchanged data, as they did on the source node."""
     vm.sh(f"{MAKE}\ncat >/tmp/source.py <<'END'\n{SOURCE}\nEND")
     vm.sh("systemd-run --unit=source python3 /tmp/source.py")
     there = {"FromAddress": "127.0.0.1:7070", "FromToken": "x", "FromNodeID": volume.id}
@@ -304,7 +304,7 @@ parameters {
   uid = "65534"
 }
 """
-# Asks for the directory's attributes, then for another project.
+# This script reads the directory's attributes and then tries to change its project ID.
 LEAVE = """
 import fcntl, os
 attributes = bytearray(28)
@@ -348,7 +348,7 @@ job "leave" {{
 
 @pytest.mark.parametrize("plugin", [EXT4], indirect=True, ids=["ext4"])
 def test_a_task_cannot_take_files_out_of_the_count(vm, plugin):
-    """Though it owns them."""
+    """This holds even though the task owns the files."""
     vm.sh(f"cat >/tmp/held.hcl <<'END'\n{SPEC}\nEND\ncat >/tmp/leave.hcl <<'END'\n{JOB}\nEND")
     vm.run(NOMAD, "volume", "create", "/tmp/held.hcl")
     until(vm, "volumes?type=host", 'all(.State == "ready")')

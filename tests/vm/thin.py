@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A thin pool of LVM in the VM, for volumes."""
+"""Manages an LVM thin pool for volumes in the VM."""
 
 from vm import DISKS
 
