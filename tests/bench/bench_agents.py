@@ -27,7 +27,7 @@ client {
 """
 
 
-def until(condition, pause=0.003):
+def time_until(condition, pause=0.003):
     """Polls until the condition holds, and returns the elapsed milliseconds."""
     began = time.monotonic()
     while time.monotonic() - began < 60:
@@ -58,12 +58,14 @@ def measure(host, binary, pause, tasks):
     def run(name, count, lines=None):
         began = time.monotonic()
         agent.put("/v1/jobs", job(count, pause, lines, name))
-        until(lambda: agent.get(f"/v1/job/{name}/summary")["Summary"]["tasks"]["Running"] == count,
-              0.003 if count == 1 else 0.1)
+        time_until(
+            lambda: agent.get(f"/v1/job/{name}/summary")["Summary"]["tasks"]["Running"] == count,
+            0.003 if count == 1 else 0.1,
+        )
         return (time.monotonic() - began) * 1000
 
     agent.start()
-    until(lambda: [n for n in agent.get("/v1/nodes") if n["Status"] == "ready"])
+    time_until(lambda: [n for n in agent.get("/v1/nodes") if n["Status"] == "ready"])
     ready, since = time.monotonic(), "ExecMainStartTimestampMonotonic"
     figures["start until ready, ms"] = ready * 1e3 - int(host.unit(agent.unit, since)[since]) / 1e3
     times = [time.sleep(1) or run(f"one-{i}", 1) for i in range(5)]

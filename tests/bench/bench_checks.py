@@ -93,7 +93,7 @@ def agent_pid(host):
     raise RuntimeError("the agent's process is not found")
 
 
-def late(agent, alloc, prefix):
+def max_lateness(agent, alloc, prefix):
     """Returns the seconds by which the age of the oldest result exceeds the check interval."""
     found = [r["Timestamp"] for r in results(agent, alloc) if r["Check"].startswith(prefix)]
     return max(0, time.time() - min(found) - INTERVAL)
@@ -124,11 +124,14 @@ def main():
         busy = cpu_share(pid, options.seconds)
         row("agent with them", f"{busy:.2f} %")
         row("the checks", f"{busy - idle:.2f} %", "goal < 2 % of a core")
-        row("latest result later than its interval", f"{late(agent, alloc, 'http'):.1f} s")
+        row("latest result later than its interval", f"{max_lateness(agent, alloc, 'http'):.1f} s")
         hang = [check(i, "http", 8202) for i in range(options.checks // 10)]
         alloc = run(agent, "many", fine + hang)
         time.sleep(2 * INTERVAL)
-        row(f"the same while {len(hang)} more hang", f"{late(agent, alloc, 'http-8201'):.1f} s")
+        row(
+            f"the same while {len(hang)} more hang",
+            f"{max_lateness(agent, alloc, 'http-8201'):.1f} s",
+        )
     finally:
         host.down()
 

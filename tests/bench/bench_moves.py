@@ -68,7 +68,7 @@ ssh -i /tmp/key -o StrictHostKeyChecking=no -o LogLevel=ERROR root@{to} \
 """
 
 
-def moved(host):
+def move_seconds(host):
     """Returns the seconds from the volume's creation on the host until its data is verified."""
     text = host.run("journalctl", "-o", "short-monotonic", "-u", "nomad").stdout
     times = {}
@@ -104,7 +104,7 @@ def main():
             found["tar | ssh"].append(time.monotonic() - began)
             node = server.wait_allocs("keeps")[0]["NodeID"]
             server.cli("node", "drain", "-enable", "-yes", node)
-            found["nomad"].append(moved(there))
+            found["nomad"].append(move_seconds(there))
             server.cli("node", "drain", "-disable", "-yes", node)
             here, there = there, here
         print(f"{chosen.mb} MB in 10001 files, to another node")

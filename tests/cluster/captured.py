@@ -26,7 +26,7 @@ Fact = dict[str, Any]
 SENTENCE = 90
 
 
-def place(answer: Answer, path: str) -> Any:
+def value_at(answer: Answer, path: str) -> Any:
     """Returns a part of the response: a body path like "0.Status", a header "X-..." or "status"."""
     status, headers, found = answer
     if path == "status":
@@ -38,15 +38,15 @@ def place(answer: Answer, path: str) -> Any:
     return found
 
 
-def seen(answer: Answer, path: str) -> Any:
+def value_or_missing(answer: Answer, path: str) -> Any:
     """Returns the value at the path, or "(missing)"."""
     try:
-        return place(answer, path)
+        return value_at(answer, path)
     except (LookupError, TypeError):
         return "(missing)"
 
 
-def named(value: Any, kept: dict[str, Any]) -> Any:
+def normalize(value: Any, kept: dict[str, Any]) -> Any:
     """Replaces values that differ between runs with the names under which they were saved."""
     if value == kept.get("index"):
         return "{index}"
@@ -56,9 +56,9 @@ def named(value: Any, kept: dict[str, Any]) -> Any:
     return value
 
 
-def filled(template: Any, kept: dict[str, Any]) -> Any:
+def substitute(template: Any, kept: dict[str, Any]) -> Any:
     if isinstance(template, dict):
-        return {key: filled(item, kept) for key, item in template.items()}
+        return {key: substitute(item, kept) for key, item in template.items()}
     if isinstance(template, str):
         return re.sub(r"\{(\w+)\}", lambda m: str(kept.get(m[1], m[0])), template)
     return template
@@ -78,15 +78,15 @@ def differences(theirs: Fact, ours: Fact) -> Iterator[str]:
         yield from (f"{theirs['ask']}{line}" for line in found)
 
 
-def ask(send: Send, step: Ask, kept: dict[str, Any]) -> Answer:
-    path, body = filled(step.path, kept), filled(step.body, kept)
+def send_request(send: Send, step: Ask, kept: dict[str, Any]) -> Answer:
+    path, body = substitute(step.path, kept), substitute(step.body, kept)
 
-    def answered() -> Answer | None:
+    def try_request() -> Answer | None:
         answer = send(step.method, path, body)
-        done = all(seen(answer, where) == value for where, value in step.until.items())
+        done = all(value_or_missing(answer, where) == value for where, value in step.until.items())
         return answer if done else None
 
-    return wait_until(answered, what=f"{step.method} {step.path}: {step.until}")
+    return wait_until(try_request, what=f"{step.method} {step.path}: {step.until}")
 
 
 def fact(step: Ask, answer: Answer, kept: dict[str, Any]) -> Fact:
@@ -97,22 +97,22 @@ def fact(step: Ask, answer: Answer, kept: dict[str, Any]) -> Fact:
     found["type"] = headers.get("Content-Type", "").split(";")[0]
     if isinstance(body, str):
         if len(body) < SENTENCE and "\n" not in body.strip() and step.skip != "text":
-            found["text"] = named(body, kept)
+            found["text"] = normalize(body, kept)
     else:
         found["shape"] = shape(body)
         if step.skip:
             del found["shape"][step.skip]
     for path in step.values:
-        found.setdefault("values", {})[path] = named(seen(answer, path), kept)
+        found.setdefault("values", {})[path] = normalize(value_or_missing(answer, path), kept)
     return found
 
 
 def play(send: Send) -> Iterator[Fact]:
     kept: dict[str, Any] = {}
     for step in REQUESTS:
-        answer = ask(send, step, kept)
+        answer = send_request(send, step, kept)
         for name, path in step.keep.items():
-            kept[name] = place(answer, path)
+            kept[name] = value_at(answer, path)
         yield fact(step, answer, kept)
 
 

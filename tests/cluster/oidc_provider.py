@@ -65,7 +65,7 @@ class Session:
         self.opener = urllib.request.build_opener(
             urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(), NoRedirect())
 
-    def ask(self, method, url, body=None):
+    def request(self, method, url, body=None):
         """Returns status, headers and text."""
         url = url if url.startswith("http") else f"{self.url}/api{url}"
         data = None if body is None else json.dumps(body).encode()
@@ -78,7 +78,7 @@ class Session:
             return answer.code, answer.headers, answer.read().decode()
 
     def must(self, method, url, body=None):
-        status, _, text = self.ask(method, url, body)
+        status, _, text = self.request(method, url, body)
         assert status == 200, f"{method} {url}: {status} {text}"
         return text
 
@@ -135,9 +135,9 @@ def configure(work, url):
         "password": PASSWORD, "scope": ["g_profile", "openid"], "groups": ["dev", "qa"]})
 
 
-def answers(url):
+def is_up(url):
     try:
-        return Session(url).ask("GET", f"{url}/config/")[0] == 200
+        return Session(url).request("GET", f"{url}/config/")[0] == 200
     except OSError:
         return False
 
@@ -147,7 +147,7 @@ def serve(work, port):
     os.makedirs(work, exist_ok=True)
     prepare(work, url, port)
     with subprocess.Popen([PROGRAM, f"--config-file={work}/provider.conf"]) as process:
-        while process.poll() is None and not answers(url):
+        while process.poll() is None and not is_up(url):
             time.sleep(0.1)
         configure(work, url)
         with open(f"{work}/ready", "w", encoding="ascii"):
@@ -160,7 +160,7 @@ def sign_in(port, auth_url):
     browser.must("POST", "/auth/", {"username": "ann", "password": PASSWORD})
     for client in CLIENTS:
         browser.must("PUT", f"/auth/grant/{client}/", {"scope": "openid"})
-    status, headers, text = browser.ask("GET", auth_url + "&g_continue")
+    status, headers, text = browser.request("GET", auth_url + "&g_continue")
     assert status == 302, f"{status} {text}"
     print(headers["Location"])
 

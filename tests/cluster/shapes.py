@@ -51,10 +51,10 @@ def missing(theirs: Any, ours: Any, where: str = "") -> Iterator[str]:
         for kind, mine in zip(theirs, ours):
             yield from missing(kind, mine, f"{where}[]")
     elif theirs not in (ours, "null", "any"):
-        yield f"{where} is {word(ours)}, not {word(theirs)}"
+        yield f"{where} is {type_name(ours)}, not {type_name(theirs)}"
 
 
-def word(kind: Any) -> str:
+def type_name(kind: Any) -> str:
     return "object" if isinstance(kind, dict) else "list" if isinstance(kind, list) else kind
 
 

@@ -40,7 +40,7 @@ def pid_of(agent, alloc):
     return [agent.host.unit(unit, "MainPID")["MainPID"] for unit in units]
 
 
-def close(agents):
+def enable_acls(agents):
     """Enables ACLs as in docs/access.md: configures and restarts each agent, then bootstraps."""
     for agent in agents:
         agent.stop()
@@ -58,7 +58,7 @@ def new_token(agent, name, rules):
     return agent.put("/v1/acl/token", token)["SecretID"]
 
 
-def refused(agent, method, path, body=None):
+def assert_forbidden(agent, method, path, body=None):
     status, _, text = agent.http(method, path, body)
     assert status == 403, (path, status, text)
     assert "Permission denied" in text
@@ -73,20 +73,20 @@ def closed_cluster(module_hosts):
     alloc = agents[0].wait_allocs("web")[0]
     home = next(a for a in agents[1:] if a.host.label == alloc["NodeName"])
     before = pid_of(home, alloc["ID"])
-    close(agents)
+    enable_acls(agents)
     agents[0].wait_nodes(2)
     assert pid_of(home, alloc["ID"]) == before
     return agents
 
 
-def test_who_has_no_token_sees_and_changes_nothing(closed):
+def test_an_anonymous_caller_reads_and_changes_nothing(closed):
     for agent in closed:
         agent.token, token = None, agent.token
-        refused(agent, "GET", "/v1/jobs")
-        refused(agent, "PUT", "/v1/jobs", {"Job": {"ID": "x"}})
-        refused(agent, "GET", "/v1/nodes")
-        refused(agent, "GET", "/v1/agent/self")
-        refused(agent, "PUT", "/v1/jobs/parse", {"JobHCL": 'job "x" {}'})
+        assert_forbidden(agent, "GET", "/v1/jobs")
+        assert_forbidden(agent, "PUT", "/v1/jobs", {"Job": {"ID": "x"}})
+        assert_forbidden(agent, "GET", "/v1/nodes")
+        assert_forbidden(agent, "GET", "/v1/agent/self")
+        assert_forbidden(agent, "PUT", "/v1/jobs/parse", {"JobHCL": 'job "x" {}'})
         agent.token = token
 
 
@@ -105,16 +105,16 @@ def test_a_developer_has_one_namespace(closed):
         assert agent.cli("alloc", "logs", web).stdout == "begun\n"
         said = agent.cli("alloc", "exec", "-t=false", "-i=false", web, "echo", "hi").stdout
         assert said == "hi\n"
-        refused(agent, "GET", "/v1/jobs?namespace=ops")
-        refused(agent, "GET", f"/v1/client/fs/logs/{backup}?task=t&type=stdout&plain=true")
-        refused(agent, "GET", "/v1/nodes")
+        assert_forbidden(agent, "GET", "/v1/jobs?namespace=ops")
+        assert_forbidden(agent, "GET", f"/v1/client/fs/logs/{backup}?task=t&type=stdout&plain=true")
+        assert_forbidden(agent, "GET", "/v1/nodes")
         found = agent.put("/v1/search", {"Prefix": backup[:8], "Context": "all"})
         assert not any(found["Matches"].values())
     for agent, token in zip(closed, managers):
         agent.token = token
 
 
-def test_a_task_has_the_rights_of_its_identity(closed):
+def test_a_task_has_the_permissions_of_its_identity(closed):
     """The task uses its own API socket, at an agent that stores no policies."""
     server = closed[0]
     for job in ("own", "other"):
@@ -128,25 +128,27 @@ def test_a_task_has_the_rights_of_its_identity(closed):
     secrets = f"{home.data_dir}/alloc/{alloc['ID']}/t/secrets"
     token = home.host.read(f"{secrets}/nomad_token")
 
-    def ask(path):
+    def call_task_api(path):
         words = ["curl", "-s", "-w", "%{http_code}", "--unix-socket", f"{secrets}/api.sock"]
         return home.host.run(*words, "-H", f"X-Nomad-Token: {token}", f"http://x{path}").stdout
 
-    assert '"word":"own"' in ask("/v1/var/nomad/jobs/own")
-    assert ask("/v1/services").endswith("200")
+    assert '"word":"own"' in call_task_api("/v1/var/nomad/jobs/own")
+    assert call_task_api("/v1/services").endswith("200")
     logs = f"/v1/client/fs/logs/{alloc['ID']}?task=t&type=stdout&plain=true"
     for path in ("/v1/var/nomad/jobs/other", "/v1/jobs", "/v1/nodes", logs):
-        assert ask(path).endswith("403"), path
+        assert call_task_api(path).endswith("403"), path
     attached = {"Namespace": "default", "JobID": "own"}
     server.put("/v1/acl/policy/own", {"Name": "own", "Rules": DEVELOPER, "JobACL": attached})
-    assert ask("/v1/jobs").endswith("200")
-    wait_until(lambda: ask(logs) == "begun\n200", what="what the agent remembers to be over")
+    assert call_task_api("/v1/jobs").endswith("200")
+    wait_until(
+        lambda: call_task_api(logs) == "begun\n200", what="what the agent remembers to be over"
+    )
     server.cli("job", "stop", "own")
     shown = {"X-Nomad-Token": token}
     wait_until(lambda: server.http("GET", "/v1/services", headers=shown)[0] == 403, what="its end")
 
 
-def test_a_node_reads_the_data_that_are_meant_for_it(closed):
+def test_a_node_migrates_a_disk_with_a_token_from_the_servers(closed):
     """The node uses a token from the servers; a user's token is not accepted."""
     script = "cat $NOMAD_ALLOC_DIR/data/x || echo kept > $NOMAD_ALLOC_DIR/data/x; exec sleep 100000"
     disk = 'migrate {\n min_healthy_time = "0s"\n}\nephemeral_disk {\n migrate = true\n}'
@@ -154,7 +156,7 @@ def test_a_node_reads_the_data_that_are_meant_for_it(closed):
     alloc = closed[0].wait_allocs("moves")[0]
     home = next(a for a in closed[1:] if a.host.label == alloc["NodeName"])
     path = f"/v1/client/allocation/{alloc['ID']}/snapshot"
-    refused(home, "GET", path)
+    assert_forbidden(home, "GET", path)
     strategy = {"DrainSpec": {"Deadline": 10**11}, "MarkEligible": True}
     closed[0].put(f"/v1/node/{alloc['NodeID']}/drain", strategy)
     after = wait_until(
@@ -172,7 +174,7 @@ def test_a_node_reads_the_data_that_are_meant_for_it(closed):
     closed[0].put(f"/v1/node/{alloc['NodeID']}/drain", {"DrainSpec": None, "MarkEligible": True})
 
 
-def test_a_lost_first_token_is_replaced(closed):
+def test_a_lost_bootstrap_token_is_replaced(closed):
     server = closed[0]
     status, _, text = server.http("PUT", "/v1/acl/bootstrap")
     assert status == 400 and "reset index:" in text
@@ -182,7 +184,7 @@ def test_a_lost_first_token_is_replaced(closed):
     assert server.http("PUT", "/v1/acl/bootstrap")[0] == 400
 
 
-def test_a_browser_is_signed_in_by_a_secret_that_counts_once(closed):
+def test_a_browser_is_signed_in_by_a_one_time_token(closed):
     server = closed[0]
     url = server.cli("ui", "-show-url", "-authenticate").stdout.split()[-1]
     secret = {"OneTimeSecretID": url.split("?ott=")[1]}
@@ -263,7 +265,7 @@ def test_a_region_catches_up_on_more_than_one_log_entry_holds(hosts):
     wait_until(lambda: len(there.get("/v1/acl/policies")) == 6, what="all policies")
 
 
-def test_a_conflict_does_not_stop_the_copying_between_regions(hosts):
+def test_a_conflict_does_not_stop_replication(hosts):
     def role(name, role_id=None):
         body = {"ID": role_id, "Name": name, "Policies": [{"Name": "dev"}]}
         return home.put(f"/v1/acl/role/{role_id}" if role_id else "/v1/acl/role", body)["ID"]
@@ -317,7 +319,7 @@ def test_a_conflict_does_not_stop_the_copying_between_regions(hosts):
     wait_until(lambda: postponed().get("namespaces") == 2, what="the metric")
 
 
-def test_what_regions_share_is_made_in_one(hosts):
+def test_global_objects_are_replicated_from_the_authoritative_region(hosts):
     """Policies, roles, global tokens and namespaces are replicated from the authoritative region.
     Local tokens are not."""
     one, two = hosts(2)

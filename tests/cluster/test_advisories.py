@@ -12,7 +12,7 @@ from test_access import new_token
 from test_boundaries import using
 from test_events import listen
 from test_volume_life import SPEC, volume_job
-from test_volume_makers import there
+from test_volume_makers import path_exists
 
 CANARY = "kaanary"
 DENIED_VARIABLES = """
@@ -151,7 +151,7 @@ def test_a_volume_plugin_is_a_name_in_the_plugin_directory(agent, plugin):
     node = agent.get("/v1/nodes")[0]["ID"]
     volume = {"Name": f"v{uuid.uuid4().hex}", "NodeID": node, "PluginID": plugin}
     assert agent.http("PUT", "/v1/volume/host/create", {"Volume": volume})[0] >= 400
-    assert not there(agent, "/srv/ran")
+    assert not path_exists(agent, "/srv/ran")
 
 
 def test_no_task_is_named_like_the_shared_directory(agent):
@@ -165,7 +165,7 @@ def test_an_interpolated_destination_stays_in_the_allocation(agent):
     agent.run_job(job("climbs", kind="batch", in_group=NO_RETRY, in_task=block))
     (alloc,) = agent.wait_allocs("climbs", "failed")
     assert "escapes" in str(events(agent, alloc))
-    assert not there(agent, "/srv/written")
+    assert not path_exists(agent, "/srv/written")
 
 
 def test_a_browser_shows_no_file_of_a_task_as_a_page(agent):

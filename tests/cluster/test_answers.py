@@ -22,7 +22,7 @@ def agent(host):
     return one
 
 
-def test_each_read_has_the_write_before_it_in_every_coding(agent):
+def test_each_read_sees_the_previous_write_in_every_encoding(agent):
     for number in range(3):
         agent.run_job(job("default", count=0, in_job=f"meta {{ n = {number} }}"))
         for coding in ("gzip", "zstd", "identity") * 2:
@@ -33,7 +33,7 @@ def test_each_read_has_the_write_before_it_in_every_coding(agent):
             assert (f"Content-Encoding: {coding}" in done.stderr) == (coding != "identity")
 
 
-def test_each_token_sees_its_own(agent):
+def test_each_token_gets_its_own_response(agent):
     def allow(name):
         agent.put("/v1/acl/policy/p",
                   {"Name": "p", "Rules": f'namespace "{name}" {{ policy = "read" }}'})
@@ -50,7 +50,7 @@ def test_each_token_sees_its_own(agent):
     assert seen(token) == ["default"]
 
 
-def test_who_asks_again_gets_the_next_page_and_waits_again(agent):
+def test_a_repeated_request_still_paginates_and_blocks(agent):
     for _ in range(2):
         headers = agent.http("GET", "/v1/jobs?namespace=*&per_page=1")[1]
         assert headers["X-Nomad-NextToken"] == "team.team"
@@ -59,7 +59,7 @@ def test_who_asks_again_gets_the_next_page_and_waits_again(agent):
         assert time.monotonic() - began > 0.2
 
 
-def test_a_list_that_is_made_of_its_last_version_is_the_one_written_whole(agent):
+def test_a_list_built_from_cached_rows_equals_an_uncached_one(agent):
     """With `pretty`, no cached row is reused."""
     paths = [
         f"/v1/{kind}?namespace=*{more}"
@@ -92,7 +92,7 @@ def test_a_list_that_is_made_of_its_last_version_is_the_one_written_whole(agent)
     compare()
 
 
-def test_who_waits_shares_with_who_does_not_but_waits_all_the_same(agent):
+def test_a_blocking_query_shares_the_cache_but_still_blocks(agent):
     index = int(agent.http("GET", "/v1/job/team?namespace=team")[1]["X-Nomad-Index"])
     assert agent.get(f"/v1/job/team?index={index - 1}&namespace=team&wait=1m")["ID"] == "team"
     began = time.monotonic()
@@ -101,6 +101,6 @@ def test_who_waits_shares_with_who_does_not_but_waits_all_the_same(agent):
     assert agent.http("GET", f"/v1/job/team?index={index - 1}&wait=1ms")[0] == 404
 
 
-def test_a_mistyped_address_spoils_nobodys_answer(agent):
+def test_a_mistyped_url_does_not_poison_the_cache(agent):
     assert agent.get("/v1/jobs?namespace=team?meta=true") == []
     assert [j["ID"] for j in agent.get("/v1/jobs?namespace=team&meta=true")] == ["team"]

@@ -36,13 +36,13 @@ def runs(agent, name, what):
 
 
 def wait_log(agent, name, text):
-    def there():
+    def is_ready():
         return text in agent.cli("alloc", "logs", "-job", name, check=False).stdout
 
-    wait_until(there, what=f"{text} in the log of {name}")
+    wait_until(is_ready, what=f"{text} in the log of {name}")
 
 
-def test_the_guides_backup_runs_by_hand_and_its_log_is_a_step_away(agent):
+def test_the_manuals_backup_job_can_be_forced_and_its_log_read(agent):
     assert "next launch time: 20" in register(agent, blocks_of("batch.md", "Periodic jobs")[0])
     assert not agent.get("/v1/job/backup/evaluations")
     agent.cli("job", "periodic", "force", "back")
@@ -55,7 +55,7 @@ def test_the_guides_backup_runs_by_hand_and_its_log_is_a_step_away(agent):
     assert runs(agent, "backup", "Succeeded")
 
 
-def test_launches_that_are_skipped_or_fail_are_told(agent):
+def test_skipped_and_failed_launches_are_reported(agent):
     script = "until [ -e /tmp/fail ]; do sleep 0.1; done; exit 1"
     register(agent, job("slow", script, kind="batch", in_job=OFTEN, in_group=ONCE))
     wait_until(lambda: runs(agent, "slow", "Skipped") >= 2)
@@ -70,7 +70,7 @@ def test_launches_that_are_skipped_or_fail_are_told(agent):
     agent.cli("job", "stop", "slow")
 
 
-def test_a_dispatch_brings_its_payload_and_a_token_counts_once(agent):
+def test_a_dispatch_delivers_its_payload_and_is_idempotent(agent):
     register(agent, blocks_of("batch.md", "Parameterized jobs")[0])
     agent.host.run("sh", "-c", "head -c 16384 /dev/zero >/tmp/all; head -c 16385 /dev/zero >/tmp/x")
     how = "-meta format=png -wait -idempotency-token a -id-prefix-template p -priority 70".split()
@@ -116,18 +116,18 @@ def test_an_array_larger_than_its_node_repeats_only_the_element_that_failed(agen
     assert "30 are complete" in agent.cli("job", "status", child).stdout
 
 
-def test_a_task_keeps_its_hours_unless_a_person_says_otherwise(agent):
+def test_a_task_follows_its_schedule_unless_overridden(agent):
     def run(start, end):
         start, end = ((time.gmtime().tm_hour + hours) % 24 for hours in (start, end))
         cron = f'cron {{\n start = "0 {start} * * * *"\n end = "0 {end}"\n timezone = "UTC"\n}}'
         register(agent, job("shop", in_task=f"schedule {{\n{cron}\n}}"))
 
     def wait(*wanted):
-        def there():
+        def is_ready():
             states = agent.allocs("shop")[0]["TaskStates"]
             return states and (states["t"]["State"], states["t"]["Paused"]) == wanted
 
-        wait_until(there, what=str(wanted))
+        wait_until(is_ready, what=str(wanted))
 
     run(3, 4)
     (alloc,) = wait_until(lambda: agent.allocs("shop"))

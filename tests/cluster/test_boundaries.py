@@ -226,7 +226,7 @@ def test_a_quota_is_not_avoided_by_large_or_unlimited_values(c):
     c.client.host.run("test", "!", "-e", made["HostPath"])
 
 
-def test_a_node_fetches_allocations_whose_jobs_exceed_one_answer(c):
+def test_a_node_fetches_allocations_whose_jobs_exceed_one_response(c):
     """Each allocation comes with its job of 3.9 MB."""
     sent = c.parse(job("heavy")) | {"Namespace": "a"}
     group = sent["TaskGroups"][0]
@@ -327,7 +327,7 @@ def test_exec_on_the_machine_itself_needs_its_own_capability(c):
             assert done.stdout == "0\n" if allowed else "alloc-node-exec" in done.stderr
 
 
-def answer_to_headers(agent, path, length, token=None):
+def response_to_headers(agent, path, length, token=None):
     """Returns the response that the agent sends before it has received any of the body."""
     head = f"PUT {path} HTTP/1.1\r\nHost: x\r\n{length}\r\n"
     head += f"X-Nomad-Token: {token}\r\n" if token else ""
@@ -342,9 +342,9 @@ def test_the_token_is_checked_before_the_body_is_read(c):
     for agent in c.agents:
         for length in (huge, "Transfer-Encoding: chunked"):
             for token in (None, c.writer, str(uuid.uuid4())):
-                assert " 403 " in answer_to_headers(agent, "/v1/operator/snapshot", length, token)
-        assert " 403 " in answer_to_headers(agent, "/v1/jobs", "Content-Length: 10")
-        assert "larger than" in answer_to_headers(agent, "/v1/operator/snapshot", huge, c.root)
+                assert " 403 " in response_to_headers(agent, "/v1/operator/snapshot", length, token)
+        assert " 403 " in response_to_headers(agent, "/v1/jobs", "Content-Length: 10")
+        assert "larger than" in response_to_headers(agent, "/v1/operator/snapshot", huge, c.root)
         # A caller that writes its whole body before it reads still gets the response.
         assert agent.http("PUT", "/v1/jobs", "x" * 4_000_000, headers=using(""))[0] == 403
 
@@ -359,7 +359,7 @@ def test_a_new_policy_counts_at_once_for_a_body(c):
         assert agent.http("PUT", "/v1/validate/job", body, headers=using(token))[0] == 200
 
 
-def test_a_blocking_read_of_a_variable_does_not_outlive_the_right(c):
+def test_a_blocking_read_of_a_variable_ends_with_its_permission(c):
     rules = 'namespace "default" {\n variables {\n path "w/*" {\n capabilities = ["%s"]\n}\n}\n}'
     token = new_token(c.leader, "waits", rules % "read")
     index = c.leader.put("/v1/var/w/x", {"Items": {"k": "old"}})["ModifyIndex"]
@@ -391,7 +391,7 @@ def test_a_followed_log_ends_with_its_token(c):
         list(pool.map(follow, c.agents))
 
 
-def test_the_nodes_and_jobs_of_a_pool_need_the_right_to_read_it(c):
+def test_the_nodes_and_jobs_of_a_pool_need_read_permission(c):
     rules = 'node { policy = "read" }\nnamespace "*" { policy = "read" }\n'
     rules += 'node_pool "*" { policy = "%s" }'
     for policy, status in (("deny", 403), ("read", 200)):
@@ -469,7 +469,7 @@ def test_a_report_names_each_allocation_once(c):
     assert "more than once" in c.call("Node.UpdateAlloc", secret, Alloc=[report] * 2)[0]
 
 
-def test_a_whole_job_id_needs_no_right_to_list_jobs(c):
+def test_a_full_job_id_needs_no_permission_to_list_jobs(c):
     reader = new_token(c.leader, "reads", 'namespace "default" { capabilities = ["read-job"] }')
     assert "web" in c.leader.cli("job", "status", f"-token={reader}", "web").stdout
     done = c.leader.cli("job", "status", f"-token={reader}", "we", check=False)

@@ -43,7 +43,7 @@ ANSWERS = {
 }
 
 
-def on_purpose() -> list[str]:
+def is_intentional() -> list[str]:
     fields = [name for names in FIELDS.values() for name in names.split()]
     return [rf"\.{re.escape(name)} is missing$" for name in fields] + sum(ANSWERS.values(), [])
 
@@ -53,18 +53,18 @@ def theirs() -> list[Fact]:
     return load(f"{os.path.dirname(__file__)}/captured.json")
 
 
-def test_programs_find_in_our_answers_what_they_find_in_nomads(host, theirs):
+def test_our_responses_match_nomads(host, theirs):
     need_binary()
     ours = play(start_agent(host).host.http)
     found = [line for pair in zip(theirs, ours, strict=True) for line in differences(*pair)]
-    known = on_purpose()
+    known = is_intentional()
     wrong = [line for line in found if not any(re.search(one, line) for one in known)]
     stale = [one for one in known if not any(re.search(one, line) for line in found)]
     assert not wrong, "\n".join(wrong)
     assert not stale, "these do not differ: " + " ".join(stale)
 
 
-def test_a_field_that_is_missing_or_another_is_a_difference(theirs):
+def test_a_missing_or_changed_field_is_a_difference(theirs):
     """Tests the comparison itself, which needs no agent."""
     job = next(fact for fact in theirs if "TaskGroups.0.Count" in fact.get("values", {}))
     group = job["shape"]["TaskGroups"][0]

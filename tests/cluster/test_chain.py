@@ -153,17 +153,19 @@ def has_bridges(server):
     return all(any(w["Mode"] == "bridge" for w in n["NodeResources"]["Networks"]) for n in nodes)
 
 
-def named(host, name):
+def resolve_service(host, name):
     found = host.run("getent", "ahostsv4", f"{name}.service.nomad", check=False).stdout
     return {line.split()[0] for line in found.splitlines()}
 
 
-def test_who_calls_by_name_notices_neither_a_drain_nor_for_long_a_death(agents):
+def test_dns_callers_survive_a_drain_and_recover_from_a_node_failure(agents):
     server, two, three = agents
     wait_until(lambda: has_bridges(server), what="bridges on all nodes")
     server.run_job(chain(), "chain")
     caller = Caller(server.host)
-    wait_until(lambda: all(len(named(server.host, name)) == 2 for name, _ in CHAIN), what="names")
+    wait_until(
+        lambda: all(len(resolve_service(server.host, name)) == 2 for name, _ in CHAIN), what="names"
+    )
     wait_until(caller.call, what="an answer through all groups")
     caller.failures.clear()
     with caller:
@@ -173,6 +175,8 @@ def test_who_calls_by_name_notices_neither_a_drain_nor_for_long_a_death(agents):
         assert caller.failures == []
         assert {node for said in caller.answers[before + 1 :] for node in said} == {"h1", "h3"}
     three.host.cut()
-    wait_until(lambda: named(server.host, "front") == {server.host.address}, what="the survivor")
+    wait_until(
+        lambda: resolve_service(server.host, "front") == {server.host.address}, what="the survivor"
+    )
     wait_until(caller.call, what="an answer after a node's death")
     assert caller.answers[-1] == ["h1"] * 3

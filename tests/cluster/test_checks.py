@@ -67,18 +67,18 @@ def results(agent, alloc):
 
 
 def wait_status(agent, alloc, **wanted):
-    def there():
+    def has_status():
         now = {name: r["Status"] for name, r in results(agent, alloc).items()}
         return now == wanted
 
-    wait_until(there, what=f"checks as {wanted}")
+    wait_until(has_status, what=f"checks as {wanted}")
 
 
 def healthy(agent, alloc):
     return (agent.get(f"/v1/allocation/{alloc['ID']}")["DeploymentStatus"] or {}).get("Healthy")
 
 
-def test_each_kind_of_check_finds_what_is_there(agent):
+def test_each_check_type_reports_the_state_of_its_target(agent):
     # The service is the group's, and the quotes keep the shell from replacing the reference.
     text = "cd '${NOMAD_TASK_DIR}'; ls fine; exit $(cat code)"
     script = check("script", command="/bin/sh", args=["-c", text])
@@ -103,7 +103,7 @@ def test_each_kind_of_check_finds_what_is_there(agent):
     purge(agent, "kinds")
 
 
-def test_grpc_servers_are_asked_by_their_health_protocol(agent):
+def test_grpc_checks_use_the_health_protocol(agent):
     checks = check("grpc") + check("grpc", name="app", grpc_service="app")
     checks += check("grpc", name="other", grpc_service="other") + check("grpc", name="no", port="1")
     script = f"exec /usr/bin/python3 -c {shlex.quote(GRPC)}"
@@ -167,7 +167,7 @@ def test_an_allocation_is_healthy_once_its_checks_pass(agent):
     purge(agent, "late")
 
 
-def test_an_update_goes_on_only_while_checks_pass(agent):
+def test_an_update_continues_only_while_checks_pass(agent):
     """A version that does not work replaces one allocation; the next version replaces all."""
     soon = 'migrate {\n min_healthy_time = "0s"\n}'
     script = "cd $NOMAD_TASK_DIR; touch fine; exec python3 -m http.server $NOMAD_PORT_http"
@@ -197,7 +197,7 @@ def test_an_update_goes_on_only_while_checks_pass(agent):
     purge(agent, "roll")
 
 
-def test_a_task_restarts_when_its_check_goes_on_failing(agent):
+def test_a_task_restarts_when_its_check_keeps_failing(agent):
     again = "restart {\n delay = \"1s\"\n}\n"
     limit = check("http", path="/fine", inner='check_restart {\n limit = 2\n grace = "1s"\n}')
     alloc = run(agent, "sick", 8103, limit, in_task=again)
@@ -221,11 +221,11 @@ update {
 
 
 def verdict(agent, name, version):
-    def judged():
+    def health_results():
         allocs = [a for a in agent.allocs(name) if a["JobVersion"] == version]
         return [h for h in (healthy(agent, a) for a in allocs) if h is not None]
 
-    return wait_until(judged, what=f"a verdict on version {version}")
+    return wait_until(health_results, what=f"a verdict on version {version}")
 
 
 def test_neither_a_restart_nor_an_initial_status_makes_a_failing_check_healthy(agent):

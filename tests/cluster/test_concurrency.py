@@ -48,7 +48,7 @@ def agent(host):
     return start_agent(host)
 
 
-def begun(agent, name):
+def count_started(agent, name):
     return len(agent.host.run("cat", f"/run/{name}.log", check=False).stdout)
 
 
@@ -73,7 +73,7 @@ def test_an_allocation_runs_a_limited_number_of_checks(agent, kind, limit):
     assert results(agent, alloc)["quick"]["Status"] == "failure"
     other = run(agent, "other", PORT, waiting_check(kind, "ready"), "exec sleep 100000")
     wait_status(agent, other, **{kind: "success"})
-    assert begun(agent, kind) == limit
+    assert count_started(agent, kind) == limit
     agent.host.run("touch", f"/run/{kind}")
     wait_status(agent, alloc, **dict.fromkeys([*names, "quick"], "success"))
     purge(agent, kind, "other")
@@ -85,7 +85,7 @@ def test_checks_do_not_each_load_all_certificate_authorities(agent):
     peak_mib(agent)
     before = peak_mib(agent)
     run(agent, "tls", PORT, checks, "exec sleep 100000")
-    wait_until(lambda: begun(agent, "tls") == 60, what="the handshakes")
+    wait_until(lambda: count_started(agent, "tls") == 60, what="the handshakes")
     grown = peak_mib(agent) - before
     purge(agent, "tls")
     assert grown < 25
@@ -107,10 +107,10 @@ def blocks(kind, gate):
 @pytest.mark.parametrize("kind", BLOCKS)
 def test_a_job_runs_a_limited_number_of_downloads_and_providers(agent, kind):
     agent.run_job(job(kind, "true", count=20, kind="batch", in_task=blocks(kind, kind)))
-    wait_until(lambda: begun(agent, kind) >= 16, what="the first requests")
+    wait_until(lambda: count_started(agent, kind) >= 16, what="the first requests")
     agent.run_job(job("other", "true", kind="batch", in_task=blocks(kind, "ready")))
     agent.wait_allocs("other", "complete")
-    assert begun(agent, kind) == 16
+    assert count_started(agent, kind) == 16
     agent.host.run("touch", f"/run/{kind}")
     agent.wait_allocs(kind, "complete", count=20)
     purge(agent, kind, "other")
@@ -170,7 +170,7 @@ def test_a_change_script_waits_longer_than_its_timeout(agent):
     text = "".join(CHANGE_SCRIPT % (i, WAIT.format("change"), timeout) for i, timeout in timeouts)
     agent.run_job(job("changes", in_task=text))
     (alloc,) = agent.wait_allocs("changes")
-    wait_until(lambda: begun(agent, "change") == 16, what="the first scripts")
+    wait_until(lambda: count_started(agent, "change") == 16, what="the first scripts")
     unit = agent.host.units("nomad-*exec*.service")[0]
     agent.host.run("systemctl", "kill", unit)
     wait_until(lambda: "did not end within 1ms" in str(events(agent, alloc)), what="the last run")

@@ -78,7 +78,7 @@ def test_a_refused_websocket_keeps_no_further_messages(agent):
     assert peak_mib(agent) - before < 20
 
 
-def test_unread_rpc_answers_hold_back_further_requests(agent):
+def test_unread_rpc_responses_hold_back_further_requests(agent):
     agent.put("/v1/jobs", {"Job": small_job(Env={"V": "x" * 1000000}) | {"ID": "unread"}})
     args = {"JobID": "unread", "Region": "global", "Namespace": "default"}
     request = msgpack.packb({"ServiceMethod": "Job.GetJob", "Seq": 1}) + msgpack.packb(args)
@@ -95,7 +95,7 @@ def test_unread_rpc_answers_hold_back_further_requests(agent):
     purge(agent, "unread")
 
 
-def test_unread_rpc_answers_are_limited_for_a_whole_connection(agent):
+def test_unread_rpc_responses_are_limited_per_connection(agent):
     agent.put("/v1/jobs", {"Job": small_job(Env={"V": "x" * 3000000}) | {"ID": "unread"}})
     args = {"JobID": "unread", "Region": "global", "Namespace": "default"}
     request = head("Job.GetJob") + msgpack.packb(args)
@@ -149,7 +149,7 @@ def test_the_name_of_a_method_has_a_limited_length(agent):
 
 
 @pytest.mark.parametrize("route", ["rpc", "http"])
-def test_costly_writes_take_turns_with_other_writes(agent, route):
+def test_costly_writes_do_not_starve_other_writes(agent, route):
     large = small_job() | {"ID": "costly"}
     group = large["TaskGroups"][0]
     tasks = [group["Tasks"][0] | {"Name": f"t{i}"} for i in range(1000)]
@@ -171,7 +171,7 @@ def test_costly_writes_take_turns_with_other_writes(agent, route):
     purge(agent, "costly")
 
 
-def test_large_requests_leave_room_for_a_small_one_on_their_connection(agent):
+def test_large_requests_do_not_block_a_small_one_on_their_connection(agent):
     def begin(size):
         """Sends all but the last byte, which is an x."""
         stream = next(session.streams)
@@ -205,7 +205,7 @@ def test_large_requests_are_not_passed_on_to_a_backed_up_connection(agent):
 
 
 @pytest.mark.parametrize("keys", [2000, 400000])
-def test_the_answer_of_a_node_has_a_budget(agent, keys):
+def test_the_response_of_a_node_has_a_budget(agent, keys):
     meta = {f"{i:x}": "v" for i in range(keys)}
     with ThreadPoolExecutor() as pool, closing(rpc.Session(agent.host, None)) as session:
         call = pool.submit(agent.http, "GET", register_node(session))

@@ -41,11 +41,11 @@ def agent(host, consul):
 
 
 def wait_node(agent, version):
-    def says():
+    def has_version():
         (node,) = agent.get("/v1/nodes")
         return agent.get(f"/v1/node/{node['ID']}")["Attributes"].get("consul.version") == version
 
-    wait_until(says, what=f"a node with Consul {version}")
+    wait_until(has_version, what=f"a node with Consul {version}")
 
 
 def test_a_service_is_in_consul_as_long_as_it_runs(agent, consul):
@@ -163,11 +163,11 @@ update {
 def test_a_refused_service_is_reported_and_holds_up_no_other(agent, consul):
     """Consul allows no dot in a key of `meta`. The client sends eight requests at a time."""
 
-    def refused(key):
+    def job_with_meta_key(key):
         meta = 'meta = { "%s" = "/m" }' % key
         return job("refused", in_group="".join(SERVICE % (f"r{i}", 8112, meta) for i in range(8)))
 
-    agent.run_job(refused("prometheus.path"))
+    agent.run_job(job_with_meta_key("prometheus.path"))
     (alloc,) = agent.wait_allocs("refused")
     ran = agent.run_job(job("sound", in_group=SERVICE % ("sound", 8113, "")))
     assert "Consul" not in ran.stdout
@@ -177,7 +177,7 @@ def test_a_refused_service_is_reported_and_holds_up_no_other(agent, consul):
     assert "in Consul" not in agent.cli("job", "status", "refused").stdout
     assert len(said(agent, alloc, reason)) == 1 and not outages(agent, "sound")
     assert metric(agent, "nomad.client.outages", subject="services")
-    agent.run_job(refused("path"))
+    agent.run_job(job_with_meta_key("path"))
     wait_until(lambda: said(agent, alloc, "Recovered"), what="the end of the outage")
     assert consul.services("r7") and not outages(agent, "refused")
     purge(agent, "refused", "sound")

@@ -71,7 +71,7 @@ def reboot(agent, text, i):
     write(agent.host)
 
 
-def test_what_a_database_has_acknowledged_stays(agent):
+def test_acknowledged_rows_are_never_lost(agent):
     host = agent.host
     text = example("volumes.md", 'job "db"', {'group "db" {\n': 'group "db" {\n' + AGAIN})
     host.write("/tmp/db.nomad.hcl", text)
@@ -119,7 +119,7 @@ done 2>/dev/null
 """
 
 
-def test_a_database_goes_along_when_its_node_is_drained(hosts):
+def test_a_database_moves_when_its_node_is_drained(hosts):
     """The database uses a dynamic host volume, and writes continue throughout."""
     need_binary()
     if not shutil.which("pg_createcluster"):
@@ -131,32 +131,32 @@ def test_a_database_goes_along_when_its_node_is_drained(hosts):
     soon = {'group "db" {\n': 'group "db" {\nmigrate {\n min_healthy_time = "0s"\n}\n' + AGAIN}
     server.run_job(example("volumes.md", 'job "db"', soon))
 
-    def home():
+    def current_node():
         (alloc,) = [a for a in server.allocs("db") if a["ClientStatus"] == "running"]
         return next(c for c in clients if c.host.label == alloc["NodeName"]), alloc["NodeID"]
 
-    def ask(query):
+    def run_query(query):
         command = ["runuser", "-u", "postgres", "--", "psql", "-h", "127.0.0.1", "-Atc", query]
-        return home()[0].host.run(*command, "postgres").stdout.split()
+        return current_node()[0].host.run(*command, "postgres").stdout.split()
 
-    wait_until(lambda: ask("create table t (i text)"), what="the database")
+    wait_until(lambda: run_query("create table t (i text)"), what="the database")
     for client in clients:
         client.host.run("sh", "-c", "touch /srv/acknowledged; chown postgres /srv/acknowledged")
         script = REMOTE.replace("$", "$$")
         client.host.start_unit("writer", "sh", "-c", script, properties=["User=postgres"])
 
-    def told():
+    def all_acknowledged():
         return [row for c in clients for row in c.host.read("/srv/acknowledged").split()]
 
     for _ in range(ROUNDS):
-        enough = len(told()) + 20
-        wait_until(lambda n=enough: len(told()) >= n, what="rows before the drain")
-        before, node = home()
+        enough = len(all_acknowledged()) + 20
+        wait_until(lambda n=enough: len(all_acknowledged()) >= n, what="rows before the drain")
+        before, node = current_node()
         server.cli("node", "drain", "-enable", "-yes", node)
-        after = wait_until(home, what="the database elsewhere")[0]
+        after = wait_until(current_node, what="the database elsewhere")[0]
         assert after is not before
         server.cli("node", "drain", "-disable", "-yes", node)
-    enough = len(told()) + 20
-    wait_until(lambda: len(told()) >= enough, what="rows at the end")
-    acknowledged_rows = told()
-    assert not set(acknowledged_rows) - set(wait_until(lambda: ask("select i from t")))
+    enough = len(all_acknowledged()) + 20
+    wait_until(lambda: len(all_acknowledged()) >= enough, what="rows at the end")
+    acknowledged_rows = all_acknowledged()
+    assert not set(acknowledged_rows) - set(wait_until(lambda: run_query("select i from t")))

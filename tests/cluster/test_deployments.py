@@ -84,11 +84,11 @@ def latest(agent, name):
 
 
 def wait_status(agent, name, version, status):
-    def there():
+    def has_status():
         found = latest(agent, name)
         return found and found["JobVersion"] == version and found["Status"] == status and found
 
-    return wait_until(there, 60, f"deployment of version {version} of {name}: {status}")
+    return wait_until(has_status, 60, f"deployment of version {version} of {name}: {status}")
 
 
 def running(agent, name):
@@ -99,7 +99,7 @@ def running(agent, name):
     return sorted(f"{a['Name'][-2]}:{a['JobVersion']}{'*' * bool(c)}" for a, c in zip(found, star))
 
 
-def test_a_new_version_comes_one_by_one(agent):
+def test_a_rolling_update_replaces_allocations_one_by_one(agent):
     first = wait_status(agent, "roll", run(agent, "roll", good("one")), "successful")
     assert first["StatusDescription"] == "Deployment completed successfully"
     group = first["TaskGroups"]["g"]
@@ -148,7 +148,7 @@ def test_a_deployment_names_both_capacity_and_its_promotion(agent):
     purge(agent, "both")
 
 
-def test_a_bad_version_goes_back_by_itself(agent):
+def test_a_bad_version_is_reverted_automatically(agent):
     wait_status(agent, "back", run(agent, "back", good("one")), "successful")
     version = run(agent, "back", BAD, 'auto_revert = true\nprogress_deadline = "0"')
     wait_status(agent, "back", version + 1, "successful")
@@ -222,7 +222,7 @@ def test_a_deadline_that_passed_without_a_leader_fails_no_update(agent):
     purge(agent, "away")
 
 
-def test_a_paused_deployment_goes_on_after_the_server_died(agent):
+def test_a_paused_deployment_resumes_after_a_server_crash(agent):
     wait_status(agent, "halt", run(agent, "halt", good("one"), count=2), "successful")
     version = run(agent, "halt", good("two"), "canary = 1", count=2)
     wait_until(lambda: latest(agent, "halt")["TaskGroups"]["g"]["HealthyAllocs"] == 1, 60, "health")
@@ -246,12 +246,12 @@ def serve(agent, version, update, script=SERVES):
     return agent.cli("job", "run", "/tmp/api.hcl", check=False, timeout=120)
 
 
-def answers(agent):
+def seen_responses(agent):
     text = agent.host.run("cat", "/tmp/seen", check=False).stdout
     return ast.literal_eval(text) if text else {}
 
 
-def test_who_asks_all_the_time_notices_no_update(agent):
+def test_no_request_fails_during_an_update(agent):
     """The service runs behind HAProxy, as in docs/services.md."""
     host = agent.host
     assert serve(agent, "1.3", "").returncode == 0
@@ -260,31 +260,31 @@ def test_who_asks_all_the_time_notices_no_update(agent):
     wait_until(lambda: host.http("GET", "/", port=80)[0] == 200, 60, "the balancer")
     host.write("/tmp/visitor.py", VISITOR)
     host.start_unit("visitor", "python3", "/tmp/visitor.py")
-    wait_until(lambda: answers(agent).get("1.3"), 60, "answers of 1.3")
+    wait_until(lambda: seen_responses(agent).get("1.3"), 60, "answers of 1.3")
 
     agent.run_job(
         job("api", SERVES % "1.4", 2, in_group=SERVICE + SLOW % "canary = 1", memory=64), "api"
     )
-    wait_until(lambda: answers(agent).get("1.4"), 60, "an answer of the canary")
+    wait_until(lambda: seen_responses(agent).get("1.4"), 60, "an answer of the canary")
     wait_until(lambda: latest(agent, "api")["TaskGroups"]["g"]["HealthyAllocs"] == 1, 60, "health")
     assert agent.cli("job", "promote", "api", timeout=120).returncode == 0
     green = serve(agent, "1.4.1", "canary = 2\nauto_promote = true")
     assert green.returncode == 0, green.stdout
-    wait_until(lambda: answers(agent).get("1.4.1"), 60, "answers of 1.4.1")
+    wait_until(lambda: seen_responses(agent).get("1.4.1"), 60, "answers of 1.4.1")
 
     bad = serve(agent, "1.5", 'auto_revert = true\nprogress_deadline = "0"', BAD)
     assert bad.returncode == 1
     assert "rolling back to job version" in bad.stdout
     assert "| no database" in bad.stdout, bad.stdout
-    asked = sum(answers(agent).values())
-    wait_until(lambda: sum(answers(agent).values()) > asked + 100, 60, "more answers")
+    asked = sum(seen_responses(agent).values())
+    wait_until(lambda: sum(seen_responses(agent).values()) > asked + 100, 60, "more answers")
     host.run("systemctl", "stop", "visitor")  # It must stop before the load balancer.
     host.run("systemctl", "stop", "balancer")
-    assert set(answers(agent)) == {"1.3", "1.4", "1.4.1"}
+    assert set(seen_responses(agent)) == {"1.3", "1.4", "1.4.1"}
     purge(agent, "api")
 
 
-def test_a_system_job_has_a_canary_and_goes_back(agent):
+def test_a_system_job_has_a_canary_and_reverts(agent):
     def system(script, update):
         return run(agent, "sys", script, update, 1, kind="system")
 
@@ -325,7 +325,7 @@ def test_an_unchanged_job_that_no_longer_works_is_not_reported_healthy(agent, ki
 
 
 @pytest.mark.parametrize("kind", ["service", "system"])
-def test_a_group_without_steps_counts_for_the_deployment_of_its_job(agent, kind):
+def test_a_group_without_rolling_updates_counts_for_the_deployment(agent, kind):
     name = f"mixed-{kind}"
     update = FAST % 'progress_deadline = "0"\n auto_revert = true'
 

@@ -8,7 +8,7 @@ import pytest
 from cluster import wait_until
 from conftest import need_binary
 from jobs import alloc_path, job, main_pid, ready, units
-from test_networks import left
+from test_networks import network_leftovers
 
 DATA = "/var/lib/nomad-dev"
 
@@ -58,8 +58,10 @@ def test_a_killed_development_agent_is_cleared_by_the_next(agent):
     wait_until(lambda: not any(units(agent, alloc) for alloc in found), 60, "no old unit")
     for alloc in found:
         path = alloc_path(agent, alloc, "")
-        wait_until(lambda p=path: agent.host.run("test", "-e", p, check=False).returncode, 60, "no dir")
-    wait_until(lambda: not left(agent.host), what="no old network")
+        wait_until(
+            lambda p=path: agent.host.run("test", "-e", p, check=False).returncode, 60, "no dir"
+        )
+    wait_until(lambda: not network_leftovers(agent.host), what="no old network")
     agent.run_job(job("fresh"))
     agent.wait_allocs("fresh")
     agent.kill(signal.SIGTERM)

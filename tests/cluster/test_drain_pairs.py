@@ -49,7 +49,7 @@ def test_two_services_with_one_static_port_are_not_sent_to_one_node(three, other
     assert nodes.nodes("second") == ["h3"]
 
 
-def test_a_volume_that_has_just_arrived_moves_on_only_to_a_node_with_room(three):
+def test_a_volume_that_has_just_arrived_moves_only_to_a_node_with_capacity(three):
     nodes, last = three
     server, memory = nodes.server, nodes.memory * 2 // 3
     nodes.create_volume("db", mode="multi-writer")

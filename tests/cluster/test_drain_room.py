@@ -11,7 +11,7 @@ from test_drain import ASKS, QUICK, VOLUME, drain, node_of
 PORT = 'network {\n port "p" { static = 7400 }\n}\n'
 
 
-def asks_for(*volumes):
+def volume_blocks(*volumes):
     return "".join(
         ASKS.replace('"db"', f'"{name}"').replace("single-writer", "multi-writer")
         for name in volumes
@@ -41,7 +41,9 @@ class Cluster:
         return self.server.wait_allocs(name, count=more.get("count", 1))
 
     def run_unmovable(self, name, volume):
-        self.server.run_job(job(name, in_group="migrate { max_parallel = 0 }" + asks_for(volume)))
+        self.server.run_job(
+            job(name, in_group="migrate { max_parallel = 0 }" + volume_blocks(volume))
+        )
         self.server.wait_allocs(name)
 
     def run_lingering(self, name, volume, in_group="", **more):
@@ -49,7 +51,7 @@ class Cluster:
         linger = f"until [ -e /tmp/end-{name} ]; do sleep 0.1; done; exit"
         script = f"trap '{linger}' INT; while :; do sleep 0.1; done"
         more["in_task"] = 'kill_timeout = "30s"'
-        self.run(name, in_group=in_group + asks_for(volume), script=script, **more)
+        self.run(name, in_group=in_group + volume_blocks(volume), script=script, **more)
 
     def let_end(self, name):
         for agent in (self.two, self.three):
@@ -89,7 +91,7 @@ def nodes(started):
 
 
 @pytest.mark.parametrize("scarce", ["port", "memory"])
-def test_the_user_of_a_volume_stays_until_a_node_has_room_for_it(nodes, scarce):
+def test_the_user_of_a_volume_stays_until_a_node_has_capacity(nodes, scarce):
     needs = {"in_group": PORT} if scarce == "port" else {"memory": nodes.memory * 2 // 3}
     nodes.create_volume(scarce)
     nodes.run(scarce, volume=scarce, **needs)
@@ -102,7 +104,7 @@ def test_the_user_of_a_volume_stays_until_a_node_has_room_for_it(nodes, scarce):
 
 
 @pytest.mark.parametrize("other_volume", ["second", None])
-def test_two_services_are_not_stopped_for_the_same_room(nodes, other_volume):
+def test_two_services_are_not_stopped_for_the_same_capacity(nodes, other_volume):
     names = [f"one-{other_volume}", f"two-{other_volume}"]
     for name, volume in zip(names, (names[0], other_volume)):
         if volume:
@@ -147,7 +149,7 @@ def test_a_service_runs_while_batch_work_holds_its_volume(nodes):
     wait_until(lambda: nodes.nodes("db") == ["h3"], what="the move")
 
 
-def test_services_that_share_a_volume_stay_until_there_is_room_for_all(nodes):
+def test_services_that_share_a_volume_stay_until_all_fit_elsewhere(nodes):
     nodes.create_volume("both", mode="multi-writer")
     for name in ("app", "worker"):
         nodes.run(name, volume="both", mode="multi-writer", memory=nodes.memory * 2 // 5)
@@ -207,7 +209,7 @@ def test_a_volume_stays_beside_a_registered_one(nodes):
     assert nodes.nodes("two-volumes") == ["h2"]
 
 
-def test_a_system_job_on_the_volume_needs_room_too(nodes):
+def test_a_system_job_on_the_volume_needs_capacity_too(nodes):
     needs = {"volume": "crowded", "mode": "multi-writer", "memory": nodes.memory * 2 // 5}
     nodes.create_volume("crowded", mode="multi-writer")
     nodes.run("main", **needs)
@@ -219,7 +221,7 @@ def test_a_system_job_on_the_volume_needs_room_too(nodes):
     assert nodes.nodes("main", "beside") == ["h2", "h2"]
 
 
-def test_the_allocation_of_a_purged_job_needs_no_room(nodes):
+def test_the_allocation_of_a_purged_job_needs_no_capacity(nodes):
     needs = {"volume": "again", "memory": nodes.memory * 2 // 3}
     nodes.create_volume("again")
     nodes.run("again", **needs)
@@ -243,15 +245,15 @@ def test_instances_that_share_a_volume_run_until_they_may_stop_together(nodes):
     assert reason in nodes.server.cli("node", "status", nodes.first).stdout
     assert nodes.nodes("twins") == ["h2", "h2"]
     together = QUICK.replace("migrate {", "migrate {\n max_parallel = 2\n")
-    nodes.server.run_job(job("twins", in_group=together + asks_for("twins"), count=2))
+    nodes.server.run_job(job("twins", in_group=together + volume_blocks("twins"), count=2))
     wait_until(lambda: nodes.nodes("twins") == ["h3", "h3"], what="the move")
 
 
 def test_a_service_stays_for_one_that_it_shares_no_volume_with_directly(nodes):
     for name in ("left", "right"):
         nodes.create_volume(name, mode="multi-writer")
-    nodes.run("near", in_group=asks_for("left"))
-    nodes.run("middle", in_group=asks_for("left", "right"))
+    nodes.run("near", in_group=volume_blocks("left"))
+    nodes.run("middle", in_group=volume_blocks("left", "right"))
     nodes.run_unmovable("far", "right")
     nodes.run("plain")
     nodes.open_spare()
@@ -266,7 +268,7 @@ def test_a_volume_stays_beside_one_that_its_constraints_hold(nodes):
     pinned = 'constraint {\n attribute = "${node.unique.name}"\n value = "h2"\n}\n'
     nodes.server.host.write("/tmp/volume.hcl", text % nodes.first + pinned)
     nodes.server.cli("volume", "create", "/tmp/volume.hcl")
-    nodes.run("tied", in_group=asks_for("loose", "tied"))
+    nodes.run("tied", in_group=volume_blocks("loose", "tied"))
     nodes.open_spare()
     said = drain(nodes.server, nodes.two, "-force", check=False).stdout
     assert "Stays on the node: volume loose" in said
@@ -274,7 +276,7 @@ def test_a_volume_stays_beside_one_that_its_constraints_hold(nodes):
     wait_until(lambda: nodes.nodes("tied") == ["h2"], 15, "the return of the service")
 
 
-def test_a_forced_drain_sends_only_one_volume_to_the_room_for_one(nodes):
+def test_a_forced_drain_moves_only_one_volume_if_only_one_fits(nodes):
     for name in ("big-a", "big-b"):
         nodes.create_volume(name)
         nodes.run(name, volume=name, memory=nodes.memory * 2 // 5)
@@ -295,7 +297,7 @@ def test_a_volume_that_moves_is_no_reason_for_a_warning(nodes):
     assert "waiting for capacity" not in said and "cannot move" not in said
 
 
-def test_other_services_leave_the_room_to_one_that_has_stopped_for_its_volume(nodes):
+def test_capacity_is_reserved_for_a_service_that_stopped_for_its_volume(nodes):
     memory = nodes.memory * 2 // 5
     nodes.create_volume("slow", mode="multi-writer")
     nodes.run_lingering("slow", "slow", memory=memory)
@@ -316,7 +318,7 @@ def test_other_services_leave_the_room_to_one_that_has_stopped_for_its_volume(no
 def test_volumes_of_one_service_leave_together_or_not_at_all(nodes):
     for name in ("early", "late"):
         nodes.create_volume(name, mode="multi-writer")
-    (quick,) = nodes.run("quick", in_group=asks_for("early", "late"))
+    (quick,) = nodes.run("quick", in_group=volume_blocks("early", "late"))
     nodes.run_lingering("lingers", "late")
     nodes.run("plain")
     nodes.open_spare()
@@ -338,13 +340,13 @@ def test_a_volume_is_not_judged_by_an_earlier_run_of_its_job(nodes, how):
     for each in (kept, dropped):
         nodes.create_volume(each, mode="multi-writer")
     for _ in range(3):  # The order of a node's allocations is random.
-        nodes.run(name, in_group=asks_for(kept, dropped))
+        nodes.run(name, in_group=volume_blocks(kept, dropped))
         drain(nodes.server, nodes.two, "-force", check=False)
         nodes.server.cli("job", "stop", how, "-detach", name)
         nodes.server.cli("node", "eligibility", "-enable", nodes.first)
     (old,) = [v for v in nodes.server.get("/v1/volumes?type=host") if v["Name"] == dropped]
     nodes.server.cli("volume", "delete", "-type", "host", old["ID"])
-    nodes.run(name, in_group=asks_for(kept))
+    nodes.run(name, in_group=volume_blocks(kept))
     nodes.open_spare()
     drain(nodes.server, nodes.two, "-deadline", "5s", check=False)
     assert nodes.nodes(name) == ["h3"]

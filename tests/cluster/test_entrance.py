@@ -79,7 +79,7 @@ def run_as(agent, user, script):
 
 
 @pytest.mark.parametrize("address", ADDRESSES)
-def test_root_and_members_change_things_and_strangers_do_not(agent, address):
+def test_only_root_and_group_members_may_make_changes(agent, address):
     assert run_as(agent, "root", CHANGE % address).endswith("200")
     assert run_as(agent, "operator1", CHANGE % address).endswith("200")
     said = run_as(agent, "stranger", CHANGE % address)
@@ -88,7 +88,7 @@ def test_root_and_members_change_things_and_strangers_do_not(agent, address):
     assert run_as(agent, "stranger", look) == "[]200"
 
 
-def test_a_unix_socket_asks_the_same(agent):
+def test_a_unix_socket_has_the_same_peer_check(agent):
     change = "curl -sS -w '%{http_code}' --unix-socket /run/nomad.sock -X PUT http://nomad"
     change += "/v1/system/gc"
     assert [run_as(agent, user, change)[-3:] for user in ("root", "operator1", "stranger")] == [
@@ -126,7 +126,7 @@ def test_a_job_that_follows_a_variable_shows_it_to_operators_only(agent, route):
     assert said.endswith("403") and "horse" not in said, said
 
 
-def test_the_agents_port_is_roots(agent):
+def test_the_rpc_port_is_restricted_to_root(agent):
     call = f"python3 /usr/share/nomad-test/call.py {HERE}"
     assert "Permission denied" not in run_as(agent, "root", call)
     assert "user" in run_as(agent, "stranger", call)
@@ -155,7 +155,7 @@ def test_no_task_changes_anything(agent, driver, user, network):
     purge(agent, "task")
 
 
-def test_another_machine_is_not_asked(agent):
+def test_remote_callers_are_not_checked(agent):
     """Only TLS or ACLs restrict remote callers. The agent warns at startup if it has neither."""
     other = boot("door2", f"{cluster.BRIDGE}=10.99.0.2/24")
     assert other.run("sh", "-c", CHANGE % HERE).stdout.endswith("200")
@@ -209,7 +209,7 @@ def test_a_conflict_shows_no_variable_to_the_audit_log(agent):
     assert "kaanaryhorse" not in agent.host.read("/var/log/nomad-audit/audit.log")
 
 
-def test_what_cannot_be_logged_is_not_done(agent):
+def test_a_request_that_cannot_be_audited_is_refused(agent):
     """A reload reopens the audit log, which fails because its directory is missing."""
     agent.host.run("mv", "/var/log/nomad-audit", "/var/log/elsewhere")
     agent.host.run("systemctl", "kill", "--kill-whom=main", "--signal=HUP", agent.unit)
@@ -279,7 +279,7 @@ def test_with_access_control_tokens_decide(agent):
     assert token["SecretID"] not in log + agent.host.journal()
 
 
-def test_https_hides_nobody(agent):
+def test_the_peer_check_applies_over_https(agent):
     """The thread that terminates TLS passes on the caller's identity. A client certificate grants
     the same access as root."""
     host = agent.host

@@ -44,7 +44,7 @@ def listen(agent, query, token=None):
 
 
 @pytest.mark.parametrize("where", [0, 1])
-def test_a_jobs_life_is_told_and_can_be_read_again(agents, where):
+def test_a_jobs_events_are_streamed_and_can_be_replayed(agents, where):
     agent, name = agents[where], f"web{where}"
     topics = "&".join(f"topic={t}:{name}" for t in ("Job", "Evaluation", "Allocation"))
     stream, seen = listen(agent, topics), []
@@ -64,7 +64,7 @@ def test_a_jobs_life_is_told_and_can_be_read_again(agents, where):
 
 
 @pytest.mark.parametrize("where", [0, 1])
-def test_a_token_hears_what_it_may_read_while_it_lasts(agents, where):
+def test_a_token_receives_permitted_events_while_it_is_valid(agents, where):
     agent, name = agents[where], f"job{where}"
     agent.cli("namespace", "apply", "team")
     agent.cli("acl", "policy", "apply", "team", "-", stdin='namespace "team" { policy = "read" }')

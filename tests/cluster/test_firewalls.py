@@ -90,12 +90,12 @@ def task_resolves(host, agent):
 
 
 def wait_for_task(host, agent, reaches, misses=()):
-    def is_so():
+    def has_expected_reach():
         seen = {line.split()[1] for line in matrix(host) if line.startswith("task ")}
         return set(reaches) <= seen and not set(misses) & seen
 
     host.ends = [end for end in host.ends if end.startswith(("lan=", "wan="))] + [agent.end]
-    wait_until(is_so, what=f"a way to {reaches} and none to {misses}")
+    wait_until(has_expected_reach, what=f"a way to {reaches} and none to {misses}")
 
 
 def test_ufw_reloads_and_its_denials_hold(gateway):  # noqa: F811

@@ -35,7 +35,7 @@ def push(server, listed=(), serf=None):
         return line.recv(4096)
 
 
-def test_the_pool_is_limited_and_gone_members_make_room(server):
+def test_the_pool_is_limited_and_departed_members_are_evicted(server):
     push(server, [member(f"m{i}") for i in range(1100)])
     assert len(members(server)) == 1024
     push(server, [member("m0", state=LEFT), member("new")])

@@ -9,7 +9,7 @@ import pytest
 from cluster import Agent, wait_until
 from conftest import boot, drop, need_binary
 from jobs import CONFIG, job, purge, ready
-from test_networks import left
+from test_networks import network_leftovers
 
 DUAL_STACK = CONFIG.replace("meta {", 'bridge_network_subnet_ipv6 = "fd00:a::/64"\n meta {')
 # Each namespace has the addresses 10.N.0.2 and fd00:N::2. The VPN is a tunnel through "wan", and
@@ -161,9 +161,9 @@ def test_a_saved_rule_set_brings_back_no_old_rule(gateway):
     agent = run_bridged(gateway)
     saved = "flush ruleset\n" + gateway.run("nft", "list", "ruleset").stdout
     purge(agent, "app")
-    wait_until(lambda: not left(gateway), what="no network")
+    wait_until(lambda: not network_leftovers(gateway), what="no network")
     gateway.run("nft", "-f", "-", stdin=saved)
-    wait_until(lambda: not left(gateway), what="no mapping")
+    wait_until(lambda: not network_leftovers(gateway), what="no mapping")
     gateway.restart()
     gateway.run("nft", "-f", "-", stdin=saved)
     ready(agent.start())
@@ -198,7 +198,7 @@ def test_another_subnet_waits_for_the_running_allocations(gateway):
     agent.wait_allocs("new")
     assert_task_reaches(gateway, agent, "10.2.0.2")
     purge(agent, "app", "new")
-    wait_until(lambda: not left(gateway), what="no network")
+    wait_until(lambda: not network_leftovers(gateway), what="no network")
     agent.stop()
     assert "=172.27." in run_bridged(gateway, agent.config).end
 
@@ -223,7 +223,7 @@ def test_a_helper_that_stops_without_networks_leaves_no_router(gateway):
     before = settled_matrix(gateway)
     agent = run_bridged(gateway, CONFIG)
     purge(agent, "app")
-    wait_until(lambda: not left(gateway), what="no network")
+    wait_until(lambda: not network_leftovers(gateway), what="no network")
     agent.stop()
     gateway.run("sh", "-ec", "systemctl stop nomad-helper; nft flush ruleset")
     assert matrix(gateway) == before

@@ -47,7 +47,7 @@ def wait_read(agent, alloc, path):
 
 
 @pytest.mark.like_nomad
-def test_a_task_can_show_who_it_is_and_others_can_check_it(agent):
+def test_a_task_gets_an_identity_that_others_can_verify(agent):
     agent.run_job(job("shown", SCRIPT, in_task=SHOWN))
     (alloc,) = agent.wait_allocs("shown")
     lines = wait_read(agent, alloc, "local/env").splitlines()
@@ -92,7 +92,7 @@ def test_a_task_reaches_the_api_with_its_token(agent):
     assert agent.host.run(*code, *shown, "http://x/v1/services").stdout == "200"
 
 
-def test_an_isolated_task_asks_for_itself(agent):
+def test_an_isolated_task_calls_the_task_api(agent):
     """The task calls the API as its own user, from its own root file system."""
     script = """
 ask() { curl -s -w ' %%{http_code}\\n' --unix-socket /secrets/api.sock "$@" http://x/v1/services; }

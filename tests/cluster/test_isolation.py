@@ -128,7 +128,8 @@ def test_a_download_sees_little_of_the_machine(agent):
     (alloc,) = agent.wait_allocs("slow", "complete")
     host.run("rm", "/run/answer")
     assert (seen, processes) == (["usr/bin"], ["1"])
-    assert f"/nomad.slice/nomad-{hexid(alloc)}.slice/" in cgroup  # The API treats the download as a task.
+    # The API treats the download as a task.
+    assert f"/nomad.slice/nomad-{hexid(alloc)}.slice/" in cgroup
 
 
 def test_a_download_runs_in_its_allocations_network(agent):

@@ -66,7 +66,7 @@ def login(agent, method, token, **more):
     return agent.cli("login", f"-method={method}", f"-login-token={token}", "-json", **more)
 
 
-def refused(agent, method, token):
+def login_error(agent, method, token):
     done = login(agent, method, token, check=False)
     assert done.returncode == 1 and not done.stdout
     return done.stderr
@@ -95,10 +95,10 @@ CLIENT = {"OIDCDiscoveryURL": URL, "OIDCClientSecret": SECRET,
           "AllowedRedirectURIs": ["http://127.0.0.1:4649/oidc/callback"]}
 
 
-def test_a_browser_brings_a_token(agent):
+def test_a_browser_login_returns_a_token(agent):
     add_method(agent, "corp", "oidc",
                {**CLIENT, "OIDCClientID": "nomad", "OIDCEnablePKCE": True}, DEV, OPS)
-    nomad(agent, "acl", "auth-method", "update", "-default", "corp")  # The update preserves the secret.
+    nomad(agent, "acl", "auth-method", "update", "-default", "corp")  # keeps the secret
     assert SECRET not in nomad(agent, "acl", "auth-method", "info", "corp").stdout
     said = browse(agent, "corp")
     assert "Successfully logged in via OIDC and corp" in said
@@ -110,27 +110,29 @@ def test_a_browser_brings_a_token(agent):
     assert SECRET not in agent.host.journal() and secret not in agent.host.journal()
 
 
-def test_a_cluster_can_sign_who_it_is(agent):
+def test_a_cluster_authenticates_with_a_client_assertion(agent):
     how = {"KeySource": "client_secret", "Audience": [f"{URL}/token"]}
     add_method(agent, "signer", "oidc",
                {**CLIENT, "OIDCClientID": "signer", "OIDCClientAssertion": how}, DEV)
     assert "Successfully logged in via OIDC and signer" in browse(agent, "signer")
 
 
-def test_tokens_of_other_parties_are_taken_by_their_keys(agent):
+def test_third_party_jwts_are_verified_with_their_keys(agent):
     config = {"JWKSURL": f"{URL}/jwks", "BoundAudiences": ["ci"], "BoundIssuer": [URL]}
     add_method(agent, "ci", "jwt", config, OPS)
     good = json.loads(login(agent, "ci", signed(agent, email="ann@example.org")).stdout)
     assert good["Policies"] == ["ops"] and good["Type"] == "client"
     assert good["ExpirationTTL"] == "1h0m0s"
-    assert "no role or policy bindings matched" in refused(agent, "ci", signed(agent, email="b"))
-    assert "for another audience" in refused(agent, "ci", signed(agent, aud="wiki"))
-    assert "invalid JWT issuer: me" in refused(agent, "ci", signed(agent, iss="me"))
-    assert "has expired" in refused(agent, "ci", signed(agent, iat=1, exp=2))
+    assert "no role or policy bindings matched" in login_error(
+        agent, "ci", signed(agent, email="b")
+    )
+    assert "for another audience" in login_error(agent, "ci", signed(agent, aud="wiki"))
+    assert "invalid JWT issuer: me" in login_error(agent, "ci", signed(agent, iss="me"))
+    assert "has expired" in login_error(agent, "ci", signed(agent, iat=1, exp=2))
     head, claims, _ = signed(agent).split(".")
-    assert "validate" in refused(agent, "ci", f"{head}.{claims}.AAAA")
-    assert "not a JSON Web Token" in refused(agent, "ci", "hello")
-    assert "the limit is 64 KiB" in refused(agent, "ci", "x" * 70000)
+    assert "validate" in login_error(agent, "ci", f"{head}.{claims}.AAAA")
+    assert "not a JSON Web Token" in login_error(agent, "ci", "hello")
+    assert "the limit is 64 KiB" in login_error(agent, "ci", "x" * 70000)
 
 
 def test_a_login_does_not_outlive_its_method(agent):
@@ -158,23 +160,23 @@ def test_a_long_claim_makes_no_long_token_name(agent):
     assert token["Name"] == "long:" + "x" * 248 + "..."
 
 
-def test_a_provider_that_is_away_is_named(agent):
+def test_an_unreachable_provider_is_named(agent):
     add_method(agent, "gone", "jwt", {"OIDCDiscoveryURL": "http://127.0.0.1:9/x"})
-    assert "http://127.0.0.1:9/x/.well-known/openid-configuration" in refused(
+    assert "http://127.0.0.1:9/x/.well-known/openid-configuration" in login_error(
         agent, "gone", signed(agent))
 
 
-def test_tokens_end_and_are_forgotten(agent):
+def test_tokens_expire_and_are_collected(agent):
     add_method(agent, "short", "jwt", {"JWKSURL": f"{URL}/jwks"}, ["-bind-type=management"],
                ttl="2s")
     token = json.loads(login(agent, "short", signed(agent)).stdout)
     assert token["Type"] == "management"
 
-    def over():
+    def has_expired():
         ask = ["acl", "token", "self", f"-token={token['SecretID']}"]
         return "expired" in agent.cli(*ask, check=False).stderr
 
-    wait_until(over, what="the token has expired")
+    wait_until(has_expired, what="the token has expired")
     assert token["AccessorID"] in nomad(agent, "acl", "token", "list").stdout
     nomad(agent, "system", "gc")
     assert token["AccessorID"] not in nomad(agent, "acl", "token", "list").stdout

@@ -80,11 +80,11 @@ def versions(agent, name):
 
 
 def wait_status(agent, name, version, status):
-    def there():
+    def has_status():
         found = agent.get(f"/v1/job/{name}/deployments")
         return [d for d in found if (d["JobVersion"], d["Status"]) == (version, status)]
 
-    return wait_until(there, 60, f"version {version} of {name}: {status}")[0]
+    return wait_until(has_status, 60, f"version {version} of {name}: {status}")[0]
 
 
 def wait_canary(agent, name):
@@ -95,7 +95,7 @@ def wait_canary(agent, name):
     wait_until(healthy, 60, "a healthy canary")
 
 
-def test_regions_take_turns_and_end_together(regions):
+def test_regions_deploy_in_order_and_finish_together(regions):
     west, east = regions
     done = run(east, "web", "echo 1")
     assert done.returncode == 0, done.stdout + done.stderr
@@ -125,7 +125,7 @@ def test_regions_take_turns_and_end_together(regions):
     assert east.get("/v1/job/web")["Stop"]
 
 
-def test_with_fail_all_a_region_that_was_done_goes_back_too(regions):
+def test_fail_all_also_reverts_a_finished_region(regions):
     west, _ = regions
     how = {"on_failure": "fail_all", "update": "auto_revert = true"}
     assert run(west, "all", "true", **how).returncode == 0
@@ -147,7 +147,7 @@ def test_a_region_before_the_one_that_failed_waits_to_be_unblocked(regions):
     assert west.get("/v1/job/some")["Stable"]
 
 
-def test_no_region_changes_unless_all_take_the_job(regions):
+def test_no_region_changes_unless_all_accept_the_job(regions):
     west, _ = regions
     done = run(west, "none", "true", second="moon")
     assert 'No region was changed. Region "moon": No path to region' in done.stderr

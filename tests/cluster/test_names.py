@@ -6,7 +6,7 @@ import pytest
 from cluster import wait_until
 from conftest import boot, drop, need_binary
 from jobs import CONFIG, job, purge, ready, restart_hard, start_agent
-from test_networks import left
+from test_networks import network_leftovers
 
 RESOLVED = """
 set -e
@@ -66,7 +66,7 @@ def is_routed(host):
     return "127.0.0.46" in host.run("resolvectl", "dns", "nomad", check=False).stdout
 
 
-def test_the_link_for_names_takes_no_subnet_from_the_host(agent):
+def test_the_dns_interface_takes_no_subnet_from_the_host(agent):
     wait_until(lambda: is_routed(agent.host))
     assert "172.26.64.0/20" not in agent.host.run("ip", "route").stdout
 
@@ -86,7 +86,7 @@ def test_resolved_keeps_its_fallback_servers(agent):
     wait_until(lambda: is_routed(agent.host))
 
 
-def test_a_service_is_called_by_its_name_while_it_is_well(agent):
+def test_a_service_resolves_while_it_is_healthy(agent):
     host = agent.host
     agent.run_job(job("api", SERVER, in_group=SERVICE, memory=64))
     (alloc,) = agent.wait_allocs("api")
@@ -116,11 +116,11 @@ with socket.create_connection(("127.0.0.46", 53), timeout=8) as s:
 """
 
 
-def test_questions_are_not_taken_from_a_peer_that_reads_no_answers(agent):
+def test_queries_are_not_read_from_a_peer_that_reads_no_responses(agent):
     assert agent.host.run("python3", "-c", NEVER_READS).stdout == "stopped\n"
 
 
-def test_many_names_leave_room_for_another(agent):
+def test_many_names_do_not_crowd_out_another(agent):
     names = [f"s{i}" for i in range(2100)]
     services = [{"Name": name, "Provider": "nomad", "Address": "192.0.2.1"} for name in names]
     many = agent.put("/v1/jobs/parse", {"JobHCL": job("many")})
@@ -141,7 +141,7 @@ def test_a_mapping_of_port_53_spares_the_hosts_resolver(agent):
     wait_until(lambda: "192.0.2.9" in agent.host.run("getent", "hosts", "own.service.nomad").stdout)
 
 
-def test_names_outlast_the_agent_until_they_are_turned_off(agent):
+def test_dns_outlasts_the_agent_until_it_is_disabled(agent):
     host = agent.host
     agent.stop()
     assert "192.0.2.9" in host.run("getent", "hosts", "own.service.nomad").stdout
@@ -150,7 +150,7 @@ def test_names_outlast_the_agent_until_they_are_turned_off(agent):
     wait_until(lambda: "~nomad" not in host.run("resolvectl", "domain", "nomad").stdout)
     assert "192.0.2.9" in host.run("dig", "+short", "@172.26.64.1", "own.service.nomad").stdout
     purge(agent, "own")
-    wait_until(lambda: not left(host), what="no network")
+    wait_until(lambda: not network_leftovers(host), what="no network")
     restart_hard(agent)
     wait_until(lambda: "nomad_dns" not in host.run("nft", "list", "tables").stdout)
     wait_until(lambda: host.unit("nomad-dns", "MainPID")["MainPID"] == "0")

@@ -10,7 +10,7 @@ from cluster import Agent, wait_until
 from conftest import need_binary
 from jobs import CONFIG, NO_RETRY, alloc_path, events, job, purge, ready
 from test_network_privileges import restart_with
-from test_networks import has_network, left
+from test_networks import has_network, network_leftovers
 
 # Records each call. A file named after the job makes ADD wait or DEL fail.
 MAPPER = """#!/usr/bin/python3
@@ -117,7 +117,7 @@ def test_a_restarted_agent_waits_for_the_plugins_of_its_predecessor(agent):
     agent.wait_allocs("twice")
     assert (count_calls(agent, "ADD twice"), count_calls(agent, "DEL twice")) == (1, 0)
     purge(agent, "twice")
-    wait_until(lambda: not left(agent.host), what="the removal")
+    wait_until(lambda: not network_leftovers(agent.host), what="the removal")
 
 
 def test_a_port_and_address_stay_claimed_until_their_mapping_is_removed(agent):
@@ -132,7 +132,7 @@ def test_a_port_and_address_stay_claimed_until_their_mapping_is_removed(agent):
         assert len(addresses(agent)) == 1
     finally:
         agent.host.run("rm", "/run/fail-stuck")
-    wait_until(lambda: not left(agent.host), what="the removal")
+    wait_until(lambda: not network_leftovers(agent.host), what="the removal")
     assert not addresses(agent)
     tries = (try_in_other_namespace(agent, f"late{i}", "host", "static = 7001") for i in count())
     wait_until(lambda: next(tries)["ClientStatus"] == "complete", what="the port's release")

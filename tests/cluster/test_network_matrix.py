@@ -15,7 +15,7 @@ from cluster import Agent, wait_until
 from conftest import boot, drop
 from jobs import CONFIG, ready, task
 from test_dns import DNSMASQ
-from test_networks import driver_is_well, has_network
+from test_networks import driver_is_healthy, has_network
 
 NODE, PEER, NODE6, PEER6 = "10.99.0.1", "10.99.0.2", "fd99::1", "fd99::2"
 COMBINATIONS = list(product(["exec", "raw_exec", "docker"], ["host", "bridge", "cni/own"]))
@@ -93,7 +93,7 @@ def agent(request, peer):
     config = CONFIG.replace("meta {", settings + "meta {").replace("127.0.0.1", NODE)
     agent = ready(Agent(host, args=[], config=config).start())
     agent.peer, agent.dual = peer, dual
-    wait_until(lambda: driver_is_well(agent, "docker") and has_network(agent, "cni/own"))
+    wait_until(lambda: driver_is_healthy(agent, "docker") and has_network(agent, "cni/own"))
     for i, (driver, mode) in enumerate(COMBINATIONS):
         text = task("t", driver, SERVER)
         if driver == "docker":
@@ -170,5 +170,5 @@ if int(os.environ.get("NOMAD_TEST_SCALE") or 1) > 1:
 
 
 @pytest.mark.parametrize("agent, disrupt", CASES, indirect=["agent"], scope="module")
-def test_ports_and_names_work_afterwards(agent, disrupt):
+def test_ports_and_dns_work_afterwards(agent, disrupt):
     disrupt(agent)

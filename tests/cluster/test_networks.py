@@ -81,7 +81,7 @@ def run_in(agent, alloc, *argv):
     return agent.cli("alloc", "exec", alloc["ID"], *argv).stdout
 
 
-def left(host):
+def network_leftovers(host):
     """Returns the namespaces, links and port mappings of allocations that remain on the host."""
     names = host.run("sh", "-c", "ls /run/nomad/netns 2>/dev/null || true").stdout.split()
     links = [line for line in host.read("/proc/net/dev").splitlines() if "nmd" in line]
@@ -95,7 +95,7 @@ def port_of(alloc):
 
 
 @pytest.mark.parametrize("driver", ["raw_exec", "exec"])
-def test_a_mapped_port_answers_everywhere(pair, driver):
+def test_a_mapped_port_is_reachable_from_everywhere(pair, driver):
     agent, other = pair
     agent.run_job(JOB % {"name": "web", "count": 2, "driver": driver})
     allocs = [agent.get(f"/v1/allocation/{a['ID']}") for a in agent.wait_allocs("web", count=2)]
@@ -123,10 +123,10 @@ def test_a_mapped_port_answers_everywhere(pair, driver):
         ):
             assert line in env.splitlines()
     agent.cli("job", "stop", "-purge", "web")
-    wait_until(lambda: not left(agent.host), what="nothing of the networks")
+    wait_until(lambda: not network_leftovers(agent.host), what="nothing of the networks")
 
 
-def test_checks_ask_where_users_do(pair):
+def test_checks_probe_the_addresses_that_callers_use(pair):
     """Checks probe the mapped port and the allocation's own port, and run inside its network."""
     agent, _ = pair
     inside = {"command": "/usr/bin/curl", "args": ["-sf", "http://127.0.0.1:8080/"]}
@@ -138,22 +138,22 @@ def test_checks_ask_where_users_do(pair):
     (alloc,) = agent.wait_allocs("checked")
     wait_status(agent, alloc, http="success", tcp="success", script="success")
     agent.cli("job", "stop", "-purge", "checked")
-    wait_until(lambda: not left(agent.host), what="nothing of the networks")
+    wait_until(lambda: not network_leftovers(agent.host), what="nothing of the networks")
 
 
-def test_what_was_flushed_comes_back(pair):
+def test_flushed_firewall_rules_are_restored(pair):
     """The bridge itself is restored too. Mode "none" provides only a loopback interface."""
     agent, other = pair
     agent.run_job(JOB % {"name": "web", "count": 1, "driver": "exec"})
     alloc = agent.get("/v1/allocation/" + agent.wait_allocs("web")[0]["ID"])
 
-    def answers():
+    def is_reachable():
         return fetch(other, agent.host.address, port_of(alloc))[0] == alloc["ID"]
 
-    wait_until(answers, what="the server")
+    wait_until(is_reachable, what="the server")
     for spoil in (["nft", "flush", "ruleset"], ["ip", "link", "delete", "nomad"]):
         agent.host.run(*spoil)
-        wait_until(answers, what="an answer after " + " ".join(spoil))
+        wait_until(is_reachable, what="an answer after " + " ".join(spoil))
     alone = JOB.replace('"bridge"', '"none"').replace('port "http" { to = 8080 }', "")
     alone = alone.replace("/usr/bin/python3", "/bin/sleep")
     alone = alone.replace("/usr/share/nomad-test/server.py", "1h")
@@ -162,7 +162,7 @@ def test_what_was_flushed_comes_back(pair):
     assert agent.cli("alloc", "exec", alloc["ID"], "ls", "/sys/class/net").stdout.split() == ["lo"]
     for name in ("web", "alone"):
         agent.cli("job", "stop", "-purge", name)
-    wait_until(lambda: not left(agent.host), what="nothing of the networks")
+    wait_until(lambda: not network_leftovers(agent.host), what="nothing of the networks")
 
 
 CNI = """{
@@ -232,12 +232,12 @@ def docked():
     host.write("/opt/cni/bin/moody", MOODY, "0755")
     agent = ready(Agent(host, args=[], config=CONFIG).start())
     wait_until(lambda: has_bridge(agent), what="bridge networks on the node")
-    wait_until(lambda: agent.get("/v1/agent/self") and driver_is_well(agent, "docker"))
+    wait_until(lambda: agent.get("/v1/agent/self") and driver_is_healthy(agent, "docker"))
     yield agent
     drop(host)
 
 
-def driver_is_well(agent, name):
+def driver_is_healthy(agent, name):
     node = agent.get("/v1/node/" + agent.get("/v1/nodes")[0]["ID"])
     return node["Drivers"][name]["Healthy"]
 
@@ -259,11 +259,11 @@ def test_containers_and_processes_share_a_network(docked):
     restart_hard(agent)
     assert fetch(host, "127.0.0.1", port_of(alloc)) == ["box0\n"]
     agent.cli("job", "stop", "-purge", "mixed")
-    wait_until(lambda: not left(host) and not containers(host), what="nothing of them")
+    wait_until(lambda: not network_leftovers(host) and not containers(host), what="nothing of them")
     assert host.run("test", "-e", f"/run/nomad/etc/{alloc['ID']}", check=False).returncode
 
 
-def answers_of_plugged(agent, count):
+def cni_responses(agent, count):
     """Queries all allocations of the CNI job, through the mapped port and at their own address."""
     for alloc in agent.wait_allocs("plugged", count=count):
         alloc = agent.get(f"/v1/allocation/{alloc['ID']}")
@@ -273,25 +273,25 @@ def answers_of_plugged(agent, count):
             wait_until(lambda: fetch(agent.host, *at)[0] == alloc["ID"], what=f"an answer of {at}")
 
 
-def test_plugins_make_a_network(docked):
+def test_cni_plugins_create_a_network(docked):
     """The operator's CNI network survives an agent restart, and a failed CNI DEL is retried."""
     agent, host = docked, docked.host
     wait_until(lambda: has_network(agent, "cni/own"), what="the network on the node")
     args = '{ COLOUR = "${meta.rack}", AT = "${NOMAD_ALLOC_DIR}" }'
     text = JOB.replace('"bridge"', f'"cni/own"\n cni {{ args = {args} }}')
     agent.run_job(text % {"name": "plugged", "count": 2, "driver": "exec"})
-    answers_of_plugged(agent, 2)
+    cni_responses(agent, 2)
     args = host.read("/run/args")
     directory = f"/var/lib/nomad/alloc/{args[-36:]}"
     assert f"IgnoreUnknown=true;AT={directory};COLOUR=r1;NOMAD_REGION=global;" in args
     restart_hard(agent)
-    answers_of_plugged(agent, 2)
+    cni_responses(agent, 2)
     host.write("/run/moody", "")
     agent.cli("job", "stop", "-purge", "plugged")
     wait_until(lambda: "not now" in host.journal("nomad"), what="a plugin's refusal")
-    assert left(host)
+    assert network_leftovers(host)
     host.run("rm", "/run/moody")
-    wait_until(lambda: not left(host), what="nothing of the networks")
+    wait_until(lambda: not network_leftovers(host), what="nothing of the networks")
     assert not host.run("sh", "-c", "ls /var/lib/cni/networks/own | grep ^10 || true").stdout
 
 
@@ -331,10 +331,10 @@ def test_plugins_and_dockerd_leave_a_port_of_the_host_alone(docked):
         assert reason in str(said), said
         agent.cli("job", "stop", "-purge", "-detach", name)
     assert "Directory listing" in fetch(host, "127.0.0.1", 7001)[0]
-    wait_until(lambda: not left(host) and not containers(host), what="nothing of them")
+    wait_until(lambda: not network_leftovers(host) and not containers(host), what="nothing of them")
 
 
-def test_the_words_of_a_plugin_reach_the_user(docked):
+def test_a_plugins_error_message_reaches_the_user(docked):
     agent = docked
     text = JOB.replace('"bridge"', '"cni/broken"')
     text = text.replace("task", "restart { attempts = 0 }\n task")
@@ -343,7 +343,7 @@ def test_the_words_of_a_plugin_reach_the_user(docked):
     words = str(failed["TaskStates"])
     assert 'network cni/broken: CNI plugin "bridge": ' in words and "no-such" in words
     agent.cli("job", "stop", "-purge", "broken")
-    wait_until(lambda: not left(agent.host), what="nothing of the networks")
+    wait_until(lambda: not network_leftovers(agent.host), what="nothing of the networks")
 
 
 MANY = """
@@ -384,7 +384,7 @@ def test_nothing_leaks_when_the_helper_dies_all_the_time(pair):
     agent, host = pair[0], pair[0].host
     agent.run_job(MANY.replace("250", "1").replace('"many"', '"one"'))
     agent.wait_allocs("one", "complete")
-    wait_until(lambda: not left(host), what="no network")
+    wait_until(lambda: not network_leftovers(host), what="no network")
     before, deaths, end = count_links(host), [], threading.Event()
     # With its restart delay, the helper would be down at most kills instead of at work.
     host.write("/run/systemd/system/nomad-helper.service.d/test.conf", "[Service]\nRestartSec=0\n")
@@ -405,5 +405,5 @@ def test_nothing_leaks_when_the_helper_dies_all_the_time(pair):
         end.set()
         killer.join()
     assert sum(deaths) > 20
-    wait_until(lambda: not left(host), what="no network")
+    wait_until(lambda: not network_leftovers(host), what="no network")
     assert count_links(host) == before

@@ -95,7 +95,7 @@ def test_the_id_of_a_purged_node_reveals_no_jobs_of_another_pool(agent, pool):
     assert ("Permission denied" in error) == (pool == "dev")
 
 
-def test_the_answer_of_another_region_proves_no_node(hosts):
+def test_a_response_from_another_region_authenticates_no_node(hosts):
     here, there = hosts(2)
     home = fleet.server(here, "bootstrap_expect = 1").start()
     abroad = fleet.server(there, "bootstrap_expect = 1", 'region = "far"').start()

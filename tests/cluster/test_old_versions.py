@@ -90,7 +90,7 @@ def test_a_token_cannot_aim_auto_revert_at_what_it_may_not_submit(server, name, 
         assert as_writer(server, name, "/stable", JobVersion=version, Stable=False)[0] == 200
 
 
-def test_following_a_variable_again_needs_the_right_to_read_it(server):
+def test_following_a_variable_again_needs_read_permission(server):
     def resubmit(**changes):
         stored = server.get("/v1/job/follows?namespace=a")
         return as_writer(server, "follows", "", Job=stored | changes)
@@ -110,7 +110,7 @@ def test_following_a_variable_again_needs_the_right_to_read_it(server):
 
 
 @pytest.mark.parametrize("purge", ["false", "true"])
-def test_a_submission_beside_a_stop_does_not_go_on_following(server, purge):
+def test_a_submission_that_races_with_a_stop_does_not_keep_following(server, purge):
     """It was checked against the running job, so it must not be applied after the stop."""
     path = f"/v1/job/races-{purge}?namespace=a"
     for _ in range(10):

@@ -141,7 +141,7 @@ def lose_state(server, clients):
         wait_until(lambda c=client: "nomad node stop-orphans" in status_of(c), what="a warning")
 
 
-def test_the_page_recovers_a_cluster_without_restarting_a_task(agents):
+def test_the_manual_recovers_a_cluster_without_restarting_a_task(agents):
     server, *clients = agents
     create_volume(server, "data", clients[0])
     server.cli("var", "put", "nomad/jobs/web", "password=first")

@@ -9,7 +9,7 @@ import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
 from jobs import CONFIG, commands, job, ready
-from test_access import CLOSED, new_token, refused, region
+from test_access import CLOSED, new_token, assert_forbidden, region
 
 # A server handles these locally: one from its state, and one about its own process.
 LOCAL_PATHS = ("/v1/acl/tokens?stale", "/v1/agent/self")
@@ -139,7 +139,9 @@ def test_a_region_keeps_its_copies_when_its_token_is_narrowed(regions):
 def test_a_refusal_names_the_region_that_a_request_was_sent_to(regions):
     there = regions[1]
     there.token = there.put("/v1/acl/token", {"Name": "local", "Type": "management"})["SecretID"]
-    assert 'authoritative region "eu"' in refused(there, "PUT", "/v1/namespace/n", {"Name": "n"})
+    assert 'authoritative region "eu"' in assert_forbidden(
+        there, "PUT", "/v1/namespace/n", {"Name": "n"}
+    )
 
 
 def test_a_region_refuses_the_snapshot_of_its_neighbour(regions):

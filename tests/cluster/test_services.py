@@ -75,14 +75,14 @@ def instances(agent, name):
 
 
 def wait_instances(agent, name, count=1):
-    def there():
+    def has_instances():
         found = instances(agent, name)
         return [found] if len(found) == count else None
 
-    return wait_until(there)[0]
+    return wait_until(has_instances)[0]
 
 
-def test_a_service_is_there_while_its_task_runs(agent):
+def test_a_service_is_registered_while_its_task_runs(agent):
     agent.run_job(web())
     (alloc,) = agent.wait_allocs("web")
     (one,) = wait_instances(agent, "web")
@@ -142,7 +142,7 @@ def test_the_command_line_lists_shows_and_deletes(agent):
     wait_instances(agent, "shop", 0)
 
 
-def test_a_service_goes_before_its_shutdown_delay(agent):
+def test_a_service_is_deregistered_before_its_shutdown_delay(agent):
     text = web(name="slow", port=8083)
     agent.run_job(text.replace('group "g" {', 'group "g" {\nshutdown_delay = "1h"'))
     (alloc,) = agent.wait_allocs("slow")
@@ -248,7 +248,7 @@ def test_a_groups_service_stays_while_a_task_restarts(agent):
 
 @pytest.mark.usefixtures("slow")
 @pytest.mark.parametrize("name", ["ring-group", "ring-task"])
-def test_tasks_that_read_their_own_service_come_to_rest(agent, name):
+def test_tasks_that_read_their_own_service_stop_restarting(agent, name):
     for alloc in agent.wait_allocs(name, count=2):
         wait_until(lambda: len(local_file(agent, alloc, "settled").split()) == 2, what="rest")
         assert len(events(agent, alloc, "Started")) <= 3
@@ -256,7 +256,7 @@ def test_tasks_that_read_their_own_service_come_to_rest(agent, name):
 
 
 @pytest.mark.usefixtures("slow")
-def test_a_task_that_ranges_over_all_services_comes_to_rest(agent):
+def test_a_task_that_ranges_over_all_services_stops_restarting(agent):
     (alloc,) = agent.wait_allocs("all")
     wait_until(lambda: local_file(agent, alloc, "settled").split() == ["8090"], what="rest")
     purge(agent, "all")
@@ -385,7 +385,7 @@ def test_a_groups_check_gives_a_restarted_prestart_sidecar_its_grace(agent):
     purge(agent, "proxy")
 
 
-def test_status_names_services_and_says_what_nobody_is_told_of(agent):
+def test_status_lists_services_and_reports_unregistered_ones(agent):
     text = web(name="seen", port=8082).replace('provider = "nomad"', "", 1)
     ran = agent.run_job(text)
     assert 'no node has Consul, so nobody is told of service "seen"' in ran.stdout
@@ -410,7 +410,7 @@ def test_status_names_services_and_says_what_nobody_is_told_of(agent):
     agent.cli("job", "stop", "-purge", "-detach", "seen")
 
 
-def reached(host, port, times=12):
+def responding_allocs(host, port, times=12):
     """Sends several requests to the port, and returns the allocations that responded."""
     found = set()
     for _ in range(times):
@@ -423,11 +423,11 @@ def reached(host, port, times=12):
 def wait_reached(agent, port, count):
     """Waits until the responses come from exactly the running instances."""
 
-    def all_answer():
+    def all_respond():
         ids = {a["ID"] for a in agent.allocs("api") if a["ClientStatus"] == "running"}
-        return len(ids) == count and reached(agent.host, port) == ids
+        return len(ids) == count and responding_allocs(agent.host, port) == ids
 
-    wait_until(all_answer)
+    wait_until(all_respond)
 
 
 def test_haproxy_nginx_and_prometheus_follow_a_service(agent):

@@ -5,7 +5,7 @@ import fleet
 from cluster import wait_until
 from conftest import need_binary
 from jobs import JAR, events, task
-from test_volume_makers import PLUGIN, PLUGINS, SETTINGS, SPEC, there
+from test_volume_makers import PLUGIN, PLUGINS, SETTINGS, SPEC, path_exists
 
 JAVA = """#!/bin/sh
 if [ "$1" = -version ] && [ ! -e /srv/slow ]; then
@@ -65,7 +65,7 @@ def test_a_client_that_restarts_during_slow_checks_is_not_lost(hosts):
 
     two.write("/srv/dockerd.py", DOCKERD)
     two.start_unit("slow-dockerd", "/usr/bin/python3", "/srv/dockerd.py")
-    wait_until(lambda: there(client, "/run/slow-dockerd.sock"), what="dockerd's socket")
+    wait_until(lambda: path_exists(client, "/run/slow-dockerd.sock"), what="dockerd's socket")
     two.write("/srv/slow", "")
     two.write("/srv/wait", "")
     client.stop()

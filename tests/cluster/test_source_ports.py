@@ -9,7 +9,7 @@ from cluster import Agent, wait_until
 from conftest import boot, drop, need_binary
 from jobs import CONFIG, NO_RETRY, job, purge, ready
 from test_network_privileges import restart_with
-from test_networks import has_bridge, left
+from test_networks import has_bridge, network_leftovers
 
 SETTINGS = CONFIG.replace("client {", 'client {\n bridge_network_subnet_ipv6 = "fd00:a::/64"\n')
 PEERS = ["::ffff:10.99.0.2", "fd99::2"]
@@ -105,7 +105,7 @@ def test_a_task_sends_only_from_the_source_ports_and_from_its_own(pair):
                 assert 32768 <= seen_port(agent, other, kind, port, address) <= 60999
         assert seen_port(agent, owner, UDP, 7002, address) == 7002
     purge(agent, "owner", "other")
-    wait_until(lambda: not left(agent.host), what="the removal of all elements")
+    wait_until(lambda: not network_leftovers(agent.host), what="the removal of all elements")
 
 
 def test_a_pending_connection_does_not_receive_one_for_the_node(pair):

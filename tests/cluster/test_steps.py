@@ -11,7 +11,7 @@ from cluster import PATIENCE, wait_until
 from conftest import boot, drop, need_binary
 from dockerd import docker_host, docker_job
 from jobs import CONFIG, NO_RETRY, job, main_pid, ready
-from test_networks import left
+from test_networks import network_leftovers
 from test_tasks import KILLS
 
 DIE_AT = f"{cluster.ROOT}/build-san/tests/cluster/die_at.so"
@@ -107,4 +107,4 @@ def test_an_agent_killed_at_each_of_its_steps_runs_everything_once(agent):
     wait_until(lambda: len(ran()) >= len(orders.made), what="the output of all")
     assert ran() == sorted(orders.made)
     assert pids() == stays
-    wait_until(lambda: not left(agent.host), what="nothing of their networks")
+    wait_until(lambda: not network_leftovers(agent.host), what="nothing of their networks")

@@ -79,13 +79,13 @@ def endless(host):
     return host
 
 
-def asked(host):
+def dockerd_got_request(host):
     return host.run("test", "-e", "/run/asked", check=False).returncode == 0
 
 
-def test_an_agent_stops_while_dockerd_answers(endless):
+def test_an_agent_stops_during_a_response_from_dockerd(endless):
     agent = cluster.Agent(endless, args=[], config=CONFIG + ENDLESS).start()
-    wait_until(lambda: asked(endless), what="the agent's question")
+    wait_until(lambda: dockerd_got_request(endless), what="the agent's question")
     agent.stop()
     assert endless.unit(agent.unit, "Result")["Result"] == "success"
 
@@ -111,7 +111,7 @@ def test_an_agent_that_cannot_start_ends(endless):
     assert ended == {"Result": "exit-code", "ExecMainStatus": "1"}
 
 
-def test_containers_end_before_what_runs_them():
+def test_containers_stop_before_their_runtime():
     """All units are stopped at once, as in a system shutdown."""
     need_binary()
     if not shutil.which("dockerd") or not shutil.which("containerd"):
@@ -131,7 +131,7 @@ def test_containers_end_before_what_runs_them():
 
 
 @pytest.mark.parametrize("packaged", [False, True])
-def test_tasks_end_before_what_they_need_when_the_machine_goes_down(packaged):
+def test_tasks_stop_before_their_dependencies_at_shutdown(packaged):
     need_binary()
     host, parts = boot("down"), ["network", "nss-lookup", "sysinit"]
     for name in parts:

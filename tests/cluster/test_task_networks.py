@@ -10,7 +10,7 @@ from cluster import Agent, wait_until
 from conftest import drop
 from jobs import CONFIG, LIFE, outages, purge, ready, restart_hard, said, task, task_state
 from test_checks import wait_status
-from test_networks import driver_is_well, has_network
+from test_networks import driver_is_healthy, has_network
 
 SETTINGS = 'bridge_network_subnet_ipv6 = "fd0a::/64"\n meta {'
 GROUP = 'job "%s" {\n group "g" {\n %s\n }\n}'
@@ -35,7 +35,7 @@ def agent():
         network = {"name": name, "type": "ptp", "ipam": ipam} | own
         host.write(f"/opt/cni/config/{name}.conf", json.dumps(network))
     agent = ready(Agent(host, args=[], config=CONFIG.replace("meta {", SETTINGS)).start())
-    wait_until(lambda: driver_is_well(agent, "docker") and has_network(agent, "cni/old"))
+    wait_until(lambda: driver_is_healthy(agent, "docker") and has_network(agent, "cni/old"))
     yield agent
     drop(host)
 
@@ -232,7 +232,7 @@ def test_while_dockerd_is_away_nothing_counts_as_running_that_does_not(agent):
     agent.cli("job", "stop", "-detach", "waits")
     agent.wait_allocs("waits", "complete")
     dockerd.start_dockerd(agent.host)
-    wait_until(lambda: driver_is_well(agent, "docker"))
+    wait_until(lambda: driver_is_healthy(agent, "docker"))
     agent.cli("alloc", "restart", "-all-tasks", after["ID"])
     wait_until(lambda: len(said(agent, after, "Task started")) == 3, what="the prestart task again")
     assert not said(agent, alloc, "address_mode")
@@ -254,7 +254,7 @@ def test_a_cni_address_is_released_if_its_job_was_stopped_during_a_reboot(agent)
     agent.config = config
     ready(agent.start())
     wait_until(lambda: agent.host.run("test", "-e", lease, check=False).returncode, what="no lease")
-    wait_until(lambda: driver_is_well(agent, "docker"))
+    wait_until(lambda: driver_is_healthy(agent, "docker"))
     purge(agent, "away")
 
 
@@ -264,7 +264,7 @@ def test_a_container_that_has_ended_with_dockerd_loses_its_service(agent):
     agent.host.run("systemctl", "stop", "dockerd")
     wait_until(lambda: not agent.get("/v1/service/ends"), what="no service")
     dockerd.start_dockerd(agent.host)
-    wait_until(lambda: driver_is_well(agent, "docker"))
+    wait_until(lambda: driver_is_healthy(agent, "docker"))
     purge(agent, "ends")
 
 
@@ -277,7 +277,7 @@ def test_a_holder_that_fails_last_leaves_no_unit(agent):
     dockerd.start_dockerd(agent.host)
     agent.wait_allocs("last", "complete")
     purge(agent, "last")
-    wait_until(lambda: driver_is_well(agent, "docker"))
+    wait_until(lambda: driver_is_healthy(agent, "docker"))
 
 
 def service(name, mode, more=""):

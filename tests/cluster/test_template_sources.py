@@ -71,7 +71,7 @@ def wait_text(agent, alloc, name, text):
     wait_until(lambda: agent.host.read(path).strip() == text, what=f"{name} with {text}")
 
 
-def test_variables_and_services_are_read_with_the_rights_of_the_task(agent):
+def test_variables_and_services_are_read_with_the_tasks_permissions(agent):
     own, other = "nomad/jobs/reads", "nomad/jobs/other"
     put_variable(agent, other, user="hidden")
     texts = {
@@ -99,7 +99,7 @@ def test_variables_and_services_are_read_with_the_rights_of_the_task(agent):
     purge(agent, "reads")
 
 
-def test_consul_is_asked_with_a_token_of_the_tasks_own(agent, consul):
+def test_consul_is_queried_with_the_tasks_own_token(agent, consul):
     texts = {
         "key": '{{ key "app/a" }} {{ keyOrDefault "app/none" "preset" }}',
         "tree": '{{ range tree "app" }}{{ .Key }}={{ .Value }} {{ end }}',

@@ -46,7 +46,7 @@ def read(agent, alloc, path):
     return agent.host.read(alloc_path(agent, alloc, f"t/{path}"))
 
 
-def test_a_template_is_there_before_its_task(agent):
+def test_a_template_is_rendered_before_its_task_starts(agent):
     own = 'perms = "640"\n  uid = 65534\n  gid = 12'
     date = template('{{ sprig_toDate "2006-01-02" "2023-07-01" }}', "local/date")
     blocks = template("{{ if true }}yes{{ end }}") + template("plain", "secrets/a/b", own) + date
@@ -128,7 +128,7 @@ def test_several_changes_are_one_restart(agent):
     purge(agent, "again", "after")
 
 
-def test_other_ways_to_tell_a_task(agent):
+def test_change_modes_other_than_restart(agent):
     put(agent, "tell", signal=1, script=1, noop=1)
     command = """
   change_script {
@@ -268,7 +268,7 @@ def test_a_task_that_is_not_notified_keeps_its_variables_until_it_restarts(agent
     purge(agent, "quiet")
 
 
-def test_a_turn_that_an_earlier_agent_has_begun_ends_when_the_task_is_healthy(agent):
+def test_a_restart_slot_of_an_earlier_agent_is_released_when_the_task_is_healthy(agent):
     put(agent, "turns", word="one")
     text = template("WORD=" + VALUE % ("turns", "word"), more="env = true\n rolling = true")
     update = 'update {\n min_healthy_time = "4s"\n}'
@@ -306,7 +306,7 @@ secret "own" {
 """
 
 
-def test_a_program_of_the_operators_gives_secrets(agent):
+def test_a_secret_provider_plugin_supplies_secrets(agent):
     """The provider is the manual's example, and is installed after the job that needs it."""
     program, encrypt = commands("templates.md", "creds"), commands("templates.md", "encrypt")
     (block,) = blocks_of("templates.md", "Secret provider plugins")
@@ -380,7 +380,7 @@ def test_the_templates_of_a_task_are_limited_together(agent, name, blocks, limit
     purge(agent, name)
 
 
-def test_keys_that_are_no_longer_read_make_room_for_new_ones(agent):
+def test_keys_that_are_no_longer_read_do_not_count_towards_the_limit(agent):
     put(agent, "moves", n=1)
     text = '{{ $n := (nomadVar "nomad/jobs/moves").n }}{{ $n }}' + SERVICES % (1100, "$n")
     agent.run_job(job("moves", in_task=template(text, more='change_mode = "noop"')))

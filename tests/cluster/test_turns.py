@@ -73,10 +73,10 @@ def read_all(agents, name):
 def wait_all(agents, name, texts, timeout=60):
     """Waits until the files of all tasks have exactly the expected contents."""
 
-    def there():
+    def all_match():
         return list(read_all(agents, name).values()) == [texts] * COUNT
 
-    wait_until(there, timeout, f"{texts} in {name} of {COUNT} tasks")
+    wait_until(all_match, timeout, f"{texts} in {name} of {COUNT} tasks")
 
 
 def last_written(agents, name):
@@ -92,7 +92,7 @@ def restart_after(server, alloc, since):
     return (begun, started) if since * 1e9 < begun < started else None
 
 
-def most_at_once(agents, since):
+def peak_restarts(agents, since):
     """Returns the peak number of concurrent restarts after `since`, according to task events."""
     times = []
     for alloc in agents[0].wait_allocs("many", count=COUNT):
@@ -105,7 +105,7 @@ def most_at_once(agents, since):
     return most
 
 
-def test_fifty_tasks_have_a_new_value_at_once_and_restart_in_turns(agents):
+def test_fifty_tasks_get_a_new_value_at_once_and_restart_in_batches(agents):
     put(agents, "one")
     agents[0].run_job(job("many", SCRIPT, COUNT, memory=10, in_group=UPDATE, in_task=TEMPLATE))
     wait_all(agents, "starts", ["one"])
@@ -116,7 +116,7 @@ def test_fifty_tasks_have_a_new_value_at_once_and_restart_in_turns(agents):
     print(f"\n{COUNT} tasks on 3 nodes had it after {last_written(agents, 'env') - begun:.2f} s")
     wait_all(agents, "starts", ["one", "two"], 180)
     print(f"all had restarted after {last_written(agents, 'starts') - begun:.2f} s")
-    assert most_at_once(agents, begun) <= PARALLEL
+    assert peak_restarts(agents, begun) <= PARALLEL
 
 
 def test_an_agent_that_dies_at_each_step_neither_loses_nor_doubles_a_restart(agents):
@@ -131,5 +131,5 @@ def test_an_agent_that_dies_at_each_step_neither_loses_nor_doubles_a_restart(age
     wait_all(agents, "starts", ["one", "two", "three"], 600)
     print(f"\nthe agent has died until step {mortal.step()}")
     mortal.live()
-    assert most_at_once(agents, begun) <= PARALLEL
+    assert peak_restarts(agents, begun) <= PARALLEL
     assert set(map(tuple, read_all(agents, "starts").values())) == {("one", "two", "three")}

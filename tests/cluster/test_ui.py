@@ -54,7 +54,7 @@ def deploy(agent, text):
     agent.cli("job", "run", "-", stdin=text)
 
 
-def look(page, name):
+def check_layout(page, name):
     """Checks accessibility and page width at desktop and phone sizes."""
     for width, scheme in ((1200, "light"), (400, "dark")):
         page.screen(width, scheme)
@@ -86,7 +86,7 @@ def test_a_failing_job_is_found_read_and_reverted_on_a_phone(agent, page):
     page.see("cannot reach the database")
     page.see("Exit Code: 3")
     wait_until(lambda: agent.get("/v1/job/shop/deployment")["TaskGroups"]["g"]["UnhealthyAllocs"])
-    look(page, "failing")
+    check_layout(page, "failing")
     page.press("Revert to version 0")
     page.miss("Current problems")
     page.follow("Jobs")
@@ -184,7 +184,7 @@ def test_the_keyboard_reaches_a_log_that_follows_and_a_terminal(agent, page, xte
     page.type("echo $NOMAD_JOB_NAME | tee /tmp/typed; exit 4\n")
     page.see("exit code 4")
     assert agent.host.read("/tmp/typed") == "talk\n"
-    look(page, f"terminal-{xterm}")
+    check_layout(page, f"terminal-{xterm}")
     page.press("Connect")  # This closes the first terminal, and leaving the page closes the second.
     page.see("Connected")
     page.follow("Jobs")
@@ -226,7 +226,7 @@ def test_a_variable_is_written_but_not_over_anothers_change(agent, page):
     assert agent.get("/v1/var/app/db")["Items"] == {HOSTILE: "theirs"}
 
 
-def test_every_page_shows_hostile_names_as_text_and_has_no_barriers(agent, page):
+def test_every_page_shows_hostile_names_as_text_and_is_accessible(agent, page):
     name = HOSTILE.replace(" ", "/")
     service = f'service {{\n provider = "nomad"\n name = "web"\n tags = [{quoted(HOSTILE)}]\n}}'
     script = 'echo "$NOMAD_META_x" | tee "local/$NOMAD_META_x"; sleep 1000'
@@ -254,7 +254,7 @@ def test_every_page_shows_hostile_names_as_text_and_has_no_barriers(agent, page)
         page.see(text)
         page.miss("Loading…")
         assert not page.evaluate("document.querySelector('img, [role=alert]')?.outerHTML"), address
-        look(page, f"{number:02}")
+        check_layout(page, f"{number:02}")
 
 
 def test_another_site_cannot_act_through_the_browser(agent, page):

@@ -24,7 +24,7 @@ def agent(host):
     return ready(one.start())
 
 
-def test_an_upgraded_agent_goes_on_with_everything(agent):
+def test_an_upgraded_agent_keeps_its_tasks_and_state(agent):
     """Services keep their processes, batch jobs are not rerun, and logs and states are
     preserved."""
     agent.run_job(job("stays", "echo begun; exec sleep 100000", count=2))

@@ -24,7 +24,7 @@ def password(agent):
     return agent.cli("var", "get", "-item=password", "db/web", check=False).stdout
 
 
-def test_all_servers_answer_and_nobody_finds_it_on_disk(servers):
+def test_all_servers_serve_a_variable_and_none_stores_plaintext(servers):
     one, two, _ = servers
     one.host.write("/srv/password", SECRET)
     wait_until(lambda: one.get("/v1/operator/keyring/keys"), 60, "a root key")
@@ -82,42 +82,42 @@ def test_a_restore_elsewhere_needs_the_key_and_names_it(servers):
     assert password(new) == SECRET
 
 
-def lose(servers):
+def wipe_servers(servers):
     """Stops the servers and deletes all their state, including the keys."""
     for agent in servers:
         agent.host.run("systemctl", "stop", agent.unit, check=False)
         agent.host.run("rm", "-rf", f"{DATA}/server")
 
 
-def keep(agent, name):
+def back_up(agent, name):
     """Saves a snapshot and returns the exported key."""
     agent.cli("operator", "snapshot", "save", name)
     return agent.cli("operator", "root", "keyring", "export").stdout
 
 
-def begin(agent, key, name):
+def restore_fresh(agent, key, name):
     """Restores the snapshot in a fresh region, which is still creating its own keys."""
-    lose([agent])
+    wipe_servers([agent])
     agent.start()
     agent.wait_leader()
     agent.cli("operator", "root", "keyring", "import", stdin=key)
     agent.cli("operator", "snapshot", "restore", name)
 
 
-def test_each_snapshot_opens_with_what_is_exported_beside_it(servers):
-    lose(servers)
+def test_each_snapshot_is_restored_with_the_key_exported_with_it(servers):
+    wipe_servers(servers)
     one = fleet.server(servers[0].host).start()
     one.wait_leader()
     wait_until(lambda: one.get("/v1/operator/keyring/keys"), 60, "a root key")
     one.cli("var", "put", "db/web", f"password={SECRET}")
     for i in range(4):
-        begin(one, keep(one, f"/srv/{i}.snap"), f"/srv/{i}.snap")
+        restore_fresh(one, back_up(one, f"/srv/{i}.snap"), f"/srv/{i}.snap")
         if i % 2 == 0:
             one.cli("operator", "root", "keyring", "rotate", "-now")
         assert password(one) == SECRET
     # A region that ran without its key and imports it later ends up with one key again.
-    key = keep(one, "/srv/lost.snap")
-    lose([one])
+    key = back_up(one, "/srv/lost.snap")
+    wipe_servers([one])
     one.start()
     one.wait_leader()
     one.cli("operator", "snapshot", "restore", "-without-keys", "/srv/lost.snap")
@@ -127,14 +127,14 @@ def test_each_snapshot_opens_with_what_is_exported_beside_it(servers):
     one.cli("var", "put", "db/new", "password=x")
     assert one.get("/.well-known/jwks.json")["keys"] and password(one) == ""
     one.cli("operator", "root", "keyring", "import", stdin=key)
-    begin(one, keep(one, "/srv/found.snap"), "/srv/found.snap")
+    restore_fresh(one, back_up(one, "/srv/found.snap"), "/srv/found.snap")
     assert password(one) == SECRET
     assert one.cli("var", "get", "-item=password", "db/new").stdout == "x"
 
 
 def test_a_follower_brings_a_lost_key_back(servers):
     def again():
-        lose(servers)
+        wipe_servers(servers)
         for agent in servers:
             agent.start()
         fleet.wait_leader(servers)
@@ -143,7 +143,7 @@ def test_a_follower_brings_a_lost_key_back(servers):
     one = servers[0]
     again()
     one.cli("var", "put", "db/web", f"password={SECRET}")
-    key = keep(one, "/srv/three.snap")
+    key = back_up(one, "/srv/three.snap")
     again()
     one.cli("operator", "snapshot", "restore", "-without-keys", "/srv/three.snap")
     one.cli("operator", "root", "keyring", "rotate", "-now")
@@ -155,10 +155,10 @@ def test_a_follower_brings_a_lost_key_back(servers):
     wait_until(lambda: [password(agent) for agent in servers] == [SECRET] * 3, 60, "the variable")
 
 
-def test_after_a_disaster_keys_that_sealed_nothing_are_replaced(servers):
+def test_after_a_disaster_unused_keys_are_replaced(servers):
     """No variable depends on them, so the key-encryption key is not required."""
     for again in range(2):
-        lose(servers)
+        wipe_servers(servers)
         for agent in servers:
             agent.start()
         fleet.wait_leader(servers)

@@ -154,11 +154,11 @@ def count(agent, alloc, what):
 
 
 def test_a_task_has_a_token_as_long_as_its_allocation_runs(agent, vault):
-    def says():
+    def detected_version():
         (node,) = agent.get("/v1/nodes")
         return agent.get(f"/v1/node/{node['ID']}")["Attributes"].get("vault.version")
 
-    assert wait_until(says, what="a node with Vault") == vault.version()
+    assert wait_until(detected_version, what="a node with Vault") == vault.version()
     agent.run_job(job("lasting", SCRIPT, in_task="vault {}"))
     (alloc,) = agent.wait_allocs("lasting")
     token = token_of(agent, alloc)
@@ -245,7 +245,7 @@ def test_a_token_near_its_maximum_is_replaced_before_a_start(agent, vault, slow)
 
 
 @pytest.mark.usefixtures("slow")
-def test_a_token_is_renewed_and_a_new_one_is_told_of(agent, vault):
+def test_a_token_is_renewed_and_a_new_one_notifies_the_task(agent, vault):
     """Both change modes run side by side, because most of the time is spent waiting."""
     ttl = 15  # A renewal is due after two thirds of it, so a busy machine may be 5 s late.
     event_types = {"signal": "Signaling", "restart": "Restart Signaled"}
@@ -486,7 +486,7 @@ EOT
 """
 
 
-def test_no_task_waits_for_its_turn_past_the_end_of_a_lease(agent):
+def test_no_task_waits_for_a_restart_slot_past_its_lease(agent):
     agent.run_job(job("short", SCRIPT, 2, in_group=LONG_TURNS, in_task=SHORT_LEASE))
     allocs = agent.wait_allocs("short", count=2)
 
@@ -499,7 +499,7 @@ def test_no_task_waits_for_its_turn_past_the_end_of_a_lease(agent):
     purge(agent, "short")
 
 
-def test_a_job_for_a_vault_that_nobody_knows_is_refused(agent):
+def test_a_job_for_an_unknown_vault_cluster_is_refused(agent):
     agent.host.write("/tmp/x.hcl", job("x", in_task='vault {\n cluster = "infra"\n}'))
     done = agent.cli("job", "run", "-detach", "/tmp/x.hcl", check=False)
     assert done.returncode and 'Vault "infra" not enabled' in done.stderr

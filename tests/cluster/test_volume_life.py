@@ -97,7 +97,7 @@ def test_a_job_waits_for_its_volume_and_keeps_it(agent):
     assert "No dynamic host volumes" in agent.cli("volume", "status").stderr
 
 
-def test_what_nobody_can_make_leaves_nothing(agent):
+def test_a_failed_creation_leaves_no_volume(agent):
     agent.host.write("/tmp/volume.hcl", SPEC % "odd" + 'plugin_id = "none"\n')
     said = agent.cli("volume", "create", "/tmp/volume.hcl", check=False)
     assert said.returncode == 1 and "no node meets constraints" in said.stderr

@@ -68,7 +68,7 @@ class Volume:
         self.id = str(uuid.uuid4())
         self.spec = {"ID": self.id, "Name": name, "PluginID": plugin, "Namespace": "default"} | more
 
-    def ask(self, verb, patience=90):
+    def request(self, verb, patience=90):
         with Namespace(self.agent.host.leader):
             connection = socket.create_connection(("127.0.0.1", 4647), timeout=patience)
         return exchange(connection, f"ClientHostVolume.{verb}", self.spec)
@@ -78,39 +78,39 @@ class Volume:
         return self.agent.get(f"/v1/node/{node['ID']}")["HostVolumes"].get(self.spec["Name"])
 
 
-def there(agent, path):
+def path_exists(agent, path):
     return agent.host.run("test", "-e", path, check=False).returncode == 0
 
 
 def test_a_directory_is_made_once_and_removed(agent):
     one = Volume(agent, "data", Parameters={"uid": "1000", "gid": "100", "mode": "0750"})
-    made = one.ask("Create")
+    made = one.request("Create")
     path = f"{VOLUMES}/{one.id}"
     assert made["HostPath"] == path and made["VolumeID"] == one.id
     assert agent.host.run("stat", "-c", "%u %g %a", path).stdout == "1000 100 750\n"
     wait_until(lambda: one.on_node()["Path"] == path, what="the volume on its node")
     assert one.on_node()["ID"] == one.id
     agent.host.write(f"{path}/file", "kept\n")
-    assert one.ask("Create")["HostPath"] == path
+    assert one.request("Create")["HostPath"] == path
     assert agent.host.read(f"{path}/file") == "kept\n"
-    assert one.ask("Usage")["UsedBytes"] >= 4096
+    assert one.request("Usage")["UsedBytes"] >= 4096
     with pytest.raises(RuntimeError, match='"data" already exists on this node'):
-        Volume(agent, "data").ask("Create")
+        Volume(agent, "data").request("Create")
     with pytest.raises(RuntimeError, match="unknown parameter"):
-        Volume(agent, "other", Parameters={"size": "1"}).ask("Create")
-    one.ask("Delete")
-    one.ask("Delete")
-    assert not there(agent, path)
+        Volume(agent, "other", Parameters={"size": "1"}).request("Create")
+    one.request("Delete")
+    one.request("Delete")
+    assert not path_exists(agent, path)
     wait_until(lambda: one.on_node() is None, what="the node without the volume")
 
 
 def test_a_node_does_not_confirm_a_volume_whose_directory_is_missing(agent):
     """The servers rely on this response when they delete the other copy of a volume."""
     one = Volume(agent, "missing")
-    agent.host.run("rmdir", one.ask("Create")["HostPath"])
+    agent.host.run("rmdir", one.request("Create")["HostPath"])
     with pytest.raises(RuntimeError, match="unknown volume .* cannot read /srv/volumes/"):
-        one.ask("Usage")
-    one.ask("Delete")
+        one.request("Usage")
+    one.request("Delete")
 
 
 def test_deleting_a_volume_ends_the_transfer_into_it(agent):
@@ -118,15 +118,15 @@ def test_deleting_a_volume_ends_the_transfer_into_it(agent):
     with Namespace(agent.host.leader):
         silent = socket.create_server(("127.0.0.1", 0))
     one = Volume(agent, "filled", FromAddress=f"127.0.0.1:{silent.getsockname()[1]}", FromToken="t")
-    one.ask("Create")
+    one.request("Create")
     wait_until(one.on_node)
     silent.settimeout(30)
     with silent, ThreadPoolExecutor() as pool:
-        fill = pool.submit(one.ask, "Fill", 30)
+        fill = pool.submit(one.request, "Fill", 30)
         with silent.accept()[0]:
             show = ("systemctl", "show", f"nomad*volume-{one.id}*", "-pMemoryMax,OOMScoreAdjust")
             limits = agent.host.run(*show).stdout.split()
-            one.ask("Delete")
+            one.request("Delete")
             assert limits == [f"MemoryMax={1 << 30}", "OOMScoreAdjust=1000"]
             assert "the volume is being deleted" in str(fill.exception())
             wait_until(lambda: not agent.host.units(f"nomad*volume-{one.id}*"))
@@ -139,32 +139,32 @@ def test_the_source_of_a_move_does_not_choose_the_request(agent):
     source.settimeout(30)
     address = f"127.0.0.1:{source.getsockname()[1]}"
     one = Volume(agent, "led", FromAddress=address + "/chosen#", FromToken="t")
-    one.ask("Create")
+    one.request("Create")
     wait_until(one.on_node)
     with source, ThreadPoolExecutor() as pool:
         with pytest.raises(RuntimeError, match="is not a host and a port"):
-            one.ask("Fill", 10)
+            one.request("Fill", 10)
         one.spec["FromAddress"] = address.replace(":", ":" + "0" * 200)  # Long ones are valid.
-        fill = pool.submit(one.ask, "Fill", 10)
+        fill = pool.submit(one.request, "Fill", 10)
         with source.accept()[0] as connection:
             connection.recv(4096)
             connection.sendall(b"HTTP/1.0 302 Found\r\nLocation: /chosen\r\n\r\n")
         assert "redirects" in str(fill.exception())
-    one.ask("Delete")
+    one.request("Delete")
 
 
-def test_a_directory_that_is_there_is_registered_and_stays(agent):
+def test_an_existing_directory_is_registered_and_preserved(agent):
     agent.host.write("/srv/old/file", "kept\n")
     one = Volume(agent, "old", plugin="", HostPath="/srv/old")
-    one.ask("Register")
+    one.request("Register")
     wait_until(lambda: one.on_node()["Path"] == "/srv/old", what="the volume on its node")
-    one.ask("Delete")
+    one.request("Delete")
     assert agent.host.read("/srv/old/file") == "kept\n"
     with pytest.raises(RuntimeError, match="could not verify host path"):
-        Volume(agent, "none", plugin="", HostPath="/srv/none").ask("Register")
+        Volume(agent, "none", plugin="", HostPath="/srv/none").request("Register")
 
 
-def test_programs_are_asked_as_nomad_asks_them(agent):
+def test_plugins_are_called_as_nomad_calls_them(agent):
     (node,) = agent.get("/v1/nodes")
     found = agent.get(f"/v1/node/{node['ID']}")["Attributes"]
     versions = {k: v for k, v in found.items() if k.startswith("plugins.host_volume.")}
@@ -175,7 +175,7 @@ def test_programs_are_asked_as_nomad_asks_them(agent):
     }
     sizes = {"RequestedCapacityMinBytes": 5000, "RequestedCapacityMaxBytes": 9000}
     one = Volume(agent, "books", "shelf", Parameters={"color": "red"}, **sizes)
-    assert one.ask("Create")["CapacityBytes"] == 5000
+    assert one.request("Create")["CapacityBytes"] == 5000
     said = dict(line.split("=", 1) for line in agent.host.read("/srv/said").splitlines())
     assert said == {
         "DHV_OPERATION": "create",
@@ -190,51 +190,53 @@ def test_programs_are_asked_as_nomad_asks_them(agent):
         "DHV_CAPACITY_MAX_BYTES": "9000",
         "DHV_PARAMETERS": '{"color":"red"}',
     }
-    one.ask("Delete")
+    one.request("Delete")
     assert f"DHV_CREATED_PATH={VOLUMES}/{one.id}\n" in agent.host.read("/srv/said")
-    assert not there(agent, f"{VOLUMES}/{one.id}")
+    assert not path_exists(agent, f"{VOLUMES}/{one.id}")
     with pytest.raises(RuntimeError, match="no disk: the shelf is empty"):
-        Volume(agent, "broken", "shelf").ask("Create")
+        Volume(agent, "broken", "shelf").request("Create")
     with pytest.raises(RuntimeError, match='no such plugin: "box"'):
-        Volume(agent, "boxed", "box").ask("Create")
+        Volume(agent, "boxed", "box").request("Create")
 
 
-def ask_and_leave(volume, verb):
+def abandon_request(volume, verb):
     with pytest.raises((OSError, EOFError, RuntimeError)):
-        volume.ask(verb, patience=0.5)
+        volume.request(verb, patience=0.5)
 
 
-def begin(agent, volume, verb):
+def kill_agent_during(agent, volume, verb):
     """Kills the agent while the plugin handles the request, and starts it again."""
     agent.host.run("rm", "-f", "/srv/said")
     agent.host.write("/srv/wait", "")
-    ask_and_leave(volume, verb)
-    wait_until(lambda: there(agent, "/srv/said"), what="the program to run")
+    abandon_request(volume, verb)
+    wait_until(lambda: path_exists(agent, "/srv/said"), what="the program to run")
     agent.kill()
     agent.host.run("rm", "/srv/wait")
     ready(agent.start())
 
 
-def test_a_killed_agent_undoes_or_ends_what_it_had_begun(agent):
+def test_an_interrupted_operation_is_rolled_back_or_completed(agent):
     kept, new = Volume(agent, "kept", "shelf"), Volume(agent, "new", "shelf")
-    path = kept.ask("Create")["HostPath"]
+    path = kept.request("Create")["HostPath"]
     agent.host.write(f"{path}/file", "kept\n")
-    begin(agent, new, "Create")
-    wait_until(lambda: not there(agent, f"{VOLUMES}/{new.id}"), what="the end of the new volume")
+    kill_agent_during(agent, new, "Create")
+    wait_until(
+        lambda: not path_exists(agent, f"{VOLUMES}/{new.id}"), what="the end of the new volume"
+    )
     assert kept.on_node()["Path"] == path and new.on_node() is None
     assert agent.host.read(f"{path}/file") == "kept\n"
-    assert new.ask("Create")["HostPath"] == f"{VOLUMES}/{new.id}"
-    begin(agent, kept, "Delete")
-    wait_until(lambda: not there(agent, path), what="the end of the deleted volume")
+    assert new.request("Create")["HostPath"] == f"{VOLUMES}/{new.id}"
+    kill_agent_during(agent, kept, "Delete")
+    wait_until(lambda: not path_exists(agent, path), what="the end of the deleted volume")
     assert kept.on_node() is None and new.on_node()["ID"] == new.id
-    new.ask("Delete")
+    new.request("Delete")
 
 
 WANTS = 'volume "v" {\n type = "host"\n source = "data"\n}'
 MOUNT = 'volume_mount {\n volume = "v"\n destination = "data"\n}'
 
 
-def test_a_job_writes_where_the_node_was_told_to_make_room(agent):
+def test_a_job_writes_to_a_volume_that_a_plugin_created(agent):
     """Uses the manual's volume and plugin, across a restart of the agent."""
     agent.host.write("/tmp/shop.hcl", SPEC.replace('"quota"', '"guide"'))
     agent.cli("volume", "create", "/tmp/shop.hcl")
@@ -249,10 +251,10 @@ def test_a_job_writes_where_the_node_was_told_to_make_room(agent):
     )
     agent.wait_allocs("shop")
 
-    def sold():
+    def read_list():
         return agent.host.run("cat", f"{VOLUMES}/{made['ID']}/list", check=False).stdout
 
-    wait_until(lambda: sold() == "sold\n", what="the file")
+    wait_until(lambda: read_list() == "sold\n", what="the file")
 
     def delete():
         return agent.cli("volume", "delete", "-type=host", made["ID"], check=False)
@@ -262,10 +264,10 @@ def test_a_job_writes_where_the_node_was_told_to_make_room(agent):
     agent.kill()
     ready(agent.start())
     agent.wait_allocs("shop")
-    assert sold() == "sold\n" and volume()["State"] == "ready"
+    assert read_list() == "sold\n" and volume()["State"] == "ready"
     purge(agent, "shop")
     wait_until(lambda: delete().returncode == 0, what="the end of the volume")
-    assert not there(agent, f"{VOLUMES}/{made['ID']}")
+    assert not path_exists(agent, f"{VOLUMES}/{made['ID']}")
     assert agent.get("/v1/volumes?type=host") == []
 
 
@@ -333,8 +335,8 @@ USER = job("user", "exec sleep 100000", in_group=WANTS + NO_RETRY, in_task=MOUNT
 
 def test_no_task_starts_during_a_change_that_needs_the_volume_alone(agent, shelved):
     """A restore and a copy for a snapshot are such changes too."""
-    ask_and_leave(shelved, "Delete")
-    wait_until(lambda: there(agent, "/srv/said"), what="the plugin to run")
+    abandon_request(shelved, "Delete")
+    wait_until(lambda: path_exists(agent, "/srv/said"), what="the plugin to run")
     agent.run_job(USER)
     (alloc,) = wait_until(lambda: agent.get("/v1/job/user/allocations"))
     wait_until(lambda: any("waiting for" in e["DisplayMessage"] for e in events(agent, alloc)))
@@ -346,10 +348,10 @@ def test_no_task_starts_during_a_change_that_needs_the_volume_alone(agent, shelv
 def test_a_volume_in_use_is_safe_from_a_request_whose_caller_has_left(agent, shelved):
     agent.run_job(USER)
     agent.wait_allocs("user")
-    ask_and_leave(shelved, "Create")
-    ask_and_leave(shelved, "Delete")  # It waits for the first request.
+    abandon_request(shelved, "Create")
+    abandon_request(shelved, "Delete")  # It waits for the first request.
     agent.host.run("rm", "/srv/wait")
-    assert shelved.ask("Usage")["UsedBytes"] >= 0
+    assert shelved.request("Usage")["UsedBytes"] >= 0
 
 
 def test_a_namespace_runs_few_plugins_at_a_time(agent):
@@ -357,15 +359,15 @@ def test_a_namespace_runs_few_plugins_at_a_time(agent):
     other = Volume(agent, "other", "guide", Namespace="b")
     agent.host.write("/srv/wait", "")
     with ThreadPoolExecutor(len(volumes)) as pool:
-        made = pool.map(lambda v: v.ask("Create"), volumes)
+        made = pool.map(lambda v: v.request("Create"), volumes)
         records = f"{agent.data_dir}/client/volumes"
         wait_until(lambda: all(v.id in agent.host.run("ls", records).stdout for v in volumes))
-        other.ask("Create")
+        other.request("Create")
         running = agent.host.units("nomad*shelf*")
         agent.host.run("rm", "/srv/wait")
         assert len(list(made)) == 12
     for volume in [*volumes, other]:
-        volume.ask("Delete")
+        volume.request("Delete")
     assert len(running) == 8
 
 
@@ -373,15 +375,15 @@ def test_a_plugin_is_not_given_the_path_that_another_node_reported(agent):
     """The servers pass that path on when a volume moves, and when they undo a failed move."""
     volume = Volume(agent, "broken", "shelf", HostPath="/srv/elsewhere")
     with pytest.raises(RuntimeError, match="the shelf is empty"):
-        volume.ask("Create")
-    volume.ask("Delete")
+        volume.request("Create")
+    volume.request("Delete")
     assert "DHV_CREATED_PATH=\n" in agent.host.read("/srv/said")
 
 
-def test_questions_about_the_usage_do_not_pile_up(agent, shelved):
-    ask_and_leave(shelved, "Create")
+def test_usage_queries_do_not_pile_up(agent, shelved):
+    abandon_request(shelved, "Create")
     with ThreadPoolExecutor(65) as pool:
-        questions = [pool.submit(shelved.ask, "Usage", 20) for _ in range(65)]
+        questions = [pool.submit(shelved.request, "Usage", 20) for _ in range(65)]
         first = next(as_completed(questions)).exception()
         agent.host.run("rm", "/srv/wait")
     assert "429,too many requests for the usage" in str(first)

@@ -96,7 +96,7 @@ echo $DRIVER >/data/$DRIVER; cat local/here/$DRIVER; touch /see/x 2>/dev/null ||
 """
 
 
-def test_every_driver_mounts_them(agent):
+def test_every_driver_mounts_host_volumes(agent):
     """Covers absolute paths, paths in the task's directory, and every way to set read-only."""
     mounts = mount("data", "/data") + mount("data", "${NOMAD_TASK_DIR}/here")
     mounts += mount("data", "/see", "read_only = true") + mount("fixed", "fixed")
@@ -217,7 +217,7 @@ def test_no_link_of_a_tasks_leads_out_of_a_volume(agent):
 WATCH = "echo up; until [ -e $AT/sub/new ]; do sleep .1; done; echo $AT"
 
 
-def test_mounts_are_passed_on_as_the_job_says(agent):
+def test_mounts_propagate_as_the_job_specifies(agent):
     """Later host mounts below a volume are visible with host-to-task and bidirectional."""
     host, modes = agent.host, ["private", "host-to-task", "bidirectional"]
     host.run("mkdir", "-p", "/srv/one/sub")
@@ -302,7 +302,7 @@ capability {
 """
 
 
-def test_a_volume_that_nomad_makes_is_mounted_like_any_other(agent):
+def test_a_dynamic_volume_is_mounted_like_a_static_one(agent):
     agent.host.write("/tmp/shelf.hcl", MADE)
     agent.cli("volume", "create", "/tmp/shelf.hcl")
     asked = volume(

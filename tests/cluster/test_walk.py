@@ -80,7 +80,7 @@ def finished(host):
     return one
 
 
-def test_everyday_use_leaves_a_sanitized_agent_whole(finished):
+def test_everyday_use_causes_no_sanitizer_report(finished):
     assert reports(finished.agent.host) == []
 
 

@@ -69,12 +69,12 @@ def set_up(walk):
         call("POST", "auth/jwt-nomad/role/walk", role)
 
 
-def clear_away(walk):
+def clean_up(walk):
     """Cleans up after the walk, and checks that nothing is left behind."""
     walk.log.append("the end")
     end_drain(walk)
-    for job in walk.ask("GET", "/v1/jobs?namespace=*"):
-        walk.ask("DELETE", walk.job(job["ID"], query="&purge=true"))
+    for job in walk.request("GET", "/v1/jobs?namespace=*"):
+        walk.request("DELETE", walk.job(job["ID"], query="&purge=true"))
     wait_until(lambda: not walk.agent.host.units("nomad-*-*.service"), 120, "no unit of a task")
     walk.end()
 
@@ -92,4 +92,4 @@ def go(walk, rounds):
         walk.current(walk)
         walk.seconds[walk.current.__name__] += time.monotonic() - begin
         walk.completed[walk.current] += 1
-    clear_away(walk)
+    clean_up(walk)

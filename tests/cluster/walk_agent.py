@@ -16,23 +16,23 @@ def drain(walk):
         "IgnoreSystemJobs": walk.dice.random() < 0.3,
     }
     path = f"/v1/node/{walk.node()}"
-    walk.ask("PUT", f"{path}/drain", {"DrainSpec": spec})
-    assert walk.ask("GET", path)["SchedulingEligibility"] == "ineligible"
+    walk.request("PUT", f"{path}/drain", {"DrainSpec": spec})
+    assert walk.request("GET", path)["SchedulingEligibility"] == "ineligible"
     walk.drain_ends_at = walk.position + 1 + walk.dice.randint(0, 3)
 
 
 def end_drain(walk):
     """Also ends a drain that a restored snapshot has brought back."""
     path = f"/v1/node/{walk.node()}"
-    if walk.ask("GET", path)["SchedulingEligibility"] != "eligible":
-        walk.ask("PUT", f"{path}/drain", {"DrainSpec": None, "MarkEligible": True})
-        node = walk.ask("GET", path)
+    if walk.request("GET", path)["SchedulingEligibility"] != "eligible":
+        walk.request("PUT", f"{path}/drain", {"DrainSpec": None, "MarkEligible": True})
+        node = walk.request("GET", path)
         assert (node["SchedulingEligibility"], node["DrainStrategy"]) == ("eligible", None)
 
 
 def job_versions(walk):
     """Returns the modification index of each job that garbage collection has to keep."""
-    found = walk.ask("GET", "/v1/jobs?namespace=*")
+    found = walk.request("GET", "/v1/jobs?namespace=*")
     kept = [job for job in found if job["Type"] in ("service", "system") and not job["Stop"]]
     return {job["ID"]: job["JobModifyIndex"] for job in kept}
 
@@ -40,8 +40,8 @@ def job_versions(walk):
 @step(1)
 def collect(walk):
     before = job_versions(walk)
-    walk.ask("PUT", "/v1/system/gc")
-    walk.ask("GET", "/v1/client/gc")
+    walk.request("PUT", "/v1/system/gc")
+    walk.request("GET", "/v1/client/gc")
     assert job_versions(walk) == before
 
 
@@ -60,7 +60,7 @@ def save(walk):
 def restore(walk):
     walk.agent.cli("operator", "root", "keyring", "import", OUTER_KEY)
     walk.agent.cli("operator", "snapshot", "restore", SNAPSHOT)
-    assert walk.ask("GET", "/v1/var/snapshot")["Items"] == {"value": walk.saved}
+    assert walk.request("GET", "/v1/var/snapshot")["Items"] == {"value": walk.saved}
 
 
 @step(2)
@@ -69,7 +69,7 @@ def lose_the_servers_state(walk):
     walk.end()
     walk.agent.host.run("rm", "-rf", f"{walk.agent.data_dir}/server")
     walk.start()
-    assert walk.ask("GET", "/v1/jobs?namespace=*") == []
+    assert walk.request("GET", "/v1/jobs?namespace=*") == []
     if walk.alternate(True, False):
         restore(walk)
     add_namespace(walk)

@@ -57,7 +57,7 @@ class Walk:
         self.drain_ends_at = None
         self.saved = None  # the value of the variable "snapshot" in the saved snapshot
 
-    def ask(self, method, path, body=None, refusal=None):
+    def request(self, method, path, body=None, refusal=None):
         """Returns the response to a request, which must succeed.
 
         refusal is a regular expression for "STATUS message" of the errors that are correct in some
@@ -87,11 +87,11 @@ class Walk:
         return f"/v1/job/{name}{rest}?namespace={SPACES.get(name, 'default')}{query}"
 
     def find_job(self, name):
-        return self.ask("GET", self.job(name), refusal="404")
+        return self.request("GET", self.job(name), refusal="404")
 
     def alloc(self):
         """Returns the ID of any allocation, more often of a running one, or else an unknown ID."""
-        found = self.ask("GET", "/v1/allocations?namespace=*")
+        found = self.request("GET", "/v1/allocations?namespace=*")
         if self.dice.random() < 0.7:
             found = [alloc for alloc in found if alloc["ClientStatus"] == "running"] or found
         found.sort(key=lambda alloc: (alloc["Name"], alloc["CreateIndex"]))

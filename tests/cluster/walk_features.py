@@ -54,8 +54,8 @@ def submit(walk, name, in_task="", in_group=""):
     end_drain(walk)
     script = f"{RECORDER}# {walk.unique('step')}"
     text = jobs.job(name, script, in_task=in_task, in_group=in_group)
-    parsed = walk.ask("POST", "/v1/jobs/parse", {"JobHCL": text, "Canonicalize": True})
-    index = walk.ask("PUT", "/v1/jobs", {"Job": parsed})["JobModifyIndex"]
+    parsed = walk.request("POST", "/v1/jobs/parse", {"JobHCL": text, "Canonicalize": True})
+    index = walk.request("PUT", "/v1/jobs", {"Job": parsed})["JobModifyIndex"]
 
     def placed():
         return [alloc for alloc in walk.agent.allocs(name) if alloc["CreateIndex"] > index]
@@ -101,13 +101,13 @@ def operate_a_task(walk):
     alloc = deploy(walk, "walk-operated")
     path = f"/v1/client/allocation/{alloc['ID']}"
     assert walk.agent.cli("alloc", "exec", alloc["ID"], "/bin/echo", "x").stdout == "x\n"
-    walk.ask("PUT", f"{path}/signal", {"Signal": "SIGUSR1"})
+    walk.request("PUT", f"{path}/signal", {"Signal": "SIGUSR1"})
     wait_file(walk, alloc, "signals", "\n")
-    walk.ask("PUT", f"{path}/restart", {})
+    walk.request("PUT", f"{path}/restart", {})
     wait_file(walk, alloc, "starts", "\n" * 2)
-    walk.ask("PUT", f"{path}/pause", {"ScheduleState": "pause"})
+    walk.request("PUT", f"{path}/pause", {"ScheduleState": "pause"})
     wait_until(lambda: not jobs.main_pid(walk.agent, alloc), what="the task to pause")
-    walk.ask("PUT", f"{path}/pause", {"ScheduleState": "run"})
+    walk.request("PUT", f"{path}/pause", {"ScheduleState": "run"})
     wait_file(walk, alloc, "starts", "\n" * 3)
 
 
@@ -145,7 +145,7 @@ def register_a_service(walk):
     wait_until(lambda: instances() == [alloc["ID"]], what="the service")
     wait_file(walk, alloc, "out", "127.0.0.1:4646")
     if walk.alternate(False, True):
-        walk.ask("DELETE", walk.job("walk-service"))
+        walk.request("DELETE", walk.job("walk-service"))
         wait_until(lambda: not instances(), what="the service to be deregistered")
 
 
@@ -169,7 +169,7 @@ def use_an_identity(walk):
     alloc = deploy(walk, "walk-identity", in_task=blocks)
     first = read(walk, alloc, "secrets/nomad_short.jwt").strip()
     assert claims(first)["nomad_allocation_id"] == alloc["ID"]
-    assert is_signed(first, walk.ask("GET", "/.well-known/jwks.json")["keys"])
+    assert is_signed(first, walk.request("GET", "/.well-known/jwks.json")["keys"])
     header = "Authorization: Bearer " + read(walk, alloc, "secrets/nomad_token").strip()
     socket = alloc_path(walk.agent, alloc, "t/secrets/api.sock")
     url = "http://localhost/v1/var/nomad/jobs/walk-identity"
@@ -223,7 +223,7 @@ def wait_for_a_sealed_vault(walk):
     wait_started(walk, alloc)
     token = read(walk, alloc, "secrets/vault_token")
     assert walk.vault.lookup_token(token)
-    walk.ask("DELETE", walk.job("walk-sealed"))
+    walk.request("DELETE", walk.job("walk-sealed"))
     wait_until(lambda: not walk.vault.lookup_token(token), what="the token to be revoked")
 
 
@@ -238,7 +238,7 @@ def register_in_consul(walk):
     wait_until(lambda: walk.consul.check_states(name) == passing, what="passing checks")
     assert set(results(walk.agent, alloc)) == set(passing)
     if walk.alternate(False, True):
-        walk.ask("DELETE", walk.job("walk-consul"))
+        walk.request("DELETE", walk.job("walk-consul"))
         wait_until(lambda: not walk.consul.services(name), what="the service to be deregistered")
 
 

@@ -10,7 +10,7 @@ from walk_base import KINDS, SPACES, UNKNOWN, step, task
 
 
 def put_variable(walk, path, value):
-    return walk.ask("PUT", f"/v1/var/{path}", {"Path": path, "Items": {"value": value}})
+    return walk.request("PUT", f"/v1/var/{path}", {"Path": path, "Items": {"value": value}})
 
 
 @step(3)
@@ -18,12 +18,14 @@ def keep_a_variable(walk):
     path, value = f"nomad/jobs/{walk.name()}", walk.unique("kept")
     written = put_variable(walk, path, value)
     stale = f"/v1/var/{path}?cas={written['ModifyIndex'] - 1}"
-    assert walk.ask("PUT", stale, {"Path": path, "Items": {"value": "x"}}, refusal="409") is None
-    assert walk.ask("GET", f"/v1/var/{path}")["Items"] == {"value": value}
-    assert path in [variable["Path"] for variable in walk.ask("GET", "/v1/vars?prefix=nomad")]
+    assert (
+        walk.request("PUT", stale, {"Path": path, "Items": {"value": "x"}}, refusal="409") is None
+    )
+    assert walk.request("GET", f"/v1/var/{path}")["Items"] == {"value": value}
+    assert path in [variable["Path"] for variable in walk.request("GET", "/v1/vars?prefix=nomad")]
     if walk.alternate(False, False, True):
         assert walk.agent.http("DELETE", f"/v1/var/{path}")[0] in (200, 204)
-        assert walk.ask("GET", f"/v1/var/{path}", refusal="404") is None
+        assert walk.request("GET", f"/v1/var/{path}", refusal="404") is None
 
 
 @step(2)
@@ -31,22 +33,24 @@ def lock_a_variable(walk):
     """A lock that is not released expires during later steps."""
     path = walk.unique("locks/lock")
     body = {"Path": path, "Lock": {"TTL": "30s", "LockDelay": "1s"}}
-    held = {"Path": path, "Lock": walk.ask("PUT", f"/v1/var/{path}?lock-acquire", body)["Lock"]}
-    assert walk.ask("PUT", f"/v1/var/{path}?lock-acquire", body, refusal="409") is None
-    walk.ask("PUT", f"/v1/var/{path}?lock-renew", held)
+    held = {"Path": path, "Lock": walk.request("PUT", f"/v1/var/{path}?lock-acquire", body)["Lock"]}
+    assert walk.request("PUT", f"/v1/var/{path}?lock-acquire", body, refusal="409") is None
+    walk.request("PUT", f"/v1/var/{path}?lock-renew", held)
     if walk.alternate(True, False):
-        walk.ask("PUT", f"/v1/var/{path}?lock-release", held)
-        assert not walk.ask("GET", f"/v1/var/{path}").get("Lock")
+        walk.request("PUT", f"/v1/var/{path}?lock-release", held)
+        assert not walk.request("GET", f"/v1/var/{path}").get("Lock")
 
 
 @step(2)
 def rotate_the_keys(walk):
     value = walk.unique("before-rotation")
     put_variable(walk, "rotated", value)
-    key = walk.ask("PUT", "/v1/operator/keyring/rotate" + walk.alternate("", "?full=true"))["Key"]
-    keys = walk.ask("GET", "/v1/operator/keyring/keys")
+    key = walk.request("PUT", "/v1/operator/keyring/rotate" + walk.alternate("", "?full=true"))[
+        "Key"
+    ]
+    keys = walk.request("GET", "/v1/operator/keyring/keys")
     assert [one["KeyID"] for one in keys if one["State"] == "active"] == [key["KeyID"]]
-    assert walk.ask("GET", "/v1/var/rotated")["Items"] == {"value": value}
+    assert walk.request("GET", "/v1/var/rotated")["Items"] == {"value": value}
 
 
 @step(2)
@@ -54,24 +58,24 @@ def limit_the_team(walk):
     """Sets or lifts the limit of the namespace "team"."""
     cpu = walk.dice.choice([100, 1000])
     limit = {"Region": "global", "RegionLimit": {"CPU": cpu}}
-    walk.ask("PUT", "/v1/quota", {"Name": "team", "Limits": [limit]})
-    assert walk.ask("GET", "/v1/quota/team")["Limits"][0]["RegionLimit"]["CPU"] == cpu
+    walk.request("PUT", "/v1/quota", {"Name": "team", "Limits": [limit]})
+    assert walk.request("GET", "/v1/quota/team")["Limits"][0]["RegionLimit"]["CPU"] == cpu
     quota = walk.alternate("team", "")
-    walk.ask("PUT", "/v1/namespace/team", {"Name": "team", "Quota": quota})
-    assert walk.ask("GET", "/v1/namespace/team")["Quota"] == quota
-    assert [usage["Name"] for usage in walk.ask("GET", "/v1/quota-usages")] == ["team"]
+    walk.request("PUT", "/v1/namespace/team", {"Name": "team", "Quota": quota})
+    assert walk.request("GET", "/v1/namespace/team")["Quota"] == quota
+    assert [usage["Name"] for usage in walk.request("GET", "/v1/quota-usages")] == ["team"]
 
 
 @step(1)
 def add_namespace(walk):
-    walk.ask("PUT", "/v1/namespace/team", {"Name": "team"})
-    assert [space["Name"] for space in walk.ask("GET", "/v1/namespaces")] == ["default", "team"]
+    walk.request("PUT", "/v1/namespace/team", {"Name": "team"})
+    assert [space["Name"] for space in walk.request("GET", "/v1/namespaces")] == ["default", "team"]
 
 
 # ---- jobs ----
 
 
-def ask_for_a_place(dice, group, first):
+def add_placement_rules(dice, group, first):
     """Adds random constraints, which vary between versions, and ports to the group or a task."""
     if dice.random() < 0.2:
         group["Constraints"] = [{"Operand": "distinct_hosts", "RTarget": "true"}]
@@ -104,7 +108,7 @@ def run(walk, name=None):
         "Sticky": dice.random() < 0.3,
         "Migrate": dice.random() < 0.3,
     }
-    ask_for_a_place(dice, group, tasks[0])
+    add_placement_rules(dice, group, tasks[0])
     group["RestartPolicy"] = {"Attempts": 1, "Delay": 10**8, "Interval": 10**10, "Mode": "fail"}
     if kind in ("system", "sysbatch"):
         group["Count"] = 1
@@ -114,7 +118,7 @@ def run(walk, name=None):
     if kind == "service" and dice.random() < 0.5:
         body["Update"] = {"MaxParallel": 1, "MinHealthyTime": 10**8}
     meta = {"n": walk.unique("run")}
-    walk.ask("PUT", "/v1/jobs", {"Job": body | {"Meta": meta}})
+    walk.request("PUT", "/v1/jobs", {"Job": body | {"Meta": meta}})
     assert walk.find_job(name)["Meta"] == meta
 
 
@@ -137,7 +141,7 @@ def change_in_place(walk):
     job, changes = walk.find_job(name), walk.dice.randint(1, 8)
     for i in range(changes):
         job["Meta"] = {"n": walk.unique(f"change-{i}")}
-        walk.ask("PUT", "/v1/jobs", {"Job": job})
+        walk.request("PUT", "/v1/jobs", {"Job": job})
     changed = walk.find_job(name)
     assert (changed["Meta"], changed["Version"]) == (job["Meta"], job["Version"] + changes)
 
@@ -150,9 +154,9 @@ def scale(walk):
         body = {"Target": {"Group": "g"}, "Count": walk.dice.randint(0, 5)}
         if KINDS[name] == "system" and body["Count"] > 1:
             refusal = "(?s)400 .*can only be scaled between 0 and 1"
-            assert walk.ask("PUT", walk.job(name, "/scale"), body, refusal) is None
+            assert walk.request("PUT", walk.job(name, "/scale"), body, refusal) is None
         else:
-            walk.ask("PUT", walk.job(name, "/scale"), body)
+            walk.request("PUT", walk.job(name, "/scale"), body)
             expected = body["Count"]
         assert walk.find_job(name)["TaskGroups"][0]["Count"] == expected
 
@@ -160,7 +164,7 @@ def scale(walk):
 @step(3)
 def stop(walk):
     name, purge = some_job(walk), walk.alternate("true", "false")
-    walk.ask("DELETE", walk.job(name, query=f"&purge={purge}"))
+    walk.request("DELETE", walk.job(name, query=f"&purge={purge}"))
     found = walk.find_job(name)
     assert found is None if purge == "true" else found["Stop"]
 
@@ -168,11 +172,11 @@ def stop(walk):
 @step(3)
 def revert(walk):
     name = some_job(walk)
-    versions = walk.ask("GET", walk.job(name, "/versions"))["Versions"]
+    versions = walk.request("GET", walk.job(name, "/versions"))["Versions"]
     target = walk.dice.choice(versions)
     body = {"JobID": name, "JobVersion": target["Version"]}
     refusal = "400 .*current version" if target is versions[0] else None
-    reverted = walk.ask("PUT", walk.job(name, "/revert"), body, refusal)
+    reverted = walk.request("PUT", walk.job(name, "/revert"), body, refusal)
     assert bool(reverted) == (target is not versions[0])
     assert walk.find_job(name)["Meta"] == target["Meta"]
 
@@ -186,23 +190,25 @@ def launch(walk):
         ("walk-asked", {"ParameterizedJob": {}}, "/dispatch"),
     )
     job = {"ID": name, "Type": "batch", "TaskGroups": [group | {"MaxRunDuration": 10**9}]}
-    walk.ask("PUT", "/v1/jobs", {"Job": job | how})
-    launched = walk.ask("PUT", walk.job(name, verb), {"Count": 2, "Payload": "eA=="})
-    assert walk.ask("GET", f"/v1/evaluation/{launched['EvalID']}")["JobID"].startswith(f"{name}/")
+    walk.request("PUT", "/v1/jobs", {"Job": job | how})
+    launched = walk.request("PUT", walk.job(name, verb), {"Count": 2, "Payload": "eA=="})
+    assert walk.request("GET", f"/v1/evaluation/{launched['EvalID']}")["JobID"].startswith(
+        f"{name}/"
+    )
 
 
 @step(2)
 def evaluate(walk):
     name = some_job(walk)
     body = {"JobID": name, "EvalOptions": {"ForceReschedule": walk.alternate(True, False)}}
-    path = "/v1/evaluation/" + walk.ask("PUT", walk.job(name, "/evaluate"), body)["EvalID"]
+    path = "/v1/evaluation/" + walk.request("PUT", walk.job(name, "/evaluate"), body)["EvalID"]
     path += f"?namespace={SPACES.get(name, 'default')}"
     finished = ("complete", "canceled")
     wait_until(lambda: walk.agent.get(path)["Status"] in finished, what="the evaluation to end")
 
 
 @step(2)
-def ask_for_too_much(walk):
+def submit_a_deeply_nested_job(walk):
     """A job that is nested too deeply to be stored is rejected without side effects."""
     deep = []
     for _ in range(walk.dice.randint(30, 70)):
@@ -211,7 +217,7 @@ def ask_for_too_much(walk):
     group = {"Name": "g", "Tasks": [{"Name": "t", "Driver": "raw_exec", "Config": config}]}
     name = walk.unique("deep")
     body = {"ID": name, "Name": name, "Datacenters": ["dc1"], "TaskGroups": [group]}
-    accepted = walk.ask("PUT", "/v1/jobs", {"Job": body}, refusal="400")
+    accepted = walk.request("PUT", "/v1/jobs", {"Job": body}, refusal="400")
     assert bool(walk.find_job(name)) == bool(accepted)
 
 
@@ -225,7 +231,7 @@ NOT_RUNNING = "404|400 Task not running|400 unknown task name|500 .*not eligible
 def pause(walk):
     state = walk.dice.choice(["pause", "run", "scheduled"])
     path = f"/v1/client/allocation/{walk.alloc()}/pause"
-    walk.ask("PUT", path, {"ScheduleState": state}, NOT_RUNNING)
+    walk.request("PUT", path, {"ScheduleState": state}, NOT_RUNNING)
 
 
 @step(4)
@@ -237,22 +243,22 @@ def act_on_an_allocation(walk):
         (f"/v1/client/allocation/{one}/signal", {"Signal": "SIGHUP"}),
         (f"/v1/client/allocation/{one}/gc", None),
     )
-    walk.ask("GET" if path.endswith("/gc") else "PUT", path, body, NOT_RUNNING)
+    walk.request("GET" if path.endswith("/gc") else "PUT", path, body, NOT_RUNNING)
 
 
 @step(3)
-def look(walk):
+def inspect_an_allocation(walk):
     one = walk.alloc()
-    found = walk.ask("GET", f"/v1/allocation/{one}", refusal="404")
+    found = walk.request("GET", f"/v1/allocation/{one}", refusal="404")
     assert found is None if one == UNKNOWN else found["ID"] == one
     for path in (
         f"/v1/client/allocation/{one}/stats",
         f"/v1/client/fs/ls/{one}?path=/",
         f"/v1/client/fs/logs/{one}?task=main&type=stdout&plain=true",
     ):
-        walk.ask("GET", path, refusal=NOT_RUNNING)
+        walk.request("GET", path, refusal=NOT_RUNNING)
     for path in ("/v1/evaluations", "/v1/agent/self", "/v1/metrics?format=prometheus"):
-        walk.ask("GET", path)
+        walk.request("GET", path)
 
 
 @step(1)

@@ -59,12 +59,12 @@ def test_allocations_keep_their_proportion(agent):
     wait_value(agent, f"{group_of(small)}/cpu.weight", 400)
     large = run(agent, "large", "sleep", "1000", cpu=40000)
 
-    def weighed():
+    def check_weights():
         for alloc, weight in ((small, 100), (twice, 200), (large, 10000)):
             wait_value(agent, f"{group_of(alloc)}/cpu.weight", weight)
         wait_value(agent, f"{group_of(large)}/nomad-*.service/cpu.weight", 10000)
 
-    weighed()
+    check_weights()
     agent.sh(
         "systemctl kill -s KILL nomad-agent;"
         " until systemctl is-failed -q nomad-agent; do sleep 0.1; done;"
@@ -73,12 +73,12 @@ def test_allocations_keep_their_proportion(agent):
     for path in (group_of(small), f"{group_of(large)}/nomad-*.service"):
         agent.sh(f"systemctl set-property --runtime $(basename {path}) CPUWeight=77")
     start_agent(agent, f"-config={CONFIG}")
-    weighed()
+    check_weights()
     for name in ("small", "twice", "large"):
         agent.run(NOMAD, "job", "stop", "-purge", "-detach", name)
 
 
-def test_what_a_task_asks_for_counts_on_the_whole_machine(agent):
+def test_a_tasks_reservation_applies_to_the_whole_machine(agent):
     """The task's slice and nomad.slice protect its reserved memory, and its slice has its
     weight."""
     alloc = run(
@@ -96,7 +96,7 @@ def test_what_a_task_asks_for_counts_on_the_whole_machine(agent):
     wait_value(agent, "/sys/fs/cgroup/nomad.slice/memory.low", 4096)
 
 
-def test_a_machine_out_of_memory_is_no_limit_of_the_tasks(agent):
+def test_a_host_oom_kill_is_not_blamed_on_the_tasks_limit(agent):
     """The test triggers the kernel's OOM killer, as if the machine had run out of memory."""
     run(agent, "victim", "sleep", "1000", config="oom_score_adj = 1000")
     agent.sh("echo f >/proc/sysrq-trigger")

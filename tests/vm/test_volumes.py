@@ -37,7 +37,7 @@ class Volumes:
         self.id = next(IDS)
         self.path = f"{HERE}/{self.id}"
 
-    def ask(self, verb, mb=0, **more):
+    def call(self, verb, mb=0, **more):
         spec = {
             "ID": self.id,
             "Name": "data",
@@ -81,45 +81,45 @@ def volume(vm, plugin):
 
 def test_a_volume_takes_no_more_than_its_size(volume):
     """The volume can grow in place, and reports its usage."""
-    assert volume.ask("Create", 20)["CapacityBytes"] == 20 * MB
+    assert volume.call("Create", 20)["CapacityBytes"] == 20 * MB
     assert volume.fill(12) and not volume.fill(12)
-    assert 12 * MB <= volume.ask("Usage")["UsedBytes"] <= 20 * MB
+    assert 12 * MB <= volume.call("Usage")["UsedBytes"] <= 20 * MB
     with pytest.raises(RuntimeError, match="more than its new size"):
-        volume.ask("Create", 5)
-    volume.ask("Create", 40)
+        volume.call("Create", 5)
+    volume.call("Create", 40)
     assert volume.fill(12) and not volume.fill(20)
-    volume.ask("Delete")
+    volume.call("Delete")
     volume.vm.sh(f"while ls -A {HERE} | grep -vxF -e lost+found -e .snapshots; do sleep 0.1; done")
 
 
-def test_a_volume_goes_back_to_its_snapshot(volume):
-    volume.ask("Create", 50)
+def test_a_volume_is_restored_from_its_snapshot(volume):
+    volume.call("Create", 50)
     volume.fill(20, "early")
     if volume.plugin == "quota" and volume.vm.run("stat", "-fc", "%T", HERE) == "ext2/ext3\n":
         with pytest.raises(RuntimeError, match="not supported: snapshots on the file system"):
-            volume.ask("Snapshot", Snapshot="monday")
-        volume.ask("Delete")
+            volume.call("Snapshot", Snapshot="monday")
+        volume.call("Delete")
         return
-    volume.ask("SnapshotDelete", Snapshot="monday")  # The servers always send this first.
-    volume.ask("Snapshot", Snapshot="monday")
+    volume.call("SnapshotDelete", Snapshot="monday")  # The servers always send this first.
+    volume.call("Snapshot", Snapshot="monday")
     assert volume.vm.run("ls", f"{HERE}/.snapshots/{volume.id}/monday") == "early\n"
     volume.vm.run("rm", f"{volume.path}/early")
     assert volume.fill(20, "late")
-    volume.ask("Restore", Snapshot="monday")
+    volume.call("Restore", Snapshot="monday")
     assert volume.vm.run("ls", volume.path) == "early\n"
     assert volume.fill(20, "later") and not volume.fill(20, "later")
-    volume.ask("SnapshotDelete", Snapshot="monday")
+    volume.call("SnapshotDelete", Snapshot="monday")
     with pytest.raises(RuntimeError, match="monday"):
-        volume.ask("Restore", Snapshot="monday")
-    volume.ask("Delete")
+        volume.call("Restore", Snapshot="monday")
+    volume.call("Delete")
 
 
 @pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
 def test_a_thin_volume_is_as_restricted_as_its_directory(vm, volume):
     vm.sh(f"mount --bind -o nosuid,nodev {HERE} {HERE}")
-    volume.ask("Create", 20)
+    volume.call("Create", 20)
     options = vm.run("findmnt", "-no", "OPTIONS", volume.path)
-    volume.ask("Delete")
+    volume.call("Delete")
     vm.run("umount", HERE)
     assert "nosuid,nodev" in options
 
@@ -128,11 +128,11 @@ def test_a_thin_volume_is_as_restricted_as_its_directory(vm, volume):
 def test_a_volume_does_not_share_the_project_of_its_directory(vm, volume):
     vm.run("chattr", "+P", "-p", "42", HERE)
     with pytest.raises(RuntimeError, match="passes its project 42 on"):
-        volume.ask("Create", 20)
+        volume.call("Create", 20)
     vm.run("chattr", "-P", HERE)
-    volume.ask("Create", 20)
+    volume.call("Create", 20)
     assert volume.fill(12) and not volume.fill(12)
-    volume.ask("Delete")
+    volume.call("Delete")
 
 
 @pytest.mark.parametrize("plugin", [EXT4], indirect=True, ids=["ext4"])
@@ -141,25 +141,25 @@ def test_a_volume_that_claims_anothers_project_does_not_change_its_size(vm, plug
     other = Volumes(vm, plugin)
     other.id = "12345678" + other.id[8:]
     other.path = f"{HERE}/{other.id}"
-    other.ask("Create", 20, Name="other")
+    other.call("Create", 20, Name="other")
     project = vm.run("lsattr", "-dp", other.path).split()[0]
-    volume.ask("Create", 1)
+    volume.call("Create", 1)
     vm.run("chattr", "-p", project, volume.path)
-    volume.ask("Create", 2)
+    volume.call("Create", 2)
     has_room = other.fill(12)
     vm.run("chattr", "-p", project, volume.path)
-    volume.ask("Delete")
+    volume.call("Delete")
     is_limited = not other.fill(12)
-    other.ask("Delete")
+    other.call("Delete")
     assert has_room and is_limited
 
 
 @pytest.mark.parametrize("plugin", [EXT4, BTRFS], indirect=True, ids=["ext4", "btrfs"])
-def test_a_node_tells_whether_it_shares_a_volumes_directory(volume):
+def test_a_node_reports_whether_it_shares_a_volumes_directory(volume):
     """Otherwise a drain would delete the only copy."""
-    volume.ask("Create", 20)
-    marked, found = volume.ask("Usage", CreateMarker=7), volume.ask("Usage", RemoveMarker=7)
-    volume.ask("Delete")
+    volume.call("Create", 20)
+    marked, found = volume.call("Usage", CreateMarker=7), volume.call("Usage", RemoveMarker=7)
+    volume.call("Delete")
     assert marked["MarkerDone"] and found["MarkerDone"] and found["Inode"] and found["BirthTime"]
 
 
@@ -167,55 +167,55 @@ def test_a_node_tells_whether_it_shares_a_volumes_directory(volume):
 def test_a_thin_volume_is_not_far_larger_than_its_pool(volume):
     """Formatting alone would take the node's memory and fill the pool."""
     with pytest.raises(RuntimeError, match="10 times the size of its thin pool"):
-        volume.ask("Create", 8000)
-    volume.ask("Create", 20)
+        volume.call("Create", 8000)
+    volume.call("Create", 20)
     with pytest.raises(RuntimeError, match="10 times the size of its thin pool"):
-        volume.ask("Create", 8000)
-    volume.ask("Delete")
+        volume.call("Create", 8000)
+    volume.call("Delete")
 
 
 @pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
 def test_the_files_of_a_thin_volume_do_not_decide_its_type(vm, volume):
-    volume.ask("Create", 20)
+    volume.call("Create", 20)
     raid = "struct.pack('<9I', 0xA92B4EFC, 0, 90, 0, 0, 1, 1, 1, 1024).ljust(1024, bytes(1))"
     script = f"import struct; open('{volume.path}/f', 'wb').write({raid} * 30000)"
     vm.run("python3", "-c", script, check=False)
     vm.run("sync")
     assert "linux_raid_member" in vm.run("blkid", "-p", f"/dev/disks/nomad-{volume.id}")
-    volume.ask("Snapshot", Snapshot="odd")
-    volume.ask("Delete")
+    volume.call("Snapshot", Snapshot="odd")
+    volume.call("Delete")
 
 
 @pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
 def test_a_thin_volume_may_have_xfs(vm, volume):
-    volume.ask("Create", 320, Parameters={"fs": "xfs"})
-    volume.ask("Snapshot", Snapshot="beside")
+    volume.call("Create", 320, Parameters={"fs": "xfs"})
+    volume.call("Snapshot", Snapshot="beside")
     kinds = vm.run("stat", "-fc", "%T", volume.path, f"{HERE}/.snapshots/{volume.id}/beside")
-    volume.ask("Delete")
+    volume.call("Delete")
     assert kinds == "xfs\nxfs\n"
 
 
 @pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
-def test_a_parameter_cannot_forge_the_answer_of_a_plugin(volume):
+def test_a_parameter_cannot_forge_the_response_of_a_plugin(volume):
     with pytest.raises(RuntimeError, match="fs"):
-        volume.ask("Create", 20, Parameters={"fs": "x\nOK 1\n"})
+        volume.call("Create", 20, Parameters={"fs": "x\nOK 1\n"})
 
 
 @pytest.mark.parametrize("plugin", [XFS, BTRFS], indirect=True, ids=["xfs", "btrfs"])
 def test_a_copied_snapshot_has_every_kind_of_file(vm, plugin):
     volume = Volumes(vm, plugin if plugin == "quota" else "mkdir")
-    volume.ask("Create", 20)
+    volume.call("Create", 20)
     vm.sh(
         f"cd {volume.path}; mkdir d; touch db; chattr +C db || true; echo rows >db; ln db d/again;"
         "mkfifo d/pipe; ln d/pipe pipe; ln -s /etc d/link; chown -hR 12:34 d; chmod 4750 db"
     )
     listing = f"cd {volume.path}; cat db; find -printf '%P %y %m %U %G %n %T@ %l\\n' | sort"
     before = vm.sh(listing)
-    volume.ask("Snapshot", Snapshot="all")
+    volume.call("Snapshot", Snapshot="all")
     vm.sh(f"rm -r {volume.path}/*")
-    volume.ask("Restore", Snapshot="all")
+    volume.call("Restore", Snapshot="all")
     after = vm.sh(listing)
-    volume.ask("Delete")
+    volume.call("Delete")
     assert after == before
 
 
@@ -240,10 +240,10 @@ printf late | dd of=big bs=1 seek=9000000 conv=notrunc; rm day; tar -cf /tmp/lat
 def transfer(volume, archive, **source):
     """The archive of tar lacks the digest that an agent appends, and the refusal names it."""
     with pytest.raises(RuntimeError, match="the archive has none") as refusal:
-        volume.ask("Fill", **source)
+        volume.call("Fill", **source)
     digest = re.search("[0-9a-f]{64}", str(refusal.value))[0]
     volume.vm.sh(f"printf {digest} >>{archive}")
-    volume.ask("Fill", **source)
+    volume.call("Fill", **source)
 
 
 @pytest.mark.parametrize("plugin", [XFS, BTRFS], indirect=True, ids=["xfs", "btrfs"])
@@ -254,16 +254,16 @@ def test_a_volume_comes_from_another_node_with_its_snapshots(vm, volume):
     there = {"FromAddress": "127.0.0.1:7070", "FromToken": "x", "FromNodeID": volume.id}
     used = f"sync -f {HERE}; df --output=used -BM {HERE} | tail -1"
     before = int(vm.sh(used).strip("M \n"))
-    volume.ask("Create")
+    volume.call("Create")
     transfer(volume, "/tmp/early.tar", Snapshot="monday", **there)
-    volume.ask("Snapshot", Snapshot="monday")
+    volume.call("Snapshot", Snapshot="monday")
     transfer(volume, "/tmp/late.tar", **there)
     assert int(vm.sh(used).strip("M \n")) - before < 60
     assert vm.run("ls", volume.path) == "big\n"
     vm.run("cmp", f"{volume.path}/big", "/tmp/there/big")
-    volume.ask("Restore", Snapshot="monday")
+    volume.call("Restore", Snapshot="monday")
     assert vm.run("cat", f"{volume.path}/day") == "early\n"
-    volume.ask("Delete")
+    volume.call("Delete")
     vm.sh("systemctl stop source; rm -r /tmp/there /tmp/*.tar")
 
 
@@ -280,14 +280,14 @@ fcntl.ioctl(os.open("sub", os.O_RDONLY), 0x4008941A, struct.pack("Q", 2))
 
 @pytest.mark.parametrize("plugin", [BTRFS], indirect=True, ids=["btrfs"])
 def test_a_nested_subvolume_is_neither_lost_nor_left_behind(vm, volume):
-    volume.ask("Create")
-    volume.ask("Snapshot", Snapshot="monday")
+    volume.call("Create")
+    volume.call("Snapshot", Snapshot="monday")
     vm.run("python3", "-c", NEST, volume.path)
     for verb, name in ("Snapshot", "tuesday"), ("Restore", "monday"):
         with pytest.raises(RuntimeError, match="contains subvolumes"):
-            volume.ask(verb, Snapshot=name)
+            volume.call(verb, Snapshot=name)
     assert vm.run("ls", f"{volume.path}/sub/deep") == "file\n"
-    volume.ask("Delete")
+    volume.call("Delete")
     vm.sh(f"while ls -A {HERE} | grep -vxF .snapshots; do sleep 0.1; done")
 
 
@@ -347,7 +347,7 @@ job "leave" {{
 
 
 @pytest.mark.parametrize("plugin", [EXT4], indirect=True, ids=["ext4"])
-def test_a_task_cannot_take_files_out_of_the_count(vm, plugin):
+def test_a_task_cannot_exempt_files_from_the_quota(vm, plugin):
     """This holds even though the task owns the files."""
     vm.sh(f"cat >/tmp/held.hcl <<'END'\n{SPEC}\nEND\ncat >/tmp/leave.hcl <<'END'\n{JOB}\nEND")
     vm.run(NOMAD, "volume", "create", "/tmp/held.hcl")
