@@ -94,7 +94,7 @@ static void a_certificate_that_others_would_refuse_is_no_valid_configuration(voi
 {
     static const struct {
         const char *role, *tls, *ca, *cert;
-        int days; /* from today */
+        int days; /* relative to today */
         const char *want;
     } cases[] = {
         {"server", "rpc", "ca", "server", 0, NULL},
@@ -105,7 +105,7 @@ static void a_certificate_that_others_would_refuse_is_no_valid_configuration(voi
         {"server", "rpc", "ca", "long", 91, "was signed by the CA \"one CA "},
         {"server", "rpc", "ca", "long", 91, "which expired on 20"},
         {"server", "rpc", "other", "server", 0, "which is not the CA of tls.ca_file"},
-        {"server", "http", "other", "server", 0, NULL}, /* the API's may be anybody's */
+        {"server", "http", "other", "server", 0, NULL}, /* The HTTP API may use any CA. */
         {"server", "rpc", "ca", "client", 0, "lacks the DNS name \"server.eu.nomad\""},
         {"client", "rpc", "ca", "client", 0, NULL},
     };
@@ -118,7 +118,8 @@ static void a_certificate_that_others_would_refuse_is_no_valid_configuration(voi
         if (!cases[i].want ? r != 0 : r == 0 || !strstr(err.text, cases[i].want))
             fail_msg("%zu: %s", i, err.text);
         if (cases[i].want)
-            assert_non_null(strstr(err.text, "agent.hcl:10:2: tls.cert_file \"")); /* where */
+            /* the location */
+            assert_non_null(strstr(err.text, "agent.hcl:10:2: tls.cert_file \""));
     }
 }
 

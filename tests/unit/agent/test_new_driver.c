@@ -37,7 +37,8 @@ static const struct driver plain = {.name = "plain"},
                            shelf = {.name = "shelf", .settings = &shelf_settings};
 const struct driver *const driver_table[] = {&plain, &shelf, NULL};
 
-/* What an agent makes of a file with that in the driver's block: its settings, or the error. */
+/* Parses a configuration with `config` in the driver's block. Returns the settings, or sets
+ * `err`. */
 static const struct shelf_options *configure(struct arena *a, const char *config, struct err *err)
 {
     struct agent_config *c = agent_config_new(a);

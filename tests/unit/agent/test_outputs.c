@@ -59,7 +59,7 @@ static void a_log_file_that_is_full_or_old_is_put_aside(void **state)
     assert_string_equal(content("agent.log"), "again\nyoung\n");
     assert_int_equal(log_file_write(&f, str_of("old\n"), now + 2 * NSEC_HOUR), 0);
     assert_string_equal(content("agent.log"), "old\n");
-    log_file_close(&f); /* as after a reload: somebody may have moved it away */
+    log_file_close(&f); /* A reload does this, because the file may have been rotated. */
     assert_int_equal(unlink(path), 0);
     assert_int_equal(log_file_write(&f, str_of("new\n"), now + 2 * NSEC_HOUR), 0);
     assert_string_equal(content("agent.log"), "new\n");
@@ -74,7 +74,7 @@ static void half_a_line_is_taken_back(void **state)
     struct log_file f = {.path = path, .fd = -1};
     assert_int_equal(log_file_write(&f, str_of("one\n"), now_wall()), 0);
     assert_int_equal(getrlimit(RLIMIT_FSIZE, &old), 0);
-    little = (struct rlimit){6, old.rlim_max}; /* as a disk with room for two more bytes */
+    little = (struct rlimit){6, old.rlim_max}; /* simulates a disk with two free bytes */
     void (*before)(int) = signal(SIGXFSZ, SIG_IGN);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &little), 0);
     int r = log_file_write(&f, str_of("three\n"), now_wall());
@@ -90,7 +90,7 @@ static void half_a_line_is_taken_back(void **state)
 static void a_file_that_cannot_be_put_aside_is_written_on(void **state)
 {
     char path[300], long_name[256];
-    memset(long_name, 'x', 250); /* with a time in it, it is longer than a name may be */
+    memset(long_name, 'x', 250); /* With a timestamp added, the name exceeds the limit. */
     long_name[250] = '\0';
     snprintf(path, sizeof(path), "%s/%.*s", dir, 250, long_name);
     struct log_file f = {.path = path, .max_bytes = 1, .fd = -1};
@@ -197,7 +197,7 @@ static void counters_and_samples_are_summed_up(void **state)
                                 "\"Sum\":6,\"Min\":1,\"Max\":3,\"Mean\":2,\"Stddev\":1,"));
     buf_free(&b);
     vec_free(&s.all);
-    /* What has labels may be gone for good. */
+    /* Metrics with labels expire, because their source may no longer exist. */
     metric_record(&(struct metric){
         .name = "nomad.gone", .kind = METRIC_COUNTER, .value = 1, .labels = labels, .n_labels = 2});
     s.all.n = 0;

@@ -6,7 +6,7 @@
 #include "tests/unit/cli/fake.h"
 #include "tests/unit/cmocka_all.h"
 
-/* Without its groups; `agent` is none of the command line's. */
+/* Nomad's commands, without command groups and without `agent`, which the CLI does not handle. */
 static const char nomads[] =
     "acl auth-method create|acl auth-method delete|acl auth-method info|acl auth-method list|"
     "acl auth-method update|acl binding-rule create|acl binding-rule delete|"

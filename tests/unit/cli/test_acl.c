@@ -65,8 +65,8 @@ static const struct canned agent[] = {
     "Create Index = 7\nModify Index = 8\n"
 
 struct one {
-    const char *line, *out, *err; /* what was printed */
-    const char *body;             /* a part of what was sent last; or NULL */
+    const char *line, *out, *err; /* the command line and its expected output */
+    const char *body;             /* a substring of the last request body, or NULL */
     int code;
 };
 

@@ -44,7 +44,7 @@ static void commands_send_and_show_what_nomads_do(void **state)
 {
     static const char create[] = "acl auth-method create -max-token-ttl=1h -type=jwt ";
     static const struct {
-        const char *line, *out, *err, *body; /* parts of them */
+        const char *line, *out, *err, *body; /* The expected texts are substrings. */
         int code;
     } cases[] = {
         {"login -login-token=a.b.c", "Successfully logged in via JWT and ci\n\nAccessor ID  = " ID,
@@ -69,7 +69,7 @@ static void commands_send_and_show_what_nomads_do(void **state)
          0},
     };
     static const char *const creations[][3] = {
-        /* flags, what is sent, or the error */
+        /* Each row has the flags, and the expected request body or error. */
         {"-name=ci -token-locality=local -config={\"OIDCClientSecret\":\"x\"}",
          "\"OIDCClientSecret\":\"x\"", NULL},
         {"-token-locality=local -config={}", NULL, "must be specified using the -name flag"},

@@ -114,7 +114,7 @@ static void without_tls_it_says_where_nobody_listens(void **state)
     }
 }
 
-/* One line whichever command it is, and nothing of the page. */
+/* Every command prints a single line, which does not quote the web page. */
 static void a_web_server_is_not_taken_for_an_agent(void **state)
 {
     static const char page[] = "<!DOCTYPE html>\n<html><body>It works!</body></html>";

@@ -61,7 +61,7 @@ static void a_change_is_followed_until_it_is_healthy_or_fails(void **state)
         const struct canned list[] = {
             JOBS,
             {"GET", "/v1/job/web/scale", 200, "{\"JobID\":\"web\",\"TaskGroups\":{\"g\":{}}}"},
-            {"GET", "/v1/job/web", 200, JOB("")}, /* for what follows */
+            {"GET", "/v1/job/web", 200, JOB("")}, /* for the subsequent requests */
             {"GET", "/v1/job/web", 200, cases[i].later},
             {"PUT", "/v1/job/web/scale", 200, "{\"EvalID\":\"" EVAL "\"}"},
             {"GET", "/v1/evaluation/" EVAL, 200,

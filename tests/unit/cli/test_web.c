@@ -47,11 +47,11 @@ static int teardown(void **state)
     return rmdir(dir);
 }
 
-/* What the browser was given, below the agent's address. */
+/* Returns the URL that the browser received, relative to the agent's address. */
 static const char *opened(void)
 {
     static char url[512];
-    int fd = open(address, O_RDONLY); /* until it writes */
+    int fd = open(address, O_RDONLY); /* blocks until the browser writes */
     ssize_t n = fd < 0 ? -1 : read(fd, url, sizeof(url) - 1);
     assert_true(n > 0);
     /* Otherwise the next call could meet this writer instead of its own. */

@@ -154,7 +154,7 @@ static void health_messages_of_grpc_are_written_and_read(void **state)
     assert_int_equal(GRPC(""), -EBADMSG);
 }
 
-/* ---- runs ---- */
+/* ---- running checks ---- */
 
 struct world {
     struct rig rig;
@@ -163,7 +163,7 @@ struct world {
     int64_t port;
     struct check_target target;
     struct lookup_quota lookups;
-    uid_t caller; /* who owned the socket of the last request */
+    uid_t caller; /* the owner of the last request's socket */
     bool found;
     enum check_status status;
     int http_status;
@@ -199,7 +199,7 @@ static enum MHD_Result answer(void *user, struct MHD_Connection *c, const char *
 {
     static int seen;
     struct world *w = user;
-    if (!*con) { /* the head alone */
+    if (!*con) { /* Only the headers have arrived. */
         *con = &seen;
         w->caller = owner_of_caller(c);
         snprintf(w->heard, sizeof(w->heard), "%s %s", method, url);
@@ -448,7 +448,7 @@ static void the_reach_of_a_check_follows_from_the_tasks_network(void **state)
     assert_true(check_reach_allows_text(reach_in(a, "none", "exec", &config), "localhost", 8200));
 }
 
-/* Takes connections and never says a word. */
+/* Opens a listener that accepts connections and never responds. */
 static int listen_mutely(int64_t *ret_port)
 {
     struct sockaddr_in here = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -560,7 +560,7 @@ static void a_plain_connection_reads_a_limited_number_of_bytes(void **state)
     assert_non_null(strstr(w->text, "(the limit is 128 KiB)"));
 }
 
-/* Answers a check with `count` header lines of `width` bytes. */
+/* Responds to a check with `count` header lines of `width` bytes. */
 static enum check_status run_with_headers(struct world *w, int count, int width)
 {
     cleanup_buf struct buf head = {0};

@@ -17,7 +17,7 @@ static void an_identity_replaces_the_secret_and_is_renewed(void **state)
     struct credentials c = {.secret = SECRET};
     assert_true(credentials_renew(&c, "first"));
     assert_false(credentials_renew(&c, "first"));
-    assert_false(credentials_renew(&c, NULL)); /* a heartbeat without a new one */
+    assert_false(credentials_renew(&c, NULL)); /* a heartbeat without a new identity */
     assert_string_equal(credentials_to_call(&c), "first");
     assert_true(credentials_renew(&c, "second"));
     assert_string_equal(credentials_to_register(&c), "second");

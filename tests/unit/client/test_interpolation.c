@@ -82,7 +82,7 @@ static const char *json_of(struct world *w, const struct schema *s, const void *
     return arena_strdup(w->a, b.p);
 }
 
-/* ---- Each function returns what the node makes of one block. ---- */
+/* ---- Each function returns one block as the node interpolates it. ---- */
 
 static struct task_env env_of(struct world *w, struct task_runner *tr)
 {

@@ -23,13 +23,13 @@ static int from = -1, to = -1;
 /* ---- the other node ---- */
 
 static struct {
-    size_t breaks_after; /* bytes of each answer; 0: never */
+    size_t breaks_after; /* bytes sent before each response breaks, or 0 for no break */
 
     int answers;
     bool sends_once; /* Later responses break before their first byte. */
     nsec_t max_silence;
 } source;
-static struct buf packed; /* all of it */
+static struct buf packed; /* the complete archive */
 
 static ssize_t give(void *cls, uint64_t at, char *p, size_t max)
 {
@@ -60,7 +60,7 @@ static enum MHD_Result answer(void *cls, struct MHD_Connection *c, const char *u
     return ok;
 }
 
-/* ---- what moves ---- */
+/* ---- the migrated data ---- */
 
 static const char *const roots[] = {"web/local", "alloc/data"};
 static const struct strs moved = {(const char **)roots, 2};
@@ -180,13 +180,13 @@ static void all_arrives_as_it_was_over_connections_that_break(void **state)
 
     struct stat a = stat_target("alloc/data/a"), again = stat_target("alloc/data/again"),
                 b = stat_target("alloc/data/deep/b"), big = stat_target("web/local/big");
-    assert_int_equal(a.st_uid, there.uid); /* the user of tasks has another number */
+    assert_int_equal(a.st_uid, there.uid); /* The task user has a different UID here. */
     assert_int_equal(a.st_gid, there.gid);
     assert_int_equal(a.st_mode & 07777, 0640);
     assert_int_equal(a.st_mtim.tv_sec, 1000000000);
     assert_int_equal(a.st_mtim.tv_nsec, 123456789);
     assert_int_equal(a.st_ino, again.st_ino);
-    assert_int_equal(b.st_uid, 999); /* others have not */
+    assert_int_equal(b.st_uid, 999); /* Other UIDs are unchanged. */
     assert_int_equal(b.st_gid, 998);
     assert_int_equal(stat_target("alloc/data/deep").st_mtim.tv_sec, 1000000000);
     assert_int_equal(stat_target("alloc/data/no/read").st_size, 5);
@@ -197,7 +197,7 @@ static void all_arrives_as_it_was_over_connections_that_break(void **state)
     assert_int_equal(faccessat(to, "web/secrets", F_OK, 0), -1);
 }
 
-/* Of a volume all that is in it, and its own owner; an earlier try has left a part. */
+/* A volume moves with all its contents and its owner. An earlier attempt left a partial copy. */
 static void a_whole_directory_arrives_where_a_part_is(void **state)
 {
     struct err err = {0};
@@ -317,7 +317,7 @@ static void hard_links_take_a_limited_amount_of_memory(void **state)
     assert_non_null(strstr(err.text, "(the limit is 256 MiB)"));
 }
 
-/* As after a snapshot of what it was. */
+/* The target holds an older version, as it does after a snapshot was transferred. */
 static void what_a_directory_has_already_stays_and_the_rest_goes(void **state)
 {
     struct err err = {0};
@@ -369,7 +369,7 @@ static void an_owner_may_have_the_id_of_the_receivers_task_user(void **state)
 
 static void an_acl_may_name_the_id_of_the_receivers_task_user(void **state)
 {
-    /* It has entries for the users 1234 and 4321. */
+    /* This POSIX ACL has entries for the users 1234 and 4321. */
     static const char acl[] =
         "\2\0\0\0\1\0\6\0\377\377\377\377\2\0\6\0\322\4\0\0\2\0\4\0\341\20\0\0"
         "\4\0\0\0\377\377\377\377\20\0\6\0\377\377\377\377"

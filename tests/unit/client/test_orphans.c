@@ -83,7 +83,7 @@ static void a_growing_index_is_no_decision_but_a_restore_is(void **state)
     assert_false(keeps(false));
 }
 
-/* Names and templates of the node must not wait for the sake of work that is over. */
+/* The node's DNS and templates must not be held up by allocations that have ended. */
 static void allocations_that_have_ended_are_kept_without_a_warning(void **state)
 {
     w.ar.phase = PHASE_ENDED;

@@ -5,7 +5,7 @@
 #include "tests/unit/cmocka_all.h"
 
 static struct client_timer {
-    client_timer_cb cb; /* It is NULL while the timer is stopped. */
+    client_timer_cb cb; /* NULL while the timer is stopped */
     uint64_t ms;
 } timer;
 static nsec_t clock_now;

@@ -101,7 +101,7 @@ static void a_change_of_any_file_is_seen(void **state)
     assert_int_equal(second, 0);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void answers_are_read_and_never_quoted(void **state)
 {

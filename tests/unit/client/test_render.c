@@ -109,7 +109,7 @@ static void templates_become_files(void **state)
     check_file("web/local/seven", "7", 0640);
     assert_non_null(f[2].error);
     assert_int_equal(access(path_of("web/local/nope"), F_OK), -1);
-    /* What is in place is not written again, whatever became of the file. */
+    /* Unchanged output is not written again, even if the file has been modified. */
     struct render_file again[] = {f[0], f[1]};
     again[0].known = f[0].marks;
     again[0].marks = again[1].marks = (struct render_marks){0};

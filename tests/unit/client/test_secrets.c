@@ -44,7 +44,7 @@ static int end(void **state)
     return system(command);
 }
 
-/* Of what is at that path, not where a link there leads. */
+/* Returns the mode of the file at the path, without following a symbolic link. */
 static mode_t mode_at(const char *top, const char *rel)
 {
     char path[PATH_MAX];
@@ -86,7 +86,7 @@ static void secrets_are_in_the_tree_and_nowhere_else(void **state)
     put(&w->dir, "web/secrets/key");
     assert_int_equal(alloc_dir_make_path(&w->dir, "web/secrets/a/b", NULL), 0);
     assert_true(S_ISREG(mode_at(w->dir.secrets, "web/secrets/key")));
-    assert_true(S_ISREG(mode_at(w->dir.path, "web/secrets/key"))); /* by the link */
+    assert_true(S_ISREG(mode_at(w->dir.path, "web/secrets/key"))); /* through the link */
     assert_true(S_ISDIR(mode_at(w->dir.secrets, "web/secrets/a/b")));
     assert_string_equal(secrets_base_dir(&w->dir, "web/secrets"), w->dir.secrets);
     assert_string_equal(secrets_base_dir(&w->dir, "web/local"), w->dir.path);
@@ -104,7 +104,7 @@ static void who_is_inside_a_container_may_do_as_he_likes_and_others_do_not_get_t
     assert_int_equal(mode_at(w->dir.secrets, "web"), S_IFDIR | 0700);
 }
 
-/* Of a task that an earlier agent has started. */
+/* The secrets belong to a task that an earlier agent started. */
 static void what_is_on_disk_stays_there(void **state)
 {
     struct world *w = *state;
@@ -116,7 +116,7 @@ static void what_is_on_disk_stays_there(void **state)
     assert_int_equal(mode_at(w->dir.secrets, "web"), 0);
 }
 
-/* Its directory is the task's, and the agent writes there as root. */
+/* The task owns the directory, and the agent writes to it as root. */
 static void a_link_of_the_tasks_leads_nobody_astray(void **state)
 {
     struct world *w = *state;
@@ -132,7 +132,7 @@ static void a_link_of_the_tasks_leads_nobody_astray(void **state)
     assert_true(S_ISREG(mode_at(w->dir.path, "web/secrets/key")));
 }
 
-/* Each attempt has a memory limit of its own, what is there stays. */
+/* Each attempt has its own memory limit, but the files of earlier attempts remain. */
 static void what_attempts_leave_is_limited(void **state)
 {
     struct world *w = *state;

@@ -19,8 +19,8 @@ static struct world {
     struct client c;
     struct arena *arena;
     struct node *node;
-    int64_t due_ms;        /* of the timer */
-    struct rpc_call *call; /* under way */
+    int64_t due_ms;        /* when the timer fires */
+    struct rpc_call *call; /* the call in flight */
     client_call_cb answered;
     const char *known; /* the node's name, as the servers have it */
 } w;
@@ -135,7 +135,7 @@ static void ring(void)
     client_on_heartbeat_timer(&w.c);
 }
 
-/* All that happens without any time passing. */
+/* Runs all calls and timers that are due without advancing the clock. */
 static void settle(void)
 {
     for (int steps = 0; w.call || w.due_ms == 0; steps++) {

@@ -22,7 +22,7 @@ struct world {
     const char *refusal;
 };
 
-static const char *said; /* by the service's checks */
+static const char *said; /* the status that the service's checks report */
 
 static struct world *world_of(const struct service_provider *p)
 {

@@ -141,7 +141,7 @@ static void modes_and_ports_give_the_address(void **state)
     struct driver_network container = {.ip = "172.17.0.2"};
     static const struct {
         const char *address, *mode, *port;
-        int network; /* 1: the allocation's, 2: the driver's, 3: that, to be advertised */
+        int network; /* 1: the allocation's network; 2: the driver's; 3: the driver's, advertised */
         const char *found;
         int64_t found_port;
     } rows[] = {

@@ -63,7 +63,7 @@ void box_forget_records(struct box *b, bool all)
 {
 }
 
-/* Answers the next request, and returns whether templates now see no instance. */
+/* Responds to the next request, and returns whether templates now see no instance. */
 static bool consul_says(int status, const char *body)
 {
     while (!pending)
@@ -92,7 +92,7 @@ static void a_shrunken_list_is_doubted_only_after_an_outage(void **state)
 
     consul_says(200, ONE_INSTANCE);
     consul_says(0, "cannot connect");
-    consul_says(200, ONE_INSTANCE); /* It has kept its catalog, and resets its checks now. */
+    consul_says(200, ONE_INSTANCE); /* Consul has kept its catalog, and now resets its checks. */
     assert_false(consul_says(200, FAILING_INSTANCE));
     assert_false(is_filtered);
     consul_says(0, "cannot connect");

@@ -15,7 +15,7 @@
 #include "tests/support/server/venv.h"
 #include "vault/vault.h"
 
-/* ---- what is around it ---- */
+/* ---- mocks ---- */
 
 static struct {
     char asked[300], body[300], token[50]; /* the last request */
@@ -224,7 +224,8 @@ static void a_lease_is_renewed_until_that_adds_little(void **state)
     assert_int_equal(seen.answers, 1);
     vault_says(200, "{\"lease_id\":\"l/2\",\"lease_duration\":3600,\"renewable\":true,"
                     "\"data\":{\"username\":\"v\"}}");
-    assert_int_equal(seen.answers, 2); /* and the task has a part of the 15 minutes to take it */
+    /* The task gets part of the remaining 15 minutes to switch to the new secret. */
+    assert_int_equal(seen.answers, 2);
     assert_int_equal(w->old_until - now_wall(), 10 * NSEC_MIN);
     template_source_vault.end(w);
 }
@@ -261,7 +262,7 @@ static void what_was_made_for_a_task_outlives_the_agent(void **state)
     vault_says(403, DENIED);
     vault_says(200, USER(2));
     template_source_vault.end(w);
-    token.jwt = "hvs.other"; /* what was made for one ends with it */
+    token.jwt = "hvs.other"; /* A lease ends with the token that created it. */
     w = begin("secret database/creds/app");
     time_comes();
     assert_int_equal(seen.answers, 0);

@@ -10,7 +10,7 @@
 enum { ROWS = 5 };
 enum how { FINE, FAILS, WAITS, WAITS_AND_FAILS };
 
-/* What each row does, and what has been done: "b0 b1 u1 u0". */
+/* The scripted behaviour of each hook, and a trace of the calls, such as "b0 b1 u1 u0". */
 struct life {
     struct hooks s;
     enum how begin[ROWS], undo[ROWS];

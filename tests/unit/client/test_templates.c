@@ -15,7 +15,7 @@
 /* ---- variables ---- */
 
 static const struct {
-    const char *line, *name, *value; /* value NULL: refused */
+    const char *line, *name, *value; /* A NULL value means that the line is rejected. */
 } lines[] = {
     {"A=1", "A", "1"},
     {" A = 1 ", "A", "1"},
@@ -74,7 +74,7 @@ static void the_last_of_equal_names_counts_and_errors_name_the_line(void **state
     assert_string_equal(err.text, "line 2: there is no \"=\"");
 }
 
-/* ---- when, and what then ---- */
+/* ---- timing and change modes ---- */
 
 static void changes_within_moments_are_one(void **state)
 {
@@ -121,7 +121,7 @@ static void a_task_that_hears_of_any_change_at_once_does_not_wait_for_its_turn(v
     assert_false(changes_need_slot(&p));
 }
 
-/* Of one allocation, from the first change to the agent after the next. */
+/* The rows follow one allocation from its first change through two agent restarts. */
 static void a_restart_slot_is_requested_used_once_and_released(void **state)
 {
     const struct {

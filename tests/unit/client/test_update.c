@@ -14,11 +14,11 @@ static struct world {
     struct alloc_runner ar;
     bool is_record_behind;
     struct allocation alloc;
-    nsec_t now, due; /* due: of the timer; 0: it is not set */
+    nsec_t now, due; /* `due` is when the timer fires, or 0 if it is stopped. */
     struct rpc_call call;
     client_call_cb answered;
     void *user;
-    client_timer_cb resync_cb; /* It is the callback of the second timer. */
+    client_timer_cb resync_cb; /* the callback of the second timer */
 } w;
 
 nsec_t now_mono(void)
@@ -124,7 +124,7 @@ static void change_status(int32_t status)
     client_update_alloc(&w.ar);
 }
 
-/* Milliseconds until the report leaves. */
+/* Advances the clock until the report is sent, and returns the elapsed milliseconds. */
 static nsec_t send_report(void)
 {
     assert_true(w.due);

@@ -57,7 +57,7 @@ static struct world *world_new(void)
     return w;
 }
 
-/* "source target" of its only mount, or the error. */
+/* Returns "source target" for the task's only mount, or the error. */
 static const char *mount_of(const char *name, const char *source, const char *to, bool own_root)
 {
     static char text[200];
@@ -84,7 +84,7 @@ static void a_mount_says_where_from_and_where_to(void **state)
     assert_string_equal(mount_of("own", "data", "/d", true), "/srv/db2 /d");
 }
 
-/* Tasks can write to the outer one, and so make links on the way to the inner. */
+/* Tasks can write to the outer volume, so they can put links in the path to the inner one. */
 static void a_volume_in_another_is_marked(void **state)
 {
     assert_string_equal(mount_of("v", "db-log", "/log", true), "/srv/db/./log /log ro");

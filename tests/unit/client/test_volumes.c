@@ -38,7 +38,7 @@ static struct volume_record *sample(struct arena *a)
     return v;
 }
 
-/* ---- programs ---- */
+/* ---- plugins ---- */
 
 static bool has(const struct strs *l, const char *line)
 {
@@ -175,7 +175,7 @@ static void a_directory_is_made_kept_and_put_aside(void **state)
     assert_int_equal(stat(x.path, &st), -1);
     snprintf(file, sizeof(file), "rm -r %s", base);
     assert_int_equal(x.garbage.n, 1);
-    assert_int_equal(make(a, &o, BACKEND_REMOVE, &x, &err), 0); /* gone is fine */
+    assert_int_equal(make(a, &o, BACKEND_REMOVE, &x, &err), 0); /* Removal is idempotent. */
     assert_int_equal(x.garbage.n, 1);
     assert_int_equal(system(file), 0);
 }

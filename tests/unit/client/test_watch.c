@@ -11,13 +11,13 @@ static const struct rpc_method methods[] = {
 static const struct watch_key web = {"Test.Get", "JobID", "default", "web"};
 static const struct watch_key other = {"Test.Get", "JobID", "default", "other"};
 
-/* Servers that answer when the test says so. */
+/* A mock client whose servers respond when the test decides. */
 struct client {
     uv_loop_t loop;
     struct client_env env;
     struct rpc_table *rpc;
     struct watches *all;
-    struct rpc_call *call; /* under way */
+    struct rpc_call *call; /* the call in flight */
     client_call_cb cb;
     void *user;
     size_t asked;
@@ -145,7 +145,7 @@ static void only_changes_notify(void **state)
     struct user a = {.w.changed = on_watch_changed};
     watch_begin(x->all, &web, &a.w);
     answer(x, 7, "one", 0);
-    answer(x, 8, "one", 0); /* something else has changed */
+    answer(x, 8, "one", 0); /* a new index with the same value */
     assert_int_equal(a.told, 1);
     answer(x, 0, NULL, 500);
     assert_string_equal(text_of(&a), "one"); /* without a leader, too */

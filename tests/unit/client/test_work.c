@@ -15,7 +15,7 @@ static struct {
     uv_loop_t loop;
     struct client_env env;
     struct env_work works[WORKS];
-    char begun[WORKS + 1]; /* The namespaces, in the order of their turns. */
+    char begun[WORKS + 1]; /* The namespaces, in the order in which their work started. */
     size_t n_begun, n_done;
 } world;
 
@@ -92,7 +92,7 @@ static void a_full_lane_does_not_delay_another(void **state)
     finish();
 }
 
-/* ---- requests to a helper that takes its time ---- */
+/* ---- requests to a slow helper ---- */
 
 enum { PLUGINS_PER_NAMESPACE = 32 };
 
@@ -144,7 +144,8 @@ static void slow_plugins_run_concurrently_and_hold_no_thread(void **state)
     for (size_t i = 0; i < ARRAY_LEN(errors); i++)
         assert_int_equal(errors[i], i == PLUGINS_PER_NAMESPACE ? -ECANCELED : 0);
 
-    env_works_detach(&world.env); /* A client that ends does not wait for the other answers. */
+    /* A client that shuts down does not wait for the remaining responses. */
+    env_works_detach(&world.env);
     uv_run(&world.loop, UV_RUN_DEFAULT);
     assert_int_equal(world.n_done, 2);
     assert_int_equal(uv_loop_close(&world.loop), 0);

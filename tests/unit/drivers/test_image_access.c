@@ -10,7 +10,7 @@
 #include "drivers/docker/image_lock.h"
 #include "tests/unit/cmocka_all.h"
 
-/* What dockerd says about one image and about all. NULL stands for an internal error. */
+/* dockerd's responses for one image and for the image list. NULL stands for an internal error. */
 static const char *one_image, *all_images;
 
 __typeof__(engine_open) __wrap_engine_open;

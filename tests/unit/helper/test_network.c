@@ -47,7 +47,7 @@ static struct helper_network *network(uint8_t id, int64_t host, int64_t inside)
     return w;
 }
 
-/* ---- who answers where ---- */
+/* ---- test servers and clients ---- */
 
 static void enter(const struct helper_network *w)
 {
@@ -411,7 +411,7 @@ static void no_allocation_reaches_the_loopback_of_the_host(void **state unused_a
     assert_int_equal(listen(s, 1), 0);
     call_helper(HELPER_ADD, &bridge, one);
     pid_t child = fork();
-    if (child == 0) { /* as a task with the right to change its routes would try */
+    if (child == 0) { /* The child acts like a task that may change its routes. */
         enter(one);
         if (system("ip link set lo down && ip route add 127.0.0.0/8 via 172.26.64.1 && "
                    "echo 1 > /proc/sys/net/ipv4/conf/eth0/route_localnet") != 0)

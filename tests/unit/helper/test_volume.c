@@ -23,7 +23,8 @@ static void a_limit_goes_nowhere_by_a_link(void **state unused_arg)
     assert_int_equal(volume_limit(&v, &used, &err), -EXDEV);
     v.path = "2";
     assert_int_equal(volume_limit(&v, &used, &err), -ENOENT);
-    v.path = "1"; /* there, but of no project, or on a file system without any */
+    /* The directory exists, but has no project ID, or its file system does not support them. */
+    v.path = "1";
     int r = volume_limit(&v, &used, &err);
     assert_true(r == -EOPNOTSUPP || r == -EINVAL);
     unlink(link);

@@ -20,7 +20,7 @@ static void keep(struct response_cache *all, const struct response_key *key, uin
     cached_response_unref(old);
 }
 
-/* 0: none is kept. */
+/* Returns the version of the cached response, or 0 if there is none. */
 static uint64_t version_kept(struct response_cache *all, const struct response_key *key)
 {
     struct cached_response *a = response_cache_find(all, key);
@@ -35,7 +35,7 @@ static void a_response_serves_only_identical_requests(void **state)
     cleanup_arena struct arena *a = arena_new(0);
     keep(&all, &jobs, 7, "[]", 0);
     assert_int_equal(version_kept(&all, &jobs), 7);
-    for (int i = 0; i < 20 * RESPONSE_CACHE_SLOTS; i++) { /* some have its slot */
+    for (int i = 0; i < 20 * RESPONSE_CACHE_SLOTS; i++) { /* Some keys collide with its slot. */
         struct response_key others[] = {jobs, jobs, jobs, jobs};
         others[0].uri = others[1].token = arena_printf(a, "%d", i);
         others[2].acl = &acl_of_nodes;

@@ -10,7 +10,7 @@ enum { MOST = 300 };
 struct world {
     struct arena *arena;
     struct {
-        struct namespace *object; /* NULL: there is none at this place */
+        struct namespace *object; /* NULL if this position is empty */
         struct row_key key;
     } places[MOST];
     uint64_t serial;
@@ -35,7 +35,7 @@ static void put(struct world *w, size_t i)
     w->places[i].object = n;
 }
 
-/* Of these places; returns how many rows had to be written. */
+/* Lists the given range of positions, and returns how many rows had to be encoded. */
 static size_t list(struct world *w, size_t from, size_t to, bool in_place)
 {
     struct objs all = {0}, fresh = {0};

@@ -6,7 +6,7 @@
 struct world {
     struct arena *a;
     struct smap values;
-    uint64_t changed, index; /* of all values; of the state */
+    uint64_t changed, index; /* the modify index of all values, and the state's index */
 };
 
 static int begin(void **state)
@@ -165,7 +165,7 @@ static void a_value_that_has_gone_stays(void **state)
     assert_null(looked_at(w, j));
 }
 
-/* `job revert`, until the next change; and a job that somebody has given another image. */
+/* A reverted version stays until the next change. A job with a literal image follows nothing. */
 static void an_older_version_stays_and_a_plain_text_follows_nothing(void **state)
 {
     struct world *w = *state;

@@ -43,7 +43,7 @@ static const char es256[] =
     "eyJhbGciOiJFUzI1NiJ9." RFC_CLAIMS
     ".DtEhU3ljbEg8L38VWAfUAqOyKAM6-Xx-F4GawxaepmXFCgfTjDxw5djxLa8ISlSApmWQxf"
     "KTUJqPP3-Kg6NU1Q";
-/* These two have no claims but a text. */
+/* The payload of these two tokens is plain text instead of claims. */
 static const char es512[] =
     "eyJhbGciOiJFUzUxMiJ9.UGF5bG9hZA.AdwMgeerwtHoh-l192l60hp9wAHZFVJbLfD_"
     "UxMi70cwnZOYaRI1bKPWROc-mZZqwqT2SI-KGDKB34XO0aw_"
@@ -76,7 +76,8 @@ static void tokens_of_the_rfcs_are_verified(void **state)
     assert_int_equal(keys.n, 4);
     assert_int_equal(verify(&keys, rs256, &rfc_time), 0);
     assert_int_equal(verify(&keys, es256, &rfc_time), 0);
-    assert_int_equal(verify(&keys, es512, &rfc_time), -EBADMSG); /* -ENOKEY: the signature */
+    /* A bad signature would give -ENOKEY. */
+    assert_int_equal(verify(&keys, es512, &rfc_time), -EBADMSG);
     assert_int_equal(verify(&keys, eddsa, &rfc_time), -EBADMSG);
     assert_int_equal(verify(&keys, rs256, &(struct jwt_rules){.now = 1300819380 * NSEC_SEC}),
                      -EKEYEXPIRED);
@@ -103,7 +104,7 @@ static struct jwt_key *make(const char *alg, const char *id)
     return k;
 }
 
-/* Its private key as bytes and back, its public half as a key set. */
+/* Round-trips a private key through DER, and its public key through a JWKS. */
 static void check_round_trip(const char *alg)
 {
     cleanup_buf struct buf der = {0}, set = {0}, damaged = {0};

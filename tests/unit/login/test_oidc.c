@@ -99,7 +99,7 @@ static void requests_carry_what_the_standard_wants(void **state)
                            "&client_id=no%20mad&client_secret=s%3A1"));
 }
 
-/* 0, or what is wrong with a token of these claims. */
+/* Validates a token with these claims. Returns the error, or NULL if it is valid. */
 static const char *verdict(const char *claims, const struct auth_config *c, bool browser)
 {
     static const struct oidc_provider p = {.issuer = ISSUER};
@@ -125,7 +125,7 @@ static void tokens_are_for_this_cluster_and_this_login(void **state)
     const struct {
         const struct auth_config *c;
         bool browser;
-        const char *claims, *want; /* a part of the error; NULL: it is good */
+        const char *claims, *want; /* `want` is a substring of the error, or NULL for success. */
     } cases[] = {
         {&plain, true,
          "{\"iss\":\"" ISSUER "\",\"aud\":\"nomad\",\"sub\":\"x\",\"nonce\":\"n1\"," LIFE "}",

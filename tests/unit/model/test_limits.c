@@ -95,7 +95,7 @@ static void msgpack_that_would_expand_is_refused_before_it_does(void **state)
     assert_in_range(arena_bytes(a), 0, MIB);
 }
 
-/* It needs several times the fixed part of the budget. */
+/* The document needs several times the fixed part of the budget. */
 static void a_large_document_of_ordinary_content_opens(void **state)
 {
     enum { N = 20000 };

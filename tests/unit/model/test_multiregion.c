@@ -25,7 +25,7 @@ static int next_of(int64_t parallel, const char *on_failure, const char *state, 
 struct search {
     int64_t parallel;
     const char *on_failure;
-    size_t bad; /* the region whose own deployment fails; REGIONS: none */
+    size_t bad; /* the region whose deployment fails, or REGIONS for none */
     const char *end;
 };
 

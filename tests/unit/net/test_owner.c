@@ -119,13 +119,13 @@ static void test_who_has_closed_the_socket_is_not_taken_for_root(void **state)
     struct pair p = connect_pair("127.0.0.1", "127.0.0.1");
     close(p.client);
     assert_int_equal(owner(&p).location, OWNER_GONE);
-    close(p.served); /* now nothing is left of it but the time that both ends wait */
+    close(p.served); /* Only the TIME_WAIT state remains. */
     assert_int_equal(owner(&p).location, OWNER_GONE);
     p.client = p.served = -1;
     close(p.listener);
 }
 
-/* Where the connection is not, the kernel finds whoever listens at its address. */
+/* If the connection does not exist, the kernel returns the listener at its address. */
 static void test_a_listener_at_the_callers_port_is_not_the_caller(void **state)
 {
     struct pair p = connect_pair("127.0.0.1", "127.0.0.1");
@@ -155,7 +155,7 @@ static void test_a_control_group_is_found_by_its_number(void **state)
         assert_int_equal(cgroup_find(&t, st.st_ino, found, sizeof(found)), 0);
         assert_string_equal(found + 1, dirs[i]);
         assert_int_equal(rmdir(path), 0);
-        assert_int_equal(cgroup_find(&t, st.st_ino, found, sizeof(found)), 0); /* remembered */
+        assert_int_equal(cgroup_find(&t, st.st_ino, found, sizeof(found)), 0); /* cached */
     }
     assert_int_equal(cgroup_find(&t, 12345678901, found, sizeof(found)), -ENOENT);
     rmdir(root);

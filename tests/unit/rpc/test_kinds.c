@@ -24,7 +24,7 @@ struct fixture {
     struct arena *arena;
     const struct schema *seen[SCHEMAS_MAX];
     size_t n;
-    struct buf wrong; /* a line each */
+    struct buf wrong; /* one line for each mismatch */
 };
 
 static void collect(struct fixture *x, const struct schema *s)
@@ -89,7 +89,8 @@ static const char *fields_of(const char *type)
     return NULL;
 }
 
-/* On one wire, "rpc:" or "http:". NULL for what Nomad has not there. */
+/* Returns the kind of a field in the encoding "rpc:" or "http:", or NULL if Nomad lacks it
+ * there. */
 static const char *kind_of(struct arena *a, const char *fields, const char *field, const char *wire)
 {
     const char *all = arena_printf(a, ", %s", fields), *key = arena_printf(a, ", %s ", field);
@@ -105,7 +106,7 @@ static const char *kind_of(struct arena *a, const char *fields, const char *fiel
     return NULL;
 }
 
-/* In a list of nomad_differences.h. */
+/* Returns whether the field is in the given list of nomad_differences.h. */
 static bool differs(const struct difference *d, const char *type, const char *field)
 {
     for (; d->type; d++)

@@ -24,7 +24,7 @@ static bool is_member(const char *group, struct net_owner *o)
         .location = OWNER_CONTAINER, .link = (LINK)                                                \
     }
 
-/* What is found is why it is refused; "" if it is not. */
+/* Each case has the expected reason for the refusal, or "" if the caller is accepted. */
 static const struct {
     const char *what;
     struct net_owner owner;

@@ -29,7 +29,7 @@ static void what_may_return_is_replaced_but_not_given_up(void **state)
     assert_int_equal(w.r->n_followups, 1);
     assert_int_equal(w.r->followups[0]->wait_until, NOW + 50 * NSEC_SEC);
 
-    /* Replaced: nothing is left to do, until its time is over. */
+    /* Once the allocation is replaced, nothing happens until its disconnect timeout expires. */
     nth(&w, 1)->client_status = ALLOC_UNKNOWN;
     struct allocation *fresh = add(&w, w.job, 5, 1);
     fresh->previous_allocation = nth(&w, 1)->id;
@@ -51,7 +51,7 @@ static void what_may_return_is_replaced_but_not_given_up(void **state)
     assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
 }
 
-/* It has nothing to return with, and it must not displace a replacement that has the data. */
+/* The allocation has no data, so it must not displace a replacement that has. */
 static void an_allocation_that_never_started_is_lost_with_its_node(void **state)
 {
     WORLD(w, JOB_SERVICE, 1);
@@ -87,7 +87,7 @@ static void what_is_not_to_be_replaced_keeps_its_place(void **state)
     assert_int_equal(w.r->n_unknown, 1);
     assert_int_equal(w.r->n_stop + w.r->n_place + w.r->n_followups, 0);
     fx_group(w.job)->disconnect = NULL;
-    fx_group(w.job)->prevent_reschedule_on_lost = true; /* as it was called before */
+    fx_group(w.job)->prevent_reschedule_on_lost = true; /* the setting's former name */
     run(&w);
     assert_int_equal(w.r->n_unknown, 1);
     assert_int_equal(w.r->n_stop + w.r->n_place, 0);
@@ -153,7 +153,7 @@ static void one_of_two_stays_when_a_node_returns(void **state)
         assert_int_equal(w.r->n_stop, 1);
         assert_ptr_equal(w.r->stop[0].alloc, two[cases[i].keeps_original]);
         assert_string_equal(w.r->stop[0].description, STOP_RECONNECTED);
-        /* Before it has said what it does, both stay. */
+        /* Both allocations stay until the original has reported its status. */
         two[0]->client_status = ALLOC_UNKNOWN;
         run(&w);
         assert_int_equal(w.r->n_place + w.r->n_stop, 0);
@@ -165,7 +165,7 @@ static void the_name_stays_with_the_replacement_though_it_is_away_too(void **sta
     WORLD(w, JOB_SERVICE, 1);
     struct allocation *original = add(&w, w.job, 0, 0), *fresh = add(&w, w.job, 1, 0);
     lose_touch(&w, 1, NSEC_HOUR, 0);
-    original->client_status = ALLOC_UNKNOWN; /* its node is back, and has not said more yet */
+    original->client_status = ALLOC_UNKNOWN; /* Its node is back, but has not reported yet. */
     original->next_allocation = fresh->id;
     w.job = fx_next(w.a, w.job);
     ((struct task *)fx_group(w.job)->tasks.items[0])->user = "nobody";
@@ -198,7 +198,7 @@ static void work_done_on_a_node_that_was_away_is_not_done_again(void **state)
     run(&w);
     assert_int_equal(w.r->n_place + w.r->n_stop + w.r->n_followups, 0);
 
-    /* Or the other way round: the replacement did it, and the original is back. */
+    /* Conversely, the replacement has completed and the original is back. */
     fresh->client_status = ALLOC_COMPLETE;
     original->client_status = ALLOC_RUNNING;
     run(&w);
@@ -207,7 +207,8 @@ static void work_done_on_a_node_that_was_away_is_not_done_again(void **state)
     assert_ptr_equal(w.r->stop[0].alloc, original);
 }
 
-/* Both came of an update while the one before was away: neither knows of the other. */
+/* Both allocations come from updates while their predecessor was disconnected, so neither refers to
+ * the other. */
 static void who_failed_beside_one_that_has_done_the_work_is_not_tried_again(void **state)
 {
     WORLD(w, JOB_BATCH, 1);

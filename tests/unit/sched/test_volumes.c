@@ -108,7 +108,7 @@ static void anothers_or_unfinished_volumes_are_not_used(void **state unused_arg)
     assert_string_equal(detail(w), "host volume \"data\" is being deleted: node-0");
     v->unfinished = NULL;
     const struct uuid here = v->node_id;
-    v->node_id.b[15] ^= 1; /* it has moved, and this was its place */
+    v->node_id.b[15] ^= 1; /* The volume has moved away from this node. */
     change(w, v);
     place(w);
     assert_string_equal(detail(w), "host volume \"data\" is a copy there that is to go: node-0");
@@ -148,7 +148,8 @@ static void a_lost_writer_counts_until_its_client_says_that_it_ended(void **stat
     place(w);
     assert_int_equal(w->r->allocs.n, 0);
     assert_non_null(strstr(detail(w), "has another writer (allocation "));
-    w->requests[0].previous = lost; /* it takes its place, and waits there for its end */
+    /* The replacement goes to the same node and waits for the lost allocation to end. */
+    w->requests[0].previous = lost;
     place(w);
     assert_int_equal(w->r->allocs.n, 1);
     ledger_release(w->ledger, &placed(w, 0)->id);

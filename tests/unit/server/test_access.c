@@ -22,7 +22,7 @@
 static const char *wanted_file;
 
 static const struct caller {
-    const char *name, *rules; /* rules NULL: a management token */
+    const char *name, *rules; /* NULL rules stand for a management token. */
     nsec_t expires;
 } callers[] = {
     {"reads default",
@@ -154,7 +154,7 @@ static void fill_subject(struct rpc_call *call)
     }
 }
 
-/* About what is in the namespace "default". */
+/* Calls the method on objects in the namespace "default". */
 static int call_method_as(struct srv *x, const char *method, const char *secret,
                           const struct acl_task *task)
 {
@@ -179,7 +179,7 @@ static int call_method_as(struct srv *x, const char *method, const char *secret,
         call->acl = acl_new(NULL, 0, task, true);
     int r = server_admit(&x->s, call);
     assert_true(r == 0 || r == 403);
-    assert_int_equal(r != 0, call->err.text[0] != '\0'); /* who is refused learns why */
+    assert_int_equal(r != 0, call->err.text[0] != '\0'); /* Every refusal has a message. */
     rpc_call_free(call);
     return r;
 }
@@ -254,7 +254,7 @@ static void add_routes(struct srv *x, struct buf *all)
                                           : words[r->methods],
                                       r->rpc));
             else
-                assert_non_null(r->local); /* it refuses what is missing (http/absent.c) */
+                assert_non_null(r->local); /* The route rejects an unsupported feature. */
     qsort(x->lines.items, x->lines.n, sizeof(*x->lines.items), by_text);
     buf_addz(all, "\nThe routes of the HTTP API, and the calls that they are.\n\n");
     for (size_t i = 0; i < x->lines.n; i++)
@@ -346,7 +346,7 @@ static void there_is_one_first_token(void **state)
     assert_int_equal(fx_apply(x->f, c)->code, 400);
     c->access.reset_index = index;
     assert_int_equal(fx_apply(x->f, c)->code, 0);
-    assert_int_equal(fx_apply(x->f, c)->code, 400); /* the index counts once */
+    assert_int_equal(fx_apply(x->f, c)->code, 400); /* The index is valid only once. */
 }
 
 static void on_done(struct rpc_call *call)
@@ -383,7 +383,7 @@ static void a_token_says_at_once_whose_it_is(void **state)
     rpc_call_free(call);
     call = who_am_i(x, UUID_Z(&other));
     assert_int_equal(call->code, 403);
-    assert_string_equal(call->err.text, "Permission denied"); /* they look for these words */
+    assert_string_equal(call->err.text, "Permission denied"); /* Clients match this text. */
     rpc_call_free(call);
     OPTIONS(x->s)->acl = false;
     call = who_am_i(x, UUID_Z(&other));
@@ -414,9 +414,9 @@ static void a_one_time_token_counts_once_and_in_time(void **state)
     assert_int_equal(one_time(x, 0, 1, true, over - 1), 0);
     assert_int_equal(one_time(x, 0, 1, true, NOW), 403);
     assert_int_equal(one_time(x, 0, 1, false, NOW), 0);
-    assert_int_equal(one_time(x, 0, 2, false, NOW), 0); /* takes the place of the one before */
+    assert_int_equal(one_time(x, 0, 2, false, NOW), 0); /* replaces the previous one */
     assert_int_equal(one_time(x, 0, 1, true, NOW), 403);
-    assert_int_equal(one_time(x, 4, 3, false, NOW), 403); /* the token is over */
+    assert_int_equal(one_time(x, 4, 3, false, NOW), 403); /* The token has expired. */
     assert_int_equal(one_time(x, 9, 3, false, NOW), 403); /* there is no such token */
 }
 
@@ -475,7 +475,7 @@ static void a_node_proves_itself_by_what_the_region_has_signed(void **state)
         assert_true(server_is_node(&x->s, call, n));
         assert_false(server_is_node(&x->s, call, other));
     }
-    assert_null(server_node_identity(&x->s, call, snap, n, false)); /* it is good for long */
+    assert_null(server_node_identity(&x->s, call, snap, n, false)); /* No renewal is due. */
     assert_non_null(server_node_identity(&x->s, call, snap, n, true));
     x->v.now += 17 * NSEC_HOUR;
     assert_true(server_is_node(&x->s, call, n));

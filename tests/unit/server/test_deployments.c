@@ -38,7 +38,7 @@ static int close_lead(void **state)
     return 0;
 }
 
-/* And all that follows from it. */
+/* Applies the command and processes everything that it triggers. */
 static void apply(struct lead *x, struct command *c)
 {
     c->now = x->l.v.now;
@@ -53,7 +53,7 @@ static void register_node(struct lead *x, struct node *n)
     apply(x, c);
 }
 
-/* The last has room for 400 MHz, and a rack of its own. */
+/* The last node has 400 MHz of capacity and is in a separate rack. */
 static struct node *node_of(struct lead *x, unsigned number)
 {
     struct node *n = fx_node(x->l.f, number);
@@ -235,7 +235,7 @@ static void a_rack_without_room_is_not_waited_for_once_it_is_down(void **state)
     assert_string_equal(standing(x), "successful 1/1");
 }
 
-/* Megahertz of each allocation that is to run. */
+/* Returns the MHz of each allocation that should run. */
 static const char *running(struct lead *x)
 {
     struct state_iter it;

@@ -192,7 +192,7 @@ static void a_service_follows_its_volume(void **state)
 {
     struct srv *x = *state;
     run_database(x);
-    fx_add_node(x->f, fx_node(x->f, 2)); /* It cannot make volumes. */
+    fx_add_node(x->f, fx_node(x->f, 2)); /* This node cannot create volumes. */
     fx_add_node(x->f, volume_node(x->f, 3));
     const struct drain_plan_reply *p = plan(x, NULL);
     assert_string_equal(summary(x, p->volumes), "data move node-3");

@@ -100,7 +100,7 @@ static void what_goes_to_the_leader_and_back_is_sealed(void **state)
     server_decrypt_reply(&s, call);
     assert_string_equal(smap_get(&reply->conflict->items, "password"), "battery staple");
     assert_int_equal(reply->conflict->sealed.n, 0);
-    server_decrypt_call(&s, call); /* or it leads itself by now */
+    server_decrypt_call(&s, call); /* The sender may have become the leader meanwhile. */
     assert_string_equal(smap_get(&args->var->items, "password"), "correct horse");
     assert_true(uuid_is_zero(&args->var->key_id));
     rpc_call_free(call);
@@ -135,7 +135,7 @@ static bool region_has(struct fx *f, struct region_keys *r, const uint8_t *outer
     return keyring_region_kek(r, fx_snap(f), &is) && uuid_eq(&is, &id);
 }
 
-/* Somebody who is about to restore a snapshot gives its key: nothing else changes. */
+/* An operator imports a snapshot's KEK before restoring it. Nothing else changes. */
 static void another_kek_is_not_in_use_until_the_state_says_so(void **state)
 {
     struct fx *f = *state;
@@ -154,7 +154,7 @@ static void a_root_key_made_for_the_state_before_a_restore_is_refused(void **sta
     struct region_keys *r = ring_with(other);
     assert_int_equal(keyring_add_kek(r, one), 0);
     struct command *late = new_root(f, r, other, 2);
-    add_root(f, r, 1); /* what is restored */
+    add_root(f, r, 1); /* the restored state */
     assert_true(fx_apply(f, late)->outdated);
     assert_int_equal(snap_count(fx_snap(f), TABLE_ROOT_KEYS), 1);
     assert_true(region_has(f, r, one));
@@ -250,7 +250,7 @@ static void the_leader_makes_and_rotates_keys_and_reencrypts_variables(void **st
     f->index = v.index;
     add_variables(f, care.ring, 1200);
     v.index = f->index;
-    /* One is published after half the time, and then active. */
+    /* A new key is published after half the rotation period, and activated later. */
     venv_run(&v, NOW + 51 * NSEC_HOUR);
     assert_int_equal(snap_count(fx_snap(f), TABLE_ROOT_KEYS), 2);
     assert_true(uuid_eq(&state_active_root_key(f->snap)->id, &first));
@@ -271,7 +271,7 @@ static void the_leader_makes_and_rotates_keys_and_reencrypts_variables(void **st
     venv_run(&v, NOW + 102 * NSEC_HOUR);
     assert_int_equal(sealed_with(f, &second), 1200);
     const struct variable *one_of_them = state_get_variable(f->snap, "default", "v/7");
-    assert_int_equal(one_of_them->modify_index, index); /* it says what it said */
+    assert_int_equal(one_of_them->modify_index, index); /* The content is unchanged. */
     struct variable open = *one_of_them;
     struct err err;
     assert_int_equal(keyring_decrypt_variable(care.ring, f->snap, f->a, &open, &err), 0);

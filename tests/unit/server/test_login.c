@@ -117,7 +117,7 @@ static void a_key_set_is_cached_and_fetched_again_when_a_key_is_missing(void **s
     provider_cache_put(&d, "u", NULL, str_of("one"), NOW);
     assert_true(str_eqz(*provider_cache_find(&d, "u", "", NOW + 5 * NSEC_MIN), "one"));
     assert_null(provider_cache_find(&d, "u", "another ca", NOW));
-    assert_false(provider_cache_evict(&d, "u", "", NOW + NSEC_SEC)); /* it is new */
+    assert_false(provider_cache_evict(&d, "u", "", NOW + NSEC_SEC)); /* too recent to evict */
     assert_true(provider_cache_evict(&d, "u", "", NOW + 10 * NSEC_SEC));
     assert_false(provider_cache_evict(&d, "u", "", NOW + 10 * NSEC_SEC));
     provider_cache_put(&d, "u", "", str_of("two"), NOW);

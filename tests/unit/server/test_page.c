@@ -56,7 +56,7 @@ static void list(struct srv *x, const char *method, const char *filter, int64_t 
     rpc_invoke(x->rpc, call);
 }
 
-/* Evaluation numbers run against time, so that no order is another by chance. */
+/* Evaluation IDs decrease over time, so that the sort orders cannot coincide. */
 static void add_jobs(struct srv *x)
 {
     fx_add_job(x->f, fx_job(x->f, "c", 1), 4);
@@ -100,7 +100,7 @@ static void each_page_names_the_next(void **state)
     list(x, "Eval.List", NULL, 2, x->next, false);
     assert_string_equal(x->text, "d b ");
     list(x, "Eval.List", NULL, 3, "3.", true);
-    assert_string_equal(x->text, "a c "); /* what is older */
+    assert_string_equal(x->text, "a c "); /* the older entries */
 }
 
 static void what_changed_last_comes_first(void **state)
@@ -109,7 +109,8 @@ static void what_changed_last_comes_first(void **state)
     add_jobs(x);
     list(x, "Job.Statuses", NULL, 3, NULL, false);
     assert_string_equal(x->text, "b d a ");
-    list(x, "Job.Statuses", NULL, 3, x->next, false); /* a number: programs reckon with it */
+    /* The token is a number, because programs calculate with it. */
+    list(x, "Job.Statuses", NULL, 3, x->next, false);
     assert_string_equal(x->text, "c ");
     assert_string_equal(x->next, "");
     list(x, "Job.Statuses", NULL, 0, NULL, true);
@@ -133,7 +134,7 @@ static void a_number_is_the_token_unless_the_page_ends_among_equals(void **state
     assert_string_equal(x->next, "1");
 }
 
-/* As numbers, not as texts. */
+/* A comparison as strings would give a different order. */
 static void tokens_of_age_are_compared_as_numbers(void **state)
 {
     struct srv *x = *state;

@@ -54,7 +54,7 @@ static int tear_down(void **state)
     return r;
 }
 
-/* Of an allocation with these two tasks. No order but that of their names can be read back. */
+/* Reports an allocation with these two tasks. They can be decoded only if sorted by name. */
 static struct rpc_call *report(struct world *w, const char *first, const char *second)
 {
     struct rpc_call *call = rpc_call_new(w->rpc, "Node.UpdateAlloc");

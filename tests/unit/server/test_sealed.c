@@ -119,7 +119,7 @@ static int put(struct srv *x, const char *secret, const char *key)
     return finish(x, call);
 }
 
-/* "SECRET KEY" */
+/* Returns the secrets that the API shows, as "SECRET KEY". */
 static const char *shown(struct srv *x)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, "ACL.GetAuthMethod");
@@ -159,13 +159,13 @@ static void secrets_are_stored_sealed_and_given_to_servers_alone(void **state)
     assert_true(state_has(x, "https://idp.example"));
     assert_string_equal(shown(x), "redacted redacted");
     assert_string_equal(given_to_servers(x), "horse staple");
-    assert_int_equal(put(x, "redacted", ""), 0); /* as somebody has read it */
+    assert_int_equal(put(x, "redacted", ""), 0); /* the placeholder that a read returns */
     assert_string_equal(given_to_servers(x), "horse staple");
     assert_int_equal(put(x, "battery", NULL), 0);
     assert_string_equal(given_to_servers(x), "battery -");
 }
 
-/* What a change has woken looks again in a turn of the loop. */
+/* Runs one event loop iteration, so that controllers woken by a change can reconcile. */
 static void turn(struct srv *x)
 {
     srv_run_loop(x);
@@ -219,7 +219,7 @@ static void sealed_secrets_open_under_the_name_of_their_method_alone(void **stat
     assert_string_equal(m->config->client_secret, "horse");
 }
 
-/* As a server has stored it that did not seal yet. */
+/* Stores the method in plaintext, as older servers did. */
 static void put_clear(struct srv *x)
 {
     struct command *c = fx_command(x->f, CMD_ACCESS);
@@ -310,7 +310,7 @@ static void a_full_rotation_reencrypts_secrets(void **state)
     controller_start(d);
     venv_run(&x->v, NOW + NSEC_MIN);
     assert_true(uuid_eq(&stored(x)->key_id, &second));
-    assert_int_equal(stored(x)->modify_index, index); /* it says what it said */
+    assert_int_equal(stored(x)->modify_index, index); /* The content is unchanged. */
     assert_true(uuid_eq(&state_get_auth_method(x->f->snap, "other")->key_id, &second));
     assert_string_equal(given_to_servers(x), "horse staple");
     const struct root_key *k = state_get_root_key(fx_snap(x->f), &first);

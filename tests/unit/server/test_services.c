@@ -20,7 +20,7 @@ struct world {
     struct rpc_authorizer gate;
 };
 
-/* Allocations `eval` and `eval` + 2 on these nodes; 0: none. */
+/* Places the allocations `eval` and `eval` + 2 on these nodes. Node 0 skips the allocation. */
 static void place(struct fx *f, const char *job, unsigned eval, const unsigned nodes[2])
 {
     struct command *c = fx_plan(f, eval, job);
@@ -108,7 +108,7 @@ static size_t count(struct world *w)
     return n;
 }
 
-/* --- as long as what they belong to --- */
+/* --- lifetime of registrations --- */
 
 static void an_instance_goes_in_the_entry_that_ends_its_allocation(void **state)
 {
@@ -124,7 +124,7 @@ static void an_instance_goes_in_the_entry_that_ends_its_allocation(void **state)
         fx_apply(w->f, c);
         assert_int_equal(count(w), s == ALLOC_RUNNING ? 3 : 2);
     }
-    put(w, "web", 1); /* a late word */
+    put(w, "web", 1); /* a delayed registration */
     assert_int_equal(count(w), 2);
 }
 
@@ -329,7 +329,7 @@ static void only_its_own_node_speaks_for_an_allocation(void **state)
     assert_int_equal(count(w), 1);
 }
 
-/* Most job files mean Consul. */
+/* Most job files use the Consul provider. */
 static void a_cluster_without_consul_says_so_or_keeps_its_services(void **state)
 {
     struct world *w = *state;

@@ -84,7 +84,7 @@ static void an_incomplete_row_is_refused_to_everybody(void **state)
     }
 }
 
-/* The names of the arguments are a second opinion on what the row declares. */
+/* Cross-checks the row's declaration against the names of the method's arguments. */
 static void assert_subject_fits_arguments(void *ctx, const struct rpc_method *m)
 {
     static const struct {
@@ -142,7 +142,7 @@ static struct acl *all_except(enum capability c)
     uint64_t caps[CAP_SCOPE_MAX];
     memset(caps, 0xff, sizeof(caps));
     caps[cap_scope(c)] &= ~cap_bit(c);
-    if (c == CAP_MOUNT_READONLY) /* Who may write a volume may read it. */
+    if (c == CAP_MOUNT_READONLY) /* Write access to a volume implies read access. */
         caps[CAP_SCOPE_HOST_VOLUME] = 0;
     struct acl_rule items[] = {{CAP_SCOPE_NAMESPACE, "*", NULL, caps[CAP_SCOPE_NAMESPACE]},
                                {CAP_SCOPE_VARIABLE, "*", "*", caps[CAP_SCOPE_VARIABLE]},
@@ -219,7 +219,7 @@ static bool needs_no_check(struct srv *x, enum capability c)
     for (size_t i = 0; i < ARRAY_LEN(for_absent_methods); i++)
         if (for_absent_methods[i].capability == c)
             return !rpc_find(x->rpc, for_absent_methods[i].method);
-    return c == CAP_SUBMIT_JOB || c == CAP_HOST_VOLUME_WRITE; /* They stand for finer ones. */
+    return c == CAP_SUBMIT_JOB || c == CAP_HOST_VOLUME_WRITE; /* These imply finer capabilities. */
 }
 
 static void every_capability_that_a_policy_grants_is_enforced(void **state)

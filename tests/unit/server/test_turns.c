@@ -46,7 +46,8 @@ static void request_slot(struct fx *f, unsigned alloc, int number)
     report(f, alloc, ALLOC_RUNNING, 1, number);
 }
 
-/* Whose turns come, and when to look again: "a1 a2 60s". */
+/* Returns the allocations that get a restart slot and the delay until the next reconciliation, such
+ * as "a1 a2 60s". */
 static const char *run_controller(struct fx *f, nsec_t after)
 {
     uint64_t seed[2] = {1, 1};
@@ -77,7 +78,7 @@ static void who_waits_longest_is_first_and_the_next_comes_when_it_is_well(void *
     request_slot(f, 3, 20);
     assert_string_equal(run_controller(f, 0), "a2 a3 ");
     assert_string_equal(run_controller(f, 0), "60s");
-    report(f, 2, ALLOC_RUNNING, 1, -1); /* no word of its turn */
+    report(f, 2, ALLOC_RUNNING, 1, -1); /* a report without restart slot state */
     assert_string_equal(run_controller(f, 0), "60s");
     request_slot(f, 2, 0);
     assert_string_equal(run_controller(f, 0), "a1 60s");

@@ -24,7 +24,7 @@ static void paths_are_those_of_nomad(void **state)
 {
     struct fx *f = *state;
     static const struct {
-        const char *path, *error; /* NULL: it is good */
+        const char *path, *error; /* `error` is NULL for a valid path. */
     } cases[] = {
         {"a/b-c_d~E9", NULL},
         {"nomad/jobs", NULL},
@@ -143,7 +143,7 @@ static void only_the_holder_changes_what_is_locked(void **state)
     add_key(f, 1, ROOT_KEY_ACTIVE);
     apply(f, VARIABLE_SET, "1", 0, NULL);
     assert_int_equal(apply(f, VARIABLE_LOCK, "", 0, "me")->variable, VARIABLE_DONE);
-    assert_true(str_eqz(stored(f)->sealed, "1")); /* a lock alone leaves it */
+    assert_true(str_eqz(stored(f)->sealed, "1")); /* Locking preserves the value. */
     assert_int_equal(apply(f, VARIABLE_SET, "2", 0, NULL)->variable, VARIABLE_IS_LOCKED);
     assert_int_equal(apply(f, VARIABLE_LOCK, "2", 0, "other")->variable, VARIABLE_IS_LOCKED);
     assert_int_equal(apply(f, VARIABLE_DELETE, "", 0, NULL)->variable, VARIABLE_IS_LOCKED);
@@ -171,7 +171,8 @@ static void one_key_is_active_and_one_that_is_needed_stays(void **state)
     assert_int_equal(fx_apply(f, c)->code, 400); /* in use */
     c->root_keys.force = true;
     assert_int_equal(fx_apply(f, c)->code, 0);
-    assert_true(apply(f, VARIABLE_SET, "2", 0, NULL)->outdated); /* sealed before its key went */
+    /* encrypted with a key that has since been deleted */
+    assert_true(apply(f, VARIABLE_SET, "2", 0, NULL)->outdated);
     assert_true(str_eqz(stored(f)->sealed, "1"));
 }
 
@@ -233,7 +234,7 @@ static void give(struct fx *f, const char *ns, const char *quota)
     put_named(f, CMD_NAMESPACES, &(struct namespace){.name = ns, .quota = quota});
 }
 
-/* 0, or the code of its refusal; size 0: deletes it. */
+/* Writes a variable of that size, or deletes it if the size is 0. Returns 0 or the error code. */
 static int put_sized(struct fx *f, const char *ns, const char *path, size_t size)
 {
     struct command *c = fx_command(f, CMD_VARIABLE);
@@ -255,7 +256,7 @@ static void variables_of_all_namespaces_with_a_quota_share_its_limit(void **stat
     limit_to(f, "few", 1);
     give(f, "team", "few");
     assert_int_equal(put_sized(f, "default", "old", HALF), 0);
-    give(f, "default", "few"); /* counts what is there */
+    give(f, "default", "few"); /* Existing variables count towards the quota. */
     assert_int_equal(put_sized(f, "team", "a", HALF), 0);
     assert_int_equal(put_sized(f, "default", "b", 1), 400);
     assert_string_equal(f->r->err.text,
@@ -264,7 +265,7 @@ static void variables_of_all_namespaces_with_a_quota_share_its_limit(void **stat
     assert_int_equal(put_sized(f, "team", "a", HALF + 1), 400);
     assert_int_equal(put_sized(f, "team", "a", HALF - 1), 0);
     assert_int_equal(put_sized(f, "default", "b", 1), 0);
-    assert_int_equal(put_sized(f, "default", "old", 0), 0); /* a deleted one gives back */
+    assert_int_equal(put_sized(f, "default", "old", 0), 0); /* Deletion frees quota. */
     assert_int_equal(put_sized(f, "team", "c", HALF), 0);
     assert_int_equal(state_quota_sum(fx_snap(f), "few").variables, 2 * HALF);
 
@@ -284,7 +285,8 @@ static void minus_one_allows_no_variables_and_0_any(void **state)
     assert_int_equal(put_sized(f, "default", "a", 4 << 20), 0);
     limit_to(f, "few", -1);
     assert_int_equal(put_sized(f, "default", "b", 1), 400);
-    assert_int_equal(put_sized(f, "default", "a", 3 << 20), 0); /* what shrinks may be over it */
+    /* A variable may shrink while the quota is exceeded. */
+    assert_int_equal(put_sized(f, "default", "a", 3 << 20), 0);
     assert_int_equal(put_sized(f, "default", "a", 0), 0);
     assert_int_equal(put_sized(f, "default", "a", 1), 400);
 }

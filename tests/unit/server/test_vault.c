@@ -37,7 +37,7 @@ static void a_task_gets_an_identity_and_nodes_that_reach_vault(void **state)
     const struct task *t = task_with(f, j, "default");
     struct strs errors = {0};
     const size_t before = g->constraints.n;
-    for (int i = 0; i < 2; i++) /* what was registered is registered again */
+    for (int i = 0; i < 2; i++) /* The second pass resubmits the stored job. */
         assert_int_equal(server_prepare_vault(&s, f->a, j, &errors), 0);
     assert_int_equal(errors.n, 0);
     assert_int_equal(t->identities.n, 1);

@@ -10,7 +10,7 @@
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/volume_mock.h"
 
-/* As a drain of node 1 orders it. */
+/* Starts a move to node 2, as a drain of node 1 would. */
 static void send_to_node_2(struct srv *x, bool drained)
 {
     fx_add_node(x->f, volume_node(x->f, 1));
@@ -221,7 +221,7 @@ static const struct node *node_1(struct srv *x)
     return state_get_node(fx_snap(x->f), &id);
 }
 
-/* Nobody may believe that they have left. */
+/* The drain must not suggest that the data has left the node. */
 static void an_instance_is_kept_until_its_volume_has_a_node_to_go_to(void **state)
 {
     struct srv *x = *state;
@@ -265,7 +265,7 @@ static void data_that_cannot_leave_stay_and_the_drain_says_so(void **state)
     assert_string_equal(smap_get(&e->details, "transfer_failed"), "true");
 }
 
-/* As long as the drain has time, the next one is tried. */
+/* Until the drain's deadline, the next node is tried. */
 static void another_node_gets_what_one_cannot_have(void **state)
 {
     struct srv *x = *state;
@@ -520,7 +520,7 @@ static void the_volume_of_an_idle_job_goes_only_where_the_job_can_run(void **sta
     assert_drain_leaves_volume_on(x, j, 3);
 }
 
-/* Stores a ready volume without asking its node. */
+/* Stores a ready volume without calling its node. */
 static struct uuid put_volume(struct srv *x, unsigned number, const char *name, unsigned on)
 {
     struct volume *v = model_copy(&volume_schema, x->f->a, stored_volume(x));
@@ -870,10 +870,11 @@ static void a_node_that_dies_over_a_move_does_not_end_the_drain(void **state)
 
 enum { HOSTS = 4 };
 
-/* What the hosts have of the one volume, whatever the servers say. The first is nobody. */
+/* The actual state of the volume on each host, regardless of the servers' view. Index 0 is
+ * unused. */
 static struct {
     bool exists[HOSTS], data[HOSTS], down[HOSTS];
-    unsigned allocs; /* that there were */
+    unsigned allocs; /* the number of allocations so far */
     unsigned moves;
     bool calm;
 } hosts;
@@ -888,7 +889,7 @@ static unsigned host_of(const struct uuid *id)
     return 0;
 }
 
-/* Where jobs will find it. */
+/* Asserts that the volume's data is on the node where jobs will look for it. */
 static void its_data_are_safe(struct srv *x)
 {
     const struct volume *v = stored_volume(x);

@@ -208,7 +208,7 @@ static void a_quota_counts_volumes(void **state)
                         "quota \"small\": host volumes exhausted (120 MB needed > 100 MB limit)");
     assert_string_equal(node.calls, "Create "); /* No node was called needlessly. */
 
-    /* The room for a growth is taken while the node works, and it is free again if that fails. */
+    /* Capacity is reserved while the node grows the volume, and released if that fails. */
     const struct uuid id = stored_volume(x)->id;
     node.silent = true;
     create_volume(x, "a", &id, 90 << 20);

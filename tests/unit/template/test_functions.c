@@ -20,7 +20,7 @@ static struct val json_of(struct arena *a, struct str text)
     return v;
 }
 
-/* NULL and the error's text, or what it gives. */
+/* Returns the rendered template. On failure, returns a null string and sets `err`. */
 static struct str render(struct arena *a, const struct template_inputs *w, struct str text,
                          struct err *err)
 {

@@ -78,7 +78,7 @@ static void the_path_of_a_secret_stays_below_the_api(void **state)
         vault_request_secret(a, VAULT_READ, "kv/.a/b../...?x=/../", &m, &none, &q, NULL), 0);
 }
 
-/* Values: consul-template 0.42.1. */
+/* The expected values come from consul-template 0.42.1. */
 static void paths_of_a_store_with_versions_get_their_part(void **state)
 {
     static const struct {
