@@ -11,8 +11,8 @@ from jobs import CONFIG, NO_RETRY, alloc_path, events, job, purge, ready
 from test_access import new_token
 from test_boundaries import using
 from test_events import listen
-from test_volume_life import SPEC, volume_job
-from test_volume_makers import path_exists
+from test_volume_lifecycle import SPEC, volume_job
+from test_volume_backends import path_exists
 
 CANARY = "kaanary"
 DENIED_VARIABLES = """

@@ -6,7 +6,7 @@ import pytest
 from cluster import wait_until
 from conftest import need_binary
 from test_drain import drain, node_of
-from test_drain_room import PORT, Cluster
+from test_drain_capacity import PORT, Cluster
 
 
 @pytest.fixture

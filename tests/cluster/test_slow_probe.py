@@ -5,7 +5,7 @@ import fleet
 from cluster import wait_until
 from conftest import need_binary
 from jobs import JAR, events, task
-from test_volume_makers import PLUGIN, PLUGINS, SETTINGS, SPEC, path_exists
+from test_volume_backends import PLUGIN, PLUGINS, SETTINGS, SPEC, path_exists
 
 JAVA = """#!/bin/sh
 if [ "$1" = -version ] && [ ! -e /srv/slow ]; then

@@ -25,7 +25,7 @@ LONG_FILES = [
     "test_gossip.py",
     "test_remote.py",
     "test_members.py",
-    "test_turns.py",
+    "test_restart_slots.py",
     "test_variables.py",
     "test_vault.py",
     "test_credentials.py",

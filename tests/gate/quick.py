@@ -26,7 +26,7 @@ CLUSTER_FILES = {
     "src/client/consul/": "test_consul.py",
     "src/client/fetch/s3": "test_artifact_stores.py",
     "src/client/fetch/": "test_artifacts.py",
-    "src/client/dns/": "test_names.py",
+    "src/client/dns/": "test_service_dns.py",
     "src/client/render/": "test_templates.py",
     "src/client/service/": "test_services.py",
     "src/client/session/": "test_alloc_exec.py",

@@ -90,9 +90,9 @@ test(
   suite: 'unit',
 )
 test(
-  'cli-no-answer',
+  'cli-connection-error',
   executable(
-    'test-cli-no-answer', 'test_no_answer.c', 'fake.c',
+    'test-cli-connection-error', 'test_connection_error.c', 'fake.c',
     include_directories: root_inc,
     dependencies: [cli, microhttpd, cmocka],
   ),
@@ -118,9 +118,9 @@ test(
   suite: 'unit',
 )
 test(
-  'cli-absent',
+  'cli-unsupported',
   executable(
-    'test-cli-absent', 'test_absent.c', 'fake.c',
+    'test-cli-unsupported', 'test_unsupported.c', 'fake.c',
     include_directories: root_inc,
     dependencies: [cli, microhttpd, cmocka],
   ),

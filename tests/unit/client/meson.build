@@ -12,9 +12,9 @@ foreach name : [
   'orphans',
   'pass', 'plugin',
   'record_store', 'redact',
-  'servers', 'service_books', 'services',
+  'servers', 'alloc_services', 'services',
   'slot',
-  'steps',
+  'hooks',
   'sources',
   'stream',
   'templates',
@@ -75,8 +75,8 @@ test(
 )
 test('client-s3', executable('test-client-s3', 'test_s3.c', dependencies: [fetch, cmocka]), suite: 'unit')
 test(
-  'client-move',
-  executable('test-client-move', 'test_move.c', dependencies: [fetch, microhttpd, cmocka], link_args: '-Wl,--wrap=archive_write_header'),
+  'client-migrate',
+  executable('test-client-migrate', 'test_migrate.c', dependencies: [fetch, microhttpd, cmocka], link_args: '-Wl,--wrap=archive_write_header'),
   suite: 'unit',
 )
 test(

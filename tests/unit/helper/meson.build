@@ -12,8 +12,8 @@ test(
   suite: 'unit',
 )
 test(
-  'helper-memory',
-  executable('test-helper-memory', 'test_memory.c', dependencies: [helper_root, cmocka]),
+  'helper-tmpfs',
+  executable('test-helper-tmpfs', 'test_tmpfs.c', dependencies: [helper_root, cmocka]),
   suite: 'unit',
 )
 test(

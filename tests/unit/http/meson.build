@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['answers', 'cross_site', 'uri', 'router', 'rows', 'server', 'websocket']
+foreach name : ['response_cache', 'cross_site', 'uri', 'router', 'rows', 'server', 'websocket']
   test(
     'http-' + name,
     executable(

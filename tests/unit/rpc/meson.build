@@ -27,9 +27,9 @@ test(
   suite: 'unit',
 )
 test(
-  'neighbour',
+  'local-policy',
   executable(
-    'test-neighbour', 'test_neighbour.c',
+    'test-local-policy', 'test_local_policy.c',
     include_directories: root_inc,
     dependencies: [rpc, cmocka],
   ),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'node', 'peers', 'report', 'restore', 'route', 'services', 'turns', 'variables', 'vault']
+foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'node', 'peers', 'report', 'restore', 'route', 'services', 'restart_slots', 'variables', 'vault']
   test(
     'server-' + t,
     executable(
@@ -10,7 +10,7 @@ foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'found
     suite: 'unit',
   )
 endforeach
-foreach t : ['deployments', 'queue', 'scheduling', 'waiting']
+foreach t : ['deployments', 'queue', 'scheduling', 'delayed_evals']
   test(
     'server-' + t,
     executable(
@@ -21,7 +21,7 @@ foreach t : ['deployments', 'queue', 'scheduling', 'waiting']
     suite: 'unit',
   )
 endforeach
-foreach t : ['events', 'login', 'named', 'page', 'paging', 'query', 'references', 'region_check', 'replicate', 'sealed', 'write']
+foreach t : ['events', 'login', 'named', 'page', 'paging', 'query', 'references', 'region_check', 'replicate', 'login_secrets', 'write']
   test(
     'server-' + t,
     executable(
