@@ -26,6 +26,7 @@ const char *dial_name(const char *address, char *buf, size_t n);
 #define DIAL_HOST_MAX 256
 /* Splits "host:port" or "[::1]:port". Returns the port, or "" if there is none. */
 const char *dial_split(const char *host_port, char host[DIAL_HOST_MAX]);
+/* Connects to "host:port" without TLS. Returns a descriptor or a negative errno. */
 int dial_tcp(const char *host_port, int timeout_ms);
 /* Connects within `timeout_ms` and returns a non-blocking descriptor or a negative errno:
  * -ECONNREFUSED if nothing listens, or -EPROTO if TLS fails, with the reason in the journal. */

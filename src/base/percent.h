@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Appends `bytes` percent-encoded for a URL or a form (RFC 3986). Everything except letters, digits
- * and "-_.~" is encoded. */
+/* Percent-encodes text for URLs and forms (RFC 3986). All functions are pure. */
+/* Appends `bytes`, encoding everything except letters, digits and "-_.~". */
 #pragma once
 #include "base/buf.h"
 

@@ -6,6 +6,7 @@
 #include "cli/internal.h"
 
 /* Polls the API and prints progress until the current version of the evaluation's job is healthy.
- * Returns the exit code: 0 on success, or 1 if the job fails, is stopped or changed, or misses its
- * progress deadline. Returns 0 immediately for batch jobs. */
+ * Returns the exit code: 0 on success, or 1 if the job fails, misses its progress deadline, or is
+ * stopped or changed during the wait. Returns 0 immediately for a batch job, for a job that is
+ * already stopped, and if all groups have a count of 0. */
 int job_wait(struct cli *c, const struct evaluation *e);

@@ -10,9 +10,9 @@
 struct dns_member {
     struct dns_instance instance;
     struct dns_address address; /* Its family is 0 if the instance has a host name. */
-    /* Counters for dns_service_claim(). Members with the same address share the first, and those
-     * with the same address and port share the second. Each holds the number of the last pass that
-     * claimed it. */
+    /* Pass these to dns_service_claim(). Members with the same address share `address_pass`, and
+     * members with the same address and port share `endpoint_pass`. Each counter holds the number
+     * of the last pass that claimed it. */
     uint64_t *address_pass, *endpoint_pass;
 };
 
@@ -30,6 +30,6 @@ struct dns_service *dns_service_free(struct dns_service *s); /* Accepts NULL and
 /* Returns the next member with the tag in a random order, or NULL at the end. A pass starts with
  * `*cursor` at 0. An empty tag matches all members. */
 struct dns_member *dns_service_next(struct dns_service *s, const char *tag, size_t *cursor);
-/* Returns true the first time in a pass that a member's `address_pass` or `endpoint_pass` is
- * passed, and false for duplicates. */
+/* Detects duplicates. `counter` is a member's `address_pass` or `endpoint_pass`. Returns false if
+ * the current pass has already claimed that address or endpoint, and otherwise claims it. */
 bool dns_service_claim(const struct dns_service *s, uint64_t *counter);

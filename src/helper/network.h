@@ -16,8 +16,9 @@ struct networks *networks_free(struct networks *n); /* Accepts NULL and returns 
  * and `text` from the result. */
 int networks_handle(struct networks *n, const struct helper_request *q, struct arena *a,
                     struct helper_response *ret, struct err *err);
-/* Restores the bridge, the rules and the forwarding settings that others have changed. It leaves
- * the allocations of `workers` (workers.h) alone. Returns 1 if it has to be called again. */
+/* Restores the bridge, the rules and the forwarding settings that other programs have changed. It
+ * skips allocations for which a process in `workers` (workers.h) is running CNI plugins. Returns 1
+ * if it has to be called again. */
 int networks_repair(struct networks *n, const struct list *workers, struct err *err);
 /* Call this when an interface has changed. It lets the next repair attach links again. */
 void networks_check_links(struct networks *n);

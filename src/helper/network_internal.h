@@ -66,9 +66,10 @@ int bridge_map_ports(struct networks *n, const struct bridge *b, const struct he
 /* Attaches a network and maps its ports again. A failure is logged. */
 void bridge_restore_network(struct networks *n, const struct bridge *b,
                             const struct helper_network *w);
-/* These two serve HELPER_KEEP and HELPER_DNS. */
+/* Handles HELPER_KEEP. */
 int networks_keep(struct networks *n, const struct helper_request *q, struct arena *a,
                   struct err *err);
+/* Handles HELPER_DNS. */
 int networks_redirect_dns(struct networks *n, const struct helper_request *q, struct err *err);
 /* Applies the recorded DNS redirection, or removes its table if there is none. */
 int networks_restore_dns(struct networks *n, struct err *err);

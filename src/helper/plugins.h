@@ -15,6 +15,7 @@ int plugins_add(const char *dir, const struct helper_request *q, int ns, struct 
 /* Runs DEL for each plugin, and succeeds if there is no record. After a failure the record stays
  * for a retry. */
 int plugins_remove(const char *dir, const struct helper_request *q, struct err *err);
-/* Restores the iptables rules of these allocations, except for those of `workers` (workers.h). */
+/* Restores the iptables rules of `allocs`. It skips allocations for which a process in `workers` is
+ * still running. */
 void plugins_repair(const char *dir, const struct uuids *allocs, const struct list *workers);
 bool plugins_have_record(const char *dir, const struct uuid *alloc);

@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Lets a job take its software version from a Nomad variable. A job "follows" a variable by writing
- * `{{ path }}` in Docker's `image` or in an artifact's `source`; in other fields, {{…}} is plain
- * text. The server calls follow_resolve() when a job is submitted and follow_refresh() when
- * variables change. The stored job has the substituted values, so other code need not know of this
- * feature, and keeps the original texts in `follows`. All functions are pure. */
+/* Lets a job take its software version from a Nomad variable. A job "follows" a variable by naming
+ * it in Docker's `image` or in an artifact's `source`; in other fields, {{…}} is plain text:
+ *
+ *   image = "web:{{ deployments/web }}"
+ *
+ * This path refers to the variable deployments/web or, if that does not exist, to the item "web" of
+ * the variable deployments. The stored job has the substituted text, such as "web:1.4", so other
+ * code need not know of this feature. The original text is kept in job.follows.
+ *
+ * The server (server/follow.h) calls follow_resolve() when a job is submitted, and follow_refresh()
+ * when variables change. All functions are pure. */
 #pragma once
 #include "model/job.h"
 
@@ -12,14 +18,15 @@ enum { FOLLOW_PATHS_MAX = 1000, FOLLOW_VALUE_MAX = 4096 };
 
 /* The caller's callbacks for reading variables. */
 struct follow_values {
-    /* Returns the value at that path, in `a`, or NULL; then *ret_why may give the reason.
-     * *ret_index is the index of its last change. Variables whose paths are in `hidden`, which has
-     * a space before and after each path, count as missing. */
+    /* Returns the value that `path` refers to, allocated in `a`, and sets *ret_index to the
+     * variable's modify index. Returns NULL if there is no value, and may then set *ret_why.
+     * `hidden` lists variables that must be treated as missing, in the form " a/b c/d ". */
     const char *(*find)(void *ctx, struct arena *a, const char *path, const char *hidden,
                         uint64_t *ret_index, const char **ret_why);
-    /* A path can refer to two variables: the one at that path and its parent. Returns the path of
-     * the one that the job's submitter may not read, or NULL. The job must never follow that
-     * variable, even if it is created later. */
+    /* The path "a/b" can refer to the variable a/b or to the variable a. Returns whichever of the
+     * two the job's submitter may not read, or NULL. The result is stored with the job and passed
+     * to `find` in `hidden`, so the job never follows that variable, even if it is created
+     * later. */
     const char *(*unreadable)(void *ctx, struct arena *a, const char *path);
     void *ctx;
     uint64_t index; /* The Raft index of the state that the callbacks read. */
@@ -27,17 +34,20 @@ struct follow_values {
 
 /* Returns whether follow_resolve() would read a variable for this job. */
 bool follow_reads_variables(const struct job *j);
-/* Calls `visit` with each path that the job follows and the `hidden` list that applies to it, until
- * `visit` returns nonzero. Skips the fields that `current`, which may be NULL, follows in the same
- * way. Returns the last result or -ENOMEM. */
+/* Calls `visit` for each path that `j` follows, so that the caller can check permissions. `hidden`
+ * is as for follow_values.find. Fields with the same references as in `current`, the stored version
+ * of the job or NULL, are skipped. Stops at the first nonzero result of `visit` and returns it;
+ * otherwise returns 0 or -ENOMEM. */
 int follow_each_new_path(struct arena *a, const struct job *j, const struct job *current,
                          int (*visit)(void *ctx, const char *path, const char *hidden), void *ctx);
-/* Substitutes the values in a job that a user submitted or that was derived from a stored one. A
- * field that already follows a variable keeps doing so if its text still matches the original
- * pattern. References that cannot be resolved are reported in `errors`. Returns 0 or -ENOMEM. */
+/* Replaces the references in `j` by their values, and updates j->follows. A job that was derived
+ * from a stored one has no references left. Its field keeps following as long as the text fits the
+ * original: "web:1.4" fits "web:{{ deployments/web }}", but "api:1.4" does not. References that
+ * cannot be resolved are reported in `errors`. Returns 0 or -ENOMEM. */
 int follow_resolve(struct arena *a, struct job *j, const struct follow_values *v,
                    struct strs *errors);
-/* Sets `*ret` to a copy of a stored job with the values that have changed since, or to NULL if none
- * has. A field whose variable was deleted keeps its value. Returns 0 or -ENOMEM. */
+/* Checks whether the variables that the stored job `j` follows have changed. If so, sets `*ret` to
+ * a copy of the job with the new values, and otherwise to NULL. A field whose variable was deleted
+ * keeps its value. Returns 0 or -ENOMEM. */
 int follow_refresh(struct arena *a, const struct job *j, const struct follow_values *v,
                    struct job **ret);

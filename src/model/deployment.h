@@ -63,12 +63,13 @@ static inline int8_t deployment_health_of(const struct allocation *a)
 {
     return a && a->deployment_status ? a->deployment_status->healthy : TRI_UNSET;
 }
-/* These two return whether an allocation is known to work, or known not to. One that has recovered
- * works, although its deployment still counts it as unhealthy. `s` may be NULL. */
+/* Returns whether an allocation is known to work. That includes an allocation that has recovered,
+ * although its deployment still counts it as unhealthy. `s` may be NULL. */
 static inline bool health_is_good(const struct alloc_deployment_status *s)
 {
     return s && (s->healthy == 1 || (s->healthy == 0 && s->recovered));
 }
+/* Returns whether an allocation was found unhealthy and has not recovered. `s` may be NULL. */
 static inline bool health_is_bad(const struct alloc_deployment_status *s)
 {
     return s && s->healthy == 0 && !s->recovered;

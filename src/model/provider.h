@@ -8,6 +8,7 @@
 /* The format of the node attribute that advertises a provider; %s is its name. */
 #define PROVIDER_ATTRIBUTE "plugins.secrets.%s.version"
 
+/* Returns whether the provider is a plugin, that is, neither "nomad" nor "vault". */
 bool provider_is_program(const char *provider);
 /* Returns whether the name is a safe file name: letters, digits, '.', '_' and '-', with no leading
  * '.'. */

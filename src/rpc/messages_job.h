@@ -40,8 +40,8 @@ struct job_args {
     struct rpc_common c;
     const char *job_id;
     bool all, diffs;
-    const char *diff_tag; /* Compares each version with the one that has this tag. */
-    /* Compares each version with this one, or with its predecessor if INT_UNSET. */
+    const char *diff_tag; /* Compares each version with the version that has this tag. */
+    /* The version to compare each version with, or INT_UNSET for its predecessor. */
     int64_t diff_version;
 };
 struct eval_options {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The RPC messages for the stored objects of model/kinds.h. All kinds share these structs; only the
- * names on the wire differ, and those come from the kind's row. */
+/* Defines the requests and responses for the stored objects of model/kinds.h, such as namespaces
+ * and ACL roles. All kinds share these structs; only the names on the wire differ, and those come
+ * from the kind's struct object_kind. The comments name the operations (enum object_op) that use
+ * each struct. */
 #pragma once
 #include "model/kinds.h"
 #include "rpc/rpc.h"
@@ -26,7 +28,7 @@ struct object_reply { /* OBJECT_GET. The object is NULL if it does not exist. */
     struct rpc_meta m;
     void *object;
 };
-struct object_list_reply { /* OBJECT_LIST, and OBJECT_UPSERT if the row names a response */
+struct object_list_reply { /* OBJECT_LIST, and OBJECT_UPSERT if the kind returns the objects */
     struct rpc_meta m;
     struct objs objects;
 };
@@ -35,7 +37,7 @@ struct object_map_reply { /* OBJECT_GET_MANY. The map's keys are the names or ID
     struct omap items;
 };
 
-/* The memory for one schema that is built from a row. */
+/* The memory for one schema that is built from a struct object_kind. */
 struct object_message_schema {
     struct schema schema;
     struct field fields[16];

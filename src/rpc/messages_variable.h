@@ -4,7 +4,7 @@
 #pragma once
 #include "rpc/messages.h"
 
-/* The request of Variables.Read. Its schema is variable_args_schema. */
+/* The request of Variables.Read. */
 struct variable_read_args {
     struct rpc_common c;
     const char *path;
@@ -24,7 +24,7 @@ struct variable_apply_reply {
     const char *op, *result; /* The result is "ok", "conflict" or "conflict-redacted". */
     struct variable *input, *conflict, *output;
 };
-/* The request of Variables.RenewLock. Its schema is variable_renew_args_schema. */
+/* The request of Variables.RenewLock. */
 struct variable_args {
     struct rpc_common c;
     const char *path, *lock_id;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Defines the requests and responses for dynamic host volumes (model/volume.h). The first part has
- * those that a node handles, and the rest those that users send to servers. */
+ * the messages that servers send to a node, and the rest those that users send to servers. A name
+ * such as ".Create" is short for the node's method HostVolume.Create. */
 #pragma once
 #include "model/volume.h"
 #include "rpc/messages.h"
@@ -21,14 +22,16 @@ struct node_volume_args {
     struct uuid from_node;
     bool keep_data;  /* .Delete removes only the record, because another node uses the directory. */
     bool must_exist; /* .Create and .Register update the volume, and never make an empty one. */
-    /* .Usage creates or removes an empty file with this number in its name, unless it is 0. Two
-     * nodes share the directory if one can remove the file that the other has created. */
+    /* Unless these are 0, .Usage creates or removes a marker: an empty file in the volume with this
+     * number in its name. Two nodes share the directory if one can remove the other's marker. */
     int64_t create_marker, remove_marker;
-    /* Unless `order_time` is 0, the node records these, so that servers whose snapshot is older
-     * than the volume can learn it again. `arriving` is set while the node is the target of a move.
-     */
+    /* The node stores the members from here to `arriving`, so that servers can recover the volume
+     * after restoring an older snapshot (server/volumes/volume_recovery.h). `request_time` is when
+     * the leader sent this request; if it is 0, the stored values stay unchanged. `create_time` is
+     * when the volume was created. */
     int64_t order_time, create_time; /* ns since 1970 */
     struct objs capabilities, constraints;
+    /* The node is the target of a move that has not finished. */
     bool arriving;
     bool describe; /* .Usage returns the node's record of the volume and measures nothing. */
 };
@@ -47,7 +50,7 @@ struct node_volume_reply {
     const char *name, *host_path;
     int64_t capacity; /* In bytes; 0 is unlimited. */
     int64_t used;     /* Bytes used by the volume or snapshot, or -1 if unknown. Not in Nomad. */
-    /* .Usage identifies a directory that other nodes may share. Each is 0 if it is not known. */
+    /* With these, .Usage identifies the directory, which other nodes may share. 0 means unknown. */
     int64_t inode, birth_time;
     bool marker_done;         /* .Usage has created or removed the marker. */
     struct volume *described; /* The node's record, if the request has `describe`. */
@@ -82,6 +85,7 @@ struct volume_snapshot_args {
     struct uuid id;
     const char *name;
 };
+/* A volume together with its allocations, as the API shows it. */
 struct volume_view {
     struct volume v;
     struct objs allocations; /* alloc_stub of each non-terminal allocation that uses it */

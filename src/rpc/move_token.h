@@ -7,6 +7,7 @@
 #include "base/arena.h"
 #include "base/uuid.h"
 
-/* Returns the token, allocated in `a`, or NULL if out of memory. */
+/* Returns the token, allocated in `a`, or NULL if out of memory. `alloc` is the ID of the
+ * allocation or volume, and `secret` is the source node's secret ID. */
 const char *move_token_new(struct arena *a, const struct uuid *alloc, const struct uuid *secret);
 bool move_token_is_valid(const char *token, const struct uuid *alloc, const struct uuid *secret);

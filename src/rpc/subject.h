@@ -19,7 +19,9 @@ enum rpc_subject_kind {
     SUBJECT_NAMED,      /* Objects of model/kinds.h: a name, a list of names or of objects. */
     SUBJECT_VARIABLE,   /* A path in the request's namespace. */
     SUBJECT_SERVICE,    /* The ID of a service registration in the request's namespace. */
-    SUBJECT_ALLOC,      /* The ID of a stored object. Its namespace counts, not the request's. */
+    /* For this and the next two kinds, the field is the ID of a stored object. The object's
+     * namespace is checked, not the request's. */
+    SUBJECT_ALLOC,
     SUBJECT_EVAL,
     SUBJECT_DEPLOYMENT,
     SUBJECT_NODE, /* The ID of a node. */
@@ -34,6 +36,7 @@ enum rpc_subject_kind {
 struct rpc_subject {
     enum rpc_subject_kind kind;
     const char *field; /* The argument that identifies the object, if the kind has one. */
+    /* For SUBJECT_OWN_ALLOCS, the field of each list item that has the allocation ID, or NULL. */
     const char *item;
 };
 

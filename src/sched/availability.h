@@ -47,6 +47,6 @@ struct availability {
 
 /* Counts an allocation that is meant to be running. */
 void availability_add(struct availability *v, enum standing s, bool is_candidate);
-/* Returns whether a candidate may be replaced now, and if so counts it as replaced. Callers offer
- * their candidates in the order of their standing. */
+/* Returns whether a candidate with standing `s` may be replaced now, and if so counts it as
+ * replaced. Call it for the candidates with the lowest standing first. */
 bool availability_take(struct availability *v, enum standing s, int64_t max_parallel);

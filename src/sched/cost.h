@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The scheduler's budget. One thread places the allocations of all namespaces, so the work of each
- * call is limited, and so is the memory of each evaluation. */
+/* Defines the limits (base/budget.h) on the work and memory for scheduling one job. One thread
+ * places the allocations of all namespaces, so an expensive job must not occupy it. Work is limited
+ * for each call into the scheduler, and memory for each evaluation. */
 #pragma once
 #include "model/constraint.h"
 

@@ -6,7 +6,8 @@
 #include "server/server_internal.h"
 
 /* Holds a call while `is_blocked` returns 1, but no longer than `timeout`, and then passes it to
- * `next`. The condition is tested at once, and after each change of the table. */
+ * the handler `next`. `is_blocked` must return 0 or 1. It is tested at once, and after each change
+ * of `table`. */
 void server_await(struct server *s, struct rpc_call *call, enum state_table table,
                   server_digest_cb is_blocked, nsec_t timeout,
                   void (*next)(void *server, struct rpc_call *call));

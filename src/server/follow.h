@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Jobs whose version comes from a variable (jobspec/follow.h). These functions insert the value
- * when a job is submitted, and the controller submits the job again when the variable changes. */
+/* The server's support for jobs that "follow" a Nomad variable, as in `image = "web:{{
+ * deployments/web }}"` (jobspec/follow.h). RPC handlers insert the value when a job is submitted,
+ * and the leader's follow_controller submits the job again when the variable changes. */
 #pragma once
 #include "server/controllers/controller.h"
 #include "server/server_internal.h"

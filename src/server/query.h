@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Runs the read methods, including blocking queries. A handler passes a callback to server_read(),
- * which calls it with a pinned snapshot on the caller's thread. A blocking query then waits on the
- * event loop until the index of its key advances, and the callback runs again. */
+/* Runs the RPC methods that read the state, including blocking queries. A handler passes a callback
+ * to server_read(), which calls it with a pinned snapshot on the caller's thread. The callback
+ * fills in the response and names a "key" (struct state_key): the part of the state that it has
+ * read, such as a table or one object. A blocking query then waits on the event loop until the
+ * index of that key advances, and the callback runs again. */
 #pragma once
 #include "server/server_internal.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Rebuilds the state of a stopped server with the state machine that a running server uses. */
+/* Rebuilds the state of a stopped server from its Raft directory, for offline commands such as
+ * `operator raft state`. It uses the same state machine as a running server. */
 #pragma once
 #include "raft/raft.h"
 #include "state/state.h"

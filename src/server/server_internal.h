@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Defines struct server, which is private to src/server. It only lists the server's components.
- * Each component is opaque and is described in the header named beside it. */
+/* Defines struct server, which is private to src/server. It lists the server's components, each of
+ * which is described in the header named beside it. Most are opaque. Others, such as struct
+ * key_rotation, have public members that several modules use. */
 #pragma once
 #include "base/log.h"
 #include "rpc/messages.h"
@@ -13,7 +14,7 @@ struct server {
     const struct server_settings *settings; /* This is o->settings. */
     bool leader, closing;
 
-    /* The host supplies these: server.c, or a test or simulation. */
+    /* The code that creates the server supplies these: server.c, or a test or simulation. */
     uv_loop_t *loop;
     struct rpc_table *rpc;
     struct server_env *env;   /* controllers/env.h */

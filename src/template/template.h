@@ -61,7 +61,9 @@ struct template_inputs {
     bool error_on_missing_key;
     size_t steps;                   /* The step limit; 0 selects a generous default. */
     struct template_report *report; /* may be NULL */
-    struct val watched; /* Reading a variable that is in this map also reads the key "env NAME". */
+    /* A map whose keys name the environment variables that can change, such as tokens. A template
+     * that reads such a variable also depends on the key "env NAME". */
+    struct val watched;
 };
 
 /* Parses a template into `a`. Returns 0, -ENOMEM, or -EINVAL with a message that has the line and

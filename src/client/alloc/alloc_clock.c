@@ -137,7 +137,8 @@ static nsec_t check_poststop_wait(struct alloc_runner *ar)
         return INT64_MAX;
     if (progresses) {
         ar->stalled_since = 0;
-        return now_wall() + RECHECK_INTERVAL; /* The end of a download triggers no evaluation. */
+        /* The end of a download schedules no deferred pass. */
+        return now_wall() + RECHECK_INTERVAL;
     }
     if (!ar->stalled_since)
         ar->stalled_since = now_mono();

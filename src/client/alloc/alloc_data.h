@@ -4,10 +4,10 @@
 #pragma once
 #include "client/task/task_runner.h"
 
-/* Lists those directories for group `g`, relative to the allocation directory. Returns 0 or
+/* Lists the data directories of group `g`, such as "alloc/data" and "web/local". Returns 0 or
  * -ENOMEM. */
 int alloc_data_roots(struct arena *a, const struct task_group *g, struct strs *ret);
 /* Returns whether `from` has any files that the allocation `to` would take over. */
 bool alloc_data_exists(const struct alloc_dir *from, const struct alloc_context *to);
-/* Moves those directories from `from` into the allocation `to`. */
+/* Moves the data directories from `from` into the allocation `to`. */
 int alloc_data_move(const struct alloc_dir *from, const struct alloc_context *to, struct err *err);

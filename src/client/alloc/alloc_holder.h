@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Manages the "holder" of an allocation's network, which Nomad calls the pause container.
- * Containers cannot join a network namespace by its path, so they join that of the holder, an extra
- * unit in the allocation.
+/* Manages the "holder" of an allocation's network, which Nomad calls the pause container. A
+ * container cannot join a network namespace by its path, only that of another container. The holder
+ * is this other container, and runs as an extra unit in the allocation.
  *
  * The namespace outlives a holder that dies, and a new holder enters it without disturbing other
- * tasks. If that fails, the network is set up again in the new holder's namespace and all tasks
- * restart. hook_alloc_network calls these functions on the event loop. */
+ * tasks. If it cannot enter, the network is set up again in the new holder's namespace and all
+ * tasks restart. hook_alloc_network calls these functions on the event loop. */
 #pragma once
 #include "client/alloc/alloc_runner.h"
 
@@ -19,8 +19,8 @@ typedef void (*alloc_holder_cb)(struct alloc_runner *ar, int process, const stru
 /* Starts the holder, and retries temporary failures. Returns 0 if no task needs a holder, a
  * negative errno, or HOOK_WAITS, after which `cb` is called. */
 int alloc_holder_start(struct alloc_runner *ar, alloc_holder_cb cb);
-/* Passes in the result of setting up the network. Returns true if the start is retried, in which
- * case `cb` will be called again. */
+/* Call this with the result `r` of setting up the network in the holder's namespace. Returns true
+ * if the start is retried, in which case the callback of alloc_holder_start() runs again. */
 bool alloc_holder_finish(struct alloc_runner *ar, int r, const struct err *err);
 /* Cuts a start in progress short, because the allocation is stopping. */
 void alloc_holder_interrupt(struct alloc_runner *ar);
@@ -30,7 +30,7 @@ void alloc_holder_release(struct alloc_runner *ar);
  * behind. */
 void alloc_holder_remove(struct alloc_runner *ar);
 
-/* Takes over the running holder among `items` after an agent restart. */
+/* Takes over a running holder after an agent restart. `items` lists the existing units. */
 void alloc_holder_adopt(struct alloc_runner *ar, const struct unit_item *items, size_t n);
 /* Returns whether the holder has ended and can be started again now. If so, it reports the outage.
  */

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Runs the allocations of this node. `struct allocs` owns one alloc_runner for each allocation, and
- * that owns a task_runner for each task. A runner sets its allocation up through hooks
+/* Runs the allocations of this node. `struct allocs` owns one alloc_runner for each allocation,
+ * which owns a task_runner for each task. A runner sets its allocation up through hooks
  * (client/task/hooks.h), starts and stops the tasks in lifecycle order, and stores its state in a
- * record that survives agent restarts. Everything runs on the event loop.
+ * record, a file that survives agent restarts. Everything runs on the event loop.
  *
  * A change of a task only marks its allocation as dirty, with allocs_schedule(). The "deferred
- * pass" then evaluates the dirty allocations from a timer, so no callback re-enters a runner. */
+ * pass" then reconciles the dirty allocations from a timer, so no callback re-enters a runner. An
+ * allocation's "predecessor" is the allocation that it replaces. */
 #pragma once
 #include "base/hash.h"
 #include "base/clock.h"
@@ -26,9 +27,9 @@ struct allocs_ops {
     /* The allocation has got its slice or has stopped completely, so the limits of the others must
      * be recomputed. */
     void (*rebalance)(struct alloc_runner *ar);
-    void (*evaluated)(
-        struct alloc_runner *ar); /* The deferred pass has evaluated the allocation. */
-    /* Returns since when its services let a deployment continue, as checks_passing_since() does. */
+    /* The deferred pass has just called alloc_runner_reconcile() for the allocation. */
+    void (*evaluated)(struct alloc_runner *ar);
+    /* Returns since when the allocation's checks have been passing; see checks_passing_since(). */
     nsec_t (*passing_since)(const struct alloc_runner *ar);
     /* Optional. Adds the state of higher modules to the allocation's record. Returns 0 or
      * -ENOMEM. */
@@ -48,7 +49,7 @@ struct allocs {
     size_t networks; /* The number of allocations that have or had their own network. */
     struct list stale_networks;
     bool network_leaked; /* A network could not be removed. */
-    /* The existing units have been listed. Nothing starts before, as it may be running already. */
+    /* The existing units have been listed. No task starts earlier, as it may be running already. */
     bool units_known;
 };
 
@@ -78,7 +79,7 @@ struct alloc_job *alloc_job_put(struct alloc_job *j);
 /* The restart slot that the allocation's tasks wait for or have used. See
  * client/template/restart_slot.h. */
 struct restart_slot_state {
-    uint64_t request; /* The number of the request, as in the allocation's alloc_turn. */
+    uint64_t request; /* The number of the current request (alloc_turn.asked), or 0. */
     nsec_t used_at;   /* Wall-clock time, or 0 if an earlier agent used the slot. */
     bool used;
     bool reported; /* The request is included in the reports to the servers. */
@@ -133,11 +134,12 @@ struct alloc_runner {
     bool previous_is_gone;
     bool data_taken;        /* A replacement on this node has its ephemeral disk. */
     nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */
-    uint64_t listed_in;     /* The servers' epoch when they last listed the allocation, or 0. */
-    bool has_taken_over;    /* hook_alloc_data has completed in this agent. */
-    bool destroying;        /* All hooks are being undone. Reset if the system bus is lost. */
-    bool freeing;           /* Its record can no longer be encoded. */
-    int health;             /* The reported deployment health: true, false or TRI_UNSET. */
+    /* The client_allocs_reply.epoch of the last list that had the allocation, or 0. */
+    uint64_t listed_in;
+    bool has_taken_over; /* hook_alloc_data has completed in this agent. */
+    bool destroying;     /* All hooks are being undone. Reset if the system bus is lost. */
+    bool freeing;        /* Its record can no longer be encoded. */
+    int health;          /* The reported deployment health: true, false or TRI_UNSET. */
     bool was_healthy;    /* It was found healthy or has recovered. An in-place update keeps it. */
     bool checks_failing; /* Reported in the allocation's field of the same name. */
     bool was_lost;       /* It had yet to recover from a reboot when this agent found it. */
@@ -192,8 +194,9 @@ static inline bool alloc_runner_is_set_up(const struct alloc_runner *ar)
     return ar->setup == SETUP_DONE && ar->ctx.group;
 }
 
-/* These two create a runner from a copy of their input, and add it to `all`. */
+/* Creates a runner from a copy of the servers' allocation, and adds it to `all`. */
 int alloc_runner_new(struct allocs *all, const struct allocation *alloc, struct alloc_runner **ret);
+/* Works like alloc_runner_new(), from the record of an earlier agent. */
 int alloc_runner_from_record(struct allocs *all, const struct alloc_record *rec,
                              struct alloc_runner **ret);
 /* Frees the runner. Its running tasks and its files stay. Accepts NULL and returns NULL. */
@@ -209,7 +212,7 @@ bool alloc_runner_was_cut_short(const struct alloc_runner *ar, const struct allo
 void alloc_runner_evaluate(struct alloc_runner *ar);
 /* Stops the tasks, then destroys the allocation and frees the runner. */
 void alloc_runner_remove(struct alloc_runner *ar);
-/* Stops keeping its disk (alloc_kept_disk.c), if it is kept. */
+/* Reverts alloc_runner_keep_disk(), so that the disk can be deleted. */
 void alloc_runner_drop_disk(struct alloc_runner *ar);
 /* Saves the record, and schedules the deferred pass and a report to the servers. */
 void alloc_runner_changed(struct alloc_runner *ar);
@@ -220,7 +223,7 @@ nsec_t alloc_runner_check_clock(struct alloc_runner *ar);
 void alloc_runner_end_without_delay(struct alloc_runner *ar, const char *why);
 /* Overrides a task's schedule, or returns to it with PAUSE_BY_SCHEDULE. */
 void alloc_runner_pause(struct task_runner *tr, enum task_pause to);
-/* Schedules an evaluation for wall-clock time `at`, creating `*timer` if needed (allocs.c). */
+/* Schedules the deferred pass for wall-clock time `at`, creating `*timer` if needed (allocs.c). */
 void alloc_runner_wake_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at);
 /* Writes the allocation's record; see record_store_save(). */
 int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user);
@@ -246,7 +249,8 @@ static inline bool alloc_runner_is_held_back(const struct alloc_runner *ar)
     return !uuid_is_zero(&ar->ctx.alloc->previous_allocation) && !ar->has_taken_over &&
            alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar);
 }
-/* Ends the state that alloc_runner_is_held_back() tests, and starts those clocks. */
+/* Ends the state that alloc_runner_is_held_back() tests. healthy_deadline and max_run_duration
+ * count from now. */
 static inline void alloc_runner_unblock(struct alloc_runner *ar)
 {
     if (alloc_runner_is_held_back(ar))
@@ -286,7 +290,7 @@ void alloc_runner_kill_all(struct alloc_runner *ar);
 /* Returns the current client status, and its description in `*ret_text`. */
 int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text);
 /* Restarts a task as part of a user's restart of the whole allocation. Sidecars restart after the
- * tasks that they serve. */
+ * tasks that they serve. `from_hook` is as for task_runner_restart(). */
 void alloc_runner_restart_task(struct alloc_runner *ar, struct task_runner *tr, bool from_hook);
 /* Reports to hook_alloc_tasks that all hooks of one task have been undone. */
 void alloc_runner_task_undone(struct alloc_runner *ar, bool broken);
@@ -296,12 +300,13 @@ extern const struct hook hook_alloc_record, hook_alloc_directory, hook_alloc_sec
     hook_alloc_shares;
 
 #define KEPT_DISK_TIME (24 * NSEC_HOUR)
-/* Keeps the disk of an allocation that is about to be removed because the servers' state has been
- * replaced (alloc_kept_disk.c). */
+/* Keeps the sticky or migrating disk of an allocation that the servers have forgotten, for example
+ * after a snapshot restore, for KEPT_DISK_TIME. The next allocation of the same name takes it over.
+ * Call this before alloc_runner_remove() (alloc_kept_disk.c). */
 void alloc_runner_keep_disk(struct alloc_runner *ar);
 bool alloc_runner_keeps_disk(const struct alloc_runner *ar);
-/* Returns the allocation that keeps the newest disk of the same instance as `ar`, or NULL. That
- * disk has to be newer than the one of `rival`, which may be NULL. */
+/* Returns the allocation of the same name as `ar` that keeps the newest disk, or NULL. `rival` is
+ * the allocation whose data `ar` would take otherwise, or NULL; the kept disk has to be newer. */
 struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *ar,
                                                  const struct alloc_runner *rival);
 
@@ -311,9 +316,9 @@ extern const struct hook hook_allocation;
 /* Denies other namespaces the ports of a network that was not removed (alloc_network.c). */
 void alloc_network_mark_stale(struct alloc_runner *ar);
 
-/* Creates the user of the allocation's namespace (alloc_user.c). */
+/* Creates the Unix user for the allocation's namespace (alloc_user.c). */
 extern const struct hook hook_alloc_user;
-/* Hands the data of an earlier allocation to that user (alloc_owner.c). */
+/* Makes the namespace's user the owner of an earlier allocation's data (alloc_owner.c). */
 extern const struct hook hook_alloc_owner;
 /* Checks the host ports, and waits until no other allocation maps them (alloc_ports.c). */
 extern const struct hook hook_alloc_ports;
@@ -324,6 +329,7 @@ typedef void (*alloc_wait_cb)(struct allocs *allocs, struct alloc_runner *ar);
  * result. */
 int alloc_wait_for_previous(struct alloc_runner *ar, alloc_wait_cb changed_cb);
 void alloc_wait_cancel(struct alloc_runner *ar); /* Does nothing if there is no wait. */
+/* Returns whether `ar` is waiting for the allocation `id` to end. */
 bool alloc_wait_is_for(const struct alloc_runner *ar, const struct uuid *id);
 /* Returns the first local predecessor with a disk that the wait has come across, or NULL. */
 struct alloc_runner *alloc_wait_earlier_disk(const struct alloc_runner *ar);
@@ -336,7 +342,7 @@ bool alloc_migrate_is_active(const struct alloc_runner *ar);
 
 /* Updates the deployment health, by the rules in alloc_health.h. */
 void alloc_runner_check_health(struct alloc_runner *ar);
-/* Returns the verdict as it is reported and recorded. */
+/* Returns the allocation's deployment health as it is reported and recorded. */
 static inline struct alloc_deployment_status alloc_runner_verdict(const struct alloc_runner *ar)
 {
     return (struct alloc_deployment_status){.healthy = (int8_t)ar->health,

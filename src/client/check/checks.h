@@ -3,8 +3,8 @@
  * registered. The results determine service health, deployment health and check_restart. Consul
  * runs most checks of its own services, and their results are polled from it.
  *
- * The client owns one `struct checks` and calls checks_update() after each evaluation of an
- * allocation. Call all functions on the event loop. */
+ * The client owns one `struct checks` and calls checks_update() whenever an allocation or one of
+ * its tasks has changed (allocs_ops.reconciled). Call all functions on the event loop. */
 #pragma once
 #include "client/alloc/alloc_runner.h"
 #include "client/check/check_rules.h"

@@ -114,8 +114,9 @@ static inline bool check_poll_is_late(const struct check *c)
     return !list_empty(&c->poll_node) && now_mono() - c->polled_at > NSEC_SEC;
 }
 
-/* These two return the current state of a task, or of the group's tasks (check_subject.c). */
+/* Returns the current state of a task, for the checks that are about it (check_subject.c). */
 struct check_subject check_subject_of_task(const struct task_runner *tr);
+/* Returns the combined state of the group's tasks. */
 struct check_subject check_subject_of_group(const struct alloc_runner *ar);
 /* Updates the check for the current state of its tasks. */
 void check_update_subject(struct check *c, const struct check_subject *now);
@@ -146,6 +147,7 @@ void checks_save(struct alloc_checks *ac);
 int checks_index_record(const char *record, struct map *ret);
 /* Returns the recorded status, or CHECK_PENDING if the earlier agent had not run the check. */
 enum check_status checks_saved_status(const struct map *index, const char *id);
+/* Returns whether the check was recorded in the phase REGISTRATION_RESTARTING. */
 bool checks_saved_restarting(const struct map *index, const char *id);
 
 /* Computes Nomad's ID for a check (check_id.c). `salt` distinguishes checks that would have the

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Limits how many host names the checks of one namespace resolve at a time. Each lookup takes a
- * thread, which outlives the check's timeout until the resolver gives up. Nothing reports that
- * moment, so such abandoned lookups stop counting at a fixed rate. Each probe thread owns one
- * quota, which starts zeroed. The functions do no I/O, and times are monotonic. */
+/* Limits how many host names the health checks of one namespace resolve at a time, because each
+ * lookup takes a thread. When a check times out, its lookup is "abandoned": the thread runs on
+ * until the resolver gives up. Nothing reports when that happens, so abandoned lookups are assumed
+ * to end at a fixed rate.
+ *
+ * Each probe thread (probe_thread.h) owns one quota, which starts zeroed. The functions do no I/O,
+ * and times are monotonic. */
 #pragma once
 #include <stdbool.h>
 

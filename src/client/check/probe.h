@@ -20,6 +20,8 @@ struct check_outcome {
 struct check_probe;
 typedef void (*check_done_cb)(void *user, const struct check_outcome *f);
 
+/* The destination of a probe. `lookups` and `guard` belong to the probe thread; see lookup_quota.h
+ * and socket_guard.h. */
 struct check_target {
     const char *address;
     int64_t port;

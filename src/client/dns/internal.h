@@ -28,7 +28,7 @@ struct dns_manager {
     } handover;
 };
 
-/* These three start and stop watching services for the responder. */
+/* Starts watching a service on the servers, and sends its instances to the responder. */
 void dns_feed_subscribe(struct dns_manager *n, const char *ns, const char *service);
 void dns_feed_unsubscribe(struct dns_manager *n, const char *ns, const char *service);
 void dns_feed_unsubscribe_all(struct dns_manager *n);

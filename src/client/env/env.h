@@ -33,12 +33,13 @@ typedef void (*client_call_cb)(struct client *c, struct rpc_call *call, void *us
 /* After this time, an abandoned request can no longer be in flight to the servers. */
 #define CLIENT_RESYNC_MS 30000
 
-/* RPC calls to the servers. client/node implements them (see client/node/client_internal.h). */
+/* RPC calls to the servers. client/node implements them (see client/node/client_calls.h). */
 struct client_call_ops {
     /* Creates a call, whose arguments the caller fills in before sending it. */
     struct rpc_call *(*create)(struct client *c, const char *method);
-    /* Sends a call. `cb` runs later, never before this returns, and the call is freed after it.
-     * Returns false if memory is short, in which case `cb` is not called. */
+    /* Sends a call and takes ownership of it, also on failure. `cb` runs later, never before this
+     * returns, and the call is freed after it. Returns false if memory is short, in which case `cb`
+     * is not called. */
     bool (*send)(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
     void (*abandon)(struct rpc_call *call); /* Abandons a call that has been sent. */
 };
@@ -127,7 +128,7 @@ struct env_work {
         int fd;
         uint64_t timeout_ms;
     } await;
-    /* Ends that wait early. The pool sets it for the duration of the wait. */
+    /* Ends the wait of env_work_await() early. The pool sets it for the duration of the wait. */
     void (*interrupt)(struct env_work *w);
     /* env_work_queue_fairly() sets this and `ns`; it is NULL for other work. */
     void (*start_next)(struct client_env *env, const struct env_work *ended);

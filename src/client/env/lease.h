@@ -64,9 +64,11 @@ bool lease_needs_replacement(const struct lease *l);
 /* Schedules an early verification. Call it when a request that used the credential was refused. */
 void lease_verify_soon(struct lease *l);
 
-/* The owner reports the success of a request with one of these three functions. */
+/* Reports the success of LEASE_ACQUIRE, with the new credential's term. */
 void lease_acquired(struct lease *l, const struct lease_term *term);
+/* Reports the success of LEASE_RENEW. `life` is the length of the new term. */
 void lease_renewed(struct lease *l, nsec_t life, bool is_renewable);
+/* Reports the success of LEASE_VERIFY. */
 void lease_verified(struct lease *l);
 /* Reports a failed request. -EAGAIN and -ENOMEM are temporary. For a renewal or verification,
  * -ENOENT means that the credential is gone, and -EACCES means the same if such a request has

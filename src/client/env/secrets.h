@@ -23,8 +23,9 @@ int secrets_tmpfs_request(struct client_env *env, enum helper_verb verb, void *u
 bool secrets_tmpfs_in_use(const struct client_env *env);
 void secrets_remove_mountpoint(const struct client_env *env);
 /* Creates the task's directory on the tmpfs, and replaces the empty secrets/ on disk with a link to
- * it. A secrets/ that an earlier agent has mounted or filled stays as it is. `for_all` has the same
- * meaning as for alloc_dir_close_task(). */
+ * it. A secrets/ that an earlier agent has mounted or filled stays as it is. Set `for_all` for a
+ * container whose users the host does not know: any user may then use the directory through a
+ * mount, but only root can reach it by its path. */
 int secrets_link(const struct alloc_dir *d, const char *task, const struct user_ids *user,
                  bool for_all, struct err *err);
 /* Returns the MB that the task's secrets may hold, or 0 for no limit. */

@@ -25,12 +25,12 @@ enum { PACK_DIGEST_LEN = 64 };
 #define PACK_TASK_USER "nomad-task"
 #define PACK_NOBODY 65534
 
-/* The IDs of that user on this node. */
+/* The IDs of the tasks' user on this node, which packing translates to PACK_TASK_USER. */
 struct pack_owner {
     uid_t uid;
     gid_t gid;
-    /* Maps the paths that have one of these IDs only by coincidence to their pack_literal. May be
-     * NULL. */
+    /* Maps paths to their pack_literal, or is NULL. It lists the received files that belonged to
+     * another user on the sending node, whose ID happens to equal `uid` or `gid` here. */
     const struct map *literal;
 };
 /* Marks the IDs of one file that must not be translated. */

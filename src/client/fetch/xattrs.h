@@ -13,8 +13,9 @@ struct archive_entry;
 struct pack_literal;
 struct pack_owner;
 
-/* Records in `literal` the ACL entries of a received file that have an ID of `tasks` only by
- * coincidence. Returns whether there are any. */
+/* Finds the ACL entries of a received file that name another user or group whose ID happens to
+ * equal that of `tasks`. Records them in `literal`, so that xattrs_pack() does not translate them.
+ * Returns whether there are any. */
 bool xattrs_find_literal(struct archive_entry *e, const struct pack_owner *tasks,
                          struct pack_literal *literal);
 

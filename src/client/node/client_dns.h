@@ -7,8 +7,11 @@
 /* Creates c->dns. Returns false if memory is short. */
 bool client_dns_new(struct client *c);
 
-/* Starts serving DNS names for services. */
+/* Starts the responder, nomad-dns, if it is installed and enabled, and sets c->responder. */
 void client_dns_start(struct client *c);
-/* Returns true while the stopping agent has to wait. A development agent stops the responder. */
+/* Prepares for the agent's exit. Call it repeatedly while it returns true. The responder normally
+ * outlives the agent, and is sent all services first if `has_servers` says that the servers are
+ * reachable. A -dev agent stops the responder instead. */
 bool client_dns_stop(struct client *c, bool has_servers);
+/* Frees c->responder and the timers. A responder that is a systemd service keeps running. */
 void client_dns_end(struct client *c);

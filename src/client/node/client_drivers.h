@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Fingerprints the task drivers, and publishes the result in facts.drivers. The probes run on other
- * threads, and these functions run on the event loop. */
+/* Fingerprints the task drivers to find out which of them work on this node, and publishes the
+ * result in c->facts.drivers. The probes run on other threads, and these functions run on the event
+ * loop. */
 #pragma once
 #include "client/node/client_internal.h"
 

@@ -8,5 +8,5 @@
 int client_load_identity(struct client *c, struct err *err);
 /* Atomically replaces the file `path` in `dir`, and syncs it to disk. */
 int client_write_text(const char *dir, const char *path, const char *text, struct err *err);
-/* Stores the signed identity for the next agent. Call it when that has changed. */
+/* Stores c->credentials->identity in the state directory. Call it when the identity has changed. */
 void client_save_identity(struct client *c);

@@ -8,26 +8,27 @@
 #include "client/service/registry.h"
 #include "rpc/messages.h"
 
-/* The values that one component publishes and others read. The comment names the only writer. */
+/* The values that one component publishes and others read. Each comment begins with the only
+ * writer: "meta" stands for client_meta.c, for example. */
 struct client_facts {
     bool started;           /* client.c: client_start() was called. */
     const char *record_dir; /* client.c: the directory of the allocations' records. */
-    struct uuid secret_id;  /* identity */
+    struct uuid secret_id;  /* identity: the node's secret. */
     struct smap meta;       /* meta: the node's effective metadata. */
     struct omap drivers;    /* drivers: the latest driver_info by driver name. */
-    bool drivers_known;     /* drivers: they have been fingerprinted, so tasks may start. */
+    bool drivers_known;     /* drivers: the first fingerprint is done, so tasks may start. */
     bool restored;          /* restore: the previous agent's allocations have been adopted. */
-    bool registered, ready; /* servers: they know the node, and consider it ready. */
+    bool registered, ready; /* servers: the node is registered, and its status is "ready". */
     nsec_t last_contact;    /* servers: the last contact, or when this agent began to try. */
-    bool supports_bridge;   /* networks */
+    bool supports_bridge;   /* networks: the host supports bridge networks. */
     bool bridge_was_in_use; /* networks: the bridge had allocations when the agent started. */
     bool leaving;           /* leave: the node is being drained for a shutdown. */
 };
 
 struct client {
-    /* Lower layers receive pointers to these three, and call back with them. */
+    /* These three are embedded, so that callbacks can find the client with container_of(). */
     struct client_env env;              /* client/env/env.h */
-    struct allocs allocs;               /* client/alloc/allocs.h */
+    struct allocs allocs;               /* client/alloc/alloc_runner.h */
     struct service_providers providers; /* client/service/alloc_services.h */
     struct client_facts facts;
     struct rpc_table *rpc;
@@ -74,7 +75,7 @@ static inline struct alloc_runner *client_find(const struct client *c, const str
 {
     return allocs_find(&c->allocs, id);
 }
-/* Schedules the deferred pass, like allocs_schedule(). */
+/* Schedules the deferred pass (client/alloc/alloc_runner.h) for `ar`, which may be NULL. */
 static inline void client_schedule(struct client *c, struct alloc_runner *ar)
 {
     allocs_schedule(&c->allocs, ar);
@@ -91,5 +92,6 @@ extern const struct hook *const client_alloc_hooks[], *const client_task_hooks[]
 enum timer_lifetime { TIMER_UNTIL_STOP, TIMER_UNTIL_FREE };
 /* Returns a timer whose callbacks receive `c`, or NULL without memory. The client frees it. */
 struct client_timer *client_timer_new(struct client *c, enum timer_lifetime lifetime);
-/* Stops the timers with TIMER_UNTIL_STOP, or frees all timers. */
+/* If `ended` is TIMER_UNTIL_STOP, stops the timers with that lifetime. If it is TIMER_UNTIL_FREE,
+ * frees all timers. */
 void client_timers_end(struct client *c, enum timer_lifetime ended);

@@ -9,8 +9,9 @@
 bool client_meta_new(struct client *c);
 void client_meta_free(struct client *c);
 
-/* Loads the node's dynamic metadata. */
+/* Loads the dynamic metadata from the state directory, at startup. */
 int client_meta_load(struct client *c, struct err *err);
-/* Applies the `dynamic` metadata over the configured `fixed`. It is pure. */
+/* Merges the configured metadata, `fixed`, and the map `dynamic` into `ret`. A dynamic value
+ * overrides a configured one, and null removes the key. It is pure, and returns 0 or -ENOMEM. */
 int client_meta_merge(struct arena *a, const struct smap *fixed, struct val dynamic,
                       struct smap *ret);

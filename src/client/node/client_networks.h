@@ -17,12 +17,14 @@ bool client_end_networks(struct client *c);
 /* Starts the periodic repair of bridge networks, which restores what other programs have removed.
  * Call it when an allocation may have got a network. */
 void client_maintain_networks(struct client *c);
-/* Keeps the bridge's subnet from an earlier configuration while allocations use it. It must run
- * before anything reads that setting, and sets facts.bridge_was_in_use. */
+/* If bridge_network_subnet has changed, keeps the previous subnet while allocations still use it.
+ * Call this at startup, before anything reads the setting. It sets c->facts.bridge_was_in_use. */
 void client_adopt_subnet(struct client *c);
-/* Creates the bridge even without an allocation, and then runs the bridge callback. */
+/* Creates the bridge even without an allocation, and then runs the callback that was set with
+ * client_networks_on_bridge(). */
 void client_make_bridge(struct client *c);
 /* Sets the function that runs when the bridge may be new or changed. */
 void client_networks_on_bridge(struct client *c, void (*cb)(struct client *c));
-/* Sets the function that runs after an attempt to start nomad-helper's socket. */
+/* Sets the function that runs after an attempt to start nomad-helper's socket. `is_there` says
+ * whether the helper is available. */
 void client_networks_on_helper(struct client *c, void (*cb)(struct client *c, bool is_there));

@@ -8,7 +8,8 @@
 bool client_poll_new(struct client *c);
 void client_poll_free(struct client *c);
 
-/* Restarts the polling for allocations. Call it after each registration, because
- * the servers may have lost their earlier state. */
+/* Starts polling, after cancelling any query in flight. Call it after each registration of the
+ * node, because the servers may have lost their earlier state. */
 void client_restart_poll(struct client *c);
+/* The timer callback: sends the next query for the list. `user` is the client. */
 void client_on_poll_timer(void *user);

@@ -9,6 +9,6 @@ bool client_restore_new(struct client *c);
 
 /* Reconciles the stored records with the existing units, then calls client_servers_start(). */
 int client_restore(struct client *c, struct err *err);
-/* Resumes the allocations in PHASE_HELD, once the servers have responded or everything is to
- * stop. */
+/* After a reboot, allocations wait in PHASE_HELD to hear whether they are still wanted. This ends
+ * the wait. Call it once the servers have responded, or when all allocations are to stop. */
 void client_resume_held(struct client *c);

@@ -9,10 +9,14 @@
 bool client_route_new(struct client *c);
 void client_route_free(struct client *c);
 
-/* Sets up the forwarding of RPC calls for an agent that is not a server. */
+/* Installs the router that forwards RPC calls to a server. Does nothing if the agent is a server
+ * itself. Returns 0 or -ENOMEM. */
 int client_route(struct client *c, struct err *err);
-/* Call these two before and after every call to the servers. If a heartbeat gets no response, the
- * client closes its connections to that server, and all calls move to the next one. */
+/* Call this before each call to the servers. It starts a timeout for a heartbeat or registration.
+ * If that expires, the client closes its connections to the server, and all calls move to the next
+ * server. */
 void client_route_sent(struct client *c, const struct rpc_call *call);
+/* Call this when a call has ended. It stops the call's timeout. */
 void client_route_responded(struct client *c, const struct rpc_call *call);
+/* Updates the list of known servers from the response to a heartbeat. */
 void client_learn_servers(struct client *c, const struct node_update_reply *reply);

@@ -14,5 +14,6 @@ void client_update_shares(struct client *c);
 void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret);
 /* Returns whether the limits are in force for the slice, as far as this host supports them. */
 bool client_slice_has_limits(const char *slice, const struct unit_limits *l);
-/* Makes the next update set MemoryLow of nomad.slice again. */
+/* Makes the next client_update_shares() set MemoryLow= of nomad.slice, even to an unchanged
+ * value. */
 void client_forget_memory_low(struct client *c);

@@ -9,8 +9,11 @@ bool client_update_new(struct client *c);
 
 /* Schedules a report of the allocation's changes to the servers. */
 void client_update_alloc(struct alloc_runner *ar);
+/* The timer callback: sends the next batch, provided that the node is registered and no batch is in
+ * flight. `user` is the client. */
 void client_on_update_timer(void *user);
 /* Reports all allocations again, after the servers have considered this node down. */
 void client_update_all(struct client *c);
-/* Reports the end of a lost allocation that no longer exists on this node. It is not retried. */
+/* Reports as ended an allocation that the servers consider lost and that no longer exists on this
+ * node, so that they release its volumes. This report is not retried. */
 void client_update_absent(struct client *c, const struct allocation *lost);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Evaluates the servers' list of this node's allocations: whether to trust it, and which
- * allocations to fetch. client_poll.c calls it for each response. The functions are pure.
+/* Examines the servers' list of this node's allocations: whether to trust it, and which allocations
+ * to fetch. client_poll.c calls listing_evaluate() for each response. The functions are pure.
  *
- * Any server may respond, and indexes never decrease within one state. A list with lower indexes
- * than the client has seen therefore comes from a lagging server, or from a state that was lost or
- * restored. If the leader confirmed its leadership before responding (`consistent`), it is the
- * latter, and the client's indexes no longer count. */
+ * Any server may respond, and Raft indexes normally never decrease. A list with lower indexes than
+ * the client has seen therefore means that the server lags behind, or that the servers' state was
+ * lost or restored. A `consistent` query, for which the leader first confirms its leadership, rules
+ * out the lag. The state has then been replaced, and the client's indexes no longer count. */
 #pragma once
 #include "rpc/messages.h"
 #include "rpc/messages_alloc.h"
@@ -29,7 +29,8 @@ struct listing {
     /* The list is older but consistent, so the servers' state has been replaced. Apply it. */
     bool other_state;
     struct uuids fetch; /* The allocations that are new or have changed. */
-    uint64_t min_index; /* A server beyond this index has their listed versions. */
+    /* The min_query_index for fetching them, so that a lagging server sends no older versions. */
+    uint64_t min_index;
 };
 
 /* Evaluates `list`, and allocates `ret->fetch` in `a`. Returns 0 or -ENOMEM. */

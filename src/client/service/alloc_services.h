@@ -2,7 +2,8 @@
 /* Decides which services of an allocation are registered, and passes each change to the service's
  * provider, "nomad" or "consul". As in Nomad, a task's services are registered while it runs, and
  * the group's from the allocation's setup until its main tasks are stopped. The client calls
- * services_update() after each evaluation of an allocation. Everything runs on the event loop. */
+ * services_update() whenever an allocation or one of its tasks has changed (allocs_ops.reconciled).
+ * Everything runs on the event loop. */
 #pragma once
 #include "client/alloc/alloc_runner.h"
 #include "client/service/instance.h"
@@ -59,7 +60,8 @@ uint64_t services_input_hash(const struct alloc_runner *ar, const struct task_ru
 struct service_context service_context_of(const struct alloc_runner *ar, const struct task *task,
                                           const struct task_env *env);
 
-/* Returns whether the allocation may have registered services that this agent cannot name yet. */
+/* Returns whether an earlier agent may have registered services of the allocation whose IDs this
+ * agent cannot compute yet. */
 bool services_are_unknown(const struct alloc_runner *ar);
 /* Returns whether a registration keeps the allocation from becoming healthy. */
 bool services_delay_health(const struct alloc_runner *ar);

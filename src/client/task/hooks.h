@@ -116,16 +116,19 @@ void hooks_retry(struct hooks *s);
 void hooks_complete(struct hooks *s, int r, const struct hook_failure *f);
 /* Logs a partial failure of the current `undo`, which continues with the rest of its work. */
 void hooks_undo_failed(struct hooks *s, const struct err *err);
-/* These three call the member of the same name of every hook. */
+/* Each of the next functions calls one member of every hook: `poll`, `starting` or `started`. */
 void hooks_poll(struct hooks *s);
 void hooks_starting(struct hooks *s);
 void hooks_started(struct hooks *s);
 /* Calls `started` of the hooks with `outlives_process`, when a restarted agent has found the task
  * without a process. */
 void hooks_resume_completed(struct hooks *s);
-/* Calls `undo` of those hooks once the other tasks have ended too. They must not wait. */
+/* Calls `undo` of the hooks with `outlives_process`, once the other tasks have ended too. These
+ * undos must not wait. */
 void hooks_release_completed(struct hooks *s);
+/* Calls `tokens_changed` of every hook. */
 void hooks_tokens_changed(struct hooks *s);
+/* Returns whether `is_refreshing` is true for any hook. */
 bool hooks_are_refreshing(const struct hooks *s);
 /* Marks every hook as needing an undo, because an earlier agent may have begun it. */
 void hooks_assume_begun(struct hooks *s);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: what a driver wants on the node before each start of a task, such as its image. */
+/* The task hook that fetches what a driver needs on the node before each start, such as an
+ * image. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -12,8 +13,8 @@
 struct task_prepare {
     struct task_runner *tr;
     struct oneshot *errand;
-    const char *program, *const *argv; /* the driver's, for ever */
-    nsec_t told;                       /* 0: nothing yet */
+    const char *program, *const *argv; /* Borrowed from the driver, and always valid. */
+    nsec_t told;                       /* When progress was last reported, or 0. */
 };
 
 static void describe(void *user, struct unit_spec *s)
@@ -26,7 +27,7 @@ static void describe(void *user, struct unit_spec *s)
     s->oom_score_adjust = OOM_SCORE_FIRST_VICTIM;
 }
 
-/* The first word says that there is something to download at all. */
+/* The first progress report shows that there is something to download. */
 static void on_progress(void *user, int64_t done, int64_t total)
 {
     struct task_prepare *p = user;
@@ -54,7 +55,7 @@ static void on_done(void *user, const struct oneshot_result *result)
     hooks_complete(&tr->hooks, result->error, &why);
 }
 
-/* Nothing to do: without a one-shot unit. */
+/* Starts no one-shot unit if the driver has nothing to prepare. */
 static int start(struct task_prepare *p, const struct driver *d, struct err *err)
 {
     static const struct oneshot_ops ops = {

@@ -55,8 +55,9 @@ struct task_runner {
     struct token_list tokens;        /* Its identities and its Vault and Consul tokens. */
     struct task_values secrets;      /* The values of its `secret` blocks, by "NAME.KEY". */
     struct task_values template_env; /* The variables of its templates with `env = true`. */
-    struct task_values node_values;  /* See task_node_values.c. */
-    uint64_t values_version;         /* Changes whenever those three or `tokens` change. */
+    struct task_values node_values;  /* The result of task_pin_node_values(). */
+    /* Changes whenever `tokens` or one of the task_values above changes. */
+    uint64_t values_version;
     struct ints seen_marks; /* The render_marks of the template output that the process has seen. */
     /* A bit for each template whose file holds a credential; see task_template_bit(). */
     uint64_t leased_templates;
@@ -144,17 +145,19 @@ bool task_error_is_final(int r);
 void task_values_set(struct task_runner *tr, struct task_values *to, struct task_values from);
 /* Returns false while a restarted agent still lacks the values that the task was started with. */
 bool task_values_are_known(const struct task_runner *tr);
-/* These three keep an object across agent restarts (client/env/memory_file.h). `kind` is part of
+/* Stores an object so that it survives agent restarts (client/env/memory_file.h). `kind` is part of
  * the file's name. */
 void task_values_store(const struct task_runner *tr, const char *kind, const struct schema *s,
                        const void *obj);
+/* Returns the stored object, allocated in `a`, or NULL. */
 void *task_values_load(const struct task_runner *tr, const char *kind, const struct schema *s,
                        struct arena *a);
 void task_values_remove(const struct task_runner *tr, const char *kind);
 
-/* The first pins the node's attributes and metadata for a process that is about to start. The
- * second reloads them after an agent restart. See task_node_values.c. */
+/* Freezes the node's attributes and metadata for a process that is about to start, so that its
+ * services and checks keep seeing the same values (task_node_values.c). */
 void task_pin_node_values(struct task_runner *tr);
+/* Reloads the frozen values after an agent restart. */
 void task_restore_node_values(struct task_runner *tr);
 
 /* ---- task_notify.c ---- */
@@ -211,8 +214,9 @@ const char *task_runner_user(const struct task_runner *tr);
 /* Returns that user's IDs without blocking, as user_get() does. They are looked up before each
  * attempt and recorded, so they are known to every later hook, also after an agent restart. */
 int task_runner_user_ids(const struct task_runner *tr, struct user_ids *ret, struct err *err);
-/* These two save and restore the user's IDs in the task's record. */
+/* Adds the user's IDs to the task's record. */
 int task_user_record(const struct task_runner *tr, struct arena *a, struct task_record *ret);
+/* Restores the user's IDs from the record after an agent restart. */
 int task_user_restore(struct task_runner *tr, const struct task_record *rec);
 /* Returns whether a new allocation gets the user of its namespace. */
 bool alloc_wants_namespace_user(const struct alloc_context *h);
@@ -260,11 +264,13 @@ struct task_root task_runner_root(const struct task_runner *tr);
 /* ---- task_unit.c ---- */
 /* Watches the current unit for its exit. Pass `attach` if an earlier agent started the unit. */
 int task_runner_watch(struct task_runner *tr, bool attach);
+/* Records that a stop was requested, and then stops the current unit. */
 void task_runner_stop_unit(struct task_runner *tr);
 /* Signals the task's main process, and adds a task event with the reason. */
 void task_runner_signal(struct task_runner *tr, int sig, const char *why);
 /* Interrupts a start in progress, so that a kill need not wait for a slow daemon. */
 void task_runner_abort_start(struct task_runner *tr);
+/* Stops watching the current unit, and moves its nonce from `attempt` to `ended`. */
 void task_runner_forget_unit(struct task_runner *tr);
 /* Reaps the exited unit once its exit has been recorded. */
 void task_runner_reap_later(struct task_runner *tr);

@@ -23,7 +23,8 @@ struct damped_member {
     bool is_rendered;
 };
 
-/* The history of one list, as one template has seen it. The caller sets the first three fields. */
+/* The history of one list, as one template has seen it. The caller sets all members but
+ * `members`. */
 struct damping {
     nsec_t restarted_at; /* When the template last restarted its task. */
     nsec_t disrupted_at; /* The last such restart that removed the task's services from lists. */
@@ -33,8 +34,9 @@ struct damping {
 
 /* Records the current members. Call it whenever the list changes. */
 void damping_update(struct damping *d, const member_ids *ids, nsec_t now);
-/* Returns the time until which the rendering should wait for a member to return. It is 0 if the
- * rendering must not wait, and INT64_MAX if it may wait for the members of other lists. */
+/* Returns the time until which the rendering should wait for a member to return. A template may
+ * read several lists: 0 means that this list needs a rendering now, and INT64_MAX that it leaves
+ * the decision to the others. */
 nsec_t damping_deadline(const struct damping *d);
 /* Records that the template has been rendered with the members of the last update. */
 void damping_rendered(struct damping *d);

@@ -146,14 +146,17 @@ void templates_restore_env(struct task_templates *tt);
 /* Updates `credentials` (source_env.c). Fails if the task's environment cannot be built. */
 int templates_find_credentials(struct task_templates *tt);
 
-/* ---- completed.c ---- */
+/* ---- completed.c: prestart and poststart tasks that have completed ---- */
 /* Renders again what a reboot has lost. Later tasks wait while the state is REFRESHING. */
 void templates_recover_completed(struct task_templates *tt);
 /* Records the changed files of a completed task, which has no process to notify. */
 void templates_follow_completed(struct task_templates *tt);
 
-/* ---- last_inputs.c ---- */
+/* ---- last_inputs.c: stored inputs, which stand in for values that are unavailable ---- */
+/* Returns whether the value is the content of a file that holds one of the task's tokens. */
 bool value_is_token_file(const struct task_runner *tr, const struct render_value *x);
+/* Stores the values of a complete rendering, except for credentials, if they may be needed
+ * again. */
 void task_template_store_inputs(struct task_template *o, const struct render_file *f);
 /* Reloads the stored inputs after an agent restart. */
 void task_template_restore_inputs(struct task_template *o);
@@ -161,16 +164,19 @@ void task_template_restore_inputs(struct task_template *o);
 int task_template_add_last_inputs(const struct task_template *o, struct arena *a,
                                   struct render_file *f);
 
-/* ---- service_lists.c ---- */
+/* ---- service_lists.c: protection against restart loops (damping.h) ---- */
 /* Records that the template's new file is about to restart the task. */
 void task_template_restarts_task(struct task_template *o);
-/* These two record that a key has a new value, and that its value goes into a rendering. */
+/* Records that the key has a new value. */
 void template_dep_changed(struct template_dep *n);
+/* Records that the key's value goes into a rendering. */
 void template_dep_rendered(struct template_dep *n);
 /* Returns the future time until which the rendering waits for an instance to return, or 0. */
 nsec_t task_template_held_until(const struct task_template *o);
-/* These two are called when the template begins and ceases to watch the key. */
+/* Loads the history of a service list that an earlier agent has stored. Call it when the template
+ * begins to watch the key. */
 void template_dep_restore_list(struct template_dep *n);
+/* Drops the list's history. Call it when the template stops watching the key. */
 void template_dep_forget_list(struct template_dep *n);
 
 /* ---- stored_marks.c ---- */

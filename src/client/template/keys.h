@@ -25,6 +25,7 @@ struct key_user {
     struct template_key *key; /* NULL while not subscribed. */
     /* Returns the current description of the subscribing task. */
     const struct template_reader *(*reader)(struct key_user *u);
+    /* Private: the version of the value that this user was last notified of. */
     uint64_t seen;
     bool secret; /* The key's arguments may hold a secret, and are never shown. */
     void (*changed)(
@@ -61,8 +62,9 @@ bool template_key_is_leased(const struct key_user *u);
 /* Returns whether that credential has expired or was revoked. A credential that ends with a
  * replaced token is stale too, unless fetching its successor fails. */
 bool template_key_is_stale(const struct key_user *u);
-/* These two call `tokens_changed` and `verify` of the key's source. */
+/* Tells the key's source that one of the task's tokens has been replaced. */
 void template_key_tokens_changed(const struct key_user *u);
+/* Has the key's source check whether the credential has been revoked. */
 void template_key_verify(const struct key_user *u);
 /* Returns why the value is missing or may be out of date, or "" if there is no error. */
 const char *template_key_error(const struct key_user *u);

@@ -35,6 +35,7 @@ struct backend_result {
      * the storage pool in percent. */
     int64_t used;
     int64_t inode, birth_time; /* Set for BACKEND_MEASURE; see volume_identity.h. */
+    /* BACKEND_MEASURE has created or found the marker file. */
     bool marker_done;
     struct strs garbage; /* Directory trees that the caller removes in the background. */
 };

@@ -13,7 +13,7 @@ int lvm_mount(struct arena *a, const struct lvm_volume *v, const char *path, boo
 /* Unmounts `path` and removes the mount point. A missing one is not an error. */
 int lvm_unmount(const char *path, struct err *err);
 
-/* These two mount and unmount the snapshot named `o->snapshot`. */
+/* Mounts `v` as the snapshot that the request names. */
 int lvm_mount_snapshot(const struct backend_request *o, struct arena *a, const struct lvm_volume *v,
                        struct err *err);
 int lvm_unmount_snapshot(const struct backend_request *o, struct arena *a, struct err *err);

@@ -34,8 +34,12 @@ struct volume_manager {
     unsigned retries;
     size_t leftovers; /* The number of an earlier agent's units that are still being stopped. */
     struct client_timer *startup_timer;
-    /* Milestones: the first fingerprint is done; startup has begun; an earlier agent's units are
-     * gone, so changes may run; tasks may start; volume_manager_clear() has been called. */
+    /* The manager's progress:
+     *   fingerprinted  the first backend fingerprint is done
+     *   started        startup has begun
+     *   listed         an earlier agent's units are gone, so changes may run
+     *   ready          tasks may start
+     *   cleared        volume_manager_clear() has been called */
     bool fingerprinted, started, listed, ready, cleared;
 };
 
@@ -71,8 +75,8 @@ struct volume_change {
 
 /* Starts each queued change whose volume is idle. */
 void volume_changes_dispatch(struct volume_manager *k);
-/* Creates a change at the end of `k->changes`. The caller sets `want`, allocated in the change's
- * arena. */
+/* Appends a new change to the manager's `changes`. The caller sets `want`, allocated in the
+ * change's arena. */
 struct volume_change *volume_change_new(struct volume_manager *k, enum volume_manager_op what);
 /* Cancels and frees a change. A waiting caller gets an error. */
 void volume_change_drop(struct volume_change *ch);
@@ -89,7 +93,7 @@ void known_volume_free(struct known_volume *v);
 /* Replaces the volume's record with a copy of `r`. Returns 0 or -ENOMEM. */
 int known_volume_set(struct known_volume *v, const struct volume_record *r);
 
-/* Detects the available backends and plugins, then sets `k->fingerprinted`. */
+/* Detects the available backends and plugins, then sets the manager's `fingerprinted`. */
 void backend_fingerprint_start(struct volume_manager *k);
 /* Returns whether the result can change by itself, so that the fingerprint must be repeated. */
 bool backend_fingerprint_is_due(const struct volume_manager *k);

@@ -8,7 +8,7 @@
 #pragma once
 #include "base/err.h"
 
-/* `to` must be an empty directory that only root can enter. It gets the attributes of `from` last.
- * Owners, modes, times, extended attributes and hard links are kept. After an error, the caller
- * removes the partial copy. */
+/* Copies the contents of `from` into `to`, which must be an empty directory that only root can
+ * enter. `to` itself gets the attributes of `from` last. Owners, modes, times, extended attributes
+ * and hard links are kept. After an error, the caller removes the partial copy. */
 int tree_clone(const char *from, const char *to, struct err *err);

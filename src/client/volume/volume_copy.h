@@ -5,7 +5,7 @@
 #pragma once
 #include "client/volume/backend.h"
 
-/* Builds the path of the snapshot `o->snapshot` in `a`. Returns -EINVAL if the name is invalid. */
+/* Builds the path of the request's snapshot in `a`. Returns -EINVAL if its name is invalid. */
 int volume_snapshot_path(const struct backend_request *o, struct arena *a, const char **ret,
                          struct err *err);
 /* Creates the directory that holds the volume's snapshots. */
@@ -15,7 +15,8 @@ typedef int (*volume_snapshot_fn)(void *ctx, const char *path, struct err *err);
  * removes their parent directory if that is empty. */
 int volume_snapshots_each(const struct backend_request *o, struct arena *a, volume_snapshot_fn fn,
                           void *ctx, struct err *err);
-/* Creates, restores or removes a snapshot of the volume at `path`, depending on `o->verb`. No task
- * may write to the volume meanwhile. Returns -EOPNOTSUPP if the file system has no reflinks. */
+/* Creates, restores or removes a snapshot of the volume at `path`, depending on the request's verb.
+ * No task may write to the volume meanwhile. Returns -EOPNOTSUPP if the file system has no
+ * reflinks. */
 int volume_copy(const struct backend_request *o, struct arena *a, const char *path,
                 struct backend_result *ret, struct err *err);

@@ -18,7 +18,7 @@ struct volume_manager_ops {
     /* Returns a description of what uses the volume on this node, allocated in `a`, or NULL if it
      * is unused. */
     const char *(*user_of)(struct client_env *env, struct arena *a, const char *volume);
-    /* Returns whether an allocation that the servers have forgotten is still stopping with it. */
+    /* Returns whether an allocation that the servers have forgotten still uses the volume. */
     bool (*has_unknown_user)(struct client_env *env, const char *volume);
 };
 
@@ -31,9 +31,9 @@ struct volume_manager *volume_manager_free(struct volume_manager *k);
  * repeatedly. Returns true once all volumes that can be restored are available, and no task that
  * could use one may start before. A hanging plugin delays this only for a few seconds. */
 bool volume_manager_start(struct volume_manager *k);
-/* Returns whether a task must wait for the named volume: it is being restored, is being changed in
- * a way that allows no user, or is still used by an allocation that the servers could not count as
- * a writer. */
+/* Returns whether a task must wait before it mounts the named volume. That is the case while the
+ * volume is being restored, during a change that needs exclusive access, and while an allocation
+ * that the servers have forgotten still uses it. */
 bool volume_manager_must_wait(const struct volume_manager *k, const char *name);
 /* Returns the named volume according to its record, even if it is not available yet, or NULL. */
 const struct host_volume *volume_manager_recorded(const struct volume_manager *k, struct arena *a,

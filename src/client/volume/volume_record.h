@@ -22,8 +22,9 @@ struct volume_record {
     struct smap parameters;
     int64_t phase; /* enum volume_phase */
     const char *snapshot;
-    /* The rest is only kept for servers whose restored snapshot is older than the volume or its
-     * last move. `since` and `arriving` are those of struct volume_report. */
+    /* The node itself does not need the remaining members. Servers use them to recover the volume
+     * after restoring a snapshot that is older than the volume or its last move. See struct
+     * volume_report for `since` and `arriving`. */
     int64_t since, create_time;
     bool arriving;
     struct objs capabilities, constraints;

@@ -27,6 +27,7 @@ struct watch_key {
 struct watcher {
     struct list node;
     struct watch *watch; /* NULL while not watching. */
+    /* Private: the version of the response that this watcher was last notified of. */
     uint64_t seen;
     /* Called when the response has changed, but never from inside watch_begin(). */
     void (*changed)(struct watcher *w);

@@ -8,10 +8,12 @@
 struct rpc_call;
 struct server;
 
-/* These handle ACL.Login, ACL.OIDCAuthURL and ACL.OIDCCompleteAuth, in that order. The leader keeps
- * an unfinished OIDC login for five minutes, in memory only. */
+/* Handles ACL.Login, which exchanges a JWT for an ACL token. */
 void login_with_token(void *server, struct rpc_call *call);
+/* Handles ACL.OIDCAuthURL. The leader keeps the unfinished login for five minutes, in memory
+ * only. */
 void login_begin(void *server, struct rpc_call *call);
+/* Handles ACL.OIDCCompleteAuth, which finishes such a login. */
 void login_complete(void *server, struct rpc_call *call);
 /* Returns whether the call's auth method issues global tokens. Any thread may call it. */
 bool login_is_global(const struct server *s, const struct rpc_call *call);

@@ -10,8 +10,9 @@ struct node_auth_cache;
 /* Returns whether the call carries a signed token, from these servers or Nomad's, rather than a
  * secret ID. */
 bool node_sends_identity(const struct rpc_call *call);
-/* Returns whether the node may register as it describes itself. A new node, and one that changes
- * its name or pool, may need an introduction. If this returns false, the call has failed. */
+/* Returns whether the node may register as it describes itself. A node that is new, or that changes
+ * its name or pool, may need an introduction token (node_claims.h). If this returns false, the call
+ * has failed. */
 bool server_accepts_node(struct server *s, struct rpc_call *call, const struct snap *snap,
                          const struct node *n);
 /* Returns the credential that the node should use from now on, or NULL if it should keep its

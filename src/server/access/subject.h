@@ -11,13 +11,14 @@
 bool subject_allows_caller(const struct snap *snap, struct rpc_call *call);
 
 /* Checks a call from the node call->node_id. A node may act on itself, its allocations and its
- * services. To migrate data, it may also read the allocations that its own replace, and their
+ * services. To migrate data, it may also read the predecessors of its allocations, and their
  * nodes. */
 bool subject_allows_node(const struct snap *snap, struct rpc_call *call);
 
-/* Returns whether a node may read an allocation that has its ID. Anybody can take the ID of a
- * purged node, so an allocation from before the node's record must be one for the node's pool. */
+/* Returns whether node `n` may read an allocation that is assigned to its node ID. Anybody can
+ * register with the ID of a purged node, so an allocation that is older than `n` is readable only
+ * if its job's node pool includes `n`. */
 bool subject_node_may_read(const struct node *n, const struct allocation *a);
 
-/* For SUBJECT_OWN_ALLOCS: returns the first of the allocations that exists, or NULL. */
+/* For SUBJECT_OWN_ALLOCS: returns the first existing allocation that the call names, or NULL. */
 const struct allocation *subject_first_alloc(const struct snap *snap, const struct rpc_call *call);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Finds the users of dynamic host volumes, and updates volumes when nodes and plans change. The
- * fsm_* functions are called while a log entry is applied. The others are pure. */
+/* Finds the allocations that mount a dynamic host volume (its "users"), and updates the stored
+ * volumes when a node changes or an allocation is placed. The state machine (fsm.h) calls the fsm_*
+ * functions while it applies a log entry. The others are pure. */
 #pragma once
 #include "server/apply/fsm_parts.h"
 
-/* Lists the allocations that may be using the volume. One that was lost with its node counts until
- * its client reports that it has ended. Returns 0 or -ENOMEM. */
+/* Lists the allocations that may be using the volume. An allocation that was lost with its node
+ * counts until its client reports that it has ended. Returns 0 or -ENOMEM. */
 int volume_users(struct arena *a, const struct snap *snap, const struct volume *v,
                  struct objs *ret);
 

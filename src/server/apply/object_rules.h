@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The validation rules that are specific to one kind of stored object (model/kinds.h). The RPC
- * methods, the state machine and replication look them up by the kind's table. A kind needs no row,
- * and each member is optional. The functions are pure, apart from the writes of `on_delete`. */
+ * methods, the state machine and replication read them from object_rules[kind->table]. A kind
+ * without special rules needs no entry, and each member is optional. The functions are pure, apart
+ * from the writes of `on_delete`. */
 #pragma once
 #include "server/apply/fsm_parts.h"
 

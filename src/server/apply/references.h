@@ -22,6 +22,7 @@ bool can_be_referenced(enum state_table table);
  * goes away by itself, so a deletion can wait for it. */
 bool alloc_outlives_job(const struct snap *snap, const struct allocation *a);
 
-/* Returns whether the namespace has no live job, and its first live allocation outlives its job.
- * That is the allocation for which a deletion would be refused. */
+/* Returns whether a deletion of the namespace should wait instead of failing. That is the case if
+ * it has no live job, and alloc_outlives_job() is true for its first live allocation, which would
+ * cause the refusal. */
 bool namespace_is_emptying(const struct snap *snap, const char *ns);

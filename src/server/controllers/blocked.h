@@ -20,8 +20,8 @@ struct capacity_indexes {
 struct blocked *blocked_new(void);
 struct blocked *blocked_free(struct blocked *b);
 
-/* Adds a blocked evaluation, or records that it is blocked again. Its queue is due if capacity has
- * appeared since the snapshot of the queue's last attempt. If a job has two evaluations, the one
+/* Adds a blocked evaluation, or records that it is blocked again. Its queue becomes due if `latest`
+ * is newer than the snapshot of the queue's last attempt. If a job has two evaluations, the one
  * that changed earlier is dropped and its ID is stored in *ret_duplicate for the caller to cancel;
  * otherwise *ret_duplicate is zero. Returns 0 or -ENOMEM. */
 int blocked_add(struct blocked *b, const struct evaluation *e, const struct shape *shape,

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Finds delayed evaluations that have become obsolete. An evaluation that waits for a reschedule
  * delay or a disconnect timeout keeps its job pending, which blocks periodic launches, garbage
- * collection and the deletion of the namespace. The leader therefore runs it at once when its job
- * has no live allocation and its purpose is gone.
+ * collection and the deletion of the namespace. It is obsolete if its job has no live allocation
+ * and there is nothing left to wait for. The leader then runs it at once.
  *
  * The evaluation is run rather than canceled, because the job can change before a cancellation is
- * applied. The reconciler then sees the change, and plans another delayed evaluation if one is
- * needed. */
+ * applied. The scheduler then sees the change, and creates another delayed evaluation if
+ * necessary. */
 #pragma once
 #include "state/state.h"
 

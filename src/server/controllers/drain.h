@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The drain controller. It decides the next action for each draining node:
- *  - the allocations of a service are marked for migration as far as the safety rule allows
- *    (sched/availability.h), and each mark states the condition for the stop (enum migrate_mode);
- *  - batch work goes on until the deadline, and is then stopped for good;
- *  - system jobs stop once all others have ended, or stay if that is wanted;
- *  - after the deadline whatever else is left is told to move;
- *  - a drain is complete when the client has reported the end of everything that had to go. */
+/* The leader's controller (controller.h) that drains nodes. It decides the next action for each
+ * draining node:
+ * - Service allocations are marked for migration as far as max_parallel allows
+ *   (sched/availability.h). The scheduler stops them under the mark's condition (enum
+ *   migrate_mode).
+ * - Batch allocations run until the deadline, and are then stopped without a replacement.
+ * - System allocations stop once all others have ended, or stay with ignore_system_jobs.
+ * - After the deadline, all other allocations are marked for migration.
+ * - The drain is complete when the client has reported the end of every allocation that had to
+ *   stop. */
 #pragma once
 #include "server/controllers/controller.h"
 

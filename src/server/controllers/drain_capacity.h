@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Capacity checks of the drain controller. The allocations that use a volume have to stop before it
- * can move, and the scheduler reserves no capacity for them meanwhile. These pure functions decide
- * when they can safely stop. drain_set.h defines the term "move set". */
+/* Decides when the drain controller can safely stop allocations so that their volumes can move. The
+ * scheduler reserves no capacity for their replacements during the move, so other migrating
+ * allocations could fill the target node first. A "move set" (drain_set.h) is a group of volumes
+ * and allocations that move together. The functions are pure. */
 #pragma once
 #include "server/controllers/drain_set.h"
 
-/* The service allocations that drains have marked, and the capacity that they will soon need on
- * other nodes. */
+/* The allocations "in transit": service allocations that drains have marked for migration, and the
+ * capacity that they will soon need on other nodes. */
 struct transit {
     struct objs allocs;
     struct capacity needed;
 };
-/* transit_find() collects these allocations from all draining nodes, and transit_add() adds one.
- * Both return 0 or -ENOMEM. */
+/* Collects the allocations in transit from all draining nodes. Returns 0 or -ENOMEM. */
 int transit_find(struct arena *a, const struct snap *snap, struct transit *ret);
+/* Adds an allocation and its capacity. Returns 0 or -ENOMEM. */
 int transit_add(struct arena *a, struct transit *t, const struct allocation *x);
 
 /* Returns whether the allocation is marked to stop so that its volume can move, and has no
@@ -29,7 +30,8 @@ struct reservation {
  * an allocation that waits for its volume. `t` includes the reservations. */
 bool drain_hits_reservation(const struct snap *snap, struct objs reservations,
                             const struct allocation *x, const struct transit *t);
-/* Returns whether the set fits on its target node even if all of `t` is placed there first. */
+/* Returns whether the set fits on its target node even if all allocations in transit are placed
+ * there first. */
 bool drain_target_fits(const struct snap *snap, const struct move_set *p, const struct transit *t);
 /* Returns whether a batch allocation, which may run until the deadline, uses a volume of the
  * set. */
@@ -39,5 +41,6 @@ bool move_set_held_by_batch(const struct snap *snap, const struct move_set *p,
  * nor in `stopping`, a map keyed by allocation ID. */
 bool move_set_held_by_service(const struct snap *snap, const struct move_set *p,
                               const struct node *from, const struct map *stopping);
-/* Returns whether the system allocation `x` holds a volume for whose move a service has stopped. */
+/* Returns whether the system allocation `x` still mounts a volume although a service has already
+ * stopped so that this volume can move. */
 bool drain_volume_waits_for(const struct snap *snap, const struct allocation *x);

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Finds move sets for the drain controller. A move set is everything that has to leave a drained
- * node together: a volume, the allocations that use it (the members), the other volumes that those
- * mount, their users, and so on. Whether a node suits a set is an estimate, because the scheduler
- * considers a node only once it has the volumes. These functions are pure. */
+ * node together: a volume, the allocations that mount it (the "members"), their other volumes, and
+ * so on. For example, if allocation A mounts the volumes x and y, and B mounts y and z, then all
+ * five form one set.
+ *
+ * Whether a node suits a set is an estimate, because the scheduler considers a node only once it
+ * has the volumes. These functions are pure. */
 #pragma once
 #include "base/budget.h"
 #include "base/hash.h"
@@ -37,21 +40,23 @@ struct move_search {
     struct budget *budget;
 };
 
-/* Finds the move set of `v`. Unless `user` is NULL, the volumes of its group belong to the set too.
- * Call move_set_clear() even after an error. Returns 0, -ENOMEM, or the error of feasible_new(). */
+/* Finds the move set of `v`. `user` is the allocation whose replacement needs `v`, or NULL; the
+ * other volumes of its group belong to the set too. Call move_set_clear() even after an error.
+ * Returns 0, -ENOMEM, or the error of feasible_new(). */
 int move_set_find(const struct move_search *in, const struct volume *v,
                   const struct allocation *user, struct move_set *ret);
 /* Frees the members' rules. The rest stays valid as long as the arena does. */
 void move_set_clear(struct move_set *p);
 /* Returns whether the node has the CPU and the memory for `needed`. */
 bool node_has_capacity(const struct snap *snap, const struct node *n, struct capacity needed);
-/* Returns whether the node has capacity for the set in addition to `claimed`, has its static ports
- * and required volumes, and meets the members' constraints. The caller checks the constraints of
- * the group of `user`, whose replacement may get another version. */
+/* Returns whether the node has capacity for the set, has its static ports and required volumes, and
+ * meets the members' constraints. `claimed` is the capacity that other sets will take there. `user`
+ * is as for move_set_find(); the caller checks its group's constraints, because its replacement may
+ * get another job version. */
 bool move_set_fits(const struct snap *snap, const struct move_set *p, const struct allocation *user,
                    const struct node *n, struct capacity claimed);
 /* Returns whether static ports or distinct constraints may keep the replacements of two allocations
- * from sharing a node. Those that share one now do not collide. */
+ * from sharing a node. Allocations that share a node now do not collide. */
 bool allocs_may_collide(const struct allocation *a, const struct allocation *b);
 /* Returns whether the allocation belongs to a purged job, or has ended and its node has a newer one
  * of the same name. Such an allocation does not show which volumes its job needs. */

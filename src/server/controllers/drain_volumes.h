@@ -1,25 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Decides which dynamic host volumes move with their allocations when a node is drained. The drain
- * controller and the dry run of a drain use these functions, which are pure. drain_set.h defines
- * the term "move set". */
+/* Decides which dynamic host volumes move to another node when their node is drained. A volume
+ * moves if a job needs it, once the allocations that mount it have stopped. Volumes that are
+ * mounted together move together, and form a "move set" (drain_set.h).
+ *
+ * The drain controller calls drain_volumes() in each pass, and drain_volumes_preview() predicts the
+ * result, for example for a dry run. All functions are pure. */
 #pragma once
 #include "server/controllers/drain_set.h"
 #include "server/controllers/controller.h"
 
+/* The state of a draining node's volumes. */
 struct drained_volumes {
-    bool moving;      /* Some volumes are still moving, or will move. */
-    struct smap left; /* The volumes that stay and the reasons, for node_drained.left. */
+    bool moving; /* Some volumes are still moving, or will move. */
+    /* The volumes that stay behind. It maps keys such as "volume db (0a1b2c3d)" to the reason, for
+     * the node's "drain complete" event. */
+    struct smap left;
 };
 
-/* Adds commands that move the volumes which are no longer in use and which a job waits for. Every
- * job that names a volume and may run again waits for it, whether or not it has allocations.
- * Returns 0 or -ENOMEM. */
+/* Appends a command to `commands` for each volume of the draining node `n` that can start moving
+ * now. A job needs a volume if it names the volume and may run again, whether or not it has
+ * allocations. Returns 0 or -ENOMEM. */
 int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n, nsec_t now,
                   struct objs *commands, struct drained_volumes *ret);
 
 /* Returns whether a move that keeps failing should be abandoned, so that the volume returns to the
- * node that has its data. It stays there if the drain has no time left; otherwise the next node is
- * tried. */
+ * source node. The volume stays there if the drain's deadline has passed; otherwise another target
+ * is tried. */
 bool drain_abandons_move(struct arena *a, const struct snap *snap, const struct volume *v,
                          nsec_t now);
 
@@ -33,12 +39,15 @@ struct volume_preview {
     const struct volume *moved; /* A copy with its new node, or NULL if the volume stays. */
     const char *why;            /* The reason why the volume stays. */
     struct move_set *set;       /* NULL if the volume itself cannot move. */
-    bool is_delayed;            /* The users run until the deadline. See move_set.delay. */
-    bool is_missed;             /* The volume stays, and a job has no other one of that name. */
+    /* The allocations that mount it cannot all stop before the drain's deadline; set->delay says
+     * why. */
+    bool is_delayed;
+    /* The volume stays although a job needs it, and no other node has a volume of that name. */
+    bool is_missed;
 };
 
-/* Adds a volume_preview for each volume of `n`, whose `drain` describes a drain that need not have
- * begun. With `reserves`, the capacity that one volume's users take is not available to the next
- * one's. Returns 0 or -ENOMEM. */
+/* Appends a volume_preview to `ret` for each volume of `n`. n->drain must be set, but the drain
+ * need not have begun. If `reserves` is set, the CPU and memory that one move set needs on its
+ * target are not available to later sets. Returns 0 or -ENOMEM. */
 int drain_volumes_preview(struct arena *a, const struct snap *snap, const struct node *n,
                           nsec_t now, bool reserves, struct objs *ret);

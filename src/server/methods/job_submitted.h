@@ -8,9 +8,10 @@
 
 struct server;
 
-/* Returns a copy of the call's job in the call's arena, without the FF_ECHO fields that differ from
- * the stored job's. The handler changes only the copy, so the call can be run again or sent on.
- * Returns NULL after failing the call, as it does for a job beyond job_check_limits(). */
+/* Returns a copy of the call's job in the call's arena. An FF_ECHO field is kept only if it equals
+ * that of the stored job. The handler changes only the copy, so the call can be retried or
+ * forwarded. On error, such as a job that exceeds job_check_limits(), it fails the call and returns
+ * NULL. */
 struct job *job_copy_submitted(struct server *s, struct rpc_call *call);
 
 /* Returns whether the caller may mount the job's volumes, or false with the reason in call->err. */

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Finds volumes again after a snapshot was restored. They may have been moved, created or deleted
- * since it was saved, so the nodes' reports (struct volume_report) count and not the records.
- * These functions are pure. The rules are:
+/* Reconciles the servers' records of dynamic host volumes with the nodes after a snapshot restore.
+ * Volumes may have been moved, created or deleted since the snapshot was saved, so the nodes'
+ * reports (struct volume_report) take precedence over the records. These functions are pure. The
+ * rules are:
  *
- * 1. A restored record is unconfirmed. Nothing is placed on its volume, and no operation in it is
- *    resumed, until a node has confirmed it.
- * 2. The recorded node keeps a volume that it holds. Of a move, both nodes are recorded, and the
- *    one that received the volume last keeps it.
- * 3. Another node gets it only if the recorded nodes have reported that they lack it, and if it is
- *    the only one that holds it, in the same namespace and node pool.
- * 4. A record that no node holds is forgotten once all nodes of its pool have reported,
- *    unless a job has a claim on it.
- * 5. A volume without a record is adopted, unless a later one has replaced it.
- * 6. Only partial copies, and copies that a move has left behind, are deleted. In any other case
- *    volume.conflict asks the operator, who decides with `volume register`. */
+ * - A restored record is unconfirmed. No allocation is placed on its volume, and no unfinished
+ *   operation is resumed, until a node has confirmed the record.
+ * - If the recorded node has the volume, it stays there. The record of a move names two nodes, and
+ *   the node that received the volume last keeps it.
+ * - The record changes to another node only if the recorded nodes have reported that they lack the
+ *   volume, and that node alone has it, in the same namespace and node pool.
+ * - The record of a volume that no node has is deleted once all nodes of its pool have reported,
+ *   unless a job has a claim on it.
+ * - A volume without a record gets one ("is adopted"), unless a later volume has replaced it.
+ * - Only partial copies, and copies that a move has left behind, are deleted. Any other case is
+ *   described in volume.conflict, and the operator decides with `volume register`. */
 #pragma once
 #include "server/controllers/controller.h"
 
@@ -31,12 +32,13 @@ int volume_recovery_decide(struct arena *a, const struct snap *snap, nsec_t now,
 /* Returns whether the change requires another volume_recovery_decide(). */
 bool volume_recovery_is_relevant(const struct store_change *c);
 
-/* Returns whether the node's copy, which `v` lists, may be deleted now. */
+/* Returns whether the copy on node `n`, which is listed in v->copies, may be deleted now. */
 bool volume_copy_is_obsolete(const struct snap *snap, const struct volume *v, const struct node *n);
 
-/* Handles `volume register` for a volume that the node in `wanted` holds, although the servers do
- * not record it there. Returns 1 and the record to store, which has no modify_index if it is to be
- * adopted; 0 if the request is an ordinary one; -EINVAL with a message; or -ENOMEM. */
+/* Handles a `volume register` with which the operator chooses a node's existing copy of a volume
+ * that the servers do not record there. `wanted` is the submitted volume. Returns 1 and the record
+ * to store, which has no modify_index if the volume is to be adopted; 0 if this is an ordinary
+ * registration; -EINVAL with a message; or -ENOMEM. */
 int volume_recovery_choose(struct arena *a, const struct snap *snap, const struct volume *wanted,
                            nsec_t now, struct volume **ret, struct err *err);
 
