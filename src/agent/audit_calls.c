@@ -8,7 +8,7 @@
 #include "rpc/audit_hook.h"
 #include "server/access/access.h"
 
-static int audit_call_received(void *ctx, struct rpc_call *call, const struct rpc_origin *v,
+static int audit_call_received(void *ctx, struct rpc_call *call, const struct rpc_origin *origin,
                                void **ret_event)
 {
     struct agent *a = ctx;
@@ -20,7 +20,7 @@ static int audit_call_received(void *ctx, struct rpc_call *call, const struct rp
     if (token.node)
         return 0;
     struct http_event *e = arena_new_of(call->arena, struct http_event);
-    struct audit_caller *who = audit_caller_new(call->arena, v);
+    struct audit_caller *who = audit_caller_new(call->arena, origin);
     if (!e || !who)
         return -ENOMEM;
     who->accessor = token.accessor;

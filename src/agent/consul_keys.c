@@ -160,7 +160,7 @@ static void copy_key(struct agent_keys *k, struct arena *m, struct val one)
     struct rpc_call *call = new_copy_call(&c, "Variables.Read", on_variable_read);
     if (!call)
         return;
-    ((struct variable_args *)call->args)->path = ((const struct copy *)call->ctx)->path;
+    ((struct variable_read_args *)call->args)->path = ((const struct copy *)call->ctx)->path;
     rpc_invoke(k->a->rpc, call);
 }
 

@@ -42,15 +42,16 @@ struct cgroup_tree agent_cgroups(void)
     return (struct cgroup_tree){units_cgroup_root(), UNIT_ROOT_SLICE};
 }
 
-static int check_owner(const struct agent_entrance *e, const struct rpc_origin *v, struct err *err)
+static int check_owner(const struct agent_entrance *e, const struct rpc_origin *origin,
+                       struct err *err)
 {
-    struct net_owner *o = v->owner(v, &e->cgroups);
+    struct net_owner *o = origin->owner(origin, &e->cgroups);
     if (!o)
         return err_set(err, -ENOMEM, "out of memory");
     /* A check acts for a task, although its socket is in the control group of an agent. */
     if (o->uid == OWNER_UID_HEALTH_CHECK)
         return err_set(err, -EPERM, "Permission denied: a health check may not change anything");
-    const int r = local_policy_check(v->via_rpc_port ? &e->agents : &e->people, o, err);
+    const int r = local_policy_check(origin->via_rpc_port ? &e->agents : &e->people, o, err);
     if (o->member != MEMBER_TIMED_OUT)
         return r;
     o->member = 0;
@@ -81,30 +82,30 @@ static bool needs_peer_check(const struct agent_entrance *e, struct rpc_call *ca
     return rpc_is_privileged(m) || submits_following_job(call);
 }
 
-static int check_call(void *ctx, struct rpc_call *call, const struct rpc_origin *v)
+static int check_call(void *ctx, struct rpc_call *call, const struct rpc_origin *origin)
 {
     if (!needs_peer_check(ctx, call))
         return 0;
-    int r = check_owner(ctx, v, &call->err);
+    int r = check_owner(ctx, origin, &call->err);
     if (r < 0)
-        log_info("agent", "refused: method=%s remote_addr=%s: %s", call->method->name, v->address,
-                 call->err.text);
+        log_info("agent", "refused: method=%s remote_addr=%s: %s", call->method->name,
+                 origin->address, call->err.text);
     return r;
 }
 
-static struct net_owner *owner_of_stream(const struct rpc_origin *v,
+static struct net_owner *owner_of_stream(const struct rpc_origin *origin,
                                          const struct cgroup_tree *cgroups)
 {
-    return net_peer_owner(((const struct net_stream *)v->ctx)->peer, cgroups);
+    return net_peer_owner(((const struct net_stream *)origin->ctx)->peer, cgroups);
 }
 
 void agent_take_raft(void *agent, struct net_stream *s, const void *p, size_t n)
 {
     struct agent *a = agent;
-    const struct rpc_origin v = {
+    const struct rpc_origin origin = {
         .address = s->peer->text, .via_rpc_port = true, .owner = owner_of_stream, .ctx = s};
     struct err err;
-    if (!a->entrance || check_owner(a->entrance, &v, &err) == 0) {
+    if (!a->entrance || check_owner(a->entrance, &origin, &err) == 0) {
         server_take_raft(a->server, s, p, n);
         return;
     }

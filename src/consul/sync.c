@@ -55,53 +55,53 @@ static void registration_free(struct registration *s)
     free(s);
 }
 
-static struct registration *find_or_add(struct consul_sync *k, const char *id)
+static struct registration *find_or_add(struct consul_sync *cs, const char *id)
 {
-    struct registration *s = map_get_or_create(&k->by_id, id, offsetof(struct registration, id));
+    struct registration *s = map_get_or_create(&cs->by_id, id, offsetof(struct registration, id));
     if (s && !s->sync) {
-        s->sync = k;
+        s->sync = cs;
         /* The IDs of one allocation begin alike, so allocations take turns. */
         s->item.flow = hash_bytes(id, strnlen(id, strlen(CONSUL_TASK_PREFIX) + UUID_TEXT_LEN), 0);
-        list_add_tail(&k->all, &s->node);
+        list_add_tail(&cs->all, &s->node);
     }
     return s;
 }
 
 static void all_deregistered_cb(void *user)
 {
-    struct consul_sync *k = user;
-    sync_set_pause(&k->set, true);
-    k->is_done = true;
-    k->done(k->done_user);
+    struct consul_sync *cs = user;
+    sync_set_pause(&cs->set, true);
+    cs->is_done = true;
+    cs->done(cs->done_user);
 }
 
 static void response_cb(void *user, int status, struct str body)
 {
     struct registration *s = user;
-    struct consul_sync *k = s->sync;
+    struct consul_sync *cs = s->sync;
     struct err err;
     /* With ACLs, Consul 1.7 reports an unknown service with status 500 instead of 404. */
     const bool is_unknown =
         status == 404 || (status == 500 && str_has_prefix(body, "Unknown service"));
     const bool is_accepted = status == 200 || (s->is_dropped && is_unknown);
     (void)consul_failure(status, body, &err);
-    const bool differs = sync_item_finish(&k->set, &s->item, is_accepted ? NULL : err.text);
+    const bool differs = sync_item_finish(&cs->set, &s->item, is_accepted ? NULL : err.text);
     s->is_registered = s->item.state == SYNC_DONE && !s->is_dropped;
     if (!status)
-        consul_poll_checks(k); /* If that fails too, it pauses all requests. */
-    else if (differs && !is_accepted && k->o.responded && s->is_dropped)
+        consul_poll_checks(cs); /* If that fails too, it pauses all requests. */
+    else if (differs && !is_accepted && cs->o.responded && s->is_dropped)
         log_warn("consul", "a service cannot be deregistered: HTTP status %d", status);
-    else if (differs && !is_accepted && !k->o.responded)
+    else if (differs && !is_accepted && !cs->o.responded)
         log_warn("consul", "service %s cannot be %s: %s", s->id,
                  s->is_dropped ? "deregistered" : "registered", err.text);
-    else if (differs && s->is_registered && !k->o.responded)
+    else if (differs && s->is_registered && !cs->o.responded)
         log_info("consul", "service %s is registered", s->id);
     if (s->is_dropped && s->item.state == SYNC_DONE)
         registration_free(s);
-    else if (k->o.responded && (differs || s->is_registered))
-        k->o.responded(k->o.user, s->id);
-    if (k->done && !k->is_done && list_empty(&k->all))
-        loop_timer_start(k->timer, all_deregistered_cb, 0);
+    else if (cs->o.responded && (differs || s->is_registered))
+        cs->o.responded(cs->o.user, s->id);
+    if (cs->done && !cs->is_done && list_empty(&cs->all))
+        loop_timer_start(cs->timer, all_deregistered_cb, 0);
 }
 
 static void send_service(struct sync_set *set unused_arg, struct sync_item *item)
@@ -143,24 +143,25 @@ static void mark_dropped(struct registration *s)
 
 static void poll_cb(void *user);
 
-static void poll_within(struct consul_sync *k, nsec_t delay)
+static void poll_within(struct consul_sync *cs, nsec_t delay)
 {
     const nsec_t at = now_mono() + delay;
-    if (k->done || (loop_timer_is_set(k->timer) && k->poll_at <= at))
+    if (cs->done || (loop_timer_is_set(cs->timer) && cs->poll_at <= at))
         return;
-    k->poll_at = at;
-    loop_timer_start(k->timer, poll_cb, (uint64_t)((delay + NSEC_MSEC - 1) / NSEC_MSEC));
+    cs->poll_at = at;
+    loop_timer_start(cs->timer, poll_cb, (uint64_t)((delay + NSEC_MSEC - 1) / NSEC_MSEC));
 }
 
 /* An earlier agent may have ended before it could deregister a service. */
-static void drop_leftovers(struct consul_sync *k, struct val services)
+static void drop_leftovers(struct consul_sync *cs, struct val services)
 {
-    for (size_t i = 0; !isempty(k->o.prefix) && i < services.map.n; i++) {
+    for (size_t i = 0; !isempty(cs->o.prefix) && i < services.map.n; i++) {
         const char *id = services.map.entries[i].key.p;
-        if (!has_prefix(id, k->o.prefix) || map_get(&k->by_id, str_of(id)) ||
-            consul_name_escapes_path(str_of(id)) || (k->o.is_held && k->o.is_held(k->o.user, id)))
+        if (!has_prefix(id, cs->o.prefix) || map_get(&cs->by_id, str_of(id)) ||
+            consul_name_escapes_path(str_of(id)) ||
+            (cs->o.is_held && cs->o.is_held(cs->o.user, id)))
             continue;
-        struct registration *s = find_or_add(k, id);
+        struct registration *s = find_or_add(cs, id);
         if (s)
             /* The listing has the service's namespace. */
             val_to_json(services.map.entries[i].value, &s->body, 0);
@@ -168,127 +169,128 @@ static void drop_leftovers(struct consul_sync *k, struct val services)
     }
 }
 
-static void reconcile_services(struct consul_sync *k)
+static void reconcile_services(struct consul_sync *cs)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct val services, body;
-    if (!a || val_from_json_exact(a, buf_str(&k->services), &services, NULL) < 0 ||
+    if (!a || val_from_json_exact(a, buf_str(&cs->services), &services, NULL) < 0 ||
         services.type != VAL_MAP)
         return;
-    drop_leftovers(k, services);
-    list_for_each (it, &k->all) {
+    drop_leftovers(cs, services);
+    list_for_each (it, &cs->all) {
         struct registration *s = list_item(it, struct registration, node);
         cleanup_arena struct arena *own = s->item.state == SYNC_DONE ? arena_new(0) : NULL;
         if (!own || val_from_json_exact(own, buf_str(&s->body), &body, NULL) < 0)
             continue;
         const bool was_registered = s->is_registered;
         s->is_registered =
-            !s->is_stale && consul_service_matches(body, val_at(services, s->id), k->checks);
+            !s->is_stale && consul_service_matches(body, val_at(services, s->id), cs->checks);
         if (!s->is_registered)
             mark_changed(s);
-        else if (!was_registered && k->o.responded)
-            k->o.responded(k->o.user, s->id);
+        else if (!was_registered && cs->o.responded)
+            cs->o.responded(cs->o.user, s->id);
     }
 }
 
-static void end_poll(struct consul_sync *k, const char *error, bool is_absent)
+static void end_poll(struct consul_sync *cs, const char *error, bool is_absent)
 {
     static const struct retry_policy policy = {NSEC_SEC, 5 * NSEC_SEC};
-    if (!k->o.is_quiet && error && !streq(error, k->error))
-        log_at(is_absent && !k->arena ? LOGL_DEBUG : LOGL_WARN, "consul",
+    if (!cs->o.is_quiet && error && !streq(error, cs->error))
+        log_at(is_absent && !cs->arena ? LOGL_DEBUG : LOGL_WARN, "consul",
                "Consul's agent is unavailable: %s", error);
-    if (!k->o.is_quiet && !error && (k->error || !k->polled_at))
+    if (!cs->o.is_quiet && !error && (cs->error || !cs->polled_at))
         log_info("consul", "Consul's agent answers");
-    free(k->error);
-    k->error = error ? strdup(error) : NULL;
-    k->is_polling = false;
-    k->polled_at = now_mono();
+    free(cs->error);
+    cs->error = error ? strdup(error) : NULL;
+    cs->is_polling = false;
+    cs->polled_at = now_mono();
     if (error) {
-        k->arena = arena_free(k->arena);
-        k->checks = val_null();
-        k->compare_at = 0; /* Consul may come back without its state. */
+        cs->arena = arena_free(cs->arena);
+        cs->checks = val_null();
+        cs->compare_at = 0; /* Consul may come back without its state. */
     } else {
-        k->failures = 0;
+        cs->failures = 0;
     }
-    if (!error && k->services.n)
-        reconcile_services(k);
-    buf_free(&k->services);
-    sync_set_pause(&k->set, error);
-    poll_within(k, error ? retry_delay(&policy, &k->failures) : MAX(k->compare_at - now_mono(), 0));
-    if (k->o.polled)
-        k->o.polled(k->o.user);
+    if (!error && cs->services.n)
+        reconcile_services(cs);
+    buf_free(&cs->services);
+    sync_set_pause(&cs->set, error);
+    poll_within(cs,
+                error ? retry_delay(&policy, &cs->failures) : MAX(cs->compare_at - now_mono(), 0));
+    if (cs->o.polled)
+        cs->o.polled(cs->o.user);
 }
 
-static void fail_poll(struct consul_sync *k, int status, struct str body)
+static void fail_poll(struct consul_sync *cs, int status, struct str body)
 {
     struct err err;
     (void)consul_failure(status, status == 200 ? str_of("the answer is not Consul's") : body, &err);
-    end_poll(k, err.text, !status && str_has_prefix(body, "cannot connect"));
+    end_poll(cs, err.text, !status && str_has_prefix(body, "cannot connect"));
 }
 
-static void request_list(struct consul_sync *k, const char *path, consul_response_cb cb)
+static void request_list(struct consul_sync *cs, const char *path, consul_response_cb cb)
 {
-    const bool has_namespaces = consul_edition(k->o.consul) == CONSUL_ENTERPRISE;
+    const bool has_namespaces = consul_edition(cs->o.consul) == CONSUL_ENTERPRISE;
     const struct consul_request r = {
         .method = "GET", .path = path, .ns = has_namespaces ? "*" : NULL};
-    if (consul_send(k->o.consul, &r, cb, k, NULL) < 0)
-        end_poll(k, strerror(ENOMEM), false);
+    if (consul_send(cs->o.consul, &r, cb, cs, NULL) < 0)
+        end_poll(cs, strerror(ENOMEM), false);
 }
 
 static void checks_cb(void *user, int status, struct str body)
 {
-    struct consul_sync *k = user;
+    struct consul_sync *cs = user;
     cleanup_arena struct arena *a = arena_new(0);
     struct val checks;
     if (status != 200 || !a || val_from_json_exact(a, body, &checks, NULL) < 0 ||
         checks.type != VAL_MAP) {
-        fail_poll(k, status, body);
+        fail_poll(cs, status, body);
         return;
     }
-    arena_free(k->arena);
-    k->arena = take_ptr(a);
-    k->checks = checks;
-    end_poll(k, NULL, false);
+    arena_free(cs->arena);
+    cs->arena = take_ptr(a);
+    cs->checks = checks;
+    end_poll(cs, NULL, false);
 }
 
 static void services_cb(void *user, int status, struct str body)
 {
-    struct consul_sync *k = user;
+    struct consul_sync *cs = user;
     if (status != 200) {
-        fail_poll(k, status, body);
+        fail_poll(cs, status, body);
         return;
     }
-    buf_add_str(&k->services, body);
-    request_list(k, "/v1/agent/checks", checks_cb);
+    buf_add_str(&cs->services, body);
+    request_list(cs, "/v1/agent/checks", checks_cb);
 }
 
 static void poll_cb(void *user)
 {
-    struct consul_sync *k = user;
-    const bool compares = k->compare_at <= now_mono();
-    if (k->is_polling)
+    struct consul_sync *cs = user;
+    const bool compares = cs->compare_at <= now_mono();
+    if (cs->is_polling)
         return;
-    k->is_polling = true;
+    cs->is_polling = true;
     if (compares) {
-        k->compared_at = now_mono();
-        k->compare_at = k->compared_at + COMPARE_INTERVAL;
+        cs->compared_at = now_mono();
+        cs->compare_at = cs->compared_at + COMPARE_INTERVAL;
     }
-    if (compares && k->is_started)
-        request_list(k, "/v1/agent/services", services_cb);
+    if (compares && cs->is_started)
+        request_list(cs, "/v1/agent/services", services_cb);
     else
-        request_list(k, "/v1/agent/checks", checks_cb);
+        request_list(cs, "/v1/agent/checks", checks_cb);
 }
 
-void consul_poll_checks(struct consul_sync *k)
+void consul_poll_checks(struct consul_sync *cs)
 {
-    if (!k->is_polling && !k->error)
-        poll_within(k, MAX(k->polled_at + POLL_PAUSE - now_mono(), 0));
+    if (!cs->is_polling && !cs->error)
+        poll_within(cs, MAX(cs->polled_at + POLL_PAUSE - now_mono(), 0));
 }
 
-void consul_compare_soon(struct consul_sync *k)
+void consul_compare_soon(struct consul_sync *cs)
 {
-    k->compare_at = MIN(k->compare_at, k->compared_at + 5 * NSEC_SEC);
-    poll_within(k, MAX(k->compare_at - now_mono(), 0));
+    cs->compare_at = MIN(cs->compare_at, cs->compared_at + 5 * NSEC_SEC);
+    poll_within(cs, MAX(cs->compare_at - now_mono(), 0));
 }
 
 /* ---- public functions ---- */
@@ -297,37 +299,37 @@ struct consul_sync *consul_sync_new(uv_loop_t *loop, const struct consul_sync_op
 {
     static const struct sync_ops ops = {
         .send = send_service, .retry = {NSEC_SEC, 30 * NSEC_SEC}, .max_sending = 8};
-    struct consul_sync *k = calloc(1, sizeof(*k));
-    if (!k)
+    struct consul_sync *cs = calloc(1, sizeof(*cs));
+    if (!cs)
         return NULL;
-    k->o = *o;
-    list_init(&k->all);
-    if (sync_set_init(&k->set, loop, &ops) < 0 || !(k->timer = loop_timer_new(loop, k)))
-        return consul_sync_free(k);
-    sync_set_pause(&k->set, true);
-    poll_within(k, 0);
-    return k;
+    cs->o = *o;
+    list_init(&cs->all);
+    if (sync_set_init(&cs->set, loop, &ops) < 0 || !(cs->timer = loop_timer_new(loop, cs)))
+        return consul_sync_free(cs);
+    sync_set_pause(&cs->set, true);
+    poll_within(cs, 0);
+    return cs;
 }
 
-struct consul_sync *consul_sync_free(struct consul_sync *k)
+struct consul_sync *consul_sync_free(struct consul_sync *cs)
 {
-    if (!k)
+    if (!cs)
         return NULL;
-    sync_set_clear(&k->set);
-    list_for_each_safe (it, &k->all)
+    sync_set_clear(&cs->set);
+    list_for_each_safe (it, &cs->all)
         registration_free(list_item(it, struct registration, node));
-    map_free(&k->by_id);
-    loop_timer_free(k->timer);
-    arena_free(k->arena);
-    buf_free(&k->services);
-    free(k->error);
-    free(k);
+    map_free(&cs->by_id);
+    loop_timer_free(cs->timer);
+    arena_free(cs->arena);
+    buf_free(&cs->services);
+    free(cs->error);
+    free(cs);
     return NULL;
 }
 
-int consul_register(struct consul_sync *k, const char *id, struct str body)
+int consul_register(struct consul_sync *cs, const char *id, struct str body)
 {
-    struct registration *s = find_or_add(k, id);
+    struct registration *s = find_or_add(cs, id);
     if (!s)
         return -ENOMEM;
     if (!s->is_dropped && str_eq(buf_str(&s->body), body))
@@ -335,68 +337,68 @@ int consul_register(struct consul_sync *k, const char *id, struct str body)
     buf_reset(&s->body);
     buf_add_str(&s->body, body);
     s->is_dropped = false;
-    if (k->is_started) /* Otherwise the first comparison decides. */
+    if (cs->is_started) /* Otherwise the first comparison decides. */
         mark_changed(s);
     return s->body.failed ? -ENOMEM : 0;
 }
 
-void consul_reregister(struct consul_sync *k, const char *id)
+void consul_reregister(struct consul_sync *cs, const char *id)
 {
-    struct registration *s = map_get(&k->by_id, str_of(id));
+    struct registration *s = map_get(&cs->by_id, str_of(id));
     if (!s || !s->is_registered)
         return;
     s->is_registered = false;
     s->is_stale = true;
-    consul_compare_soon(k);
+    consul_compare_soon(cs);
 }
 
-void consul_deregister(struct consul_sync *k, const char *id)
+void consul_deregister(struct consul_sync *cs, const char *id)
 {
-    mark_dropped(map_get(&k->by_id, str_of(id)));
+    mark_dropped(map_get(&cs->by_id, str_of(id)));
 }
 
-void consul_deregister_all(struct consul_sync *k, void (*done)(void *user), void *user)
+void consul_deregister_all(struct consul_sync *cs, void (*done)(void *user), void *user)
 {
-    list_for_each (it, &k->all)
+    list_for_each (it, &cs->all)
         mark_dropped(list_item(it, struct registration, node));
-    k->done = done;
-    k->done_user = user;
-    loop_timer_start(k->timer, all_deregistered_cb,
-                     k->arena && !list_empty(&k->all) ? LEAVE_MS : 0);
+    cs->done = done;
+    cs->done_user = user;
+    loop_timer_start(cs->timer, all_deregistered_cb,
+                     cs->arena && !list_empty(&cs->all) ? LEAVE_MS : 0);
 }
 
-void consul_sync_start(struct consul_sync *k)
+void consul_sync_start(struct consul_sync *cs)
 {
-    if (k->is_started)
+    if (cs->is_started)
         return;
-    k->is_started = true;
-    k->compare_at = 0;
-    poll_within(k, 0);
+    cs->is_started = true;
+    cs->compare_at = 0;
+    poll_within(cs, 0);
 }
 
-bool consul_is_available(const struct consul_sync *k)
+bool consul_is_available(const struct consul_sync *cs)
 {
-    return k->arena;
+    return cs->arena;
 }
 
-const char *consul_poll_error(const struct consul_sync *k)
+const char *consul_poll_error(const struct consul_sync *cs)
 {
-    return k->error;
+    return cs->error;
 }
 
-bool consul_has_service(const struct consul_sync *k, const char *id)
+bool consul_has_service(const struct consul_sync *cs, const char *id)
 {
-    const struct registration *s = map_get(&k->by_id, str_of(id));
-    return s && s->is_registered && consul_is_available(k);
+    const struct registration *s = map_get(&cs->by_id, str_of(id));
+    return s && s->is_registered && consul_is_available(cs);
 }
 
-const char *consul_service_error(const struct consul_sync *k, const char *id)
+const char *consul_service_error(const struct consul_sync *cs, const char *id)
 {
-    const struct registration *s = map_get(&k->by_id, str_of(id));
+    const struct registration *s = map_get(&cs->by_id, str_of(id));
     return s ? s->item.error : NULL;
 }
 
-struct val consul_find_check(const struct consul_sync *k, const char *id)
+struct val consul_find_check(const struct consul_sync *cs, const char *id)
 {
-    return val_at(k->checks, id);
+    return val_at(cs->checks, id);
 }

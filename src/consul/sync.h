@@ -30,34 +30,34 @@ struct consul_sync_options {
 /* Returns NULL if memory runs out. */
 struct consul_sync *consul_sync_new(uv_loop_t *loop, const struct consul_sync_options *o);
 /* The services stay registered. Accepts NULL and returns NULL. */
-struct consul_sync *consul_sync_free(struct consul_sync *k);
+struct consul_sync *consul_sync_free(struct consul_sync *cs);
 
 /* Registers a service with a body from consul/service.h. An unchanged body causes no request.
  * Returns 0 or -ENOMEM. */
-int consul_register(struct consul_sync *k, const char *id, struct str body);
-void consul_deregister(struct consul_sync *k, const char *id);
+int consul_register(struct consul_sync *cs, const char *id, struct str body);
+void consul_deregister(struct consul_sync *cs, const char *id);
 /* Call this when Consul has refused a result of one of the service's checks. The service is
  * registered again soon, which either repairs it or reports the reason. */
-void consul_reregister(struct consul_sync *k, const char *id);
+void consul_reregister(struct consul_sync *cs, const char *id);
 /* Deregisters all services. Calls back when that is done, or after a second. */
-void consul_deregister_all(struct consul_sync *k, void (*done)(void *user), void *user);
+void consul_deregister_all(struct consul_sync *cs, void (*done)(void *user), void *user);
 /* Starts registering. Call this once all services that an earlier run of the agent may have
  * registered have been passed to consul_register(). Those that Consul still has are not registered
  * again. */
-void consul_sync_start(struct consul_sync *k);
+void consul_sync_start(struct consul_sync *cs);
 
 /* Returns whether the last poll has succeeded. */
-bool consul_is_available(const struct consul_sync *k);
+bool consul_is_available(const struct consul_sync *cs);
 /* Returns why the last poll has failed, or NULL. */
-const char *consul_poll_error(const struct consul_sync *k);
+const char *consul_poll_error(const struct consul_sync *cs);
 /* Returns whether Consul is known to have the service as it was passed to consul_register(). */
-bool consul_has_service(const struct consul_sync *k, const char *id);
+bool consul_has_service(const struct consul_sync *cs, const char *id);
 /* Returns why Consul has not accepted the service, or NULL. */
-const char *consul_service_error(const struct consul_sync *k, const char *id);
+const char *consul_service_error(const struct consul_sync *cs, const char *id);
 /* Returns the check as the last poll has listed it, or null. */
-struct val consul_find_check(const struct consul_sync *k, const char *id);
+struct val consul_find_check(const struct consul_sync *cs, const char *id);
 /* Polls the checks soon, but at most twice a second. */
-void consul_poll_checks(struct consul_sync *k);
+void consul_poll_checks(struct consul_sync *cs);
 /* Call this when a check is missing, since Consul may have lost its state. The next poll then
  * compares the services too, unless that was done within the last five seconds. */
-void consul_compare_soon(struct consul_sync *k);
+void consul_compare_soon(struct consul_sync *cs);

@@ -73,7 +73,7 @@ static int prepare_delete(struct http_request *req, void *args, struct http_resp
 
 static int prepare_renew(struct http_request *req, void *args, struct http_response *resp)
 {
-    struct variable_args *a = args;
+    struct variable_renew_args *a = args;
     const char *op;
     struct variable *v;
     if (lock_operation(req, &op, resp) < 0 || read_variable(req, &v, resp) < 0)

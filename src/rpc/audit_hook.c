@@ -12,7 +12,7 @@ struct audited_call {
 
 void rpc_set_audit_hook(struct rpc_table *t, const struct rpc_audit_hook *w)
 {
-    t->witness = w;
+    t->audit_hook = w;
 }
 
 static void on_audited_call_done(struct rpc_call *call)
@@ -30,14 +30,14 @@ static bool needs_audit(const struct rpc_method *m)
            m->capability != CAP_NODE_SELF && m->capability != CAP_SERVER;
 }
 
-bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_origin *v)
+bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_origin *origin)
 {
-    const struct rpc_audit_hook *w = t->witness;
+    const struct rpc_audit_hook *w = t->audit_hook;
     void *event = NULL;
     if (!w || !needs_audit(call->method))
         return true;
     struct audited_call *n = arena_new_of(call->arena, struct audited_call);
-    if (!n || w->received(w->ctx, call, v, &event) < 0) {
+    if (!n || w->received(w->ctx, call, origin, &event) < 0) {
         err_set(&call->err, 0, "the audit log cannot be written, so nothing was done");
         call->code = 500;
         return false;

@@ -10,7 +10,8 @@ struct rpc_audit_hook {
     /* Runs on the event loop for a call that makes a change and has not been audited. Reads and a
      * node's reports about itself are skipped. Returns 0 and stores a pointer for `completed` in
      * the last argument, or NULL to skip that callback. A negative errno fails the call. */
-    int (*received)(void *ctx, struct rpc_call *call, const struct rpc_origin *v, void **ret_event);
+    int (*received)(void *ctx, struct rpc_call *call, const struct rpc_origin *origin,
+                    void **ret_event);
     /* Runs on any thread once the call has its response or error. */
     void (*completed)(void *ctx, void *event, const struct rpc_call *call);
 };

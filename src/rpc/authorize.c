@@ -13,9 +13,9 @@ struct pending_call {
     rpc_again_fn again;
 };
 
-void rpc_set_authorizer(struct rpc_table *t, const struct rpc_authorizer *g)
+void rpc_set_authorizer(struct rpc_table *t, const struct rpc_authorizer *auth)
 {
-    t->gate = g;
+    t->gate = auth;
 }
 
 bool caller_may(const struct rpc_call *call, enum capability c, const char *ns, const char *name)
@@ -67,15 +67,15 @@ bool caller_require_anywhere(struct rpc_call *call)
 
 static int authorize_call(struct rpc_table *t, struct rpc_call *call)
 {
-    const struct rpc_authorizer *g = t->gate;
-    if (!g || call->own)
+    const struct rpc_authorizer *auth = t->gate;
+    if (!auth || call->own)
         return 0;
     if (!call->declared) {
         err_set(&call->err, 0, "Permission denied: %s does not declare its subject and capability",
                 call->method->name);
         return 403;
     }
-    int r = g->authorize(g->ctx, call);
+    int r = auth->authorize(auth->ctx, call);
     if (r == 0 && call->stream && call->acl && call->method->capability != CAP_NONE &&
         !rpc_guard_stream(t, call, rpc_check)) {
         err_set(&call->err, 0, "out of memory");
@@ -112,9 +112,9 @@ static void on_token_resolved(void *arg)
 static void resolve_token(void *arg)
 {
     struct pending_call *v = arg;
-    const struct rpc_authorizer *g = v->table->gate;
-    if (g && g->resolve_token && !v->table->closing) {
-        g->resolve_token(g->ctx, v->call, on_token_resolved, v);
+    const struct rpc_authorizer *auth = v->table->gate;
+    if (auth && auth->resolve_token && !v->table->closing) {
+        auth->resolve_token(auth->ctx, v->call, on_token_resolved, v);
         return;
     }
     err_set(&v->call->err, 0, "agent is shutting down");

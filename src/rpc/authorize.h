@@ -25,7 +25,7 @@ struct rpc_authorizer {
 };
 
 /* Installs the authorizer, which is borrowed. Without one, every call is allowed. */
-void rpc_set_authorizer(struct rpc_table *t, const struct rpc_authorizer *g);
+void rpc_set_authorizer(struct rpc_table *t, const struct rpc_authorizer *auth);
 
 /* Checks a caller before the arguments of its call are read. The call needs its token, its region
  * and `done`, which is called as for rpc_invoke(), with code 0 if the arguments should be read. The

@@ -6,10 +6,10 @@
 
 #include "base/str.h"
 
-static bool is_task(const struct local_policy *r, const struct net_owner *o)
+static bool is_task(const struct local_policy *policy, const struct net_owner *o)
 {
-    size_t n = strlen(r->task_cgroup);
-    return has_prefix(o->cgroup, r->task_cgroup) && (o->cgroup[n] == '/' || !o->cgroup[n]);
+    size_t n = strlen(policy->task_cgroup);
+    return has_prefix(o->cgroup, policy->task_cgroup) && (o->cgroup[n] == '/' || !o->cgroup[n]);
 }
 
 static int deny_caller(struct err *err, const char *who, const char *remedy)
@@ -20,32 +20,33 @@ static int deny_caller(struct err *err, const char *who, const char *remedy)
         who, remedy);
 }
 
-static int check_local_user(const struct local_policy *r, struct net_owner *o, struct err *err)
+static int check_local_user(const struct local_policy *policy, struct net_owner *o, struct err *err)
 {
     char who[64], remedy[256];
-    if (is_task(r, o))
+    if (is_task(policy, o))
         return deny_caller(err, "a task", "enable ACLs and give it a token");
-    if (streq(r->group, "*") || o->uid == 0 || o->uid == r->agent_uid ||
-        (r->is_member && r->is_member(r->group, o)))
+    if (streq(policy->group, "*") || o->uid == 0 || o->uid == policy->agent_uid ||
+        (policy->is_member && policy->is_member(policy->group, o)))
         return 0;
     snprintf(who, sizeof(who), "user %u", o->uid);
     snprintf(remedy, sizeof(remedy),
-             r->is_member ? "run it as root or join the group \"%s\"" : "run it as root", r->group);
+             policy->is_member ? "run it as root or join the group \"%s\"" : "run it as root",
+             policy->group);
     return deny_caller(err, who, remedy);
 }
 
-int local_policy_check(const struct local_policy *r, struct net_owner *o, struct err *err)
+int local_policy_check(const struct local_policy *policy, struct net_owner *o, struct err *err)
 {
-    bool all = streq(r->group, "*");
-    if (isempty(r->group))
+    bool all = streq(policy->group, "*");
+    if (isempty(policy->group))
         return 0;
     switch (o->location) {
     case OWNER_REMOTE:
         return 0;
     case OWNER_LOCAL:
-        return check_local_user(r, o, err);
+        return check_local_user(policy, o, err);
     case OWNER_CONTAINER:
-        if (all && !streq(o->link, r->bridge))
+        if (all && !streq(o->link, policy->bridge))
             return 0;
         return deny_caller(err, "a container of this machine",
                            "run it outside, as root or as a member of the group");

@@ -20,4 +20,4 @@ struct local_policy {
 
 /* Returns 0 if the owner of a connection may make changes, or -EPERM with the reason and a remedy
  * in `err`. */
-int local_policy_check(const struct local_policy *r, struct net_owner *o, struct err *err);
+int local_policy_check(const struct local_policy *policy, struct net_owner *o, struct err *err);

@@ -39,12 +39,12 @@ SCHEMA(variable_apply_reply_schema, "VariablesApplyResponse", variable_apply_rep
 #undef S
 
 #define S struct variable_read_args
-MESSAGE(variable_args_schema, "VariablesReadRequest", RPC_COMMON_FIELDS,
+MESSAGE(variable_read_args_schema, "VariablesReadRequest", RPC_COMMON_FIELDS,
         F(1, path, "Path", NULL, FT_STR, CHG_NONE),
         F(2, key_id, "KeyID", NULL, FT_UUID, CHG_NONE, .flags = FF_RELAYED | FF_OMIT));
 #undef S
 
-#define S struct variable_args
+#define S struct variable_renew_args
 MESSAGE(variable_renew_args_schema, "VariablesRenewLockRequest", RPC_COMMON_FIELDS,
         F(1, path, "Path", NULL, FT_STR, CHG_NONE),
         F(2, lock_id, "LockID", NULL, FT_STR, CHG_NONE));

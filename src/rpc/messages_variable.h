@@ -25,7 +25,7 @@ struct variable_apply_reply {
     struct variable *input, *conflict, *output;
 };
 /* The request of Variables.RenewLock. */
-struct variable_args {
+struct variable_renew_args {
     struct rpc_common c;
     const char *path, *lock_id;
 };
@@ -41,5 +41,5 @@ struct variables_reply {
 };
 
 extern const struct schema variable_apply_args_schema, variable_apply_reply_schema,
-    variable_args_schema, variable_renew_args_schema, variable_reply_schema,
+    variable_read_args_schema, variable_renew_args_schema, variable_reply_schema,
     variable_renew_reply_schema, variables_reply_schema;

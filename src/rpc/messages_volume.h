@@ -29,7 +29,7 @@ struct node_volume_args {
      * after restoring an older snapshot (server/volumes/volume_recovery.h). `request_time` is when
      * the leader sent this request; if it is 0, the stored values stay unchanged. `create_time` is
      * when the volume was created. */
-    int64_t order_time, create_time; /* ns since 1970 */
+    int64_t request_time, create_time; /* ns since 1970 */
     struct objs capabilities, constraints;
     /* The node is the target of a move that has not finished. */
     bool arriving;

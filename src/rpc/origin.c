@@ -51,7 +51,7 @@ static bool is_agent(const struct rpc_wire *w, const struct rpc_peer *peer,
 
 bool rpc_peer_skips_audit(const struct rpc_peer *p)
 {
-    return p->w->o.table->witness && !p->is_abroad;
+    return p->w->o.table->audit_hook && !p->is_other_region;
 }
 
 size_t rpc_request_max(const struct rpc_wire *w, const struct rpc_peer *peer,
@@ -72,18 +72,19 @@ static const char *missing_role(const struct rpc_wire *w, const struct net_peer 
     return NULL;
 }
 
-static struct net_owner *find_owner(const struct rpc_origin *v, const struct cgroup_tree *cgroups)
+static struct net_owner *find_owner(const struct rpc_origin *origin,
+                                    const struct cgroup_tree *cgroups)
 {
-    const struct net_stream *s = v->ctx;
+    const struct net_stream *s = origin->ctx;
     return net_peer_owner(s->peer, cgroups);
 }
 
 bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call *call, bool audited)
 {
-    const struct rpc_origin v = {.address = s->peer->text,
-                                 .via_rpc_port = true,
-                                 .owner = find_owner,
-                                 .ctx = (void *)(uintptr_t)s};
+    const struct rpc_origin origin = {.address = s->peer->text,
+                                      .via_rpc_port = true,
+                                      .owner = find_owner,
+                                      .ctx = (void *)(uintptr_t)s};
     const bool from_server = rpc_wire_is_server(w, s->peer, nonull(w->o.region));
     const char *role = missing_role(w, s->peer, call->method, from_server);
     /* Servers of other regions relay requests, too. */
@@ -93,8 +94,8 @@ bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call 
                  nonull(w->o.region));
         return false;
     }
-    if (((audited && is_agent(w, call->from, s)) || rpc_note(w->o.table, call, &v)) &&
-        rpc_check_peer(w->o.table, call, &v))
+    if (((audited && is_agent(w, call->from, s)) || rpc_note(w->o.table, call, &origin)) &&
+        rpc_check_peer(w->o.table, call, &origin))
         return true;
     rpc_finish(call);
     return false;

@@ -3,14 +3,14 @@
 
 #include "rpc/table.h"
 
-void rpc_set_peer_check(struct rpc_table *t, const struct rpc_peer_check *e)
+void rpc_set_peer_check(struct rpc_table *t, const struct rpc_peer_check *pc)
 {
-    t->entrance = e;
+    t->entrance = pc;
 }
 
-bool rpc_check_peer(struct rpc_table *t, struct rpc_call *call, const struct rpc_origin *v)
+bool rpc_check_peer(struct rpc_table *t, struct rpc_call *call, const struct rpc_origin *origin)
 {
-    if (!t->entrance || t->entrance->check(t->entrance->ctx, call, v) == 0)
+    if (!t->entrance || t->entrance->check(t->entrance->ctx, call, origin) == 0)
         return true;
     call->code = 403;
     return false;

@@ -25,7 +25,7 @@ struct rpc_table {
     const struct rpc_router *router;
     const struct rpc_authorizer *gate;
     const struct rpc_peer_check *entrance;
-    const struct rpc_audit_hook *witness;
+    const struct rpc_audit_hook *audit_hook;
     bool closing;
     bool gone; /* freed from within a call that is being drained: the drain frees the table */
     unsigned draining; /* drains that are under way, one within the other */

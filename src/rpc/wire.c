@@ -143,7 +143,7 @@ static struct rpc_peer *peer_at(struct rpc_wire *w, const char *address, const c
     if (!s || !(p = peer_new(w, s, true)))
         return NULL;
     p->address = take_ptr(key);
-    p->is_abroad = !streq(region, w->o.region);
+    p->is_other_region = !streq(region, w->o.region);
     if (map_put(&w->by_address, str_of(p->address), p, NULL) < 0) {
         free(take_ptr(p->address));
         forget(p);

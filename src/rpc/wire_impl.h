@@ -24,7 +24,7 @@ struct rpc_peer {
     struct net_stream *below; /* whose net_peer it is */
     char *address;            /* of a dialled one: its key in by_address */
     bool plain_streams;       /* they start without a selector */
-    bool is_abroad;           /* It was dialled as a server of another region. */
+    bool is_other_region;     /* It was dialled as a server of another region. */
     bool is_agent;    /* The other end has proved by a call that it is a node or a server. */
     struct list idle; /* lines that wait for the next call */
     unsigned n_idle;

@@ -25,18 +25,18 @@ const char *call_zone(const struct call *c)
 
 int call_env(const struct call *c, struct str name, const char **ret)
 {
-    const struct template_inputs *w = c->run->inputs;
+    const struct template_inputs *in = c->run->inputs;
     const char *text = call_strz(c, name);
     struct val version;
     if (!text)
         return -ENOMEM;
-    const struct val *v = w ? val_get(w->env, str_of(text)) : NULL;
-    const int r = v && val_get(w->watched, name) ? call_lookup(c, "env", &name, 1, &version) : 0;
+    const struct val *v = in ? val_get(in->env, str_of(text)) : NULL;
+    const int r = v && val_get(in->watched, name) ? call_lookup(c, "env", &name, 1, &version) : 0;
     if (r < 0)
         return r;
     if (v)
         record_variable_read(c->run, text);
-    *ret = !w ? getenv(text) : v && v->type == VAL_STR ? v->s.p : NULL;
+    *ret = !in ? getenv(text) : v && v->type == VAL_STR ? v->s.p : NULL;
     return 0;
 }
 

@@ -32,10 +32,10 @@ static void redact_value(struct err *err, struct val v)
         redact_value(err, v.map.entries[i].value);
 }
 
-static void redact_responses(const struct template_inputs *w, struct err *err)
+static void redact_responses(const struct template_inputs *in, struct err *err)
 {
-    for (size_t i = 0; w->responses.type == VAL_MAP && i < w->responses.map.n; i++) {
-        const struct val_entry *e = &w->responses.map.entries[i];
+    for (size_t i = 0; in->responses.type == VAL_MAP && i < in->responses.map.n; i++) {
+        const struct val_entry *e = &in->responses.map.entries[i];
         if (str_has_prefix(e->key, "nomadVar "))
             redact_value(err, val_at(e->value, "Items"));
         if (str_has_prefix(e->key, "pkiCert "))

@@ -184,30 +184,30 @@ int template_render(struct arena *a, const struct template *t, struct val data, 
     return run_all(&r, dot);
 }
 
-static size_t count_responses(const struct template_inputs *w)
+static size_t count_responses(const struct template_inputs *in)
 {
-    return w->responses.type == VAL_MAP ? w->responses.map.n : 0;
+    return in->responses.type == VAL_MAP ? in->responses.map.n : 0;
 }
 
 static int report_used_keys(const struct run *r)
 {
-    const struct template_inputs *w = r->inputs;
-    for (size_t i = 0; w->report && i < count_responses(w); i++)
+    const struct template_inputs *in = r->inputs;
+    for (size_t i = 0; in->report && i < count_responses(in); i++)
         if (r->response_used[i] &&
-            strs_add(r->keys, &w->report->used, w->responses.map.entries[i].key.p) < 0)
+            strs_add(r->keys, &in->report->used, in->responses.map.entries[i].key.p) < 0)
             return -ENOMEM;
     return 0;
 }
 
-int template_fill(struct arena *a, const struct template *t, const struct template_inputs *w,
+int template_fill(struct arena *a, const struct template *t, const struct template_inputs *in,
                   struct buf *out, struct strs *missing, struct err *err)
 {
     cleanup_arena struct arena *own = arena_new(0);
-    struct run r = {.arena = own, .out = out, .err = err, .t = t, .inputs = w, .keys = a};
+    struct run r = {.arena = own, .out = out, .err = err, .t = t, .inputs = in, .keys = a};
     r.missing = missing;
-    r.missing_key = w->error_on_missing_key ? MISSING_IS_ERROR : MISSING_IS_ZERO;
+    r.missing_key = in->error_on_missing_key ? MISSING_IS_ERROR : MISSING_IS_ZERO;
     *missing = (struct strs){0};
-    if (!own || (w->report && !(r.response_used = arena_array(own, bool, count_responses(w)))))
+    if (!own || (in->report && !(r.response_used = arena_array(own, bool, count_responses(in)))))
         return err_set(err, -ENOMEM, "template: out of memory");
     int q = run_all(&r, any_nil());
     map_free(&r.missing_set);

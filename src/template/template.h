@@ -81,5 +81,5 @@ int template_render(struct arena *a, const struct template *t, struct val data, 
  * `missing` then has their keys in the order of first use, and `out` must be ignored. Otherwise
  * returns -ENOMEM, or -EINVAL with a message from which the values of variables and secrets are
  * redacted. */
-int template_fill(struct arena *a, const struct template *t, const struct template_inputs *w,
+int template_fill(struct arena *a, const struct template *t, const struct template_inputs *in,
                   struct buf *out, struct strs *missing, struct err *err);

@@ -11,10 +11,10 @@ struct root {
 };
 
 /* Index 0 is alloc/data, and 1 to n_tasks are the local/ directories of the tasks. */
-static struct root root_of(const struct alloc_context *h, size_t i)
+static struct root root_of(const struct alloc_context *ac, size_t i)
 {
     return i == 0 ? (struct root){"alloc", "data"}
-                  : (struct root){h->tasks[i - 1].task->name, "local"};
+                  : (struct root){ac->tasks[i - 1].task->name, "local"};
 }
 
 int alloc_data_roots(struct arena *a, const struct task_group *g, struct strs *ret)

@@ -257,19 +257,19 @@ static int build_request(struct migration *m, const struct node *from, const cha
 static int start_download(struct migration *m, struct err *err)
 {
     static const struct fetch_unit_ops ops = {.progress = on_progress, .done = on_downloaded};
-    struct alloc_context *h = &m->ar->ctx;
+    struct alloc_context *ac = &m->ar->ctx;
     if (!failing_since(m))
         report_progress(m, 0);
     struct uuid name; /* Each attempt has its own directory; earlier ones may not be removed yet. */
     uuid_random(&name);
-    if (asprintf(&m->staging.path, "%s/" ALLOC_DIR_MOVE_PREFIX "%s", h->dir.path, UUID_Z(&name)) <
+    if (asprintf(&m->staging.path, "%s/" ALLOC_DIR_MOVE_PREFIX "%s", ac->dir.path, UUID_Z(&name)) <
         0)
         return -ENOMEM;
     int r = fetch_unit_make_target(m->ar->ctx.env, m->staging.path, err);
     const struct fetch_unit_spec s = {
-        .order = &m->spec, .target = m->staging.path, .alloc = &h->id, .task = "data"};
+        .order = &m->spec, .target = m->staging.path, .alloc = &ac->id, .task = "data"};
     if (r == 0)
-        r = fetch_unit_start(h->env, &s, &ops, m, &m->unit, err);
+        r = fetch_unit_start(ac->env, &s, &ops, m, &m->unit, err);
     if (r < 0)
         discard_target(m);
     return r;

@@ -83,10 +83,10 @@ static void on_owner_work_done(struct env_work *w, struct client_env *env)
 }
 
 /* The shared directory stays with a user that any task of the group still runs as. */
-static bool is_still_used(const struct alloc_context *h, const char *user)
+static bool is_still_used(const struct alloc_context *ac, const char *user)
 {
-    for (size_t i = 0; i < h->n_tasks; i++)
-        if (streq(h->tasks[i].task->user, user))
+    for (size_t i = 0; i < ac->n_tasks; i++)
+        if (streq(ac->tasks[i].task->user, user))
             return true;
     return false;
 }
@@ -104,15 +104,15 @@ static int add_change(struct owner_work *o, const char *path, const char *user)
 }
 
 /* `earlier` is the user of the allocation that left the data, if that is known. */
-static int list_changes(struct owner_work *o, const struct alloc_context *h, const char *earlier)
+static int list_changes(struct owner_work *o, const struct alloc_context *ac, const char *earlier)
 {
     int r = 0;
-    for (size_t i = 0; r == 0 && i < h->n_tasks; i++) {
-        const char *users[] = {task_runner_replaced_user(&h->tasks[i]), earlier};
-        const char *local = arena_printf(o->a, "%s/local", h->tasks[i].task->name);
+    for (size_t i = 0; r == 0 && i < ac->n_tasks; i++) {
+        const char *users[] = {task_runner_replaced_user(&ac->tasks[i]), earlier};
+        const char *local = arena_printf(o->a, "%s/local", ac->tasks[i].task->name);
         for (size_t k = 0; r == 0 && k < ARRAY_LEN(users) && users[k]; k++) {
             r = local ? add_change(o, local, users[k]) : -ENOMEM;
-            if (r == 0 && !is_still_used(h, users[k]))
+            if (r == 0 && !is_still_used(ac, users[k]))
                 r = add_change(o, "alloc/data", users[k]);
         }
     }

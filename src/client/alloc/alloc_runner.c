@@ -177,29 +177,29 @@ void alloc_runner_changed(struct alloc_runner *ar)
 
 /* ---- alloc_context_ops ---- */
 
-static struct alloc_runner *runner_of(struct alloc_context *h)
+static struct alloc_runner *runner_of(struct alloc_context *ac)
 {
-    return container_of(h, struct alloc_runner, ctx);
+    return container_of(ac, struct alloc_runner, ctx);
 }
 
-static void context_changed(struct alloc_context *h)
+static void context_changed(struct alloc_context *ac)
 {
-    alloc_runner_changed(runner_of(h));
+    alloc_runner_changed(runner_of(ac));
 }
 
-static int context_save(struct alloc_context *h, record_saved_cb cb, void *user)
+static int context_save(struct alloc_context *ac, record_saved_cb cb, void *user)
 {
-    return alloc_runner_save(runner_of(h), cb, user);
+    return alloc_runner_save(runner_of(ac), cb, user);
 }
 
-static void context_schedule(struct alloc_context *h)
+static void context_schedule(struct alloc_context *ac)
 {
-    allocs_schedule(runner_of(h)->allocs, runner_of(h));
+    allocs_schedule(runner_of(ac)->allocs, runner_of(ac));
 }
 
-static void context_undone(struct alloc_context *h, bool broken)
+static void context_undone(struct alloc_context *ac, bool broken)
 {
-    alloc_runner_task_undone(runner_of(h), broken);
+    alloc_runner_task_undone(runner_of(ac), broken);
 }
 
 static const struct alloc_context_ops context_ops = {.changed = context_changed,
@@ -674,7 +674,7 @@ static enum alloc_fsm_goal goal_of(const struct alloc_runner *ar)
     return ar->timed_out ? GOAL_TIME_OUT : alloc_runner_is_stopping(ar) ? GOAL_STOP : GOAL_RUN;
 }
 
-void alloc_runner_evaluate(struct alloc_runner *ar)
+void alloc_runner_reconcile(struct alloc_runner *ar)
 {
     struct alloc_fsm_answer answer;
     if (ar->destroying || ar->phase == PHASE_HELD)
@@ -717,7 +717,7 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         ar->version++;
         ar->allocs->ops->changed(ar);
     }
-    ar->allocs->ops->evaluated(ar);
+    ar->allocs->ops->reconciled(ar);
     alloc_runner_check_health(ar);
     if (answer.done && !alloc_runner_is_done(ar))
         record_end(ar);

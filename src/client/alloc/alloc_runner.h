@@ -28,7 +28,7 @@ struct allocs_ops {
      * be recomputed. */
     void (*rebalance)(struct alloc_runner *ar);
     /* The deferred pass has just called alloc_runner_reconcile() for the allocation. */
-    void (*evaluated)(struct alloc_runner *ar);
+    void (*reconciled)(struct alloc_runner *ar);
     /* Returns since when the allocation's checks have been passing; see checks_passing_since(). */
     nsec_t (*passing_since)(const struct alloc_runner *ar);
     /* Optional. Adds the state of higher modules to the allocation's record. Returns 0 or
@@ -209,7 +209,7 @@ void alloc_runner_update(struct alloc_runner *ar, const struct allocation *alloc
 bool alloc_runner_was_cut_short(const struct alloc_runner *ar, const struct allocation *alloc);
 /* Decides and does what the allocation needs now. The deferred pass calls this. It may free
  * `ar`. */
-void alloc_runner_evaluate(struct alloc_runner *ar);
+void alloc_runner_reconcile(struct alloc_runner *ar);
 /* Stops the tasks, then destroys the allocation and frees the runner. */
 void alloc_runner_remove(struct alloc_runner *ar);
 /* Reverts alloc_runner_keep_disk(), so that the disk can be deleted. */

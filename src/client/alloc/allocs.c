@@ -20,7 +20,7 @@ static void run_deferred_pass(void *user)
         }
         struct alloc_runner *ar = list_item(all->dirty.next, struct alloc_runner, dirty_node);
         list_del(&ar->dirty_node);
-        alloc_runner_evaluate(ar);
+        alloc_runner_reconcile(ar);
     }
     all->ops->pass_done(all);
 }

@@ -25,7 +25,7 @@ void checks_use_consul(struct checks *cs, struct consul_sync *k, bool is_present
 /* Consul connects from the host's network as its own user and follows every redirect. */
 bool check_consul_may_run(const struct check *c)
 {
-    const struct alloc_context *h = &c->parent->ar->ctx;
+    const struct alloc_context *ac = &c->parent->ar->ctx;
     const struct check_target *to = &c->target;
     const char *protocol = isempty(c->check->protocol) ? "http" : c->check->protocol;
     if (streq(c->check->type, "script"))
@@ -33,16 +33,16 @@ bool check_consul_may_run(const struct check *c)
     if (streq(c->check->type, "http") && strcasecmp(protocol, "http") != 0 &&
         strcasecmp(protocol, "https") != 0)
         return false; /* A reference could put a whole URL there. */
-    if (h->env->config.settings->unrestricted_checks)
+    if (ac->env->config.settings->unrestricted_checks)
         return true;
     if (!check_reach_allows_text(to->reach, to->address, to->port))
         return false;
     if (!streq(c->check->type, "http"))
         return true;
     /* An address with other characters could name another host and port in the URL. */
-    return (to->reach->scope == CHECK_SCOPE_ANY || streq(network_mode_of(h->group), "host")) &&
+    return (to->reach->scope == CHECK_SCOPE_ANY || streq(network_mode_of(ac->group), "host")) &&
            name_is_valid(str_of(nonull(to->address)), ".-_:") &&
-           !network_agent_port_setting(&h->env->config, to->port);
+           !network_agent_port_setting(&ac->env->config, to->port);
 }
 
 void check_distrust_consul(struct check *c)

@@ -38,15 +38,15 @@ void check_schedule(struct check *c, nsec_t now)
  * tasks, even if it names the one in which its script runs. */
 static void restart_tasks(struct check *c)
 {
-    struct alloc_context *h = &c->parent->ar->ctx;
+    struct alloc_context *ac = &c->parent->ar->ctx;
     char text[300];
     snprintf(text, sizeof(text), "healthcheck: check \"%s\" unhealthy", nonull(c->check->name));
     const struct task_note n = {.type = NOTE_RESTART_SIGNAL, .text = text};
     const struct task_fsm_event e = {.type = TFE_RESTART, .by_policy = true, .note = &n};
-    for (size_t i = 0; i < h->n_tasks; i++) {
+    for (size_t i = 0; i < ac->n_tasks; i++) {
         struct task_fsm_event copy = e;
-        if (h->tasks[i].fsm.state == TFS_RUNNING && (!c->tr || c->tr == &h->tasks[i]))
-            task_runner_event(&h->tasks[i], &copy);
+        if (ac->tasks[i].fsm.state == TFS_RUNNING && (!c->tr || c->tr == &ac->tasks[i]))
+            task_runner_event(&ac->tasks[i], &copy);
     }
 }
 
@@ -164,8 +164,8 @@ void check_run_done(void *user, const struct check_outcome *f)
 /* Returns the task in which a script check runs, or NULL. */
 static struct task_runner *script_task(const struct check *c)
 {
-    struct alloc_context *h = &c->parent->ar->ctx;
-    return c->about ?: h->n_tasks == 1 ? h->tasks : NULL;
+    struct alloc_context *ac = &c->parent->ar->ctx;
+    return c->about ?: ac->n_tasks == 1 ? ac->tasks : NULL;
 }
 
 static int run_script(struct check *c)

@@ -46,25 +46,25 @@ static bool cni_maps_ports(const struct client_config *cf, const char *name)
 }
 
 /* A port that is allocated but not mapped leads to whatever listens on the host. */
-static int find_mapped_ports(struct arena *a, const struct alloc_context *h, struct objs *ret)
+static int find_mapped_ports(struct arena *a, const struct alloc_context *ac, struct objs *ret)
 {
-    const struct allocated_resources *res = h->alloc->resources;
-    const char *mode = network_mode_of(h->group);
+    const struct allocated_resources *res = ac->alloc->resources;
+    const char *mode = network_mode_of(ac->group);
     if (streq(mode, "host")) /* The container engine publishes them. */
-        return network_host_ports(a, h->alloc, ret);
-    bool mapped = has_prefix(mode, "cni/") ? cni_maps_ports(&h->env->config, mode + strlen("cni/"))
+        return network_host_ports(a, ac->alloc, ret);
+    bool mapped = has_prefix(mode, "cni/") ? cni_maps_ports(&ac->env->config, mode + strlen("cni/"))
                                            : streq(mode, "bridge");
     if (mapped && res && res->shared)
         *ret = res->shared->ports;
     return 0;
 }
 
-static int copy_ports(struct arena *a, const struct alloc_context *h, struct check_reach *r)
+static int copy_ports(struct arena *a, const struct alloc_context *ac, struct check_reach *r)
 {
-    const struct client_config *cf = &h->env->config;
-    bool by_engine = streq(network_mode_of(h->group), "host");
+    const struct client_config *cf = &ac->env->config;
+    bool by_engine = streq(network_mode_of(ac->group), "host");
     struct objs ports = {0};
-    if (find_mapped_ports(a, h, &ports) < 0)
+    if (find_mapped_ports(a, ac, &ports) < 0)
         return -ENOMEM;
     OBJS_FOR (const struct port_mapping, m, ports) {
         /* The packet filter cannot map a port of ::1. */
@@ -80,26 +80,26 @@ static int copy_ports(struct arena *a, const struct alloc_context *h, struct che
     return 0;
 }
 
-const struct check_reach *check_reach_of(struct arena *a, const struct alloc_context *h,
+const struct check_reach *check_reach_of(struct arena *a, const struct alloc_context *ac,
                                          const struct task *task)
 {
     static const struct check_reach any = {.scope = CHECK_SCOPE_ANY};
-    const char *mode = network_mode_of(h->group);
-    if (h->env->config.settings->unrestricted_checks || shares_host_network(h->group, task))
+    const char *mode = network_mode_of(ac->group);
+    if (ac->env->config.settings->unrestricted_checks || shares_host_network(ac->group, task))
         return &any;
     struct check_reach *r = arena_new_of(a, struct check_reach);
     if (!r)
         return NULL;
-    if (streq(mode, "host") && !has_routes(h->group, task)) {
+    if (streq(mode, "host") && !has_routes(ac->group, task)) {
         r->scope = CHECK_SCOPE_OWN;
         return r;
     }
     /* The agent cannot tell where the routes of a CNI network lead. */
     r->scope = streq(mode, "host") || streq(mode, "bridge") ? CHECK_SCOPE_ROUTED : CHECK_SCOPE_OWN;
-    if (h->network && (!(r->addresses[0] = arena_strdup(a, h->network->address)) ||
-                       !(r->addresses[1] = arena_strdup(a, h->network->address6))))
+    if (ac->network && (!(r->addresses[0] = arena_strdup(a, ac->network->address)) ||
+                        !(r->addresses[1] = arena_strdup(a, ac->network->address6))))
         return NULL;
-    return copy_ports(a, h, r) < 0 ? NULL : r;
+    return copy_ports(a, ac, r) < 0 ? NULL : r;
 }
 
 const struct check_reach *check_reach_copy(struct arena *a, const struct check_reach *r)

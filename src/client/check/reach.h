@@ -23,7 +23,7 @@ struct check_reach {
 
 /* Returns the reach of a task's checks, or of the group's if `task` is NULL. The result is in `a`
  * and borrows nothing. Returns NULL if memory is short. */
-const struct check_reach *check_reach_of(struct arena *a, const struct alloc_context *h,
+const struct check_reach *check_reach_of(struct arena *a, const struct alloc_context *ac,
                                          const struct task *task);
 /* Returns a deep copy in `a`, or NULL if memory is short. */
 const struct check_reach *check_reach_copy(struct arena *a, const struct check_reach *r);

@@ -45,23 +45,23 @@ static void send_update(const struct subscription *s)
 
 static void end_handover(void *names)
 {
-    struct dns_manager *n = names;
-    env_timer_stop(n->handover.deadline);
-    n->options.env->ops->work_done(n->options.env);
+    struct dns_manager *dm = names;
+    env_timer_stop(dm->handover.deadline);
+    dm->options.env->ops->work_done(dm->options.env);
 }
 
-void dns_feed_send_updates(struct dns_manager *n)
+void dns_feed_send_updates(struct dns_manager *dm)
 {
-    while (!list_empty(&n->unsent) && n->channel.stream->unsent <= NET_HIGH) {
-        struct subscription *s = list_item(n->unsent.next, struct subscription, unsent);
+    while (!list_empty(&dm->unsent) && dm->channel.stream->unsent <= NET_HIGH) {
+        struct subscription *s = list_item(dm->unsent.next, struct subscription, unsent);
         list_del(&s->unsent);
         send_update(s);
     }
-    if (env_timer_is_set(n->handover.deadline) && !n->handover.catalog.watch && !n->n_pending &&
-        list_empty(&n->unsent)) {
-        if (!n->handover.is_partial)
-            dns_channel_send(&n->channel, &(struct dns_control){.verb = DNS_COMPLETE});
-        end_handover(n);
+    if (env_timer_is_set(dm->handover.deadline) && !dm->handover.catalog.watch && !dm->n_pending &&
+        list_empty(&dm->unsent)) {
+        if (!dm->handover.is_partial)
+            dns_channel_send(&dm->channel, &(struct dns_control){.verb = DNS_COMPLETE});
+        end_handover(dm);
     }
 }
 
@@ -83,33 +83,33 @@ static void subscription_end(struct subscription *s)
     list_del(&s->unsent);
 }
 
-void dns_feed_unsubscribe(struct dns_manager *n, const char *ns, const char *service)
+void dns_feed_unsubscribe(struct dns_manager *dm, const char *ns, const char *service)
 {
     char key[KEY_SIZE];
     struct subscription *s =
-        make_key(ns, service, key) ? map_del(&n->subscriptions, str_of(key)) : NULL;
+        make_key(ns, service, key) ? map_del(&dm->subscriptions, str_of(key)) : NULL;
     if (s)
         subscription_end(s);
     free(s);
 }
 
-void dns_feed_subscribe(struct dns_manager *n, const char *ns, const char *service)
+void dns_feed_subscribe(struct dns_manager *dm, const char *ns, const char *service)
 {
     char key[KEY_SIZE];
     /* The responder parses what anybody sends it, so the agent does not rely on its limit. */
-    if (!make_key(ns, service, key) || n->subscriptions.n > 2 * DNS_SERVICES_MAX)
+    if (!make_key(ns, service, key) || dm->subscriptions.n > 2 * DNS_SERVICES_MAX)
         return;
-    struct subscription *s = map_get_or_create(&n->subscriptions, key, sizeof(*s));
+    struct subscription *s = map_get_or_create(&dm->subscriptions, key, sizeof(*s));
     if (s && !s->manager) {
-        *s = (struct subscription){.manager = n, .watcher.changed = on_service_changed};
+        *s = (struct subscription){.manager = dm, .watcher.changed = on_service_changed};
         snprintf(s->ns, sizeof(s->ns), "%s", ns);
         snprintf(s->service, sizeof(s->service), "%s", service);
         list_init(&s->unsent);
-        n->n_pending++;
+        dm->n_pending++;
         const struct watch_key what = {"ServiceRegistration.GetService", "ServiceName", ns,
                                        service};
-        if (watch_begin(n->options.watches, &what, &s->watcher) < 0) {
-            dns_feed_unsubscribe(n, ns, service);
+        if (watch_begin(dm->options.watches, &what, &s->watcher) < 0) {
+            dns_feed_unsubscribe(dm, ns, service);
             return;
         }
     }
@@ -117,28 +117,28 @@ void dns_feed_subscribe(struct dns_manager *n, const char *ns, const char *servi
         on_service_changed(&s->watcher);
 }
 
-void dns_feed_unsubscribe_all(struct dns_manager *n)
+void dns_feed_unsubscribe_all(struct dns_manager *dm)
 {
     const struct map_slot *slot;
-    for (size_t i = 0; (slot = map_next(&n->subscriptions, &i));)
+    for (size_t i = 0; (slot = map_next(&dm->subscriptions, &i));)
         subscription_end(slot->value);
-    map_free_with_values(&n->subscriptions);
-    watch_end(&n->handover.catalog);
-    n->handover.is_partial = true;
+    map_free_with_values(&dm->subscriptions);
+    watch_end(&dm->handover.catalog);
+    dm->handover.is_partial = true;
 }
 
 static void on_catalog(struct watcher *w)
 {
-    struct dns_manager *n = container_of(w, struct dns_manager, handover.catalog);
+    struct dns_manager *dm = container_of(w, struct dns_manager, handover.catalog);
     const struct services_reply *reply = watch_response(w);
-    dns_channel_send(&n->channel, &(struct dns_control){.verb = DNS_DISCARD});
+    dns_channel_send(&dm->channel, &(struct dns_control){.verb = DNS_DISCARD});
     OBJS_FOR (const struct namespace_services, ns, reply->services)
         OBJS_FOR (const struct service_stub, service, ns->services)
-            if (n->subscriptions.n < DNS_SERVICES_MAX)
-                dns_feed_subscribe(n, nonull(ns->ns), nonull(service->name));
-    n->handover.is_partial = n->subscriptions.n >= DNS_SERVICES_MAX;
+            if (dm->subscriptions.n < DNS_SERVICES_MAX)
+                dns_feed_subscribe(dm, nonull(ns->ns), nonull(service->name));
+    dm->handover.is_partial = dm->subscriptions.n >= DNS_SERVICES_MAX;
     watch_end(w);
-    dns_feed_send_updates(n);
+    dns_feed_send_updates(dm);
 }
 
 static void on_catalog_error(struct watcher *w)
@@ -147,16 +147,16 @@ static void on_catalog_error(struct watcher *w)
         end_handover(container_of(w, struct dns_manager, handover.catalog));
 }
 
-bool dns_manager_hand_over(struct dns_manager *n)
+bool dns_manager_hand_over(struct dns_manager *dm)
 {
     static const struct watch_key all = {
         .method = "ServiceRegistration.List", .ns = "*", .name = ""};
-    if (!n->handover.has_begun && n->is_accepted && !n->options.as_child) {
-        n->handover.catalog =
+    if (!dm->handover.has_begun && dm->is_accepted && !dm->options.as_child) {
+        dm->handover.catalog =
             (struct watcher){.changed = on_catalog, .error_changed = on_catalog_error};
-        if (watch_begin(n->options.watches, &all, &n->handover.catalog) == 0)
-            env_timer_start(n->handover.deadline, end_handover, HANDOVER_MS);
+        if (watch_begin(dm->options.watches, &all, &dm->handover.catalog) == 0)
+            env_timer_start(dm->handover.deadline, end_handover, HANDOVER_MS);
     }
-    n->handover.has_begun = true;
-    return env_timer_is_set(n->handover.deadline);
+    dm->handover.has_begun = true;
+    return env_timer_is_set(dm->handover.deadline);
 }

@@ -29,8 +29,8 @@ struct dns_manager {
 };
 
 /* Starts watching a service on the servers, and sends its instances to the responder. */
-void dns_feed_subscribe(struct dns_manager *n, const char *ns, const char *service);
-void dns_feed_unsubscribe(struct dns_manager *n, const char *ns, const char *service);
-void dns_feed_unsubscribe_all(struct dns_manager *n);
+void dns_feed_subscribe(struct dns_manager *dm, const char *ns, const char *service);
+void dns_feed_unsubscribe(struct dns_manager *dm, const char *ns, const char *service);
+void dns_feed_unsubscribe_all(struct dns_manager *dm);
 /* Sends the pending updates, as far as the connection's buffer allows. */
-void dns_feed_send_updates(struct dns_manager *n);
+void dns_feed_send_updates(struct dns_manager *dm);

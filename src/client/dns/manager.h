@@ -22,15 +22,15 @@ struct dns_manager_options {
 struct dns_manager *dns_manager_new(const struct dns_manager_options *o);
 /* Frees the manager. A responder that is a systemd service keeps running. Accepts and returns
  * NULL. */
-struct dns_manager *dns_manager_free(struct dns_manager *n);
+struct dns_manager *dns_manager_free(struct dns_manager *dm);
 
 /* Tells the responder where to listen, now and after each reconnection. */
-void dns_manager_configure(struct dns_manager *n, const struct objs *endpoints);
+void dns_manager_configure(struct dns_manager *dm, const struct objs *endpoints);
 /* Reports that the servers are reachable, so that the responder drops an earlier agent's data. */
-void dns_manager_servers_up(struct dns_manager *n);
+void dns_manager_servers_up(struct dns_manager *dm);
 /* Returns whether the responder has accepted this agent. */
-bool dns_manager_is_connected(const struct dns_manager *n);
+bool dns_manager_is_connected(const struct dns_manager *dm);
 /* Call this before the agent stops. It sends the responder all remaining services, so that they
  * resolve while the agent is down. Returns true while that is in progress, and calls
  * env->ops->work_done at the end. */
-bool dns_manager_hand_over(struct dns_manager *n);
+bool dns_manager_hand_over(struct dns_manager *dm);

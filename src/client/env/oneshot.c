@@ -50,112 +50,112 @@ static void ignore_result_cb(void *user unused_arg, int r unused_arg,
 }
 
 /* systemd keeps its copy of the pipe as long as the unit is there. */
-static void reap_unit(struct oneshot *e)
+static void reap_unit(struct oneshot *os)
 {
-    units_cancel(e->env->units, e);
-    e->watch = unit_watch_free(e->watch);
-    if (e->name.z[0])
-        (void)units_reap(e->env->units, e->name.z, ignore_result_cb, e->env);
-    e->name.z[0] = 0;
+    units_cancel(os->env->units, os);
+    os->watch = unit_watch_free(os->watch);
+    if (os->name.z[0])
+        (void)units_reap(os->env->units, os->name.z, ignore_result_cb, os->env);
+    os->name.z[0] = 0;
 }
 
-static void close_output(struct oneshot *e)
+static void close_output(struct oneshot *os)
 {
-    struct output_pipe *a = take_ptr(e->output);
+    struct output_pipe *a = take_ptr(os->output);
     if (!a)
         return;
     a->e = NULL;
     uv_close((uv_handle_t *)&a->pipe, free_pipe_cb);
 }
 
-struct oneshot *oneshot_cancel(struct oneshot *e)
+struct oneshot *oneshot_cancel(struct oneshot *os)
 {
-    if (!e)
+    if (!os)
         return NULL;
-    reap_unit(e);
-    close_output(e);
-    slot_release(e->slot);
-    env_timer_free(e->retry_timer);
-    buf_free(&e->request);
-    buf_free(&e->lines);
-    free(e->label);
-    free(e);
+    reap_unit(os);
+    close_output(os);
+    slot_release(os->slot);
+    env_timer_free(os->retry_timer);
+    buf_free(&os->request);
+    buf_free(&os->lines);
+    free(os->label);
+    free(os);
     return NULL;
 }
 
-struct oneshot *oneshot_discard(struct oneshot *e, char *path)
+struct oneshot *oneshot_discard(struct oneshot *os, char *path)
 {
-    if (e->name.z[0]) {
-        env_remove_after(e->env, e->name.z, path);
-        e->name.z[0] = 0;
+    if (os->name.z[0]) {
+        env_remove_after(os->env, os->name.z, path);
+        os->name.z[0] = 0;
     } else {
-        env_remove_later(e->env, path);
+        env_remove_later(os->env, path);
     }
-    return oneshot_cancel(e);
+    return oneshot_cancel(os);
 }
 
-static void finish_oneshot(struct oneshot *e)
+static void finish_oneshot(struct oneshot *os)
 {
-    const struct oneshot_ops *ops = e->ops;
-    void *user = e->user;
-    struct oneshot_result result = e->result;
-    oneshot_cancel(e);
+    const struct oneshot_ops *ops = os->ops;
+    void *user = os->user;
+    struct oneshot_result result = os->result;
+    oneshot_cancel(os);
     ops->done(user, &result);
 }
 
 /* The result is final once the unit has exited and its pipe has reached EOF. */
-static void finish_if_complete(struct oneshot *e)
+static void finish_if_complete(struct oneshot *os)
 {
-    if (!e->exited || !e->eof)
+    if (!os->exited || !os->eof)
         return;
-    if (!e->has_result) {
-        e->result.error = -ECONNABORTED;
-        if (!*e->result.text)
-            snprintf(e->result.text, sizeof(e->result.text), "%s ended without an answer",
-                     e->label);
+    if (!os->has_result) {
+        os->result.error = -ECONNABORTED;
+        if (!*os->result.text)
+            snprintf(os->result.text, sizeof(os->result.text), "%s ended without an answer",
+                     os->label);
     }
-    finish_oneshot(e);
+    finish_oneshot(os);
 }
 
-static void fail_oneshot(struct oneshot *e, int r, const struct err *err)
+static void fail_oneshot(struct oneshot *os, int r, const struct err *err)
 {
-    e->result.error = r;
-    snprintf(e->result.text, sizeof(e->result.text), "%s",
+    os->result.error = r;
+    snprintf(os->result.text, sizeof(os->result.text), "%s",
              isempty(err->text) ? strerror(-r) : err->text);
-    finish_oneshot(e);
+    finish_oneshot(os);
 }
 
 /* ---- reading the output ---- */
 
-static void parse_line(struct oneshot *e, const char *line)
+static void parse_line(struct oneshot *os, const char *line)
 {
     long long a = 0, b = 0;
     int error = 0, text = 0;
-    if (e->has_result) /* The text of a failure may repeat a caller's input, with line breaks. */
+    if (os->has_result) /* The text of a failure may repeat a caller's input, with line breaks. */
         return;
     if (sscanf(line, "P %lld %lld", &a, &b) == 2) {
-        if (e->ops->progress)
-            e->ops->progress(e->user, a, b);
+        if (os->ops->progress)
+            os->ops->progress(os->user, a, b);
     } else if (sscanf(line, "OK %lld", &a) == 1) {
-        e->result = (struct oneshot_result){.bytes = a};
-        e->has_result = true;
+        os->result = (struct oneshot_result){.bytes = a};
+        os->has_result = true;
     } else if (sscanf(line, "FAIL %d %n", &error, &text) == 1 && error > 0) {
-        e->result.error = -error;
-        snprintf(e->result.text, sizeof(e->result.text), "%s", line + text);
-        e->has_result = true;
+        os->result.error = -error;
+        snprintf(os->result.text, sizeof(os->result.text), "%s", line + text);
+        os->has_result = true;
     }
 }
 
-static void parse_lines(struct oneshot *e)
+static void parse_lines(struct oneshot *os)
 {
     char *nl;
-    while (e->lines.n > 0 && (nl = memchr(e->lines.p, '\n', e->lines.n))) {
+    while (os->lines.n > 0 && (nl = memchr(os->lines.p, '\n', os->lines.n))) {
         *nl = 0;
-        parse_line(e, e->lines.p);
-        buf_consume(&e->lines, (size_t)(nl - e->lines.p) + 1);
+        parse_line(os, os->lines.p);
+        buf_consume(&os->lines, (size_t)(nl - os->lines.p) + 1);
     }
-    if (e->lines.n > LINE_MAX_LEN)
-        buf_reset(&e->lines);
+    if (os->lines.n > LINE_MAX_LEN)
+        buf_reset(&os->lines);
 }
 
 static void on_alloc(uv_handle_t *h, size_t want unused_arg, uv_buf_t *b)
@@ -167,47 +167,47 @@ static void on_alloc(uv_handle_t *h, size_t want unused_arg, uv_buf_t *b)
 static void on_read(uv_stream_t *s, ssize_t n, const uv_buf_t *b)
 {
     struct output_pipe *a = s->data;
-    struct oneshot *e = a->e;
-    if (n > 0 && e->ops->output) {
-        e->ops->output(e->user, str_n(b->base, (size_t)n));
+    struct oneshot *os = a->e;
+    if (n > 0 && os->ops->output) {
+        os->ops->output(os->user, str_n(b->base, (size_t)n));
     } else if (n > 0) {
-        buf_add(&e->lines, b->base, (size_t)n);
-        parse_lines(e);
+        buf_add(&os->lines, b->base, (size_t)n);
+        parse_lines(os);
     } else if (n < 0) {
-        e->eof = true;
+        os->eof = true;
         uv_read_stop(s);
-        finish_if_complete(e);
+        finish_if_complete(os);
     }
 }
 
 static void on_unit_exit(void *user, const struct unit_exit *ex,
                          const struct unit_state *state unused_arg)
 {
-    struct oneshot *e = user;
-    e->exited = true;
-    e->result.oom_killed = ex->end == UNIT_END_OOM;
-    e->has_result |= e->ops->output && ex->end == UNIT_END_EXIT && ex->code == 0;
-    if (e->ops->output)
-        snprintf(e->result.text, sizeof(e->result.text), "%s", ex->text);
+    struct oneshot *os = user;
+    os->exited = true;
+    os->result.oom_killed = ex->end == UNIT_END_OOM;
+    os->has_result |= os->ops->output && ex->end == UNIT_END_EXIT && ex->code == 0;
+    if (os->ops->output)
+        snprintf(os->result.text, sizeof(os->result.text), "%s", ex->text);
     else if (ex->end != UNIT_END_EXIT)
-        snprintf(e->result.text, sizeof(e->result.text), "%s: %.900s", e->label, ex->text);
-    reap_unit(e);
-    finish_if_complete(e);
+        snprintf(os->result.text, sizeof(os->result.text), "%s: %.900s", os->label, ex->text);
+    reap_unit(os);
+    finish_if_complete(os);
 }
 
 /* ---- starting ---- */
 
-static int open_output(struct oneshot *e, int *ret_out, struct err *err)
+static int open_output(struct oneshot *os, int *ret_out, struct err *err)
 {
     int fds[2];
     struct output_pipe *a = calloc(1, sizeof(*a));
-    if (!a || uv_pipe_init(e->env->loop, &a->pipe, 0) < 0) {
+    if (!a || uv_pipe_init(os->env->loop, &a->pipe, 0) < 0) {
         free(a);
         return -ENOMEM;
     }
     a->pipe.data = a;
-    a->e = e;
-    e->output = a;
+    a->e = os;
+    os->output = a;
     if (pipe2(fds, O_CLOEXEC) < 0)
         return err_errno(err, -errno, "pipe");
     int r = uv_pipe_open(&a->pipe, fds[0]);
@@ -216,53 +216,53 @@ static int open_output(struct oneshot *e, int *ret_out, struct err *err)
     else
         r = uv_read_start((uv_stream_t *)&a->pipe, on_alloc, on_read);
     *ret_out = fds[1];
-    return r < 0 ? err_errno(err, r, "pipe of %s", e->label) : 0;
+    return r < 0 ? err_errno(err, r, "pipe of %s", os->label) : 0;
 }
 
 static void on_started(void *user, int r, const struct unit_state *state, const struct err *err);
 
-static int start_unit(struct oneshot *e, int request, int out, struct err *err)
+static int start_unit(struct oneshot *os, int request, int out, struct err *err)
 {
-    struct unit_name slice = unit_name_slice(&e->alloc);
+    struct unit_name slice = unit_name_slice(&os->alloc);
     struct unit_spec s = UNIT_SPEC_INIT;
-    struct uuid_text node = uuid_text(&e->env->node_id);
+    struct uuid_text node = uuid_text(&os->env->node_id);
     s.kill_timeout = NSEC_SEC;
     s.limits_best_effort = true;
-    e->ops->describe(e->user, &s);
-    s.name = e->name.z;
-    s.slice = uuid_is_zero(&e->alloc) ? UNIT_ROOT_SLICE : slice.z;
+    os->ops->describe(os->user, &s);
+    s.name = os->name.z;
+    s.slice = uuid_is_zero(&os->alloc) ? UNIT_ROOT_SLICE : slice.z;
     s.node_id = node.z;
     s.stdin_fd = request;
     s.stdout_fd = out;
-    int r = unit_watch_create(e->env->units, e->name.z, e->ops->output || e->ops->uses_launcher,
-                              on_unit_exit, e, &e->watch);
-    return r < 0 ? err_errno(err, r, "cannot watch %s", e->label)
-                 : units_start(e->env->units, &s, on_started, e, err);
+    int r = unit_watch_create(os->env->units, os->name.z, os->ops->output || os->ops->uses_launcher,
+                              on_unit_exit, os, &os->watch);
+    return r < 0 ? err_errno(err, r, "cannot watch %s", os->label)
+                 : units_start(os->env->units, &s, on_started, os, err);
 }
 
-static int try_start(struct oneshot *e, struct err *err)
+static int try_start(struct oneshot *os, struct err *err)
 {
     struct uuid random;
     uint32_t nonce;
     uuid_random(&random);
     memcpy(&nonce, random.b, sizeof(nonce));
-    e->name = unit_name_private(&e->alloc, str_of(e->label), nonce);
-    e->eof = e->exited = e->has_result = false;
+    os->name = unit_name_private(&os->alloc, str_of(os->label), nonce);
+    os->eof = os->exited = os->has_result = false;
     cleanup_fd int request = -1, out = -1;
-    int r = launch_seal(buf_str(&e->request), err, &request);
+    int r = launch_seal(buf_str(&os->request), err, &request);
     if (r == 0)
-        r = open_output(e, &out, err);
-    return r < 0 ? r : start_unit(e, request, out, err);
+        r = open_output(os, &out, err);
+    return r < 0 ? r : start_unit(os, request, out, err);
 }
 
-static bool schedule_retry(struct oneshot *e, int r);
+static bool schedule_retry(struct oneshot *os, int r);
 
-static void start_or_fail(struct oneshot *e)
+static void start_or_fail(struct oneshot *os)
 {
     struct err err = {0};
-    int r = try_start(e, &err);
-    if (r < 0 && !schedule_retry(e, r))
-        fail_oneshot(e, r, &err);
+    int r = try_start(os, &err);
+    if (r < 0 && !schedule_retry(os, r))
+        fail_oneshot(os, r, &err);
 }
 
 static void on_slot(void *user, const struct err *timeout)
@@ -275,26 +275,26 @@ static void on_slot(void *user, const struct err *timeout)
 
 static void on_retry_timer(void *user)
 {
-    struct oneshot *e = user;
-    if (units_is_up(e->env->units))
-        start_or_fail(e);
+    struct oneshot *os = user;
+    if (units_is_up(os->env->units))
+        start_or_fail(os);
     else
-        env_timer_start(e->retry_timer, on_retry_timer, LOST_START_DELAY_MS);
+        env_timer_start(os->retry_timer, on_retry_timer, LOST_START_DELAY_MS);
 }
 
 /* Schedules a retry if systemd never received the start or has forgotten it, and returns whether it
  * did. The retry gets a new pipe, because the old one may still deliver an EOF. */
-static bool schedule_retry(struct oneshot *e, int r)
+static bool schedule_retry(struct oneshot *os, int r)
 {
-    if ((r != -ECONNRESET && r != -ENOTCONN) || e->lost_starts++ >= LOST_STARTS_MAX)
+    if ((r != -ECONNRESET && r != -ENOTCONN) || os->lost_starts++ >= LOST_STARTS_MAX)
         return false;
-    if (!e->retry_timer)
-        e->retry_timer = env_timer_new(e->env, e);
-    if (!e->retry_timer)
+    if (!os->retry_timer)
+        os->retry_timer = env_timer_new(os->env, os);
+    if (!os->retry_timer)
         return false;
-    reap_unit(e);
-    close_output(e);
-    env_timer_start(e->retry_timer, on_retry_timer, LOST_START_DELAY_MS);
+    reap_unit(os);
+    close_output(os);
+    env_timer_start(os->retry_timer, on_retry_timer, LOST_START_DELAY_MS);
     return true;
 }
 
@@ -308,24 +308,24 @@ static void on_started(void *user, int r, const struct unit_state *state unused_
 int oneshot_start(struct client_env *env, const struct oneshot_spec *spec,
                   const struct oneshot_ops *ops, void *user, struct oneshot **ret, struct err *err)
 {
-    struct oneshot *e = calloc(1, sizeof(*e));
-    if (!e)
+    struct oneshot *os = calloc(1, sizeof(*os));
+    if (!os)
         return -ENOMEM;
-    e->env = env;
-    e->ops = ops;
-    e->user = user;
-    e->alloc = spec->alloc ? *spec->alloc : (struct uuid){0};
-    e->label = strdup(spec->name);
-    buf_add_str(&e->request, spec->request);
-    int r = e->label && !e->request.failed ? 0 : -ENOMEM;
+    os->env = env;
+    os->ops = ops;
+    os->user = user;
+    os->alloc = spec->alloc ? *spec->alloc : (struct uuid){0};
+    os->label = strdup(spec->name);
+    buf_add_str(&os->request, spec->request);
+    int r = os->label && !os->request.failed ? 0 : -ENOMEM;
     if (r == 0 && (spec->slot.alloc || spec->slot.ns))
-        r = slot_acquire(env, &spec->slot, on_slot, e, &e->slot);
+        r = slot_acquire(env, &spec->slot, on_slot, os, &os->slot);
     if (r == 0)
-        r = try_start(e, err);
-    if (r < 0 && !schedule_retry(e, r)) {
-        oneshot_cancel(e);
+        r = try_start(os, err);
+    if (r < 0 && !schedule_retry(os, r)) {
+        oneshot_cancel(os);
         return r;
     }
-    *ret = e;
+    *ret = os;
     return 0;
 }

@@ -64,7 +64,7 @@ struct oneshot_spec {
 int oneshot_start(struct client_env *env, const struct oneshot_spec *spec,
                   const struct oneshot_ops *ops, void *user, struct oneshot **ret, struct err *err);
 /* Stops the unit and frees the oneshot. No callback follows. Accepts NULL and returns NULL. */
-struct oneshot *oneshot_cancel(struct oneshot *e);
+struct oneshot *oneshot_cancel(struct oneshot *os);
 /* Cancels the oneshot, which must not be NULL, and removes the tree at `path` once the unit can no
  * longer write to it. Takes ownership of `path` and returns NULL. */
-struct oneshot *oneshot_discard(struct oneshot *e, char *path);
+struct oneshot *oneshot_discard(struct oneshot *os, char *path);

@@ -286,7 +286,7 @@ static const struct allocs_ops allocs_ops = {.pass_done = on_passed,
                                              .changed = client_update_alloc,
                                              .slice_limits = client_slice_limits,
                                              .rebalance = client_share_cores,
-                                             .evaluated = on_looked,
+                                             .reconciled = on_looked,
                                              .passing_since = checks_passing_since,
                                              .record = add_to_record,
                                              .release = on_forget};

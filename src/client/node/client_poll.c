@@ -322,9 +322,9 @@ static void update_epoch(struct client *c, uint64_t epoch)
     if (before)
         client_register_again(c);
     list_for_each (it, &c->allocs.all) {
-        struct alloc_context *home = &list_item(it, struct alloc_runner, node)->ctx;
-        for (size_t i = 0; i < home->n_tasks; i++)
-            task_renew_identities(&home->tasks[i], restore_time(c));
+        struct alloc_context *ac = &list_item(it, struct alloc_runner, node)->ctx;
+        for (size_t i = 0; i < ac->n_tasks; i++)
+            task_renew_identities(&ac->tasks[i], restore_time(c));
     }
 }
 

@@ -50,9 +50,9 @@ static void on_ready(struct client_env *env)
 static void wake_waiting_tasks(struct client_env *env)
 {
     list_for_each_safe (it, &client_of_env(env)->allocs.all) {
-        struct alloc_context *home = &list_item(it, struct alloc_runner, node)->ctx;
-        for (size_t i = 0; i < home->n_tasks; i++)
-            task_volumes_recheck(&home->tasks[i]);
+        struct alloc_context *ac = &list_item(it, struct alloc_runner, node)->ctx;
+        for (size_t i = 0; i < ac->n_tasks; i++)
+            task_volumes_recheck(&ac->tasks[i]);
     }
 }
 

@@ -38,20 +38,20 @@ static int render_text(struct arena *a, const struct render_request *request, st
     const struct template_options o = {
         .left = t->left, .right = t->right, .denied = &request->denied};
     struct template_report report = {0};
-    struct template_inputs w = {.env = env,
-                                .now = request->now,
-                                .zone = zone_local(),
-                                .error_on_missing_key = t->strict,
-                                .report = &report};
+    struct template_inputs in = {.env = env,
+                                 .now = request->now,
+                                 .zone = zone_local(),
+                                 .error_on_missing_key = t->strict,
+                                 .report = &report};
     struct template *parsed = NULL;
     cleanup_buf struct buf out = {0};
     int r = template_parse_as(a, t->text, &o, &parsed, err);
     if (r == 0)
-        r = fill_env(a, &request->watched, &w.watched);
+        r = fill_env(a, &request->watched, &in.watched);
     if (r == 0)
-        r = fill_values(a, &t->values, &w.responses, err);
+        r = fill_values(a, &t->values, &in.responses, err);
     if (r == 0)
-        r = template_fill(a, parsed, &w, &out, &ret->missing, err);
+        r = template_fill(a, parsed, &in, &out, &ret->missing, err);
     ret->used = report.used;
     ret->secret_keys = report.secret_keys;
     if (r != 0)

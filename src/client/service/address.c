@@ -11,9 +11,9 @@ struct known_port {
     int64_t value, to;
 };
 
-static const char *host_ip(const struct service_context *h)
+static const char *host_ip(const struct service_context *sc)
 {
-    return nonull(smap_get(&h->node->attributes, "unique.network.ip-address"));
+    return nonull(smap_get(&sc->node->attributes, "unique.network.ip-address"));
 }
 
 static bool find_network_port(const struct objs *networks, const char *label,
@@ -31,10 +31,10 @@ static bool find_network_port(const struct objs *networks, const char *label,
     return false;
 }
 
-static bool find_port(const struct service_context *h, const char *label, struct known_port *ret)
+static bool find_port(const struct service_context *sc, const char *label, struct known_port *ret)
 {
-    const struct allocated_resources *r = h->alloc->resources;
-    const struct allocated_task *t = r && h->task ? omap_get(&r->tasks, h->task->name) : NULL;
+    const struct allocated_resources *r = sc->alloc->resources;
+    const struct allocated_task *t = r && sc->task ? omap_get(&r->tasks, sc->task->name) : NULL;
     if (r && r->shared)
         OBJS_FOR (const struct port_mapping, p, r->shared->ports)
             if (streq(p->label, label)) {
@@ -46,11 +46,11 @@ static bool find_port(const struct service_context *h, const char *label, struct
 }
 
 /* `port` is a label or a number. If it is empty, the result is port 0. */
-static int resolve_port(const struct service_context *h, const char *port, struct known_port *ret,
+static int resolve_port(const struct service_context *sc, const char *port, struct known_port *ret,
                         struct err *err)
 {
     *ret = (struct known_port){0};
-    if (isempty(port) || find_port(h, port, ret))
+    if (isempty(port) || find_port(sc, port, ret))
         return 0;
     int64_t number;
     if (parse_i64(str_of(port), &number) < 0)
@@ -63,10 +63,10 @@ static int resolve_port(const struct service_context *h, const char *port, struc
 }
 
 /* Without a port, the address is that of the allocation's only network, or else the host's. */
-static const char *address_on_host(const struct service_context *h, const struct known_port *p)
+static const char *address_on_host(const struct service_context *sc, const struct known_port *p)
 {
-    const struct allocated_resources *r = h->alloc->resources;
-    const struct allocated_task *t = r && h->task ? omap_get(&r->tasks, h->task->name) : NULL;
+    const struct allocated_resources *r = sc->alloc->resources;
+    const struct allocated_task *t = r && sc->task ? omap_get(&r->tasks, sc->task->name) : NULL;
     const struct objs *networks = t && t->networks.n ? &t->networks
                                   : r && r->shared   ? &r->shared->networks
                                                      : NULL;
@@ -77,27 +77,27 @@ static const char *address_on_host(const struct service_context *h, const struct
         if (!isempty(nw->ip))
             return nw->ip;
     }
-    return host_ip(h);
+    return host_ip(sc);
 }
 
 /* Reads the port from the task's environment, which reflects a container's `port_map`. */
-static int64_t port_inside(struct arena *a, const struct service_context *h, const char *label,
+static int64_t port_inside(struct arena *a, const struct service_context *sc, const char *label,
                            const struct known_port *p)
 {
     const char *name =
-        h->env ? task_env_name(a, nonull(arena_printf(a, "NOMAD_PORT_%s", label))) : NULL;
+        sc->env ? task_env_name(a, nonull(arena_printf(a, "NOMAD_PORT_%s", label))) : NULL;
     int64_t port;
-    if (name && parse_i64(str_of(smap_get(&h->env->env, name)), &port) == 0 && port > 0 &&
+    if (name && parse_i64(str_of(smap_get(&sc->env->env, name)), &port) == 0 && port > 0 &&
         port <= 65535)
         return port;
     return p->to > 0 ? p->to : p->value;
 }
 
-static int alloc_address(const struct service_context *h, bool ipv6, const struct known_port *p,
+static int alloc_address(const struct service_context *sc, bool ipv6, const struct known_port *p,
                          const char **ret, struct err *err)
 {
-    *ret = h->network ? (ipv6 ? h->network->address_ipv6 : h->network->address)
-                      : address_on_host(h, p);
+    *ret = sc->network ? (ipv6 ? sc->network->address_ipv6 : sc->network->address)
+                       : address_on_host(sc, p);
     if (isempty(*ret))
         return err_set(err, -EINVAL, "the allocation's network has no %s address",
                        ipv6 ? "IPv6" : "IPv4");
@@ -105,33 +105,33 @@ static int alloc_address(const struct service_context *h, bool ipv6, const struc
 }
 
 /* A container without an address of its own has that of the network which it shares. */
-static int resolve_by_mode(struct arena *a, const struct service_context *h, const char *mode,
+static int resolve_by_mode(struct arena *a, const struct service_context *sc, const char *mode,
                            const char *label, struct known_port *p, const char **ret,
                            struct err *err)
 {
     const bool ipv6 = streq(mode, "alloc_ipv6"), is_drivers = streq(mode, "driver");
-    if (is_drivers && !h->driver)
+    if (is_drivers && !sc->driver)
         return err_set(err, -EINVAL, SERVICE_NO_DRIVER_NETWORK);
-    int r = resolve_port(h, label, p, err);
+    int r = resolve_port(sc, label, p, err);
     if (r < 0)
         return r;
-    if (is_drivers && *h->driver->ip) {
-        *ret = h->driver->ip;
-        p->value = port_inside(a, h, nonull(label), p);
+    if (is_drivers && *sc->driver->ip) {
+        *ret = sc->driver->ip;
+        p->value = port_inside(a, sc, nonull(label), p);
         return 0;
     }
     if (streq(mode, "host")) {
-        *ret = address_on_host(h, p);
+        *ret = address_on_host(sc, p);
         return 0;
     }
     if (!ipv6 && !is_drivers && !streq(mode, "alloc"))
         return err_set(err, -EINVAL, "address_mode \"%s\" is not known", mode);
-    r = alloc_address(h, ipv6, p, ret, err);
-    p->value = h->network && p->to > 0 ? p->to : p->value;
+    r = alloc_address(sc, ipv6, p, ret, err);
+    p->value = sc->network && p->to > 0 ? p->to : p->value;
     return r;
 }
 
-int service_address(struct arena *a, const struct service_context *h, const char *address,
+int service_address(struct arena *a, const struct service_context *sc, const char *address,
                     const char *mode, const char *port, const char **ret_address, int64_t *ret_port,
                     struct err *err)
 {
@@ -143,11 +143,11 @@ int service_address(struct arena *a, const struct service_context *h, const char
                        "an `address` goes with address_mode \"auto\" alone, not "
                        "\"%s\"",
                        mode);
-    int r = !isempty(address) ? resolve_port(h, port, &p, err)
-                              : resolve_by_mode(a, h,
-                                                !any                                ? mode
-                                                : h->driver && h->driver->advertise ? "driver"
-                                                                                    : "host",
+    int r = !isempty(address) ? resolve_port(sc, port, &p, err)
+                              : resolve_by_mode(a, sc,
+                                                !any                                  ? mode
+                                                : sc->driver && sc->driver->advertise ? "driver"
+                                                                                      : "host",
                                                 port, &p, &found, err);
     if (r < 0)
         return r;

@@ -9,25 +9,25 @@
 #include "model/registration.h"
 
 /* As Nomad names them: _nomad-task-<allocation>-<task, or group-group>-<service>-<port>. */
-static const char *make_id(struct arena *a, const struct service_context *h,
+static const char *make_id(struct arena *a, const struct service_context *sc,
                            const struct service *s)
 {
-    return arena_printf(a, "_nomad-task-%s-%s%s-%s-%s", UUID_Z(&h->alloc->id),
-                        h->task ? "" : "group-",
-                        h->task ? h->task->name : nonull(h->alloc->task_group), nonull(s->name),
+    return arena_printf(a, "_nomad-task-%s-%s%s-%s-%s", UUID_Z(&sc->alloc->id),
+                        sc->task ? "" : "group-",
+                        sc->task ? sc->task->name : nonull(sc->alloc->task_group), nonull(s->name),
                         nonull(s->port_label));
 }
 
-static const struct task_group *group_of(const struct service_context *h)
+static const struct task_group *group_of(const struct service_context *sc)
 {
-    return h->alloc->job ? job_find_group(h->alloc->job, h->alloc->task_group) : NULL;
+    return sc->alloc->job ? job_find_group(sc->alloc->job, sc->alloc->task_group) : NULL;
 }
 
-static const struct objs *services_of(const struct service_context *h)
+static const struct objs *services_of(const struct service_context *sc)
 {
     static const struct objs none;
-    const struct task_group *g = group_of(h);
-    return h->task ? &h->task->services : g ? &g->services : &none;
+    const struct task_group *g = group_of(sc);
+    return sc->task ? &sc->task->services : g ? &g->services : &none;
 }
 
 static size_t size_without_checks(struct service s)
@@ -38,14 +38,14 @@ static size_t size_without_checks(struct service s)
 
 /* Returns how many bytes references may add to each of the services. The job's limit is divided
  * evenly among its groups, their allocations, their tasks and their services. */
-static size_t growth_allowed(const struct service_context *h)
+static size_t growth_allowed(const struct service_context *sc)
 {
     enum { LEAST = 1024 };
-    const struct task_group *g = group_of(h);
-    size_t share = (JOB_SERVICES_MIB << 20) / MAX(services_of(h)->n, (size_t)1);
+    const struct task_group *g = group_of(sc);
+    size_t share = (JOB_SERVICES_MIB << 20) / MAX(services_of(sc)->n, (size_t)1);
     if (g)
-        share = share / job_group_count(h->alloc->job) /
-                (size_t)MAX(job_allocations_of(h->alloc->job, g, 0), 1.0) / (g->tasks.n + 1);
+        share = share / job_group_count(sc->alloc->job) /
+                (size_t)MAX(job_allocations_of(sc->alloc->job, g, 0), 1.0) / (g->tasks.n + 1);
     return MAX(share, (size_t)LEAST);
 }
 
@@ -65,10 +65,10 @@ static int check_size(const struct service *s, const struct service *from, size_
     return 0;
 }
 
-static int check_id(const struct service_context *h, const struct service_instance *i,
+static int check_id(const struct service_context *sc, const struct service_instance *i,
                     struct err *err)
 {
-    const size_t bytes = strlen(nonull(h->alloc->ns)) + strlen(i->id) + 2;
+    const size_t bytes = strlen(nonull(sc->alloc->ns)) + strlen(i->id) + 2;
     if (isempty(i->name))
         return err_set(err, -EINVAL, "its name is empty after interpolation");
     if (streq(i->provider, "nomad") && bytes > REGISTRATION_KEY_MAX)
@@ -128,24 +128,24 @@ static int keep_script_references(struct arena *a, struct service *s, const stru
     return 0;
 }
 
-static struct service_instance *make_instance(struct arena *a, const struct service_context *h,
+static struct service_instance *make_instance(struct arena *a, const struct service_context *sc,
                                               const struct service *from, size_t growth)
 {
     struct service_instance *i = arena_new_of(a, struct service_instance);
-    struct service *s = task_env_replace_obj(h->env, a, &service_schema, from);
+    struct service *s = task_env_replace_obj(sc->env, a, &service_schema, from);
     struct err err;
     const int replaced =
-        s ? check_size(s, from, growth, &err) : task_env_explain(task_env_failure(h->env), &err);
+        s ? check_size(s, from, growth, &err) : task_env_explain(task_env_failure(sc->env), &err);
     if (!s && replaced == -E2BIG)
         s = model_copy(&service_schema, a, from);
-    if (!i || !s || (!h->task && keep_script_references(a, s, from) < 0))
+    if (!i || !s || (!sc->task && keep_script_references(a, s, from) < 0))
         return NULL;
-    bool canary = alloc_is_canary(h->alloc);
+    bool canary = alloc_is_canary(sc->alloc);
     *i = (struct service_instance){
         .from = from,
         .service = s,
-        .task = h->task ? h->task->name : NULL,
-        .id = make_id(a, h, s),
+        .task = sc->task ? sc->task->name : NULL,
+        .id = make_id(a, sc, s),
         .name = s->name,
         .provider = isempty(s->provider) ? "consul" : s->provider,
         .tags = canary && s->canary_tags.n ? s->canary_tags : s->tags,
@@ -154,20 +154,20 @@ static struct service_instance *make_instance(struct arena *a, const struct serv
         .unresolved = find_unresolved(a, *s),
     };
     int r = replaced < 0 ? -EINVAL
-                         : service_address(a, h, s->address, s->address_mode, s->port_label,
+                         : service_address(a, sc, s->address, s->address_mode, s->port_label,
                                            &i->address, &i->port, &err);
     if (r == 0 && i->id)
-        r = check_id(h, i, &err);
+        r = check_id(sc, i, &err);
     if (r == -EINVAL)
         i->problem = arena_strdup(a, err.text);
     return i->id && (r == 0 || i->problem) ? i : NULL;
 }
 
-int service_instances(struct arena *a, const struct service_context *h, struct objs *ret)
+int service_instances(struct arena *a, const struct service_context *sc, struct objs *ret)
 {
-    const size_t growth = growth_allowed(h);
-    OBJS_FOR (const struct service, s, *services_of(h)) {
-        struct service_instance *i = make_instance(a, h, s, growth);
+    const size_t growth = growth_allowed(sc);
+    OBJS_FOR (const struct service, s, *services_of(sc)) {
+        struct service_instance *i = make_instance(a, sc, s, growth);
         if (!i || objs_add(a, ret, i) < 0)
             return -ENOMEM;
     }

@@ -37,9 +37,9 @@ struct service_instance {
     "address_mode \"driver\" works only for the services of a container's task"
 
 /* Appends a service_instance for each of the owner's services. Returns 0 or -ENOMEM. */
-int service_instances(struct arena *a, const struct service_context *h, struct objs *ret);
+int service_instances(struct arena *a, const struct service_context *sc, struct objs *ret);
 /* Resolves the `address`, `address_mode` and `port` (a label or a number) of a service or check. An
  * empty `port` yields 0. Returns -EINVAL with a message that tells how to correct the job. */
-int service_address(struct arena *a, const struct service_context *h, const char *address,
+int service_address(struct arena *a, const struct service_context *sc, const char *address,
                     const char *mode, const char *port, const char **ret_address, int64_t *ret_port,
                     struct err *err);

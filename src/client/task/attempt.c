@@ -53,27 +53,27 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
                      bool own_root)
 {
     const struct driver *d = driver_find(tr->task->driver);
-    const struct alloc_context *h = tr->ctx;
-    dt->alloc_dir = arena_printf(at->a, "%s/alloc", h->dir.path);
-    dt->task_dir = arena_printf(at->a, "%s/%s", h->dir.path, tr->task->name);
+    const struct alloc_context *ac = tr->ctx;
+    dt->alloc_dir = arena_printf(at->a, "%s/alloc", ac->dir.path);
+    dt->task_dir = arena_printf(at->a, "%s/%s", ac->dir.path, tr->task->name);
     dt->local_dir = arena_printf(at->a, "%s/local", nonull(dt->task_dir));
     const char *secrets = arena_printf(at->a, "%s/secrets", tr->task->name);
     dt->secrets_dir =
-        arena_printf(at->a, "%s/%s", secrets_base_dir(&h->dir, nonull(secrets)), nonull(secrets));
+        arena_printf(at->a, "%s/%s", secrets_base_dir(&ac->dir, nonull(secrets)), nonull(secrets));
     struct task_env_spec s = {
-        .node = h->env->node,
-        .alloc = h->alloc,
+        .node = ac->env->node,
+        .alloc = ac->alloc,
         .task = tr->task,
-        .region = h->env->config.region,
+        .region = ac->env->config.region,
         .alloc_dir = own_root ? "/alloc" : dt->alloc_dir,
         .local_dir = own_root ? "/local" : dt->local_dir,
         .secrets_dir =
             own_root ? "/secrets" : arena_printf(at->a, "%s/secrets", nonull(dt->task_dir)),
         .host_env = d && d->own_image ? NULL : (const char *const *)environ,
-        .denylist = denied_env(h->env, at->a),
+        .denylist = denied_env(ac->env, at->a),
         .user = at->user.name,
         .home = at->user.home,
-        .network = h->network ? &h->network->status : NULL,
+        .network = ac->network ? &ac->network->status : NULL,
         .tokens = at->omitted & OMIT_TOKENS ? NULL : &tr->tokens.all,
         .secrets = at->omitted & OMIT_SECRETS ? NULL : &tr->secrets.map,
         .templates = at->omitted & OMIT_TEMPLATES ? NULL : &tr->template_env.map,
@@ -87,10 +87,10 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
     return dt->env ? task_env_replace_val(&at->env, at->a, tr->task->config, &dt->config) : -ENOMEM;
 }
 
-int alloc_context_env(struct alloc_context *h, struct task_runner *tr, struct arena *a,
+int alloc_context_env(struct alloc_context *ac, struct task_runner *tr, struct arena *a,
                       struct task_env *ret)
 {
-    return tr ? task_env_omitting(tr, 0, a, ret) : alloc_context_group_env(h, a, ret);
+    return tr ? task_env_omitting(tr, 0, a, ret) : alloc_context_group_env(ac, a, ret);
 }
 
 int task_env_omitting(struct task_runner *tr, unsigned omitted, struct arena *a,
@@ -156,16 +156,16 @@ static void emit_driver_message(struct task_runner *tr, const char *text)
 static int add_network(struct task_runner *tr, struct attempt *at, struct driver_task *dt,
                        bool is_holder, bool is_start, struct network_block *b, struct err *err)
 {
-    struct alloc_context *h = tr->ctx;
-    if (!network_has_files(h->group))
+    struct alloc_context *ac = tr->ctx;
+    if (!network_has_files(ac->group))
         return 0;
-    int r = network_block_resolve(h, is_holder ? NULL : &at->env, at->a, b, err);
+    int r = network_block_resolve(ac, is_holder ? NULL : &at->env, at->a, b, err);
     if (r < 0)
         return r;
     dt->hostname = b->network.hostname;
     dt->dns = b->network.dns;
     dt->namespace_path = at->namespace_path;
-    dt->etc_dir = network_files_dir(h->env, at->a, &h->id, tr->task->name, is_start);
+    dt->etc_dir = network_files_dir(ac->env, at->a, &ac->id, tr->task->name, is_start);
     return dt->etc_dir ? 0 : -ENOMEM;
 }
 
@@ -173,18 +173,18 @@ static int add_network(struct task_runner *tr, struct attempt *at, struct driver
 static int write_network_files(struct task_runner *tr, struct attempt *at, const struct driver *d,
                                const struct network_block *b, struct err *err)
 {
-    const struct alloc_context *h = tr->ctx;
+    const struct alloc_context *ac = tr->ctx;
     cleanup_buf struct buf cgroup = {0};
     if (!d->own_root)
-        alloc_context_cgroup(h, at->name.z, &cgroup);
-    const struct network_files files = {.alloc = &h->id,
+        alloc_context_cgroup(ac, at->name.z, &cgroup);
+    const struct network_files files = {.alloc = &ac->id,
                                         .task = tr->task->name,
                                         .block = &b->network,
-                                        .network = h->network,
+                                        .network = ac->network,
                                         .names = &at->unit.names,
-                                        .hostname = d->network ? nonull(h->holder_name) : NULL,
+                                        .hostname = d->network ? nonull(ac->holder_name) : NULL,
                                         .cgroup = cgroup.p};
-    const int r = network_files_write(h->env, &files, err);
+    const int r = network_files_write(ac->env, &files, err);
     if (b->left_out)
         emit_driver_message(tr,
                             arena_printf(at->a,

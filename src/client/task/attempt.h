@@ -28,7 +28,7 @@ struct attempt {
 void attempt_free(struct attempt *at);
 /* Builds the values for interpolation of the task `tr`, or of the whole group if `tr` is NULL.
  * Fails like task_env_build(). */
-int alloc_context_env(struct alloc_context *h, struct task_runner *tr, struct arena *a,
+int alloc_context_env(struct alloc_context *ac, struct task_runner *tr, struct arena *a,
                       struct task_env *ret);
 /* Builds a task's values without the sources in `omitted` (OMIT_* flags). If any are omitted, the
  * node's current attributes and metadata are used instead of those that the process started

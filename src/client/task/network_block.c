@@ -90,25 +90,25 @@ static int replace_hostname(const struct task_env *env, struct arena *a, struct 
                    HOSTNAME_MAX);
 }
 
-int alloc_context_group_env(const struct alloc_context *h, struct arena *a, struct task_env *ret)
+int alloc_context_group_env(const struct alloc_context *ac, struct arena *a, struct task_env *ret)
 {
     const struct task_env_spec s = {
-        .node = h->env->node, .alloc = h->alloc, .region = h->env->config.region};
+        .node = ac->env->node, .alloc = ac->alloc, .region = ac->env->config.region};
     return task_env_build(a, &s, ret);
 }
 
-int network_block_resolve(struct alloc_context *h, const struct task_env *task, struct arena *a,
+int network_block_resolve(struct alloc_context *ac, const struct task_env *task, struct arena *a,
                           struct network_block *ret, struct err *err)
 {
     struct network_block b = {0};
     struct network_resource *w = &b.network;
     struct task_env group = {0};
-    if (h->group && h->group->networks.n)
-        *w = *(const struct network_resource *)h->group->networks.items[0];
+    if (ac->group && ac->group->networks.n)
+        *w = *(const struct network_resource *)ac->group->networks.items[0];
     const bool has_own_dns = dns_has_references(w->dns);
     const bool has_cni = w->cni && has_prefix(w->mode, "cni/");
     int r = has_own_dns || has_reference(w->hostname)
-                ? task_env_explain(alloc_context_group_env(h, a, &group), err)
+                ? task_env_explain(alloc_context_group_env(ac, a, &group), err)
                 : 0;
     if (r == 0 && has_reference(w->hostname))
         r = replace_hostname(&group, a, w, err);
@@ -116,10 +116,10 @@ int network_block_resolve(struct alloc_context *h, const struct task_env *task, 
      * directories. */
     struct task_env for_plugins = {0};
     if (r == 0 && has_cni) {
-        const struct task_env_spec s = {.node = h->env->node,
-                                        .alloc = h->alloc,
-                                        .region = h->env->config.region,
-                                        .alloc_dir = h->dir.path};
+        const struct task_env_spec s = {.node = ac->env->node,
+                                        .alloc = ac->alloc,
+                                        .region = ac->env->config.region,
+                                        .alloc_dir = ac->dir.path};
         r = task_env_explain(task_env_build(a, &s, &for_plugins), err);
     }
     if (r == 0 && has_cni)

@@ -14,9 +14,9 @@ struct network_block {
 
 /* Builds the values for interpolation that all tasks of the group share. Fails like
  * task_env_build(). */
-int alloc_context_group_env(const struct alloc_context *h, struct arena *a, struct task_env *ret);
+int alloc_context_group_env(const struct alloc_context *ac, struct arena *a, struct task_env *ret);
 /* Interpolates the block. `dns` uses the values in `task`, unless that is NULL. The other fields
  * use the group's values, because its tasks share them. Returns 0, -ENOMEM, or -E2BIG or -EINVAL
  * with a message in `err` if a resulting value is not allowed. */
-int network_block_resolve(struct alloc_context *h, const struct task_env *task, struct arena *a,
+int network_block_resolve(struct alloc_context *ac, const struct task_env *task, struct arena *a,
                           struct network_block *ret, struct err *err);

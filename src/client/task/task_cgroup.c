@@ -9,11 +9,11 @@
 #include "client/task/task_runner.h"
 #include "systemd/limits.h"
 
-void alloc_context_cgroup(const struct alloc_context *h, const char *service, struct buf *b)
+void alloc_context_cgroup(const struct alloc_context *ac, const char *service, struct buf *b)
 {
     char link[4096], path[4096];
-    struct unit_name slice = unit_name_slice(&h->id);
-    snprintf(link, sizeof(link), "%s/" DRIVER_CGROUPS "/%s", h->env->config.run_dir,
+    struct unit_name slice = unit_name_slice(&ac->id);
+    snprintf(link, sizeof(link), "%s/" DRIVER_CGROUPS "/%s", ac->env->config.run_dir,
              nonull(service));
     ssize_t n = service ? readlink(link, path, sizeof(path)) : -1;
     buf_printf(b, "%s/", units_cgroup_root());
@@ -23,11 +23,11 @@ void alloc_context_cgroup(const struct alloc_context *h, const char *service, st
         unit_cgroup_path(b, slice.z, service);
 }
 
-int alloc_context_sample(const struct alloc_context *h, const char *service,
+int alloc_context_sample(const struct alloc_context *ac, const char *service,
                          struct cgstat_sample *ret)
 {
     cleanup_buf struct buf b = {0};
-    alloc_context_cgroup(h, service, &b);
+    alloc_context_cgroup(ac, service, &b);
     struct cgstat *cg = NULL;
     int r = b.failed ? -ENOMEM : cgstat_open(b.p, &cg);
     if (r == 0)
@@ -36,14 +36,14 @@ int alloc_context_sample(const struct alloc_context *h, const char *service,
     return r;
 }
 
-void alloc_context_ack_ooms(struct alloc_context *h, const struct task_runner *only)
+void alloc_context_ack_ooms(struct alloc_context *ac, const struct task_runner *only)
 {
     struct cgstat_sample s = {0};
-    if (alloc_context_sample(h, NULL, &s) < 0)
+    if (alloc_context_sample(ac, NULL, &s) < 0)
         return;
-    for (size_t i = 0; i < h->n_tasks; i++)
-        if (only ? &h->tasks[i] == only : task_fsm_has_unit(&h->tasks[i].fsm))
-            h->tasks[i].ooms = s.oom;
+    for (size_t i = 0; i < ac->n_tasks; i++)
+        if (only ? &ac->tasks[i] == only : task_fsm_has_unit(&ac->tasks[i].fsm))
+            ac->tasks[i].ooms = s.oom;
 }
 
 bool cgroup_has_limits(const char *cgroup, const struct unit_limits *l)

@@ -215,7 +215,7 @@ static void on_placed(struct env_work *w, struct client_env *env)
 
 static int start_placement(struct task_fetch *f, struct download *o)
 {
-    struct alloc_context *h = f->tr->ctx;
+    struct alloc_context *ac = f->tr->ctx;
     struct placement *p = calloc(1, sizeof(*p));
     if (!p)
         return -ENOMEM;
@@ -232,15 +232,15 @@ static int start_placement(struct task_fetch *f, struct download *o)
     const struct artifact *artifact = t->artifacts.items[o->index];
     if (artifact->chown && driver_find(t->driver)->own_image && container_uid(t->user, &p->uid))
         (void)container_gid(t->user, &p->gid);
-    const struct client_config *cf = &h->env->config;
-    if (alloc_dir_of(cf->alloc_dir, cf->run_dir, &h->id, &p->root) < 0 || !p->from || !p->rel ||
+    const struct client_config *cf = &ac->env->config;
+    if (alloc_dir_of(cf->alloc_dir, cf->run_dir, &ac->id, &p->root) < 0 || !p->from || !p->rel ||
         !p->subdir) {
         placement_free(p);
         return -ENOMEM;
     }
     f->placing = p;
-    h->placements++;
-    env_work_queue_fairly(h->env, &p->work, h->alloc->ns);
+    ac->placements++;
+    env_work_queue_fairly(ac->env, &p->work, ac->alloc->ns);
     return 0;
 }
 
@@ -338,18 +338,18 @@ static int allow_local_files(struct download *o, const struct artifact_limits *l
 /* A download reaches what its task reaches, and shares the cache only with others that do. */
 static int choose_network(struct download *o)
 {
-    const struct alloc_context *h = o->f->tr->ctx;
-    const struct client_config *cf = &h->env->config;
-    const char *mode = cf->artifact.host_network ? "host" : network_mode_of(h->group);
-    const char *ns = nonull(h->alloc->ns);
+    const struct alloc_context *ac = o->f->tr->ctx;
+    const struct client_config *cf = &ac->env->config;
+    const char *mode = cf->artifact.host_network ? "host" : network_mode_of(ac->group);
+    const char *ns = nonull(ac->alloc->ns);
     const bool host = streq(mode, "host");
     o->spec.scope = host && streq(ns, "default") ? "" : arena_printf(o->a, "%s %s", ns, mode);
     if (host)
         return o->spec.scope ? 0 : -ENOMEM;
-    if (!h->network)
+    if (!ac->network)
         return -EHOSTUNREACH;
-    o->network.namespace_path = arena_strdup(o->a, h->network->namespace_path);
-    o->network.etc_dir = network_files_dir(h->env, o->a, &h->id, NULL, false);
+    o->network.namespace_path = arena_strdup(o->a, ac->network->namespace_path);
+    o->network.etc_dir = network_files_dir(ac->env, o->a, &ac->id, NULL, false);
     return o->spec.scope && o->network.namespace_path && o->network.etc_dir ? 0 : -ENOMEM;
 }
 
@@ -361,13 +361,13 @@ static int64_t lower_limit(int64_t configured, int64_t limit)
 /* An artifact in a task's secrets takes no more of the node's memory than that task may. */
 static void limit_to_memory(struct download *o)
 {
-    const struct alloc_context *h = o->f->tr->ctx;
+    const struct alloc_context *ac = o->f->tr->ctx;
     /* The secrets of another task may move into memory during the download. */
-    if (!secrets_prefix_length(o->rel) || access(nonull(h->dir.secrets), F_OK) < 0)
+    if (!secrets_prefix_length(o->rel) || access(nonull(ac->dir.secrets), F_OK) < 0)
         return;
-    for (size_t i = 0; i < h->n_tasks; i++)
-        if (str_eqz(str_n(o->rel, strcspn(o->rel, "/")), h->tasks[i].task->name))
-            o->memory_mb = secrets_limit_mb(h->tasks[i].task);
+    for (size_t i = 0; i < ac->n_tasks; i++)
+        if (str_eqz(str_n(o->rel, strcspn(o->rel, "/")), ac->tasks[i].task->name))
+            o->memory_mb = secrets_limit_mb(ac->tasks[i].task);
     if (o->memory_mb == 0)
         return;
     o->spec.max_download = lower_limit(o->spec.max_download, o->memory_mb << 20);
@@ -464,22 +464,22 @@ static int64_t extra_memory_mb(const struct download *o)
 static int run_fetcher(struct download *o, const char *content, struct err *err)
 {
     static const struct fetch_unit_ops ops = {.progress = report_progress, .done = on_fetched};
-    struct alloc_context *h = o->f->tr->ctx;
+    struct alloc_context *ac = o->f->tr->ctx;
     struct uuid nonce;
     uuid_random(&nonce);
     if (asprintf(&o->target, "%s/" ALLOC_DIR_FETCH_PREFIX "%s-%s",
-                 o->memory_mb ? h->dir.secrets : h->dir.path, UUID_Z(&nonce),
+                 o->memory_mb ? ac->dir.secrets : ac->dir.path, UUID_Z(&nonce),
                  o->f->tr->task->name) < 0) /* On the destination's file system. */
         return -ENOMEM;
-    int r = fetch_unit_make_target(h->env, o->target, err);
+    int r = fetch_unit_make_target(ac->env, o->target, err);
     const struct fetch_unit_spec s = {.order = &o->spec,
                                       .target = o->target,
                                       .content = content,
-                                      .alloc = &h->id,
+                                      .alloc = &ac->id,
                                       .task = o->f->tr->task->name,
                                       .network = o->network,
                                       .extra_memory_mb = extra_memory_mb(o)};
-    return r < 0 ? r : fetch_unit_start(h->env, &s, &ops, o, &o->unit, err);
+    return r < 0 ? r : fetch_unit_start(ac->env, &s, &ops, o, &o->unit, err);
 }
 
 static void on_content(void *user, const char *path, const struct oneshot_result *result)
@@ -526,9 +526,9 @@ static void on_slot(void *user, const struct err *timeout unused_arg)
 static int queue_download(struct download *o, struct err *err)
 {
     static const struct slot_limits limits = {"downloads", .per_alloc = 8, .per_job = 16};
-    const struct alloc_context *h = o->f->tr->ctx;
-    const struct slot_request request = {.limits = &limits, .alloc = h->alloc};
-    int r = slot_acquire(h->env, &request, on_slot, o, &o->slot);
+    const struct alloc_context *ac = o->f->tr->ctx;
+    const struct slot_request request = {.limits = &limits, .alloc = ac->alloc};
+    int r = slot_acquire(ac->env, &request, on_slot, o, &o->slot);
     return r == 0 ? start_download(o, err) : r;
 }
 

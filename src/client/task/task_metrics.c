@@ -38,14 +38,14 @@ static void warn_of_dropped_meta(const struct task_runner *tr)
 /* The task's meta overrides the group's, which overrides the job's. */
 static void add_meta(struct labels *l, const struct task_runner *tr)
 {
-    const struct alloc_context *h = tr->ctx;
-    const struct smap *maps[] = {&tr->task->meta, h->group ? &h->group->meta : NULL,
-                                 h->alloc->job ? &h->alloc->job->meta : NULL};
+    const struct alloc_context *ac = tr->ctx;
+    const struct smap *maps[] = {&tr->task->meta, ac->group ? &ac->group->meta : NULL,
+                                 ac->alloc->job ? &ac->alloc->job->meta : NULL};
     size_t first = l->n;
     for (size_t m = 0; m < ARRAY_LEN(maps); m++)
         for (size_t i = 0; maps[m] && i < maps[m]->n; i++) {
             char *key = arena_strdup(l->arena, maps[m]->items[i].key);
-            bool known = !key || !is_allowed_key(&h->env->config.metric_labels, key);
+            bool known = !key || !is_allowed_key(&ac->env->config.metric_labels, key);
             for (char *p = key; p && (p = strchr(p, '-'));)
                 *p = '_';
             for (size_t k = first; !known && k < l->n; k++)

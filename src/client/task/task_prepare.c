@@ -12,12 +12,12 @@
 
 struct task_prepare {
     struct task_runner *tr;
-    struct oneshot *errand;
+    struct oneshot *oneshot;
     const char *program, *const *argv; /* Borrowed from the driver, and always valid. */
-    nsec_t told;                       /* When progress was last reported, or 0. */
+    nsec_t reported_at;                /* When progress was last reported, or 0. */
 };
 
-static void describe(void *user, struct unit_spec *s)
+static void describe_unit(void *user, struct unit_spec *s)
 {
     const struct task_prepare *p = user;
     s->description = "nomad preparation of a task";
@@ -33,12 +33,12 @@ static void on_progress(void *user, int64_t done, int64_t total)
     struct task_prepare *p = user;
     nsec_t now = now_mono();
     char text[128] = "Downloading image", a[24], b[24];
-    if (p->told && now - p->told < PROGRESS_EVERY)
+    if (p->reported_at && now - p->reported_at < PROGRESS_EVERY)
         return;
-    if (p->told && total > 0)
+    if (p->reported_at && total > 0)
         snprintf(text, sizeof(text), "Downloading image: %s of %s", size_text((uint64_t)done, a),
                  size_text((uint64_t)total, b));
-    p->told = now;
+    p->reported_at = now;
     task_emit_event(p->tr, &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
     task_changed(p->tr);
 }
@@ -56,10 +56,10 @@ static void on_done(void *user, const struct oneshot_result *result)
 }
 
 /* Starts no one-shot unit if the driver has nothing to prepare. */
-static int start(struct task_prepare *p, const struct driver *d, struct err *err)
+static int start_preparation(struct task_prepare *p, const struct driver *d, struct err *err)
 {
     static const struct oneshot_ops ops = {
-        .describe = describe, .progress = on_progress, .done = on_done};
+        .describe = describe_unit, .progress = on_progress, .done = on_done};
     static const struct slot_limits limits = {"image pulls", .per_alloc = 8, .per_job = 16};
     struct task_runner *tr = p->tr;
     char name[300];
@@ -73,7 +73,7 @@ static int start(struct task_prepare *p, const struct driver *d, struct err *err
                                        .name = name,
                                        .request = at.unit.order,
                                        .slot = {.limits = &limits, .alloc = tr->ctx->alloc}};
-        r = oneshot_start(tr->ctx->env, &s, &ops, p, &p->errand, err);
+        r = oneshot_start(tr->ctx->env, &s, &ops, p, &p->oneshot, err);
     }
     attempt_free(&at);
     return r;
@@ -88,10 +88,10 @@ static int begin_image(void *of, struct hook_failure *why)
     struct task_prepare *p = hooks_make_state(&tr->hooks, &hook_image, sizeof(*p));
     if (p)
         p->tr = tr;
-    int r = p ? start(p, d, &why->err) : -ENOMEM;
+    int r = p ? start_preparation(p, d, &why->err) : -ENOMEM;
     why->note = NOTE_DRIVER_FAILURE;
     why->final = task_error_is_final(r);
-    if (r < 0 || !p->errand) {
+    if (r < 0 || !p->oneshot) {
         hooks_drop_state(&tr->hooks, &hook_image);
         return r;
     }
@@ -103,7 +103,7 @@ static void cancel_image(void *of)
     struct task_runner *tr = of;
     const struct task_prepare *p = hooks_state(&tr->hooks, &hook_image);
     if (p)
-        oneshot_cancel(p->errand);
+        oneshot_cancel(p->oneshot);
     hooks_drop_state(&tr->hooks, &hook_image);
 }
 

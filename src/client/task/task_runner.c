@@ -94,15 +94,15 @@ static const struct hooks_ops steps_ops = {
 
 /* ---- making and freeing ---- */
 
-int task_runner_init(struct task_runner *tr, struct alloc_context *h, const struct task *task,
+int task_runner_init(struct task_runner *tr, struct alloc_context *ac, const struct task *task,
                      const struct task_record *rec)
 {
     *tr = (struct task_runner){.task = task};
     int r = task_status_init(&tr->status, rec ? rec->state : NULL);
     if (r < 0)
         return r;
-    tr->ctx = h;
-    hooks_init(&tr->hooks, h->env->task_hooks, &steps_ops, tr, rec && rec->setup_done);
+    tr->ctx = ac;
+    hooks_init(&tr->hooks, ac->env->task_hooks, &steps_ops, tr, rec && rec->setup_done);
     if (rec) {
         restore(tr, rec);
         r = tokens_merge(&tr->tokens, &rec->tokens);

@@ -70,11 +70,11 @@ struct task_runner {
 /* Calls from a task to its allocation. */
 struct alloc_context_ops {
     /* Reports a change that matters to the record, the servers or the other tasks. */
-    void (*changed)(struct alloc_context *h);
+    void (*changed)(struct alloc_context *ac);
     /* Writes the allocation's record; see record_store_save(). */
-    int (*save)(struct alloc_context *h, record_saved_cb cb, void *user);
-    void (*schedule)(struct alloc_context *h); /* Schedules the deferred pass. */
-    void (*undone)(struct alloc_context *h,
+    int (*save)(struct alloc_context *ac, record_saved_cb cb, void *user);
+    void (*schedule)(struct alloc_context *ac); /* Schedules the deferred pass. */
+    void (*undone)(struct alloc_context *ac,
                    bool broken); /* All hooks of a task have been undone. */
 };
 
@@ -115,7 +115,7 @@ static inline int task_save(struct task_runner *tr, record_saved_cb cb)
 
 /* ---- task_util.c ---- */
 /* Returns the task of that name, or NULL. */
-struct task_runner *alloc_context_task(const struct alloc_context *h, const char *name);
+struct task_runner *alloc_context_task(const struct alloc_context *ac, const char *name);
 /* Adds a task event, with the task's secrets redacted. */
 void task_emit_event(struct task_runner *tr, const struct task_note *n);
 /* Returns the unit name for an attempt's nonce, or "" for 0. */
@@ -180,7 +180,7 @@ bool task_outage_set_quietly(struct task_runner *tr, enum task_outage kind, cons
 
 /* ---- task_runner.c ---- */
 /* `rec` is the task's stored record after an agent restart, or NULL for a new task. */
-int task_runner_init(struct task_runner *tr, struct alloc_context *h, const struct task *task,
+int task_runner_init(struct task_runner *tr, struct alloc_context *ac, const struct task *task,
                      const struct task_record *rec);
 void task_runner_free(struct task_runner *tr);
 /* Feeds an event to the state machine and carries out the effects. */
@@ -208,7 +208,7 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item);
 
 /* ---- task_user.c ---- */
 /* Returns the default user for the allocation's tasks. */
-const char *alloc_context_user(struct alloc_context *h);
+const char *alloc_context_user(struct alloc_context *ac);
 /* Returns the task's user or its driver's default. NULL means root. */
 const char *task_runner_user(const struct task_runner *tr);
 /* Returns that user's IDs without blocking, as user_get() does. They are looked up before each
@@ -219,10 +219,10 @@ int task_user_record(const struct task_runner *tr, struct arena *a, struct task_
 /* Restores the user's IDs from the record after an agent restart. */
 int task_user_restore(struct task_runner *tr, const struct task_record *rec);
 /* Returns whether a new allocation gets the user of its namespace. */
-bool alloc_wants_namespace_user(const struct alloc_context *h);
+bool alloc_wants_namespace_user(const struct alloc_context *ac);
 /* Returns the default user that the tasks would have without per-namespace users, as a constant
  * string. */
-const char *alloc_context_shared_user(struct alloc_context *h);
+const char *alloc_context_shared_user(struct alloc_context *ac);
 /* For a task that runs as its namespace's user, returns the user that it would have on a node
  * without such users. Returns NULL for any other task. */
 const char *task_runner_replaced_user(const struct task_runner *tr);
@@ -279,12 +279,12 @@ void task_runner_reap_later(struct task_runner *tr);
 /* Appends the cgroup path of one of the allocation's units to `ret`. If `service` is NULL, it is
  * the path of the slice, which outlives the units. For a container it is the cgroup that dockerd
  * has created. */
-void alloc_context_cgroup(const struct alloc_context *h, const char *service, struct buf *ret);
+void alloc_context_cgroup(const struct alloc_context *ac, const char *service, struct buf *ret);
 /* Reads the statistics of that cgroup. */
-int alloc_context_sample(const struct alloc_context *h, const char *service,
+int alloc_context_sample(const struct alloc_context *ac, const char *service,
                          struct cgstat_sample *ret);
 /* Records that task `only`, or every running task if it is NULL, has survived the OOM events so
  * far. */
-void alloc_context_ack_ooms(struct alloc_context *h, const struct task_runner *only);
+void alloc_context_ack_ooms(struct alloc_context *ac, const struct task_runner *only);
 /* Returns whether the limits are in force, as far as this host supports them. */
 bool cgroup_has_limits(const char *cgroup, const struct unit_limits *l);

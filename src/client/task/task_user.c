@@ -15,48 +15,48 @@ static bool has_own_user(const struct task *t)
 
 /* Returns whether the tasks were started as "nobody", by an agent or on a host without
  * USER_OF_TASKS. They keep that user, so that they still own their files. */
-static bool is_owned_by_nobody(const struct alloc_context *h)
+static bool is_owned_by_nobody(const struct alloc_context *ac)
 {
     char path[4600];
     struct stat st;
     struct user_ids nobody;
-    if (user_get(h->env, "nobody", &nobody, NULL) < 0)
+    if (user_get(ac->env, "nobody", &nobody, NULL) < 0)
         return false;
-    for (size_t i = 0; i < h->n_tasks; i++) {
-        snprintf(path, sizeof(path), "%s/%s/secrets", h->dir.path, h->tasks[i].task->name);
-        if (has_own_user(h->tasks[i].task) && lstat(path, &st) == 0 && st.st_uid == nobody.uid)
+    for (size_t i = 0; i < ac->n_tasks; i++) {
+        snprintf(path, sizeof(path), "%s/%s/secrets", ac->dir.path, ac->tasks[i].task->name);
+        if (has_own_user(ac->tasks[i].task) && lstat(path, &st) == 0 && st.st_uid == nobody.uid)
             return true;
     }
     return false;
 }
 
-bool alloc_wants_namespace_user(const struct alloc_context *h)
+bool alloc_wants_namespace_user(const struct alloc_context *ac)
 {
-    if (!h->env->config.settings->users.per_namespace || !h->group)
+    if (!ac->env->config.settings->users.per_namespace || !ac->group)
         return false;
-    OBJS_FOR (const struct task, t, h->group->tasks)
+    OBJS_FOR (const struct task, t, ac->group->tasks)
         if (driver_is_sandboxed(driver_find(t->driver)))
             return true;
     return false;
 }
 
-const char *alloc_context_shared_user(struct alloc_context *h)
+const char *alloc_context_shared_user(struct alloc_context *ac)
 {
     struct user_ids ids;
-    if (*h->namespace_user)
-        return user_unprivileged(h->env);
-    if (h->user)
-        return h->user;
-    const char *user = is_owned_by_nobody(h) ? "nobody" : user_unprivileged(h->env);
-    if (user_get(h->env, "nobody", &ids, NULL) != -EAGAIN &&
-        user_get(h->env, user, &ids, NULL) != -EAGAIN)
-        h->user = user;
+    if (*ac->namespace_user)
+        return user_unprivileged(ac->env);
+    if (ac->user)
+        return ac->user;
+    const char *user = is_owned_by_nobody(ac) ? "nobody" : user_unprivileged(ac->env);
+    if (user_get(ac->env, "nobody", &ids, NULL) != -EAGAIN &&
+        user_get(ac->env, user, &ids, NULL) != -EAGAIN)
+        ac->user = user;
     return user;
 }
 
-const char *alloc_context_user(struct alloc_context *h)
+const char *alloc_context_user(struct alloc_context *ac)
 {
-    return *h->namespace_user ? h->namespace_user : alloc_context_shared_user(h);
+    return *ac->namespace_user ? ac->namespace_user : alloc_context_shared_user(ac);
 }
 
 static const char *user_without_namespaces(const struct task_runner *tr)

@@ -49,11 +49,11 @@ void task_emit_event(struct task_runner *tr, const struct task_note *n)
                   task_note_type_name(n->type), tr->task->name);
 }
 
-struct task_runner *alloc_context_task(const struct alloc_context *h, const char *name)
+struct task_runner *alloc_context_task(const struct alloc_context *ac, const char *name)
 {
-    for (size_t i = 0; i < h->n_tasks; i++)
-        if (streq(h->tasks[i].task->name, name))
-            return &h->tasks[i];
+    for (size_t i = 0; i < ac->n_tasks; i++)
+        if (streq(ac->tasks[i].task->name, name))
+            return &ac->tasks[i];
     return NULL;
 }
 

@@ -17,10 +17,10 @@ static const char *token_path(struct arena *a, const struct identity *i)
                                             : arena_printf(a, "secrets/nomad_%s.jwt", i->name);
 }
 
-int token_write(const struct alloc_context *h, const char *task, const struct identity *i,
+int token_write(const struct alloc_context *ac, const char *task, const struct identity *i,
                 const char *jwt, const struct user_ids *user, bool for_all, struct err *err)
 {
-    const struct task_root root = {.alloc = h->dir.path, .task = task};
+    const struct task_root root = {.alloc = ac->dir.path, .task = task};
     cleanup_arena struct arena *a = arena_new(0);
     const char *rel, *path = a ? token_path(a, i) : NULL;
     if (!path)
@@ -33,7 +33,7 @@ int token_write(const struct alloc_context *h, const char *task, const struct id
         return err_set(err, r, "identity \"%s\": filepath \"%s\" leads out of the task's directory",
                        i->name, path);
     const struct alloc_file_owner own = {user->uid, user->gid, for_all ? 0644 : 0600};
-    r = alloc_file_write(&h->dir, task, rel, str_of(jwt), &own, err);
+    r = alloc_file_write(&ac->dir, task, rel, str_of(jwt), &own, err);
     return r < 0 ? err_wrap(err, r, "cannot write the token of identity \"%s\"", i->name) : 0;
 }
 

@@ -52,7 +52,7 @@ struct alloc_context;
 struct user_ids;
 /* Atomically writes a token to the identity's file (token_files.c). The file is readable only by
  * `user` or, with `for_all`, by anyone who can reach it. */
-int token_write(const struct alloc_context *h, const char *task, const struct identity *i,
+int token_write(const struct alloc_context *ac, const char *task, const struct identity *i,
                 const char *jwt, const struct user_ids *user, bool for_all, struct err *err);
 struct task_runner;
 /* Has the task's identities signed again, because the servers restored a snapshot at time

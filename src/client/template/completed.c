@@ -12,26 +12,26 @@ static bool has_expired_token(const struct task_runner *tr)
 }
 
 /* No wait would help a template that has an error. */
-static bool awaits_credentials(const struct task_template *o)
+static bool awaits_credentials(const struct task_template *tpl)
 {
-    return o->all->tr->leased_templates & task_template_bit(o) &&
-           template_is_shared(task_template_block(o)) && !o->is_broken &&
-           (o->has_new_lease || has_expired_token(o->all->tr));
+    return tpl->all->tr->leased_templates & task_template_bit(tpl) &&
+           template_is_shared(task_template_block(tpl)) && !tpl->is_broken &&
+           (tpl->has_new_lease || has_expired_token(tpl->all->tr));
 }
 
 /* The process may have edited a shared file, so that is written only if its inputs have changed. */
 void templates_recover_completed(struct task_templates *tt)
 {
-    for (struct task_template *o = tt->items; o < tt->items + tt->n; o++) {
-        if (!template_is_shared(task_template_block(o)))
-            o->marks = (struct render_marks){0};
+    for (struct task_template *tpl = tt->items; tpl < tt->items + tt->n; tpl++) {
+        if (!template_is_shared(task_template_block(tpl)))
+            tpl->marks = (struct render_marks){0};
         else if (tt->tr->task->vault || tt->tr->task->identities.n)
-            o->has_new_lease = true;
+            tpl->has_new_lease = true;
         else
             continue;
-        o->notify_deadline =
-            o->has_new_lease; /* This past deadline makes the next agent continue. */
-        o->first_change = o->last_change = now_mono();
+        tpl->notify_deadline =
+            tpl->has_new_lease; /* This past deadline makes the next agent continue. */
+        tpl->first_change = tpl->last_change = now_mono();
     }
     tt->has_new_marks = true;
     templates_store_marks(tt);
@@ -41,12 +41,12 @@ void templates_recover_completed(struct task_templates *tt)
 void templates_follow_completed(struct task_templates *tt)
 {
     bool is_outdated = false, has_changed = false;
-    for (struct task_template *o = tt->items; o < tt->items + tt->n; o++) {
-        if (!o->has_new_lease)
-            task_template_set_deadline(o, 0);
-        is_outdated |= awaits_credentials(o);
-        if (o->marks.output && o->marks.output != task_template_seen(o).output) {
-            task_template_mark_seen(o);
+    for (struct task_template *tpl = tt->items; tpl < tt->items + tt->n; tpl++) {
+        if (!tpl->has_new_lease)
+            task_template_set_deadline(tpl, 0);
+        is_outdated |= awaits_credentials(tpl);
+        if (tpl->marks.output && tpl->marks.output != task_template_seen(tpl).output) {
+            task_template_mark_seen(tpl);
             has_changed = true;
         }
     }

@@ -95,13 +95,13 @@ void templates_restore_env(struct task_templates *tt)
     if (!stored)
         return;
     for (size_t i = 0; i < tt->n; i++) {
-        struct task_template *o = &tt->items[i];
+        struct task_template *tpl = &tt->items[i];
         const struct stored_template *from = stored->templates.items[i];
-        if (task_template_block(o)->envvars &&
-            (!(o->arena = arena_new(0)) || append_copy(o->arena, &from->env, &o->env) < 0))
+        if (task_template_block(tpl)->envvars &&
+            (!(tpl->arena = arena_new(0)) || append_copy(tpl->arena, &from->env, &tpl->env) < 0))
             return;
-        o->env_mark = (uint64_t)from->mark;
-        tt->env_variables += o->env.n;
+        tpl->env_mark = (uint64_t)from->mark;
+        tt->env_variables += tpl->env.n;
     }
     tt->has_new_env = merge_variables(tt, stored) < 0;
 }

@@ -117,18 +117,18 @@ static nsec_t render_due(struct task_templates *tt, nsec_t now)
     nsec_t next = INT64_MAX;
     bool any = false;
     for (size_t i = 0; i < tt->n; i++) {
-        struct task_template *o = &tt->items[i];
-        const nsec_t held_until = task_template_held_until(o);
-        const struct wait_config w = changes_wait(task_template_block(o), &l);
-        nsec_t due = MAX(changes_due(&w, o->first_change, o->last_change), tt->retry_at);
+        struct task_template *tpl = &tt->items[i];
+        const nsec_t held_until = task_template_held_until(tpl);
+        const struct wait_config w = changes_wait(task_template_block(tpl), &l);
+        nsec_t due = MAX(changes_due(&w, tpl->first_change, tpl->last_change), tt->retry_at);
         due = MAX(due, held_until);
-        if (o->notify_deadline) /* The old credential does not wait for the template's quiet time.
-                                 */
-            due = MIN(due,
-                      MAX(o->first_change + (o->notify_deadline - now_wall()) / 2, tt->retry_at));
-        o->due = o->first_change && ((is_urgent && !held_until) || due <= now);
-        any |= o->due;
-        if (o->first_change && !o->due)
+        if (tpl->notify_deadline) /* The old credential does not wait for the template's quiet time.
+                                   */
+            due = MIN(due, MAX(tpl->first_change + (tpl->notify_deadline - now_wall()) / 2,
+                               tt->retry_at));
+        tpl->due = tpl->first_change && ((is_urgent && !held_until) || due <= now);
+        any |= tpl->due;
+        if (tpl->first_change && !tpl->due)
             next = MIN(next, due);
     }
     /* A new agent may have to read the `secret` blocks again. */
@@ -140,18 +140,18 @@ static nsec_t render_due(struct task_templates *tt, nsec_t now)
 /* ---- states ---- */
 
 /* A new agent has the variables of the last process until it has rendered the file itself. */
-static bool is_fit_for_start(const struct task_template *o)
+static bool is_fit_for_start(const struct task_template *tpl)
 {
-    return o->marks.output && !o->has_new_lease &&
-           (!task_template_block(o)->envvars || o->env_mark == o->marks.output);
+    return tpl->marks.output && !tpl->has_new_lease &&
+           (!task_template_block(tpl)->envvars || tpl->env_mark == tpl->marks.output);
 }
 
 /* A running task does not wait for a template that cannot be rendered. */
 static bool is_rendered(const struct task_templates *tt)
 {
-    for (const struct task_template *o = tt->items; o < tt->items + tt->n; o++)
-        if ((o->first_change && !task_template_held_until(o)) ||
-            (tt->state == TEMPLATES_AWAITED && !is_fit_for_start(o)))
+    for (const struct task_template *tpl = tt->items; tpl < tt->items + tt->n; tpl++)
+        if ((tpl->first_change && !task_template_held_until(tpl)) ||
+            (tt->state == TEMPLATES_AWAITED && !is_fit_for_start(tpl)))
             return false;
     return !tt->round;
 }
@@ -273,13 +273,13 @@ static void restore_templates(struct task_templates *tt)
     templates_restore_env(tt);
     templates_restore_marks(tt);
     for (size_t i = 0; i < tt->n; i++) {
-        struct task_template *o = &tt->items[i];
-        const struct template *t = task_template_block(o);
-        task_template_restore_inputs(o);
-        o->has_new_lease |= o->notify_deadline != 0;
-        if (!t->once || !o->marks.output || o->has_new_lease ||
-            (t->envvars && o->env_mark != o->marks.output))
-            o->first_change = o->last_change = now_mono();
+        struct task_template *tpl = &tt->items[i];
+        const struct template *t = task_template_block(tpl);
+        task_template_restore_inputs(tpl);
+        tpl->has_new_lease |= tpl->notify_deadline != 0;
+        if (!t->once || !tpl->marks.output || tpl->has_new_lease ||
+            (t->envvars && tpl->env_mark != tpl->marks.output))
+            tpl->first_change = tpl->last_change = now_mono();
     }
 }
 
@@ -297,14 +297,14 @@ static int begin_hook(void *owner, struct hook_failure *f)
     if (is_found)
         restore_templates(tt);
     for (size_t i = 0; i < tt->n; i++) {
-        struct task_template *o = &tt->items[i];
-        bool lost = task_template_block(o)->envvars && !o->arena; /* In an agent restart. */
-        if (lost || (renders_each_time(tr) && !task_template_held_until(o))) {
-            o->marks = (struct render_marks){0};
-            o->falls_back = false;
+        struct task_template *tpl = &tt->items[i];
+        bool lost = task_template_block(tpl)->envvars && !tpl->arena; /* In an agent restart. */
+        if (lost || (renders_each_time(tr) && !task_template_held_until(tpl))) {
+            tpl->marks = (struct render_marks){0};
+            tpl->falls_back = false;
         }
-        if (o->first_change || !is_fit_for_start(o))
-            o->first_change = o->last_change = now_mono();
+        if (tpl->first_change || !is_fit_for_start(tpl))
+            tpl->first_change = tpl->last_change = now_mono();
     }
     tt->state = TEMPLATES_AWAITED;
     tt->report_at = 0;
@@ -337,14 +337,14 @@ static void tokens_changed(void *owner)
     if (!tt)
         return;
     (void)templates_find_credentials(tt);
-    for (struct task_template *o = tt->items; o < tt->items + tt->n; o++) {
-        list_for_each (it, &o->deps)
+    for (struct task_template *tpl = tt->items; tpl < tt->items + tt->n; tpl++) {
+        list_for_each (it, &tpl->deps)
             template_key_tokens_changed(&list_item(it, struct template_dep, node)->user);
-        if (o->reads_token_file) {
-            o->has_new_lease = true;
-            o->first_change = o->last_change = now_mono();
+        if (tpl->reads_token_file) {
+            tpl->has_new_lease = true;
+            tpl->first_change = tpl->last_change = now_mono();
         }
-        is_outdated |= o->has_new_lease && o->first_change && task_has_token_notice(tt->tr);
+        is_outdated |= tpl->has_new_lease && tpl->first_change && task_has_token_notice(tt->tr);
     }
     /* A new agent knows the keys of a template only after it has rendered it. */
     is_outdated |= task_token_is_unannounced(tt->tr, TOKEN_VAULT) &&

@@ -99,22 +99,22 @@ static inline struct task_templates *templates_of(const struct task_runner *tr)
 }
 
 /* Returns the job's `template` block. */
-static inline const struct template *task_template_block(const struct task_template *o)
+static inline const struct template *task_template_block(const struct task_template *tpl)
 {
-    return o->all->tr->task->templates.items[o - o->all->items];
+    return tpl->all->tr->task->templates.items[tpl - tpl->all->items];
 }
 
 /* Returns the template's bit in task_runner.leased_templates. Those after the 63rd share one
  * bit. */
-static inline uint64_t task_template_bit(const struct task_template *o)
+static inline uint64_t task_template_bit(const struct task_template *tpl)
 {
-    return UINT64_C(1) << MIN(o - o->all->items, 63);
+    return UINT64_C(1) << MIN(tpl - tpl->all->items, 63);
 }
 
 /* Returns the marks of the file version that the task's process has seen. */
-static inline struct render_marks task_template_seen(const struct task_template *o)
+static inline struct render_marks task_template_seen(const struct task_template *tpl)
 {
-    const int64_t *p = o->all->tr->seen_marks.items + 2 * (o - o->all->items);
+    const int64_t *p = tpl->all->tr->seen_marks.items + 2 * (tpl - tpl->all->items);
     return (struct render_marks){(uint64_t)p[0], (uint64_t)p[1]};
 }
 
@@ -131,10 +131,11 @@ int templates_render(struct task_templates *tt, round_cb done);
 
 /* ---- deps.c ---- */
 /* Updates the template's dependencies, variables and marks after a rendering. */
-void task_template_apply(struct task_template *o, const struct render_file *f);
+void task_template_apply(struct task_template *tpl, const struct render_file *f);
 /* Returns -E2BIG if a watched value has become too large, and drops its key. */
 int templates_check_refused_keys(struct task_templates *tt, struct err *err);
-void task_template_unwatch(struct task_template *o); /* Drops all of the template's dependencies. */
+void task_template_unwatch(
+    struct task_template *tpl); /* Drops all of the template's dependencies. */
 
 /* ---- env_values.c ---- */
 /* Gives the task the variables of its templates, and stores them for an agent restart. Returns 0 or
@@ -157,22 +158,22 @@ void templates_follow_completed(struct task_templates *tt);
 bool value_is_token_file(const struct task_runner *tr, const struct render_value *x);
 /* Stores the values of a complete rendering, except for credentials, if they may be needed
  * again. */
-void task_template_store_inputs(struct task_template *o, const struct render_file *f);
+void task_template_store_inputs(struct task_template *tpl, const struct render_file *f);
 /* Reloads the stored inputs after an agent restart. */
-void task_template_restore_inputs(struct task_template *o);
+void task_template_restore_inputs(struct task_template *tpl);
 /* Adds the stored values that the next rendering is to use. Returns 0 or -ENOMEM. */
-int task_template_add_last_inputs(const struct task_template *o, struct arena *a,
+int task_template_add_last_inputs(const struct task_template *tpl, struct arena *a,
                                   struct render_file *f);
 
 /* ---- service_lists.c: protection against restart loops (damping.h) ---- */
 /* Records that the template's new file is about to restart the task. */
-void task_template_restarts_task(struct task_template *o);
+void task_template_restarts_task(struct task_template *tpl);
 /* Records that the key has a new value. */
 void template_dep_changed(struct template_dep *n);
 /* Records that the key's value goes into a rendering. */
 void template_dep_rendered(struct template_dep *n);
 /* Returns the future time until which the rendering waits for an instance to return, or 0. */
-nsec_t task_template_held_until(const struct task_template *o);
+nsec_t task_template_held_until(const struct task_template *tpl);
 /* Loads the history of a service list that an earlier agent has stored. Call it when the template
  * begins to watch the key. */
 void template_dep_restore_list(struct template_dep *n);
@@ -185,7 +186,7 @@ void templates_store_marks(struct task_templates *tt);
 /* Returns whether marks are stored. If so, the host has not rebooted and the files still exist. */
 bool templates_have_stored_marks(const struct task_runner *tr);
 /* Sets `notify_deadline` and stores it. */
-void task_template_set_deadline(struct task_template *o, nsec_t until);
+void task_template_set_deadline(struct task_template *tpl, nsec_t until);
 /* Restores the marks of the files that match what the running task has seen. The others stay
  * unknown. */
 void templates_restore_marks(struct task_templates *tt);
@@ -201,7 +202,7 @@ void templates_report_failure(struct task_templates *tt, const char *text);
 
 /* ---- notify.c ---- */
 /* Records that the process has seen the current file. */
-void task_template_mark_seen(struct task_template *o);
+void task_template_mark_seen(struct task_template *tpl);
 /* Moves a running task towards the notification of changed files. Returns the monotonic time at
  * which it wants to be called again, or INT64_MAX. */
 nsec_t templates_follow_changes(struct task_templates *tt, nsec_t now);

@@ -20,19 +20,19 @@ struct script_run {
 
 /* ---- pending changes ---- */
 
-void task_template_mark_seen(struct task_template *o)
+void task_template_mark_seen(struct task_template *tpl)
 {
-    int64_t *p = o->all->tr->seen_marks.items + 2 * (o - o->all->items);
-    p[0] = (int64_t)o->marks.inputs;
-    p[1] = (int64_t)o->marks.output;
-    task_template_set_deadline(o, 0);
-    list_for_each (it, &o->deps)
+    int64_t *p = tpl->all->tr->seen_marks.items + 2 * (tpl - tpl->all->items);
+    p[0] = (int64_t)tpl->marks.inputs;
+    p[1] = (int64_t)tpl->marks.output;
+    task_template_set_deadline(tpl, 0);
+    list_for_each (it, &tpl->deps)
         list_item(it, struct template_dep, node)->is_unannounced = false;
 }
 
-static bool has_changed(const struct task_template *o)
+static bool has_changed(const struct task_template *tpl)
 {
-    return o->marks.output && o->marks.output != task_template_seen(o).output;
+    return tpl->marks.output && tpl->marks.output != task_template_seen(tpl).output;
 }
 
 static struct change_plan plan_changes(const struct task_templates *tt)
@@ -122,11 +122,11 @@ static void run_free(struct script_run *s)
     free(s);
 }
 
-static void set_awaits_script(struct task_template *o, bool is_awaited)
+static void set_awaits_script(struct task_template *tpl, bool is_awaited)
 {
-    o->all->has_new_marks |= o->awaits_script != is_awaited;
-    o->awaits_script = is_awaited;
-    templates_store_marks(o->all);
+    tpl->all->has_new_marks |= tpl->awaits_script != is_awaited;
+    tpl->awaits_script = is_awaited;
+    templates_store_marks(tpl->all);
 }
 
 static const char *format_script_args(struct arena *a, const struct service_check *c)
@@ -134,13 +134,13 @@ static const char *format_script_args(struct arena *a, const struct service_chec
     return nonull(strs_join(a, &c->args));
 }
 
-static void run_script(struct task_template *o);
+static void run_script(struct task_template *tpl);
 
 static void on_script_end(void *user, const struct check_outcome *f)
 {
     struct script_run *s = user;
-    struct task_template *o = s->of;
-    struct task_runner *tr = o->all->tr;
+    struct task_template *tpl = s->of;
+    struct task_runner *tr = tpl->all->tr;
     const char *command = s->command.command, *args = format_script_args(s->a, &s->command);
     bool fine = f->code == 0, killed = !fine && s->fails_task;
     const char *text =
@@ -159,11 +159,11 @@ static void on_script_end(void *user, const struct check_outcome *f)
     task_emit_event(
         tr, &(struct task_note){.type = fine ? NOTE_HOOK_MESSAGE : NOTE_HOOK_FAILED, .text = text});
     task_changed(tr);
-    set_awaits_script(o, s->is_outdated && !killed);
+    set_awaits_script(tpl, s->is_outdated && !killed);
     s->run = NULL;
     run_free(s);
-    if (o->awaits_script)
-        run_script(o);
+    if (tpl->awaits_script)
+        run_script(tpl);
     if (killed)
         task_runner_kill(
             tr,
@@ -173,7 +173,7 @@ static void on_script_end(void *user, const struct check_outcome *f)
             0);
 }
 
-static int start_script(struct task_template *o, const struct change_script *c)
+static int start_script(struct task_template *tpl, const struct change_script *c)
 {
     struct script_run *s = calloc(1, sizeof(*s));
     struct arena *a = arena_new(0);
@@ -184,27 +184,27 @@ static int start_script(struct task_template *o, const struct change_script *c)
         return -ENOMEM;
     }
     *s = (struct script_run){
-        .of = o,
+        .of = tpl,
         .a = a,
         .fails_task = own->fail_on_error,
         .command = {.command = own->command, .args = own->args, .timeout = own->timeout}};
-    o->script = s;
-    int r = check_script_start(o->all->tr, &s->command, 0, on_script_end, s, &s->run);
-    set_awaits_script(o, r == 0);
+    tpl->script = s;
+    int r = check_script_start(tpl->all->tr, &s->command, 0, on_script_end, s, &s->run);
+    set_awaits_script(tpl, r == 0);
     if (r < 0)
         run_free(s);
     return r;
 }
 
-static void run_script(struct task_template *o)
+static void run_script(struct task_template *tpl)
 {
-    const struct template *t = task_template_block(o);
+    const struct template *t = task_template_block(tpl);
     if (!streq(t->change_mode, "script") || !t->change_script)
         return;
-    if (o->script) /* A run that still waits will see this change too. */
-        o->script->is_outdated = !check_script_is_waiting(o->script->run);
-    else if (start_script(o, t->change_script) < 0)
-        task_emit_event(o->all->tr,
+    if (tpl->script) /* A run that still waits will see this change too. */
+        tpl->script->is_outdated = !check_script_is_waiting(tpl->script->run);
+    else if (start_script(tpl, t->change_script) < 0)
+        task_emit_event(tpl->all->tr,
                         &(struct task_note){.type = NOTE_HOOK_FAILED,
                                             .text = "Template failed to run a script on "
                                                     "change: out of memory"});
@@ -232,9 +232,9 @@ void templates_notify(struct task_templates *tt)
 {
     const struct change_plan p = plan_changes(tt);
     templates_set_state(tt, TEMPLATES_WATCHING);
-    for (struct task_template *o = tt->items; o < tt->items + tt->n; o++)
-        if (has_changed(o) && streq(task_template_block(o)->change_mode, "restart"))
-            task_template_restarts_task(o);
+    for (struct task_template *tpl = tt->items; tpl < tt->items + tt->n; tpl++)
+        if (has_changed(tpl) && streq(task_template_block(tpl)->change_mode, "restart"))
+            task_template_restarts_task(tpl);
     const bool restarts = task_notify(tt->tr, p.restart, p.signals, templates_time_left(tt),
                                       p.restart ? "Template with change_mode restart re-rendered"
                                                 : "Template re-rendered");

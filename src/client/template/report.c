@@ -31,9 +31,9 @@ static void add_waiting_event(struct task_templates *tt, const char *explanation
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct strs missing = {0};
-    const struct alloc_context *h = tt->tr->ctx;
+    const struct alloc_context *ac = tt->tr->ctx;
     const char *suffix =
-        a ? arena_printf(a, "@%s.%s", nonull(h->alloc->ns), nonull(h->env->config.region)) : NULL;
+        a ? arena_printf(a, "@%s.%s", nonull(ac->alloc->ns), nonull(ac->env->config.region)) : NULL;
     for (size_t i = 0; suffix && i < tt->n; i++)
         list_for_each (it, &tt->items[i].deps) {
             const struct template_dep *dep = list_item(it, struct template_dep, node);

@@ -7,15 +7,15 @@
 #include "client/template/internal.h"
 
 enum restart_slot_action restart_slot_decide(const struct restart_slot_state *t,
-                                             const struct restart_slot_inputs *f)
+                                             const struct restart_slot_inputs *in)
 {
-    if (f->begins)
+    if (in->is_notifying)
         return RESTART_SLOT_NO_ACTION;
-    if (f->wanted && (!t->request || t->used)) /* A used slot may have expired by now. */
+    if (in->wanted && (!t->request || t->used)) /* A used slot may have expired by now. */
         return RESTART_SLOT_REQUEST;
-    if (f->wanted)
-        return f->granted == t->request ? RESTART_SLOT_USE : RESTART_SLOT_NO_ACTION;
-    return t->request && (f->healthy || !t->used) ? RESTART_SLOT_RELEASE : RESTART_SLOT_NO_ACTION;
+    if (in->wanted)
+        return in->granted == t->request ? RESTART_SLOT_USE : RESTART_SLOT_NO_ACTION;
+    return t->request && (in->healthy || !t->used) ? RESTART_SLOT_RELEASE : RESTART_SLOT_NO_ACTION;
 }
 
 /* ---- health ---- */
@@ -96,18 +96,18 @@ static void use_slot(struct alloc_runner *ar)
 
 void restart_slot_update(struct alloc_runner *ar)
 {
-    struct restart_slot_inputs f = {.granted =
-                                        ar->ctx.alloc->turn ? ar->ctx.alloc->turn->given : 0};
+    struct restart_slot_inputs in = {.granted =
+                                         ar->ctx.alloc->turn ? ar->ctx.alloc->turn->given : 0};
     adopt_earlier_slot(ar);
     for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
         const struct task_templates *tt = templates_of(&ar->ctx.tasks[i]);
-        f.wanted |= tt && tt->state == TEMPLATES_WANT_SLOT;
-        f.begins |= tt && tt->state == TEMPLATES_HAVE_SLOT;
+        in.wanted |= tt && tt->state == TEMPLATES_WANT_SLOT;
+        in.is_notifying |= tt && tt->state == TEMPLATES_HAVE_SLOT;
     }
-    if (!f.wanted && !ar->restart_slot.request)
+    if (!in.wanted && !ar->restart_slot.request)
         return;
-    f.healthy = !f.wanted && is_healthy(ar);
-    enum restart_slot_action action = restart_slot_decide(&ar->restart_slot, &f);
+    in.healthy = !in.wanted && is_healthy(ar);
+    enum restart_slot_action action = restart_slot_decide(&ar->restart_slot, &in);
     if (action == RESTART_SLOT_USE)
         use_slot(ar);
     if (action == RESTART_SLOT_REQUEST)

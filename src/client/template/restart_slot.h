@@ -20,15 +20,15 @@ enum restart_slot_action {
 
 /* The current situation of the allocation. */
 struct restart_slot_inputs {
-    bool wanted;      /* A task waits for a slot. */
-    bool begins;      /* A task has the slot and is about to be notified. */
-    bool healthy;     /* All tasks have been healthy for min_healthy_time. */
-    uint64_t granted; /* The number of the last granted request (alloc_turn.given), or 0. */
+    bool wanted;       /* A task waits for a slot. */
+    bool is_notifying; /* A task has the slot and is about to be notified. */
+    bool healthy;      /* All tasks have been healthy for min_healthy_time. */
+    uint64_t granted;  /* The number of the last granted request (alloc_turn.given), or 0. */
 };
 /* Returns the next action for `t`, which is alloc_runner.restart_slot. This is the pure part of
  * restart_slot_update(). */
 enum restart_slot_action restart_slot_decide(const struct restart_slot_state *t,
-                                             const struct restart_slot_inputs *f);
+                                             const struct restart_slot_inputs *in);
 
 /* Requests, uses or releases the slot. Call it whenever the allocation or one of its tasks has
  * changed, which allocs_ops.reconciled reports. */

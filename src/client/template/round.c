@@ -83,13 +83,13 @@ static bool has_value(const struct objs *values, const char *key)
     return false;
 }
 
-static int fill_values(const struct task_template *o, struct round *r, struct render_file *f,
+static int fill_values(const struct task_template *tpl, struct round *r, struct render_file *f,
                        struct err *err)
 {
     struct objs *ret = &f->t.values;
-    if (task_template_add_last_inputs(o, r->a, f) < 0)
+    if (task_template_add_last_inputs(tpl, r->a, f) < 0)
         return -ENOMEM;
-    list_for_each (it, &o->deps) {
+    list_for_each (it, &tpl->deps) {
         struct template_dep *n = list_item(it, struct template_dep, node);
         template_dep_rendered(n);
         struct str json = template_key_value(&n->user);
@@ -114,10 +114,10 @@ static int find_path(const struct round *r, const struct task_env *host, const c
                : e;
 }
 
-static int fill_file(const struct task_template *o, struct round *r, const struct task_env *host,
+static int fill_file(const struct task_template *tpl, struct round *r, const struct task_env *host,
                      struct render_file *f, struct err *err)
 {
-    const struct template *t = task_template_block(o);
+    const struct template *t = task_template_block(tpl);
     unsigned perms = isempty(t->perms) ? 0644 : (unsigned)strtoul(t->perms, NULL, 8);
     *f = (struct render_file){.t = {.text = str_of(arena_strdup(r->a, nonull(t->data))),
                                     .left = arena_strdup(r->a, t->left_delim),
@@ -125,10 +125,10 @@ static int fill_file(const struct task_template *o, struct round *r, const struc
                                     .strict = t->error_missing_key},
                               .own = {t->uid >= 0 ? (uid_t)t->uid : geteuid(),
                                       t->gid >= 0 ? (gid_t)t->gid : getegid(), perms & 07777},
-                              .known = o->marks};
+                              .known = tpl->marks};
     if (t->envvars && !(f->env_name = arena_strdup(r->a, nonull(t->dest))))
         return -ENOMEM;
-    int e = fill_values(o, r, f, err);
+    int e = fill_values(tpl, r, f, err);
     if (e == 0 && !isempty(t->source)) { /* The renderer resolves this path and reads the file. */
         f->source = arena_strdup(r->a, task_env_replace(host, r->a, t->source));
         e = f->source ? 0 : task_env_failure(host);
@@ -163,12 +163,12 @@ static int fill_job(struct task_templates *tt, struct round *r, struct err *err)
     r->job.root.alloc = r->job.dir.path;
     r->job.root.task = arena_strdup(r->a, tr->task->name);
     for (size_t i = 0; i < tt->n && e == 0; i++) {
-        struct task_template *o = &tt->items[i];
-        if (!o->due)
+        struct task_template *tpl = &tt->items[i];
+        if (!tpl->due)
             continue;
         r->which[r->job.n] = i;
-        e = fill_file(o, r, &host, &r->job.files[r->job.n++], err);
-        o->first_change = o->last_change = 0;
+        e = fill_file(tpl, r, &host, &r->job.files[r->job.n++], err);
+        tpl->first_change = tpl->last_change = 0;
     }
     return *err->text ? e : task_env_explain(e, err);
 }

@@ -110,10 +110,10 @@ static void update_damping(struct template_dep *n)
     damping_update(d, template_key_members(&n->user), now_mono());
 }
 
-void task_template_restarts_task(struct task_template *o)
+void task_template_restarts_task(struct task_template *tpl)
 {
-    struct task_runner *tr = o->all->tr;
-    list_for_each (it, &o->deps) {
+    struct task_runner *tr = tpl->all->tr;
+    list_for_each (it, &tpl->deps) {
         struct template_dep *n = list_item(it, struct template_dep, node);
         if (!is_list(n) || !group_has_services(tr->ctx->group))
             continue;
@@ -154,9 +154,9 @@ void template_dep_rendered(struct template_dep *n)
         store_list(n);
 }
 
-static bool awaits_a_name(const struct task_template *o)
+static bool awaits_a_name(const struct task_template *tpl)
 {
-    list_for_each (it, &o->deps) {
+    list_for_each (it, &tpl->deps) {
         const struct template_dep *n = list_item(it, struct template_dep, node);
         if (n->damping && key_lists_names(template_key_name(&n->user)) &&
             damping_deadline(n->damping) < INT64_MAX)
@@ -167,13 +167,13 @@ static bool awaits_a_name(const struct task_template *o)
 
 /* A template that ranges over all services drops the list of one that is gone, with its history. So
  * the list of names decides for those that have become empty, and for its own. */
-nsec_t task_template_held_until(const struct task_template *o)
+nsec_t task_template_held_until(const struct task_template *tpl)
 {
     nsec_t until = INT64_MAX;
-    if (!o->first_change || !o->marks.output || o->has_new_lease)
+    if (!tpl->first_change || !tpl->marks.output || tpl->has_new_lease)
         return 0;
-    const bool skips_empty = awaits_a_name(o);
-    for (const struct list *it = o->deps.next; until && it != &o->deps; it = it->next) {
+    const bool skips_empty = awaits_a_name(tpl);
+    for (const struct list *it = tpl->deps.next; until && it != &tpl->deps; it = it->next) {
         const struct template_dep *n = list_item(it, struct template_dep, node);
         const bool is_skipped = skips_empty && n->damping &&
                                 !key_lists_names(template_key_name(&n->user)) &&

@@ -39,13 +39,13 @@ void templates_store_marks(struct task_templates *tt)
     tt->has_new_marks = false;
 }
 
-void task_template_set_deadline(struct task_template *o, nsec_t until)
+void task_template_set_deadline(struct task_template *tpl, nsec_t until)
 {
-    if (o->notify_deadline == until)
+    if (tpl->notify_deadline == until)
         return;
-    o->notify_deadline = until;
-    o->all->has_new_marks = true;
-    templates_store_marks(o->all);
+    tpl->notify_deadline = until;
+    tpl->all->has_new_marks = true;
+    templates_store_marks(tpl->all);
 }
 
 bool templates_have_stored_marks(const struct task_runner *tr)

@@ -49,7 +49,7 @@ struct volume_backend {
     /* Performs a request, and may block. It runs on a worker thread or, if `privileged`, in its own
      * unit. Results are allocated in `a`. Returns -EOPNOTSUPP if the backend or the file system
      * lacks the operation. */
-    int (*run)(const struct backend_request *o, struct arena *a, struct backend_result *ret,
+    int (*run)(const struct backend_request *req, struct arena *a, struct backend_result *ret,
                struct err *err);
 };
 const struct volume_backend *const *volume_backends(size_t *ret_n);

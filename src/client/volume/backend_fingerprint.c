@@ -53,21 +53,21 @@ static bool is_same_map(const struct smap *a, const struct smap *b)
 
 static void finish_fingerprint(struct backend_fingerprint *l)
 {
-    struct volume_manager *k = l->k;
-    bool changed = !is_same_map(&k->backends, &l->found);
-    arena_free(k->backends_arena);
-    k->backends_arena = take_ptr(l->a);
-    k->backends = l->found;
-    k->fingerprint = backend_fingerprint_cancel(l);
-    k->fingerprinted = true;
+    struct volume_manager *mgr = l->k;
+    bool changed = !is_same_map(&mgr->backends, &l->found);
+    arena_free(mgr->backends_arena);
+    mgr->backends_arena = take_ptr(l->a);
+    mgr->backends = l->found;
+    mgr->fingerprint = backend_fingerprint_cancel(l);
+    mgr->fingerprinted = true;
     if (changed)
-        k->ops->changed(k->env);
+        mgr->ops->changed(mgr->env);
 }
 
 static void record_result(struct backend_query *q, int error, const char *version, const char *text)
 {
     struct backend_fingerprint *l = q->parent;
-    struct volume_manager *k = l->k;
+    struct volume_manager *mgr = l->k;
     if (error == 0)
         error = smap_set(l->a, &l->found, arena_strdup(l->a, q->name), version);
     if (error < 0)
@@ -75,7 +75,7 @@ static void record_result(struct backend_query *q, int error, const char *versio
     if (--l->open > 0)
         return;
     finish_fingerprint(l);
-    k->check_ready(k);
+    mgr->check_ready(mgr);
 }
 
 static void on_plugin_done(void *user, int error, struct str out, const char *text)
@@ -92,13 +92,13 @@ static void on_plugin_done(void *user, int error, struct str out, const char *te
 }
 
 /* Warns once for each FULL_STEP by which the usage rises. */
-static void warn_if_full(struct volume_manager *k, const char *name, int64_t percent)
+static void warn_if_full(struct volume_manager *mgr, const char *name, int64_t percent)
 {
     int64_t step = percent < NEARLY_FULL ? 0 : percent / FULL_STEP;
-    if (step > k->warned_usage)
+    if (step > mgr->warned_usage)
         log_warn("client", "volume plugin \"%s\": \"%s\" is %lld %% full", name,
-                 nonull(k->env->config.settings->host_volume_thin_pool), (long long)percent);
-    k->warned_usage = step;
+                 nonull(mgr->env->config.settings->host_volume_thin_pool), (long long)percent);
+    mgr->warned_usage = step;
 }
 
 static void on_probed(void *user, int error, int64_t percent, const char *text)
@@ -123,12 +123,12 @@ static int probe_backend(struct backend_fingerprint *l, const struct volume_back
 {
     const struct client_config *cf = &l->k->env->config;
     const struct volume_record nobody = {.plugin_id = m->name};
-    const struct backend_request o = {.verb = BACKEND_PROBE,
-                                      .volume = &nobody,
-                                      .volumes_dir = cf->volumes_dir,
-                                      .thin_pool = cf->settings->host_volume_thin_pool};
+    const struct backend_request req = {.verb = BACKEND_PROBE,
+                                        .volume = &nobody,
+                                        .volumes_dir = cf->volumes_dir,
+                                        .thin_pool = cf->settings->host_volume_thin_pool};
     struct backend_query *q = next_query(l, m->name);
-    int r = backend_unit_start(l->k->env, &o, on_probed, q, &q->unit, err);
+    int r = backend_unit_start(l->k->env, &req, on_probed, q, &q->unit, err);
     if (r == 0) {
         l->n++;
         l->open++;
@@ -177,13 +177,13 @@ static void query_plugins(struct backend_fingerprint *l)
 }
 
 /* Other users of a thin pool can fill it too. */
-bool backend_fingerprint_is_due(const struct volume_manager *k)
+bool backend_fingerprint_is_due(const struct volume_manager *mgr)
 {
     size_t n;
     bool due = false;
     const struct volume_backend *const *all = volume_backends(&n);
     for (size_t i = 0; i < n; i++)
-        due |= all[i]->privileged && all[i]->is_available(&k->env->config);
+        due |= all[i]->privileged && all[i]->is_available(&mgr->env->config);
     return due;
 }
 
@@ -202,17 +202,17 @@ static void probe_built_in(struct backend_fingerprint *l)
     }
 }
 
-void backend_fingerprint_start(struct volume_manager *k)
+void backend_fingerprint_start(struct volume_manager *mgr)
 {
-    const char *dir = k->env->config.volumes_dir;
+    const char *dir = mgr->env->config.volumes_dir;
     struct backend_fingerprint *l = isempty(dir) ? NULL : calloc(1, sizeof(*l));
-    k->fingerprinted |= !l;
+    mgr->fingerprinted |= !l;
     if (!l || !(l->a = arena_new(0))) {
         free(l);
         return;
     }
-    l->k = k;
-    k->fingerprint = l;
+    l->k = mgr;
+    mgr->fingerprint = l;
     probe_built_in(l);
     query_plugins(l);
     if (l->open == 0)

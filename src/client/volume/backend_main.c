@@ -11,18 +11,18 @@
 static int perform_request(int in_fd, struct arena *a, int64_t *ret, struct err *err)
 {
     cleanup_buf struct buf request = {0};
-    struct backend_request *o;
+    struct backend_request *req;
     struct backend_result result = {.used = -1};
     int r = read_whole_fd(in_fd, SIZE_MAX, &request);
     if (r == 0)
-        r = backend_request_decode(a, buf_str(&request), &o, err);
+        r = backend_request_decode(a, buf_str(&request), &req, err);
     if (r < 0)
         return r;
-    const struct volume_backend *m = volume_backend_find(o->volume->plugin_id);
+    const struct volume_backend *m = volume_backend_find(req->volume->plugin_id);
     if (!m)
-        return err_set(err, -ENOENT, "there is no maker \"%s\"", o->volume->plugin_id);
-    r = m->run(o, a, &result, err);
-    *ret = o->verb == BACKEND_CREATE ? result.capacity : result.used;
+        return err_set(err, -ENOENT, "there is no maker \"%s\"", req->volume->plugin_id);
+    r = m->run(req, a, &result, err);
+    *ret = req->verb == BACKEND_CREATE ? result.capacity : result.used;
     return r;
 }
 

@@ -39,10 +39,10 @@ int backend_request_decode(struct arena *a, struct str bytes, struct backend_req
     int r = model_decode(&request_schema, a, &in, &got);
     if (r < 0)
         return err_errno(err, r, "order");
-    const struct backend_request *o = got;
-    if (o->verb >= BACKEND_VERB_MAX || !o->volume || isempty(o->volume->plugin_id) ||
-        !has_prefix(o->volumes_dir, "/") ||
-        (o->verb != BACKEND_PROBE && uuid_is_zero(&o->volume->id)))
+    const struct backend_request *req = got;
+    if (req->verb >= BACKEND_VERB_MAX || !req->volume || isempty(req->volume->plugin_id) ||
+        !has_prefix(req->volumes_dir, "/") ||
+        (req->verb != BACKEND_PROBE && uuid_is_zero(&req->volume->id)))
         return err_set(err, -EINVAL, "the order has no volume");
     *ret = got;
     return 0;
@@ -88,23 +88,24 @@ static void on_done(void *user, const struct oneshot_result *result)
     cb(owner, result->error, result->bytes, result->text);
 }
 
-int backend_unit_start(struct client_env *env, const struct backend_request *o, backend_unit_cb cb,
-                       void *user, struct backend_unit **ret, struct err *err)
+int backend_unit_start(struct client_env *env, const struct backend_request *req,
+                       backend_unit_cb cb, void *user, struct backend_unit **ret, struct err *err)
 {
     static const struct oneshot_ops ops = {.describe = describe_unit, .done = on_done};
     cleanup_buf struct buf request = {0};
     char label[300];
-    model_encode(&request_schema, o, &request);
-    snprintf(label, sizeof(label), ONESHOT_VOLUME "%s", o->volume->plugin_id);
+    model_encode(&request_schema, req, &request);
+    snprintf(label, sizeof(label), ONESHOT_VOLUME "%s", req->volume->plugin_id);
     if (isempty(env->config.self))
         return err_set(err, -EOPNOTSUPP, "not supported: \"%s\" without the program nomad",
-                       o->volume->plugin_id);
+                       req->volume->plugin_id);
     struct backend_unit *u = request.failed ? NULL : calloc(1, sizeof(*u));
     if (!u)
         return -ENOMEM;
     *u = (struct backend_unit){.cb = cb, .user = user, .program = env->config.self};
-    const struct oneshot_spec s = {
-        .name = label, .request = buf_str(&request), .slot = {&backend_slots, .ns = o->volume->ns}};
+    const struct oneshot_spec s = {.name = label,
+                                   .request = buf_str(&request),
+                                   .slot = {&backend_slots, .ns = req->volume->ns}};
     int r = oneshot_start(env, &s, &ops, u, &u->oneshot, err);
     if (r < 0)
         free(u);

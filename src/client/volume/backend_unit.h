@@ -17,8 +17,8 @@ struct backend_unit;
 typedef void (*backend_unit_cb)(void *user, int error, int64_t bytes, const char *text);
 
 /* Starts the unit with a copy of the request. `cb` is never called before this returns. */
-int backend_unit_start(struct client_env *env, const struct backend_request *o, backend_unit_cb cb,
-                       void *user, struct backend_unit **ret, struct err *err);
+int backend_unit_start(struct client_env *env, const struct backend_request *req,
+                       backend_unit_cb cb, void *user, struct backend_unit **ret, struct err *err);
 /* Stops the unit. No callback follows. Accepts NULL and returns NULL. */
 struct backend_unit *backend_unit_cancel(struct backend_unit *u);
 

@@ -48,13 +48,13 @@ static int create_subvolume(const char *parent, const char *name, int from, bool
 }
 
 /* A read-only subvolume must be made writable before its files can be removed. */
-static int discard_subvolume(const struct backend_request *o, struct arena *a, const char *path,
+static int discard_subvolume(const struct backend_request *req, struct arena *a, const char *path,
                              struct backend_result *ret, struct err *err)
 {
     cleanup_fd int fd = dir_open_nofollow(AT_FDCWD, path);
     const int r = fd < 0 ? 0 : subvolume_make_writable(fd);
     return r < 0 && r != -ENOTTY ? err_errno(err, r, "%s", path)
-                                 : volume_discard(o, a, path, ret, err);
+                                 : volume_discard(req, a, path, ret, err);
 }
 
 /* A snapshot has an empty directory in place of each nested subvolume. */
@@ -70,19 +70,19 @@ static int check_no_children(const char *path, struct err *err)
     return r < 0 ? err_errno(err, r, "%s", path) : 0;
 }
 
-static int set_limit(const struct backend_request *o, struct arena *a, const char *path,
+static int set_limit(const struct backend_request *req, struct arena *a, const char *path,
                      int64_t bytes, int64_t *ret_used, struct err *err)
 {
     struct helper_volume v = {.path = path, .bytes = bytes};
-    return volume_limit_request(o, a, &v, ret_used, err);
+    return volume_limit_request(req, a, &v, ret_used, err);
 }
 
 /* ---- the backend ---- */
 
-static int create_volume(const struct backend_request *o, struct arena *a, const char *name,
+static int create_volume(const struct backend_request *req, struct arena *a, const char *name,
                          struct backend_result *ret, struct err *err)
 {
-    const struct volume_record *v = o->volume;
+    const struct volume_record *v = req->volume;
     const int64_t bytes = volume_size_of(v);
     struct volume_owner owner;
     bool fresh = access(ret->path, F_OK) < 0;
@@ -90,17 +90,17 @@ static int create_volume(const struct backend_request *o, struct arena *a, const
     int r = volume_owner_parse(&v->parameters, &owner, err);
     if (r < 0)
         return r;
-    if (mkdir(o->volumes_dir, 0700) < 0 && errno != EEXIST)
-        return err_errno(err, -errno, "cannot make %s (client.host_volumes_dir)", o->volumes_dir);
-    if (fresh && (r = create_subvolume(o->volumes_dir, name, -1, false)) < 0)
+    if (mkdir(req->volumes_dir, 0700) < 0 && errno != EEXIST)
+        return err_errno(err, -errno, "cannot make %s (client.host_volumes_dir)", req->volumes_dir);
+    if (fresh && (r = create_subvolume(req->volumes_dir, name, -1, false)) < 0)
         return err_errno(err, r, "cannot make %s", ret->path);
     cleanup_fd int fd = dir_open_nofollow(AT_FDCWD, ret->path);
     if (fd < 0 || (fresh && (fchown(fd, owner.uid, owner.gid) < 0 || fchmod(fd, owner.mode) < 0)))
         r = err_errno(err, fd < 0 ? fd : -errno, "%s", ret->path);
-    if (r == 0 && !fresh && set_limit(o, a, name, -1, &used, NULL) == 0)
+    if (r == 0 && !fresh && set_limit(req, a, name, -1, &used, NULL) == 0)
         r = volume_size_check(v, used, err);
     if (r == 0 && (bytes || !fresh))
-        r = set_limit(o, a, name, bytes, NULL, bytes ? err : NULL);
+        r = set_limit(req, a, name, bytes, NULL, bytes ? err : NULL);
     if (r == -EOPNOTSUPP && !bytes) /* Quotas are not needed without a limit. */
         r = 0;
     if (r < 0 && fresh)
@@ -109,39 +109,39 @@ static int create_volume(const struct backend_request *o, struct arena *a, const
     return r;
 }
 
-static int create_snapshot(const struct backend_request *o, struct arena *a, const char *at,
+static int create_snapshot(const struct backend_request *req, struct arena *a, const char *at,
                            struct backend_result *ret, struct err *err)
 {
-    int r = access(at, F_OK) == 0 ? 0 : volume_snapshot_parents(o, err);
+    int r = access(at, F_OK) == 0 ? 0 : volume_snapshot_parents(req, err);
     cleanup_fd int fd = dir_open_nofollow(AT_FDCWD, ret->path);
     if (r == 0 && access(at, F_OK) < 0) {
         const char *parent = arena_strndup(a, at, (size_t)(strrchr(at, '/') - at));
-        r = fd < 0 ? fd : parent ? create_subvolume(parent, o->snapshot, fd, true) : -ENOMEM;
+        r = fd < 0 ? fd : parent ? create_subvolume(parent, req->snapshot, fd, true) : -ENOMEM;
         if (r < 0)
-            return err_errno(err, r, "snapshot \"%s\"", o->snapshot);
+            return err_errno(err, r, "snapshot \"%s\"", req->snapshot);
     }
     if (r == 0)
-        (void)set_limit(o, a, at + strlen(o->volumes_dir) + 1, -1, &ret->used, NULL);
+        (void)set_limit(req, a, at + strlen(req->volumes_dir) + 1, -1, &ret->used, NULL);
     return r;
 }
 
 /* The exchange is atomic: the volume has either its old or its restored content. */
-static int restore_snapshot(const struct backend_request *o, struct arena *a, const char *at,
+static int restore_snapshot(const struct backend_request *req, struct arena *a, const char *at,
                             struct backend_result *ret, struct err *err)
 {
-    const char *name = arena_printf(a, ".restored-%s", UUID_Z(&o->volume->id));
-    const char *part = arena_printf(a, "%s/%s", o->volumes_dir, nonull(name));
+    const char *name = arena_printf(a, ".restored-%s", UUID_Z(&req->volume->id));
+    const char *part = arena_printf(a, "%s/%s", req->volumes_dir, nonull(name));
     cleanup_fd int from = dir_open_nofollow(AT_FDCWD, at);
     if (from < 0)
-        return err_errno(err, from, "snapshot \"%s\"", o->snapshot);
-    int r = name && part ? discard_subvolume(o, a, part, ret, err) : -ENOMEM;
-    if (r == 0 && (r = create_subvolume(o->volumes_dir, name, from, false)) < 0)
+        return err_errno(err, from, "snapshot \"%s\"", req->snapshot);
+    int r = name && part ? discard_subvolume(req, a, part, ret, err) : -ENOMEM;
+    if (r == 0 && (r = create_subvolume(req->volumes_dir, name, from, false)) < 0)
         err_errno(err, r, "%s", part);
-    if (r == 0 && o->volume->capacity)
-        r = set_limit(o, a, name, o->volume->capacity, NULL, err);
+    if (r == 0 && req->volume->capacity)
+        r = set_limit(req, a, name, req->volume->capacity, NULL, err);
     if (r == 0 && renameat2(AT_FDCWD, part, AT_FDCWD, ret->path, RENAME_EXCHANGE) < 0)
         r = err_errno(err, -errno, "%s", ret->path);
-    return r < 0 ? r : discard_subvolume(o, a, part, ret, err);
+    return r < 0 ? r : discard_subvolume(req, a, part, ret, err);
 }
 
 struct removal {
@@ -157,28 +157,28 @@ static int remove_snapshot(void *ctx, const char *path, struct err *err)
     return discard_subvolume(r->o, r->a, path, r->ret, err);
 }
 
-static int btrfs_run(const struct backend_request *o, struct arena *a, struct backend_result *ret,
+static int btrfs_run(const struct backend_request *req, struct arena *a, struct backend_result *ret,
                      struct err *err)
 {
-    const char *name = arena_strdup(a, UUID_Z(&o->volume->id)), *at = NULL;
-    ret->path = volume_dir_path(o, a);
+    const char *name = arena_strdup(a, UUID_Z(&req->volume->id)), *at = NULL;
+    ret->path = volume_dir_path(req, a);
     if (!name || !ret->path)
         return -ENOMEM;
-    if (o->verb == BACKEND_CREATE)
-        return create_volume(o, a, name, ret, err);
-    if (o->verb == BACKEND_MEASURE)
-        return set_limit(o, a, name, -1, &ret->used, err);
-    if (o->verb == BACKEND_REMOVE) {
-        int r = volume_snapshots_each(o, a, remove_snapshot, &(struct removal){o, a, ret}, err);
-        return r < 0 ? r : discard_subvolume(o, a, ret->path, ret, err);
+    if (req->verb == BACKEND_CREATE)
+        return create_volume(req, a, name, ret, err);
+    if (req->verb == BACKEND_MEASURE)
+        return set_limit(req, a, name, -1, &ret->used, err);
+    if (req->verb == BACKEND_REMOVE) {
+        int r = volume_snapshots_each(req, a, remove_snapshot, &(struct removal){req, a, ret}, err);
+        return r < 0 ? r : discard_subvolume(req, a, ret->path, ret, err);
     }
-    int r = volume_snapshot_path(o, a, &at, err);
-    if (r == 0 && (o->verb == BACKEND_SNAPSHOT || o->verb == BACKEND_RESTORE))
+    int r = volume_snapshot_path(req, a, &at, err);
+    if (r == 0 && (req->verb == BACKEND_SNAPSHOT || req->verb == BACKEND_RESTORE))
         r = check_no_children(ret->path, err);
-    return r < 0                         ? r
-           : o->verb == BACKEND_SNAPSHOT ? create_snapshot(o, a, at, ret, err)
-           : o->verb == BACKEND_RESTORE  ? restore_snapshot(o, a, at, ret, err)
-                                         : discard_subvolume(o, a, at, ret, err);
+    return r < 0                           ? r
+           : req->verb == BACKEND_SNAPSHOT ? create_snapshot(req, a, at, ret, err)
+           : req->verb == BACKEND_RESTORE  ? restore_snapshot(req, a, at, ret, err)
+                                           : discard_subvolume(req, a, at, ret, err);
 }
 
 const struct volume_backend volume_backend_btrfs = {

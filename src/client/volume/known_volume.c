@@ -4,9 +4,9 @@
 
 #include "client/volume/manager_internal.h"
 
-struct known_volume *known_volume_find(const struct volume_manager *k, const struct uuid *id)
+struct known_volume *known_volume_find(const struct volume_manager *mgr, const struct uuid *id)
 {
-    list_for_each (it, &k->volumes) {
+    list_for_each (it, &mgr->volumes) {
         struct known_volume *v = list_item(it, struct known_volume, node);
         if (uuid_eq(&v->record->id, id))
             return v;
@@ -35,9 +35,9 @@ int known_volume_set(struct known_volume *v, const struct volume_record *r)
     return 0;
 }
 
-struct known_volume *known_volume_named(const struct volume_manager *k, const char *name)
+struct known_volume *known_volume_named(const struct volume_manager *mgr, const char *name)
 {
-    list_for_each (it, &k->volumes) {
+    list_for_each (it, &mgr->volumes) {
         struct known_volume *v = list_item(it, struct known_volume, node);
         if (streq(v->record->name, name))
             return v;
@@ -45,27 +45,27 @@ struct known_volume *known_volume_named(const struct volume_manager *k, const ch
     return NULL;
 }
 
-struct known_volume *known_volume_new(struct volume_manager *k, const struct volume_record *r)
+struct known_volume *known_volume_new(struct volume_manager *mgr, const struct volume_record *r)
 {
     struct known_volume *v = calloc(1, sizeof(*v));
     if (!v || known_volume_set(v, r) < 0) {
         free(v);
         return NULL;
     }
-    list_add_tail(&k->volumes, &v->node);
+    list_add_tail(&mgr->volumes, &v->node);
     return v;
 }
 
-struct volume_change *volume_change_new(struct volume_manager *k, enum volume_manager_op what)
+struct volume_change *volume_change_new(struct volume_manager *mgr, enum volume_manager_op what)
 {
     struct volume_change *ch = calloc(1, sizeof(*ch));
     if (!ch || !(ch->a = arena_new(0))) {
         free(ch);
         return NULL;
     }
-    ch->k = k;
+    ch->mgr = mgr;
     ch->op = what;
-    list_add_tail(&k->changes, &ch->node);
+    list_add_tail(&mgr->changes, &ch->node);
     return ch;
 }
 
@@ -80,7 +80,7 @@ void volume_change_drop(struct volume_change *ch)
         rpc_fail(call, 503, "agent is shutting down");
     }
     if (ch->work_pending) { /* The work's completion callback frees it. */
-        ch->k = NULL;
+        ch->mgr = NULL;
         return;
     }
     arena_free(ch->a);

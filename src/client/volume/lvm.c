@@ -308,23 +308,23 @@ static int run_snapshot(struct lvm *l, struct backend_result *ret, struct err *e
                                            : remove_snapshot(l, at, err);
 }
 
-static int lvm_run(const struct backend_request *o, struct arena *a, struct backend_result *ret,
+static int lvm_run(const struct backend_request *req, struct arena *a, struct backend_result *ret,
                    struct err *err)
 {
-    struct lvm l = {.o = o, .a = a};
-    if (o->verb != BACKEND_PROBE) {
-        l.name = lvm_name(a, &o->volume->id);
-        l.path = ret->path = volume_dir_path(o, a);
+    struct lvm l = {.o = req, .a = a};
+    if (req->verb != BACKEND_PROBE) {
+        l.name = lvm_name(a, &req->volume->id);
+        l.path = ret->path = volume_dir_path(req, a);
         if (!l.name || !l.path)
             return -ENOMEM;
     }
     int r = list_volumes(&l, err);
     if (r < 0)
         return r;
-    return o->verb == BACKEND_PROBE    ? probe_pool(&l, ret, err)
-           : o->verb == BACKEND_CREATE ? ensure_volume(&l, ret, err)
-           : o->verb == BACKEND_REMOVE ? remove_all(&l, err)
-                                       : run_snapshot(&l, ret, err);
+    return req->verb == BACKEND_PROBE    ? probe_pool(&l, ret, err)
+           : req->verb == BACKEND_CREATE ? ensure_volume(&l, ret, err)
+           : req->verb == BACKEND_REMOVE ? remove_all(&l, err)
+                                         : run_snapshot(&l, ret, err);
 }
 
 const struct volume_backend volume_backend_lvm = {.name = "lvm",

@@ -76,20 +76,20 @@ int lvm_unmount(const char *path, struct err *err)
 
 /* ---- snapshots ---- */
 
-int lvm_mount_snapshot(const struct backend_request *o, struct arena *a, const struct lvm_volume *v,
-                       struct err *err)
+int lvm_mount_snapshot(const struct backend_request *req, struct arena *a,
+                       const struct lvm_volume *v, struct err *err)
 {
     const char *path;
-    int r = volume_snapshot_path(o, a, &path, err);
+    int r = volume_snapshot_path(req, a, &path, err);
     if (r == 0)
-        r = volume_snapshot_parents(o, err);
+        r = volume_snapshot_parents(req, err);
     return r < 0 ? r : lvm_mount(a, v, path, true, err);
 }
 
-int lvm_unmount_snapshot(const struct backend_request *o, struct arena *a, struct err *err)
+int lvm_unmount_snapshot(const struct backend_request *req, struct arena *a, struct err *err)
 {
     const char *path;
-    int r = volume_snapshot_path(o, a, &path, err);
+    int r = volume_snapshot_path(req, a, &path, err);
     return r < 0 ? r : lvm_unmount(path, err);
 }
 
@@ -100,17 +100,17 @@ static int remove_empty(void *ctx unused_arg, const char *path, struct err *err 
     return 0;
 }
 
-void lvm_mount_snapshots(const struct backend_request *o, struct arena *a,
+void lvm_mount_snapshots(const struct backend_request *req, struct arena *a,
                          const struct lvm_list *all)
 {
-    (void)volume_snapshots_each(o, a, remove_empty, NULL, NULL);
+    (void)volume_snapshots_each(req, a, remove_empty, NULL, NULL);
     for (size_t i = 0; i < all->n; i++) {
-        struct backend_request one = *o;
+        struct backend_request one = *req;
         struct err err = {0};
-        one.snapshot = lvm_snapshot_of(a, &o->volume->id, all->items[i].name);
+        one.snapshot = lvm_snapshot_of(a, &req->volume->id, all->items[i].name);
         if (one.snapshot && lvm_mount_snapshot(&one, a, &all->items[i], &err) < 0)
             syslog(LOG_WARNING, "snapshot \"%s\" of volume \"%s\": %s", one.snapshot,
-                   o->volume->name, err.text);
+                   req->volume->name, err.text);
     }
 }
 
@@ -119,7 +119,7 @@ static int unmount_one(void *ctx unused_arg, const char *path, struct err *err)
     return lvm_unmount(path, err);
 }
 
-int lvm_unmount_snapshots(const struct backend_request *o, struct arena *a, struct err *err)
+int lvm_unmount_snapshots(const struct backend_request *req, struct arena *a, struct err *err)
 {
-    return volume_snapshots_each(o, a, unmount_one, NULL, err);
+    return volume_snapshots_each(req, a, unmount_one, NULL, err);
 }

@@ -14,10 +14,10 @@ int lvm_mount(struct arena *a, const struct lvm_volume *v, const char *path, boo
 int lvm_unmount(const char *path, struct err *err);
 
 /* Mounts `v` as the snapshot that the request names. */
-int lvm_mount_snapshot(const struct backend_request *o, struct arena *a, const struct lvm_volume *v,
-                       struct err *err);
-int lvm_unmount_snapshot(const struct backend_request *o, struct arena *a, struct err *err);
+int lvm_mount_snapshot(const struct backend_request *req, struct arena *a,
+                       const struct lvm_volume *v, struct err *err);
+int lvm_unmount_snapshot(const struct backend_request *req, struct arena *a, struct err *err);
 /* Mounts all of the volume's snapshots that are in `all`. Failures are only logged. */
-void lvm_mount_snapshots(const struct backend_request *o, struct arena *a,
+void lvm_mount_snapshots(const struct backend_request *req, struct arena *a,
                          const struct lvm_list *all);
-int lvm_unmount_snapshots(const struct backend_request *o, struct arena *a, struct err *err);
+int lvm_unmount_snapshots(const struct backend_request *req, struct arena *a, struct err *err);

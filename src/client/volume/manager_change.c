@@ -53,9 +53,9 @@ static void on_saved(void *user, int r)
     advance_change(ch);
 }
 
-static int open_store(struct volume_manager *k, struct err *err)
+static int open_store(struct volume_manager *mgr, struct err *err)
 {
-    return k->store ? 0 : record_store_create(k->env->loop, k->dir, &k->store, err);
+    return mgr->store ? 0 : record_store_create(mgr->env->loop, mgr->dir, &mgr->store, err);
 }
 
 /* Returns true if advance_change() will be called once the record is written, or false on
@@ -64,13 +64,13 @@ static bool save_record(struct volume_change *ch, int64_t phase)
 {
     cleanup_buf struct buf b = {0};
     struct volume_record *r = ch->volume->record;
-    int e = open_store(ch->k, &ch->err);
+    int e = open_store(ch->mgr, &ch->err);
     r->phase = phase;
     r->snapshot = phase == VOLUME_PHASE_RESTORING ? ch->snapshot : NULL;
     record_serialize(&volume_record_kind, r, &b);
     r->snapshot = NULL; /* The string belongs to the change's arena. */
     if (e == 0)
-        e = b.failed ? -ENOMEM : record_store_save(ch->k->store, &r->id, &b, true, on_saved, ch);
+        e = b.failed ? -ENOMEM : record_store_save(ch->mgr->store, &r->id, &b, true, on_saved, ch);
     if (e < 0)
         fail_change(ch, 500, e);
     return e == 0;
@@ -79,8 +79,8 @@ static bool save_record(struct volume_change *ch, int64_t phase)
 static void forget_volume(struct volume_change *ch)
 {
     struct known_volume *v = take_ptr(ch->volume);
-    if (ch->k->store || open_store(ch->k, NULL) == 0)
-        (void)record_store_remove(ch->k->store, &v->record->id);
+    if (ch->mgr->store || open_store(ch->mgr, NULL) == 0)
+        (void)record_store_remove(ch->mgr->store, &v->record->id);
     known_volume_free(v);
 }
 
@@ -114,7 +114,7 @@ static void on_backend_done(struct env_work *w, struct client_env *env)
     ch->work_pending = false;
     for (size_t i = 0; env && i < ch->result.garbage.n; i++) /* Otherwise the next agent does. */
         env_remove_fairly(env, strdup(ch->result.garbage.items[i]), ch->want->ns);
-    if (!env || !ch->k) {
+    if (!env || !ch->mgr) {
         volume_change_drop(ch);
         return;
     }
@@ -156,11 +156,11 @@ static void on_plugin_done(void *user, int error, struct str out, const char *te
 
 static int start_plugin(struct volume_change *ch)
 {
-    const struct client_config *cf = &ch->k->env->config;
+    const struct client_config *cf = &ch->mgr->env->config;
     const struct plugin_node_info place = {.plugin_dir = cf->volume_plugin_dir,
                                            .volumes_dir = cf->volumes_dir,
                                            .node_pool = cf->node_pool,
-                                           .node_id = &ch->k->env->node_id};
+                                           .node_id = &ch->mgr->env->node_id};
     struct plugin_command c = {.dir = cf->volume_plugin_dir,
                                .name = ch->want->plugin_id,
                                .operation = plugin_operation(ch->request.verb),
@@ -172,13 +172,13 @@ static int start_plugin(struct volume_change *ch)
         return err_set(&ch->err, -EOPNOTSUPP, "not supported: snapshots of volumes made by \"%s\"",
                        c.name);
     int r = plugin_environment(&place, &ch->request, ch->a, &c.environment);
-    return r < 0 ? r : plugin_run_start(ch->k->env, &c, on_plugin_done, ch, &ch->run, &ch->err);
+    return r < 0 ? r : plugin_run_start(ch->mgr->env, &c, on_plugin_done, ch, &ch->run, &ch->err);
 }
 
 /* Returns true if the backend has been started. */
 static bool start_backend(struct volume_change *ch)
 {
-    const struct client_config *cf = &ch->k->env->config;
+    const struct client_config *cf = &ch->mgr->env->config;
     enum backend_verb verb = plans[ch->op].verb;
     const struct volume_backend *backend = choose_backend(ch->want, verb);
     if (ch->error || verb == BACKEND_VERB_MAX || ch->describes ||
@@ -194,7 +194,8 @@ static bool start_backend(struct volume_change *ch)
                                            .remove_marker = ch->remove_marker};
     ch->result = (struct backend_result){.path = ch->want->host_path, .used = -1};
     if (backend && backend->privileged) {
-        int r = backend_unit_start(ch->k->env, &ch->request, on_unit_done, ch, &ch->unit, &ch->err);
+        int r =
+            backend_unit_start(ch->mgr->env, &ch->request, on_unit_done, ch, &ch->unit, &ch->err);
         if (r < 0)
             fail_change(ch, http_code_of(r), r);
         return r == 0;
@@ -207,7 +208,7 @@ static bool start_backend(struct volume_change *ch)
                                      .own_thread = true, /* A backend may wait for the helper. */
                                      .lane = walks_tree ? LANE_TREES : LANE_VOLUMES};
         ch->work_pending = true;
-        env_work_queue_fairly(ch->k->env, &ch->work, ch->want->ns);
+        env_work_queue_fairly(ch->mgr->env, &ch->work, ch->want->ns);
         return true;
     }
     int r = start_plugin(ch);
@@ -294,7 +295,7 @@ static void send_response(struct volume_change *ch)
 
 static void finish_change(struct volume_change *ch)
 {
-    struct volume_manager *k = ch->k;
+    struct volume_manager *mgr = ch->mgr;
     const struct plan *p = &plans[ch->op];
     bool gone = ch->error ? ch->phase == VOLUME_PHASE_CREATING : p->after == FORGOTTEN;
     if (ch->error)
@@ -310,13 +311,13 @@ static void finish_change(struct volume_change *ch)
     else if (has_changed)
         ch->volume->available = true;
     if (has_changed)
-        k->ops->changed(k->env);
+        mgr->ops->changed(mgr->env);
     send_response(ch);
     volume_change_drop(ch);
-    k->dispatch(k);
-    k->check_ready(k);
-    if (k->cleared)
-        k->env->ops->work_done(k->env);
+    mgr->dispatch(mgr);
+    mgr->check_ready(mgr);
+    if (mgr->cleared)
+        mgr->env->ops->work_done(mgr->env);
 }
 
 void volume_change_begin(struct volume_change *ch, int refused)

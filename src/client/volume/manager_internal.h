@@ -23,7 +23,7 @@ struct volume_manager {
     /* Callbacks for the manager's other files. `dispatch` starts the changes that can start.
      * `check_ready` reports that a part of the startup work has finished, perhaps the last; do not
      * call it from inside volume_manager_start(). */
-    void (*dispatch)(struct volume_manager *k), (*check_ready)(struct volume_manager *k);
+    void (*dispatch)(struct volume_manager *mgr), (*check_ready)(struct volume_manager *mgr);
     char *dir;                  /* The directory of the records. */
     struct record_store *store; /* NULL until the first write. */
     struct list volumes, changes;
@@ -47,7 +47,7 @@ enum change_stage { CHANGE_RECORD_INTENT, CHANGE_RUN_BACKEND, CHANGE_COMMIT, CHA
 
 struct volume_change {
     struct list node;
-    struct volume_manager *k; /* NULL once the manager has been freed. */
+    struct volume_manager *mgr; /* NULL once the manager has been freed. */
     enum volume_manager_op op;
     struct rpc_call *call; /* NULL if no caller waits for the result. */
     bool is_requested; /* The servers requested the change, even if the caller has disconnected. */
@@ -74,10 +74,10 @@ struct volume_change {
 };
 
 /* Starts each queued change whose volume is idle. */
-void volume_changes_dispatch(struct volume_manager *k);
+void volume_changes_dispatch(struct volume_manager *mgr);
 /* Appends a new change to the manager's `changes`. The caller sets `want`, allocated in the
  * change's arena. */
-struct volume_change *volume_change_new(struct volume_manager *k, enum volume_manager_op what);
+struct volume_change *volume_change_new(struct volume_manager *mgr, enum volume_manager_op what);
 /* Cancels and frees a change. A waiting caller gets an error. */
 void volume_change_drop(struct volume_change *ch);
 /* Carries out a change if `refused` is 0. A negative value fails it with `ch->err`, and 1 completes
@@ -86,15 +86,15 @@ void volume_change_begin(struct volume_change *ch, int refused);
 /* Returns whether the change requires that no task uses the volume. */
 bool volume_change_is_exclusive(const struct volume_change *ch);
 
-struct known_volume *known_volume_find(const struct volume_manager *k, const struct uuid *id);
-struct known_volume *known_volume_named(const struct volume_manager *k, const char *name);
-struct known_volume *known_volume_new(struct volume_manager *k, const struct volume_record *r);
+struct known_volume *known_volume_find(const struct volume_manager *mgr, const struct uuid *id);
+struct known_volume *known_volume_named(const struct volume_manager *mgr, const char *name);
+struct known_volume *known_volume_new(struct volume_manager *mgr, const struct volume_record *r);
 void known_volume_free(struct known_volume *v);
 /* Replaces the volume's record with a copy of `r`. Returns 0 or -ENOMEM. */
 int known_volume_set(struct known_volume *v, const struct volume_record *r);
 
 /* Detects the available backends and plugins, then sets the manager's `fingerprinted`. */
-void backend_fingerprint_start(struct volume_manager *k);
+void backend_fingerprint_start(struct volume_manager *mgr);
 /* Returns whether the result can change by itself, so that the fingerprint must be repeated. */
-bool backend_fingerprint_is_due(const struct volume_manager *k);
+bool backend_fingerprint_is_due(const struct volume_manager *mgr);
 struct backend_fingerprint *backend_fingerprint_cancel(struct backend_fingerprint *l);

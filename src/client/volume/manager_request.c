@@ -15,18 +15,18 @@ static int refuse_change(struct volume_change *ch, int code, int error)
     return error;
 }
 
-static bool is_name_taken(const struct volume_manager *k, const char *name)
+static bool is_name_taken(const struct volume_manager *mgr, const char *name)
 {
-    return omap_get(&k->env->config.volumes, name) || known_volume_named(k, name);
+    return omap_get(&mgr->env->config.volumes, name) || known_volume_named(mgr, name);
 }
 
 /* A privileged backend is accepted even if its probe has failed, because it explains the error
  * itself. */
-static bool is_backend_available(const struct volume_manager *k, const char *backend)
+static bool is_backend_available(const struct volume_manager *mgr, const char *backend)
 {
     const struct volume_backend *m = volume_backend_find(backend);
-    return !m || smap_get(&k->backends, backend) ||
-           (m->privileged && m->is_available(&k->env->config));
+    return !m || smap_get(&mgr->backends, backend) ||
+           (m->privileged && m->is_available(&mgr->env->config));
 }
 
 static int check_new(struct volume_change *ch)
@@ -35,11 +35,11 @@ static int check_new(struct volume_change *ch)
     if (uuid_is_zero(&v->id) || isempty(v->name))
         return refuse_change(ch, 400,
                              err_set(&ch->err, -EINVAL, "a volume needs an ID and a name"));
-    if (is_name_taken(ch->k, v->name))
+    if (is_name_taken(ch->mgr, v->name))
         return refuse_change(
             ch, 409,
             err_set(&ch->err, -EEXIST, "volume name \"%s\" already exists on this node", v->name));
-    if (isempty(ch->k->env->config.volumes_dir) || !is_backend_available(ch->k, v->plugin_id))
+    if (isempty(ch->mgr->env->config.volumes_dir) || !is_backend_available(ch->mgr, v->plugin_id))
         return refuse_change(
             ch, 400,
             err_set(&ch->err, -EOPNOTSUPP, "this node has no plugin \"%s\"", nonull(v->plugin_id)));
@@ -61,9 +61,9 @@ static int check_path(struct volume_change *ch)
 
 static int check_users(struct volume_change *ch)
 {
-    const struct volume_manager *k = ch->k;
+    const struct volume_manager *mgr = ch->mgr;
     const char *user = ch->is_requested && ch->volume
-                           ? k->ops->user_of(k->env, ch->a, ch->volume->record->name)
+                           ? mgr->ops->user_of(mgr->env, ch->a, ch->volume->record->name)
                            : NULL;
     return user ? refuse_change(ch, 409,
                                 err_set(&ch->err, -EBUSY, "volume \"%s\" is in use by %s",
@@ -117,9 +117,9 @@ static int merge_request(struct volume_change *ch)
  * one. */
 static int replace_foreign_path(struct volume_change *ch)
 {
-    const struct backend_request o = {.volume = ch->want,
-                                      .volumes_dir = nonull(ch->k->env->config.volumes_dir)};
-    const char *own = volume_dir_path(&o, ch->a);
+    const struct backend_request req = {.volume = ch->want,
+                                        .volumes_dir = nonull(ch->mgr->env->config.volumes_dir)};
+    const char *own = volume_dir_path(&req, ch->a);
     if (!own)
         return refuse_change(ch, 503, -ENOMEM);
     if (!isempty(ch->want->host_path) && !streq(ch->want->host_path, own))
@@ -157,18 +157,18 @@ static int prepare_change(struct volume_change *ch)
         r = replace_foreign_path(ch);
     if (r == 0 && volume_change_is_exclusive(ch))
         r = check_users(ch);
-    if (r == 0 && !ch->volume && !(ch->volume = known_volume_new(ch->k, ch->want)))
+    if (r == 0 && !ch->volume && !(ch->volume = known_volume_new(ch->mgr, ch->want)))
         r = refuse_change(ch, 503, -ENOMEM);
     return r;
 }
 
 /* ---- the queue ---- */
 
-static struct volume_change *next_ready_change(struct volume_manager *k)
+static struct volume_change *next_ready_change(struct volume_manager *mgr)
 {
-    list_for_each (it, &k->changes) {
+    list_for_each (it, &mgr->changes) {
         struct volume_change *ch = list_item(it, struct volume_change, node);
-        struct known_volume *v = ch->begun ? NULL : known_volume_find(k, &ch->want->id);
+        struct known_volume *v = ch->begun ? NULL : known_volume_find(mgr, &ch->want->id);
         if (ch->begun || (v && v->change))
             continue;
         ch->volume = v;
@@ -177,9 +177,9 @@ static struct volume_change *next_ready_change(struct volume_manager *k)
     return NULL;
 }
 
-void volume_changes_dispatch(struct volume_manager *k)
+void volume_changes_dispatch(struct volume_manager *mgr)
 {
-    for (struct volume_change *ch; k->listed && (ch = next_ready_change(k));) {
+    for (struct volume_change *ch; mgr->listed && (ch = next_ready_change(mgr));) {
         ch->begun = true;
         int r = prepare_change(ch);
         if (r == 0)
@@ -205,12 +205,12 @@ static void on_cancel(struct rpc_call *call)
 }
 
 /* The servers send one change of a volume at a time, but they forward every user's usage query. */
-static bool throttle_usage_query(const struct volume_manager *k, struct rpc_call *call)
+static bool throttle_usage_query(const struct volume_manager *mgr, struct rpc_call *call)
 {
     enum { QUERIES_MAX = 64 };
     const struct node_volume_args *args = call->args;
     size_t n = 0;
-    list_for_each (it, &k->changes) {
+    list_for_each (it, &mgr->changes) {
         const struct volume_change *ch = list_item(it, struct volume_change, node);
         n += ch->op == MANAGER_OP_USAGE && streq(ch->want->ns, args->c.ns);
     }
@@ -234,7 +234,7 @@ static struct volume_record *record_from_args(struct arena *a, const struct node
                                     .capacity_max = args->capacity_max,
                                     .capacity = args->capacity,
                                     .parameters = args->parameters,
-                                    .since = args->order_time,
+                                    .since = args->request_time,
                                     .create_time = args->create_time,
                                     .arriving = args->arriving,
                                     .capabilities = args->capabilities,
@@ -242,13 +242,13 @@ static struct volume_record *record_from_args(struct arena *a, const struct node
     return model_copy(&volume_record_schema, a, &r);
 }
 
-void volume_manager_call(struct volume_manager *k, enum volume_manager_op what,
+void volume_manager_call(struct volume_manager *mgr, enum volume_manager_op what,
                          struct rpc_call *call)
 {
     const struct node_volume_args *args = call->args;
-    if (what == MANAGER_OP_USAGE && throttle_usage_query(k, call))
+    if (what == MANAGER_OP_USAGE && throttle_usage_query(mgr, call))
         return;
-    struct volume_change *ch = volume_change_new(k, what);
+    struct volume_change *ch = volume_change_new(mgr, what);
     if (ch && (ch->want = record_from_args(ch->a, args)))
         ch->snapshot = arena_strdup(ch->a, args->snapshot);
     if (!ch || !ch->want) {
@@ -265,10 +265,10 @@ void volume_manager_call(struct volume_manager *k, enum volume_manager_op what,
     ch->create_marker = args->create_marker;
     ch->remove_marker = args->remove_marker;
     ch->describes = what == MANAGER_OP_USAGE && args->describe;
-    ch->redefines = args->order_time != 0;
+    ch->redefines = args->request_time != 0;
     ch->call = call;
     ch->is_requested = true;
     call->cancel = on_cancel;
     call->waiter = ch;
-    volume_changes_dispatch(k);
+    volume_changes_dispatch(mgr);
 }

@@ -6,24 +6,24 @@
 #include "client/volume/volume_copy.h"
 #include "client/volume/volume_dir.h"
 
-static int mkdir_run(const struct backend_request *o, struct arena *a, struct backend_result *ret,
+static int mkdir_run(const struct backend_request *req, struct arena *a, struct backend_result *ret,
                      struct err *err)
 {
-    const char *path = o->verb == BACKEND_MEASURE ? ret->path : volume_dir_path(o, a);
+    const char *path = req->verb == BACKEND_MEASURE ? ret->path : volume_dir_path(req, a);
     if (!path)
         return -ENOMEM;
     ret->path = path;
-    if (o->verb == BACKEND_CREATE) {
-        cleanup_fd int fd = volume_dir_make(o, path, err);
+    if (req->verb == BACKEND_CREATE) {
+        cleanup_fd int fd = volume_dir_make(req, path, err);
         return MIN(fd, 0);
     }
-    if (o->verb == BACKEND_REMOVE)
-        return volume_dir_remove(o, a, path, ret, err);
-    if (o->verb == BACKEND_MEASURE) {
+    if (req->verb == BACKEND_REMOVE)
+        return volume_dir_remove(req, a, path, ret, err);
+    if (req->verb == BACKEND_MEASURE) {
         ret->used = volume_dir_used(path);
         return 0;
     }
-    return volume_copy(o, a, path, ret, err);
+    return volume_copy(req, a, path, ret, err);
 }
 
 const struct volume_backend volume_backend_mkdir = {

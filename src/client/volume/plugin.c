@@ -54,13 +54,13 @@ static const char *parameters_of(struct arena *a, const struct smap *m)
     return b.failed ? NULL : arena_strndup(a, b.p, b.n);
 }
 
-int plugin_environment(const struct plugin_node_info *p, const struct backend_request *o,
+int plugin_environment(const struct plugin_node_info *p, const struct backend_request *req,
                        struct arena *a, struct strs *ret)
 {
-    const struct volume_record *v = o->volume;
+    const struct volume_record *v = req->volume;
     const char *parameters = parameters_of(a, &v->parameters);
     const char *const texts[][2] = {
-        {"DHV_OPERATION", plugin_operation(o->verb)},
+        {"DHV_OPERATION", plugin_operation(req->verb)},
         {"DHV_VOLUMES_DIR", p->volumes_dir},
         {"DHV_PLUGIN_DIR", p->plugin_dir},
         {"DHV_NODE_POOL", p->node_pool},
@@ -74,11 +74,11 @@ int plugin_environment(const struct plugin_node_info *p, const struct backend_re
     int r = parameters ? strs_add(a, ret, PLUGIN_PATH) : -ENOMEM;
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(texts); i++)
         r = add_variable(a, ret, texts[i][0], texts[i][1]);
-    if (r == 0 && o->verb == BACKEND_REMOVE)
+    if (r == 0 && req->verb == BACKEND_REMOVE)
         r = add_variable(a, ret, "DHV_CREATED_PATH", v->host_path);
-    if (r == 0 && o->verb == BACKEND_CREATE)
+    if (r == 0 && req->verb == BACKEND_CREATE)
         r = add_bytes(a, ret, "DHV_CAPACITY_MIN_BYTES", v->capacity_min);
-    if (r == 0 && o->verb == BACKEND_CREATE)
+    if (r == 0 && req->verb == BACKEND_CREATE)
         r = add_bytes(a, ret, "DHV_CAPACITY_MAX_BYTES", v->capacity_max);
     return r;
 }

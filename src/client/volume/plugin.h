@@ -20,7 +20,7 @@ bool plugin_name_is_valid(const char *name);
 /* Returns "create" or "delete", or NULL if the protocol has no such operation. */
 const char *plugin_operation(enum backend_verb verb);
 /* Builds the plugin's environment as "NAME=value" strings in `a`. Returns 0 or -ENOMEM. */
-int plugin_environment(const struct plugin_node_info *p, const struct backend_request *o,
+int plugin_environment(const struct plugin_node_info *p, const struct backend_request *req,
                        struct arena *a, struct strs *ret);
 /* Parses the response to "create". Returns -EINVAL if it is malformed or its path is not
  * absolute. */

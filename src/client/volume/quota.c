@@ -68,11 +68,11 @@ static uint32_t candidate_project(const struct volume_record *v, uint32_t attemp
 
 /* Returns 0 for a project that the volume cannot have been given: a container can set any, and the
  * limit of that one may be somebody else's. */
-static uint32_t own_project(const struct backend_request *o, int dir)
+static uint32_t own_project(const struct backend_request *req, int dir)
 {
     const uint32_t project = project_of(dir);
     for (uint32_t i = 0; i < TRIES; i++)
-        if (project == candidate_project(o->volume, i))
+        if (project == candidate_project(req->volume, i))
             return project;
     return 0;
 }
@@ -87,42 +87,42 @@ static int set_project(int dir, uint32_t project)
     return ioctl(dir, FS_IOC_FSSETXATTR, &attr) < 0 ? -errno : 0;
 }
 
-static int set_limit(const struct backend_request *o, struct arena *a, uint32_t project,
+static int set_limit(const struct backend_request *req, struct arena *a, uint32_t project,
                      int64_t bytes, int64_t *ret_used, struct err *err)
 {
     struct helper_volume v = {
-        .path = arena_strdup(a, UUID_Z(&o->volume->id)), .project = project, .bytes = bytes};
-    return volume_limit_request(o, a, &v, ret_used, err);
+        .path = arena_strdup(a, UUID_Z(&req->volume->id)), .project = project, .bytes = bytes};
+    return volume_limit_request(req, a, &v, ret_used, err);
 }
 
 /* Assigns the first unused project ID, starting from one derived from the volume's ID. */
-static int assign_project(const struct backend_request *o, struct arena *a, int dir, int64_t bytes,
-                          struct err *err)
+static int assign_project(const struct backend_request *req, struct arena *a, int dir,
+                          int64_t bytes, struct err *err)
 {
     int r = -EEXIST;
     struct helper_volume v = {
-        .path = arena_strdup(a, UUID_Z(&o->volume->id)), .bytes = bytes, .fresh = true};
+        .path = arena_strdup(a, UUID_Z(&req->volume->id)), .bytes = bytes, .fresh = true};
     for (uint32_t i = 0; r == -EEXIST && i < TRIES; i++) {
-        uint32_t project = candidate_project(o->volume, i);
+        uint32_t project = candidate_project(req->volume, i);
         r = set_project(dir, project);
         if (r < 0)
-            return err_errno(err, r, "project of volume \"%s\"", o->volume->name);
+            return err_errno(err, r, "project of volume \"%s\"", req->volume->name);
         v.project = project;
-        r = volume_limit_request(o, a, &v, NULL, err);
+        r = volume_limit_request(req, a, &v, NULL, err);
     }
     return r;
 }
 
 /* ---- the backend ---- */
 
-static int create_volume(const struct backend_request *o, struct arena *a,
+static int create_volume(const struct backend_request *req, struct arena *a,
                          struct backend_result *ret, struct err *err)
 {
-    const struct volume_record *v = o->volume;
+    const struct volume_record *v = req->volume;
     const int64_t bytes = volume_size_of(v);
     int64_t used = 0;
     const bool is_new = access(ret->path, F_OK) < 0;
-    cleanup_fd int dir = volume_dir_make(o, ret->path, err);
+    cleanup_fd int dir = volume_dir_make(req, ret->path, err);
     if (dir < 0)
         return dir;
     uint32_t project = project_of(dir);
@@ -132,15 +132,15 @@ static int create_volume(const struct backend_request *o, struct arena *a,
             err, -EINVAL,
             "%s (client.host_volumes_dir) passes its project %u on, but each quota volume "
             "needs its own; `chattr -P` turns that off",
-            o->volumes_dir, project);
+            req->volumes_dir, project);
     }
-    project = own_project(o, dir);
-    int r =
-        project ? set_limit(o, a, project, -1, &used, err) : assign_project(o, a, dir, bytes, err);
+    project = own_project(req, dir);
+    int r = project ? set_limit(req, a, project, -1, &used, err)
+                    : assign_project(req, a, dir, bytes, err);
     if (r == 0)
         r = volume_size_check(v, used, err);
     if (r == 0 && project)
-        r = set_limit(o, a, project, bytes, NULL, err);
+        r = set_limit(req, a, project, bytes, NULL, err);
     if (r < 0 && is_new)
         (void)rmdir(ret->path);
     ret->capacity = bytes;
@@ -148,36 +148,36 @@ static int create_volume(const struct backend_request *o, struct arena *a,
 }
 
 /* The limit is lifted meanwhile, because the old and the restored files briefly coexist. */
-static int restore_snapshot(const struct backend_request *o, struct arena *a, uint32_t project,
+static int restore_snapshot(const struct backend_request *req, struct arena *a, uint32_t project,
                             struct backend_result *ret, struct err *err)
 {
-    int r = set_limit(o, a, project, 0, NULL, err);
+    int r = set_limit(req, a, project, 0, NULL, err);
     if (r == 0)
-        r = volume_copy(o, a, ret->path, ret, err);
-    int back = set_limit(o, a, project, o->volume->capacity, NULL, r == 0 ? err : NULL);
+        r = volume_copy(req, a, ret->path, ret, err);
+    int back = set_limit(req, a, project, req->volume->capacity, NULL, r == 0 ? err : NULL);
     return r < 0 ? r : back;
 }
 
-static int quota_run(const struct backend_request *o, struct arena *a, struct backend_result *ret,
+static int quota_run(const struct backend_request *req, struct arena *a, struct backend_result *ret,
                      struct err *err)
 {
-    ret->path = volume_dir_path(o, a);
+    ret->path = volume_dir_path(req, a);
     if (!ret->path)
         return -ENOMEM;
-    if (o->verb == BACKEND_CREATE)
-        return create_volume(o, a, ret, err);
+    if (req->verb == BACKEND_CREATE)
+        return create_volume(req, a, ret, err);
     cleanup_fd int dir = open(ret->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    uint32_t project = dir < 0 ? 0 : own_project(o, dir);
-    if (o->verb == BACKEND_REMOVE) {
+    uint32_t project = dir < 0 ? 0 : own_project(req, dir);
+    if (req->verb == BACKEND_REMOVE) {
         if (project) /* Another volume may get this project ID later. */
-            (void)set_limit(o, a, project, 0, NULL, NULL);
-        return volume_dir_remove(o, a, ret->path, ret, err);
+            (void)set_limit(req, a, project, 0, NULL, NULL);
+        return volume_dir_remove(req, a, ret->path, ret, err);
     }
     if (!project)
         return err_set(err, -ENOENT, "%s is not in its own project", ret->path);
-    return o->verb == BACKEND_MEASURE   ? set_limit(o, a, project, -1, &ret->used, err)
-           : o->verb == BACKEND_RESTORE ? restore_snapshot(o, a, project, ret, err)
-                                        : volume_copy(o, a, ret->path, ret, err);
+    return req->verb == BACKEND_MEASURE   ? set_limit(req, a, project, -1, &ret->used, err)
+           : req->verb == BACKEND_RESTORE ? restore_snapshot(req, a, project, ret, err)
+                                          : volume_copy(req, a, ret->path, ret, err);
 }
 
 const struct volume_backend volume_backend_quota = {.name = "quota",

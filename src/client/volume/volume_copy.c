@@ -14,16 +14,16 @@
 #include "client/volume/tree_clone.h"
 #include "client/volume/volume_dir.h"
 
-int volume_snapshot_path(const struct backend_request *o, struct arena *a, const char **ret,
+int volume_snapshot_path(const struct backend_request *req, struct arena *a, const char **ret,
                          struct err *err)
 {
-    const char *name = nonull(o->snapshot);
+    const char *name = nonull(req->snapshot);
     if (!*name || *name == '.' || strchr(name, '/') || strlen(name) > 200)
         return err_set(err, -EINVAL,
                        "\"%.250s\" is not a valid snapshot name: it needs 1 to 200 bytes, no \"/\" "
                        "and no dot at its start",
                        name);
-    *ret = arena_printf(a, "%s/.snapshots/%s/%s", o->volumes_dir, UUID_Z(&o->volume->id), name);
+    *ret = arena_printf(a, "%s/.snapshots/%s/%s", req->volumes_dir, UUID_Z(&req->volume->id), name);
     return *ret ? 0 : -ENOMEM;
 }
 
@@ -56,34 +56,35 @@ static int inherit_project(const char *from, const char *to)
 
 /* First discards what a crashed agent has left at `to`. The copy gets the quota project of the
  * directory `like`, unless that is NULL. */
-static int clone_volume(const struct backend_request *o, struct arena *a, const char *from,
+static int clone_volume(const struct backend_request *req, struct arena *a, const char *from,
                         const char *to, const char *like, struct backend_result *ret,
                         struct err *err)
 {
-    int r = volume_discard(o, a, to, ret, err);
+    int r = volume_discard(req, a, to, ret, err);
     if (r == 0 && mkdir(to, 0700) < 0)
         r = err_errno(err, -errno, "%s", to);
     if (r == 0 && like && (r = inherit_project(like, to)) < 0)
         err_errno(err, r, "%s", to);
     if (r == 0 && (r = tree_clone(from, to, err)) < 0)
-        (void)volume_discard(o, a, to, ret, NULL);
+        (void)volume_discard(req, a, to, ret, NULL);
     return r;
 }
 
-int volume_snapshot_parents(const struct backend_request *o, struct err *err)
+int volume_snapshot_parents(const struct backend_request *req, struct err *err)
 {
     char path[4200];
-    snprintf(path, sizeof(path), "%s/.snapshots", o->volumes_dir);
+    snprintf(path, sizeof(path), "%s/.snapshots", req->volumes_dir);
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
         return err_errno(err, -errno, "%s", path);
-    snprintf(path, sizeof(path), "%s/.snapshots/%s", o->volumes_dir, UUID_Z(&o->volume->id));
+    snprintf(path, sizeof(path), "%s/.snapshots/%s", req->volumes_dir, UUID_Z(&req->volume->id));
     return mkdir(path, 0700) < 0 && errno != EEXIST ? err_errno(err, -errno, "%s", path) : 0;
 }
 
-int volume_snapshots_each(const struct backend_request *o, struct arena *a, volume_snapshot_fn fn,
+int volume_snapshots_each(const struct backend_request *req, struct arena *a, volume_snapshot_fn fn,
                           void *ctx, struct err *err)
 {
-    const char *path = arena_printf(a, "%s/.snapshots/%s", o->volumes_dir, UUID_Z(&o->volume->id));
+    const char *path =
+        arena_printf(a, "%s/.snapshots/%s", req->volumes_dir, UUID_Z(&req->volume->id));
     cleanup_dir DIR *dir = path ? opendir(path) : NULL;
     int r = path ? 0 : -ENOMEM;
     for (struct dirent *e; r == 0 && (e = dir_next(dir));) {
@@ -95,48 +96,49 @@ int volume_snapshots_each(const struct backend_request *o, struct arena *a, volu
     return r;
 }
 
-static int create_snapshot(const struct backend_request *o, struct arena *a, const char *path,
+static int create_snapshot(const struct backend_request *req, struct arena *a, const char *path,
                            const char *to, struct backend_result *ret, struct err *err)
 {
     const char *part =
-        arena_printf(a, "%s/.snapshots/%s/.part", o->volumes_dir, UUID_Z(&o->volume->id));
+        arena_printf(a, "%s/.snapshots/%s/.part", req->volumes_dir, UUID_Z(&req->volume->id));
     if (access(to, F_OK) == 0)
         return 0;
     int r = part ? check_reflinks(path, err) : -ENOMEM;
     if (r == 0)
-        r = volume_snapshot_parents(o, err);
+        r = volume_snapshot_parents(req, err);
     if (r == 0)
-        r = clone_volume(o, a, path, part, NULL, ret, err);
+        r = clone_volume(req, a, path, part, NULL, ret, err);
     return r == 0 && rename(part, to) < 0 ? err_errno(err, -errno, "%s", to) : r;
 }
 
 /* The exchange is atomic: the volume has either its old or its restored content. */
-static int restore_snapshot(const struct backend_request *o, struct arena *a, const char *path,
+static int restore_snapshot(const struct backend_request *req, struct arena *a, const char *path,
                             const char *from, struct backend_result *ret, struct err *err)
 {
-    const char *part = arena_printf(a, "%s/.restored-%s", o->volumes_dir, UUID_Z(&o->volume->id));
+    const char *part =
+        arena_printf(a, "%s/.restored-%s", req->volumes_dir, UUID_Z(&req->volume->id));
     if (!part)
         return -ENOMEM;
     if (access(from, F_OK) < 0)
-        return err_set(err, -ENOENT, "there is no snapshot \"%s\"", o->snapshot);
-    int r = clone_volume(o, a, from, part, path, ret, err);
+        return err_set(err, -ENOENT, "there is no snapshot \"%s\"", req->snapshot);
+    int r = clone_volume(req, a, from, part, path, ret, err);
     if (r == 0 && renameat2(AT_FDCWD, part, AT_FDCWD, path, RENAME_EXCHANGE) < 0)
         r = err_errno(err, -errno, "%s", path);
-    return r < 0 ? r : volume_discard(o, a, part, ret, err);
+    return r < 0 ? r : volume_discard(req, a, part, ret, err);
 }
 
-int volume_copy(const struct backend_request *o, struct arena *a, const char *path,
+int volume_copy(const struct backend_request *req, struct arena *a, const char *path,
                 struct backend_result *ret, struct err *err)
 {
     const char *at;
-    int r = volume_snapshot_path(o, a, &at, err);
+    int r = volume_snapshot_path(req, a, &at, err);
     if (r < 0)
         return r;
-    if (o->verb == BACKEND_SNAPSHOT) {
-        r = create_snapshot(o, a, path, at, ret, err);
+    if (req->verb == BACKEND_SNAPSHOT) {
+        r = create_snapshot(req, a, path, at, ret, err);
         ret->used = r == 0 ? volume_dir_used(at) : -1;
         return r;
     }
-    return o->verb == BACKEND_RESTORE ? restore_snapshot(o, a, path, at, ret, err)
-                                      : volume_discard(o, a, at, ret, err);
+    return req->verb == BACKEND_RESTORE ? restore_snapshot(req, a, path, at, ret, err)
+                                        : volume_discard(req, a, at, ret, err);
 }

@@ -58,9 +58,9 @@ int volume_owner_parse(const struct smap *parameters, struct volume_owner *ret, 
 
 /* ---- the directory ---- */
 
-const char *volume_dir_path(const struct backend_request *o, struct arena *a)
+const char *volume_dir_path(const struct backend_request *req, struct arena *a)
 {
-    return arena_printf(a, "%s/%s", o->volumes_dir, UUID_Z(&o->volume->id));
+    return arena_printf(a, "%s/%s", req->volumes_dir, UUID_Z(&req->volume->id));
 }
 
 /* The owner is set last, so that it cannot enter a directory that is not ready. */
@@ -76,27 +76,27 @@ static int create_directory(const char *path, const struct volume_owner *owner)
     return r;
 }
 
-int volume_dir_make(const struct backend_request *o, const char *path, struct err *err)
+int volume_dir_make(const struct backend_request *req, const char *path, struct err *err)
 {
     struct volume_owner owner;
     int fd = dir_open_nofollow(AT_FDCWD, path);
     if (fd >= 0)
         return fd;
-    int r = volume_owner_parse(&o->volume->parameters, &owner, err);
+    int r = volume_owner_parse(&req->volume->parameters, &owner, err);
     if (r < 0)
         return r;
-    if (mkdir(o->volumes_dir, 0700) < 0 && errno != EEXIST)
-        return err_errno(err, -errno, "cannot make %s (client.host_volumes_dir)", o->volumes_dir);
+    if (mkdir(req->volumes_dir, 0700) < 0 && errno != EEXIST)
+        return err_errno(err, -errno, "cannot make %s (client.host_volumes_dir)", req->volumes_dir);
     r = create_directory(path, &owner);
     return r < 0 ? err_errno(err, r, "cannot make %s", path) : r;
 }
 
-int volume_discard(const struct backend_request *o, struct arena *a, const char *path,
+int volume_discard(const struct backend_request *req, struct arena *a, const char *path,
                    struct backend_result *ret, struct err *err)
 {
     struct uuid random;
     uuid_random(&random);
-    const char *aside = arena_printf(a, "%s/" GARBAGE "%s", o->volumes_dir, UUID_Z(&random));
+    const char *aside = arena_printf(a, "%s/" GARBAGE "%s", req->volumes_dir, UUID_Z(&random));
     if (!aside)
         return -ENOMEM;
     if (rename(path, aside) == 0)
@@ -104,13 +104,13 @@ int volume_discard(const struct backend_request *o, struct arena *a, const char 
     return errno == ENOENT ? 0 : err_errno(err, -errno, "cannot remove %s", path);
 }
 
-int volume_dir_remove(const struct backend_request *o, struct arena *a, const char *path,
+int volume_dir_remove(const struct backend_request *req, struct arena *a, const char *path,
                       struct backend_result *ret, struct err *err)
 {
     const char *snapshots =
-        arena_printf(a, "%s/.snapshots/%s", o->volumes_dir, UUID_Z(&o->volume->id));
-    int r = snapshots ? volume_discard(o, a, path, ret, err) : -ENOMEM;
-    return r < 0 ? r : volume_discard(o, a, snapshots, ret, err);
+        arena_printf(a, "%s/.snapshots/%s", req->volumes_dir, UUID_Z(&req->volume->id));
+    int r = snapshots ? volume_discard(req, a, path, ret, err) : -ENOMEM;
+    return r < 0 ? r : volume_discard(req, a, snapshots, ret, err);
 }
 
 /* If the volume is a mount, statvfs() gives its usage without a walk. */

@@ -16,16 +16,16 @@ struct volume_owner {
 int volume_owner_parse(const struct smap *parameters, struct volume_owner *ret, struct err *err);
 
 /* Returns <volumes_dir>/<id>, or NULL if memory is short. */
-const char *volume_dir_path(const struct backend_request *o, struct arena *a);
+const char *volume_dir_path(const struct backend_request *req, struct arena *a);
 /* Creates the directory unless it exists. Returns a read-only descriptor, which the caller closes,
  * or a negative errno. */
-int volume_dir_make(const struct backend_request *o, const char *path, struct err *err);
+int volume_dir_make(const struct backend_request *req, const char *path, struct err *err);
 /* Renames `path` to a temporary name and adds that to `ret->garbage`, for removal in the
  * background. A missing path is not an error. */
-int volume_discard(const struct backend_request *o, struct arena *a, const char *path,
+int volume_discard(const struct backend_request *req, struct arena *a, const char *path,
                    struct backend_result *ret, struct err *err);
 /* Discards the volume and its snapshots with volume_discard(). */
-int volume_dir_remove(const struct backend_request *o, struct arena *a, const char *path,
+int volume_dir_remove(const struct backend_request *req, struct arena *a, const char *path,
                       struct backend_result *ret, struct err *err);
 /* Returns the bytes in use, or -1 if they cannot be counted, for example because there are too many
  * files. */

@@ -8,4 +8,4 @@
 /* Sets `inode` and `birth_time` for `ret->path`, and creates or removes the marker that the request
  * names. `marker_done` says whether the marker was created or found. It blocks, and runs on the
  * worker thread after BACKEND_MEASURE. */
-int volume_identify(const struct backend_request *o, struct backend_result *ret, struct err *err);
+int volume_identify(const struct backend_request *req, struct backend_result *ret, struct err *err);

@@ -18,13 +18,13 @@ int volume_size_check(const struct volume_record *v, int64_t used, struct err *e
                : 0;
 }
 
-int volume_limit_request(const struct backend_request *o, struct arena *a, struct helper_volume *v,
-                         int64_t *ret_used, struct err *err)
+int volume_limit_request(const struct backend_request *req, struct arena *a,
+                         struct helper_volume *v, int64_t *ret_used, struct err *err)
 {
     const struct helper_request q = {.verb = HELPER_LIMIT_VOLUME, .volume = v};
     struct helper_response *x;
-    v->base = o->volumes_dir;
-    struct helper_call call = {.run_dir = o->run_dir, .request = &q, .a = a};
+    v->base = req->volumes_dir;
+    struct helper_call call = {.run_dir = req->run_dir, .request = &q, .a = a};
     int r = -ENOMEM;
     while (v->path && (r = helper_call_step(&call, &x, err)) == HELPER_CALL_WAITS)
         (void)poll(&(struct pollfd){.fd = call.fd, .events = POLLIN}, 1,

@@ -12,5 +12,5 @@ int64_t volume_size_of(const struct volume_record *v);
 int volume_size_check(const struct volume_record *v, int64_t used, struct err *err);
 /* Sends HELPER_LIMIT_VOLUME for `v->path`, which is relative to the volumes directory, and blocks
  * until the helper responds. Stores the bytes in use in `*ret_used`, unless that is NULL. */
-int volume_limit_request(const struct backend_request *o, struct arena *a, struct helper_volume *v,
-                         int64_t *ret_used, struct err *err);
+int volume_limit_request(const struct backend_request *req, struct arena *a,
+                         struct helper_volume *v, int64_t *ret_used, struct err *err);

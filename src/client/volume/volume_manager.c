@@ -25,10 +25,10 @@ static struct host_volume *host_volume_of(struct arena *a, const struct known_vo
     return h && h->name && h->path ? h : NULL;
 }
 
-const struct host_volume *volume_manager_recorded(const struct volume_manager *k, struct arena *a,
+const struct host_volume *volume_manager_recorded(const struct volume_manager *mgr, struct arena *a,
                                                   const char *name)
 {
-    const struct known_volume *v = known_volume_named(k, name);
+    const struct known_volume *v = known_volume_named(mgr, name);
     return v && v->record->phase == VOLUME_PHASE_READY ? host_volume_of(a, v) : NULL;
 }
 
@@ -45,22 +45,22 @@ static int add_report(struct arena *a, const struct volume_record *r, struct obj
     return copy ? objs_add(a, to, copy) : -ENOMEM;
 }
 
-bool volume_manager_is_complete(const struct volume_manager *k, const struct uuid *id)
+bool volume_manager_is_complete(const struct volume_manager *mgr, const struct uuid *id)
 {
-    const struct known_volume *v = known_volume_find(k, id);
+    const struct known_volume *v = known_volume_find(mgr, id);
     return v && v->record->since && !v->record->arriving;
 }
 
-int volume_manager_fill_node(const struct volume_manager *k, struct arena *a, struct node *n)
+int volume_manager_fill_node(const struct volume_manager *mgr, struct arena *a, struct node *n)
 {
     int r = smap_set(a, &n->attributes, VOLUME_REPORTS_ATTRIBUTE, "true");
-    for (size_t i = 0; r == 0 && i < k->backends.n; i++) {
+    for (size_t i = 0; r == 0 && i < mgr->backends.n; i++) {
         const char *key =
-            arena_printf(a, "plugins.host_volume.%s.version", k->backends.items[i].key);
-        r = key ? smap_set(a, &n->attributes, key, arena_strdup(a, k->backends.items[i].value))
+            arena_printf(a, "plugins.host_volume.%s.version", mgr->backends.items[i].key);
+        r = key ? smap_set(a, &n->attributes, key, arena_strdup(a, mgr->backends.items[i].value))
                 : -ENOMEM;
     }
-    list_for_each (it, &k->volumes) {
+    list_for_each (it, &mgr->volumes) {
         const struct known_volume *v = list_item(it, struct known_volume, node);
         if (r == 0)
             r = add_report(a, v->record, &n->volume_reports);
@@ -87,12 +87,12 @@ static int on_record(void *user, const struct uuid *id, struct str bytes, struct
 /* Returns the operation that recovers a recorded volume. A creation that the servers never heard of
  * is undone, unless the volume has files by now. With -dev the servers have no earlier state, so
  * all volumes are deleted. */
-static enum volume_manager_op recovery_op(const struct volume_manager *k,
+static enum volume_manager_op recovery_op(const struct volume_manager *mgr,
                                           const struct volume_record *r)
 {
     char path[4200];
-    snprintf(path, sizeof(path), "%s/%s", k->env->config.volumes_dir, UUID_Z(&r->id));
-    if (k->env->config.dev)
+    snprintf(path, sizeof(path), "%s/%s", mgr->env->config.volumes_dir, UUID_Z(&r->id));
+    if (mgr->env->config.dev)
         return MANAGER_OP_DELETE;
     switch ((enum volume_phase)r->phase) {
     case VOLUME_PHASE_REMOVING:
@@ -108,10 +108,10 @@ static enum volume_manager_op recovery_op(const struct volume_manager *k,
     }
 }
 
-static void queue_change(struct volume_manager *k, const struct known_volume *v,
+static void queue_change(struct volume_manager *mgr, const struct known_volume *v,
                          enum volume_manager_op what)
 {
-    struct volume_change *ch = volume_change_new(k, what);
+    struct volume_change *ch = volume_change_new(mgr, what);
     if (ch)
         ch->want = model_copy(&volume_record_schema, ch->a, v->record);
     if (ch && ch->want)
@@ -120,97 +120,97 @@ static void queue_change(struct volume_manager *k, const struct known_volume *v,
         volume_change_drop(ch);
 }
 
-static void mark_ready(struct volume_manager *k)
+static void mark_ready(struct volume_manager *mgr)
 {
-    env_timer_stop(k->startup_timer);
-    k->ready = true;
-    k->ops->ready(k->env);
+    env_timer_stop(mgr->startup_timer);
+    mgr->ready = true;
+    mgr->ops->ready(mgr->env);
 }
 
-static bool is_busy(const struct volume_manager *k)
+static bool is_busy(const struct volume_manager *mgr)
 {
-    list_for_each (it, &k->changes)
+    list_for_each (it, &mgr->changes)
         if (!list_item(it, struct volume_change, node)->call)
             return true;
     return false;
 }
 
-static void check_ready(struct volume_manager *k)
+static void check_ready(struct volume_manager *mgr)
 {
-    if (!k->ready && k->listed && k->fingerprinted && !is_busy(k))
-        mark_ready(k);
-    else if (k->ready)
-        k->ops->change_done(k->env);
+    if (!mgr->ready && mgr->listed && mgr->fingerprinted && !is_busy(mgr))
+        mark_ready(mgr);
+    else if (mgr->ready)
+        mgr->ops->change_done(mgr->env);
 }
 
 static void on_startup_timeout(void *user)
 {
-    struct volume_manager *k = user;
+    struct volume_manager *mgr = user;
     log_warn("client", "some volumes or their plugins are not there yet; the node goes on without "
                        "them");
-    mark_ready(k);
+    mark_ready(mgr);
 }
 
-static void recover_volumes(struct volume_manager *k)
+static void recover_volumes(struct volume_manager *mgr)
 {
-    list_for_each (it, &k->volumes) {
+    list_for_each (it, &mgr->volumes) {
         const struct known_volume *v = list_item(it, struct known_volume, node);
-        queue_change(k, v, recovery_op(k, v->record));
+        queue_change(mgr, v, recovery_op(mgr, v->record));
     }
-    k->listed = true;
-    if (k->startup_timer)
-        env_timer_start(k->startup_timer, on_startup_timeout, STARTUP_TIMEOUT_MS);
-    backend_fingerprint_start(k);
-    volume_changes_dispatch(k);
-    check_ready(k);
+    mgr->listed = true;
+    if (mgr->startup_timer)
+        env_timer_start(mgr->startup_timer, on_startup_timeout, STARTUP_TIMEOUT_MS);
+    backend_fingerprint_start(mgr);
+    volume_changes_dispatch(mgr);
+    check_ready(mgr);
 }
 
-void volume_manager_retry(struct volume_manager *k)
+void volume_manager_retry(struct volume_manager *mgr)
 {
-    list_for_each (it, &k->volumes) {
+    list_for_each (it, &mgr->volumes) {
         const struct known_volume *v = list_item(it, struct known_volume, node);
-        if (k->ready && !v->available && !v->change)
-            queue_change(k, v, recovery_op(k, v->record));
+        if (mgr->ready && !v->available && !v->change)
+            queue_change(mgr, v, recovery_op(mgr, v->record));
     }
-    volume_changes_dispatch(k);
-    if (++k->retries % FINGERPRINT_EVERY == 0 && backend_fingerprint_is_due(k))
-        volume_manager_fingerprint(k);
+    volume_changes_dispatch(mgr);
+    if (++mgr->retries % FINGERPRINT_EVERY == 0 && backend_fingerprint_is_due(mgr))
+        volume_manager_fingerprint(mgr);
 }
 
-bool volume_manager_clear(struct volume_manager *k)
+bool volume_manager_clear(struct volume_manager *mgr)
 {
-    if (!k->cleared && k->listed)
-        list_for_each (it, &k->volumes)
-            queue_change(k, list_item(it, struct known_volume, node), MANAGER_OP_DELETE);
-    k->cleared = true;
-    volume_changes_dispatch(k);
-    return k->listed && !list_empty(&k->changes);
+    if (!mgr->cleared && mgr->listed)
+        list_for_each (it, &mgr->volumes)
+            queue_change(mgr, list_item(it, struct known_volume, node), MANAGER_OP_DELETE);
+    mgr->cleared = true;
+    volume_changes_dispatch(mgr);
+    return mgr->listed && !list_empty(&mgr->changes);
 }
 
-bool volume_manager_must_wait(const struct volume_manager *k, const char *name)
+bool volume_manager_must_wait(const struct volume_manager *mgr, const char *name)
 {
-    const struct known_volume *v = known_volume_named(k, name);
+    const struct known_volume *v = known_volume_named(mgr, name);
     return (v && v->change && (!v->available || volume_change_is_exclusive(v->change))) ||
-           k->ops->has_unknown_user(k->env, name);
+           mgr->ops->has_unknown_user(mgr->env, name);
 }
 
-bool volume_manager_has_quota(const struct volume_manager *k, const struct uuid *id)
+bool volume_manager_has_quota(const struct volume_manager *mgr, const struct uuid *id)
 {
-    const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(k, id);
+    const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(mgr, id);
     return v && streq(v->record->plugin_id, volume_backend_quota.name);
 }
 
-bool volume_manager_offers_quota(const struct volume_manager *k)
+bool volume_manager_offers_quota(const struct volume_manager *mgr)
 {
     /* The list is empty until the plugins have answered for the first time. */
-    return k->backends.n ? smap_get(&k->backends, volume_backend_quota.name) != NULL
-                         : volume_backend_quota.is_available(&k->env->config);
+    return mgr->backends.n ? smap_get(&mgr->backends, volume_backend_quota.name) != NULL
+                           : volume_backend_quota.is_available(&mgr->env->config);
 }
 
-bool volume_manager_is_foreign(const struct volume_manager *k, const struct uuid *id,
+bool volume_manager_is_foreign(const struct volume_manager *mgr, const struct uuid *id,
                                const char *ns)
 {
-    const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(k, id);
+    const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(mgr, id);
     /* Nomad's servers name no namespace when they register a volume, which reads as "default". */
     if (!v || (isempty(v->record->plugin_id) && streq(v->record->ns, "default")))
         return false;
@@ -219,27 +219,28 @@ bool volume_manager_is_foreign(const struct volume_manager *k, const struct uuid
 
 static void on_leftover_gone(void *user, int r unused_arg, const struct err *err unused_arg)
 {
-    struct volume_manager *k = user;
-    if (--k->leftovers == 0)
-        recover_volumes(k);
+    struct volume_manager *mgr = user;
+    if (--mgr->leftovers == 0)
+        recover_volumes(mgr);
 }
 
 /* Stops the plugins of an earlier agent, which must not run while their operation is repeated. */
 static void on_units(void *user, int r, const struct unit_item *items, size_t n,
                      const struct err *err unused_arg)
 {
-    struct volume_manager *k = user;
+    struct volume_manager *mgr = user;
     if (r < 0) { /* This is retried when the system bus is back. */
-        k->started = false;
+        mgr->started = false;
         return;
     }
-    k->leftovers = 1;
+    mgr->leftovers = 1;
     for (size_t i = 0; i < n; i++)
         if (items[i].parts.kind == UNIT_NAME_SERVICE &&
-            uuid_eq(&items[i].state.node_id, &k->env->node_id) &&
+            uuid_eq(&items[i].state.node_id, &mgr->env->node_id) &&
             has_prefix(items[i].parts.task, ONESHOT_VOLUME))
-            k->leftovers += units_reap(k->env->units, items[i].name, on_leftover_gone, k) == 0;
-    on_leftover_gone(k, 0, NULL);
+            mgr->leftovers +=
+                units_reap(mgr->env->units, items[i].name, on_leftover_gone, mgr) == 0;
+    on_leftover_gone(mgr, 0, NULL);
 }
 
 static void remove_garbage(void *ctx, char *path)
@@ -247,31 +248,31 @@ static void remove_garbage(void *ctx, char *path)
     env_remove_fairly(ctx, path, NULL);
 }
 
-bool volume_manager_start(struct volume_manager *k)
+bool volume_manager_start(struct volume_manager *mgr)
 {
-    if (k->started)
-        return k->ready;
-    if (!k->startup_timer && !(k->startup_timer = env_timer_new(k->env, k)))
+    if (mgr->started)
+        return mgr->ready;
+    if (!mgr->startup_timer && !(mgr->startup_timer = env_timer_new(mgr->env, mgr)))
         return false;
-    if (!list_empty(&k->volumes) && units_list(k->env->units, on_units, k) < 0)
+    if (!list_empty(&mgr->volumes) && units_list(mgr->env->units, on_units, mgr) < 0)
         return false;
-    k->started = true;
-    k->listed = list_empty(&k->volumes);
-    if (!isempty(k->env->config.volumes_dir))
-        volume_dir_each_garbage(k->env->config.volumes_dir, remove_garbage, k->env);
-    if (k->listed)
-        backend_fingerprint_start(k);
-    k->ready = k->listed && k->fingerprinted;
-    if (k->listed && !k->ready)
-        env_timer_start(k->startup_timer, on_startup_timeout, STARTUP_TIMEOUT_MS);
-    volume_changes_dispatch(k); /* Requests may have arrived already. */
-    return k->ready;
+    mgr->started = true;
+    mgr->listed = list_empty(&mgr->volumes);
+    if (!isempty(mgr->env->config.volumes_dir))
+        volume_dir_each_garbage(mgr->env->config.volumes_dir, remove_garbage, mgr->env);
+    if (mgr->listed)
+        backend_fingerprint_start(mgr);
+    mgr->ready = mgr->listed && mgr->fingerprinted;
+    if (mgr->listed && !mgr->ready)
+        env_timer_start(mgr->startup_timer, on_startup_timeout, STARTUP_TIMEOUT_MS);
+    volume_changes_dispatch(mgr); /* Requests may have arrived already. */
+    return mgr->ready;
 }
 
-void volume_manager_fingerprint(struct volume_manager *k)
+void volume_manager_fingerprint(struct volume_manager *mgr)
 {
-    if (k->fingerprinted && !k->fingerprint)
-        backend_fingerprint_start(k);
+    if (mgr->fingerprinted && !mgr->fingerprint)
+        backend_fingerprint_start(mgr);
 }
 
 /* ---- creating and freeing ---- */
@@ -279,41 +280,42 @@ void volume_manager_fingerprint(struct volume_manager *k)
 int volume_manager_create(struct client_env *env, const struct volume_manager_ops *ops,
                           struct volume_manager **ret, struct err *err)
 {
-    struct volume_manager *k = calloc(1, sizeof(*k));
-    if (!k)
+    struct volume_manager *mgr = calloc(1, sizeof(*mgr));
+    if (!mgr)
         return -ENOMEM;
-    k->env = env;
-    k->ops = ops;
-    k->dispatch = volume_changes_dispatch;
-    k->check_ready = check_ready;
-    list_init(&k->volumes);
-    list_init(&k->changes);
-    if (asprintf(&k->dir, "%s/volumes", env->config.state_dir) < 0)
-        k->dir = NULL;
-    int r = k->dir ? records_each(k->dir, volume_record_kind.what, on_record, k, err) : -ENOMEM;
+    mgr->env = env;
+    mgr->ops = ops;
+    mgr->dispatch = volume_changes_dispatch;
+    mgr->check_ready = check_ready;
+    list_init(&mgr->volumes);
+    list_init(&mgr->changes);
+    if (asprintf(&mgr->dir, "%s/volumes", env->config.state_dir) < 0)
+        mgr->dir = NULL;
+    int r =
+        mgr->dir ? records_each(mgr->dir, volume_record_kind.what, on_record, mgr, err) : -ENOMEM;
     if (r < 0)
-        volume_manager_free(k);
+        volume_manager_free(mgr);
     else
-        *ret = k;
+        *ret = mgr;
     return r;
 }
 
-struct volume_manager *volume_manager_free(struct volume_manager *k)
+struct volume_manager *volume_manager_free(struct volume_manager *mgr)
 {
-    if (!k)
+    if (!mgr)
         return NULL;
-    if (k->env->units)
-        units_cancel(k->env->units, k);
-    env_timer_free(k->startup_timer);
-    if (k->store)
-        record_store_free(k->store);
-    k->fingerprint = backend_fingerprint_cancel(k->fingerprint);
-    list_for_each_safe (it, &k->changes)
+    if (mgr->env->units)
+        units_cancel(mgr->env->units, mgr);
+    env_timer_free(mgr->startup_timer);
+    if (mgr->store)
+        record_store_free(mgr->store);
+    mgr->fingerprint = backend_fingerprint_cancel(mgr->fingerprint);
+    list_for_each_safe (it, &mgr->changes)
         volume_change_drop(list_item(it, struct volume_change, node));
-    list_for_each_safe (it, &k->volumes)
+    list_for_each_safe (it, &mgr->volumes)
         known_volume_free(list_item(it, struct known_volume, node));
-    arena_free(k->backends_arena);
-    free(k->dir);
-    free(k);
+    arena_free(mgr->backends_arena);
+    free(mgr->dir);
+    free(mgr);
     return NULL;
 }

@@ -26,36 +26,36 @@ struct volume_manager_ops {
 int volume_manager_create(struct client_env *env, const struct volume_manager_ops *ops,
                           struct volume_manager **ret, struct err *err);
 /* Fails the calls in progress and frees the manager. Accepts NULL and returns NULL. */
-struct volume_manager *volume_manager_free(struct volume_manager *k);
+struct volume_manager *volume_manager_free(struct volume_manager *mgr);
 /* Starts restoring the recorded volumes. Call it once systemd is reachable; it may be called
  * repeatedly. Returns true once all volumes that can be restored are available, and no task that
  * could use one may start before. A hanging plugin delays this only for a few seconds. */
-bool volume_manager_start(struct volume_manager *k);
+bool volume_manager_start(struct volume_manager *mgr);
 /* Returns whether a task must wait before it mounts the named volume. That is the case while the
  * volume is being restored, during a change that needs exclusive access, and while an allocation
  * that the servers have forgotten still uses it. */
-bool volume_manager_must_wait(const struct volume_manager *k, const char *name);
+bool volume_manager_must_wait(const struct volume_manager *mgr, const char *name);
 /* Returns the named volume according to its record, even if it is not available yet, or NULL. */
-const struct host_volume *volume_manager_recorded(const struct volume_manager *k, struct arena *a,
+const struct host_volume *volume_manager_recorded(const struct volume_manager *mgr, struct arena *a,
                                                   const char *name);
 /* Returns whether the volume is known to have all its data here, so no move may overwrite it. */
-bool volume_manager_is_complete(const struct volume_manager *k, const struct uuid *id);
+bool volume_manager_is_complete(const struct volume_manager *mgr, const struct uuid *id);
 /* Returns whether the volume has a project quota. Its limit holds only while its files stay in
  * their project; see launch.keep_projects. */
-bool volume_manager_has_quota(const struct volume_manager *k, const struct uuid *id);
+bool volume_manager_has_quota(const struct volume_manager *mgr, const struct uuid *id);
 /* Returns whether the node can create volumes with a project quota. */
-bool volume_manager_offers_quota(const struct volume_manager *k);
+bool volume_manager_offers_quota(const struct volume_manager *mgr);
 /* Returns whether the volume was created or registered for a namespace other than `ns`. */
-bool volume_manager_is_foreign(const struct volume_manager *k, const struct uuid *id,
+bool volume_manager_is_foreign(const struct volume_manager *mgr, const struct uuid *id,
                                const char *ns);
 /* Deletes all volumes, when a -dev agent exits. Returns true while that is in progress. */
-bool volume_manager_clear(struct volume_manager *k);
+bool volume_manager_clear(struct volume_manager *mgr);
 /* Retries the volumes that are unavailable, whose disks may have appeared. Call it periodically. */
-void volume_manager_retry(struct volume_manager *k);
+void volume_manager_retry(struct volume_manager *mgr);
 /* Detects the available backends and plugins again. */
-void volume_manager_fingerprint(struct volume_manager *k);
+void volume_manager_fingerprint(struct volume_manager *mgr);
 /* Adds the volumes and the attributes of the backends to a node. Returns 0 or -ENOMEM. */
-int volume_manager_fill_node(const struct volume_manager *k, struct arena *a, struct node *n);
+int volume_manager_fill_node(const struct volume_manager *mgr, struct arena *a, struct node *n);
 
 /* MANAGER_OP_FORGET drops a volume's record but keeps its data, which belongs to another node
  * now. */
@@ -72,5 +72,5 @@ enum volume_manager_op {
 };
 /* Queues the operation that `call` describes in its node_volume_args, and completes the call when
  * it is done. */
-void volume_manager_call(struct volume_manager *k, enum volume_manager_op what,
+void volume_manager_call(struct volume_manager *mgr, enum volume_manager_op what,
                          struct rpc_call *call);

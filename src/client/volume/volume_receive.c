@@ -92,10 +92,10 @@ const char *volume_local_snapshot(const struct client_env *env, struct arena *a,
                                   const struct host_volume *v, const char *name)
 {
     const struct volume_record r = {.id = v->id};
-    const struct backend_request o = {
+    const struct backend_request req = {
         .volume = &r, .snapshot = name, .volumes_dir = env->config.volumes_dir};
     const char *path;
-    return volume_snapshot_path(&o, a, &path, NULL) == 0 && access(path, F_OK) == 0 ? path : NULL;
+    return volume_snapshot_path(&req, a, &path, NULL) == 0 && access(path, F_OK) == 0 ? path : NULL;
 }
 
 static const char *escape_for_url(struct arena *a, const char *z)

@@ -15,33 +15,33 @@ struct document {
     nsec_t since;
 };
 
-void provider_cache_init(struct provider_cache *d)
+void provider_cache_init(struct provider_cache *pc)
 {
-    list_init(&d->all);
-    d->n = 0;
+    list_init(&pc->all);
+    pc->n = 0;
 }
 
-static void remove_document(struct provider_cache *d, struct document *one)
+static void remove_document(struct provider_cache *pc, struct document *one)
 {
     list_del(&one->link);
-    d->n--;
+    pc->n--;
     arena_free(one->arena);
 }
 
-static struct document *oldest_document(struct provider_cache *d)
+static struct document *oldest_document(struct provider_cache *pc)
 {
-    return list_empty(&d->all) ? NULL : list_item(d->all.next, struct document, link);
+    return list_empty(&pc->all) ? NULL : list_item(pc->all.next, struct document, link);
 }
 
-void provider_cache_free(struct provider_cache *d)
+void provider_cache_free(struct provider_cache *pc)
 {
-    while (oldest_document(d))
-        remove_document(d, oldest_document(d));
+    while (oldest_document(pc))
+        remove_document(pc, oldest_document(pc));
 }
 
-static struct document *find_document(struct provider_cache *d, const char *url, const char *ca)
+static struct document *find_document(struct provider_cache *pc, const char *url, const char *ca)
 {
-    for (struct list *p = d->all.next; p != &d->all; p = p->next) {
+    for (struct list *p = pc->all.next; p != &pc->all; p = p->next) {
         struct document *one = list_item(p, struct document, link);
         if (streq(one->url, url) && streq(one->ca, ca))
             return one;
@@ -49,23 +49,23 @@ static struct document *find_document(struct provider_cache *d, const char *url,
     return NULL;
 }
 
-const struct str *provider_cache_find(struct provider_cache *d, const char *url, const char *ca,
+const struct str *provider_cache_find(struct provider_cache *pc, const char *url, const char *ca,
                                       nsec_t now)
 {
-    while (oldest_document(d) && now - oldest_document(d)->since > CACHE_TTL)
-        remove_document(d, oldest_document(d));
-    const struct document *one = find_document(d, url, ca);
+    while (oldest_document(pc) && now - oldest_document(pc)->since > CACHE_TTL)
+        remove_document(pc, oldest_document(pc));
+    const struct document *one = find_document(pc, url, ca);
     return one ? &one->text : NULL;
 }
 
-void provider_cache_put(struct provider_cache *d, const char *url, const char *ca, struct str text,
+void provider_cache_put(struct provider_cache *pc, const char *url, const char *ca, struct str text,
                         nsec_t now)
 {
-    struct document *old = find_document(d, url, ca);
+    struct document *old = find_document(pc, url, ca);
     if (old)
-        remove_document(d, old);
-    if (d->n >= ENTRIES_MAX)
-        remove_document(d, oldest_document(d));
+        remove_document(pc, old);
+    if (pc->n >= ENTRIES_MAX)
+        remove_document(pc, oldest_document(pc));
     struct arena *a = arena_new(text.n);
     struct document *one = a ? arena_new_of(a, struct document) : NULL;
     if (one)
@@ -78,15 +78,15 @@ void provider_cache_put(struct provider_cache *d, const char *url, const char *c
         arena_free(a);
         return;
     }
-    list_add_tail(&d->all, &one->link);
-    d->n++;
+    list_add_tail(&pc->all, &one->link);
+    pc->n++;
 }
 
-bool provider_cache_evict(struct provider_cache *d, const char *url, const char *ca, nsec_t now)
+bool provider_cache_evict(struct provider_cache *pc, const char *url, const char *ca, nsec_t now)
 {
-    struct document *one = find_document(d, url, ca);
+    struct document *one = find_document(pc, url, ca);
     if (!one || now - one->since < REFETCH_AFTER)
         return false;
-    remove_document(d, one);
+    remove_document(pc, one);
     return true;
 }

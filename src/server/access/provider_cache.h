@@ -13,14 +13,14 @@ struct provider_cache {
     size_t n;
 };
 
-void provider_cache_init(struct provider_cache *d);
-void provider_cache_free(struct provider_cache *d);
+void provider_cache_init(struct provider_cache *pc);
+void provider_cache_free(struct provider_cache *pc);
 /* Returns the cached document, or NULL if it has to be fetched. */
-const struct str *provider_cache_find(struct provider_cache *d, const char *url, const char *ca,
+const struct str *provider_cache_find(struct provider_cache *pc, const char *url, const char *ca,
                                       nsec_t now);
 /* Stores a copy of the document. If memory is short, it is not cached. */
-void provider_cache_put(struct provider_cache *d, const char *url, const char *ca, struct str text,
+void provider_cache_put(struct provider_cache *pc, const char *url, const char *ca, struct str text,
                         nsec_t now);
 /* Evicts a document that may be outdated. Returns false if it is not cached, or is so recent that
  * fetching it again would not help. */
-bool provider_cache_evict(struct provider_cache *d, const char *url, const char *ca, nsec_t now);
+bool provider_cache_evict(struct provider_cache *pc, const char *url, const char *ca, nsec_t now);

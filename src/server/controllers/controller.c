@@ -51,38 +51,38 @@ struct evaluation *controller_new_eval(struct arena *a, uint64_t seed[2], const 
     return e;
 }
 
-static void schedule_pass(struct controller *d, nsec_t delay)
+static void schedule_pass(struct controller *ctl, nsec_t delay)
 {
-    if (d->timer)
-        d->env->cancel(d->env, d->timer);
-    d->timer = d->env->timer(d->env, delay, start_pass, d);
+    if (ctl->timer)
+        ctl->env->cancel(ctl->env, ctl->timer);
+    ctl->timer = ctl->env->timer(ctl->env, delay, start_pass, ctl);
 }
 
-static void finish_free(struct controller *d)
+static void finish_free(struct controller *ctl)
 {
-    void (*cb)(void *) = d->freed_cb;
-    void *ctx = d->freed_ctx;
-    free(d);
+    void (*cb)(void *) = ctl->freed_cb;
+    void *ctx = ctl->freed_ctx;
+    free(ctl);
     cb(ctx);
 }
 
 static void finish_pass(struct controller_run *run)
 {
-    struct controller *d = run->d;
+    struct controller *ctl = run->d;
     nsec_t next = run->result.next;
     bool failed = run->r < 0;
-    d->busy = run->result.busy || failed;
-    d->run = NULL;
+    ctl->busy = run->result.busy || failed;
+    ctl->run = NULL;
     arena_free(run->arena);
     free(run);
-    if (d->freed_cb)
-        finish_free(d);
-    else if (d->leading && failed)
-        schedule_pass(d, NSEC_SEC);
-    else if (d->leading && d->dirty)
-        schedule_pass(d, DEBOUNCE_DELAY);
-    else if (d->leading && next)
-        schedule_pass(d, MAX(next - d->env->now(d->env), (nsec_t)0));
+    if (ctl->freed_cb)
+        finish_free(ctl);
+    else if (ctl->leading && failed)
+        schedule_pass(ctl, NSEC_SEC);
+    else if (ctl->leading && ctl->dirty)
+        schedule_pass(ctl, DEBOUNCE_DELAY);
+    else if (ctl->leading && next)
+        schedule_pass(ctl, MAX(next - ctl->env->now(ctl->env), (nsec_t)0));
 }
 
 static void on_applied(void *ctx, int r, const struct fsm_result *res)
@@ -127,76 +127,76 @@ static void propose_results(void *ctx)
 
 static void start_pass(void *ctx)
 {
-    struct controller *d = ctx;
+    struct controller *ctl = ctx;
     struct controller_run *run = calloc(1, sizeof(*run));
-    d->timer = NULL;
+    ctl->timer = NULL;
     if (!run || !(run->arena = arena_new(0)))
         abort();
-    run->d = d;
-    run->snap = state_pin(d->st);
-    run->now = d->env->now(d->env);
-    run->seed[0] = d->env->random(d->env);
-    run->seed[1] = d->env->random(d->env);
-    d->dirty = false;
-    d->run = run;
-    (d->ops->may_block ? d->env->blocking_work : d->env->work)(d->env, reconcile_on_worker,
-                                                               propose_results, run);
+    run->d = ctl;
+    run->snap = state_pin(ctl->st);
+    run->now = ctl->env->now(ctl->env);
+    run->seed[0] = ctl->env->random(ctl->env);
+    run->seed[1] = ctl->env->random(ctl->env);
+    ctl->dirty = false;
+    ctl->run = run;
+    (ctl->ops->may_block ? ctl->env->blocking_work : ctl->env->work)(ctl->env, reconcile_on_worker,
+                                                                     propose_results, run);
 }
 
 static void on_changes(struct store_listener *l, const struct store_changes *c)
 {
-    struct controller *d = container_of(l, struct controller, listener);
-    for (size_t i = 0; d->leading && d->ops->observe && i < c->n; i++)
-        d->ops->observe(&c->items[i]);
-    if (!d->leading || d->dirty)
+    struct controller *ctl = container_of(l, struct controller, listener);
+    for (size_t i = 0; ctl->leading && ctl->ops->observe && i < c->n; i++)
+        ctl->ops->observe(&c->items[i]);
+    if (!ctl->leading || ctl->dirty)
         return;
-    for (size_t i = 0; i < c->n && !d->dirty; i++)
-        d->dirty = d->ops->is_relevant(&c->items[i], d->busy || d->run);
-    if (d->dirty && !d->run)
-        schedule_pass(d, DEBOUNCE_DELAY);
+    for (size_t i = 0; i < c->n && !ctl->dirty; i++)
+        ctl->dirty = ctl->ops->is_relevant(&c->items[i], ctl->busy || ctl->run);
+    if (ctl->dirty && !ctl->run)
+        schedule_pass(ctl, DEBOUNCE_DELAY);
 }
 
 struct controller *controller_new(struct server_env *env, struct state *st,
                                   const struct controller_ops *ops, void *ctx)
 {
-    struct controller *d = calloc(1, sizeof(*d));
-    if (!d)
+    struct controller *ctl = calloc(1, sizeof(*ctl));
+    if (!ctl)
         return NULL;
-    *d = (struct controller){
+    *ctl = (struct controller){
         .env = env, .st = st, .ops = ops, .ctx = ctx, .listener.cb = on_changes};
-    state_listen(st, &d->listener);
-    return d;
+    state_listen(st, &ctl->listener);
+    return ctl;
 }
 
-void controller_delegate(struct controller *d, enum command_type type,
+void controller_delegate(struct controller *ctl, enum command_type type,
                          controller_proposer *proposer)
 {
-    d->delegated = type;
-    d->proposer = proposer;
+    ctl->delegated = type;
+    ctl->proposer = proposer;
 }
 
-void controller_start(struct controller *d)
+void controller_start(struct controller *ctl)
 {
-    assert(!d->leading);
-    d->leading = true;
-    d->dirty = true;
-    if (!d->run)
-        schedule_pass(d, 0);
+    assert(!ctl->leading);
+    ctl->leading = true;
+    ctl->dirty = true;
+    if (!ctl->run)
+        schedule_pass(ctl, 0);
 }
 
-void controller_stop(struct controller *d)
+void controller_stop(struct controller *ctl)
 {
-    d->leading = false;
-    if (d->timer)
-        d->env->cancel(d->env, take_ptr(d->timer));
+    ctl->leading = false;
+    if (ctl->timer)
+        ctl->env->cancel(ctl->env, take_ptr(ctl->timer));
 }
 
-void controller_free(struct controller *d, void (*freed_cb)(void *ctx), void *ctx)
+void controller_free(struct controller *ctl, void (*freed_cb)(void *ctx), void *ctx)
 {
-    assert(!d->leading);
-    store_unlisten(&d->listener);
-    d->freed_cb = freed_cb;
-    d->freed_ctx = ctx;
-    if (!d->run)
-        finish_free(d);
+    assert(!ctl->leading);
+    store_unlisten(&ctl->listener);
+    ctl->freed_cb = freed_cb;
+    ctl->freed_ctx = ctx;
+    if (!ctl->run)
+        finish_free(ctl);
 }

@@ -43,9 +43,9 @@ struct controller *controller_new(struct server_env *env, struct state *st,
 typedef int controller_proposer(void *ctx, const struct command *c, env_proposed_cb cb,
                                 void *cb_ctx);
 /* Sends the commands of this type to `proposer`, which gets the ctx of controller_new(). */
-void controller_delegate(struct controller *d, enum command_type type,
+void controller_delegate(struct controller *ctl, enum command_type type,
                          controller_proposer *proposer);
-void controller_start(struct controller *d);
-void controller_stop(struct controller *d);
+void controller_start(struct controller *ctl);
+void controller_stop(struct controller *ctl);
 /* Frees a stopped controller. Calls `freed_cb` once no pass or proposal is in flight. */
-void controller_free(struct controller *d, void (*freed_cb)(void *ctx), void *ctx);
+void controller_free(struct controller *ctl, void (*freed_cb)(void *ctx), void *ctx);

@@ -115,8 +115,8 @@ static int reconcile_node(struct drain_pass *p, const struct node *n)
         r = drain_volumes(p->a, p->snap, n, p->now, &p->out->commands, &volumes);
     empty = empty && !volumes.moving;
     if (r == 0 && empty)
-        return volumes.left.n ? finish_with_volumes(p, n, &volumes.left)
-                              : uuids_add(p->a, &p->done->node_drained.ids, &n->id);
+        return volumes.left_behind.n ? finish_with_volumes(p, n, &volumes.left_behind)
+                                     : uuids_add(p->a, &p->done->node_drained.ids, &n->id);
     if (!over && d->force_deadline && (!p->out->next || d->force_deadline < p->out->next))
         p->out->next = d->force_deadline;
     return r;

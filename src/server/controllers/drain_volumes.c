@@ -308,7 +308,7 @@ static int try_move_volume(struct volume_pass *l, const struct use *u, const cha
         *ret_why =
             arena_printf(l->a, "its data could not go to node %s: %s",
                          to ? nonull(to->name) : UUID_Z(&v->failed_node), nonull(v->failure));
-        return *ret_why ? smap_set(l->a, &l->ret->left, DRAIN_FAILED, "true") : -ENOMEM;
+        return *ret_why ? smap_set(l->a, &l->ret->left_behind, DRAIN_FAILED, "true") : -ENOMEM;
     }
     int r = drain_targets_find_set(&l->targets, v, u->waiting, &err, ret_set);
     if (r == 0 && l->survey->is_preview && is_delayed(l, u, *ret_set)) {
@@ -367,12 +367,12 @@ static int drain_volume(struct volume_pass *l, const struct use *u)
     }
     if (r < 0 || !why)
         return r;
-    if (l->ret->left.n >= LEFT_MAX) {
+    if (l->ret->left_behind.n >= LEFT_MAX) {
         l->n_unlisted++;
         return 0;
     }
     key = arena_printf(l->a, DRAIN_LEFT "%s (%.8s)", v->name, UUID_Z(&v->id));
-    return key ? smap_set(l->a, &l->ret->left, key, why) : -ENOMEM;
+    return key ? smap_set(l->a, &l->ret->left_behind, key, why) : -ENOMEM;
 }
 
 int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n, nsec_t now,
@@ -390,7 +390,7 @@ int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n
     if (r == 0 && l.n_unlisted) {
         const char *text = arena_printf(a, "%zu more volumes; see `nomad volume status -node %.8s`",
                                         l.n_unlisted, UUID_Z(&n->id));
-        r = text ? smap_set(a, &ret->left, DRAIN_LEFT "list truncated", text) : -ENOMEM;
+        r = text ? smap_set(a, &ret->left_behind, DRAIN_LEFT "list truncated", text) : -ENOMEM;
     }
     survey_clear(&s);
     drain_targets_clear(&l.targets);
@@ -418,7 +418,7 @@ static int preview_volume(struct volume_pass *l, const struct use *u, struct obj
     if (!o->why)
         o->moved = ((struct command *)l->commands->items[l->commands->n - 1])->volume.object;
     o->is_delayed = is_delayed(l, u, o->set);
-    o->is_missed = o->why && j && !job_runs_everywhere(j) && !u->has_duplicate;
+    o->strands_job = o->why && j && !job_runs_everywhere(j) && !u->has_duplicate;
     return objs_add(l->a, ret, o);
 }
 

@@ -14,7 +14,7 @@ struct drained_volumes {
     bool moving; /* Some volumes are still moving, or will move. */
     /* The volumes that stay behind. It maps keys such as "volume db (0a1b2c3d)" to the reason, for
      * the node's "drain complete" event. */
-    struct smap left;
+    struct smap left_behind;
 };
 
 /* Appends a command to `commands` for each volume of the draining node `n` that can start moving
@@ -43,7 +43,7 @@ struct volume_preview {
      * why. */
     bool is_delayed;
     /* The volume stays although a job needs it, and no other node has a volume of that name. */
-    bool is_missed;
+    bool strands_job;
 };
 
 /* Appends a volume_preview to `ret` for each volume of `n`. n->drain must be set, but the drain

@@ -61,9 +61,9 @@ static int plan_volumes(struct planner *p, const struct node *draining)
         e->ns = o->volume->ns;
         e->name = o->volume->name;
         e->reason = o->why;
-        e->action = o->moved       ? DRAIN_ACTION_MOVE
-                    : o->is_missed ? DRAIN_ACTION_NO_PLACE
-                                   : DRAIN_ACTION_STAY;
+        e->action = o->moved         ? DRAIN_ACTION_MOVE
+                    : o->strands_job ? DRAIN_ACTION_NO_PLACE
+                                     : DRAIN_ACTION_STAY;
         if (o->moved && move_volume(p, o->moved, e) < 0)
             return -ENOMEM;
     }

@@ -21,10 +21,10 @@ struct registering { /* Lives in the call's arena. */
 static struct fanout *new_round(struct server *s, struct rpc_call *call,
                                 const struct multiregion *m, const char *method, const char *ns)
 {
-    struct fanout *r = fanout_new(s, m, method, ns, rpc_common_of(call)->auth_token);
-    if (!r)
+    struct fanout *fo = fanout_new(s, m, method, ns, rpc_common_of(call)->auth_token);
+    if (!fo)
         rpc_fail(call, 503, "out of memory");
-    return r;
+    return fo;
 }
 
 static struct fanout *next_round(struct server *s, struct registering *g, const char *method)
@@ -34,33 +34,33 @@ static struct fanout *next_round(struct server *s, struct registering *g, const 
 }
 
 /* If any region has failed, fails the call and returns true. */
-static bool fail_on_error(struct rpc_call *call, struct fanout *r, const char *outcome)
+static bool fail_on_error(struct rpc_call *call, struct fanout *fo, const char *outcome)
 {
-    for (size_t i = 0; i < r->n; i++)
-        if (r->calls[i]->code) {
-            rpc_fail(call, r->calls[i]->code, "%s. Region \"%s\": %s", outcome,
-                     rpc_common_of(r->calls[i])->region, r->calls[i]->err.text);
+    for (size_t i = 0; i < fo->n; i++)
+        if (fo->calls[i]->code) {
+            rpc_fail(call, fo->calls[i]->code, "%s. Region \"%s\": %s", outcome,
+                     rpc_common_of(fo->calls[i])->region, fo->calls[i]->err.text);
             return true;
         }
     return false;
 }
 
-static size_t local_index(const struct fanout *r)
+static size_t local_index(const struct fanout *fo)
 {
-    size_t i = r->n - 1;
-    while (i && !streq(rpc_common_of(r->calls[i])->region, r->s->o->region))
+    size_t i = fo->n - 1;
+    while (i && !streq(rpc_common_of(fo->calls[i])->region, fo->s->o->region))
         i--;
     return i;
 }
 
-static void on_written(void *ctx, struct fanout *r)
+static void on_written(void *ctx, struct fanout *fo)
 {
     struct rpc_call *call = ctx;
-    if (fail_on_error(call, r,
+    if (fail_on_error(call, fo,
                       "The change failed in at least one region, but may have been made in others"))
         return;
     if ((call->reply =
-             model_copy(call->method->reply, call->arena, r->calls[local_index(r)]->reply)))
+             model_copy(call->method->reply, call->arena, fo->calls[local_index(fo)]->reply)))
         rpc_finish(call);
     else
         rpc_fail(call, 503, "out of memory");
@@ -79,22 +79,22 @@ static bool has_changes(const struct fanout *plans)
 static void on_plans(void *ctx, struct fanout *plans)
 {
     struct registering *g = ctx;
-    struct fanout *r =
+    struct fanout *fo =
         fail_on_error(g->call, plans, UNCHANGED) ? NULL : next_round(plans->s, g, "Job.Register");
-    if (!r)
+    if (!fo)
         return;
     g->args->job->version = g->version;
-    for (size_t i = 0; i < r->n; i++) {
-        struct job_register_args *args = r->calls[i]->args;
+    for (size_t i = 0; i < fo->n; i++) {
+        struct job_register_args *args = fo->calls[i]->args;
         const struct rpc_common c = args->c;
         *args = *g->args;
         args->c = c;
-        args->job = model_copy(&job_schema, r->calls[i]->arena, g->args->job);
+        args->job = model_copy(&job_schema, fo->calls[i]->arena, g->args->job);
         args->enforce_index = args->this_region = true;
         args->job_modify_index = g->indexes[i];
         args->joint = g->unfinished || has_changes(plans);
     }
-    fanout_send(r, REGION_TIMEOUT, on_written, g->call);
+    fanout_send(fo, REGION_TIMEOUT, on_written, g->call);
 }
 
 static void on_jobs(void *ctx, struct fanout *jobs)
@@ -114,15 +114,15 @@ static void on_jobs(void *ctx, struct fanout *jobs)
         rpc_fail(g->call, 500, "%s", err.text);
         return;
     }
-    struct fanout *r = next_round(jobs->s, g, "Job.Plan");
-    if (!r)
+    struct fanout *fo = next_round(jobs->s, g, "Job.Plan");
+    if (!fo)
         return;
-    for (size_t i = 0; i < r->n; i++) {
-        struct job_plan_args *args = r->calls[i]->args;
-        args->job = model_copy(&job_schema, r->calls[i]->arena, g->args->job);
+    for (size_t i = 0; i < fo->n; i++) {
+        struct job_plan_args *args = fo->calls[i]->args;
+        args->job = model_copy(&job_schema, fo->calls[i]->arena, g->args->job);
         args->diff = true;
     }
-    fanout_send(r, REGION_TIMEOUT, on_plans, g);
+    fanout_send(fo, REGION_TIMEOUT, on_plans, g);
 }
 
 void register_in_regions(struct server *s, struct rpc_call *call)
@@ -142,26 +142,26 @@ void register_in_regions(struct server *s, struct rpc_call *call)
             return;
         }
     *g = (struct registering){.call = call, .args = args, .indexes = indexes};
-    struct fanout *r = next_round(s, g, "Job.GetJob");
-    if (!r)
+    struct fanout *fo = next_round(s, g, "Job.GetJob");
+    if (!fo)
         return;
-    for (size_t i = 0; i < r->n; i++)
-        ((struct job_args *)r->calls[i]->args)->job_id = args->job->id;
-    fanout_send(r, REGION_TIMEOUT, on_jobs, g);
+    for (size_t i = 0; i < fo->n; i++)
+        ((struct job_args *)fo->calls[i]->args)->job_id = args->job->id;
+    fanout_send(fo, REGION_TIMEOUT, on_jobs, g);
 }
 
 void stop_in_regions(struct server *s, struct rpc_call *call, const struct multiregion *m)
 {
     const struct job_deregister_args *given = call->args;
-    struct fanout *r = new_round(s, call, m, "Job.Deregister", given->c.ns);
-    if (!r)
+    struct fanout *fo = new_round(s, call, m, "Job.Deregister", given->c.ns);
+    if (!fo)
         return;
-    for (size_t i = 0; i < r->n; i++) {
-        struct job_deregister_args *args = r->calls[i]->args;
+    for (size_t i = 0; i < fo->n; i++) {
+        struct job_deregister_args *args = fo->calls[i]->args;
         const struct rpc_common c = args->c;
         *args = *given;
         args->c = c;
         args->global = false;
     }
-    fanout_send(r, REGION_TIMEOUT, on_written, call);
+    fanout_send(fo, REGION_TIMEOUT, on_written, call);
 }

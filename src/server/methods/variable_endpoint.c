@@ -177,7 +177,7 @@ static void handle_apply(void *impl, struct rpc_call *call)
 static void handle_renew(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
-    const struct variable_args *args = call->args;
+    const struct variable_renew_args *args = call->args;
     struct variable_reply *reply = rpc_reply(call);
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct variable *v = state_get_variable(snap, args->c.ns, nonull(args->path));
@@ -265,8 +265,8 @@ static const struct rpc_method methods[] = {
      CAP_WRITE_VARIABLE, handle_apply, ON(SUBMITTED, "Var")},
     {"Variables.RenewLock", &variable_renew_args_schema, &variable_renew_reply_schema, RPC_WRITE,
      CAP_WRITE_VARIABLE, handle_renew, ON(VARIABLE, "Path")},
-    {"Variables.Read", &variable_args_schema, &variable_reply_schema, RPC_READ, CAP_READ_VARIABLE,
-     handle_read, ON(VARIABLE, "Path")},
+    {"Variables.Read", &variable_read_args_schema, &variable_reply_schema, RPC_READ,
+     CAP_READ_VARIABLE, handle_read, ON(VARIABLE, "Path")},
     {"Variables.List", &empty_args_schema, &variables_reply_schema, RPC_READ, CAP_LIST_VARIABLE,
      handle_list, ON(ROWS)},
 };

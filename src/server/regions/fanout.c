@@ -13,11 +13,11 @@ struct fanouts *fanouts_new(struct arena *a)
     return self;
 }
 
-void fanout_free(struct fanout *r)
+void fanout_free(struct fanout *fo)
 {
-    for (size_t i = 0; r && i < r->n; i++)
-        rpc_call_free(r->calls[i]);
-    free(r);
+    for (size_t i = 0; fo && i < fo->n; i++)
+        rpc_call_free(fo->calls[i]);
+    free(fo);
 }
 
 static struct rpc_call *new_call(struct server *s, const char *method, const char *region,
@@ -36,15 +36,15 @@ static struct rpc_call *new_call(struct server *s, const char *method, const cha
 struct fanout *fanout_new_in(struct server *s, const struct strs *regions, const char *method,
                              const char *ns, const char *token)
 {
-    struct fanout *r = calloc(1, sizeof(*r) + regions->n * sizeof(struct rpc_call *));
-    for (; r && r->n < regions->n; r->n++) {
-        r->s = s;
-        if (!(r->calls[r->n] = new_call(s, method, regions->items[r->n], ns, token))) {
-            fanout_free(r);
+    struct fanout *fo = calloc(1, sizeof(*fo) + regions->n * sizeof(struct rpc_call *));
+    for (; fo && fo->n < regions->n; fo->n++) {
+        fo->s = s;
+        if (!(fo->calls[fo->n] = new_call(s, method, regions->items[fo->n], ns, token))) {
+            fanout_free(fo);
             return NULL;
         }
     }
-    return r;
+    return fo;
 }
 
 struct fanout *fanout_new(struct server *s, const struct multiregion *m, const char *method,
@@ -59,21 +59,21 @@ struct fanout *fanout_new(struct server *s, const struct multiregion *m, const c
 }
 
 /* A fan-out is in the server's list while its timer runs. */
-static void stop_timer(struct fanout *r)
+static void stop_timer(struct fanout *fo)
 {
-    if (!r->timer)
+    if (!fo->timer)
         return;
-    r->s->env->cancel(r->s->env, take_ptr(r->timer));
-    list_del(&r->link);
+    fo->s->env->cancel(fo->s->env, take_ptr(fo->timer));
+    list_del(&fo->link);
 }
 
-static void count_response(struct fanout *r)
+static void count_response(struct fanout *fo)
 {
-    if (--r->pending)
+    if (--fo->pending)
         return;
-    stop_timer(r);
-    r->done(r->ctx, r);
-    fanout_free(r);
+    stop_timer(fo);
+    fo->done(fo->ctx, fo);
+    fanout_free(fo);
 }
 
 static void on_response(struct rpc_call *call)
@@ -83,48 +83,48 @@ static void on_response(struct rpc_call *call)
     count_response(take_ptr(call->ctx));
 }
 
-static void cancel_calls(struct fanout *r)
+static void cancel_calls(struct fanout *fo)
 {
-    r->pending++;
-    for (size_t i = 0; i < r->n; i++)
-        if (r->calls[i]->ctx)
-            rpc_cancel(r->calls[i]);
-    count_response(r);
+    fo->pending++;
+    for (size_t i = 0; i < fo->n; i++)
+        if (fo->calls[i]->ctx)
+            rpc_cancel(fo->calls[i]);
+    count_response(fo);
 }
 
 static void on_timeout(void *ctx)
 {
-    struct fanout *r = ctx;
-    r->timer = NULL;
-    list_del(&r->link);
-    cancel_calls(r);
+    struct fanout *fo = ctx;
+    fo->timer = NULL;
+    list_del(&fo->link);
+    cancel_calls(fo);
 }
 
-void fanout_send(struct fanout *r, nsec_t timeout, void (*done)(void *ctx, struct fanout *r),
+void fanout_send(struct fanout *fo, nsec_t timeout, void (*done)(void *ctx, struct fanout *fo),
                  void *ctx)
 {
-    struct server *s = r->s;
-    r->done = done;
-    r->ctx = ctx;
-    r->pending = r->n + 1;
-    if (!s->closing && (r->timer = s->env->timer(s->env, timeout, on_timeout, r)))
-        list_add_tail(&s->fanouts->active, &r->link);
-    for (size_t i = 0; i < r->n; i++) {
-        r->calls[i]->done = on_response;
-        r->calls[i]->ctx = r;
+    struct server *s = fo->s;
+    fo->done = done;
+    fo->ctx = ctx;
+    fo->pending = fo->n + 1;
+    if (!s->closing && (fo->timer = s->env->timer(s->env, timeout, on_timeout, fo)))
+        list_add_tail(&s->fanouts->active, &fo->link);
+    for (size_t i = 0; i < fo->n; i++) {
+        fo->calls[i]->done = on_response;
+        fo->calls[i]->ctx = fo;
         if (s->closing)
-            rpc_fail(r->calls[i], 503, "agent is shutting down");
+            rpc_fail(fo->calls[i], 503, "agent is shutting down");
         else
-            rpc_invoke(s->rpc, r->calls[i]);
+            rpc_invoke(s->rpc, fo->calls[i]);
     }
-    count_response(r);
+    count_response(fo);
 }
 
 void fanouts_cancel(struct server *s)
 {
     while (!list_empty(&s->fanouts->active)) {
-        struct fanout *r = list_item(s->fanouts->active.next, struct fanout, link);
-        stop_timer(r);
-        cancel_calls(r);
+        struct fanout *fo = list_item(s->fanouts->active.next, struct fanout, link);
+        stop_timer(fo);
+        cancel_calls(fo);
     }
 }

@@ -10,7 +10,7 @@ struct fanout {
     struct server *s;
     struct list link;
     struct env_timer *timer;
-    void (*done)(void *ctx, struct fanout *r);
+    void (*done)(void *ctx, struct fanout *fo);
     void *ctx;
     size_t n, pending;
     struct rpc_call *calls[]; /* One call per region, in the given order. */
@@ -25,10 +25,10 @@ struct fanout *fanout_new_in(struct server *s, const struct strs *regions, const
                              const char *ns, const char *token);
 /* Sends the calls. `done` is called once, possibly before this returns, and the fan-out is freed
  * afterwards. A call without a response after `timeout` fails. */
-void fanout_send(struct fanout *r, nsec_t timeout, void (*done)(void *ctx, struct fanout *r),
+void fanout_send(struct fanout *fo, nsec_t timeout, void (*done)(void *ctx, struct fanout *fo),
                  void *ctx);
 /* Frees a fan-out that was never sent. */
-void fanout_free(struct fanout *r);
+void fanout_free(struct fanout *fo);
 /* Cancels all outstanding calls, at shutdown. */
 void fanouts_cancel(struct server *s);
 

@@ -47,19 +47,19 @@ static const struct job *multiregion_job(const struct snap *snap, const struct d
 }
 
 /* A failed write is retried by the next poll. */
-static void advance_deployment(struct region_watch *w, const struct uuid *id, struct fanout *r)
+static void advance_deployment(struct region_watch *w, const struct uuid *id, struct fanout *fo)
 {
     struct server *s = w->s;
-    struct arena *a = r->calls[0]->arena;
+    struct arena *a = fo->calls[0]->arena;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct deployment *d = state_get_deployment(snap, id);
     const struct job *j = multiregion_job(snap, d);
     int own = j ? multiregion_find(j->multiregion, s->o->region) : -1;
-    int32_t *statuses = arena_array(a, int32_t, r->n);
+    int32_t *statuses = arena_array(a, int32_t, fo->n);
     if (own < 0 || !statuses)
         return;
-    for (size_t i = 0; i < r->n; i++)
-        statuses[i] = i == (size_t)own ? d->status : remote_status(w, r->calls[i], d);
+    for (size_t i = 0; i < fo->n; i++)
+        statuses[i] = i == (size_t)own ? d->status : remote_status(w, fo->calls[i], d);
     int e = multiregion_next(j->multiregion, statuses, (size_t)own);
     uint64_t seed[2] = {s->env->random(s->env), s->env->random(s->env)};
     struct command *c = e < 0 ? NULL
@@ -83,32 +83,32 @@ static void free_if_stopped(struct region_watch *w)
     free(w);
 }
 
-static void on_responses(void *ctx, struct fanout *r)
+static void on_responses(void *ctx, struct fanout *fo)
 {
     cleanup_free struct status_query *q = ctx;
     if (q->w->s)
-        advance_deployment(q->w, &q->deployment, r);
+        advance_deployment(q->w, &q->deployment, fo);
     map_del(&q->w->queries, uuid_key(&q->deployment));
     free_if_stopped(q->w);
 }
 
 static void query_regions(struct region_watch *w, const struct deployment *d, const struct job *j)
 {
-    struct fanout *r =
+    struct fanout *fo =
         fanout_new(w->s, j->multiregion, "Job.Deployments", j->ns, w->s->o->replication_token);
-    struct status_query *q = r ? malloc(sizeof(*q)) : NULL;
+    struct status_query *q = fo ? malloc(sizeof(*q)) : NULL;
     if (q)
         *q = (struct status_query){w, d->id};
     if (!q || map_put(&w->queries, uuid_key(&q->deployment), q, NULL) < 0) {
-        fanout_free(r);
+        fanout_free(fo);
         free(q);
         return;
     }
-    for (size_t i = 0; i < r->n; i++) {
-        ((struct job_args *)r->calls[i]->args)->job_id = arena_strdup(r->calls[i]->arena, j->id);
-        r->calls[i]->own = true;
+    for (size_t i = 0; i < fo->n; i++) {
+        ((struct job_args *)fo->calls[i]->args)->job_id = arena_strdup(fo->calls[i]->arena, j->id);
+        fo->calls[i]->own = true;
     }
-    fanout_send(r, QUERY_TIMEOUT, on_responses, q);
+    fanout_send(fo, QUERY_TIMEOUT, on_responses, q);
 }
 
 static void poll_deployments(void *ctx);

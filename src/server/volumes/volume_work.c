@@ -418,8 +418,8 @@ static int add_definition(const struct work *w, struct arena *arena, struct node
     const struct volume *v = model_copy(&volume_schema, arena, w->v);
     if (!v)
         return -ENOMEM;
-    a->order_time = server_stamp(w->s);
-    a->create_time = v->create_time ? v->create_time : a->order_time;
+    a->request_time = server_stamp(w->s);
+    a->create_time = v->create_time ? v->create_time : a->request_time;
     a->capabilities = v->capabilities;
     a->constraints = v->constraints;
     a->arriving = streq(v->unfinished, VOLUME_MOVE);

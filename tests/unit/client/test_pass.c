@@ -46,7 +46,7 @@ bool env_timer_is_set(const struct client_timer *t)
     return t->cb;
 }
 
-void alloc_runner_evaluate(struct alloc_runner *ar)
+void alloc_runner_reconcile(struct alloc_runner *ar)
 {
     evaluated++;
     clock_now += 60 * NSEC_MSEC;

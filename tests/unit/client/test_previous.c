@@ -181,7 +181,7 @@ static int set_up(void **state)
     static const struct allocs_ops allocs_ops = {.pass_done = ignore_pass_cb,
                                                  .changed = ignore_runner_cb,
                                                  .rebalance = ignore_runner_cb,
-                                                 .evaluated = ignore_runner_cb,
+                                                 .reconciled = ignore_runner_cb,
                                                  .passing_since = passing_since_cb,
                                                  .release = ignore_runner_cb};
     struct err err;

@@ -137,7 +137,7 @@ static void a_restart_slot_is_requested_used_once_and_released(void **state)
          RESTART_SLOT_NO_ACTION}, /* that was another change */
         {{.request = 5}, {.wanted = true, .granted = 5}, RESTART_SLOT_USE},
         {{.request = 5, .used = true},
-         {.begins = true, .granted = 5, .healthy = true},
+         {.is_notifying = true, .granted = 5, .healthy = true},
          RESTART_SLOT_NO_ACTION},
         {{.request = 5, .used = true}, {.granted = 5}, RESTART_SLOT_NO_ACTION},
         {{.request = 5, .used = true}, {.wanted = true, .granted = 5}, RESTART_SLOT_REQUEST},

@@ -600,10 +600,10 @@ static void the_volumes_of_a_drained_namespace_share_one_budget(void **state)
     struct objs commands = {0};
     struct drained_volumes result = {0};
     assert_int_equal(drain_volumes(a, fx_snap(x->f), node_1(x), 0, &commands, &result), 0);
-    assert_int_equal(result.left.n, VOLUMES);
+    assert_int_equal(result.left_behind.n, VOLUMES);
     size_t checked = 0;
-    for (size_t i = 0; i < result.left.n; i++)
-        checked += !strstr(result.left.items[i].value, "too many steps");
+    for (size_t i = 0; i < result.left_behind.n; i++)
+        checked += !strstr(result.left_behind.items[i].value, "too many steps");
     assert_int_equal(checked, 20000000 / 1500000);
 }
 
@@ -792,7 +792,7 @@ static void a_drain_does_not_multiply_volumes_by_their_users(void **state)
     assert_in_range(arena_used(a), 0, 1 << 20);
     /* The event names 20 volumes and counts the others. */
     assert_non_null(
-        strstr(nonull(smap_get(&result.left, "volume list truncated")), " more volumes"));
+        strstr(nonull(smap_get(&result.left_behind, "volume list truncated")), " more volumes"));
 }
 
 static void a_move_to_a_purged_node_ends_without_its_answer(void **state)
