@@ -48,7 +48,7 @@ extern const struct flag_def global_flags[], json_flags[], paged_json_flags[], v
         "group", FLAG_TEXT, "<group>", "With -job: use an allocation of this group"                \
     }
 #define LIST_FLAGS                                                                                 \
-    {"filter", FLAG_TEXT, "<expression>", "Filter expression, such as 'Status == \"down\"'"},      \
+    {"filter", FLAG_TEXT, "<expression>", "Filter expression, of the form 'Field == \"value\"'"},  \
         {"per-page", FLAG_TEXT, "<number>", "Number of results per page (default all)"},           \
     {                                                                                              \
         "page-token", FLAG_TEXT, "<token>", "Continue at the token from the previous page"         \

@@ -194,7 +194,7 @@ static int run_allocs(struct cli *c)
 }
 
 static const struct flag_def allocs_flags[] = {
-    {"all", FLAG_BOOL, NULL, "Include deployments of a purged job with the same ID"},
+    {"all", FLAG_BOOL, NULL, "Include allocations of a purged job with the same ID"},
     JSON_FLAGS,
     VERBOSE_FLAG,
     {NULL},

@@ -47,8 +47,9 @@ size_t object_keys_count(const struct object_kind *kind, const union object_keys
 struct object_key object_keys_at(const struct object_kind *kind, const union object_keys *keys,
                                  size_t i, const char *ns)
 {
-    return kind->has_id ? (struct object_key){.id = keys->ids.items[i]}
-                        : (struct object_key){ns, nonull(keys->names.items[i])};
+    if (kind->has_id)
+        return (struct object_key){.id = keys->ids.items[i]};
+    return (struct object_key){ns, nonull(keys->names.items[i])};
 }
 
 int object_keys_add(const struct object_kind *kind, struct arena *a, union object_keys *keys,

@@ -50,7 +50,8 @@ struct object_kind {
     /* These numbers are part of the stored data and must never change. */
     uint8_t table, entry; /* enum state_table and enum command_type */
     struct {
-        /* The numbers of the entry's fields for the objects to store and the keys to delete. */
+        /* The numbers of the entry's fields for the objects to store and the keys to delete. A new
+         * kind uses 30 and 32. */
         uint16_t objects_field, keys_field;
         uint8_t since; /* The log format that introduced the kind. */
     } log;
@@ -85,7 +86,8 @@ struct object_kind {
 
 extern const struct object_kind *const object_kinds[]; /* The list ends with NULL. */
 #define FOR_EACH_KIND(kind)                                                                        \
-    for (const struct object_kind *const *kind##_at = object_kinds, *kind; (kind = *kind##_at++);)
+    for (const struct object_kind *const *kind##_at = object_kinds, *(kind);                       \
+         ((kind) = *kind##_at++);)
 
 /* Identifies one object. Only the members that its kind uses are set. Strings are borrowed. */
 struct object_key {

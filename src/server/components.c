@@ -11,7 +11,7 @@
 #include "server/keys/signing.h"
 #include "server/leader.h"
 #include "server/machine.h"
-#include "server/methods/report_endpoint.h"
+#include "server/alloc_reports.h"
 #include "server/metrics.h"
 #include "server/node_path.h"
 #include "server/query.h"

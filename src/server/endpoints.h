@@ -15,4 +15,10 @@
 #define DECLARE(name) extern const struct rpc_endpoint name##_endpoint;
 SERVER_ENDPOINTS(DECLARE)
 #undef DECLARE
+
+struct server;
+/* Creates the feed that event_endpoint serves, if the event stream is enabled. Returns 0 or
+ * -ENOMEM. */
+int server_new_events(struct server *s);
+
 extern struct rpc_endpoint object_endpoint; /* Built from model/kinds.def before main() runs. */

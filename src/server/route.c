@@ -10,7 +10,7 @@
 #include "rpc/route.h"
 #include "server/access/login.h"
 #include "server/cluster.h"
-#include "server/methods/variable_forward.h"
+#include "server/keys/variable_forward.h"
 #include "server/node_path.h"
 #include "server/access/node_auth.h"
 #include "server/access/proxy_token.h"

@@ -38,7 +38,7 @@ struct server {
     struct replicator *replicator;     /* regions/replicate.h */
     struct fanouts *fanouts;           /* regions/fanout.h */
     struct volume_works *volume_works; /* volumes/volume_work.h */
-    struct alloc_reports *reports;     /* methods/report_endpoint.h */
+    struct alloc_reports *reports;     /* alloc_reports.h */
     struct controllers *controllers;   /* leader.h */
 
     /* leader.h creates these controllers, which RPC methods also call. */

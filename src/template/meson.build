@@ -9,7 +9,7 @@ template_lib = static_library(
   'functions/sprig_date.c', 'functions/sprig_decimal.c', 'functions/sprig_dict.c', 'functions/sprig_list.c',
   'functions/sprig_number.c', 'functions/sprig_impure.c', 'functions/sprig_path.c', 'functions/sprig_regex.c',
   'functions/sprig_semver.c', 'functions/sprig_text.c', 'functions/sprig_url.c', 'functions/sprig_value.c', 'functions/text.c',
-  'functions/text_helpers.c', 'functions/time.c', 'functions/time_layout.c', 'functions/time_read.c', 'functions/toml.c',
+  'functions/text_helpers.c', 'functions/time.c', 'functions/time_layout.c', 'functions/time_read.c', 'functions/timestamp.c', 'functions/toml.c',
   'functions/vault.c', 'functions/yaml_read.c', 'functions/yaml_scalar.c', 'functions/yaml_write.c', 'format.c',
   'format_number.c', 'format_text.c', 'format_value.c', 'functions.c', 'lex.c', 'literal.c', 'parse.c', 'parse_base.c',
   'parse_pipe.c', 'quote.c', 'redact.c', 'run.c', 'run_limits.c', 'tree.c', 'types.c', 'value.c', 'inputs.c', 'zone.c',

@@ -450,7 +450,7 @@ UPDATES = [
     ),
     (
         "liveness: a healthy replacement leads to the next step",
-        "src/server/methods/report_endpoint.c",
+        "src/server/alloc_reports.c",
         "a->job_version != j->version || alloc_should_migrate(a)",
         "a->job_version != j->version",
     ),
@@ -648,7 +648,8 @@ TASKS = [
         "checks count while Consul is away",
         "src/client/check/checks.c",
         "    nsec_t since = 1;\n",
-        "if (ar->checks && !consul_is_available(ar->checks->all->consul)) return 1; nsec_t since = 1;",
+        "if (ar->checks && !consul_is_available(ar->checks->all->consul)) return 1; "
+        "nsec_t since = 1;",
     ),
     (
         "what Consul has lost is registered again",

@@ -20,7 +20,7 @@ static int perform_request(int in_fd, struct arena *a, int64_t *ret, struct err 
         return r;
     const struct volume_backend *m = volume_backend_find(req->volume->plugin_id);
     if (!m)
-        return err_set(err, -ENOENT, "there is no maker \"%s\"", req->volume->plugin_id);
+        return err_set(err, -ENOENT, "there is no volume backend \"%s\"", req->volume->plugin_id);
     r = m->run(req, a, &result, err);
     *ret = req->verb == BACKEND_CREATE ? result.capacity : result.used;
     return r;

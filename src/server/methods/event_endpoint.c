@@ -4,8 +4,8 @@
 
 #include "rpc/messages_monitor.h"
 #include "server/access/access.h"
+#include "server/endpoints.h"
 #include "server/events/event_feed.h"
-#include "server/methods/event_endpoint.h"
 #include "server/server_internal.h"
 
 #define METHOD "Event.Stream"

@@ -13,7 +13,7 @@
 #include "rpc/move_token.h"
 #include "server/controllers/heartbeat.h"
 #include "server/methods/plan_endpoint.h"
-#include "server/methods/report_endpoint.h"
+#include "server/alloc_reports.h"
 #include "server/query.h"
 #include "server/server_internal.h"
 #include "server/node_limits.h"

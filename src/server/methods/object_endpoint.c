@@ -37,8 +37,9 @@ static struct rpc_subject acl_subject(const struct object_kind *kind, enum objec
         return (struct rpc_subject){op == OBJECT_LIST ? SUBJECT_ROWS : SUBJECT_NAMESPACE};
     if (kind->has_id || op == OBJECT_GET_MANY)
         return (struct rpc_subject){SUBJECT_CLUSTER};
-    return op == OBJECT_LIST ? (struct rpc_subject){SUBJECT_ROWS}
-                             : (struct rpc_subject){SUBJECT_NAMED, kind->methods[op].request.field};
+    if (op == OBJECT_LIST)
+        return (struct rpc_subject){SUBJECT_ROWS};
+    return (struct rpc_subject){SUBJECT_NAMED, kind->methods[op].request.field};
 }
 
 static struct rpc_method methods[OBJECT_KINDS_MAX * OBJECT_OP_MAX];

@@ -7,7 +7,7 @@
 #include "server/await.h"
 #include "server/controllers/locks.h"
 #include "server/keys/keyring.h"
-#include "server/methods/variable_forward.h"
+#include "server/keys/variable_forward.h"
 #include "server/variable_rules.h"
 #include "server/write.h"
 

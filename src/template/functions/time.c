@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The template function timestamp, and the types time.Time and time.Duration. */
+/* The types time.Time and time.Duration. */
 #include "template/functions/time.h"
 
 #include <errno.h>
@@ -185,22 +185,3 @@ struct any any_time_of(struct arena *a, struct any_time t)
     v.time = arena_memdup(a, &t, sizeof(t));
     return v.time ? v : any_nil();
 }
-
-/* ---- timestamp ---- */
-
-static int fn_timestamp(const struct call *c, struct any *ret)
-{
-    cleanup_buf struct buf b = {0};
-    nsec_t now = call_now(c);
-    struct any_time t = {.s = now / NSEC_SEC, .ns = (int32_t)(now % NSEC_SEC), .zone = "UTC"};
-    if (c->n > 1)
-        return call_fail(c, "timestamp: wrong number of arguments, expected 0 or 1, but got %zu",
-                         c->n);
-    if (c->n && str_eqz(c->args[0].s, "unix"))
-        buf_printf(&b, "%" PRId64, t.s);
-    else
-        time_format_layout(&b, t, c->n ? c->args[0].s : str_of(TIME_RFC3339));
-    return call_text(c, &b, ret);
-}
-
-const struct function fn_time[] = {{"timestamp", "s*", fn_timestamp}, {0}};

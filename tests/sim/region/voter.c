@@ -6,7 +6,7 @@
 #include "raft-io/raft_host.h"
 #include "server/leader.h"
 #include "server/machine.h"
-#include "server/methods/report_endpoint.h"
+#include "server/alloc_reports.h"
 #include "server/query.h"
 #include "tests/sim/region/region.h"
 

@@ -5,7 +5,7 @@
 
 #include "model/msgpack.h"
 #include "server/keys/rotation.h"
-#include "server/methods/variable_forward.h"
+#include "server/keys/variable_forward.h"
 #include "tests/unit/server/fixture.h"
 
 static const uint8_t one[KEY_SIZE] = {1, 2, 3}, other[KEY_SIZE] = {4, 5, 6};

@@ -2,7 +2,7 @@
 /* Tests how reports from clients become log entries. */
 #include "rpc/messages_node.h"
 #include "server/endpoints.h"
-#include "server/methods/report_endpoint.h"
+#include "server/alloc_reports.h"
 #include "server/server_internal.h"
 #include "tests/support/server/venv.h"
 #include "tests/unit/cmocka_all.h"

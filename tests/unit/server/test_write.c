@@ -4,7 +4,7 @@
 #include "rpc/messages_volume.h"
 #include "server/endpoints.h"
 #include "server/methods/job_endpoint.h"
-#include "server/methods/report_endpoint.h"
+#include "server/alloc_reports.h"
 #include "server/write.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/served.h"

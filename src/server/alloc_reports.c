@@ -9,7 +9,7 @@
 #include "model/migration.h"
 #include "rpc/messages_node.h"
 #include "sched/availability.h"
-#include "server/methods/report_endpoint.h"
+#include "server/alloc_reports.h"
 #include "server/server_internal.h"
 #include "server/write.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/methods/variable_forward.h"
+#include "server/keys/variable_forward.h"
 #include "server/keys/keyring.h"
 
 void variable_clear_ciphertext(struct variable *v)
