@@ -171,11 +171,24 @@ void settings_usage(struct buf *out)
     }
 }
 
+/* Appends a description, and turns each "docs/page.md" in it into a Markdown link. */
+static void add_with_links(const char *text, struct buf *out)
+{
+    for (const char *at, *end; (at = strstr(text, "docs/")) && (end = strstr(at, ".md"));
+         text = end + strlen(".md")) {
+        const char *page = at + strlen("docs/");
+        const int n = (int)(end - page);
+        buf_printf(out, "%.*s[%.*s](%.*s.md)", (int)(at - text), text, n, page, n, page);
+    }
+    buf_addz(out, text);
+}
+
 static void add_row(const struct setting *s, struct buf *out)
 {
     buf_printf(out, "| `%s` | %s | %s%s%s | ", s->f.hcl, type_name(s), s->f.def ? "`" : "",
                nonull(s->f.def), s->f.def ? "`" : "");
-    buf_printf(out, "%s%s", s->text, s->use == USE_LIVE ? ". Changes on reload" : "");
+    add_with_links(s->text, out);
+    buf_addz(out, s->use == USE_LIVE ? ". Changes on reload" : "");
     if (s->flag)
         buf_printf(out, ". Flag `-%s`", s->flag);
     if (s->legacy_options)
