@@ -54,7 +54,7 @@ def test_a_service_is_in_consul_as_long_as_it_runs(agent, consul):
     text = check("http", path="/fine") + check("script", command="/bin/true")
     service = SERVICE % ("web", 8111, text)
     ran = agent.run_job(job("web", SERVER % 8111, in_group=service, in_job=soon, memory=64))
-    assert 'nobody is told of service "web" and its checks are not run' in ran.stdout
+    assert 'so service "web" is not registered and its checks are not run' in ran.stdout
     alloc = agent.wait_allocs("web")[0]
     assert results(agent, alloc) == {}
     consul.start()

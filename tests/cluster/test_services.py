@@ -388,7 +388,7 @@ def test_a_groups_check_gives_a_restarted_prestart_sidecar_its_grace(agent):
 def test_status_lists_services_and_reports_unregistered_ones(agent):
     text = web(name="seen", port=8082).replace('provider = "nomad"', "", 1)
     ran = agent.run_job(text)
-    assert 'no node has Consul, so nobody is told of service "seen"' in ran.stdout
+    assert 'no node has Consul, so service "seen" is not registered' in ran.stdout
     (alloc,) = agent.wait_allocs("seen")
     wait_instances(agent, "seen-admin")
     status = agent.cli("job", "status", "seen").stdout

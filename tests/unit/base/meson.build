@@ -8,4 +8,4 @@ test('log', executable('test-log', 'test_log.c', dependencies: [base, cmocka]), 
 test('retry', executable('test-retry', 'test_retry.c', dependencies: [base, cmocka]), suite: 'unit')
 test('hex', executable('test-hex', 'test_hex.c', dependencies: [base, cmocka]), suite: 'unit')
 test('write', executable('test-write', 'test_write.c', dependencies: [base, cmocka]), suite: 'unit')
-test('regex', executable('test-regex', 'test_regex.c', dependencies: [base_parsers, model, cmocka]), workdir: meson.current_source_dir(), suite: 'unit')
+test('regex', executable('test-regex', 'test_regex.c', dependencies: [base_parsers, model, cmocka]), args: [meson.current_source_dir() / 'regex.tsv'], suite: 'unit')

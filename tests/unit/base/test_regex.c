@@ -41,10 +41,10 @@ static bool works_in_jobs(struct str pattern, struct str s, struct str expected)
     return agrees && replaces_to((struct regex){true, {&budget}}, pattern, s, expected);
 }
 
-static void patterns_mean_what_they_mean_in_go(void **state unused_arg)
+static void patterns_mean_what_they_mean_in_go(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    FILE *table = fopen("regex.tsv", "re");
+    FILE *table = fopen(*state, "re");
     unsigned failures = 0;
     assert_non_null(table);
     for (char line[1024]; fgets(line, sizeof(line), table);) {
@@ -76,10 +76,10 @@ static void extensions_work_in_jobs_but_not_in_templates(void **state unused_arg
     }
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(patterns_mean_what_they_mean_in_go),
+        cmocka_unit_test_prestate(patterns_mean_what_they_mean_in_go, argv[1]),
         cmocka_unit_test(extensions_work_in_jobs_but_not_in_templates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -49,8 +49,11 @@ static const struct {
     {"an allocation with a network of its own", BESIDE("nomad"), "a container of this machine",
      "a container of this machine"},
     {"another container", BESIDE("docker0"), "a container of this machine", ""},
-    {"who has hung up", {.location = OWNER_GONE}, "who has hung up", "who has hung up"},
-    {"whom the kernel does not name", {.location = OWNER_HIDDEN}, "does not name", ""},
+    {"a caller that has disconnected",
+     {.location = OWNER_GONE},
+     "a caller that has disconnected",
+     "a caller that has disconnected"},
+    {"an unidentified caller", {.location = OWNER_HIDDEN}, "cannot identify", ""},
     {"another machine", {.location = OWNER_REMOTE}, "", ""},
 };
 

@@ -262,7 +262,7 @@ static void secrets_whose_key_is_lost_are_not_taken_for_others(void **state)
     given_to_servers(x);
     assert_int_equal(x->code, 500);
     assert_non_null(
-        strstr(x->text, "the secrets of auth method \"corp\" do not open: there is no"));
+        strstr(x->text, "the secrets of auth method \"corp\" cannot be decrypted: there is no"));
     assert_int_equal(put(x, "redacted", NULL), 500);
     assert_non_null(strstr(x->text, "Give them again"));
     assert_int_equal(put(x, "battery", NULL), 0);

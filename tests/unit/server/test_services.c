@@ -345,7 +345,7 @@ static void a_cluster_without_consul_says_so_or_keeps_its_services(void **state)
     struct strs warnings = {0};
     assert_int_equal(server_prepare_services(&w->s, a, j, &warnings), 0);
     assert_int_equal(warnings.n, 1);
-    assert_non_null(strstr(warnings.items[0], "nobody is told of service \"db\", \"web\":"));
+    assert_non_null(strstr(warnings.items[0], "so service \"db\", \"web\" is not registered:"));
     assert_string_equal(one.provider, "consul");
     struct node *n = fx_node(w->f, 3);
     smap_set(a, &n->attributes, "consul.version", "1.15.0");
