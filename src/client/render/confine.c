@@ -33,8 +33,10 @@ static int install_seccomp_filter(void)
         SCMP_SYS(exit_group),
     };
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ERRNO(EPERM));
-    int r =
-        filter ? seccomp_attr_set(filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_KILL_PROCESS) : -ENOMEM;
+    /* nomad.service refuses seccomp(2), so libseccomp falls back to prctl() and offers only its
+     * oldest actions. Its default for an unknown ABI kills the thread, and this process has only
+     * one. */
+    int r = filter ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(allowed); i++)
         r = seccomp_rule_add(filter, SCMP_ACT_ALLOW, allowed[i], 0);
     /* An ABI that is added after the rules has none, so every x32 call fails with EPERM. */
