@@ -48,6 +48,8 @@ static void step(void)
     }
 
 STEP(int, rename, (const char *from, const char *to), (from, to))
+STEP(int, renameat2, (int from_dir, const char *from, int to_dir, const char *to, unsigned flags),
+     (from_dir, from, to_dir, to, flags))
 STEP(int, unlink, (const char *path), (path))
 STEP(int, mkdirat, (int dir, const char *path, mode_t mode), (dir, path, mode))
 STEP(int, fdatasync, (int fd), (fd))

@@ -231,7 +231,7 @@ def test_a_new_node_is_introduced(closed):
     state = f"{client.data_dir}/client"
     client.host.run("rm", "-f", *(f"{state}/{f}" for f in ("client-id", "secret-id", "identity")))
     client.start()
-    refusal = "shows no introduction token. Make a token with `nomad node intro create`"
+    refusal = "has no introduction token. Make a token with `nomad node intro create`"
     wait_until(lambda: refusal in client.host.journal(client.unit), what="the refusal")
     client.stop()
     token = server.cli("node", "intro", "create", "-t", "{{.JWT}}").stdout.strip()
