@@ -8,13 +8,13 @@
 #include "agent/group_member.h"
 #include "agent/parts.h"
 #include "base/log.h"
+#include "client/env/user.h"
 #include "jobspec/follow.h"
 #include "jwt/jwt.h"
-#include "rpc/peer_check.h"
 #include "rpc/local_policy.h"
+#include "rpc/peer_check.h"
 #include "systemd/unit_name.h"
 #include "systemd/units.h"
-#include "client/env/user.h"
 
 struct agent_entrance {
     struct rpc_peer_check rpc;

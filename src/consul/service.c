@@ -3,8 +3,8 @@
 
 #include <ctype.h>
 
-#include "base/percent.h"
 #include "base/address.h"
+#include "base/percent.h"
 #include "model/json.h"
 
 /* ---- request bodies ---- */

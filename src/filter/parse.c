@@ -3,8 +3,8 @@
 #include <ctype.h>
 #include <errno.h>
 
-#include "filter/lex.h"
 #include "filter/internal.h"
+#include "filter/lex.h"
 
 /* A field is found by comparing its name with those of its type. */
 enum { STEPS_PER_PART = 4 };

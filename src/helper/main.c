@@ -16,9 +16,9 @@
 
 #include "base/log.h"
 #include "base/program.h"
-#include "helper/tmpfs.h"
 #include "helper/name_mounts.h"
 #include "helper/network.h"
+#include "helper/tmpfs.h"
 #include "helper/volume.h"
 #include "helper/workers.h"
 

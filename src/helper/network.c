@@ -7,8 +7,8 @@
 #include <stdio.h>
 
 #include "base/hash.h"
-#include "helper/desired.h"
 #include "helper/conntrack.h"
+#include "helper/desired.h"
 #include "helper/forwarding.h"
 #include "helper/links.h"
 #include "helper/listeners.h"

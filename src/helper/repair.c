@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "helper/desired.h"
 #include "helper/conntrack.h"
+#include "helper/desired.h"
 #include "helper/forwarding.h"
 #include "helper/iptables.h"
 #include "helper/links.h"

@@ -9,8 +9,8 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 
-#include "helper/subdir.h"
 #include "helper/strays.h"
+#include "helper/subdir.h"
 
 #define INODES_PER_MB 1024 /* Each inode takes memory of its own. */
 

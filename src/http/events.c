@@ -3,7 +3,6 @@
 #include <errno.h>
 
 #include "http/endpoints.h"
-#include "rpc/messages.h"
 #include "rpc/messages_monitor.h"
 
 /* Adds a filter such as "Job:web"; "Job" means "Job:*". Each topic gets space for `max_keys`

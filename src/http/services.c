@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Defines the routes for service registrations, including those of a job or an allocation. */
 #include "http/endpoints.h"
-#include "rpc/messages.h"
 #include "rpc/messages_service.h"
 
 /* /v1/service/<name>/<ID> is one instance: it can only be deleted. */

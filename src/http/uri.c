@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "http/uri.h"
-#include "base/hex.h"
 
 #include <errno.h>
+
+#include "base/hex.h"
 
 /* A plus is a blank in the query only. */
 static int unescape(struct arena *a, struct str s, bool plus, const char **ret)

@@ -3,7 +3,6 @@
 #include <errno.h>
 
 #include "http/endpoints.h"
-#include "rpc/messages.h"
 #include "rpc/messages_keyring.h"
 #include "rpc/messages_variable.h"
 

@@ -2,8 +2,8 @@
 /* Parses pipelines, such as `$x := .A.B | printf "%d" (len .C)`. */
 #include <errno.h>
 
-#include "template/literal.h"
 #include "base/name.h"
+#include "template/literal.h"
 #include "template/parser.h"
 
 static bool is_keyword(struct str s)

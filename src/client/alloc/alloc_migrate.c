@@ -18,9 +18,7 @@
 #include "client/env/user.h"
 #include "client/fetch/pack.h"
 #include "model/migration.h"
-#include "rpc/messages.h"
 #include "rpc/messages_node.h"
-#include "base/dir.h"
 
 #define PROGRESS_INTERVAL (3 * NSEC_SEC)
 

@@ -6,7 +6,6 @@
 
 #include "base/retry.h"
 #include "model/migration.h"
-#include "rpc/messages.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_node.h"
 

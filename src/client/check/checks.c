@@ -10,7 +10,6 @@
 #include "client/check/internal.h"
 #include "client/task/attempt.h"
 #include "model/job_services.h"
-#include "rpc/messages.h"
 #include "rpc/messages_client.h"
 
 struct checks *checks_new(struct client_env *env)

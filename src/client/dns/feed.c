@@ -4,7 +4,6 @@
 
 #include "client/dns/internal.h"
 #include "model/registration.h"
-#include "rpc/messages.h"
 #include "rpc/messages_service.h"
 
 enum { LABEL_MAX = 63, KEY_SIZE = 2 * (LABEL_MAX + 1), HANDOVER_MS = 2000 };

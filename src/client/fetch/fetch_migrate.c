@@ -15,9 +15,9 @@
 #include <sys/syscall.h>
 
 #include "base/vec.h"
-#include "client/fetch/tree_sync.h"
 #include "client/fetch/pack.h"
 #include "client/fetch/parts.h"
+#include "client/fetch/tree_sync.h"
 #include "client/fetch/xattrs.h"
 
 #define CHUNK 65536

@@ -4,8 +4,8 @@
 
 #include "base/log.h"
 #include "client/node/client_consul.h"
-#include "consul/sync.h"
 #include "consul/service.h"
+#include "consul/sync.h"
 
 struct client_consul {
     struct service_provider provider;

@@ -6,9 +6,9 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "base/signals.h"
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
-#include "base/signals.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_client.h"

@@ -11,9 +11,9 @@
 #include "client/node/client_plugins.h"
 #include "client/node/client_servers.h"
 #include "client/node/host_meter.h"
+#include "client/volume/volume_manager.h"
 #include "client/volume/volume_probe.h"
 #include "client/volume/volumes.h"
-#include "client/volume/volume_manager.h"
 #include "fingerprint/fingerprint.h"
 #include "helper/cni_dir.h"
 

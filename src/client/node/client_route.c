@@ -7,9 +7,9 @@
 #include "base/log.h"
 #include "client/env/alloc_file.h"
 #include "client/node/client_identity.h"
+#include "client/node/client_route.h"
 #include "client/node/server_list.h"
 #include "rpc/route.h"
-#include "client/node/client_route.h"
 
 struct client_route {
     struct server_list servers; /* Used if the agent is not a server itself. */

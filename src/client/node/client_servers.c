@@ -11,9 +11,9 @@
 #include "client/node/client_node.h"
 #include "client/node/client_poll.h"
 #include "client/node/client_route.h"
+#include "client/node/client_servers.h"
 #include "client/node/client_silence.h"
 #include "client/node/client_update.h"
-#include "client/node/client_servers.h"
 
 struct client_servers {
     struct client_timer *timer;

@@ -5,8 +5,8 @@
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
 #include "client/task/task_address.h"
-#include "client/template/secret_values.h"
 #include "client/template/hook.h"
+#include "client/template/secret_values.h"
 #include "client/vault/task_vault.h"
 
 const struct hook *const client_alloc_hooks[] = {

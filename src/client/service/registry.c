@@ -7,7 +7,6 @@
 #include "base/vec.h"
 #include "model/registration.h"
 #include "net/sync_set.h"
-#include "rpc/messages.h"
 #include "rpc/messages_service.h"
 
 #define BATCH_BYTES (1 << 20) /* With one more service, a request still fits into the log. */

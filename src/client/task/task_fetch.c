@@ -13,9 +13,9 @@
 #include "client/env/artifact_place.h"
 #include "client/env/secrets.h"
 #include "client/env/slot.h"
+#include "client/env/user.h"
 #include "client/task/task_env.h"
 #include "client/task/task_runner.h"
-#include "client/env/user.h"
 #include "drivers/container_user.h"
 #include "drivers/secrets_tree.h"
 

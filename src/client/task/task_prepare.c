@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "client/task/attempt.h"
 #include "client/env/oneshot.h"
+#include "client/task/attempt.h"
 #include "drivers/limits.h"
 
 #define PROGRESS_EVERY NSEC_MIN

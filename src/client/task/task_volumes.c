@@ -4,9 +4,9 @@
 #include <errno.h>
 
 #include "client/task/attempt.h"
-#include "client/volume_config.h"
 #include "client/volume/volume_manager.h"
 #include "client/volume/volumes.h"
+#include "client/volume_config.h"
 #include "drivers/caps.h"
 #include "drivers/command.h"
 #include "model/volume.h"

@@ -6,7 +6,6 @@
 
 #include "base/name.h"
 #include "model/json.h"
-#include "rpc/messages.h"
 #include "rpc/messages_service.h"
 #include "rpc/messages_variable.h"
 

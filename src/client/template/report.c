@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The task events that say what templates wait for, and why their files are not up to date. */
-#include "client/template/missing.h"
 #include "client/template/internal.h"
+#include "client/template/missing.h"
 
 #define REPORT_WAIT_AFTER NSEC_SEC
 #define REPORT_WAIT_AGAIN (3 * NSEC_SEC)

@@ -6,9 +6,9 @@
 
 #include "rpc/authorize.h"
 #include "server/access/node_auth.h"
-#include "server/server_internal.h"
-#include "server/keys/signing.h"
 #include "server/access/subject.h"
+#include "server/keys/signing.h"
+#include "server/server_internal.h"
 
 struct access_cache {
     pthread_mutex_t lock;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/access/identity.h"
-#include "base/json_lookup.h"
 
 #include <errno.h>
 #include <jansson.h>
+
+#include "base/json_lookup.h"
 
 /* Returns the job's ID, or its parent's for a child job. */
 static const char *job_id_of(const struct job *j)

@@ -8,10 +8,10 @@
 #include "net/remote.h"
 #include "rpc/messages_login.h"
 #include "server/access/access.h"
-#include "server/access/provider_cache.h"
 #include "server/access/grant.h"
 #include "server/access/login_secrets.h"
 #include "server/access/pending_logins.h"
+#include "server/access/provider_cache.h"
 #include "server/server_internal.h"
 
 enum { RUNNING_MAX = 64, PENDING_MAX = 1000 };

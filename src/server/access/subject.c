@@ -3,7 +3,6 @@
 
 #include "model/migration.h"
 #include "rpc/authorize.h"
-#include "rpc/messages.h"
 #include "rpc/messages_variable.h"
 #include "server/access/access.h"
 #include "server/variable_rules.h"

@@ -5,8 +5,8 @@
 
 #include "model/migration.h"
 #include "sched/sched.h"
-#include "server/controllers/drain_pass.h"
 #include "server/controllers/drain_capacity.h"
+#include "server/controllers/drain_pass.h"
 #include "server/controllers/drain_volumes.h"
 
 /* --- one node --- */

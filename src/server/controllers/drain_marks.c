@@ -5,8 +5,8 @@
 #include "model/migration.h"
 #include "sched/availability.h"
 #include "server/apply/fsm_volumes.h"
-#include "server/controllers/drain_pass.h"
 #include "server/controllers/drain_capacity.h"
+#include "server/controllers/drain_pass.h"
 #include "server/controllers/drain_volumes.h"
 #include "state/by_group.h"
 

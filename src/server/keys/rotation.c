@@ -5,8 +5,8 @@
 #include <openssl/rand.h>
 
 #include "base/log.h"
-#include "server/apply/references.h"
 #include "server/access/login_secrets.h"
+#include "server/apply/references.h"
 #include "server/keys/kek_store.h"
 
 #define READY_POLL (NSEC_SEC / 2)

@@ -6,8 +6,8 @@
 #include "server/methods/alloc_endpoint.h"
 #include "base/hash.h"
 #include "rpc/messages_alloc.h"
-#include "server/server_internal.h"
 #include "server/keys/signing.h"
+#include "server/server_internal.h"
 #include "server/write.h"
 
 struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x)

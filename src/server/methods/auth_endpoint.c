@@ -6,9 +6,9 @@
 #include "login/login.h"
 #include "login/oidc.h"
 #include "rpc/messages_login.h"
-#include "server/await.h"
 #include "server/access/login.h"
 #include "server/access/login_secrets.h"
+#include "server/await.h"
 #include "server/methods/object_endpoint.h"
 
 /* --- auth methods --- */

@@ -2,8 +2,8 @@
 #include <errno.h>
 
 #include "filter/filter.h"
-#include "server/methods/eval_delete.h"
 #include "rpc/messages_eval.h"
+#include "server/methods/eval_delete.h"
 #include "server/query.h"
 #include "server/server_internal.h"
 #include "server/write.h"

@@ -7,11 +7,11 @@
 #include "rpc/messages_access.h"
 #include "rpc/messages_object.h"
 #include "server/access/access.h"
+#include "server/access/token_links.h"
 #include "server/await.h"
+#include "server/keys/signing.h"
 #include "server/route.h"
 #include "server/server_internal.h"
-#include "server/keys/signing.h"
-#include "server/access/token_links.h"
 
 enum { IDENTITIES_PER_CALL = 1000, SIGNED_MIB_PER_CALL = 16 };
 

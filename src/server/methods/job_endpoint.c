@@ -4,6 +4,7 @@
 
 #include "jobspec/jobspec.h"
 #include "model/diff.h"
+#include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_eval.h"
 #include "rpc/messages_job.h"
@@ -17,7 +18,6 @@
 #include "server/methods/job_submitted.h"
 #include "server/methods/job_view.h"
 #include "server/methods/plan_endpoint.h"
-#include "rpc/authorize.h"
 #include "server/server_internal.h"
 #include "server/write.h"
 

@@ -9,9 +9,9 @@
 #include "server/apply/references.h"
 #include "server/keys/kek_sharing.h"
 #include "server/keys/rotation.h"
+#include "server/keys/signing.h"
 #include "server/query.h"
 #include "server/server_internal.h"
-#include "server/keys/signing.h"
 #include "server/write.h"
 
 /* --- public keys for verifying identities --- */

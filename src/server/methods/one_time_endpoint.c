@@ -4,10 +4,10 @@
 #include "rpc/messages_access.h"
 #include "rpc/messages_object.h"
 #include "server/access/access.h"
+#include "server/access/token_links.h"
 #include "server/controllers/garbage.h"
 #include "server/query.h"
 #include "server/server_internal.h"
-#include "server/access/token_links.h"
 #include "server/write.h"
 
 #define TOKEN_TTL (10 * NSEC_MIN)

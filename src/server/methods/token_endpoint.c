@@ -8,8 +8,8 @@
 #include "rpc/messages_object.h"
 #include "server/access/access.h"
 #include "server/access/grant.h"
-#include "server/methods/object_endpoint.h"
 #include "server/access/token_links.h"
+#include "server/methods/object_endpoint.h"
 #include "server/write.h"
 
 /* --- bootstrap --- */

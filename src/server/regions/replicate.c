@@ -5,9 +5,9 @@
 
 #include "base/hash.h"
 #include "rpc/messages_object.h"
+#include "server/access/login_secrets.h"
 #include "server/apply/object_rules.h"
 #include "server/apply/references.h"
-#include "server/access/login_secrets.h"
 #include "server/server_internal.h"
 #include "server/write.h"
 

@@ -7,8 +7,8 @@
 
 #include "model/migration.h"
 #include "server/apply/volume_rules.h"
-#include "server/controllers/drain_volumes.h"
 #include "server/controllers/controller.h"
+#include "server/controllers/drain_volumes.h"
 #include "server/volumes/volume_move.h"
 #include "server/volumes/volume_recovery.h"
 #include "server/volumes/volume_work_internal.h"

@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <strings.h>
 
-#include "template/response.h"
 #include "template/functions/text.h"
+#include "template/response.h"
 
 /* ---- types ---- */
 

@@ -2,8 +2,8 @@
 /* The template functions loop and executeTemplate, and the unsupported plugin and writeToFile. */
 #include <errno.h>
 
-#include "template/functions/number.h"
 #include "template/function.h"
+#include "template/functions/number.h"
 
 /* In Go, `loop` returns a channel, which can be read only once. */
 static const struct any_type type_loop = {

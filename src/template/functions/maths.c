@@ -3,8 +3,8 @@
  * is 4. The result is a float if either operand is one, and unsigned if both are. */
 #include <math.h>
 
-#include "template/functions/number.h"
 #include "template/function.h"
+#include "template/functions/number.h"
 
 enum mode { WITH_SIGN, WITHOUT_SIGN, REAL };
 

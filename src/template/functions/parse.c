@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The template functions parseBool, parseFloat, parseInt and parseUint. An empty string gives the
  * zero value. */
-#include "template/functions/number.h"
 #include "template/function.h"
+#include "template/functions/number.h"
 
 static int conversion_error(const struct call *c, const char *go)
 {

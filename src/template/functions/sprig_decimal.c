@@ -5,8 +5,8 @@
 #include <stdio.h>
 
 #include "base/number.h"
-#include "template/functions/number.h"
 #include "template/function.h"
+#include "template/functions/number.h"
 
 enum { DIVISION_DIGITS = 16 };
 __extension__ typedef __int128 wide;

@@ -3,11 +3,11 @@
  * and two spaces of indentation per level. */
 #include <math.h>
 
-#include "template/response.h"
+#include "template/format.h"
 #include "template/functions/number.h"
 #include "template/functions/text.h"
 #include "template/functions/time.h"
-#include "template/format.h"
+#include "template/response.h"
 
 enum { DEPTH_MAX = 100 };
 

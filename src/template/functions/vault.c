@@ -2,8 +2,8 @@
 /* The template functions for Vault: secret, secrets and pkiCert. */
 #include <errno.h>
 
-#include "template/response.h"
 #include "template/functions/text.h"
+#include "template/response.h"
 
 /* ---- types ---- */
 

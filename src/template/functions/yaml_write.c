@@ -6,12 +6,12 @@
 #include <yaml.h>
 
 #include "base/base64.h"
-#include "template/response.h"
+#include "template/format.h"
 #include "template/functions/number.h"
 #include "template/functions/text.h"
 #include "template/functions/time.h"
 #include "template/functions/yaml.h"
-#include "template/format.h"
+#include "template/response.h"
 
 enum { DEPTH_MAX = 200 };
 
