@@ -557,14 +557,14 @@ TASKS = [
     (
         "a new credential is rendered with the last usable inputs",
         "src/client/template/deps.c",
-        "o->has_new_lease && o->has_stored_inputs && !o->first_change",
+        "tpl->has_new_lease && tpl->has_stored_inputs && !tpl->first_change",
         "false",
     ),
     (
         "a template that is rendered once keeps its leases",
         "src/client/template/deps.c",
-        "        drop_unleased_keys(o);",
-        "        task_template_unwatch(o), (void)drop_unleased_keys;",
+        "        drop_unleased_keys(tpl);",
+        "        task_template_unwatch(tpl), (void)drop_unleased_keys;",
     ),
     (
         "an instance that returns after each restart is awaited",
