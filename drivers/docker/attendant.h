@@ -15,7 +15,7 @@ int hold_run(const void *order);
 int attendant_remove(const void *order);
 /* The command's exit code. */
 int exec_run(const char *socket, const char *container, bool tty, char **command);
-/* An errand (client/env/oneshot.h): brings the image of a struct docker_pull. */
+/* A one-shot unit (client/env/oneshot.h): brings the image of a struct docker_pull. */
 int pull_run(const void *order);
 
 /* report.c: what systemd, and by it the agent, hears. error: negative errno. */
