@@ -11,24 +11,12 @@
 
 #include "agent/listen.h"
 #include "agent/parts.h"
+#include "agent/renewal.h"
+#include "base/address.h"
+#include "base/dir.h"
 #include "base/log.h"
 #include "job-check/job_check.h"
 #include "jobspec/jobspec.h"
-
-static int mkdir_parents(const char *dir, mode_t mode)
-{
-    char path[PATH_MAX];
-    if (snprintf(path, sizeof(path), "%s", dir) >= (int)sizeof(path))
-        return -ENAMETOOLONG;
-    for (char *p = path + 1; *p; p++)
-        if (*p == '/') {
-            *p = '\0';
-            if (mkdir(path, mode) < 0 && errno != EEXIST)
-                return -errno;
-            *p = '/';
-        }
-    return mkdir(path, mode) < 0 && errno != EEXIST ? -errno : 0;
-}
 
 static int refuse_dir(const struct agent *a, int r, const char *path, struct err *err)
 {
@@ -223,6 +211,7 @@ static struct client_config client_config_of(struct agent *a)
         .https_cert = c->tls.http ? c->tls.cert_file : NULL,
         .https_key = c->tls.http ? c->tls.key_file : NULL,
         .dev = c->dev,
+        .remembers_servers = c->tls.auto_renew,
         .wire = a->server ? NULL : a->wire,
         .host = {.root = "",
                  .systemd = access("/run/systemd/system", F_OK) == 0,
@@ -314,6 +303,9 @@ static int start_server(struct agent *a, struct err *err)
                     : isempty(c->server.data_dir) ? arena_printf(a->arena, "%s/server", c->data_dir)
                                                   : c->server.data_dir,
         .rpc_addr = a->rpc_addr,
+        .http_addr = a->http_addr,
+        .uses_tls = c->tls.rpc,
+        .renews_certificate = c->tls.auto_renew,
         .net = a->net,
         .wire = a->wire,
         .autopilot = {.cleanup_dead_servers = c->autopilot.cleanup_dead_servers,
@@ -460,7 +452,7 @@ int agent_start(uv_loop_t *loop, const struct agent_config *c, struct agent **re
         log_warn("agent", "not started as root: systemd starts no tasks for it");
     if ((r = start_http(a, err)) < 0)
         return err_wrap(err, r, "starting the HTTP server");
-    if (agent_consul_start(a) < 0)
+    if (agent_consul_start(a) < 0 || agent_start_renewal(a) < 0)
         return err_set(err, -ENOMEM, "out of memory");
     agent_apply_live(a);
     agent_watch_status(a);
@@ -518,6 +510,7 @@ void agent_stop(struct agent *a, bool leave)
     if (a->stopping)
         return;
     a->stopping = true;
+    agent_stop_renewal(a);
     a->shutdown_lock = shutdown_lock_free(a->shutdown_lock);
     notify_stopping();
     if (a->http)

@@ -4,6 +4,8 @@
 
 #include "agent/config_parts.h"
 #include "agent/parts.h"
+#include "agent/renewal.h"
+#include "agent/renewal_policy.h"
 #include "base/log.h"
 
 #define DAY (24 * NSEC_HOUR)
@@ -34,7 +36,11 @@ static int check_certificate(const struct agent_config *c, struct tls_config *tl
                                 .name = server && c->tls.verify_server_hostname ? name : NULL};
     if (tls_config_check(tls, &use, now, &why) == 0)
         return 0;
-    return config_refuse(c, &c->tls.cert_file, err, "\"%s\" %s", c->tls.cert_file, why.text);
+    const char *remedy = !c->tls.auto_renew ? ""
+                         : server           ? "; a running server replaces it by itself"
+                                            : "; " REJOIN_HINT;
+    return config_refuse(c, &c->tls.cert_file, err, "\"%s\" %s%s", c->tls.cert_file, why.text,
+                         remedy);
 }
 
 int agent_config_check_tls(const struct agent_config *c, nsec_t now, struct err *err)
@@ -79,7 +85,10 @@ void agent_describe_certificates(struct agent *a, nsec_t now, struct buf *b)
     if (!a->tls)
         return;
     tls_config_ends(a->tls, &own, &ca);
-    describe_expiry(b, "the certificate", a->now->tls.cert_file, own, now);
+    if (a->now->tls.auto_renew)
+        agent_describe_renewal(a, now, b);
+    else
+        describe_expiry(b, "the certificate", a->now->tls.cert_file, own, now);
     describe_expiry(b, "the CA", a->now->tls.ca_file, ca, now);
 }
 
@@ -104,7 +113,8 @@ void agent_warn_of_certificates(struct agent *a, nsec_t now)
     struct err err = {{0}};
     agent_describe_certificates(a, now, &b);
     if (b.n)
-        log_warn("agent", "%s; put new files in their place and reload the agent", b.p);
+        log_warn("agent", "%s%s", b.p,
+                 a->renewal ? "" : "; put new files in their place and reload the agent");
     if (a->tls && check_certificate(a->now, a->tls, now, &err) < 0)
         log_error("agent", "other agents will refuse this one: %s", err.text);
 }

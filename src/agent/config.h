@@ -50,7 +50,8 @@ struct agent_config {
     } limits;
     struct {
         bool http, rpc, verify_server_hostname, verify_https_client, rpc_upgrade_mode,
-            tls_prefer_server_cipher_suites;
+            tls_prefer_server_cipher_suites, auto_renew;
+        struct strs additional_names;
         const char *ca_file, *cert_file, *key_file, *tls_min_version, *tls_cipher_suites;
     } tls;
     struct server_settings server;

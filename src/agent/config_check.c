@@ -15,6 +15,7 @@
 #include "drivers/table.h"
 #include "model/cluster.h"
 #include "raft/types.h"
+#include "server/keys/authority.h"
 #include "server/server.h"
 
 static int check_log(const struct agent_config *c, struct err *err)
@@ -172,6 +173,14 @@ static int check_tls(const struct agent_config *c, struct err *err)
     for (size_t i = 0; i < ARRAY_LEN(files); i++)
         if (files[i].needed && isempty(*files[i].file))
             return config_refuse(c, files[i].file, err, "is needed for TLS");
+    if (c->tls.auto_renew && !(c->tls.rpc && c->tls.verify_server_hostname))
+        return config_refuse(c, &c->tls.auto_renew, err,
+                             "requires tls.rpc and tls.verify_server_hostname");
+    for (size_t i = 0; i < c->tls.additional_names.n; i++)
+        if (!authority_accepts_name(c->tls.additional_names.items[i]))
+            return config_refuse(c, &c->tls.additional_names, err,
+                                 "contains \"%s\", which is neither a DNS name nor an IP address",
+                                 nonull(c->tls.additional_names.items[i]));
     return 0;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "agent/listen.h"
+#include "base/address.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -7,12 +8,6 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
-
-bool address_is_ip(const char *z)
-{
-    unsigned char bytes[sizeof(struct in6_addr)];
-    return inet_pton(AF_INET, nonull(z), bytes) == 1 || inet_pton(AF_INET6, nonull(z), bytes) == 1;
-}
 
 bool address_is_socket(const char *z)
 {
@@ -22,6 +17,11 @@ bool address_is_socket(const char *z)
 bool address_is_loopback(const char *ip)
 {
     return has_prefix(ip, "127.") || streq(ip, "::1");
+}
+
+bool address_is_wildcard(const char *ip)
+{
+    return streq(ip, "0.0.0.0") || streq(ip, "::");
 }
 
 static bool is_port(const char *z)
@@ -102,7 +102,7 @@ const char *listen_advertised(struct arena *a, const char *advertised, const cha
                               int64_t port)
 {
     const char *ip = isempty(advertised) ? bound : advertised;
-    if (streq(ip, "0.0.0.0") || streq(ip, "::"))
+    if (address_is_wildcard(ip))
         ip = own_address(a);
     bool v6 = strchr(nonull(ip), ':') && address_is_ip(ip);
     if (!isempty(advertised) && !v6 && strchr(ip, ':') && !has_suffix(ip, "]"))

@@ -5,9 +5,9 @@
 
 #define SOCKET_SCHEME "unix://"
 
-bool address_is_ip(const char *z);
 bool address_is_socket(const char *z); /* "unix:///absolute/path" */
 bool address_is_loopback(const char *ip);
+bool address_is_wildcard(const char *ip);
 /* An IP address or a host's name, with or without a port (IPv6 then in brackets). */
 bool address_is_place(const char *z);
 /* Addresses of the HTTP API, at least one. -ENOMEM. */

@@ -12,6 +12,7 @@ agent_lib = static_library(
   'config_host.c', 'config_net.c',
   'config_text.c', 'consul.c', 'consul_keys.c', 'peer_check.c', 'group_member.c', 'flags.c', 'host.c', 'joining.c', 'listen.c', 'log_file.c', 'log_outputs.c', 'methods.c', 'metric_set.c', 'metric_sinks.c', 'metrics.c', 'monitor.c', 'parse.c',
   'log_history.c', 'monitor_export.c', 'token_owner.c', 'vault.c',
+  'certificate_files.c', 'renewal.c', 'renewal_policy.c',
   'reload.c', 'settings.c', 'status.c', 'wire.c',
   include_directories: root_inc,
   implicit_include_directories: false,

@@ -41,6 +41,7 @@ struct agent {
     struct agent_audit *audit;           /* NULL: none */
     struct agent_entrance *entrance;     /* NULL: it does not matter who calls */
     struct agent_consul *consul;         /* NULL: there is none */
+    struct renewal *renewal;             /* NULL without tls.auto_renew. */
     struct shutdown_lock *shutdown_lock; /* NULL: a reboot does not concern us */
     struct strs http_addresses;          /* where the API listens */
     const char *http_addr, *rpc_addr;    /* what others are told */

@@ -5,6 +5,7 @@
 #include "agent/config_parts.h"
 #include "agent/log_outputs.h"
 #include "agent/parts.h"
+#include "agent/renewal.h"
 
 void agent_apply_live(struct agent *a)
 {
@@ -69,6 +70,7 @@ int agent_reload(struct agent *a, struct err *err)
     } else {
         arena_free(a->now_arena);
         a->now_arena = m;
+        agent_recheck_renewal(a);
         agent_warn_of_certificates(a, now_wall());
         agent_look_at_status(a);
     }

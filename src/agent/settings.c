@@ -146,6 +146,11 @@ static const struct setting own[] = {
             "Certificate of this agent. Open connections keep the one they started with"),
     SETTING(tls.key_file, "TLSConfig.KeyFile", FT_STR, NULL, USE_LIVE,
             "Private key of `tls.cert_file`"),
+    SETTING(tls.auto_renew, "TLSConfig.AutoRenew", FT_BOOL, NULL, USE_START,
+            "Renew `tls.cert_file` automatically, with the CA that `nomad setup` has created"),
+    SETTING(tls.additional_names, "TLSConfig.AdditionalNames", FT_STRS, NULL, USE_LIVE,
+            "With `tls.auto_renew`: DNS names and IP addresses for a server's certificate, besides "
+            "its name and its advertised addresses"),
     SETTING(tls.verify_server_hostname, "TLSConfig.VerifyServerHostname", FT_BOOL, NULL, USE_START,
             "Accept only agents with a certificate for `server.<region>.nomad` as servers. Without "
             "this, any client agent could act as a server"),

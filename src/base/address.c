@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/address.h"
 
+#include <arpa/inet.h>
+
 struct address address_split(const char *text)
 {
     const struct str all = str_of(nonull(text));
@@ -15,4 +17,10 @@ struct address address_split(const char *text)
     if (colon)
         r.port = str_n(colon + 1, (size_t)(end - colon) - 1);
     return r;
+}
+
+bool address_is_ip(const char *z)
+{
+    unsigned char bytes[sizeof(struct in6_addr)];
+    return inet_pton(AF_INET, nonull(z), bytes) == 1 || inet_pton(AF_INET6, nonull(z), bytes) == 1;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Splits a "host:port" address into its two parts, without validating or resolving either. */
+/* Parses network addresses without resolving them. */
 #pragma once
 #include "base/str.h"
 
@@ -10,3 +10,5 @@ struct address {
 /* Splits an address such as "10.0.0.1:80", "[::1]:80", "example.org" or "::1". The result points
  * into `text`, which may be NULL. */
 struct address address_split(const char *text);
+/* Returns whether the text, which may be NULL, is an IPv4 or IPv6 address without a port. */
+bool address_is_ip(const char *z);

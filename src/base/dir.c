@@ -3,6 +3,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
 
 #include "base/str.h"
 
@@ -32,4 +35,19 @@ void dir_close(DIR **dir)
 {
     if (*dir)
         closedir(*dir);
+}
+
+int mkdir_parents(const char *dir, mode_t mode)
+{
+    char path[PATH_MAX];
+    if (snprintf(path, sizeof(path), "%s", dir) >= (int)sizeof(path))
+        return -ENAMETOOLONG;
+    for (char *p = path + 1; *p; p++)
+        if (*p == '/') {
+            *p = '\0';
+            if (mkdir(path, mode) < 0 && errno != EEXIST)
+                return -errno;
+            *p = '/';
+        }
+    return mkdir(path, mode) < 0 && errno != EEXIST ? -errno : 0;
 }

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Opens and lists directories. The functions block and may be called from any thread. */
+/* Creates, opens and lists directories. The functions block and may be called from any thread. */
 #pragma once
 #include <dirent.h>
+#include <sys/types.h>
 
+/* Creates a directory and its missing parents with this mode. Returns 0 or a negative errno. */
+int mkdir_parents(const char *dir, mode_t mode);
 /* Opens a directory for reading, and refuses a symbolic link as the last component of `path`.
  * `parent` may be AT_FDCWD. Returns the descriptor or a negative errno. */
 int dir_open_nofollow(int parent, const char *path);

@@ -79,6 +79,7 @@ struct client_config {
     struct driver_host host;
     struct rpc_wire *wire;       /* the way to the servers; NULL: one is in this process */
     struct strs servers;         /* with a wire: those known at first, "host:port" */
+    bool remembers_servers;      /* The servers that the last agent knew are added to `servers`. */
     struct drain_strategy drain; /* before the agent leaves; all zero: none */
     /* Takes over a connection of a task to the HTTP API, on the loop; NULL: tasks have none.
      * `task` is the same for all connections of one task. */

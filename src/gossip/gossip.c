@@ -278,6 +278,11 @@ int gossip_new(const struct gossip_options *o, struct gossip **ret, struct err *
     return 0;
 }
 
+const struct keyring *gossip_keyring(const struct gossip *g)
+{
+    return &g->keys;
+}
+
 const struct pool *gossip_pool(const struct gossip *g)
 {
     return g->pool;

@@ -35,6 +35,7 @@ int gossip_new(const struct gossip_options *o, struct gossip **ret, struct err *
 struct gossip *gossip_free(struct gossip *g);
 
 const struct pool *gossip_pool(const struct gossip *g);
+const struct keyring *gossip_keyring(const struct gossip *g);
 
 /* To "host:port". It is asked first who its members are; they hear of us only if all of them may be
  * ours. why NULL: joined. -ENOMEM: no callback follows. */

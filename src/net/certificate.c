@@ -8,6 +8,7 @@
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 
+#include "net/certificate_internal.h"
 #include "net/tls_impl.h"
 
 static int failed(struct err *err, const char *what)
@@ -31,10 +32,13 @@ static int set_serial(X509 *x, char **ret_text)
     return ok;
 }
 
-static int set_times(X509 *x, int64_t days)
+static int set_times(X509 *x, const struct certificate_request *q)
 {
+    if (q->not_after)
+        return ASN1_TIME_set(X509_getm_notBefore(x), q->not_before / NSEC_SEC) &&
+               ASN1_TIME_set(X509_getm_notAfter(x), q->not_after / NSEC_SEC);
     return X509_gmtime_adj(X509_getm_notBefore(x), 0) &&
-           X509_time_adj_ex(X509_getm_notAfter(x), (int)days, 0, NULL);
+           X509_time_adj_ex(X509_getm_notAfter(x), (int)q->days, 0, NULL);
 }
 
 static int set_subject(X509 *x, const struct certificate_request *q, const char *common_name)
@@ -106,7 +110,7 @@ static void join(struct buf *b, const char *prefix, const char *const *names)
 
 /* ---- PEM ---- */
 
-static int from_bio(BIO *bio, struct buf *out)
+int bio_append_to(BIO *bio, struct buf *out)
 {
     char *p;
     long n = BIO_get_mem_data(bio, &p);
@@ -117,23 +121,16 @@ static int from_bio(BIO *bio, struct buf *out)
 static int write_pem(X509 *x, EVP_PKEY *key, struct buf *cert, struct buf *ret_key)
 {
     BIO *a = BIO_new(BIO_s_mem()), *b = BIO_new(BIO_s_mem());
-    int ok = a && b && PEM_write_bio_X509(a, x) &&
-             PEM_write_bio_PrivateKey_traditional(b, key, NULL, NULL, 0, NULL, NULL) &&
-             from_bio(a, cert) && from_bio(b, ret_key);
+    int ok =
+        a && b && PEM_write_bio_X509(a, x) && bio_append_to(a, cert) &&
+        (!ret_key || (PEM_write_bio_PrivateKey_traditional(b, key, NULL, NULL, 0, NULL, NULL) &&
+                      bio_append_to(b, ret_key)));
     BIO_free(a);
     BIO_free(b);
     return ok;
 }
 
-static X509 *read_cert(struct str pem)
-{
-    BIO *b = BIO_new_mem_buf(pem.p, (int)pem.n);
-    X509 *x = b ? PEM_read_bio_X509(b, NULL, NULL, NULL) : NULL;
-    BIO_free(b);
-    return x;
-}
-
-static EVP_PKEY *read_key(struct str pem)
+EVP_PKEY *pem_read_key(struct str pem)
 {
     BIO *b = BIO_new_mem_buf(pem.p, (int)pem.n);
     EVP_PKEY *k = b ? PEM_read_bio_PrivateKey(b, NULL, NULL, NULL) : NULL;
@@ -149,13 +146,13 @@ static int build(const struct certificate_request *q, X509 *ca, EVP_PKEY *ca_key
 {
     cleanup_buf struct buf names = {0}, allowed = {0}, common = {0};
     X509 *x = X509_new();
-    EVP_PKEY *key = EVP_EC_gen("P-256");
+    EVP_PKEY *key = q->csr ? pem_read_csr_key(str_of(q->csr)) : EVP_EC_gen("P-256");
     char *serial = NULL;
     join(&names, "DNS:", q->dns_names);
     join(&names, "IP:", q->ip_addresses);
     join(&allowed, "permitted;DNS:", q->dns_names);
     int ok = x && key && X509_set_version(x, X509_VERSION_3) && set_serial(x, &serial) &&
-             set_times(x, q->days) && X509_set_pubkey(x, key);
+             set_times(x, q) && X509_set_pubkey(x, key);
     buf_printf(&common, ca ? "%s" : "%s %s", q->common_name, serial);
     const struct extension of_ca[] = {
         {NID_basic_constraints, "critical,CA:TRUE"},
@@ -198,8 +195,8 @@ int certificate_new(const struct certificate_request *q, struct str ca, struct s
     int r = check_names(q, err);
     if (r < 0)
         return r;
-    X509 *x = read_cert(ca);
-    EVP_PKEY *k = read_key(ca_key);
+    X509 *x = pem_read_certificate(ca);
+    EVP_PKEY *k = pem_read_key(ca_key);
     if (!x || !k)
         r = failed(err, x ? "cannot read the CA's key" : "cannot read the CA's certificate");
     else if (X509_check_private_key(x, k) != 1)
@@ -266,7 +263,7 @@ static void print_common(X509 *x, BIO *b)
 
 int certificate_describe(struct str cert, struct buf *out, struct err *err)
 {
-    X509 *x = read_cert(cert);
+    X509 *x = pem_read_certificate(cert);
     BIO *b = BIO_new(BIO_s_mem());
     if (!x || !b) {
         X509_free(x);
@@ -280,7 +277,7 @@ int certificate_describe(struct str cert, struct buf *out, struct err *err)
         print_names(x, b, "DNS Names", GEN_DNS);
         print_names(x, b, "IP Addresses", GEN_IPADD);
     }
-    from_bio(b, out);
+    bio_append_to(b, out);
     BIO_free(b);
     X509_free(x);
     return out->failed ? -ENOMEM : 0;

@@ -11,6 +11,10 @@ struct certificate_request {
     const char *organization, *organizational_unit, *country, *province, *locality, *street,
         *postal_code; /* NULL: left out */
     int64_t days;
+    nsec_t not_before, not_after; /* If not_after is set, these replace `days`. */
+    /* If set, the key of this signing request (net/key_pair.h) is certified instead of a new key,
+     * and ret_key must be NULL. The rest of the signing request is ignored. */
+    const char *csr;
     const char *const *dns_names; /* of a CA: the only domains it may sign for */
     const char *const *ip_addresses;
 };

@@ -180,9 +180,10 @@ static bool read_some(struct tls_stream *t)
 static void end_distrusted(struct tls_stream *t)
 {
     struct err why;
-    err_set(&why, -ECONNRESET,
-            "TLS with %s: the connection began under a CA that is no longer in tls.ca_file",
-            t->s.peer->text);
+    const bool is_revoked = tls_config_is_revoked(t->config, SSL_get0_peer_certificate(t->ssl));
+    err_set(&why, -ECONNRESET, "TLS with %s: %s", t->s.peer->text,
+            is_revoked ? "its certificate has been revoked"
+                       : "the connection began under a CA that is no longer in tls.ca_file");
     end(t, &why);
 }
 
@@ -291,7 +292,8 @@ static struct tls_stream *stream_new(struct net *n, struct net_stream *below, st
         t->generation = tls_config_generation(c);
         t->ssl = tls_config_session(c);
     }
-    if (!t || !t->ssl || !(t->in = BIO_new(BIO_s_mem())) || !(t->out = BIO_new(BIO_s_mem()))) {
+    if (!t || !t->ssl || !SSL_set_app_data(t->ssl, c) || !(t->in = BIO_new(BIO_s_mem())) ||
+        !(t->out = BIO_new(BIO_s_mem()))) {
         if (t) {
             BIO_free(t->in);
             SSL_free(t->ssl);
@@ -313,6 +315,16 @@ static struct tls_stream *stream_new(struct net *n, struct net_stream *below, st
     return t;
 }
 
+static int reject_revoked_cb(int ok, X509_STORE_CTX *check)
+{
+    const SSL *ssl = X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx());
+    if (!ok ||
+        !tls_config_is_revoked(SSL_get_app_data(ssl), X509_STORE_CTX_get_current_cert(check)))
+        return ok;
+    X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+    return 0;
+}
+
 struct net_stream *tls_accept(struct net *n, struct net_stream *below, struct tls_config *c,
                               bool verify_peer)
 {
@@ -321,7 +333,8 @@ struct net_stream *tls_accept(struct net *n, struct net_stream *below, struct tl
         return NULL;
     SSL_set_accept_state(t->ssl);
     if (verify_peer)
-        SSL_set_verify(t->ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+        SSL_set_verify(t->ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+                       reject_revoked_cb);
     return &t->s;
 }
 

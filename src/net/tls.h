@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* TLS as a layer between two streams. One configuration serves both roles and every port. */
 #pragma once
+#include "base/uuid.h"
 #include "net/net.h"
 
 struct tls_config;
@@ -17,6 +18,10 @@ int tls_config_new(const struct tls_options *o, struct tls_config **ret, struct 
 /* Reads the files again; on an error all stays. Any thread. Open connections keep what they have,
  * but one whose peer's CA is gone ends instead of reading or writing anything more. */
 int tls_config_reload(struct tls_config *c, const struct tls_options *o, struct err *err);
+
+/* Replaces the list of revoked keys (net/key_pair.h), which must be sorted. Handshakes with such a
+ * key fail, and open connections end as above. Any thread may call this. Returns 0 or -ENOMEM. */
+int tls_config_set_revoked(struct tls_config *c, const struct uuid *key_ids, size_t n);
 
 /* What others will ask of our certificate. */
 struct tls_use {

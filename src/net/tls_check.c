@@ -5,9 +5,10 @@
 #include <openssl/x509v3.h>
 #include <time.h>
 
+#include "net/certificate_internal.h"
 #include "net/tls_impl.h"
 
-static nsec_t time_of(const ASN1_TIME *t)
+nsec_t asn1_time_value(const ASN1_TIME *t)
 {
     struct tm tm;
     return ASN1_TIME_to_tm(t, &tm) == 1 ? timegm(&tm) * NSEC_SEC : 0;
@@ -31,7 +32,8 @@ static const char *common_name(X509_NAME *n, char ret[128])
 /* `x` is the agent's certificate or a CA certificate in its chain. */
 static int check_dates(const X509 *x, const char *whose, nsec_t now, struct err *err)
 {
-    nsec_t from = time_of(X509_get0_notBefore(x)), to = time_of(X509_get0_notAfter(x));
+    nsec_t from = asn1_time_value(X509_get0_notBefore(x)),
+           to = asn1_time_value(X509_get0_notAfter(x));
     char a[32], b[32];
     if (now < from)
         return err_set(err, -EINVAL, "%sis not valid before %s, and this machine's clock says %s",
@@ -120,12 +122,12 @@ void tls_config_ends(struct tls_config *c, nsec_t *ret_certificate, nsec_t *ret_
     SSL_CTX *ctx = tls_config_context(c);
     X509 *own = SSL_CTX_get0_certificate(ctx);
     int ok = 0;
-    *ret_certificate = own ? time_of(X509_get0_notAfter(own)) : 0;
+    *ret_certificate = own ? asn1_time_value(X509_get0_notAfter(own)) : 0;
     *ret_ca = 0;
     X509_STORE_CTX *sc = own ? verify_chain(ctx, 0, 0, &ok) : NULL;
     STACK_OF(X509) *chain = sc && ok == 1 ? X509_STORE_CTX_get0_chain(sc) : NULL;
     for (int i = 1; chain && i < sk_X509_num(chain); i++) {
-        nsec_t t = time_of(X509_get0_notAfter(sk_X509_value(chain, i)));
+        nsec_t t = asn1_time_value(X509_get0_notAfter(sk_X509_value(chain, i)));
         *ret_ca = *ret_ca ? MIN(*ret_ca, t) : t;
     }
     X509_STORE_CTX_free(sc);

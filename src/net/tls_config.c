@@ -5,11 +5,13 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "net/certificate_internal.h"
 #include "net/tls_impl.h"
 
 struct tls_config {
     pthread_mutex_t lock;
-    SSL_CTX *ctx; /* (lock) */
+    SSL_CTX *ctx;       /* (lock) */
+    struct buf revoked; /* The sorted IDs of revoked keys. The lock guards them. */
     _Atomic unsigned references, generation;
 };
 
@@ -153,6 +155,7 @@ struct tls_config *tls_config_free(struct tls_config *c)
     if (!c || --c->references > 0)
         return NULL;
     SSL_CTX_free(c->ctx);
+    buf_free(&c->revoked);
     pthread_mutex_destroy(&c->lock);
     free(c);
     return NULL;
@@ -186,6 +189,38 @@ unsigned tls_config_generation(const struct tls_config *c)
     return c->generation;
 }
 
+int tls_config_set_revoked(struct tls_config *c, const struct uuid *key_ids, size_t n)
+{
+    cleanup_buf struct buf list = {0};
+    buf_add(&list, key_ids, n * sizeof(*key_ids));
+    if (list.failed)
+        return -ENOMEM;
+    pthread_mutex_lock(&c->lock);
+    const struct buf old = c->revoked;
+    c->generation += !str_eq(buf_str(&old), buf_str(&list));
+    c->revoked = list;
+    list = old;
+    pthread_mutex_unlock(&c->lock);
+    return 0;
+}
+
+static int compare_key_ids(const void *a, const void *b)
+{
+    return uuid_cmp(a, b);
+}
+
+bool tls_config_is_revoked(struct tls_config *c, const X509 *certificate)
+{
+    bool found = false;
+    pthread_mutex_lock(&c->lock);
+    if (certificate && c->revoked.n) {
+        const struct uuid id = public_key_id(X509_get0_pubkey(certificate));
+        found = bsearch(&id, c->revoked.p, c->revoked.n / sizeof(id), sizeof(id), compare_key_ids);
+    }
+    pthread_mutex_unlock(&c->lock);
+    return found;
+}
+
 bool tls_config_trusts(struct tls_config *c, const SSL *ssl)
 {
     X509 *peer = SSL_get0_peer_certificate(ssl);
@@ -202,5 +237,5 @@ bool tls_config_trusts(struct tls_config *c, const SSL *ssl)
     X509_STORE_CTX_free(check);
     SSL_CTX_free(ctx);
     ERR_clear_error();
-    return trusts;
+    return trusts && !tls_config_is_revoked(c, peer);
 }

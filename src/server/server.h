@@ -21,8 +21,10 @@ extern const struct enum_def introduction_texts;
 struct server_options {
     const struct server_settings *settings; /* NULL selects the defaults. */
     const char *region, *datacenter, *name; /* borrowed for the server's lifetime */
-    const char *data_dir; /* raft's files live below; NULL: memory only, and no other server */
-    const char *rpc_addr; /* "ip:port", told to clients and other servers */
+    const char *data_dir;  /* raft's files live below; NULL: memory only, and no other server */
+    const char *rpc_addr;  /* "ip:port", told to clients and other servers */
+    const char *http_addr; /* The advertised address of the HTTP API, for joining machines. */
+    bool uses_tls, renews_certificate; /* These are the settings tls.rpc and tls.auto_renew. */
     struct net *net;
     struct rpc_wire *wire; /* to other agents; outlives the server's closing */
     /* A first start begins a cluster once so many servers have met; 1: at once; 0: never, somebody

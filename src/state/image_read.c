@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 
+#include "state/enrollment.h"
 #include "state/image.h"
 #include "state/state_impl.h"
 #include "state/image_format.h"
@@ -354,6 +355,9 @@ uint64_t state_restore(struct state *st, struct state_reader *r, uint64_t raft_i
     state_begin(r->st, raft_index, STATE_RESTORED);
     store_load_restored(r->st->store, raft_index);
     renew_allocs(r->st, raft_index);
+    struct snap *current = state_pin(st);
+    state_keep_enrollments(r->st, current);
+    state_unpin(current);
     state_commit(r->st);
     state_install(st, r);
     return raft_index;

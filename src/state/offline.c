@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "state/offline.h"
 
+#include "state/enrollment.h"
 #include "state/tables.h"
 
 const struct schema *state_stored_schema(enum state_table table)
@@ -25,6 +26,11 @@ void state_reader_redact_keys(struct state_reader *r)
         k->state = ROOT_KEY_INACTIVE;
         /* A server that had the named KEK would try to decrypt the missing material. */
         memset(&k->kek_id, 0xff, sizeof(k->kek_id));
+    }
+    struct cluster_ca *ca = (struct cluster_ca *)state_cluster_ca(snap);
+    if (ca) {
+        ca->sealed = (struct str){0};
+        memset(&ca->kek_id, 0xff, sizeof(ca->kek_id));
     }
 }
 

@@ -38,6 +38,9 @@ enum state_table {
     TABLE_QUOTA_SUMS = 27, /* derived from what they count: struct quota_sum */
     TABLE_VOLUMES,
     TABLE_VOLUME_CLAIMS,
+    TABLE_CLUSTER_CA, /* See state/enrollment.h for this table and the next two. */
+    TABLE_JOIN_TOKENS,
+    TABLE_CLIENT_CERTIFICATES,
 #define KIND(type, NAME, table_name, table, ...) TABLE_##NAME = (table),
 #include "model/kinds.def"
     STATE_TABLE_MAX = NEXT_TABLE

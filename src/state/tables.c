@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "state/tables.h"
 
+#include "model/enrollment.h"
 #include "model/table.h"
 
 #define S struct node_usage
@@ -106,6 +107,8 @@ KEY_UUID(volume_by_node, volume, node_id)
 KEY_UUID(claim_by_id, volume_claim, id)
 KEY_ID(claim_by_job, volume_claim, job_id)
 KEY_UUID(claim_by_volume, volume_claim, volume_id)
+KEY_UUID(join_token_by_id, join_token, id)
+KEY_UUID(certificate_by_key, client_certificate, key_id)
 
 static size_t object_by_key(const struct object_kind *kind, const struct obj *o, char *out)
 {
@@ -202,6 +205,9 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_VOLUMES] = {"host_volumes", volume_by_id, volume_indexes, ARRAY_LEN(volume_indexes)},
     [TABLE_VOLUME_CLAIMS] = {"task_group_host_volume_claim", claim_by_id, claim_indexes,
                              ARRAY_LEN(claim_indexes)},
+    [TABLE_CLUSTER_CA] = {"cluster_ca", the_only_one, NULL, 0},
+    [TABLE_JOIN_TOKENS] = {"join_tokens", join_token_by_id, NULL, 0},
+    [TABLE_CLIENT_CERTIFICATES] = {"client_certificates", certificate_by_key, NULL, 0},
 #define KIND(type, NAME, table_name, ...) [TABLE_##NAME] = {table_name, type##_by_key},
 #include "model/kinds.def"
     [TABLE_ACL_TOKENS].indexes = token_indexes,
@@ -237,6 +243,9 @@ const struct table_def table_defs[STATE_TABLE_MAX] = {
     [TABLE_ROOT_KEYS] = {STORED(root_key)},
     [TABLE_VOLUMES] = {STORED(volume)},
     [TABLE_VOLUME_CLAIMS] = {STORED(volume_claim)},
+    [TABLE_CLUSTER_CA] = {STORED(cluster_ca)},
+    [TABLE_JOIN_TOKENS] = {STORED(join_token)},
+    [TABLE_CLIENT_CERTIFICATES] = {STORED(client_certificate)},
 #define KIND(type, NAME, ...) [TABLE_##NAME] = {STORED(type), &type##_kind},
 #include "model/kinds.def"
 };

@@ -128,8 +128,14 @@ void client_route_responded(struct client *c, const struct rpc_call *call)
     env_timer_stop(c->route->stall.timer);
 }
 
-/* A client without configured servers stores those it knows, one on each line. Its next agent then
- * needs no Consul to find them. */
+/* A client without configured servers stores those it knows, so that its next agent needs no Consul
+ * to find them. So does one from `nomad setup`, whose list names only the servers of that time. */
+static bool stores_servers(const struct client *c)
+{
+    return !c->env.config.servers.n || c->env.config.remembers_servers;
+}
+
+/* The file has one address on each line. */
 static void read_stored_servers(const struct client *c, char path[PATH_MAX], struct buf *ret)
 {
     snprintf(path, PATH_MAX, "%s/servers", c->env.config.state_dir);
@@ -146,6 +152,9 @@ static void restore_servers(struct client *c)
     for (char *line = a && text.n ? strtok_r(text.p, "\n", &rest) : NULL; line;
          line = strtok_r(NULL, "\n", &rest))
         (void)strs_add(a, &addresses, line);
+    for (size_t i = 0; a && i < c->env.config.servers.n; i++)
+        if (!strs_has(&addresses, c->env.config.servers.items[i]))
+            (void)strs_add(a, &addresses, c->env.config.servers.items[i]);
     (void)client_set_servers(c, &addresses);
 }
 
@@ -172,7 +181,7 @@ int client_route(struct client *c, struct err *err)
         return 0;
     if (server_list_set(&c->route->servers, &c->env.config.servers, random_seed()) < 0)
         return err_errno(err, -ENOMEM, "servers");
-    if (!c->env.config.servers.n)
+    if (stores_servers(c))
         restore_servers(c);
     c->route->router = (struct rpc_router){.wire = c->env.config.wire,
                                            .ctx = c,
@@ -191,7 +200,7 @@ void client_learn_servers(struct client *c, const struct node_update_reply *repl
         if (a && !isempty(s->rpc_addr) && strs_add(a, &addresses, s->rpc_addr) < 0)
             return;
     (void)server_list_set(&c->route->servers, &addresses, random_seed());
-    if (a && !c->env.config.servers.n)
+    if (a && stores_servers(c))
         store_servers(c);
 }
 

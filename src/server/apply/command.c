@@ -210,6 +210,14 @@ RECORD(deployment_change, EVALS, F(65, deployment.versions_kept, "VersionsKept",
        F(117, deployment.unhealthy, "Unhealthy", NULL, FT_UUIDS, B),
        F(118, deployment.why, "Why", NULL, FT_STR, B),
        F(119, deployment.revert, "Revert", NULL, FT_BOOL, B));
+RECORD(enrollment, EVALS, F(30, enrollment.ca, "CA", NULL, FT_OBJ, B, .sub = &cluster_ca_schema),
+       F(31, enrollment.token, "Token", NULL, FT_OBJ, B, .sub = &join_token_schema),
+       F(32, enrollment.used_token, "UsedToken", NULL, FT_UUID, B),
+       F(33, enrollment.used_by, "UsedBy", NULL, FT_UUID, B),
+       F(34, enrollment.root_token, "RootToken", NULL, FT_OBJ, B, .sub = &acl_token_schema),
+       F(35, enrollment.issued, "Issued", NULL, FT_OBJ, B, .sub = &client_certificate_schema),
+       F(36, enrollment.revoked, "Revoked", NULL, FT_UUID, B),
+       F(37, enrollment.expired, "Expired", NULL, FT_UUIDS, B));
 /* add_object_entries() adapts a copy of this record to each kind. */
 RECORD(object_change, EVALS, F(30, objects.stored, "", NULL, FT_OBJS, B),
        F(32, objects.deleted, "Names", NULL, FT_STRS, B),
@@ -251,6 +259,7 @@ static struct command_kind command_kinds[CMD_TYPE_MAX] = {
     [CMD_DEPLOYMENT] = {"deployment", &deployment_change, fsm_deployment, 5},
     [CMD_ACCESS] = {"access", &access_change, fsm_access, 5},
     [CMD_ONE_TIME_TOKEN] = {"one-time-token", &one_time_token, fsm_one_time_token, 5},
+    [CMD_ENROLLMENT] = {"enrollment", &enrollment, fsm_enrollment, 7},
 };
 
 /* Adds a row for each kind of model/kinds.def, unless the kind shares one of the entries above. */

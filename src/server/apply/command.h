@@ -17,13 +17,14 @@
 #pragma once
 #include "model/access.h"
 #include "model/cluster.h"
+#include "model/enrollment.h"
 #include "model/eval.h"
 #include "model/job_history.h"
 #include "model/kinds.h"
 #include "model/launch.h"
 #include "server/apply/entry.h"
 
-enum { COMMAND_VERSION = 6 };
+enum { COMMAND_VERSION = 7 };
 
 enum command_type {
     CMD_NONE,
@@ -59,6 +60,7 @@ enum command_type {
     CMD_JOB_TAG,
     CMD_PERIODIC,
     CMD_DISPATCH,
+    CMD_ENROLLMENT, /* Since version 7. */
 #define KIND(type, NAME, table_name, table, entry, ...) CMD_##NAME = (entry),
 #include "model/kinds.def"
     CMD_TYPE_MAX = NEXT_ENTRY
@@ -274,6 +276,15 @@ struct command {
             bool revert; /* The failure reverts the job to its stable version. */
             uint64_t versions_kept;
         } deployment;
+        struct { /* Each member is optional, and the entry is applied completely or not at all. */
+            struct cluster_ca *ca; /* Its modify_index is that of the CA that it replaces, or 0. */
+            struct join_token *token;
+            struct uuid used_token, used_by; /* A join token, and the key that it admits. */
+            struct acl_token *root_token;    /* The management token of a joining server. */
+            struct client_certificate *issued;
+            struct uuid revoked;  /* A join token or a client's key. */
+            struct uuids expired; /* Join tokens and clients' keys whose records are deleted. */
+        } enrollment;
         struct { /* This serves each kind of model/kinds.h that has its own type of entry. */
             struct objs stored;
             union object_keys deleted;

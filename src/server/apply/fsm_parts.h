@@ -33,6 +33,7 @@ void fsm_node_drained(struct fsm_apply *f);
 void fsm_services(struct fsm_apply *f);
 void fsm_access(struct fsm_apply *f);
 void fsm_one_time_token(struct fsm_apply *f);
+void fsm_enrollment(struct fsm_apply *f);
 void fsm_variable(struct fsm_apply *f);
 void fsm_variables_resealed(struct fsm_apply *f);
 void fsm_root_keys(struct fsm_apply *f);

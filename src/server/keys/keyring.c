@@ -5,6 +5,7 @@
 #include <openssl/rand.h>
 #include <openssl/x509.h>
 #include <pthread.h>
+#include <stdio.h>
 
 #include "base/vec.h"
 #include "server/keys/aead.h"
@@ -192,45 +193,59 @@ bool keyring_region_kek(struct region_keys *r, const struct snap *snap, struct u
     return !uuid_is_zero(ret);
 }
 
-/* --- root keys --- */
-
-static int wrap_material(struct region_keys *r, struct arena *a, struct str material,
-                         const struct uuid *kek, struct root_key *k, struct err *err)
+int keyring_wrap(struct region_keys *r, struct arena *a, const struct uuid *kek, struct str aad,
+                 struct str material, struct str *ret, struct err *err)
 {
     uint8_t secret[KEY_SIZE];
     cleanup_buf struct buf b = {0};
     if (!keyring_get_kek(r, kek, secret))
         return err_set(err, -ENOKEY, "this server has no key-encryption key yet");
-    int q = aead_encrypt(secret, uuid_key(&k->id), material, &b);
+    int q = aead_encrypt(secret, aad, material, &b);
     OPENSSL_cleanse(secret, KEY_SIZE);
     const char *p = q == 0 ? arena_memdup(a, b.p, b.n) : NULL;
     if (!p)
         return err_set(err, -ENOMEM, "out of memory");
-    k->kek_id = *kek;
-    k->sealed = str_n(p, b.n);
+    *ret = str_n(p, b.n);
     return 0;
+}
+
+int keyring_unwrap(struct region_keys *r, const struct wrapped_key *k, struct buf *out,
+                   struct err *err)
+{
+    uint8_t secret[KEY_SIZE];
+    if (!k->sealed.n)
+        return err_set(err, -ENOKEY,
+                       "%s is from a redacted snapshot, so nothing can be decrypted with it",
+                       k->name);
+    if (!keyring_get_kek(r, &k->kek_id, secret))
+        return err_set(
+            err, -ENOKEY,
+            "%s is encrypted with key-encryption key %s, which this server does not have: "
+            "`nomad operator root keyring import` adds it",
+            k->name, UUID_Z(&k->kek_id));
+    int q = aead_decrypt(secret, k->aad, k->sealed, out);
+    OPENSSL_cleanse(secret, KEY_SIZE);
+    return q < 0 ? err_set(err, q, "%s cannot be decrypted: %s", k->name,
+                           q == -ENOMEM ? "out of memory" : "it is damaged")
+                 : 0;
+}
+
+/* --- root keys --- */
+
+static int wrap_material(struct region_keys *r, struct arena *a, struct str material,
+                         const struct uuid *kek, struct root_key *k, struct err *err)
+{
+    k->kek_id = *kek;
+    return keyring_wrap(r, a, kek, uuid_key(&k->id), material, &k->sealed, err);
 }
 
 static int unwrap_material(struct region_keys *r, const struct root_key *k, struct buf *out,
                            struct err *err)
 {
-    uint8_t secret[KEY_SIZE];
-    if (!k->sealed.n)
-        return err_set(
-            err, -ENOKEY,
-            "root key %s is from a redacted snapshot, so nothing can be decrypted with it",
-            UUID_Z(&k->id));
-    if (!keyring_get_kek(r, &k->kek_id, secret))
-        return err_set(
-            err, -ENOKEY,
-            "root key %s is encrypted with key-encryption key %s, which this server does not have: "
-            "`nomad operator root keyring import` adds it",
-            UUID_Z(&k->id), UUID_Z(&k->kek_id));
-    int q = aead_decrypt(secret, uuid_key(&k->id), k->sealed, out);
-    OPENSSL_cleanse(secret, KEY_SIZE);
-    return q < 0 ? err_set(err, q, "root key %s cannot be decrypted: %s", UUID_Z(&k->id),
-                           q == -ENOMEM ? "out of memory" : "it is damaged")
-                 : 0;
+    char name[sizeof("root key ") + UUID_TEXT_LEN];
+    snprintf(name, sizeof(name), "root key %s", UUID_Z(&k->id));
+    const struct wrapped_key wrapped = {name, k->kek_id, uuid_key(&k->id), k->sealed};
+    return keyring_unwrap(r, &wrapped, out, err);
 }
 
 int keyring_generate(struct region_keys *r, struct arena *a, const struct uuid *id,

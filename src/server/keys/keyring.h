@@ -76,6 +76,18 @@ int keyring_add_kek(struct region_keys *r, const uint8_t secret[KEY_SIZE]);
 /* Returns whether this server has the KEK, and copies it to ret_secret unless that is NULL. */
 bool keyring_get_kek(struct region_keys *r, const struct uuid *id, uint8_t ret_secret[KEY_SIZE]);
 
+/* Encrypts key material with a KEK. `aad` is as for aead_encrypt(), and the result is in `a`. */
+int keyring_wrap(struct region_keys *r, struct arena *a, const struct uuid *kek, struct str aad,
+                 struct str material, struct str *ret, struct err *err);
+struct wrapped_key {
+    const char *name; /* The key's name in error messages. */
+    struct uuid kek_id;
+    struct str aad, sealed;
+};
+/* Reverses keyring_wrap(), and appends the material to `out`. Free that with buf_wipe(). */
+int keyring_unwrap(struct region_keys *r, const struct wrapped_key *k, struct buf *out,
+                   struct err *err);
+
 /* Finds the ID of the KEK for new root keys, and returns false if there is none. All root keys are
  * wrapped with the region's KEK, which is that of the active root key; a restore may change it. If
  * there is no root key yet or its KEK is lost, the result is this server's default KEK. */

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "server/access/login_secrets.h"
 #include "server/apply/references.h"
+#include "server/keys/authority.h"
 #include "server/keys/kek_store.h"
 
 #define READY_POLL (NSEC_SEC / 2)
@@ -279,6 +280,15 @@ static int rewrap_strays(struct rotation_pass *l)
     return strays.n && !c ? -ENOMEM : r;
 }
 
+static int rewrap_ca(struct rotation_pass *l)
+{
+    struct cluster_ca *ca = authority_rewrap(l->c->ring, l->snap, l->a);
+    struct command *c = ca ? add_command(l, CMD_ENROLLMENT) : NULL;
+    if (c)
+        c->enrollment.ca = ca;
+    return ca && !c ? -ENOMEM : 0;
+}
+
 /* Each pass makes one change, which triggers the next pass. */
 static int reconcile_keys(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,
                           uint64_t seed[2], struct controller_result *ret)
@@ -294,13 +304,15 @@ static int reconcile_keys(void *ctx, struct arena *a, const struct snap *snap, n
     l.c->failing_since = 0;
     int r = rewrap_strays(&l);
     if (r == 0 && !ret->commands.n)
+        r = rewrap_ca(&l);
+    if (r == 0 && !ret->commands.n)
         r = rotate_if_due(&l, active);
     return r < 0 || ret->commands.n ? r : check_retired_keys(&l);
 }
 
 static bool is_relevant_change(const struct store_change *c, bool busy)
 {
-    return c->table == TABLE_ROOT_KEYS ||
+    return c->table == TABLE_ROOT_KEYS || c->table == TABLE_CLUSTER_CA ||
            (busy && (c->table == TABLE_VARIABLES || c->table == TABLE_AUTH_METHODS));
 }
 

@@ -11,6 +11,7 @@
 #include "server/regions/regions.h"
 #include "server/server_internal.h"
 #include "server/write.h"
+#include "state/enrollment.h"
 #include "state/offline.h"
 
 enum { CHUNK = 64 * 1024, BURST = 16, PART = 256 * 1024 };
@@ -165,8 +166,9 @@ static void find_outer(struct upload *u, struct state_reader *r)
 {
     const struct snapshot_restore_args *args = u->call->args;
     cleanup_snap struct snap *snap = state_reader_pin(r);
+    const bool needs_key = state_is_sealed(snap, NULL) || state_cluster_ca(snap);
     const struct root_key *k =
-        args->without_keys || !state_is_sealed(snap, NULL) ? NULL : state_active_root_key(snap);
+        args->without_keys || !needs_key ? NULL : state_active_root_key(snap);
     if (k)
         u->outer = k->kek_id;
 }

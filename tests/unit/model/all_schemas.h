@@ -2,6 +2,7 @@
 /* Every schema of the product, for tests that hold for all of them. */
 #pragma once
 #include "model/access.h"
+#include "model/enrollment.h"
 #include "model/kinds.h"
 #include "model/cluster.h"
 #include "model/eval.h"
@@ -124,6 +125,9 @@ static const struct schema *const all_schemas[] = {
     &client_assertion_schema,
     &client_key_schema,
     &one_time_token_schema,
+    &cluster_ca_schema,
+    &join_token_schema,
+    &client_certificate_schema,
     &periodic_launch_schema,
     &job_diff_schema,
     &task_group_diff_schema,

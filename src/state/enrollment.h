@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Reads and writes the tables of model/enrollment.h. Any thread may read a pinned snapshot, and the
+ * result is NULL if the object does not exist. Writes belong in a transaction (state/write.h). */
+#pragma once
+#include "model/enrollment.h"
+#include "state/state.h"
+
+enum { ENROLLMENT_FORMAT = 7 }; /* The log format that introduced these tables. */
+
+const struct cluster_ca *state_cluster_ca(const struct snap *v);
+const struct join_token *state_get_join_token(const struct snap *v, const struct uuid *id);
+const struct client_certificate *state_get_client_certificate(const struct snap *v,
+                                                              const struct uuid *key_id);
+
+void state_set_cluster_ca(struct state *st, const struct cluster_ca *ca);
+void state_upsert_join_token(struct state *st, const struct join_token *t);
+void state_delete_join_token(struct state *st, const struct uuid *id);
+void state_upsert_client_certificate(struct state *st, const struct client_certificate *c);
+void state_delete_client_certificate(struct state *st, const struct uuid *key_id);
+/* Deletes all join tokens and the records of all client certificates. */
+void state_clear_enrollments(struct state *st);
+
+/* Replaces the three tables of a state that is being restored by those of `current`, if that has a
+ * CA. Like the Raft configuration, they describe the machines that exist now. A restore must
+ * neither lock those out, nor revive a used token or a revoked certificate. */
+void state_keep_enrollments(struct state *restored, const struct snap *current);
