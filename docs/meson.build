@@ -31,7 +31,7 @@ install_data(
   'drains.md', 'exec.md', 'from-cron.md', 'getting-started.md', 'identity.md',
   'interoperability.md', 'java.md', 'job-files.md', 'limits.md', 'login.md', 'metrics.md',
   'migrating.md', 'namespaces.md', 'networking.md', 'qemu.md', 'raft.md', 'raw_exec.md',
-  'security.md', 'servers.md', 'services.md', 'templates.md', 'troubleshooting.md', 'updates.md',
+  'security.md', 'servers.md', 'services.md', 'setup.md', 'templates.md', 'troubleshooting.md', 'updates.md',
   'agent-internals.md', 'client-internals.md', 'server-internals.md', 'source-layout.md',
   'variables.md', 'volumes.md', 'web.md', 'web-ui.png', '../CHANGELOG.md',
   install_dir: get_option('datadir') / 'doc' / 'nomad',

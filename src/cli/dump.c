@@ -16,6 +16,8 @@ static const char *const table_keys[STATE_TABLE_MAX] = {
     [TABLE_AUTH_METHODS] = "ACLAuthMethods",
     [TABLE_AUTOPILOT_CONFIG] = "AutopilotConfig",
     [TABLE_BINDING_RULES] = "ACLBindingRules",
+    [TABLE_CLIENT_CERTIFICATES] = "ClientCertificates",
+    [TABLE_CLUSTER_CA] = "ClusterCA",
     [TABLE_DEPLOYMENTS] = "Deployments",
     [TABLE_EVALS] = "Evals",
     [TABLE_JOBS] = "Jobs",
@@ -23,6 +25,7 @@ static const char *const table_keys[STATE_TABLE_MAX] = {
     [TABLE_JOB_SUBMISSIONS] = "JobSubmissions",
     [TABLE_JOB_SUMMARIES] = "JobSummaries",
     [TABLE_JOB_VERSIONS] = "JobVersions",
+    [TABLE_JOIN_TOKENS] = "JoinTokens",
     [TABLE_NAMESPACES] = "Namespaces",
     [TABLE_NODES] = "Nodes",
     [TABLE_NODE_POOLS] = "NodePools",
@@ -120,8 +123,8 @@ static int dump_table(struct cli *c, struct json_writer *w, const struct snap *s
                       enum state_table t, const struct filter *filter)
 {
     const struct schema *schema = state_stored_schema(t);
-    const bool has_ciphertext =
-        t == TABLE_ROOT_KEYS || t == TABLE_VARIABLES || t == TABLE_AUTH_METHODS;
+    const bool has_ciphertext = t == TABLE_ROOT_KEYS || t == TABLE_VARIABLES ||
+                                t == TABLE_AUTH_METHODS || t == TABLE_CLUSTER_CA;
     struct state_iter it;
     int r = 0;
     if (filter && filter_check(filter, schema, &c->err) < 0)

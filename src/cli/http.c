@@ -78,13 +78,13 @@ static void set_tls(const struct cli *c, CURL *h)
 {
     if (!isempty(c->tls.ca_cert))
         curl_easy_setopt(h, CURLOPT_CAINFO, c->tls.ca_cert);
-    if (!isempty(c->tls.ca_path))
+    if (!isempty(c->tls.ca_path) || c->tls.only_ca_cert)
         curl_easy_setopt(h, CURLOPT_CAPATH, c->tls.ca_path);
     if (!isempty(c->tls.client_cert))
         curl_easy_setopt(h, CURLOPT_SSLCERT, c->tls.client_cert);
     if (!isempty(c->tls.client_key))
         curl_easy_setopt(h, CURLOPT_SSLKEY, c->tls.client_key);
-    if (c->connect_to)
+    if (c->connect_to && !isempty(c->tls.server_name))
         curl_easy_setopt(h, CURLOPT_CONNECT_TO, c->connect_to);
     if (c->tls.skip_verify) {
         curl_easy_setopt(h, CURLOPT_SSL_VERIFYPEER, 0L);

@@ -115,6 +115,7 @@ struct cli {
     struct {
         const char *ca_cert, *ca_path, *client_cert, *client_key, *server_name;
         bool skip_verify;
+        bool only_ca_cert;           /* The system's CAs are not trusted. */
     } tls;                           /* for https:// addresses */
     struct curl_slist *connect_to;   /* http.c */
     const char **headers;            /* more of them; NULL-terminated or NULL */
@@ -293,6 +294,11 @@ int monitor_change(struct cli *c, const struct uuid *eval_id);
 /* All of a file, "-" for standard input. -errno with c->err. */
 int read_bytes(struct cli *c, const char *path, struct str *ret);
 int read_text(struct cli *c, const char *path, struct str *ret); /* and it is text */
+/* Returns the first line of a text file, or NULL with c->err set. */
+const char *read_first_line(struct cli *c, const char *path);
+/* If stdout is a file, makes it private, because the shell has created it with the user's umask.
+ * Returns 0, or a negative errno with c->err set. */
+int protect_output_file(struct cli *c);
 /* read_job() reads these flags. */
 #define JOB_FILE_FLAGS                                                                             \
     {"json", FLAG_BOOL, NULL, "Parse the file as JSON (detected by default)"},                     \

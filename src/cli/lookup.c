@@ -43,7 +43,7 @@ const struct command_group command_groups[] = {
     {"scaling", "Inspect scaling policies"},
     {"server", "Manage server membership"},
     {"service", "Inspect and delete service registrations"},
-    {"setup", "Configure Consul and Vault for workload identities"},
+    {"setup", "Set up a secure cluster, or configure Consul and Vault"},
     {"system", "Run garbage collection and other maintenance"},
     {"tls", "Create and inspect TLS certificates"},
     {"var", "Manage encrypted variables and locks"},

@@ -2,7 +2,6 @@
 /* Implements the `operator root keyring` commands. */
 #include <ctype.h>
 #include <errno.h>
-#include <sys/stat.h>
 
 #include "base/base64.h"
 #include "cli/verbs.h"
@@ -108,10 +107,8 @@ static int run_export(struct cli *c)
     struct buf b = {0};
     if (api_get(c, &kek_reply_schema, "/v1/operator/keyring/outer", (void **)&reply))
         return fail(c, "error: %s", c->err.text);
-    struct stat to; /* The shell has created the file of a redirection with the user's umask. */
-    if (fstat(STDOUT_FILENO, &to) == 0 && S_ISREG(to.st_mode) && to.st_mode & 077 &&
-        fchmod(STDOUT_FILENO, 0600) < 0)
-        return fail(c, "error: others may read the file that the key would be written to: %m");
+    if (protect_output_file(c))
+        return fail(c, "error: %s", c->err.text);
     base64_encode(&b, reply->key);
     say("%s", nonull(b.p));
     buf_free(&b);

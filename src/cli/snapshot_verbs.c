@@ -19,42 +19,9 @@
 
 /* ---- a file, checked from end to end ---- */
 
-struct file {
-    struct str bytes; /* mapped */
-    struct raft_snapshot_info info;
-    struct state_reader *reader;
-    struct snap *state;
-};
-
-static void file_close(struct file *f)
-{
-    state_unpin(f->state);
-    state_reader_free(f->reader);
-    unmap_file(f->bytes);
-}
-
 /* A command that only checks or copies the file accepts the formats of later releases. One that
  * prints or rewrites its objects would lose the fields that it does not know. */
 #define ANY_FORMAT UINT64_MAX
-
-static int file_open(const char *path, uint64_t newest_format, struct file *ret, struct err *err)
-{
-    struct file f = {0};
-    struct raft_source *source = NULL;
-    int r = map_file(path, &f.bytes, err);
-    if (r < 0)
-        return r;
-    if (raft_source_bytes(&f.bytes, path, &f.info, &source, err) == 0)
-        f.reader = restore_read(source, newest_format, err);
-    raft_source_free(source);
-    if (!f.reader) {
-        file_close(&f);
-        return -EBADMSG;
-    }
-    f.state = state_reader_pin(f.reader);
-    *ret = f;
-    return 0;
-}
 
 static int sink_write_cb(void *sink, const void *p, size_t n)
 {
@@ -62,7 +29,7 @@ static int sink_write_cb(void *sink, const void *p, size_t n)
 }
 
 /* Replaces the file at `path` atomically. */
-static int file_rewrite(struct cli *c, const struct file *f, const char *path)
+static int file_rewrite(struct cli *c, const struct snapshot_file *f, const char *path)
 {
     struct raft_path tmp;
     struct raft_sink *sink;
@@ -87,12 +54,12 @@ static int file_rewrite(struct cli *c, const struct file *f, const char *path)
 
 static int redact_file(struct cli *c, const char *path)
 {
-    struct file f;
-    if (file_open(path, COMMAND_VERSION, &f, &c->err) < 0)
+    struct snapshot_file f;
+    if (snapshot_file_open(path, COMMAND_VERSION, &f, &c->err) < 0)
         return fail_api(c, "opening snapshot file");
     state_reader_redact_keys(f.reader);
     int r = file_rewrite(c, &f, path);
-    file_close(&f);
+    snapshot_file_close(&f);
     if (r < 0)
         return fail(c, "Failed to redact snapshot: %s", c->err.text);
     fail(c, "Warning: ACL tokens, the secret IDs of nodes and secrets in jobs remain in the file.");
@@ -129,7 +96,7 @@ static int run_save(struct cli *c)
     char name[64];
     time_t now = time(NULL);
     struct tm tm;
-    struct file f;
+    struct snapshot_file f;
     size_t n = strftime(name, sizeof(name), "nomad-state-%Y%m%d", localtime_r(&now, &tm));
     snprintf(name + n, sizeof(name) - n, "-%lld.snap", (long long)now);
     const char *path = c->n_args ? c->args[0] : name;
@@ -137,10 +104,10 @@ static int run_save(struct cli *c)
     if (access(path, F_OK) == 0)
         return fail(c, "Destination file already exists: \"%s\"", path);
     int r = download(c, tmp);
-    if (r == 0 && file_open(tmp, ANY_FORMAT, &f, &c->err) < 0)
+    if (r == 0 && snapshot_file_open(tmp, ANY_FORMAT, &f, &c->err) < 0)
         r = fail(c, "Failed to get snapshot file: %s", c->err.text);
     else if (r == 0)
-        file_close(&f);
+        snapshot_file_close(&f);
     if (r == 0 && flag_on(c, "redact"))
         r = redact_file(c, tmp);
     if (r == 0 && rename(tmp, path) < 0)
@@ -161,7 +128,7 @@ static const struct flag_def save_flags[] = {
 
 /* ---- inspect ---- */
 
-static void print_meta(struct cli *c, const struct file *f)
+static void print_meta(struct cli *c, const struct snapshot_file *f)
 {
     const char *id = arena_printf(c->arena, "%llu-%llu", (unsigned long long)f->info.term,
                                   (unsigned long long)f->info.index);
@@ -178,13 +145,13 @@ static void print_meta(struct cli *c, const struct file *f)
 
 static int run_inspect(struct cli *c)
 {
-    struct file f;
+    struct snapshot_file f;
     struct table t = {{0}};
-    if (file_open(c->args[0], ANY_FORMAT, &f, &c->err) < 0)
+    if (snapshot_file_open(c->args[0], ANY_FORMAT, &f, &c->err) < 0)
         return fail(c, "Error verifying snapshot: %s", c->err.text);
     if (flag_on(c, "json")) {
         print_meta(c, &f);
-        file_close(&f);
+        snapshot_file_close(&f);
         return 0;
     }
     table_row(&t, "ID",
@@ -197,7 +164,7 @@ static int run_inspect(struct cli *c)
     const char *region = state_region(f.state);
     if (!isempty(region))
         table_row(&t, "Region", one_line(c->arena, region));
-    file_close(&f);
+    snapshot_file_close(&f);
     say("%s", kv_format(c->arena, &t));
     return 0;
 }
@@ -206,15 +173,15 @@ static int run_inspect(struct cli *c)
 
 static int run_snapshot_state(struct cli *c)
 {
-    struct file f;
-    if (file_open(c->args[0], COMMAND_VERSION, &f, &c->err) < 0)
+    struct snapshot_file f;
+    if (snapshot_file_open(c->args[0], COMMAND_VERSION, &f, &c->err) < 0)
         return fail_api(c, "opening snapshot file");
     const struct state_dump dump = {.state = f.state,
                                     .filter = flag_text(c, "filter"),
                                     .snapshot = &f.info,
                                     .snapshot_size = f.bytes.n};
     int r = dump_state(c, &dump);
-    file_close(&f);
+    snapshot_file_close(&f);
     return r < 0 ? fail(c, "%s", c->err.text) : 0;
 }
 
@@ -251,15 +218,15 @@ const char *recovery_hint(long status)
 
 static int run_restore(struct cli *c)
 {
-    struct file f;
-    if (file_open(c->args[0], ANY_FORMAT, &f, &c->err) < 0)
+    struct snapshot_file f;
+    if (snapshot_file_open(c->args[0], ANY_FORMAT, &f, &c->err) < 0)
         return fail(c, "Error opening snapshot file: %s", c->err.text);
     struct answer a =
         api_call_bytes(c, "PUT",
                        flag_on(c, "without-keys") ? "/v1/operator/snapshot?without_keys=true"
                                                   : "/v1/operator/snapshot",
                        f.bytes);
-    file_close(&f);
+    snapshot_file_close(&f);
     buf_free(&a.body);
     if (a.status != 200)
         return fail(c, "Failed to restore snapshot: %s%s", c->err.text, recovery_hint(a.status));

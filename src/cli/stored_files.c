@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "cli/internal.h"
+#include "server/apply/restore.h"
 
 const char *find_raft_directory(struct cli *c)
 {
@@ -44,4 +45,31 @@ int map_file(const char *path, struct str *ret, struct err *err)
 void unmap_file(struct str bytes)
 {
     munmap((void *)(uintptr_t)bytes.p, bytes.n);
+}
+
+void snapshot_file_close(struct snapshot_file *f)
+{
+    state_unpin(f->state);
+    state_reader_free(f->reader);
+    unmap_file(f->bytes);
+}
+
+int snapshot_file_open(const char *path, uint64_t newest_format, struct snapshot_file *ret,
+                       struct err *err)
+{
+    struct snapshot_file f = {0};
+    struct raft_source *source = NULL;
+    int r = map_file(path, &f.bytes, err);
+    if (r < 0)
+        return r;
+    if (raft_source_bytes(&f.bytes, path, &f.info, &source, err) == 0)
+        f.reader = restore_read(source, newest_format, err);
+    raft_source_free(source);
+    if (!f.reader) {
+        snapshot_file_close(&f);
+        return -EBADMSG;
+    }
+    f.state = state_reader_pin(f.reader);
+    *ret = f;
+    return 0;
 }

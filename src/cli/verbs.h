@@ -17,9 +17,10 @@ extern const struct cli_command acl_auth_method_commands[], acl_binding_rule_com
     operator_debug_commands[], operator_metrics_commands[], operator_commands[], other_commands[],
     quota_commands[], raft_dump_commands[], raft_commands[], root_key_commands[],
     scaling_commands[], service_commands[], setup_consul_commands[], setup_vault_commands[],
-    snapshot_commands[], system_commands[], tls_commands[], var_lock_commands[], var_put_commands[],
-    var_commands[], volume_claim_commands[], volume_snapshot_commands[], volume_status_commands[],
-    volume_commands[], web_commands[];
+    setup_access_commands[], setup_credential_commands[], setup_join_commands[],
+    setup_server_commands[], snapshot_commands[], system_commands[], tls_commands[],
+    var_lock_commands[], var_put_commands[], var_commands[], volume_claim_commands[],
+    volume_snapshot_commands[], volume_status_commands[], volume_commands[], web_commands[];
 
 /* alloc_checks.c: as a part of what is said of an allocation; nothing where there are none */
 void alloc_checks_summary(struct cli *c, const struct allocation *a);

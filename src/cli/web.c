@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `nomad ui` and the -ui flag, which open pages of the web UI in a browser. */
 #include "base/percent.h"
+#include "cli/setup/setup.h"
 #include "cli/verbs.h"
 #include "rpc/messages_access.h"
 
@@ -21,6 +22,9 @@ static const char *path_escape(struct cli *c, const char *path)
 
 static const char *agent_url(struct cli *c, const char *path)
 {
+    struct setup_info_reply *info; /* A browser cannot open a Unix socket. */
+    if (streq(c->address, SETUP_SOCKET_URL) && setup_fetch_info(c, NULL, &info) == 0)
+        return arena_printf(c->arena, "https://%s%s", info->http_addr, path);
     size_t n = strlen(c->address);
     while (n > 0 && c->address[n - 1] == '/')
         n--;

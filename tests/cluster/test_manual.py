@@ -35,7 +35,7 @@ def agent(host):
     need_binary()
     host.install_package([])
     one = Agent(host)
-    shell(one, commands("getting-started.md", "start"))
+    shell(one, "systemctl enable --now nomad")
     shell(one, "nomad job init -short")
     return ready(one)
 
@@ -186,7 +186,7 @@ def test_a_stopped_server_is_inspected_and_recovered(agent):
     agent.stop()
     assert "CommandType" in shell(agent, commands("raft.md", "inspect"))
     shell(agent, commands("servers.md", "repair", "compare", "recover"))
-    shell(agent, commands("getting-started.md", "restart"))
+    shell(agent, commands("servers.md", "restart"))
     assert ready(agent).get("/v1/var/logged")["Items"] == {"a": "b"}
 
 

@@ -100,11 +100,11 @@ def test_the_guide_begins_a_cluster(hosts):
 
 
 def test_the_guide_puts_two_clients_behind_a_server(hosts):
-    """Files and commands of docs/getting-started.md, over the configuration of the package."""
+    """Files and commands of docs/servers.md, over the configuration of the package."""
     need_binary()
     machines = hosts(3)
-    look = commands("getting-started.md", "nodes")
-    server, client = blocks_of("getting-started.md", "One server and several clients")
+    look = commands("servers.md", "nodes")
+    server, client = blocks_of("servers.md", "One server and several clients")
     typed = f"export PATH={os.path.dirname(cluster.NOMAD)}:$PATH; "
     with open(f"{cluster.ROOT}/units/nomad.hcl", encoding="utf-8") as text:
         packaged = text.read()

@@ -20,6 +20,8 @@ from sim import seeds
 CLUSTER_WORKERS = min(2 * CPUS, 8)
 # These files take longest. They start first, so that no worker is left alone with one at the end.
 LONG_FILES = [
+    "test_setup_cluster.py",
+    "test_setup_machine.py",
     "test_drain.py",
     "test_disconnect.py",
     "test_gossip.py",

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Finds out what the server on this machine already holds, so that setup destroys nothing. */
+#include <errno.h>
+
+#include "agent/listen.h"
+#include "base/dir.h"
+#include "cli/setup/grants.h"
+#include "cli/setup/setup.h"
+#include "cli/stored_files.h"
+#include "raft-io/wal.h"
+#include "server/apply/command.h"
+#include "server/replay.h"
+
+static void summarize_state(struct setup *s, const struct snap *snap, struct existing_cluster *e)
+{
+    struct cli *c = s->cli;
+    const char *own_node =
+        read_first_line(c, arena_printf(c->arena, "%s/client-id", setup_client_dir(s)));
+    struct state_iter it;
+    e->variables = snap_count(snap, TABLE_VARIABLES);
+    e->volumes = snap_count(snap, TABLE_VOLUMES);
+    state_iter_all(&it, snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));)
+        e->other_nodes += !streq(UUID_Z(&n->id), own_node);
+    state_iter_all(&it, snap, TABLE_JOBS);
+    for (const struct job *j; (j = state_next(&it));) {
+        if (j->status == JOB_DEAD)
+            continue;
+        e->jobs++;
+        const bool may_lose_access =
+            !s->before->acl.enabled && e->variables && isempty(j->parent_id);
+        struct acl_policy *policy = may_lose_access ? setup_policy_for_job(c->arena, j) : NULL;
+        if (policy)
+            objs_add(c->arena, &e->policies, policy);
+    }
+}
+
+static int count_servers(const struct raft_boot *boot, size_t *ret)
+{
+    struct raft_config members = boot->snap_config;
+    for (size_t i = 0; i < boot->n_entries; i++) {
+        const struct raft_entry *entry = boot->entries[i];
+        if (entry->type == RAFT_ENTRY_CONFIG &&
+            raft_config_decode(entry->data, entry->n, &members) < 0)
+            return -EBADMSG;
+    }
+    *ret = members.n;
+    return 0;
+}
+
+static int inspect_directory(struct setup *s, const char *dir, struct existing_cluster *e)
+{
+    struct err *err = &s->cli->err;
+    struct raft_boot boot = {0};
+    struct uuid id;
+    struct wal *wal;
+    int r = wal_open(&(struct wal_options){.dir = dir, .read_only = true}, &boot, &id, &wal, err);
+    if (r < 0)
+        return r == -EBUSY ? err_set(err, r, "an agent is using %s; stop it first", dir) : r;
+    struct state *state = state_new();
+    if ((r = state ? count_servers(&boot, &e->servers) : -ENOMEM) < 0)
+        err_errno(err, r, "cannot read %s", dir);
+    else if ((r = server_replay(dir, &boot, boot.snap_index + boot.n_entries, state, err)) == 0) {
+        cleanup_snap struct snap *snap = state_pin(state);
+        summarize_state(s, snap, e);
+    }
+    state_free(state);
+    raft_boot_clear(&boot);
+    wal_close(wal);
+    return r;
+}
+
+static const char *running_agent_url(const struct setup *s)
+{
+    struct arena *a = s->cli->arena;
+    struct strs addresses;
+    if (listen_addresses(a, s->before, &addresses) < 0 || strs_has(&addresses, SETUP_SOCKET_URL))
+        return SETUP_SOCKET_URL;
+    const char *first = addresses.items[0];
+    return address_is_socket(first)
+               ? first
+               : arena_printf(a, "http://%s",
+                              listen_advertised(a, NULL, first, s->before->ports.http));
+}
+
+static int inspect_agent(struct setup *s, struct existing_cluster *e)
+{
+    struct cli *c = s->cli;
+    struct snapshot_file snapshot;
+    const char *path;
+    setup_use_socket(c, s->operator_token);
+    c->address = running_agent_url(s);
+    if (setup_memory_file(c, "", &path))
+        return -EIO;
+    FILE *file = fopen(path, "we");
+    if (!file)
+        return err_errno(&c->err, -errno, "%s", path);
+    const int r = api_stream(c, "/v1/operator/snapshot", to_stdout, file);
+    fclose(file);
+    if (r || snapshot_file_open(path, COMMAND_VERSION, &snapshot, &c->err))
+        return err_wrap(&c->err, -EIO,
+                        "%srun `systemctl stop nomad` first, which stops no task. The running "
+                        "agent did not show its state",
+                        r == 403 ? "set NOMAD_TOKEN to a management token, or " : "");
+    e->servers = snapshot.info.config.n;
+    summarize_state(s, snapshot.state, e);
+    snapshot_file_close(&snapshot);
+    return 0;
+}
+
+bool setup_has_server_state(const struct setup *s)
+{
+    return access(arena_printf(s->cli->arena, "%s/raft/MANIFEST", setup_server_dir(s)), F_OK) == 0;
+}
+
+int setup_inspect_cluster(struct setup *s, struct existing_cluster *ret)
+{
+    bool is_serving = s->was_active && s->before->server.enabled;
+    *ret = (struct existing_cluster){0};
+    if (!setup_has_server_state(s))
+        return 0;
+    /* After an interrupted run, the agent may require a token that does not exist yet. */
+    if (s->was_interrupted && !s->dry_run) {
+        if (setup_stop_agent(s))
+            return -EIO;
+        is_serving = false;
+    }
+    return is_serving ? inspect_agent(s, ret)
+                      : inspect_directory(
+                            s, arena_printf(s->cli->arena, "%s/raft", setup_server_dir(s)), ret);
+}
+
+int setup_require_single_machine(struct setup *s, const struct existing_cluster *e)
+{
+    if (e->servers <= 1 && !e->other_nodes)
+        return 0;
+    return err_set(&s->cli->err, -EEXIST,
+                   "this machine is a server of an existing cluster with %zu other server(s) and "
+                   "%zu other node(s), which "
+                   "`nomad setup` does not overwrite. To give up that cluster's state, stop the "
+                   "agent and move %s away",
+                   e->servers - 1, e->other_nodes, setup_server_dir(s));
+}
+
+int setup_require_unused(struct setup *s, const struct existing_cluster *e, const char *remedy)
+{
+    const int r = setup_require_single_machine(s, e);
+    if (r || !(e->jobs + e->variables + e->volumes))
+        return r;
+    return err_set(&s->cli->err, -EEXIST,
+                   "this machine has a cluster of its own with %zu job(s), %zu variable(s) and %zu "
+                   "volume(s), which would be lost. %s",
+                   e->jobs, e->variables, e->volumes, remedy);
+}
+
+int setup_require_no_tasks(struct setup *s)
+{
+    if (!setup_has_running_tasks(s))
+        return 0;
+    return err_set(
+        &s->cli->err, -EBUSY,
+        "tasks of another cluster, or of a job that is still stopping, run on this machine. "
+        "Drain it there, or end them with `systemctl stop nomad nomad.slice`");
+}
+
+/* The entries move instead of the directory, which can be a mount point. "raft" goes last, so that
+ * an interrupted move is repeated. */
+int setup_set_state_aside(struct setup *s)
+{
+    struct cli *c = s->cli;
+    const char *dir = setup_server_dir(s),
+               *backup = setup_backup_path(c, arena_printf(c->arena, "%s/state", dir));
+    struct strs names = {0};
+    if (!setup_has_server_state(s))
+        return 0;
+    setup_say(s, "%s this machine's earlier server state to %s",
+              s->dry_run ? "Would move" : "Moving", backup);
+    int r = setup_stop_agent(s);
+    if (r || s->dry_run)
+        return r;
+    cleanup_dir DIR *listing = opendir(dir);
+    for (const struct dirent *e; (e = dir_next(listing));)
+        if (!has_prefix(e->d_name, "state.old-") && !list_has("raft, lost+found", e->d_name))
+            strs_add(c->arena, &names, arena_strdup(c->arena, e->d_name));
+    strs_add(c->arena, &names, "raft");
+    r = mkdir_parents(backup, 0700);
+    for (size_t i = 0; r == 0 && i < names.n; i++)
+        if (rename(arena_printf(c->arena, "%s/%s", dir, names.items[i]),
+                   arena_printf(c->arena, "%s/%s", backup, names.items[i])) < 0)
+            r = -errno;
+    return r < 0 ? err_errno(&c->err, r, "cannot move the state to %s", backup) : 0;
+}

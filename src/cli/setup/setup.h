@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The parts that `nomad setup server` (server.c) and `nomad setup join` (join.c) share.
+ *
+ * Both commands first check everything that they can without changing the machine. They stop the
+ * agent before they change its configuration, and start it last, so running a command again
+ * completes an interrupted run. Stopping the agent does not affect its tasks.
+ *
+ * Unless noted otherwise, functions return 0, or else a nonzero value with the message in the
+ * command's `err`. */
+#pragma once
+#include "cli/internal.h"
+#include "cli/setup/paths.h"
+#include "cli/setup/plan.h"
+#include "rpc/messages_setup.h"
+
+#define SETUP_MACHINE_FLAGS                                                                        \
+    {"advertise", FLAG_TEXT, "<ip>", "Address at which other machines reach this one"},            \
+        {"bind", FLAG_TEXT, "<ip>", "Address to listen on (default all)"},                         \
+        {"name", FLAG_TEXT, "<name>", "Name of the agent (default the host name)"},                \
+        {"datacenter", FLAG_TEXT, "<name>", "Datacenter of the agent (default dc1)"},              \
+        {"additional-name", FLAG_LIST, "<name>",                                                   \
+         "DNS name or IP address for a server's certificate; may be repeated"},                    \
+        {"no-client", FLAG_BOOL, NULL, "Run no tasks on this server"},                             \
+        {"timeout", FLAG_TEXT, "<duration>", "How long to wait for each step (default 2m)"},       \
+        {"dry-run", FLAG_BOOL, NULL, "Show the files that would be written, and change nothing"},  \
+        JSON_FLAGS
+
+struct setup {
+    struct cli *cli;
+    bool dry_run, json;
+    nsec_t timeout;
+    int lock_fd;
+    bool is_enrolled;                    /* An earlier run has written setup.hcl. */
+    bool was_active;                     /* The service was running when the command started. */
+    bool was_interrupted;                /* An earlier run has left the staging file. */
+    const char *operator_token;          /* The ACL token that the command was given. */
+    bool changed;                        /* The command has changed the machine or the cluster. */
+    struct agent_config *before, *after; /* The whole configuration, with old_plan and with plan. */
+    struct setup_plan old_plan, plan;
+    struct setup_info_reply *info; /* The last response of setup_fetch_info(). */
+    struct setup_token_reply *client_token,
+        *server_token; /* Join tokens for the final report, or NULL. */
+};
+
+/* --- machine.c: the configuration --- */
+
+/* Runs a command: locks the configuration, reads it, calls `run` and prints the report or the
+ * error. Returns the exit code. */
+int setup_run(struct cli *c, int (*run)(struct setup *s));
+/* Applies the flags and defaults to s->plan, and validates the result as s->after. `route_address`
+ * is the address to advertise by default. */
+int setup_complete_plan(struct setup *s, const char *route_address);
+/* Returns whether s->plan differs from the setup.hcl that exists. */
+bool setup_plan_has_changed(const struct setup *s);
+/* These return the directories in which the server and the client keep their state. */
+const char *setup_server_dir(const struct setup *s);
+const char *setup_client_dir(const struct setup *s);
+
+/* --- files.c --- */
+
+/* The files that make a machine a member. A NULL member is not written. */
+struct setup_files {
+    const char *ca, *certificate, *key, *intro_token, *management_token, *recovery_key;
+};
+/* Stops the agent, and writes the files and then setup.hcl. A dry run prints them instead. */
+int setup_install(struct setup *s, const struct setup_files *files);
+/* Writes one file atomically, for root only. A credential or setup.hcl that it replaces is kept. */
+int setup_write_file(struct setup *s, const char *path, const char *text);
+/* Returns the path of a file in memory with this content, which lasts as long as the process. */
+int setup_memory_file(struct cli *c, const char *text, const char **ret);
+/* Returns a path beside `path` that does not exist and that the agent does not read. */
+const char *setup_backup_path(struct cli *c, const char *path);
+
+/* --- service.c: nomad.service --- */
+
+/* Checks that the service is installed, and sets s->was_active. */
+int setup_find_service(struct setup *s);
+int setup_stop_agent(struct setup *s);
+int setup_start_agent(struct setup *s);
+/* Starts and enables the service, and waits until the machine serves its roles in the cluster. */
+int setup_activate(struct setup *s);
+bool setup_has_running_tasks(struct setup *s);
+/* Calls `attempt` until it returns 0 or the timeout expires. `goal` completes "waiting for". */
+int setup_wait(struct setup *s, const char *goal, int (*attempt)(struct setup *s));
+
+/* --- network.c --- */
+
+/* Returns this machine's address on the interface of the default route, or any other. */
+const char *setup_default_address(struct cli *c);
+/* Connects to "host:port", and returns the local address of that connection. */
+int setup_probe(struct cli *c, const char *address, const char **ret_local);
+/* Checks that the agent will be able to listen on its ports. */
+int setup_check_ports(struct setup *s);
+
+/* --- existing.c: the cluster that the machine already has --- */
+
+struct existing_cluster {
+    size_t servers, other_nodes;     /* There is no state if `servers` is 0. */
+    size_t jobs, variables, volumes; /* Dead jobs are not counted. */
+    struct objs policies;            /* The acl_policy objects of grants.h. */
+};
+bool setup_has_server_state(const struct setup *s);
+/* Reads the local server's state, from the running agent or from the disk. */
+int setup_inspect_cluster(struct setup *s, struct existing_cluster *ret);
+/* Refuses a cluster that has other machines. */
+int setup_require_single_machine(struct setup *s, const struct existing_cluster *e);
+/* Refuses a cluster that has other machines or any data. `remedy` is a sentence for the latter. */
+int setup_require_unused(struct setup *s, const struct existing_cluster *e, const char *remedy);
+/* Refuses a machine on which tasks run, because they belong to another cluster. */
+int setup_require_no_tasks(struct setup *s);
+/* Stops the agent and moves the server's state to a backup directory, if there is any. */
+int setup_set_state_aside(struct setup *s);
+
+/* --- requests.c --- */
+
+/* Sends further requests to the local agent's socket, with this ACL token. */
+void setup_use_socket(struct cli *c, const char *token);
+/* Sends `body`, including its secrets, with PUT. `reply` and `ret` may be NULL. */
+int setup_put(struct cli *c, const char *path, const struct schema *schema, const void *body,
+              const struct schema *reply, void *ret);
+/* Calls Setup.Info. `key_id` may be NULL. */
+int setup_fetch_info(struct cli *c, const struct uuid *key_id, struct setup_info_reply **ret);
+/* Creates a join token. The reply's `secret` is replaced by the whole text of token_text.h. */
+int setup_create_token(struct cli *c, const struct setup_info_reply *info,
+                       const struct setup_token_args *args, struct setup_token_reply **ret);
+/* Redeems a join token's secret, and completes `files` and s->plan from the response. A key is
+ * generated unless files->key is set. */
+int setup_enroll(struct setup *s, const char *secret, bool wants_token, struct setup_files *files);
+/* These parse a flag, and leave `value` unchanged if it is absent. The duration must be positive.
+ */
+int setup_duration_flag(struct cli *c, const char *name, nsec_t *value);
+int setup_uses_flag(struct cli *c, const char *name, int64_t min, int64_t *value);
+
+/* --- report.c --- */
+
+/* Prints a line, to stderr if the output is for a program. */
+void setup_say(const struct setup *s, const char *fmt, ...) printf_like(2, 3);
+void setup_report(struct setup *s);
+const char *setup_join_command(struct cli *c, const struct setup_info_reply *info,
+                               const struct setup_token_reply *token);
+/* Returns a text such as "admits 2 clients until 2027-01-01T12:00:00Z". */
+const char *setup_token_limits(struct cli *c, const struct join_token *token);
