@@ -23,6 +23,7 @@ static const struct socket_table {
 struct local_socket {
     struct in6_addr address;
     unsigned port, state;
+    unsigned long long inode;
 };
 
 static struct in6_addr map_ipv4(uint32_t address)
@@ -36,7 +37,8 @@ static bool parse_socket(const char *line, struct local_socket *ret)
 {
     char hex[33];
     uint32_t *words = ret->address.s6_addr32;
-    if (sscanf(line, " %*u: %32[0-9A-F]:%x %*s %x", hex, &ret->port, &ret->state) != 3)
+    if (sscanf(line, " %*u: %32[0-9A-F]:%x %*s %x %*s %*s %*s %*s %*s %llu", hex, &ret->port,
+               &ret->state, &ret->inode) != 4)
         return false;
     int n = sscanf(hex, "%8x%8x%8x%8x", &words[0], &words[1], &words[2], &words[3]);
     if (n == 1)
@@ -69,18 +71,26 @@ static bool is_spared_resolver(const struct local_socket *s)
            ipv4 > INADDR_LOOPBACK;
 }
 
-static bool network_captures(const struct helper_network *w, bool on_bridge,
-                             const struct local_socket *s)
+struct mappings {
+    const struct helper_network *network;
+    bool on_bridge;
+};
+
+static bool network_captures(const void *ctx, const struct local_socket *s)
 {
-    OBJS_FOR (const struct helper_port, p, w->ports)
-        if (mapping_captures(p, s) && !(on_bridge && isempty(p->address) && is_spared_resolver(s)))
+    const struct mappings *m = ctx;
+    OBJS_FOR (const struct helper_port, p, m->network->ports)
+        if (mapping_captures(p, s) &&
+            !(m->on_bridge && isempty(p->address) && is_spared_resolver(s)))
             return true;
     return false;
 }
 
-/* Returns 1 and the first captured socket of the table, 0 if there is none, or a negative errno. */
-static int find_captured(const struct socket_table *t, const struct helper_network *w,
-                         bool on_bridge, struct local_socket *ret)
+typedef bool (*socket_filter)(const void *ctx, const struct local_socket *s);
+
+/* Returns 1 and the first matching socket of the table, 0 if there is none, or a negative errno. */
+static int find_socket(const struct socket_table *t, socket_filter matches, const void *ctx,
+                       struct local_socket *ret)
 {
     char line[512];
     int r = 0;
@@ -92,7 +102,7 @@ static int find_captured(const struct socket_table *t, const struct helper_netwo
             continue;
         if (ret->state != t->state && t->listeners_first)
             break;
-        r = ret->state == t->state && network_captures(w, on_bridge, ret);
+        r = ret->state == t->state && matches(ctx, ret);
     }
     if (ferror(f))
         r = -EIO;
@@ -118,7 +128,7 @@ int listeners_check(const struct helper_network *w, bool on_bridge, int64_t *ret
 {
     for (size_t i = 0; w->ports.n && i < ARRAY_LEN(tables); i++) {
         struct local_socket s = {0};
-        int r = find_captured(&tables[i], w, on_bridge, &s);
+        int r = find_socket(&tables[i], network_captures, &(struct mappings){w, on_bridge}, &s);
         if (r < 0)
             return err_errno(err, r, "%s", tables[i].path);
         if (r == 0)
@@ -128,4 +138,39 @@ int listeners_check(const struct helper_network *w, bool on_bridge, int64_t *ret
         return report_conflict(&tables[i], &s, err);
     }
     return 0;
+}
+
+static bool address_covers(const struct in6_addr *wide, const struct in6_addr *other)
+{
+    return IN6_IS_ADDR_UNSPECIFIED(wide) || IN6_ARE_ADDR_EQUAL(wide, other) ||
+           (IN6_IS_ADDR_V4MAPPED(wide) && !wide->s6_addr32[3] && IN6_IS_ADDR_V4MAPPED(other));
+}
+
+static bool sockets_overlap(const void *ctx, const struct local_socket *s)
+{
+    const struct local_socket *wanted = ctx;
+    return s->port == wanted->port && (address_covers(&s->address, &wanted->address) ||
+                                       address_covers(&wanted->address, &s->address));
+}
+
+int listeners_find(const char *protocol, const char *address, unsigned port, struct listener *ret)
+{
+    struct local_socket wanted = {.port = port}, s = {0};
+    struct in_addr ipv4;
+    int found = 0;
+    if (inet_pton(AF_INET, address, &ipv4) == 1)
+        wanted.address = map_ipv4(ipv4.s_addr);
+    else if (inet_pton(AF_INET6, address, &wanted.address) != 1)
+        return -EINVAL;
+    for (size_t i = 0; i < ARRAY_LEN(tables) && !(found && ret->covers_address); i++) {
+        if (strcasecmp(tables[i].protocol, protocol) != 0)
+            continue;
+        const int r = find_socket(&tables[i], sockets_overlap, &wanted, &s);
+        if (r < 0)
+            return r;
+        if (r > 0)
+            *ret = (struct listener){s.inode, address_covers(&s.address, &wanted.address)};
+        found |= r;
+    }
+    return found;
 }

@@ -14,3 +14,11 @@
  * 127.0.0.53:53, which the bridge's rules exempt (rules.c). */
 int listeners_check(const struct helper_network *w, bool on_bridge, int64_t *ret_port,
                     struct err *err);
+
+struct listener {
+    unsigned long long inode;
+    bool covers_address; /* It receives all traffic for the address, which may be a wildcard. */
+};
+/* Finds a socket that conflicts with binding the port on an IP address. `protocol` is "tcp" or
+ * "udp". Returns 1, 0 if there is none, or a negative errno. */
+int listeners_find(const char *protocol, const char *address, unsigned port, struct listener *ret);

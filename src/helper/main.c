@@ -18,6 +18,7 @@
 #include "base/program.h"
 #include "helper/name_mounts.h"
 #include "helper/network.h"
+#include "helper/nft_listing.h"
 #include "helper/tmpfs.h"
 #include "helper/volume.h"
 #include "helper/workers.h"
@@ -236,8 +237,10 @@ int main(int argc, char **argv)
     struct helper h = {.dir = argc == 3 && streq(argv[1], "--dir") ? argv[2] : "/run/nomad",
                        .argv = argv};
     list_init(&h.workers);
+    if (argc == 2 && streq(argv[1], NFT_LISTING_OPTION))
+        return nft_print_ruleset() ? 0 : 1;
     if (argc != 1 && argc != 3) {
-        fprintf(stderr, "usage: nomad-helper [--dir DIRECTORY]\n");
+        fprintf(stderr, "usage: nomad-helper [--dir DIRECTORY | " NFT_LISTING_OPTION "]\n");
         return 2;
     }
     if (check_socket() < 0) {

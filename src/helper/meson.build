@@ -3,7 +3,7 @@
 helper_lib = static_library(
   'helper',
   'address.c', 'call.c', 'cni.c', 'cni_dir.c', 'cni_rules.c', 'elements.c', 'filter_rules.c',
-  'message.c', 'rules.c', 'saved_rules.c',
+  'iptables.c', 'listeners.c', 'message.c', 'rules.c', 'saved_rules.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model],
@@ -13,7 +13,7 @@ helper = declare_dependency(link_with: helper_lib, include_directories: root_inc
 helper_root_lib = static_library(
   'helper-root',
   'attachment.c', 'bridge.c', 'desired.c', 'firewall.c', 'filter_chains.c', 'firewalld.c', 'conntrack.c', 'forwarding.c',
-  'iptables.c', 'links.c', 'listeners.c', 'tmpfs.c',
+  'links.c', 'tmpfs.c',
   'name_mounts.c', 'netns.c', 'network.c', 'nft.c', 'nft_listing.c',
   'subdir.c', 'plugin_rules.c', 'plugins.c', 'repair.c', 'routes.c',
   'strays.c', 'unmap.c', 'volume.c', 'workers.c',

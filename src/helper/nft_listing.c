@@ -59,3 +59,14 @@ char *nft_find_chain(const char *table, struct str chain, struct arena *a)
 {
     return copy_block(a, table, arena_printf(a, "\tchain " STR_FMT " {", STR_ARG(chain)), "\n\t}");
 }
+
+bool nft_print_ruleset(void)
+{
+    struct nft_ctx *ctx = nft_ctx_new(NFT_CTX_DEFAULT);
+    if (!ctx)
+        return false;
+    nft_ctx_output_set_flags(ctx, NFT_CTX_OUTPUT_JSON);
+    const int r = nft_run_cmd_from_buffer(ctx, "list ruleset");
+    nft_ctx_free(ctx);
+    return r == 0 && fflush(stdout) == 0;
+}

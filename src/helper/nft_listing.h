@@ -21,3 +21,8 @@ enum nft_listing_method {
 const char *nft_list_table(struct str table, enum nft_listing_method method, struct arena *a);
 /* Returns a copy of one chain in such a listing, or NULL if the chain or the listing is missing. */
 char *nft_find_chain(const char *table, struct str chain, struct arena *a);
+
+/* With this option, nomad-helper calls nft_print_ruleset() and exits. `nomad doctor` uses it. */
+#define NFT_LISTING_OPTION "--list-ruleset"
+/* Prints the whole rule set as JSON, or an error to stderr. The caller has to limit the time. */
+bool nft_print_ruleset(void);

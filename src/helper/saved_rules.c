@@ -45,8 +45,7 @@ struct str saved_rule_option(const struct saved_rule *r, const char *option)
     return value;
 }
 
-/* Removes a prefix and the value after it, which may be quoted, and returns that value. */
-static struct str take_value(struct str *text, const char *prefix)
+struct str saved_take_value(struct str *text, const char *prefix)
 {
     if (!prefix || !str_has_prefix(*text, prefix))
         return (struct str){0};
@@ -65,11 +64,11 @@ static bool take_harmless_match(struct str *text, const char *option)
 {
     static const char *const states[] = {" -m conntrack --ctstate ", " -m state --state "};
     for (size_t i = 0; i < ARRAY_LEN(states); i++) {
-        const struct str value = take_value(text, states[i]);
+        const struct str value = saved_take_value(text, states[i]);
         if (value.p)
             return memmem(value.p, value.n, "NEW", strlen("NEW"));
     }
-    return take_value(text, option).p || take_value(text, " -m comment --comment ").p;
+    return saved_take_value(text, option).p || saved_take_value(text, " -m comment --comment ").p;
 }
 
 bool saved_rule_is_unconditional(const struct saved_rule *r, const char *option)

@@ -22,3 +22,5 @@ struct str saved_rule_body(const struct saved_rule *r);
 struct str saved_rule_option(const struct saved_rule *r, const char *option);
 /* Returns whether the rule matches every new connection, apart from `option`, which may be NULL. */
 bool saved_rule_is_unconditional(const struct saved_rule *r, const char *option);
+/* Removes a prefix and the value after it, which may be quoted, and returns that value. */
+struct str saved_take_value(struct str *text, const char *prefix);
