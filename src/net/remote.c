@@ -294,14 +294,25 @@ int remote_send(struct remote *c, const struct remote_request *q, remote_respons
     return r;
 }
 
-uint64_t remote_header_number(const struct remote_call *k, const char *header)
+static struct str find_header(const struct remote_call *k, const char *header)
 {
     struct curl_header *h;
+    return str_of(curl_easy_header(k->h, header, 0, CURLH_HEADER, -1, &h) == CURLHE_OK ? h->value
+                                                                                       : "");
+}
+
+uint64_t remote_header_number(const struct remote_call *k, const char *header)
+{
     uint64_t n;
-    return curl_easy_header(k->h, header, 0, CURLH_HEADER, -1, &h) == CURLHE_OK &&
-                   parse_u64(str_of(h->value), &n) == 0
-               ? n
-               : 0;
+    return parse_u64(find_header(k, header), &n) == 0 ? n : 0;
+}
+
+nsec_t remote_response_date(const struct remote_call *k)
+{
+    const struct str value = find_header(k, "Date");
+    cleanup_free char *text = strndup(value.p, value.n);
+    const time_t seconds = text ? curl_getdate(text, NULL) : 0;
+    return seconds > 0 && seconds < INT64_MAX / NSEC_SEC ? seconds * NSEC_SEC : 0;
 }
 
 bool remote_is_unreachable(const struct remote_call *k)

@@ -67,8 +67,10 @@ int remote_send(struct remote *c, const struct remote_request *q, remote_respons
  * Accepts NULL and returns NULL. */
 struct remote_call *remote_cancel(struct remote_call *k);
 
-/* The next two functions may be called only from the request's callback. */
+/* The next three functions may be called only from the request's callback. */
 /* Returns the numeric value of a response header, or 0. */
 uint64_t remote_header_number(const struct remote_call *k, const char *header);
+/* Returns the time in the response's Date header, or 0. */
+nsec_t remote_response_date(const struct remote_call *k);
 /* Returns whether the request failed because the host could not be resolved or connected to. */
 bool remote_is_unreachable(const struct remote_call *k);
