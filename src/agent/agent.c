@@ -92,6 +92,23 @@ static const struct driver_own *drivers_own(struct arena *a, const struct agent_
     return own;
 }
 
+struct driver_host agent_driver_host(struct arena *a, const struct agent_config *c)
+{
+    return (struct driver_host){.root = "",
+                                .systemd = access("/run/systemd/system", F_OK) == 0,
+                                .is_root = geteuid() == 0,
+                                .path = getenv("PATH"),
+                                .dev = c->dev,
+                                .acl = c->acl.enabled,
+                                .options = &c->client.options,
+                                .all = drivers_own(a, c)};
+}
+
+const char *agent_helper_path(struct arena *a)
+{
+    return find_helper(a, "src/helper", "nomad-helper");
+}
+
 static int fill_reserved(struct arena *a, const struct agent_config *c,
                          struct reserved_resources **ret)
 {
@@ -202,7 +219,7 @@ static struct client_config client_config_of(struct agent *a)
         .bridge = {c->client.bridge_network_name, c->client.bridge_network_subnet,
                    c->client.bridge_network_subnet_ipv6, c->client.bridge_network_source_ports},
         .common_plugin_dir = c->client.common_plugin_dir,
-        .helper = find_helper(a->arena, "src/helper", "nomad-helper"),
+        .helper = agent_helper_path(a->arena),
         .dns_responder = find_helper(a->arena, "src/dns", "nomad-dns"),
         .relay = find_helper(a->arena, "src/relay", "nomad-relay"),
         .renderer = find_helper(a->arena, "src/client/render", "nomad-render"),
@@ -213,14 +230,7 @@ static struct client_config client_config_of(struct agent *a)
         .dev = c->dev,
         .remembers_servers = c->tls.auto_renew,
         .wire = a->server ? NULL : a->wire,
-        .host = {.root = "",
-                 .systemd = access("/run/systemd/system", F_OK) == 0,
-                 .is_root = geteuid() == 0,
-                 .path = getenv("PATH"),
-                 .dev = c->dev,
-                 .acl = c->acl.enabled,
-                 .options = &c->client.options,
-                 .all = drivers_own(a->arena, c)},
+        .host = agent_driver_host(a->arena, c),
         .agent_ports = {.http = c->ports.http,
                         .rpc = c->server.enabled ? c->ports.rpc : 0,
                         .serf = c->server.enabled ? c->ports.serf : 0},

@@ -6,6 +6,7 @@
 #include "agent/config.h"
 
 #include "agent/version.h"
+#include "drivers/driver.h"
 
 struct agent;
 
@@ -24,6 +25,11 @@ void agent_leave(struct agent *a, void (*left_cb)(void *user), void *user);
 void agent_stop(struct agent *a, bool leave);
 /* After the loop ended. */
 struct agent *agent_free(struct agent *a);
+
+/* Describes this machine and the configuration to the drivers. `all` is NULL if memory is short. */
+struct driver_host agent_driver_host(struct arena *a, const struct agent_config *c);
+/* Returns the path of nomad-helper, or NULL if it is not installed. */
+const char *agent_helper_path(struct arena *a);
 
 /* `nomad agent …`. Returns the exit code. */
 int agent_main(int argc, char **argv);
