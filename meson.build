@@ -100,6 +100,7 @@ subdir('src/job-check')
 subdir('src/ui')
 subdir('src/http')
 subdir('src/agent')
+subdir('src/doctor')
 subdir('src/cli')
 executable(
   'nomad',

@@ -18,6 +18,7 @@ static const struct cli_command *const tables[] = {
     client_state_commands,
     config_commands,
     deployment_commands,
+    doctor_commands,
     eval_delete_commands,
     eval_list_commands,
     fmt_commands,

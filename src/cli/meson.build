@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cli_lib = static_library(
   'cli',
+  'doctor.c',
   'unsupported.c', 'acl_auth_method.c', 'acl_binding_rule.c', 'acl_policy.c', 'acl_role.c', 'acl_token.c', 'alloc_checks.c', 'alloc_exec.c', 'alloc_fs.c', 'alloc_status.c', 'alloc_verbs.c', 'oidc_callback.c', 'commands.c',
   'complete.c', 'config_verbs.c', 'deployment.c', 'deployment_follow.c', 'deployment_verbs.c', 'drain_plan.c', 'drain_services.c', 'drain_text.c', 'drain_waits.c', 'eval_delete.c', 'eval_list.c', 'find.c', 'flags.c', 'fmt.c', 'gossip_verbs.c',
   'http.c', 'job_change.c', 'job_children.c', 'job_launch.c', 'job_plan.c', 'scaling_verbs.c',
@@ -17,6 +18,6 @@ cli_lib = static_library(
   'integration.c', 'setup_consul.c', 'setup_vault.c', 'setup_vault_check.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [agent, template, jobspec, rpc, net, libcurl, jansson, wslay],
+  dependencies: [agent, doctor, template, jobspec, rpc, net, libcurl, jansson, wslay],
 )
-cli = declare_dependency(link_with: cli_lib, dependencies: [agent, template, jobspec, rpc, libcurl, jansson])
+cli = declare_dependency(link_with: cli_lib, dependencies: [agent, doctor, template, jobspec, rpc, libcurl, jansson])

@@ -29,6 +29,7 @@ fuzzers = {
   'raft': [raft_io],
   'record': [client],
   'rpc': [rpc],
+  'ruleset': [doctor],
   'smbios': [fetch, fingerprint],
   'template': [template],
   'template_functions': [template],

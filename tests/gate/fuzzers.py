@@ -29,6 +29,7 @@ RUNS = {
     "move": 800,
     "raft": 30000,
     "rpc": 30000,
+    "ruleset": 10000,
     "state_image": 15000,
     "template_functions": 6000,
     "vault": 40000,

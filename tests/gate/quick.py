@@ -35,6 +35,7 @@ CLUSTER_FILES = {
     "src/client/volume/": "test_volumes.py",
     "src/consul/": "test_consul.py",
     "src/dns/": "test_dns.py",
+    "src/doctor/": "test_doctor.py",
     "src/gossip/": "test_gossip.py",
     "src/helper/": "test_networks.py",
     "src/http/": "test_http.py",

@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: Apache-2.0
+doctor_lib = static_library(
+  'doctor',
+  'doctor.c', 'ports.c', 'report.c', 'ruleset.c', 'ruleset_iptables.c', 'ruleset_nft.c', 'targets.c',
+  'judge_agent.c', 'judge_certificate.c', 'judge_firewall.c', 'judge_host.c', 'judge_network.c', 'judge_servers.c',
+  'probe_agent.c', 'probe_firewall.c', 'probe_host.c', 'probe_ports.c', 'probe_servers.c',
+  include_directories: root_inc,
+  implicit_include_directories: false,
+  dependencies: [agent],
+)
+doctor = declare_dependency(link_with: doctor_lib, dependencies: [agent])
