@@ -9,6 +9,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
+#include "agent/config_parts.h"
 #include "agent/listen.h"
 #include "agent/parts.h"
 #include "agent/renewal.h"
@@ -309,9 +310,7 @@ static int start_server(struct agent *a, struct err *err)
         .region = c->region,
         .datacenter = c->datacenter,
         .name = c->name,
-        .data_dir = c->dev                        ? NULL
-                    : isempty(c->server.data_dir) ? arena_printf(a->arena, "%s/server", c->data_dir)
-                                                  : c->server.data_dir,
+        .data_dir = c->dev ? NULL : config_server_dir(a->arena, c),
         .rpc_addr = a->rpc_addr,
         .http_addr = a->http_addr,
         .uses_tls = c->tls.rpc,

@@ -357,3 +357,13 @@ int agent_config_finish(struct arena *a, struct agent_config *c, struct err *err
         r = config_warn_dependent(a, c);
     return r == 0 ? config_warn_addresses(a, c) : r;
 }
+
+int config_finish_without_tls(struct arena *a, struct agent_config *c, struct err *err)
+{
+    const __auto_type tls = c->tls;
+    c->tls.http = c->tls.rpc = c->tls.auto_renew = false;
+    c->tls.additional_names.n = 0;
+    const int r = agent_config_finish(a, c, err);
+    c->tls = tls;
+    return r;
+}

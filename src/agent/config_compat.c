@@ -65,7 +65,7 @@ int config_warn_dependent(struct arena *a, struct agent_config *c)
         {"log_rotate_max_files", "without log_file", isempty(c->log_file)},
         {"syslog_facility", "without enable_syslog", !c->enable_syslog},
         {"tls.additional_names", "unless a server has tls.auto_renew",
-         !c->tls.auto_renew || !c->server.enabled},
+         c->tls.additional_names.n && !(c->tls.auto_renew && c->server.enabled)},
         {"client.reserved.cores", "with client.reservable_cores",
          agent_config_names(c, "client.reservable_cores")},
     };

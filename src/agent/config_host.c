@@ -133,3 +133,15 @@ int config_check_host(struct arena *a, const struct agent_config *c, struct err 
     r = check_interface(c, err);
     return r == 0 ? check_reserved(a, c, err) : r;
 }
+
+const char *config_server_dir(struct arena *a, const struct agent_config *c)
+{
+    return isempty(c->server.data_dir) ? arena_printf(a, "%s/server", nonull(c->data_dir))
+                                       : c->server.data_dir;
+}
+
+const char *config_client_dir(struct arena *a, const struct agent_config *c)
+{
+    return isempty(c->client.state_dir) ? arena_printf(a, "%s/client", nonull(c->data_dir))
+                                        : c->client.state_dir;
+}

@@ -17,6 +17,11 @@ int config_refuse(const struct agent_config *c, const void *member, struct err *
                   const char *fmt, ...) printf_like(4, 5);
 /* A number's or duration's limits by the table. */
 int config_check_range(const struct agent_config *c, const struct setting *s, struct err *err);
+/* Works like agent_config_finish(), but does not read the files of the `tls` block. */
+int config_finish_without_tls(struct arena *a, struct agent_config *c, struct err *err);
+/* These return the directories of the server's and the client's state, or NULL if out of memory. */
+const char *config_server_dir(struct arena *a, const struct agent_config *c);
+const char *config_client_dir(struct arena *a, const struct agent_config *c);
 /* Puts this machine's addresses where the configuration describes them (go-sockaddr). */
 int config_find_addresses(struct arena *a, struct agent_config *c, struct err *err);
 /* Names, addresses and ports that nobody could use; and what this machine does not have. */

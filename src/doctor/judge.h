@@ -67,6 +67,7 @@ struct certificate_facts {
     const char *verify_error; /* Peers would refuse the certificate: agent_config_check_tls(). */
     bool has_agent_name;      /* It names a client or a server of the region. */
     nsec_t expires, ca_expires; /* 0 if unknown. */
+    bool is_overdue;            /* With tls.auto_renew, the agent should have renewed it. */
     mode_t key_mode;
 };
 void judge_certificate(struct doctor_report *r, const struct agent_config *c,

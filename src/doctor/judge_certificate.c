@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <sys/stat.h>
 
+#include "agent/renewal_policy.h"
 #include "doctor/judge.h"
 
 #define CHECK "certificate"
@@ -16,11 +17,18 @@ static const char *format_time(struct arena *a, nsec_t t)
 
 static void advise_new_certificate(struct doctor_report *r, const struct agent_config *c)
 {
-    doctor_set_fix(r,
-                   "Run `nomad tls cert create -%s -region %s` in the directory of the cluster's "
-                   "CA, install the files as %s and %s, and reload the agent.",
-                   c->server.enabled ? "server" : "client", c->region, c->tls.cert_file,
-                   c->tls.key_file);
+    if (c->tls.auto_renew && c->server.enabled)
+        doctor_set_fix(
+            r, "A running server renews an expired certificate by itself. Otherwise, run `nomad "
+               "setup token -server` on a server, and the command that it prints on this machine.");
+    else if (c->tls.auto_renew)
+        doctor_set_fix(r, "To get a new certificate, " REJOIN_HINT ".");
+    else
+        doctor_set_fix(
+            r,
+            "Run `nomad tls cert create -%s -region %s` in the directory of the cluster's "
+            "CA, install the files as %s and %s, and reload the agent.",
+            c->server.enabled ? "server" : "client", c->region, c->tls.cert_file, c->tls.key_file);
 }
 
 static void advise_new_ca(struct doctor_report *r)
@@ -45,10 +53,13 @@ void judge_certificate(struct doctor_report *r, const struct agent_config *c,
         doctor_add_needs_root(r, CHECK, arena_printf(r->arena, "read %s", f->unreadable));
     } else if (f->open_error) {
         doctor_add(r, CHECK, DOCTOR_FAILED, "%s: %s", f->unreadable, strerror(-f->open_error));
-        doctor_set_fix(r, "Restore the file, or correct its path in the tls block.");
+        if (c->tls.auto_renew)
+            advise_new_certificate(r, c);
+        else
+            doctor_set_fix(r, "Restore the file, or correct its path in the tls block.");
     } else if (error) {
         doctor_add(r, CHECK, DOCTOR_FAILED, "%.*s", (int)strcspn(error, "\n"), error);
-        if (f->load_error)
+        if (f->load_error && !c->tls.auto_renew)
             doctor_set_fix(r, "Correct the tls block. Its files must be in PEM format, and the key "
                               "must belong to the certificate.");
         else if (strstr(error, "is not valid before"))
@@ -67,7 +78,11 @@ void judge_certificate(struct doctor_report *r, const struct agent_config *c,
         doctor_add(r, CHECK, DOCTOR_WARNING, "the CA in %s expires on %s", c->tls.ca_file,
                    format_time(r->arena, f->ca_expires));
         advise_new_ca(r);
-    } else if (f->expires - f->now < EXPIRY_WARNING) {
+    } else if (f->is_overdue) {
+        doctor_add(r, CHECK, DOCTOR_WARNING, "the renewal of %s is overdue, and it expires on %s",
+                   c->tls.cert_file, format_time(r->arena, f->expires));
+        doctor_set_fix(r, "Start the agent. If it runs, its status names the cause.");
+    } else if (!c->tls.auto_renew && f->expires - f->now < EXPIRY_WARNING) {
         doctor_add(r, CHECK, DOCTOR_WARNING, "%s expires on %s", c->tls.cert_file,
                    format_time(r->arena, f->expires));
         advise_new_certificate(r, c);

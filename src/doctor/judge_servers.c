@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "agent/listen.h"
+#include "agent/renewal_policy.h"
 #include "doctor/judge.h"
 #include "doctor/targets.h"
 
@@ -17,6 +18,8 @@ static const char *advise_on_rpc_error(const struct agent_config *c, const char 
     if (strstr(error, "hostname mismatch") || strstr(error, "region"))
         return "Set `region` to the server's region, and check the server's certificate with "
                "`nomad doctor` there.";
+    if (strstr(error, "refuses our certificate") && c->tls.auto_renew && !c->server.enabled)
+        return "Compare the clocks. If the certificate is expired or revoked, " REJOIN_HINT ".";
     if (strstr(error, "refuses our certificate"))
         return "Install a valid certificate from the server's CA on this machine.";
     if (strstr(error, "its certificate"))

@@ -2,8 +2,11 @@
 /* Probes the agent's configuration, service, certificate and drivers with the agent's own code. */
 #include <errno.h>
 
+#include "agent/certificate_files.h"
+#include "agent/config_parts.h"
 #include "agent/listen.h"
 #include "agent/parts.h"
+#include "agent/renewal_policy.h"
 #include "base/child.h"
 #include "client/env/alloc_file.h"
 #include "doctor/probe.h"
@@ -21,16 +24,10 @@ static int load_tls(const struct agent_config *c, struct tls_config **ret, struc
 static int finish_config(struct arena *a, struct agent_config *c, struct config_facts *f,
                          struct err *err)
 {
-    const bool http = c->tls.http, rpc = c->tls.rpc;
     struct tls_config *tls = NULL;
-    f->ignores_tls = (http || rpc) && load_tls(c, &tls, NULL) < 0;
+    f->ignores_tls = (c->tls.http || c->tls.rpc) && load_tls(c, &tls, NULL) < 0;
     tls_config_free(tls);
-    if (f->ignores_tls)
-        c->tls.http = c->tls.rpc = false;
-    const int r = agent_config_finish(a, c, err);
-    c->tls.http = http;
-    c->tls.rpc = rpc;
-    return r;
+    return f->ignores_tls ? config_finish_without_tls(a, c, err) : agent_config_finish(a, c, err);
 }
 
 static const struct agent_config *probe_config(struct doctor_report *r, const char *const *paths,
@@ -90,9 +87,7 @@ static int read_remembered_servers(struct arena *a, const struct agent_config *c
                                    struct strs *servers)
 {
     cleanup_buf struct buf text = {0};
-    const char *dir = c->server.enabled ? c->server.data_dir : c->client.state_dir;
-    if (isempty(dir))
-        dir = arena_printf(a, "%s/%s", c->data_dir, c->server.enabled ? "server" : "client");
+    const char *dir = c->server.enabled ? config_server_dir(a, c) : config_client_dir(a, c);
     if (c->server.enabled)
         return text_list_load(a, arena_printf(a, "%s/serf.members", dir), servers, NULL);
     const int r = plain_file_read(arena_printf(a, "%s/servers", dir), TEXT_MAX, &text, NULL);
@@ -155,6 +150,9 @@ static void read_certificate(struct arena *a, const struct agent_config *c,
                         certifies_role(a, tls, "server", c->region, f->now);
     tls_config_ends(tls, &f->expires, &f->ca_expires);
     tls_config_free(tls);
+    struct certificate_files own;
+    f->is_overdue = c->tls.auto_renew && (certificate_files_read(a, c, &own, NULL) < 0 ||
+                                          renewal_is_overdue(own.issued.validity, f->now));
 }
 
 void probe_certificate(struct doctor_report *r, const struct doctor_context *x)

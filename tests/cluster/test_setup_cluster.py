@@ -90,6 +90,7 @@ def test_one_command_on_each_machine_gives_a_secure_cluster(site):
         assert agent.http("GET", "/v1/jobs")[0] == 403
         assert status_text(host) == "running"
         assert host.unit("nomad", "UnitFileState")["UnitFileState"] == "enabled"
+        shell(host, "nomad doctor")
         assert "introduction token" not in host.journal("nomad")
 
 
@@ -164,6 +165,7 @@ def test_a_cluster_comes_back_after_all_certificates_have_expired(site):
     shell(site.first, "nomad setup server -certificate-ttl=1h")
     for client in site.clients:
         assert "nomad setup token" in status_text(client)
+        assert "nomad setup token" in shell(client, "nomad doctor", check=False).stdout
         assert_refused(client, site.typed[3], "has already been used")
         shell(client, new_join_command(site.first))
         assert status_text(client) == "running"

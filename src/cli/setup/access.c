@@ -157,6 +157,6 @@ const struct cli_command setup_access_commands[] = {
              "the web UI and other API clients. By "
              "default the token can run jobs in all namespaces. The same name gets the same token "
              "again, unless it has a -ttl.",
-     .example = "nomad setup access -name=laptop >nomad.env"},
+     .example = "nomad setup access -name=laptop"},
     {NULL},
 };

@@ -15,7 +15,7 @@ static void summarize_state(struct setup *s, const struct snap *snap, struct exi
 {
     struct cli *c = s->cli;
     const char *own_node =
-        read_first_line(c, arena_printf(c->arena, "%s/client-id", setup_client_dir(s)));
+        read_first_line(c, arena_printf(c->arena, "%s/client-id", s->client_dir));
     struct state_iter it;
     e->variables = snap_count(snap, TABLE_VARIABLES);
     e->volumes = snap_count(snap, TABLE_VOLUMES);
@@ -110,7 +110,7 @@ static int inspect_agent(struct setup *s, struct existing_cluster *e)
 
 bool setup_has_server_state(const struct setup *s)
 {
-    return access(arena_printf(s->cli->arena, "%s/raft/MANIFEST", setup_server_dir(s)), F_OK) == 0;
+    return access(arena_printf(s->cli->arena, "%s/raft/MANIFEST", s->server_dir), F_OK) == 0;
 }
 
 int setup_inspect_cluster(struct setup *s, struct existing_cluster *ret)
@@ -125,9 +125,9 @@ int setup_inspect_cluster(struct setup *s, struct existing_cluster *ret)
             return -EIO;
         is_serving = false;
     }
-    return is_serving ? inspect_agent(s, ret)
-                      : inspect_directory(
-                            s, arena_printf(s->cli->arena, "%s/raft", setup_server_dir(s)), ret);
+    return is_serving
+               ? inspect_agent(s, ret)
+               : inspect_directory(s, arena_printf(s->cli->arena, "%s/raft", s->server_dir), ret);
 }
 
 int setup_require_single_machine(struct setup *s, const struct existing_cluster *e)
@@ -139,7 +139,7 @@ int setup_require_single_machine(struct setup *s, const struct existing_cluster 
                    "%zu other node(s), which "
                    "`nomad setup` does not overwrite. To give up that cluster's state, stop the "
                    "agent and move %s away",
-                   e->servers - 1, e->other_nodes, setup_server_dir(s));
+                   e->servers - 1, e->other_nodes, s->server_dir);
 }
 
 int setup_require_unused(struct setup *s, const struct existing_cluster *e, const char *remedy)
@@ -168,7 +168,7 @@ int setup_require_no_tasks(struct setup *s)
 int setup_set_state_aside(struct setup *s)
 {
     struct cli *c = s->cli;
-    const char *dir = setup_server_dir(s),
+    const char *dir = s->server_dir,
                *backup = setup_backup_path(c, arena_printf(c->arena, "%s/state", dir));
     struct strs names = {0};
     if (!setup_has_server_state(s))

@@ -84,7 +84,7 @@ int setup_install(struct setup *s, const struct setup_files *files)
         {SETUP_CERTIFICATE, files->certificate},
         {SETUP_MANAGEMENT_TOKEN, files->management_token},
         {SETUP_RECOVERY_KEY, files->recovery_key},
-        {arena_printf(a, "%s/intro_token.jwt", setup_client_dir(s)),
+        {arena_printf(a, "%s/intro_token.jwt", s->client_dir),
          s->plan.no_client ? NULL : files->intro_token},
     };
     int r = setup_stop_agent(s);

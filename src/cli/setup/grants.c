@@ -24,7 +24,8 @@ static void grant_path(struct grants *g, const char *ns, const char *path, bool 
         is_prefix = true;
     }
     const char *directory = arena_printf(g->arena, "%s/", path);
-    if (!is_prefix && streq(ns, g->job->ns) && has_prefix(g->own_path, directory))
+    if (!is_prefix && streq(ns, g->job->ns) && has_prefix(directory, "nomad/jobs/") &&
+        has_prefix(g->own_path, directory))
         return;
     const char *old = nonull(smap_get(&g->rules, ns));
     const char *rule = arena_printf(

@@ -36,7 +36,7 @@ static int bootstrap_acls(struct setup *s)
     const char *mark = r ? strstr(c->err.text, RESET_MARK) : NULL;
     if (!mark)
         return r;
-    const char *reset = arena_printf(c->arena, "%s/acl-bootstrap-reset", setup_server_dir(s));
+    const char *reset = arena_printf(c->arena, "%s/acl-bootstrap-reset", s->server_dir);
     r = setup_write_file(s, reset, number(c, strtoll(mark + strlen(RESET_MARK), NULL, 10))) ||
         setup_put(c, "/v1/acl/bootstrap", &acl_bootstrap_args_schema, &args, NULL, NULL);
     (void)unlink(reset);

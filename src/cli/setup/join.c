@@ -230,6 +230,6 @@ const struct cli_command setup_join_commands[] = {
              "this machine, writes the configuration and starts the service. It also brings back a "
              "machine whose certificate has "
              "expired. A token of \"-\" is read from standard input.",
-     .example = "nomad setup join 192.0.2.1:4646 - <join.token"},
+     .example = "nomad setup join 192.0.2.1:4646 TOKEN -server"},
     {NULL},
 };

@@ -35,12 +35,14 @@ static int read_directory(struct cli *c, const char *own_file, struct agent_conf
 static int load_machine(struct setup *s)
 {
     struct cli *c = s->cli;
-    struct agent_config *own = agent_config_new(c->arena);
+    struct agent_config *own = s->old_own = agent_config_new(c->arena);
     s->operator_token = c->token;
     s->was_interrupted = access(SETUP_STAGING_CONFIG, F_OK) == 0;
     s->is_enrolled = access(SETUP_CONFIG, F_OK) == 0;
     if (read_directory(c, s->is_enrolled ? SETUP_CONFIG : NULL, &s->before))
         return -EINVAL;
+    s->server_dir = config_server_dir(c->arena, s->before);
+    s->client_dir = config_client_dir(c->arena, s->before);
     if (!s->is_enrolled)
         return setup_check_standalone(s->before, &c->err);
     if (agent_config_read(c->arena, own, SETUP_CONFIG, &c->err))
@@ -159,12 +161,9 @@ static int validate_plan(struct setup *s)
     const bool has_changed = setup_plan_has_changed(s);
     if ((has_changed && setup_memory_file(c, setup_plan_render(c->arena, &s->plan), &file)) ||
         agent_config_read(c->arena, own, file, &c->err) || read_directory(c, file, &s->after) ||
-        (has_changed && setup_check_overrides(own, s->after, &c->err)))
+        setup_check_overrides(s->old_own, own, s->after, &c->err))
         return -EINVAL;
-    const __auto_type tls = s->after->tls;
-    s->after->tls.http = s->after->tls.rpc = s->after->tls.auto_renew = false;
-    const int r = agent_config_finish(c->arena, s->after, &c->err);
-    s->after->tls = tls;
+    const int r = config_finish_without_tls(c->arena, s->after, &c->err);
     if (r < 0 && has_changed && has_prefix(c->err.text, file)) {
         const struct err cause = c->err;
         err_set(&c->err, r, "the new setup.hcl%s", cause.text + strlen(file));
@@ -190,20 +189,4 @@ bool setup_plan_has_changed(const struct setup *s)
     struct arena *a = s->cli->arena;
     return !s->is_enrolled ||
            !streq(setup_plan_render(a, &s->old_plan), setup_plan_render(a, &s->plan));
-}
-
-const char *setup_server_dir(const struct setup *s)
-{
-    const struct agent_config *c = s->before;
-    return isempty(c->server.data_dir)
-               ? arena_printf(s->cli->arena, "%s/server", nonull(c->data_dir))
-               : c->server.data_dir;
-}
-
-const char *setup_client_dir(const struct setup *s)
-{
-    const struct agent_config *c = s->before;
-    return isempty(c->client.state_dir)
-               ? arena_printf(s->cli->arena, "%s/client", nonull(c->data_dir))
-               : c->client.state_dir;
 }

@@ -168,13 +168,16 @@ int setup_check_standalone(const struct agent_config *c, struct err *err)
     return 0;
 }
 
-int setup_check_overrides(const struct agent_config *own, const struct agent_config *all,
-                          struct err *err)
+int setup_check_overrides(const struct agent_config *old, const struct agent_config *own,
+                          const struct agent_config *all, struct err *err)
 {
     for (size_t i = 0; i < n_settings; i++) {
         const struct field *f = &settings[i].f;
-        if (own->places[i].range.src && setting_has_value(&settings[i]) && f->type != FT_STRS &&
-            !model_equal(&(struct schema){.fields = f, .n_fields = 1}, own, all, true))
+        const struct schema alone = {.fields = f, .n_fields = 1};
+        if (!own->places[i].range.src || !setting_has_value(&settings[i]) || f->type == FT_STRS ||
+            (old->places[i].range.src && model_equal(&alone, old, own, true)))
+            continue;
+        if (!model_equal(&alone, own, all, true))
             return config_refuse(
                 all, field_ptr(f, all), err,
                 "would override the value that `nomad setup` needs; remove the setting");

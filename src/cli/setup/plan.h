@@ -30,6 +30,7 @@ const char *setup_plan_render_staging(struct arena *a, const struct setup_plan *
  * that was set up by hand. */
 int setup_check_standalone(const struct agent_config *c, struct err *err);
 /* Returns -EINVAL, and names the setting and its place, if another file overrides a setting of
- * `own`. */
-int setup_check_overrides(const struct agent_config *own, const struct agent_config *all,
-                          struct err *err);
+ * `own` that is new or has changed since `old`. Overrides that the operator added later are
+ * respected. */
+int setup_check_overrides(const struct agent_config *old, const struct agent_config *own,
+                          const struct agent_config *all, struct err *err);

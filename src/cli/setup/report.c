@@ -2,6 +2,7 @@
 /* Prints the progress and the result of `nomad setup server` and `nomad setup join`. */
 #include "agent/listen.h"
 #include "cli/setup/setup.h"
+#include "doctor/ports.h"
 
 void setup_say(const struct setup *s, const char *fmt, ...)
 {
@@ -33,6 +34,12 @@ const char *setup_token_limits(struct cli *c, const struct join_token *token)
 
 static void report_ports(struct setup *s)
 {
+    struct needed_port ports[NEEDED_PORTS_MAX];
+    const int n = needed_ports_list(s->cli->arena, s->after, ports);
+    setup_say(s, "\nA firewall must allow these ports. `nomad doctor` checks that.");
+    for (int i = 0; i < n; i++)
+        setup_say(s, "  %-16s from %s", needed_port_text(s->cli->arena, &ports[i]),
+                  ports[i].callers);
 }
 
 static void report_credentials(struct setup *s)

@@ -111,7 +111,7 @@ static int update_server(struct setup *s, nsec_t ttl)
                        "setup join -server`. "
                        "Otherwise recover the cluster with -restore, or remove " SETUP_CONFIG
                        " to create a new one",
-                       setup_server_dir(s));
+                       s->server_dir);
     return (setup_plan_has_changed(s) && setup_install(s, &(struct setup_files){0})) ||
            setup_activate(s) || update_certificate_ttl(s, ttl);
 }

@@ -118,9 +118,8 @@ static int check_node(struct setup *s)
 {
     struct cli *c = s->cli;
     struct node *node;
-    const char *id =
-        read_first_line(c, arena_printf(c->arena, "%s/client-id", setup_client_dir(s)));
-    c->token = read_first_line(c, arena_printf(c->arena, "%s/secret-id", setup_client_dir(s)));
+    const char *id = read_first_line(c, arena_printf(c->arena, "%s/client-id", s->client_dir));
+    c->token = read_first_line(c, arena_printf(c->arena, "%s/secret-id", s->client_dir));
     const int r =
         id && c->token
             ? api_get(c, &node_schema, arena_printf(c->arena, "/v1/node/%s", id), (void **)&node)

@@ -36,6 +36,8 @@ struct setup {
     const char *operator_token;          /* The ACL token that the command was given. */
     bool changed;                        /* The command has changed the machine or the cluster. */
     struct agent_config *before, *after; /* The whole configuration, with old_plan and with plan. */
+    struct agent_config *old_own;        /* Only the settings of the existing setup.hcl. */
+    const char *server_dir, *client_dir; /* The directories of the two roles' state. */
     struct setup_plan old_plan, plan;
     struct setup_info_reply *info; /* The last response of setup_fetch_info(). */
     struct setup_token_reply *client_token,
@@ -52,9 +54,6 @@ int setup_run(struct cli *c, int (*run)(struct setup *s));
 int setup_complete_plan(struct setup *s, const char *route_address);
 /* Returns whether s->plan differs from the setup.hcl that exists. */
 bool setup_plan_has_changed(const struct setup *s);
-/* These return the directories in which the server and the client keep their state. */
-const char *setup_server_dir(const struct setup *s);
-const char *setup_client_dir(const struct setup *s);
 
 /* --- files.c --- */
 

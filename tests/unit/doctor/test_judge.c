@@ -167,6 +167,20 @@ static void the_most_basic_certificate_problem_is_reported(void **state)
     expect(DOCTOR_FAILED, "Permission denied");
 }
 
+static void a_self_renewing_certificate_is_healthy_until_it_is_overdue(void **state)
+{
+    struct certificate_facts f = {.now = DAY, .expires = DAY + NSEC_MIN, .has_agent_name = true};
+    config->tls.rpc = config->tls.auto_renew = true;
+    judge_certificate(&report, config, &f);
+    expect(DOCTOR_OK, "valid until");
+    f.is_overdue = true;
+    judge_certificate(&report, config, &f);
+    expect(DOCTOR_WARNING, "overdue");
+    f.verify_error = "expired";
+    judge_certificate(&report, config, &f);
+    expect(DOCTOR_FAILED, "nomad setup token");
+}
+
 static void a_port_with_an_invisible_owner_is_not_healthy(void **state)
 {
     struct port_facts f = {&ports[1], .is_bound = true};
@@ -326,6 +340,7 @@ int main(void)
         TEST(the_cgroup_fix_depends_on_the_boot_loader),
         TEST(disks_need_space_and_inodes),
         TEST(the_most_basic_certificate_problem_is_reported),
+        TEST(a_self_renewing_certificate_is_healthy_until_it_is_overdue),
         TEST(a_port_with_an_invisible_owner_is_not_healthy),
         TEST(loopback_suits_only_a_single_server),
         TEST(a_lost_server_is_a_failure_only_without_a_leader),
