@@ -19,6 +19,7 @@ fuzzers = {
   'grpc': [client],
   'hcl': [hcl],
   'http': [http, server],
+  'join_token': [cli],
   'json': [model],
   'jwt': [jwt],
   'login': [login],

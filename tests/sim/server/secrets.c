@@ -5,6 +5,7 @@
 #include "rpc/messages_object.h"
 #include "rpc/messages_variable.h"
 #include "server/keys/keyring.h"
+#include "state/enrollment.h"
 #include "tests/sim/server/world.h"
 
 static const char *const paths[] = {"a", "a/b", "nomad/jobs/web", "z"};
@@ -85,6 +86,20 @@ void people_keep_secrets(struct world *w)
     world_send(w, call);
 }
 
+static void check_enrollments(struct world *w, const struct snap *snap)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_JOIN_TOKENS);
+    for (const struct join_token *t; (t = state_next(&it));) {
+        if ((int64_t)t->used_by.n > t->max_uses)
+            world_fail(w, "a join token for %lld machines has admitted %zu", (long long)t->max_uses,
+                       t->used_by.n);
+        for (size_t i = 0; !t->server && i < t->used_by.n; i++)
+            if (!state_get_client_certificate(snap, &t->used_by.items[i]))
+                world_fail(w, "a client has joined without a record of its certificate");
+    }
+}
+
 /* After any key rotations, every variable must decrypt to the value that was written. */
 void check_secrets(struct world *w, const struct snap *snap)
 {
@@ -96,6 +111,7 @@ void check_secrets(struct world *w, const struct snap *snap)
     state_iter_all(&it, snap, TABLE_ROOT_KEYS);
     while ((k = state_next(&it)))
         active += k->state == ROOT_KEY_ACTIVE;
+    check_enrollments(w, snap);
     if (active > 1)
         world_fail(w, "%zu root keys are active", active);
     state_iter_all(&it, snap, TABLE_VARIABLES);

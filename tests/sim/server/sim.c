@@ -24,7 +24,7 @@ struct history {
     char failure[700];
 };
 
-static bool verbose, dumping, no_kills, lose_drained;
+static bool verbose, dumping, no_kills, lose_drained, enrolls;
 static const char *golden;
 
 static void failed(struct history *h, const struct world *w, const char *where)
@@ -137,6 +137,12 @@ static void plan_wrongly(struct world *w)
         people_plan_wrongly(w);
 }
 
+static void enroll_machines(struct world *w)
+{
+    if (enrolls)
+        people_enroll_machines(w);
+}
+
 static void pause_a_while(struct world *w)
 {
     uint64_t longest = venv_roll(&w->v, 3) ? 300 : 5000;
@@ -153,7 +159,7 @@ static const struct {
     {"rare actions", 8, people_act_rarely}, {"secrets", 3, people_keep_secrets},
     {"volumes", 3, people_keep_volumes},    {"deployments", 3, people_keep_deployments},
     {"launches", 20, people_launch},        {"pauses", 1, pause_a_while},
-    {"leader changes", 25, change_leader},
+    {"leader changes", 25, change_leader},  {"enrollment", 8, enroll_machines},
 };
 
 static void live(struct world *w, uint64_t scenario, size_t acts)
@@ -345,10 +351,15 @@ static bool has_every_type(const struct totals *t)
 int main(int argc, char **argv)
 {
     bool coverage = false;
-    const struct seed_flag flags[] = {{"--verbose", &verbose},           {"--dump", &dumping},
-                                      {"--trace", &world_tracing},       {"--no-kills", &no_kills},
-                                      {"--lose-drained", &lose_drained}, {"--coverage", &coverage},
-                                      {"--write", .value = &golden},     {0}};
+    const struct seed_flag flags[] = {{"--verbose", &verbose},
+                                      {"--dump", &dumping},
+                                      {"--trace", &world_tracing},
+                                      {"--no-kills", &no_kills},
+                                      {"--lose-drained", &lose_drained},
+                                      {"--coverage", &coverage},
+                                      {"--enroll", &enrolls},
+                                      {"--write", .value = &golden},
+                                      {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);

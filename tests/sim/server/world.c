@@ -45,8 +45,10 @@ void world_digest_entry(nsec_t at, const void *p, size_t n)
     if (command_decode(a, p, n, &c) < 0)
         abort();
     const uint64_t outline[] = {(uint64_t)c->type, n};
-    if (c->type == CMD_VARIABLE || c->type == CMD_VARIABLES_RESEALED || c->type == CMD_ROOT_KEYS ||
-        c->type == CMD_RESTORE)
+    if (c->type == CMD_ENROLLMENT) /* Even the length of a signature is random. */
+        digest_history((uint64_t)at, outline, sizeof(outline[0]));
+    else if (c->type == CMD_VARIABLE || c->type == CMD_VARIABLES_RESEALED ||
+             c->type == CMD_ROOT_KEYS || c->type == CMD_RESTORE)
         digest_history((uint64_t)at, outline, sizeof(outline));
     else
         digest_history((uint64_t)at, p, n);
@@ -89,6 +91,8 @@ struct rpc_table *world_table(void)
     rpc_register_endpoint(the_table, &variable_endpoint, NULL);
     rpc_register_endpoint(the_table, &token_endpoint, NULL);
     rpc_register_endpoint(the_table, &one_time_endpoint, NULL);
+    rpc_register_endpoint(the_table, &setup_endpoint, NULL);
+    rpc_register_endpoint(the_table, &enroll_endpoint, NULL);
     return the_table;
 }
 

@@ -42,6 +42,7 @@ struct world {
     bool quiet;               /* nothing fails any more, nobody changes anything */
     bool rogues;              /* some plans are nonsense */
     bool loses_drained_nodes; /* A node goes down when its drain ends batch work. */
+    char join_secret[JOIN_SECRET_DIGITS + 1]; /* The secret of the newest join token. */
     nsec_t misled_at; /* by a rogue plan, or a restore: plans under way knew another state */
     uint64_t counts[CMD_TYPE_MAX];
     uint64_t refused, drops; /* commands, placements */
@@ -121,6 +122,8 @@ void people_act_rarely(struct world *w);
 /* quotas.c: likewise. */
 void people_change_quota(struct world *w);
 void people_lift_quotas(struct world *w);
+/* enrollment.c: the CA and join tokens. */
+void people_enroll_machines(struct world *w);
 /* secrets.c: variables, their locks and keys. */
 void people_keep_secrets(struct world *w);
 void check_secrets(struct world *w, const struct snap *snap);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['audit', 'token-cache', 'certificates', 'config', 'new-driver', 'outputs', 'user-database']
+foreach name : ['audit', 'token-cache', 'certificates', 'config', 'new-driver', 'outputs', 'renewal-policy', 'user-database']
   test(
     'agent-' + name,
     executable(

@@ -171,3 +171,12 @@ test(
   ),
   suite: 'unit',
 )
+test(
+  'cli-setup-plan',
+  executable(
+    'test-cli-setup-plan', 'test_setup_plan.c',
+    include_directories: root_inc,
+    dependencies: [cli, cmocka],
+  ),
+  suite: 'unit',
+)

@@ -21,7 +21,7 @@ foreach t : ['deployments', 'queue', 'scheduling', 'delayed_evals']
     suite: 'unit',
   )
 endforeach
-foreach t : ['events', 'login', 'named', 'page', 'paging', 'query', 'references', 'region_check', 'replicate', 'login_secrets', 'write']
+foreach t : ['enrollment', 'events', 'login', 'named', 'page', 'paging', 'query', 'references', 'region_check', 'replicate', 'login_secrets', 'write']
   test(
     'server-' + t,
     executable(

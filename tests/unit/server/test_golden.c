@@ -4,6 +4,7 @@
  * clusters that exist, so a new meaning is a new version (server/apply/command.h). Each release
  * adds a pair, `server_sim --seed N --seeds 1 --write tests/golden/<release>`, of a history with
  * entries of every type. */
+#include "server/keys/authority.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <dirent.h>
@@ -142,11 +143,32 @@ static void the_fields_of_format_6_keep_their_values(void **state)
     drop(st);
 }
 
+static void the_ca_of_format_7_still_signs(void **state)
+{
+    static const uint8_t simulated_kek[KEY_SIZE] = {1};
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf image = {0}, key = {0}, csr = {0};
+    struct region_keys *keys = keyring_new(false);
+    const char *certificate;
+    read_file("format-7", ".image", &image);
+    struct state *st = load_image("format-7", buf_str(&image));
+    struct snap *snap = state_pin(st);
+    assert_true(snap_count(snap, TABLE_JOIN_TOKENS) && snap_count(snap, TABLE_CLIENT_CERTIFICATES));
+    assert_int_equal(keyring_add_kek(keys, simulated_kek), 0);
+    assert_int_equal(key_pair_generate(&key, NULL) || key_pair_make_csr(key.p, &csr, NULL), 0);
+    const struct authority_request request = {csr.p, "global", .now = NSEC_HOUR};
+    assert_int_equal(authority_sign(keys, snap, a, &request, &certificate, NULL), 0);
+    keyring_free(keys);
+    state_unpin(snap);
+    drop(st);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(logs_and_images_of_earlier_builds_give_the_states_they_gave),
         cmocka_unit_test(the_fields_of_format_6_keep_their_values),
+        cmocka_unit_test(the_ca_of_format_7_still_signs),
     };
     assert(argc > 1);
     folder = argv[1];
