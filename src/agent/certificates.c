@@ -4,7 +4,6 @@
 
 #include "agent/config_parts.h"
 #include "agent/parts.h"
-#include "agent/renewal.h"
 #include "agent/renewal_policy.h"
 #include "base/log.h"
 
@@ -85,9 +84,7 @@ void agent_describe_certificates(struct agent *a, nsec_t now, struct buf *b)
     if (!a->tls)
         return;
     tls_config_ends(a->tls, &own, &ca);
-    if (a->now->tls.auto_renew)
-        agent_describe_renewal(a, now, b);
-    else
+    if (!a->now->tls.auto_renew)
         describe_expiry(b, "the certificate", a->now->tls.cert_file, own, now);
     describe_expiry(b, "the CA", a->now->tls.ca_file, ca, now);
 }
@@ -113,8 +110,7 @@ void agent_warn_of_certificates(struct agent *a, nsec_t now)
     struct err err = {{0}};
     agent_describe_certificates(a, now, &b);
     if (b.n)
-        log_warn("agent", "%s%s", b.p,
-                 a->renewal ? "" : "; put new files in their place and reload the agent");
+        log_warn("agent", "%s; put new files in their place and reload the agent", b.p);
     if (a->tls && check_certificate(a->now, a->tls, now, &err) < 0)
         log_error("agent", "other agents will refuse this one: %s", err.text);
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "agent/parts.h"
+#include "agent/renewal.h"
 
 /* An outage as short as an election or a server restart is not reported. */
 #define OUTAGE_GRACE (10 * NSEC_SEC)
@@ -39,6 +40,7 @@ static void format_status(struct agent *a, nsec_t now, struct buf *b)
             add_warning(b, "%s", others[i]);
     if (a->open_address)
         add_warning(b, "no access control, and the API listens on %s", a->open_address);
+    agent_describe_renewal(a, now_wall(), &certificates);
     agent_describe_certificates(a, now_wall(), &certificates);
     if (certificates.n)
         add_warning(b, "%s", certificates.p);

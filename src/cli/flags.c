@@ -4,7 +4,6 @@
 
 #include "agent/settings.h"
 #include "cli/internal.h"
-#include "cli/setup/paths.h"
 
 const struct flag_def global_flags[] = {
     {"address", FLAG_TEXT, "<addr>", "Address of the agent (NOMAD_ADDR)"},
@@ -197,43 +196,6 @@ void usage_format(const struct cli_command *cmd, struct buf *out)
     add_flags(out, "Options", cmd->flags);
     add_example(out, cmd->example);
     add_flags(out, "General Options", global_flags);
-}
-
-static const char *setting(const struct cli *c, const char *flag, const char *env, const char *def)
-{
-    const char *t = flag_text(c, flag);
-    if (!t)
-        t = getenv(env);
-    return isempty(t) ? def : t;
-}
-
-/* After `nomad setup`, the TCP port requires TLS and the API a token. Root's token goes only to the
- * local socket, and never to an address that the user has chosen. */
-static void use_local_agent(struct cli *c)
-{
-    c->address = "http://127.0.0.1:4646";
-    if (access(SETUP_CONFIG, F_OK) < 0 || access(SETUP_SOCKET, F_OK) < 0)
-        return;
-    c->address = SETUP_SOCKET_URL;
-    if (isempty(c->token) && access(SETUP_MANAGEMENT_TOKEN, R_OK) == 0)
-        c->token = nonull(read_first_line(c, SETUP_MANAGEMENT_TOKEN));
-}
-
-void cli_environment(struct cli *c)
-{
-    c->address = setting(c, "address", "NOMAD_ADDR", NULL);
-    c->region = setting(c, "region", "NOMAD_REGION", "");
-    c->ns = setting(c, "namespace", "NOMAD_NAMESPACE", "");
-    c->token = setting(c, "token", "NOMAD_TOKEN", "");
-    if (!c->address)
-        use_local_agent(c);
-    c->tls.ca_cert = setting(c, "ca-cert", "NOMAD_CACERT", NULL);
-    c->tls.ca_path = setting(c, "ca-path", "NOMAD_CAPATH", NULL);
-    c->tls.client_cert = setting(c, "client-cert", "NOMAD_CLIENT_CERT", NULL);
-    c->tls.client_key = setting(c, "client-key", "NOMAD_CLIENT_KEY", NULL);
-    c->tls.server_name = setting(c, "tls-server-name", "NOMAD_TLS_SERVER_NAME", NULL);
-    const char *skip = setting(c, "tls-skip-verify", "NOMAD_SKIP_VERIFY", "false");
-    (void)parse_bool(str_of(skip), &c->tls.skip_verify);
 }
 
 int misused(const struct cli_command *cmd)

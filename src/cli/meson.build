@@ -11,7 +11,7 @@ cli_lib = static_library(
   'operator_verbs.c', 'other_verbs.c', 'out.c', 'terminal.c', 'pagination.c', 'plan_diff.c', 'proxy.c', 'quota_verbs.c', 'raft_verbs.c',
   'root_key_verbs.c', 'snapshot_verbs.c', 'spec.c', 'system_verbs.c', 'tls_verbs.c', 'var.c', 'var_lock.c', 'var_put.c', 'var_verbs.c', 'volume_claim.c', 'volume_snapshot.c', 'volume_spec.c', 'volume_status.c', 'volume_verbs.c', 'watch.c', 'web.c', 'websocket.c',
   'client_state.c', 'dump.c', 'monitor_export.c', 'raft_dump.c', 'stored_files.c',
-  'secret_files.c', 'setup/access.c', 'setup/credentials.c', 'setup/existing.c', 'setup/files.c',
+  'environment.c', 'secret_files.c', 'setup/access.c', 'setup/credentials.c', 'setup/existing.c', 'setup/files.c',
   'setup/grants.c', 'setup/initialize.c', 'setup/join.c', 'setup/machine.c', 'setup/network.c',
   'setup/plan.c', 'setup/report.c', 'setup/requests.c', 'setup/server.c', 'setup/service.c',
   'setup/token_text.c',

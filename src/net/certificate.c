@@ -110,14 +110,6 @@ static void join(struct buf *b, const char *prefix, const char *const *names)
 
 /* ---- PEM ---- */
 
-int bio_append_to(BIO *bio, struct buf *out)
-{
-    char *p;
-    long n = BIO_get_mem_data(bio, &p);
-    buf_add(out, p, (size_t)n);
-    return !out->failed;
-}
-
 static int write_pem(X509 *x, EVP_PKEY *key, struct buf *cert, struct buf *ret_key)
 {
     BIO *a = BIO_new(BIO_s_mem()), *b = BIO_new(BIO_s_mem());
@@ -128,14 +120,6 @@ static int write_pem(X509 *x, EVP_PKEY *key, struct buf *cert, struct buf *ret_k
     BIO_free(a);
     BIO_free(b);
     return ok;
-}
-
-EVP_PKEY *pem_read_key(struct str pem)
-{
-    BIO *b = BIO_new_mem_buf(pem.p, (int)pem.n);
-    EVP_PKEY *k = b ? PEM_read_bio_PrivateKey(b, NULL, NULL, NULL) : NULL;
-    BIO_free(b);
-    return k;
 }
 
 /* ---- the two kinds ---- */

@@ -2,7 +2,6 @@
 #include "net/key_pair.h"
 
 #include <errno.h>
-#include <openssl/core_names.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -13,24 +12,6 @@ static int reject(struct err *err, const char *text)
 {
     ERR_clear_error();
     return err_set(err, -EINVAL, "%s", text);
-}
-
-/* One point has several encodings, so the digest covers its coordinates. */
-struct uuid public_key_id(const EVP_PKEY *key)
-{
-    enum { COORDINATE = 32 };
-    unsigned char point[2 * COORDINATE], digest[EVP_MAX_MD_SIZE];
-    BIGNUM *x = NULL, *y = NULL;
-    struct uuid id = {{0}};
-    if (key && EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_EC_PUB_X, &x) == 1 &&
-        EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_EC_PUB_Y, &y) == 1 &&
-        BN_bn2binpad(x, point, COORDINATE) > 0 &&
-        BN_bn2binpad(y, point + COORDINATE, COORDINATE) > 0 &&
-        EVP_Digest(point, sizeof(point), digest, NULL, EVP_sha256(), NULL) == 1)
-        memcpy(id.b, digest, sizeof(id.b));
-    BN_free(x);
-    BN_free(y);
-    return id;
 }
 
 int key_pair_generate(struct buf *out, struct err *err)
@@ -56,31 +37,6 @@ int key_pair_make_csr(const char *key, struct buf *out, struct err *err)
     X509_REQ_free(request);
     EVP_PKEY_free(parsed);
     return ok ? 0 : reject(err, "the private key is missing or damaged");
-}
-
-/* OpenSSL would prompt on the terminal for the password of an encrypted PEM block. */
-static char no_password[] = "";
-
-X509 *pem_read_certificate(struct str pem)
-{
-    BIO *text = BIO_new_mem_buf(pem.p, (int)pem.n);
-    X509 *certificate = text ? PEM_read_bio_X509(text, NULL, NULL, no_password) : NULL;
-    BIO_free(text);
-    return certificate;
-}
-
-EVP_PKEY *pem_read_csr_key(struct str pem)
-{
-    char curve[32];
-    BIO *text = BIO_new_mem_buf(pem.p, (int)pem.n);
-    X509_REQ *request = text ? PEM_read_bio_X509_REQ(text, NULL, NULL, no_password) : NULL;
-    EVP_PKEY *key = request ? X509_REQ_get_pubkey(request) : NULL;
-    if (key && (EVP_PKEY_get_group_name(key, curve, sizeof(curve), NULL) != 1 ||
-                !streq(curve, SN_X9_62_prime256v1) || X509_REQ_verify(request, key) != 1))
-        EVP_PKEY_free(take_ptr(key));
-    X509_REQ_free(request);
-    BIO_free(text);
-    return key;
 }
 
 int key_pair_verify_csr(const char *csr, struct uuid *ret_id, struct err *err)

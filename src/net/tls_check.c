@@ -8,12 +8,6 @@
 #include "net/certificate_internal.h"
 #include "net/tls_impl.h"
 
-nsec_t asn1_time_value(const ASN1_TIME *t)
-{
-    struct tm tm;
-    return ASN1_TIME_to_tm(t, &tm) == 1 ? timegm(&tm) * NSEC_SEC : 0;
-}
-
 static const char *format_date(nsec_t t, char ret[32])
 {
     time_t s = t / NSEC_SEC;

@@ -178,7 +178,10 @@ def test_a_revoked_client_stays_out_after_a_restore(site):
     name = node_of(site.first, client)["Name"]
     shell(site.first, "nomad operator snapshot save before.snap")
     shell(site.first, commands("setup.md", "revoke"), NAME=name)
-    is_out = lambda: "revoked" in shell(client, "nomad acl auth-method list", check=False).stderr
+
+    def is_out():
+        return "revoked" in shell(client, "nomad acl auth-method list", check=False).stderr
+
     wait_until(is_out, what="the end of the client's connection")
     shell(site.first, "nomad operator snapshot restore before.snap")
     records = api(site.first, "/v1/setup/credentials")["Clients"]

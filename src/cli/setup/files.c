@@ -63,6 +63,13 @@ int setup_write_file(struct setup *s, const char *path, const char *text)
     return r < 0 ? err_errno(&c->err, r, "cannot write %s", path) : 0;
 }
 
+bool setup_plan_has_changed(const struct setup *s)
+{
+    struct arena *a = s->cli->arena;
+    return !s->is_enrolled ||
+           !streq(setup_plan_render(a, &s->old_plan), setup_plan_render(a, &s->plan));
+}
+
 static int write_config(struct setup *s)
 {
     struct setup_plan plan = s->plan;

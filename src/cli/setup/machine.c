@@ -183,10 +183,3 @@ int setup_complete_plan(struct setup *s, const char *route_address)
                        "tasks that run on it; drain it or stop their jobs first");
     return setup_plan_has_changed(s) ? setup_check_ports(s) : 0;
 }
-
-bool setup_plan_has_changed(const struct setup *s)
-{
-    struct arena *a = s->cli->arena;
-    return !s->is_enrolled ||
-           !streq(setup_plan_render(a, &s->old_plan), setup_plan_render(a, &s->plan));
-}

@@ -52,8 +52,6 @@ int setup_run(struct cli *c, int (*run)(struct setup *s));
 /* Applies the flags and defaults to s->plan, and validates the result as s->after. `route_address`
  * is the address to advertise by default. */
 int setup_complete_plan(struct setup *s, const char *route_address);
-/* Returns whether s->plan differs from the setup.hcl that exists. */
-bool setup_plan_has_changed(const struct setup *s);
 
 /* --- files.c --- */
 
@@ -61,6 +59,8 @@ bool setup_plan_has_changed(const struct setup *s);
 struct setup_files {
     const char *ca, *certificate, *key, *intro_token, *management_token, *recovery_key;
 };
+/* Returns whether s->plan differs from the setup.hcl that exists. */
+bool setup_plan_has_changed(const struct setup *s);
 /* Stops the agent, and writes the files and then setup.hcl. A dry run prints them instead. */
 int setup_install(struct setup *s, const struct setup_files *files);
 /* Writes one file atomically, for root only. A credential or setup.hcl that it replaces is kept. */
