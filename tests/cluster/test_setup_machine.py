@@ -21,6 +21,7 @@ from machines import (
     task_processes,
     wipe,
 )
+from test_walk import OPTIONS, SANITIZED, need_sanitized_binary, reports
 
 SITE = "/etc/nomad.d/site.hcl"
 SHARED_TEMPLATE = """
@@ -248,3 +249,20 @@ def test_a_failing_renewal_is_reported_and_retried(bare):
     wait_until(lambda: f"cannot write {TLS}/agent.pem" in status_text(bare), what="the warning")
     shell(bare, f"rmdir {TLS}/agent.pem.tmp")
     wait_until(lambda: status_text(bare) == "running", what="the renewal")
+
+
+def test_setup_renewal_and_revocation_cause_no_sanitizer_report(bare, other):
+    """LeakSanitizer needs ptrace(), which the packaged system call filter forbids."""
+    need_sanitized_binary()
+    start = ["ExecStart=", f"ExecStart={SANITIZED} agent -config /etc/nomad.d"]
+    for host in bare, other:
+        host.install_package([*start, "SystemCallFilter=", *OPTIONS])
+    shell(bare, f"{SANITIZED} setup server -certificate-ttl=20s")
+    shell(other, new_join_command(bare).replace("nomad", SANITIZED, 1))
+    first = other.read(f"{TLS}/agent.pem")
+    wait_until(lambda: other.read(f"{TLS}/agent.pem") != first, what="a renewal")
+    shell(bare, f"{SANITIZED} setup access; {SANITIZED} setup revoke {other.name}")
+    wait_until(lambda: "certificate revoked" in status_text(other), what="a failed renewal")
+    for host in other, bare:
+        shell(host, "systemctl stop nomad")
+        assert host.unit("nomad", "Result")["Result"] == "success" and reports(host) == []
