@@ -30,7 +30,8 @@ struct line {
 struct peer {
     struct uuid id;
     struct raft_net *net;
-    char address[128];
+    char address[128]; /* The address in use, which is one of the next two. */
+    char configured[128], announced[128];
     bool member; /* of the configuration */
     nsec_t heard;
     struct line lines[N_CHANNELS];
@@ -119,11 +120,23 @@ static void set_servers(void *ctx, const struct raft_config *c)
         if (!p)
             continue; /* nothing reaches it until it calls */
         p->member = true;
-        move_to(p, c->servers[i].address);
+        if (streq(p->configured, c->servers[i].address))
+            continue;
+        snprintf(p->configured, sizeof(p->configured), "%s", c->servers[i].address);
+        move_to(p, p->configured[0] ? p->configured : p->announced);
     }
 }
 
 /* ---- calling ---- */
+
+/* A server that is behind can have an outdated address of the leader. It cannot receive the entry
+ * with the new one unless it responds, so it also tries the address that the peer has announced. */
+static void try_other_address(struct peer *p)
+{
+    const char *other = streq(p->address, p->announced) ? p->configured : p->announced;
+    if (p->member && other[0])
+        move_to(p, other);
+}
 
 static void failed(struct line *l, const char *why)
 {
@@ -132,6 +145,7 @@ static void failed(struct line *l, const char *why)
               why);
     l->next_try = now_mono() + retry_delay(&policy, &l->failures);
     hang_up(l);
+    try_other_address(l->peer);
 }
 
 static void line_data(struct net_stream *s, const void *p, size_t n)
@@ -292,10 +306,12 @@ static int take_hello(struct caller *c, const char **ret_why)
     char z[sizeof(p->address)] = "";
     memcpy(z, address.p, MIN(address.n, sizeof(z) - 1));
     /* One that we know nothing of may have to be answered: it is known to the others. */
-    if (p && !p->member)
+    if (p && (!p->member || !p->address[0]))
         move_to(p, z);
-    if (p)
+    if (p) {
         p->heard = c->heard;
+        memcpy(p->announced, z, sizeof(z));
+    }
     buf_consume(&c->in, HELLO_FIXED + n);
     c->known = true;
     return 1;
