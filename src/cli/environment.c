@@ -20,8 +20,13 @@ static void use_local_agent(struct cli *c)
     if (access(SETUP_CONFIG, F_OK) < 0 || access(SETUP_SOCKET, F_OK) < 0)
         return;
     c->address = SETUP_SOCKET_URL;
-    if (isempty(c->token) && access(SETUP_MANAGEMENT_TOKEN, R_OK) == 0)
-        c->token = nonull(read_first_line(c, SETUP_MANAGEMENT_TOKEN));
+    if (!isempty(c->token))
+        return;
+    c->token = nonull(read_first_line(c, SETUP_MANAGEMENT_TOKEN));
+    c->err.text[0] = '\0';
+    c->denied_hint =
+        *c->token ? "; if root's token is no longer valid, `nomad setup server` replaces it"
+                  : "; no token was sent: set NOMAD_TOKEN, or run the command as root on a server";
 }
 
 void cli_environment(struct cli *c)

@@ -147,8 +147,8 @@ int api_unexpected(struct cli *c, long status, const char *strange, const char *
 {
     if (strange)
         return no_agent(c, status, strange);
-    return err_set(&c->err, (int)status, "Unexpected response code: %ld (%s)", status,
-                   isempty(text) ? "no text" : text);
+    return err_set(&c->err, (int)status, "Unexpected response code: %ld (%s)%s", status,
+                   isempty(text) ? "no text" : text, status == 403 ? nonull(c->denied_hint) : "");
 }
 
 struct answer api_call(struct cli *c, const char *method, const char *path, const char *body)

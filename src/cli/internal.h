@@ -112,6 +112,7 @@ struct cli {
     struct flag_value *values;
     size_t n_values;
     const char *address, *region, *ns, *token;
+    const char *denied_hint; /* This is appended to the error for status 403, unless it is NULL. */
     struct {
         const char *ca_cert, *ca_path, *client_cert, *client_key, *server_name;
         bool skip_verify;

@@ -13,7 +13,7 @@ cli_lib = static_library(
   'client_state.c', 'dump.c', 'monitor_export.c', 'raft_dump.c', 'stored_files.c',
   'environment.c', 'secret_files.c', 'setup/access.c', 'setup/credentials.c', 'setup/existing.c', 'setup/files.c',
   'setup/grants.c', 'setup/initialize.c', 'setup/join.c', 'setup/machine.c', 'setup/network.c',
-  'setup/plan.c', 'setup/report.c', 'setup/requests.c', 'setup/server.c', 'setup/service.c',
+  'setup/plan.c', 'setup/report.c', 'setup/requests.c', 'setup/root_token.c', 'setup/server.c', 'setup/service.c',
   'setup/token_text.c',
   'integration.c', 'setup_consul.c', 'setup_vault.c', 'setup_vault_check.c',
   include_directories: root_inc,

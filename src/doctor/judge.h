@@ -9,6 +9,7 @@
 #include "doctor/report.h"
 #include "doctor/ruleset.h"
 #include "drivers/driver.h"
+#include "fingerprint/links.h"
 
 #define DOCTOR_PROBE_SECONDS 3 /* The timeout of each request and each child process. */
 
@@ -95,6 +96,9 @@ struct address_facts {
 /* Judges a server's addresses. `has_peers` says that it expects servers on other machines. */
 void judge_addresses(struct doctor_report *r, const struct address_facts *all, size_t n,
                      bool has_peers);
+/* Warns if the `advertise` block names an IP address that this machine does not have. */
+void judge_advertised(struct doctor_report *r, const struct agent_config *c,
+                      const struct links *links);
 
 enum lookup_result { LOOKUP_TIMEOUT, LOOKUP_FAILED, LOOKUP_FOUND };
 void judge_host_name(struct doctor_report *r, const char *host_name, const char *agent_name,

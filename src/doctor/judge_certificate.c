@@ -18,9 +18,7 @@ static const char *format_time(struct arena *a, nsec_t t)
 static void advise_new_certificate(struct doctor_report *r, const struct agent_config *c)
 {
     if (c->tls.auto_renew && c->server.enabled)
-        doctor_set_fix(
-            r, "A running server renews an expired certificate by itself. Otherwise, run `nomad "
-               "setup token -server` on a server, and the command that it prints on this machine.");
+        doctor_set_fix(r, "Run `nomad setup server`, which replaces the files or says how.");
     else if (c->tls.auto_renew)
         doctor_set_fix(r, "To get a new certificate, " REJOIN_HINT ".");
     else

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "agent/listen.h"
+#include "base/address.h"
 #include "dns/resolv_conf.h"
 #include "doctor/judge.h"
 #include "doctor/targets.h"
@@ -92,6 +93,25 @@ void judge_addresses(struct doctor_report *r, const struct address_facts *all, s
     else if (r->findings.n == before)
         doctor_add(r, "addresses", DOCTOR_OK,
                    "a single server on loopback, which other machines cannot join");
+}
+
+void judge_advertised(struct doctor_report *r, const struct agent_config *c,
+                      const struct links *links)
+{
+    const char *const all[] = {c->advertise.http, c->advertise.rpc, c->advertise.serf};
+    for (size_t i = 0; links->n && i < ARRAY_LEN(all); i++) {
+        const char *ip = doctor_host_of(r->arena, all[i]);
+        if (!address_is_ip(ip) || address_is_loopback(ip) || address_is_wildcard(ip) ||
+            doctor_find_link(links, ip))
+            continue;
+        doctor_add(r, "addresses", DOCTOR_WARNING,
+                   "the agent advertises %s, but this machine does not have that address", ip);
+        doctor_set_fix(r, "Unless NAT forwards it here, %s.",
+                       c->tls.auto_renew
+                           ? "repeat this machine's `nomad setup` command with -advertise=IP"
+                           : "correct the advertise block, and restart the agent");
+        return;
+    }
 }
 
 void judge_host_name(struct doctor_report *r, const char *host_name, const char *agent_name,

@@ -77,8 +77,10 @@ static void judge_server(struct doctor_report *r, const struct agent_config *c,
                           "nor overloaded.");
     } else if (!*f->leader) {
         doctor_add(r, CHECK, severity, "%s responds, but has no leader", f->address);
-        doctor_set_fix(r, "A majority of the servers must run and reach each other. A new cluster "
-                          "waits for bootstrap_expect servers.");
+        doctor_set_fix(r, "A majority of the servers must run and reach each other. %s",
+                       c->tls.auto_renew
+                           ? "If all have lost their state, use `nomad setup server -restore`."
+                           : "A new cluster waits for bootstrap_expect servers.");
     } else if (advertises_loopback(r->arena, f)) {
         doctor_add(r, CHECK, DOCTOR_FAILED,
                    "%s advertises its leader as %s, which this machine cannot reach", f->address,

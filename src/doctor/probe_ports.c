@@ -104,6 +104,7 @@ void probe_ports(struct doctor_report *r, const struct doctor_context *x)
                 p, listen_advertised(r->arena, p->advertised, p->bound.items[0], p->first)};
     }
     judge_ports(r, ports, n_ports, x->agent_pid);
+    judge_advertised(r, x->config, &x->links);
     if (n_addresses)
         judge_addresses(r, addresses, n_addresses,
                         x->servers.n ? probe_has_remote_servers(r->arena, x)

@@ -222,7 +222,9 @@ void probe_servers(struct doctor_report *r, const struct doctor_context *x)
     for (const struct needed_port *p = x->ports; p < x->ports + x->n_ports; p++)
         if (p->purpose == PORT_FOR_RPC && p->bound.n && x->agent_pid)
             servers[n++] = (struct server_facts){
-                listen_advertised(a, NULL, p->bound.items[0], p->first), .is_local = true};
+                listen_advertised(a, streq(p->bound.items[0], "::") ? "::1" : NULL,
+                                  p->bound.items[0], p->first),
+                .is_local = true};
     for (size_t i = 0; i < x->servers.n; i++)
         servers[n++].address = x->servers.items[i];
     (void)gethostname(host_name, sizeof(host_name));

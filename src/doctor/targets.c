@@ -58,8 +58,9 @@ struct strs doctor_list_servers(struct arena *a, const struct agent_config *c,
     struct strs all = {0};
     for (const struct strs *const *list = c->server.enabled ? of_server : of_client; *list;
          list++) {
-        /* A client with configured servers ignores those that it has stored. */
-        if (*list == remembered && !c->server.enabled && all.n)
+        /* A client with configured servers ignores those that it has stored, unless `nomad setup`
+         * has configured it. */
+        if (*list == remembered && !c->server.enabled && !c->tls.auto_renew && all.n)
             break;
         for (size_t i = 0; i < (*list)->n; i++) {
             const char *given = (*list)->items[i];

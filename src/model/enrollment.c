@@ -37,6 +37,7 @@ static const struct field client_certificate_fields[] = {
     F(4, revoked, "Revoked", NULL, FT_BOOL, CHG_NONE),
     F(5, create_index, "CreateIndex", NULL, FT_UINT, CHG_NONE),
     F(6, modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE),
+    F(7, address, "Address", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(client_certificate_schema, "ClientCertificate", client_certificate_fields);
 #undef S

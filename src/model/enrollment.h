@@ -8,6 +8,8 @@
 #define CERTIFICATE_TTL_DEFAULT (NSEC_HOUR * 24 * 90)
 #define JOIN_TOKEN_TTL_DEFAULT NSEC_HOUR
 #define JOIN_TOKEN_TTL_MAX (NSEC_HOUR * 24 * 7)
+/* The name of a server's own management token is this text and the server's name. */
+#define ROOT_TOKEN_PREFIX "setup: root on "
 enum { JOIN_TOKEN_USES_MAX = 1000, JOIN_SECRET_DIGITS = 32 };
 
 struct cluster_ca {
@@ -31,7 +33,7 @@ struct join_token {
 /* Servers have no such record, because they sign their own certificates. */
 struct client_certificate {
     struct uuid key_id;
-    const char *name; /* The agent's name when it joined. */
+    const char *name, *address; /* The agent's name and IP address when it joined. */
     nsec_t expires_at;
     bool revoked;
     uint64_t create_index, modify_index;

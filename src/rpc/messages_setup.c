@@ -15,10 +15,9 @@ MESSAGE(setup_info_reply_schema, "SetupInfoResponse", RPC_META_FIELDS,
         F(4, rpc_addr, "RPCAddr", NULL, FT_STR, CHG_NONE),
         F(5, certificate_ttl, "CertificateTTL", NULL, FT_DUR, CHG_NONE),
         F(6, servers, "Servers", NULL, FT_STRS, CHG_NONE),
-        F(7, voters, "Voters", NULL, FT_INT, CHG_NONE),
-        F(8, voter, "Voter", NULL, FT_BOOL, CHG_NONE),
-        F(9, revoked, "Revoked", NULL, FT_BOOL, CHG_NONE),
-        F(10, time, "Time", NULL, FT_TIME, CHG_NONE));
+        F(7, voter, "Voter", NULL, FT_BOOL, CHG_NONE),
+        F(8, revoked, "Revoked", NULL, FT_BOOL, CHG_NONE),
+        F(9, time, "Time", NULL, FT_TIME, CHG_NONE));
 #undef S
 
 #define S struct setup_configure_args
@@ -46,7 +45,8 @@ MESSAGE(setup_join_args_schema, "SetupJoinRequest", RPC_COMMON_FIELDS,
         F(2, csr, "CSR", NULL, FT_STR, CHG_NONE), F(3, name, "Name", NULL, FT_STR, CHG_NONE),
         F(4, server, "Server", NULL, FT_BOOL, CHG_NONE),
         F(5, names, "Names", NULL, FT_STRS, CHG_NONE),
-        F(6, wants_token, "WantsToken", NULL, FT_BOOL, CHG_NONE));
+        F(6, wants_token, "WantsToken", NULL, FT_BOOL, CHG_NONE),
+        F(7, address, "Address", NULL, FT_STR, CHG_NONE));
 #undef S
 
 #define S struct setup_renew_args

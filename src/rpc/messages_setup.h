@@ -17,9 +17,8 @@ struct setup_info_reply {
     const char *ca, *region, *http_addr, *rpc_addr;
     nsec_t certificate_ttl, time;
     struct strs servers; /* The RPC addresses of all servers. */
-    int64_t voters;
-    bool voter;   /* This server is a voter, and has the key that it needs to sign. */
-    bool revoked; /* The key in the request is revoked. */
+    bool voter;          /* This server is a voter, and has the key that it needs to sign. */
+    bool revoked;        /* The key in the request is revoked. */
 };
 /* The request of Setup.Configure. */
 struct setup_configure_args {
@@ -44,7 +43,7 @@ struct setup_token_reply {
 /* The request of Setup.Join. */
 struct setup_join_args {
     struct rpc_common c;
-    const char *secret, *csr, *name;
+    const char *secret, *csr, *name, *address;
     bool server;
     struct strs names; /* The DNS names and IP addresses of a server. */
     bool wants_token;  /* A server requests a management token for its root user. */

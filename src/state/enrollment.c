@@ -67,6 +67,27 @@ void state_clear_enrollments(struct state *st)
         state_delete_client_certificate(st, &c->key_id);
 }
 
+static const struct acl_token *next_root_token(struct state_iter *it)
+{
+    const struct acl_token *t;
+    while ((t = state_next(it)) && !has_prefix(nonull(t->name), ROOT_TOKEN_PREFIX))
+        ;
+    return t;
+}
+
+static void keep_root_access(struct state *restored, const struct snap *current)
+{
+    cleanup_snap struct snap *saved = state_pin(restored);
+    struct state_iter it;
+    state_iter_all(&it, saved, TABLE_ACL_TOKENS);
+    for (const struct acl_token *t; (t = next_root_token(&it));)
+        (void)state_delete_object(restored, TABLE_ACL_TOKENS, object_key_of(&acl_token_kind, t));
+    state_iter_all(&it, current, TABLE_ACL_TOKENS);
+    for (const struct acl_token *t; (t = next_root_token(&it));)
+        (void)state_upsert_object(restored, TABLE_ACL_TOKENS, t);
+    (void)state_note_bootstrap(restored);
+}
+
 void state_keep_enrollments(struct state *restored, const struct snap *current)
 {
     const struct cluster_ca *ca = state_cluster_ca(current);
@@ -74,6 +95,7 @@ void state_keep_enrollments(struct state *restored, const struct snap *current)
     if (!ca)
         return;
     state_note_entry_version(restored, ENROLLMENT_FORMAT);
+    keep_root_access(restored, current);
     state_clear_enrollments(restored);
     state_set_cluster_ca(restored, ca);
     state_iter_all(&it, current, TABLE_JOIN_TOKENS);

@@ -22,5 +22,7 @@ void state_clear_enrollments(struct state *st);
 
 /* Replaces the three tables of a state that is being restored by those of `current`, if that has a
  * CA. Like the Raft configuration, they describe the machines that exist now. A restore must
- * neither lock those out, nor revive a used token or a revoked certificate. */
+ * neither lock those out, nor revive a used token or a revoked certificate. The servers' own
+ * management tokens are kept too, and the ACLs stay bootstrapped, because the API is open to the
+ * network. */
 void state_keep_enrollments(struct state *restored, const struct snap *current);

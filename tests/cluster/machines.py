@@ -92,4 +92,4 @@ def task_processes(host):
 def wipe(host):
     """Returns the machine to the state after the package's installation."""
     shell(host, "systemctl disable --now nomad; systemctl stop nomad.slice")
-    shell(host, "cd /etc/nomad.d; rm -rf tls credentials s*.hcl* zzz* /var/lib/nomad")
+    shell(host, "cd /etc/nomad.d; rm -rf tls credentials* s*.hcl* zzz* /var/lib/nomad")

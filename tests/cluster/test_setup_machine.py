@@ -7,6 +7,7 @@ import pytest
 from cluster import wait_until
 from jobs import commands
 from machines import (
+    RECOVERY_KEY,
     TLS,
     TOKEN_FILE,
     api,
@@ -150,7 +151,7 @@ def test_problems_are_found_before_the_token_is_used(server, bare):
     bare.start_unit("squatter", "python3", "-m", "http.server", "4646")
     wait_until(lambda: ":4646" in bare.run("ss", "-tln").stdout, what="the other program")
     assert_refused(bare, command, "another program uses TCP port 4646")
-    shell(bare, f"systemctl stop squatter; {command}")
+    shell(bare, f"systemctl stop squatter; https_proxy=http://127.0.0.1:9 no_proxy= {command}")
 
 
 def test_a_machine_that_was_started_alone_joins_unless_it_has_work(server, bare):
@@ -174,6 +175,7 @@ def test_a_machine_with_jobs_is_converted_without_restarting_them(bare, other):
     shell(bare, "nomad var put shared/db v=old; nomad var put listed/a v=1")
     (allocation,) = run_job(bare, "web", in_task=SHARED_TEMPLATE)
     tasks = task_processes(bare)
+    shell(bare, "nomad operator snapshot save unconverted.snap")
     assert_refused(bare, "nomad setup server -no-client", "tasks that run on it")
     assert_refused(bare, "nomad setup server -region=us", "cannot be changed")
     assert "setup-job-web-" in shell(bare, "nomad setup server").stdout
@@ -181,8 +183,29 @@ def test_a_machine_with_jobs_is_converted_without_restarting_them(bare, other):
     inside = f"nomad alloc exec {allocation['ID']}"
     wait_until(lambda: shell(bare, f"{inside} cat local/shared").stdout == "new")
     assert shell(bare, f"{inside} cat {TOKEN_FILE}", check=False).returncode == 1
-    shell(other, new_join_command(bare))
+    # The leader's Raft snapshot still has its loopback address.
+    shell(other, new_join_command(bare, "-server") + " -timeout=60s")
     assert task_processes(bare) == tasks
+
+    shell(bare, "nomad operator snapshot restore unconverted.snap")
+    assert "already done" in shell(bare, "nomad acl bootstrap", check=False).stderr
+    shell(other, f"nomad job status web; rm {TOKEN_FILE}")
+    assert_refused(other, "nomad setup server", "is missing or no longer valid")
+    shell(other, new_join_command(bare, "-server") + "; nomad job status web")
+
+
+def test_a_lone_server_is_repaired_after_losing_files_or_its_address(bare):
+    shell(bare, "nomad setup server; nomad var put kept a=b; nomad operator snapshot save own.snap")
+    ca = bare.read(f"{TLS}/ca.pem")
+    for loss in f"rm {TOKEN_FILE}", f"rm {TLS}/agent.pem", f"systemctl stop nomad; rm -r {TLS}":
+        shell(bare, f"{loss}; nomad setup server; nomad var get kept; nomad doctor")
+    shell(bare, "systemctl stop nomad; rm -r /var/lib/nomad/server; systemctl start nomad")
+    assert "-restore" in shell(bare, "nomad setup server -timeout=1s", check=False).stderr
+    restore = f"nomad setup server -restore=own.snap -recovery-key={RECOVERY_KEY}"
+    assert "Nothing was changed" in shell(bare, f"{restore}; {restore}; nomad var get kept").stdout
+    assert bare.read(f"{TLS}/ca.pem") == ca
+    assert "does not have that" in shell(bare, "nomad setup server -advertise=fd99::2").stderr
+    assert "does not have that" in shell(bare, "nomad doctor").stdout
 
 
 def test_a_cluster_that_was_made_by_hand_is_refused(server, bare, other):

@@ -57,9 +57,9 @@ static void print_clients(struct cli *c, const struct objs *clients, nsec_t now)
 {
     struct table t = {{0}};
     if (clients->n)
-        table_head(&t, "ID|Name|Status|Expires");
+        table_head(&t, "ID|Name|Address|Status|Expires");
     OBJS_FOR (const struct client_certificate, client, *clients)
-        table_row(&t, id_short(c, &client->key_id), client->name,
+        table_row(&t, id_short(c, &client->key_id), client->name, client->address,
                   client->revoked             ? "revoked"
                   : client->expires_at <= now ? "expired"
                                               : "valid",
@@ -118,14 +118,16 @@ static int run_setup_revoke(struct cli *c)
                      client->revoked || client->expires_at <= now_wall() ? &others : &usable,
                      arena_strdup(c->arena, UUID_Z(&client->key_id)));
     if (usable.n > 1)
-        return fail(c, "\"%s\" is ambiguous. Give one of these IDs:\n%s", wanted,
-                    strs_text(c, &usable, "\n"));
+        return fail(c,
+                    "\"%s\" is ambiguous. Give one of these IDs, whose addresses `nomad setup "
+                    "status` shows:\n%s",
+                    wanted, strs_text(c, &usable, "\n"));
     if (usable.n)
         strs_add(c->arena, &others, usable.items[0]);
     if (!others.n)
         return fail(c,
-                    "No client or join token matches \"%s\"; `nomad setup status` lists them. A "
-                    "server cannot be revoked, "
+                    "No client or join token matches \"%s\". `nomad setup status` lists the "
+                    "clients under the names that they joined with. A server cannot be revoked, "
                     "because it holds the CA's key.",
                     wanted);
     for (size_t i = 0; i < others.n; i++) {

@@ -10,6 +10,7 @@
 #include "raft-io/wal.h"
 #include "server/apply/command.h"
 #include "server/replay.h"
+#include "state/enrollment.h"
 
 static void summarize_state(struct setup *s, const struct snap *snap, struct existing_cluster *e)
 {
@@ -17,6 +18,8 @@ static void summarize_state(struct setup *s, const struct snap *snap, struct exi
     const char *own_node =
         read_first_line(c, arena_printf(c->arena, "%s/client-id", s->client_dir));
     struct state_iter it;
+    e->ca =
+        state_cluster_ca(snap) ? arena_strdup(c->arena, state_cluster_ca(snap)->certificate) : NULL;
     e->variables = snap_count(snap, TABLE_VARIABLES);
     e->volumes = snap_count(snap, TABLE_VOLUMES);
     state_iter_all(&it, snap, TABLE_NODES);
@@ -90,6 +93,9 @@ static int inspect_agent(struct setup *s, struct existing_cluster *e)
     const char *path;
     setup_use_socket(c, s->operator_token);
     c->address = running_agent_url(s);
+    struct setup_info_reply *info;
+    if (s->is_enrolled && setup_fetch_info(c, NULL, &info) == 404)
+        return 0; /* The server has lost its state, and waits for a leader. */
     if (setup_memory_file(c, "", &path))
         return -EIO;
     FILE *file = fopen(path, "we");

@@ -82,6 +82,19 @@ static int write_config(struct setup *s)
     return r;
 }
 
+/* A machine that was a server of another cluster must not present that cluster's token here. */
+static int set_credentials_aside(struct setup *s)
+{
+    const char *backup = setup_backup_path(s->cli, SETUP_CREDENTIALS_DIR);
+    if (access(SETUP_CREDENTIALS_DIR, F_OK) < 0)
+        return 0;
+    setup_say(s, "%s the credentials of an earlier cluster to %s",
+              s->dry_run ? "Would move" : "Moving", backup);
+    return s->dry_run || rename(SETUP_CREDENTIALS_DIR, backup) == 0
+               ? 0
+               : err_errno(&s->cli->err, -errno, "cannot create %s", backup);
+}
+
 int setup_install(struct setup *s, const struct setup_files *files)
 {
     struct arena *a = s->cli->arena;
@@ -94,7 +107,8 @@ int setup_install(struct setup *s, const struct setup_files *files)
         {arena_printf(a, "%s/intro_token.jwt", s->client_dir),
          s->plan.no_client ? NULL : files->intro_token},
     };
-    int r = setup_stop_agent(s);
+    const bool is_joining = !s->is_enrolled && s->plan.servers.n;
+    int r = setup_stop_agent(s) || (is_joining && set_credentials_aside(s));
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(all); i++)
         if (all[i].value)
             r = setup_write_file(

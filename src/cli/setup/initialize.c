@@ -4,13 +4,11 @@
 #include <errno.h>
 
 #include "cli/setup/token_text.h"
-#include "rpc/messages_access.h"
 #include "rpc/messages_keyring.h"
 #include "server/keys/kek_store.h"
 #include "state/enrollment.h"
 
 #define KEK_PATH "/v1/operator/keyring/outer"
-#define RESET_MARK "reset index: "
 
 /* The first root key appears shortly after the leader. */
 static int check_keys(struct setup *s)
@@ -23,42 +21,12 @@ static int check_keys(struct setup *s)
     return err_set(&s->cli->err, -EAGAIN, "the server has not created its root key");
 }
 
-/* Makes the command's token a management token. If the ACLs were bootstrapped before, root can
- * allow that again with a file, and the existing tokens stay valid. */
-static int bootstrap_acls(struct setup *s)
-{
-    struct cli *c = s->cli;
-    struct uuid secret;
-    uuid_random(&secret);
-    const struct acl_bootstrap_args args = {.secret = c->token =
-                                                arena_strdup(c->arena, UUID_Z(&secret))};
-    int r = setup_put(c, "/v1/acl/bootstrap", &acl_bootstrap_args_schema, &args, NULL, NULL);
-    const char *mark = r ? strstr(c->err.text, RESET_MARK) : NULL;
-    if (!mark)
-        return r;
-    const char *reset = arena_printf(c->arena, "%s/acl-bootstrap-reset", s->server_dir);
-    r = setup_write_file(s, reset, number(c, strtoll(mark + strlen(RESET_MARK), NULL, 10))) ||
-        setup_put(c, "/v1/acl/bootstrap", &acl_bootstrap_args_schema, &args, NULL, NULL);
-    (void)unlink(reset);
-    return r;
-}
-
-static int ensure_management_token(struct setup *s)
-{
-    struct cli *c = s->cli;
-    c->token = read_first_line(c, SETUP_MANAGEMENT_TOKEN);
-    if (c->token && api_send(c, "GET", "/v1/setup/credentials", NULL, NULL, NULL) == 0)
-        return 0;
-    return bootstrap_acls(s) ||
-           setup_write_file(s, SETUP_MANAGEMENT_TOKEN, arena_printf(c->arena, "%s\n", c->token));
-}
-
 static int restore_snapshot(struct setup *s, const struct initialization *how)
 {
     struct cli *c = s->cli;
     const struct kek_args key = {.key = str_n((const char *)how->recovery_key, KEY_SIZE)};
     setup_say(s, "Restoring the snapshot.");
-    if (bootstrap_acls(s) || setup_put(c, KEK_PATH, &kek_args_schema, &key, NULL, NULL))
+    if (setup_bootstrap_acls(s) || setup_put(c, KEK_PATH, &kek_args_schema, &key, NULL, NULL))
         return -EIO;
     c->timeout_ms = 0;
     struct answer response = api_call_bytes(c, "PUT", "/v1/operator/snapshot", how->snapshot.bytes);
@@ -78,7 +46,7 @@ static int keep_access_of_jobs(struct setup *s, const struct existing_cluster *e
                   "that possible.",
                   policy->job_acl->job_id, policy->name);
     }
-    if (e->jobs)
+    if (e->jobs && !s->is_enrolled)
         setup_say(
             s,
             "Jobs keep running. Tasks and scripts that call the API will need HTTPS and a token.");
@@ -131,14 +99,14 @@ static int start_staging(struct setup *s, const struct existing_cluster *e)
 static int run_steps(struct setup *s, const struct initialization *how)
 {
     const struct snap *restored = how->snapshot.state;
-    const bool needs_ca = !restored || !state_cluster_ca(restored);
+    const bool needs_ca = restored ? !state_cluster_ca(restored) : !s->is_enrolled;
     struct setup_files files = {0};
     if (needs_ca)
         setup_say(s, "Creating the CA, the keys and the management token.");
     return start_staging(s, &how->existing) || (restored && restore_snapshot(s, how)) ||
-           ensure_management_token(s) || keep_access_of_jobs(s, &how->existing) ||
+           setup_ensure_root_token(s, NULL) || keep_access_of_jobs(s, &how->existing) ||
            setup_configure_ca(s->cli, needs_ca, how->certificate_ttl) || enroll_self(s, &files) ||
-           (!restored && export_recovery_key(s->cli, &files.recovery_key)) ||
+           (!restored && needs_ca && export_recovery_key(s->cli, &files.recovery_key)) ||
            setup_install(s, &files);
 }
 
@@ -154,7 +122,8 @@ static void leave_staging(struct setup *s)
 int setup_initialize(struct setup *s, const struct initialization *how)
 {
     if (s->dry_run) {
-        const struct setup_files files = {"", "", "", "", "", how->snapshot.state ? NULL : ""};
+        const struct setup_files files = {
+            "", "", "", "", "", how->snapshot.state || s->is_enrolled ? NULL : ""};
         return keep_access_of_jobs(s, &how->existing) || setup_install(s, &files);
     }
     const int r = run_steps(s, how);

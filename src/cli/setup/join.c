@@ -74,6 +74,8 @@ static int authenticate_cluster(struct join *j)
     struct cli *c = s->cli;
     struct setup_info_reply *claimed;
     unsetenv("NOMAD_HTTP_AUTH");
+    unsetenv("HTTPS_PROXY"); /* The agent will need a direct connection too. */
+    unsetenv("https_proxy");
     address_server(j);
     if (setup_fetch_info(c, NULL, &claimed))
         return err_set(&c->err, -ENOTCONN,
@@ -207,7 +209,12 @@ static int join_cluster(struct setup *s)
     if (is_member ? setup_plan_has_changed(s) && setup_install(s, &(struct setup_files){0})
                   : enroll_machine(&j))
         return -EIO;
-    return setup_activate(s);
+    if (is_member && !s->plan.server)
+        setup_say(
+            s,
+            "This machine has a valid certificate, so the token and its node pool are not used.");
+    return setup_activate(s) ||
+           (is_member && s->plan.server && setup_ensure_root_token(s, j.token.secret));
 }
 
 static int run_setup_join(struct cli *c)

@@ -181,5 +181,6 @@ int setup_complete_plan(struct setup *s, const char *route_address)
         return err_set(&s->cli->err, -EBUSY,
                        "-no-client or another -datacenter would take this machine away from the "
                        "tasks that run on it; drain it or stop their jobs first");
+    setup_warn_of_address(s);
     return setup_plan_has_changed(s) ? setup_check_ports(s) : 0;
 }

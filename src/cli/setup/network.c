@@ -4,7 +4,9 @@
 #include <errno.h>
 #include <netdb.h>
 
+#include "base/address.h"
 #include "cli/setup/setup.h"
+#include "doctor/targets.h"
 #include "fingerprint/links.h"
 
 const char *setup_default_address(struct cli *c)
@@ -78,9 +80,22 @@ static int try_binding(struct setup *s, int type, int64_t port)
 int setup_check_ports(struct setup *s)
 {
     const struct agent_config *c = s->after;
-    const int r = try_binding(s, SOCK_STREAM, s->was_active ? 0 : c->ports.http);
-    if (r || !c->server.enabled || (s->was_active && s->before->server.enabled))
+    const int r = try_binding(s, SOCK_STREAM, s->had_process ? 0 : c->ports.http);
+    if (r || !c->server.enabled || (s->had_process && s->before->server.enabled))
         return r;
     return try_binding(s, SOCK_STREAM, c->ports.rpc) ||
            try_binding(s, SOCK_STREAM, c->ports.serf) || try_binding(s, SOCK_DGRAM, c->ports.serf);
+}
+
+void setup_warn_of_address(struct setup *s)
+{
+    struct links links;
+    const char *ip = doctor_host_of(s->cli->arena, s->after->advertise.http);
+    if (address_is_ip(ip) && links_read(s->cli->arena, &links, NULL) == 0 &&
+        !doctor_find_link(&links, ip))
+        fail(s->cli,
+             "Warning: this machine advertises %s, but does not have that address. Unless NAT "
+             "forwards it here, "
+             "repeat the command with -advertise=%s.",
+             ip, setup_default_address(s->cli));
 }

@@ -67,13 +67,16 @@ static void report_member(struct setup *s)
               s->changed ? "now " : "already ", join_role_text(s->plan.server),
               s->plan.server && s->after->client.enabled ? " and a client" : "", s->info->region,
               s->changed ? "" : " Nothing was changed.");
-    if (s->plan.server && s->info->voters == 2)
+    if (s->plan.server && s->info->servers.n == 2)
         setup_say(s, "Two servers cannot tolerate the loss of either. Add a third.");
     if (s->plan.server && address_is_loopback(nonull(s->plan.advertise)))
         setup_say(s, "No other machine can reach the address %s. Set another one with -advertise.",
                   s->plan.advertise);
     if (s->plan.server)
         report_credentials(s);
+    if (has_prefix(nonull(getenv("NOMAD_ADDR")), "http://"))
+        fail(s->cli, "Warning: NOMAD_ADDR is set to plain HTTP, which the agent no longer serves. "
+                     "Unset it.");
     report_ports(s);
     report_token(s, s->client_token);
     report_token(s, s->server_token);

@@ -2,7 +2,9 @@
 /* The API requests and the flags that several commands of `nomad setup` use. */
 #include <errno.h>
 
+#include "agent/listen.h"
 #include "agent/renewal_policy.h"
+#include "base/address.h"
 #include "cli/setup/setup.h"
 #include "cli/setup/token_text.h"
 
@@ -12,6 +14,7 @@ void setup_use_socket(struct cli *c, const char *token)
 {
     c->address = SETUP_SOCKET_URL;
     c->token = token;
+    c->denied_hint = NULL;
     c->region = c->ns = "";
     c->timeout_ms = REQUEST_TIMEOUT_MS;
     memset(&c->tls, 0, sizeof(c->tls));
@@ -68,7 +71,11 @@ static int request_certificate(struct setup *s, const struct setup_join_args *ar
                           &setup_join_reply_schema, ret)) &&
            s->cli->unavailable && now_mono() < deadline)
         sleep(1);
-    return r;
+    /* The server's reason is a whole message, so the HTTP status around it is dropped. */
+    const struct err cause = s->cli->err;
+    const char *reason =
+        r >= 400 && has_prefix(cause.text, "Unexpected") ? strchr(cause.text, '(') : NULL;
+    return reason ? err_set(&s->cli->err, r, "%.*s", (int)strlen(reason) - 2, reason + 1) : r;
 }
 
 int setup_enroll(struct setup *s, const char *secret, bool wants_token, struct setup_files *files)
@@ -87,6 +94,8 @@ int setup_enroll(struct setup *s, const char *secret, bool wants_token, struct s
                                    .name = s->after->name,
                                    .server = s->plan.server,
                                    .wants_token = wants_token};
+    const char *own = listen_advertised(c->arena, s->after->advertise.http, "0.0.0.0", 1);
+    args.address = arena_str(c->arena, address_split(own).host);
     if (args.server && renewal_server_names(c->arena, s->after, &args.names) < 0)
         return err_set(&c->err, -ENOMEM, "out of memory");
     if (request_certificate(s, &args, &reply) ||

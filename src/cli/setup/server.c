@@ -3,13 +3,16 @@
 #include <errno.h>
 #include <openssl/rand.h>
 
+#include "agent/certificate_files.h"
 #include "base/base64.h"
 #include "base/name.h"
 #include "cli/setup/initialize.h"
 #include "cli/verbs.h"
 #include "server/apply/command.h"
 #include "server/keys/kek_store.h"
+#include "state/enrollment.h"
 
+#define ROLLBACK_HINT "To roll a working cluster back, use `nomad operator snapshot restore`."
 /* The common name of a certificate, "server.REGION.nomad", has at most 64 characters. */
 enum { REGION_MAX = 51 };
 
@@ -61,19 +64,6 @@ static int plan_server(struct setup *s, const struct initialization *how)
     return setup_complete_plan(s, setup_default_address(c));
 }
 
-/* A restore keeps an existing CA, so it starts from no state. That of an interrupted attempt is
- * kept. */
-static int prepare_restore(struct setup *s)
-{
-    struct existing_cluster e;
-    if (!s->was_interrupted &&
-        (setup_inspect_cluster(s, &e) ||
-         setup_require_unused(
-             s, &e, "To roll a working cluster back, use `nomad operator snapshot restore`.")))
-        return -EEXIST;
-    return setup_set_state_aside(s);
-}
-
 static int prepare_conversion(struct setup *s, struct existing_cluster *e)
 {
     if (setup_inspect_cluster(s, e) || setup_require_single_machine(s, e))
@@ -95,7 +85,6 @@ static int create_token(struct setup *s, bool server, int64_t uses, struct setup
 static int update_certificate_ttl(struct setup *s, nsec_t ttl)
 {
     struct cli *c = s->cli;
-    setup_use_socket(c, read_first_line(c, SETUP_MANAGEMENT_TOKEN) ?: s->operator_token);
     if (!ttl || (setup_fetch_info(c, NULL, &s->info) == 0 && s->info->certificate_ttl == ttl))
         return 0;
     s->changed = true;
@@ -103,17 +92,56 @@ static int update_certificate_ttl(struct setup *s, nsec_t ttl)
     return s->dry_run ? 0 : setup_configure_ca(c, false, ttl);
 }
 
-static int update_server(struct setup *s, nsec_t ttl)
+static int refuse_lost_state(struct setup *s)
 {
-    if (!setup_has_server_state(s))
+    return err_set(&s->cli->err, -ENOENT,
+                   "this server's state in %s is gone. If other servers remain, run `nomad setup "
+                   "join -server`. "
+                   "Otherwise recover the cluster with -restore, or remove " SETUP_CONFIG
+                   " to create a new one",
+                   s->server_dir);
+}
+
+/* Without a certificate the agent cannot start, so a lone server is initialized again, with its own
+ * CA. */
+static int replace_certificate(struct setup *s, struct initialization *how)
+{
+    if (setup_inspect_cluster(s, &how->existing))
+        return -EIO;
+    if (how->existing.servers > 1)
         return err_set(&s->cli->err, -ENOENT,
-                       "this server's state in %s is gone. If other servers remain, run `nomad "
-                       "setup join -server`. "
-                       "Otherwise recover the cluster with -restore, or remove " SETUP_CONFIG
-                       " to create a new one",
-                       s->server_dir);
-    return (setup_plan_has_changed(s) && setup_install(s, &(struct setup_files){0})) ||
-           setup_activate(s) || update_certificate_ttl(s, ttl);
+                       "the files in " SETUP_TLS_DIR
+                       " are missing or damaged. Run `nomad setup token -server` "
+                       "on another server, and the command that it prints on this one");
+    return how->existing.ca ? setup_initialize(s, how) : refuse_lost_state(s);
+}
+
+static int update_server(struct setup *s, struct initialization *how)
+{
+    struct certificate_files files;
+    int r = 0;
+    if (!setup_has_server_state(s))
+        r = refuse_lost_state(s);
+    else if (s->was_interrupted ||
+             certificate_files_read(s->cli->arena, s->before, &files, NULL) < 0)
+        r = replace_certificate(s, how);
+    else if (setup_plan_has_changed(s))
+        r = setup_install(s, &(struct setup_files){0});
+    return r || setup_activate(s) || setup_ensure_root_token(s, NULL) ||
+           update_certificate_ttl(s, how->certificate_ttl);
+}
+
+/* A restore keeps an existing CA, so it has to start without any state. Returns -EALREADY if the
+ * snapshot's cluster is running here. */
+static int prepare_restore(struct setup *s, const struct snap *snapshot)
+{
+    const struct cluster_ca *ca = state_cluster_ca(snapshot);
+    struct existing_cluster e = {0};
+    if (!s->was_interrupted && setup_inspect_cluster(s, &e))
+        return -EIO;
+    if (s->old_plan.server && ca && streq(e.ca, ca->certificate))
+        return -EALREADY;
+    return setup_require_unused(s, &e, ROLLBACK_HINT) || setup_set_state_aside(s);
 }
 
 static int set_up_with(struct setup *s, struct initialization *how)
@@ -132,10 +160,16 @@ static int set_up_with(struct setup *s, struct initialization *how)
                        "use `nomad setup join -server`");
     if (plan_server(s, how))
         return -EINVAL;
-    if (s->is_enrolled && !s->was_interrupted && !how->snapshot.state)
-        return update_server(s, how->certificate_ttl);
-    return (how->snapshot.state ? prepare_restore(s) : prepare_conversion(s, &how->existing)) ||
-           setup_initialize(s, how) || setup_activate(s) ||
+    if (s->is_enrolled && !how->snapshot.state)
+        return update_server(s, how);
+    const int r = how->snapshot.state ? prepare_restore(s, how->snapshot.state)
+                                      : prepare_conversion(s, &how->existing);
+    if (r == -EALREADY) {
+        setup_say(s, "The snapshot is not restored, because this server already has that cluster's "
+                     "state. " ROLLBACK_HINT);
+        return update_server(s, &(struct initialization){how->certificate_ttl});
+    }
+    return r || setup_initialize(s, how) || setup_activate(s) ||
            create_token(s, false, clients, &s->client_token) ||
            create_token(s, true, servers, &s->server_token);
 }

@@ -40,6 +40,7 @@ int setup_find_service(struct setup *s)
                                               : "systemd cannot load " UNIT
                                                 "; install the package first");
     s->was_active = is_active(s);
+    s->had_process = !streq(unit_property(s, "MainPID"), "0");
     return 0;
 }
 
@@ -100,8 +101,9 @@ static int check_server(struct setup *s)
     const int r = setup_fetch_info(c, NULL, &s->info);
     if (r == 404)
         return err_set(&c->err, r,
-                       "no leader has contacted this server. The other servers must be able to "
-                       "reach %s on TCP port %lld",
+                       "this server has no state, and has received none from a leader. The other "
+                       "servers must be able to reach %s on TCP port %lld. If all servers are "
+                       "lost, use `nomad setup server -restore`",
                        nonull(s->plan.advertise), (long long)s->after->ports.rpc);
     if (r || api_value(c, "/v1/status/leader", &leader))
         return -EIO;

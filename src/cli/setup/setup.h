@@ -32,6 +32,7 @@ struct setup {
     int lock_fd;
     bool is_enrolled;                    /* An earlier run has written setup.hcl. */
     bool was_active;                     /* The service was running when the command started. */
+    bool had_process;                    /* The service was running, starting or stopping. */
     bool was_interrupted;                /* An earlier run has left the staging file. */
     const char *operator_token;          /* The ACL token that the command was given. */
     bool changed;                        /* The command has changed the machine or the cluster. */
@@ -88,6 +89,8 @@ int setup_wait(struct setup *s, const char *goal, int (*attempt)(struct setup *s
 const char *setup_default_address(struct cli *c);
 /* Connects to "host:port", and returns the local address of that connection. */
 int setup_probe(struct cli *c, const char *address, const char **ret_local);
+/* Warns if the advertised address is not one of this machine. */
+void setup_warn_of_address(struct setup *s);
 /* Checks that the agent will be able to listen on its ports. */
 int setup_check_ports(struct setup *s);
 
@@ -96,6 +99,7 @@ int setup_check_ports(struct setup *s);
 struct existing_cluster {
     size_t servers, other_nodes;     /* There is no state if `servers` is 0. */
     size_t jobs, variables, volumes; /* Dead jobs are not counted. */
+    const char *ca;                  /* The certificate of its CA, or NULL. */
     struct objs policies;            /* The acl_policy objects of grants.h. */
 };
 bool setup_has_server_state(const struct setup *s);
@@ -129,6 +133,15 @@ int setup_enroll(struct setup *s, const char *secret, bool wants_token, struct s
  */
 int setup_duration_flag(struct cli *c, const char *name, nsec_t *value);
 int setup_uses_flag(struct cli *c, const char *name, int64_t min, int64_t *value);
+
+/* --- root_token.c --- */
+
+/* Makes the command's token a new management token. If the ACLs were bootstrapped before, this
+ * resets the bootstrap, which works only on the leader and leaves the existing tokens valid. */
+int setup_bootstrap_acls(struct setup *s);
+/* Makes the command's token that of root's file, which it replaces unless it works. `join_secret`
+ * may be NULL. */
+int setup_ensure_root_token(struct setup *s, const char *join_secret);
 
 /* --- report.c --- */
 

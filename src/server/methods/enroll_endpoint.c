@@ -52,7 +52,6 @@ static void handle_info(void *impl, struct rpc_call *call)
         const struct raft_config *members = raft_host_configuration(s->raft);
         const struct uuid id = raft_host_id(s->raft);
         const struct raft_server *self = raft_config_find(members, &id);
-        reply->voters = (int64_t)raft_config_voters(members);
         reply->voter = self && self->voter && keyring_get_kek(s->keys, &ca->kek_id, NULL);
     }
     rpc_finish(call);
@@ -79,12 +78,15 @@ static int check_name(struct enrollment *e, const char *name)
 /* A client keeps its first name, so that it cannot hide from a revocation. It has no record if all
  * servers were recovered from a snapshot that is older than its first certificate. */
 static int certify_client(struct enrollment *e, const struct uuid *key_id, const char *csr,
-                          const char *name)
+                          const char *name, const char *address)
 {
     const struct client_certificate *old = state_get_client_certificate(e->snap, key_id);
     const struct client_certificate record = {
         .key_id = *key_id,
         .name = old ? old->name : name,
+        .address = old                      ? old->address
+                   : address_is_ip(address) ? address
+                                            : NULL,
         .expires_at =
             MAX(old ? old->expires_at : 0, e->now + state_cluster_ca(e->snap)->certificate_ttl),
     };
@@ -107,7 +109,7 @@ static const char *issue_root_token(struct enrollment *e, const struct uuid *key
     if (old)
         return arena_strdup(a, UUID_Z(&old->secret_id));
     struct acl_token *t = e->command->enrollment.root_token = model_new(&acl_token_schema, a);
-    if (!t || !(t->name = arena_printf(a, "root on %s", name)))
+    if (!t || !(t->name = arena_printf(a, ROOT_TOKEN_PREFIX "%s", name)))
         return NULL;
     t->accessor_id = *key_id;
     env_uuid(e->s->env, &t->secret_id);
@@ -127,10 +129,7 @@ static const char *find_namesake(const struct server *s, const struct setup_join
         if (streq(seen[i].said->name, args->name) &&
             s->env->mono(s->env) - seen[i].heard < PEER_ALIVE_FOR)
             address = seen[i].said->rpc_addr;
-    for (size_t i = 0; address && i < args->names.n; i++)
-        if (str_eqz(address_split(address).host, nonull(args->names.items[i])))
-            return NULL;
-    return address;
+    return str_eqz(address_split(address).host, nonull(args->address)) ? NULL : address;
 }
 
 static int certify_server(struct enrollment *e, const struct uuid *key_id)
@@ -193,8 +192,9 @@ static int prepare_join(struct enrollment *e)
                                  e->s->settings->client_introduction.max_identity_ttl,
                                  &reply->intro_token, &e->err) < 0)
         return 503;
-    return t->server ? certify_server(e, &c->enrollment.used_by)
-                     : certify_client(e, &c->enrollment.used_by, args->csr, args->name);
+    return t->server
+               ? certify_server(e, &c->enrollment.used_by)
+               : certify_client(e, &c->enrollment.used_by, args->csr, args->name, args->address);
 }
 
 static void log_join(struct server *s, struct rpc_call *call, const struct fsm_result *result)
@@ -216,7 +216,7 @@ static int prepare_renewal(struct enrollment *e)
         return 403;
     if (old.validity.not_after <= e->now)
         return err_set(&e->err, 403, "the certificate has expired");
-    return certify_client(e, &old.key_id, args->csr, args->name);
+    return certify_client(e, &old.key_id, args->csr, args->name, NULL);
 }
 
 /* --- the methods --- */

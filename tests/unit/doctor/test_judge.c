@@ -93,6 +93,8 @@ static void only_the_servers_that_the_agent_uses_are_contacted(void **state)
     all = doctor_list_servers(report.arena, config, &remembered, &links);
     assert_int_equal(all.n, 1);
     assert_string_equal(all.items[0], "one:4647");
+    config->tls.auto_renew = true;
+    assert_int_equal(doctor_list_servers(report.arena, config, &remembered, &links).n, 4);
 }
 
 static void the_exit_code_separates_failed_from_incomplete(void **state)
@@ -178,7 +180,7 @@ static void a_self_renewing_certificate_is_healthy_until_it_is_overdue(void **st
     expect(DOCTOR_WARNING, "overdue");
     f.verify_error = "expired";
     judge_certificate(&report, config, &f);
-    expect(DOCTOR_FAILED, "nomad setup token");
+    expect(DOCTOR_FAILED, "nomad setup server");
 }
 
 static void a_port_with_an_invisible_owner_is_not_healthy(void **state)
