@@ -2,37 +2,59 @@
 #include "net/curl_loop.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/macros.h"
+#include "base/list.h"
 
 /* Sockets that are still ready after this time are served in the next iteration of the event loop.
  */
 #define TIME_SLICE (5 * NSEC_MSEC)
+
+/* CURLOPT_QUICK_EXIT is preferred to abandoning transfers, which suspends the timeouts during a
+ * lookup. libcurl then cannot divide the time among the addresses that this lookup returns. */
+#define HAS_QUICK_EXIT CURL_AT_LEAST_VERSION(7, 87, 0)
 
 /* The sockets are in a private epoll set, and libuv watches only that set. Watching each socket
  * with libuv takes seven system calls per request instead of three, which would dominate the cost
  * of a health check. */
 struct curl_loop {
     uv_poll_t poll;
-    uv_timer_t timer;
+    uv_timer_t timer, lookup_timer;
     int set; /* The epoll descriptor. */
     int closed;
     CURLM *multi;
     struct system_ca ca;
+    struct list lookups;   /* The transfers that wait for the resolver. */
+    struct list abandoned; /* Those that still do, but have ended for their callers. */
 };
 
 struct curl_transfer {
     struct curl_loop *loop;
     CURL *h;
-    curl_loop_done_cb done;
-    void *user;
+    struct curl_transfer_options options;
+    enum { TRANSFER_RUNNING, TRANSFER_RESOLVING, TRANSFER_ABANDONED } state;
+    struct list node;  /* In `lookups` or `abandoned`, unless the transfer is running. */
+    uint64_t deadline; /* In the milliseconds of uv_now(). */
 };
 
 /* ---- finished transfers ---- */
+
+static void remove_transfer(struct curl_transfer *t)
+{
+    curl_multi_remove_handle(t->loop->multi, t->h);
+    curl_easy_setopt(t->h, CURLOPT_PRIVATE, NULL);
+    if (t->state != TRANSFER_RUNNING)
+        list_del(&t->node);
+    if (t->state == TRANSFER_ABANDONED)
+        curl_easy_cleanup(t->h);
+    free(t);
+}
 
 /* The callbacks may start and cancel other transfers. */
 static void complete_transfers(struct curl_loop *l)
@@ -46,9 +68,85 @@ static void complete_transfers(struct curl_loop *l)
             continue;
         curl_easy_getinfo(h, CURLINFO_PRIVATE, (char **)&t);
         struct curl_transfer copy = *t;
-        curl_transfer_cancel(t);
-        copy.done(copy.user, h, r);
+        remove_transfer(t);
+        if (copy.state != TRANSFER_ABANDONED)
+            copy.options.done(copy.options.user, h, r);
     }
+}
+
+/* ---- lookups ---- */
+
+/* The handle will get no socket, so only these options could still reach the caller's memory. */
+static void abandon_transfer(struct curl_transfer *t)
+{
+    curl_easy_setopt(t->h, CURLOPT_ERRORBUFFER, NULL);
+    curl_easy_setopt(t->h, CURLOPT_NOPROGRESS, 1L);
+    curl_easy_setopt(t->h, CURLOPT_HTTPHEADER, NULL);
+    curl_easy_setopt(t->h, CURLOPT_CONNECT_TO, NULL);
+    t->state = TRANSFER_ABANDONED;
+    list_del(&t->node);
+    list_add_tail(&t->loop->abandoned, &t->node);
+}
+
+static struct curl_transfer *find_earliest_lookup(struct curl_loop *l)
+{
+    struct curl_transfer *earliest = NULL;
+    for (struct list *i = l->lookups.next; i != &l->lookups; i = i->next) {
+        struct curl_transfer *t = list_item(i, struct curl_transfer, node);
+        if (!earliest || t->deadline < earliest->deadline)
+            earliest = t;
+    }
+    return earliest;
+}
+
+static void expire_lookups_cb(uv_timer_t *timer)
+{
+    struct curl_transfer *t;
+    while ((t = find_earliest_lookup(timer->data)) && t->deadline <= uv_now(timer->loop)) {
+        abandon_transfer(t);
+        t->options.done(t->options.user, t->h, CURLE_OPERATION_TIMEDOUT);
+    }
+    if (t)
+        uv_timer_start(timer, expire_lookups_cb, t->deadline - uv_now(timer->loop), 0);
+}
+
+static void set_timeouts(const struct curl_transfer *t)
+{
+    const bool applies = t->state == TRANSFER_RUNNING;
+    curl_easy_setopt(t->h, CURLOPT_TIMEOUT_MS,
+                     applies ? (long)MAX(t->options.timeout / NSEC_MSEC, (nsec_t)1) : 0L);
+    curl_easy_setopt(t->h, CURLOPT_CONNECTTIMEOUT_MS,
+                     applies ? (long)(t->options.connect_timeout / NSEC_MSEC) : (long)INT_MAX);
+}
+
+static int begin_lookup_cb(void *resolver, void *reserved, void *user)
+{
+    struct curl_transfer *t = user;
+    if (t->state == TRANSFER_ABANDONED ||
+        (t->options.begin_lookup && t->options.begin_lookup(resolver, reserved, t->options.user)))
+        return 1;
+    if (HAS_QUICK_EXIT)
+        return 0;
+    if (t->state == TRANSFER_RUNNING)
+        list_add_tail(&t->loop->lookups, &t->node);
+    t->state = TRANSFER_RESOLVING;
+    set_timeouts(t);
+    uv_timer_start(&t->loop->lookup_timer, expire_lookups_cb, 0, 0);
+    return 0;
+}
+
+static curl_socket_t open_socket_cb(void *user, curlsocktype purpose, struct curl_sockaddr *to)
+{
+    struct curl_transfer *t = user;
+    if (t->state == TRANSFER_ABANDONED)
+        return CURL_SOCKET_BAD;
+    if (t->state == TRANSFER_RESOLVING) {
+        t->state = TRANSFER_RUNNING;
+        list_del(&t->node);
+        set_timeouts(t);
+    }
+    return t->options.open_socket ? t->options.open_socket(t->options.user, purpose, to)
+                                  : socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
 }
 
 /* ---- socket and timer events ---- */
@@ -106,13 +204,31 @@ static int set_socket(CURL *h unused_arg, curl_socket_t fd, int what, void *user
 
 /* ---- public functions ---- */
 
+/* This blocks until the abandoned lookups are over. */
+static void *destroy_loop(void *arg)
+{
+    struct curl_loop *l = arg;
+    for (struct list *i = l->abandoned.next, *next; i != &l->abandoned; i = next) {
+        next = i->next;
+        remove_transfer(list_item(i, struct curl_transfer, node));
+    }
+    curl_multi_cleanup(l->multi);
+    system_ca_clear(&l->ca);
+    close(l->set);
+    free(l);
+    return NULL;
+}
+
 static void on_closed(uv_handle_t *h)
 {
     struct curl_loop *l = h->data;
-    if (++l->closed < 2)
+    pthread_t thread;
+    if (++l->closed < 3)
         return;
-    close(l->set);
-    free(l);
+    if (!list_empty(&l->abandoned) && pthread_create(&thread, NULL, destroy_loop, l) == 0)
+        pthread_detach(thread);
+    else
+        destroy_loop(l);
 }
 
 struct curl_loop *curl_loop_new(uv_loop_t *loop)
@@ -130,7 +246,10 @@ struct curl_loop *curl_loop_new(uv_loop_t *loop)
         return NULL;
     }
     uv_timer_init(loop, &l->timer);
-    l->poll.data = l->timer.data = l;
+    uv_timer_init(loop, &l->lookup_timer);
+    list_init(&l->lookups);
+    list_init(&l->abandoned);
+    l->poll.data = l->timer.data = l->lookup_timer.data = l;
     uv_poll_start(&l->poll, UV_READABLE, on_ready);
     curl_multi_setopt(l->multi, CURLMOPT_SOCKETFUNCTION, set_socket);
     curl_multi_setopt(l->multi, CURLMOPT_SOCKETDATA, l);
@@ -143,8 +262,8 @@ struct curl_loop *curl_loop_free(struct curl_loop *l)
 {
     if (!l)
         return NULL;
-    curl_multi_cleanup(l->multi);
-    system_ca_clear(&l->ca);
+    curl_multi_setopt(l->multi, CURLMOPT_TIMERFUNCTION, NULL);
+    uv_close((uv_handle_t *)&l->lookup_timer, on_closed);
     uv_close((uv_handle_t *)&l->timer, on_closed);
     uv_close((uv_handle_t *)&l->poll, on_closed);
     return NULL;
@@ -155,18 +274,28 @@ struct system_ca *curl_loop_system_ca(struct curl_loop *l)
     return &l->ca;
 }
 
-int curl_loop_start(struct curl_loop *l, CURL *h, curl_loop_done_cb done, void *user,
+int curl_loop_start(struct curl_loop *l, CURL *h, const struct curl_transfer_options *options,
                     struct curl_transfer **ret)
 {
     struct curl_transfer *t = malloc(sizeof(*t));
     if (!t)
         return -ENOMEM;
-    *t = (struct curl_transfer){l, h, done, user};
+    uv_update_time(l->timer.loop);
+    *t = (struct curl_transfer){l, h, *options,
+                                .deadline = uv_now(l->timer.loop) +
+                                            (uint64_t)(options->timeout / NSEC_MSEC)};
+    set_timeouts(t);
     curl_easy_setopt(h, CURLOPT_PRIVATE, t);
     curl_easy_setopt(h, CURLOPT_NOSIGNAL, 1L);
-    /* Otherwise libcurl waits for its resolver thread when a transfer ends during a lookup. */
+#if HAS_QUICK_EXIT
     curl_easy_setopt(h, CURLOPT_QUICK_EXIT, 1L);
+#endif
+    curl_easy_setopt(h, CURLOPT_RESOLVER_START_FUNCTION, begin_lookup_cb);
+    curl_easy_setopt(h, CURLOPT_RESOLVER_START_DATA, t);
+    curl_easy_setopt(h, CURLOPT_OPENSOCKETFUNCTION, open_socket_cb);
+    curl_easy_setopt(h, CURLOPT_OPENSOCKETDATA, t);
     if (curl_multi_add_handle(l->multi, h) != CURLM_OK) {
+        curl_easy_setopt(h, CURLOPT_PRIVATE, NULL);
         free(t);
         return -ENOMEM;
     }
@@ -176,9 +305,17 @@ int curl_loop_start(struct curl_loop *l, CURL *h, curl_loop_done_cb done, void *
 
 struct curl_transfer *curl_transfer_cancel(struct curl_transfer *t)
 {
-    if (!t)
-        return NULL;
-    curl_multi_remove_handle(t->loop->multi, t->h);
-    free(t);
+    if (t && t->state == TRANSFER_RESOLVING)
+        abandon_transfer(t);
+    else if (t)
+        remove_transfer(t);
     return NULL;
+}
+
+void curl_loop_free_handle(CURL *h)
+{
+    char *abandoned = NULL;
+    curl_easy_getinfo(h, CURLINFO_PRIVATE, &abandoned);
+    if (!abandoned)
+        curl_easy_cleanup(h);
 }

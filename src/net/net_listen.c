@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "net/net_impl.h"
+#include "net/ip_name.h"
 
 struct net_listener {
     uv_tcp_t uv;
@@ -31,7 +32,7 @@ void net_source_put(struct net_source *s)
 static struct net_source *source_get(struct net_listener *l, const struct net_peer *peer)
 {
     char address[48] = "";
-    uv_ip_name((const void *)&peer->addr, address, sizeof(address));
+    ip_name_format(&peer->addr, address, sizeof(address));
     struct net_source *s = map_get(&l->by_address, str_of(address));
     if (s) {
         s->n++;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "net/net_impl.h"
+#include "net/ip_name.h"
 
 #define LINGER (10 * NSEC_SEC) /* a closed connection: to send what was written */
 #define GOODBYE (2 * NSEC_SEC) /* ... and then for the peer to close it, too */
@@ -301,7 +302,7 @@ static void name_peer(struct net_tcp *c)
     char ip[INET6_ADDRSTRLEN] = "";
     int len = sizeof(c->peer.addr);
     uv_tcp_getpeername(&c->socket->uv, (void *)&c->peer.addr, &len);
-    uv_ip_name((const void *)&c->peer.addr, ip, sizeof(ip));
+    ip_name_format(&c->peer.addr, ip, sizeof(ip));
     bool v6 = c->peer.addr.ss_family == AF_INET6;
     unsigned port = v6 ? ((const struct sockaddr_in6 *)(const void *)&c->peer.addr)->sin6_port
                        : ((const struct sockaddr_in *)(const void *)&c->peer.addr)->sin_port;

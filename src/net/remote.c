@@ -8,10 +8,11 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "net/curl_loop.h"
+#include "net/curl_protocols.h"
 
 #define UNIX_SCHEME "unix://"
 #define DEFAULT_TIMEOUT (5 * NSEC_SEC)
-#define CONNECT_TIMEOUT_MS 10000L
+#define CONNECT_TIMEOUT (10 * NSEC_SEC)
 #define CA_CACHE_SECONDS 5L
 #define DEFAULT_MAX_RESPONSE ((size_t)16 << 20)
 
@@ -30,9 +31,11 @@ struct remote_call {
     CURL *h;
     struct curl_transfer *transfer;
     struct curl_slist *headers, *connect_to;
-    struct buf request, response;
+    struct buf request, response, ca;
+    struct buf head; /* The header lines of the last response. */
     remote_response_cb cb;
     void *user;
+    nsec_t timeout;
     unsigned redirects_left;
     CURLcode result;
     char error[CURL_ERROR_SIZE];
@@ -82,11 +85,13 @@ struct remote_call *remote_cancel(struct remote_call *k)
         return NULL;
     curl_transfer_cancel(k->transfer);
     list_del(&k->node);
-    curl_easy_cleanup(k->h);
+    curl_loop_free_handle(k->h);
     curl_slist_free_all(k->headers);
     curl_slist_free_all(k->connect_to);
     buf_free(&k->request);
     buf_free(&k->response);
+    buf_free(&k->ca);
+    buf_free(&k->head);
     free(k);
     return NULL;
 }
@@ -142,7 +147,25 @@ static size_t response_data_cb(char *p, size_t size, size_t n, void *user)
     return k->response.failed ? 0 : size * n;
 }
 
+static size_t response_header_cb(char *p, size_t size, size_t n, void *user)
+{
+    struct remote_call *k = user;
+    if (size * n > 5 && memcmp(p, "HTTP/", 5) == 0)
+        buf_reset(&k->head);
+    buf_add(&k->head, p, size * n);
+    return k->head.failed || k->head.n > k->remote->cf.max_response ? 0 : size * n;
+}
+
 static void transfer_done_cb(void *user, CURL *h, CURLcode result);
+
+static int start_transfer(struct remote_call *k)
+{
+    const struct curl_transfer_options options = {.timeout = k->timeout,
+                                                  .connect_timeout = CONNECT_TIMEOUT,
+                                                  .done = transfer_done_cb,
+                                                  .user = k};
+    return curl_loop_start(k->remote->curl, k->h, &options, &k->transfer);
+}
 
 /* Returns whether the request has been sent again. */
 static bool follow_redirect(struct remote_call *k, long status)
@@ -159,8 +182,7 @@ static bool follow_redirect(struct remote_call *k, long status)
         return false;
     k->redirects_left--;
     buf_reset(&k->response);
-    return set_url(k, to) == 0 &&
-           curl_loop_start(k->remote->curl, k->h, transfer_done_cb, k, &k->transfer) == 0;
+    return set_url(k, to) == 0 && start_transfer(k) == 0;
 }
 
 /* Failures with the same cause must have the same text, because callers report each change of it.
@@ -202,23 +224,25 @@ static void transfer_done_cb(void *user, CURL *h, CURLcode result)
     remote_cancel(k);
 }
 
-static void set_tls(const struct remote *c, CURL *h, const char *ca)
+static int set_tls(const struct remote *c, CURL *h, const char *ca)
 {
-    struct curl_blob blob = {(void *)(uintptr_t)ca, strlen(nonull(ca)), CURL_BLOB_COPY};
-    curl_easy_setopt(h, CURLOPT_CAPATH, NULL); /* The default is the system's CA directory. */
-    curl_easy_setopt(h, CURLOPT_CAINFO, isempty(c->cf.ca_file) ? NULL : c->cf.ca_file);
-    if (!isempty(c->cf.ca_file)) /* libcurl would not notice a new file for a day. */
-        curl_easy_setopt(h, CURLOPT_CA_CACHE_TIMEOUT, CA_CACHE_SECONDS);
-    if (blob.len)
-        curl_easy_setopt(h, CURLOPT_CAINFO_BLOB, &blob);
-    else if (!isempty(c->cf.ca_path))
-        ca_directory_use(c->cf.ca_path, h);
-    else if (isempty(c->cf.ca_file) && !c->cf.skip_verify)
-        system_ca_use(curl_loop_system_ca(c->curl), h);
     curl_easy_setopt(h, CURLOPT_SSLCERT, c->cf.cert_file);
     curl_easy_setopt(h, CURLOPT_SSLKEY, c->cf.key_file);
     curl_easy_setopt(h, CURLOPT_SSL_VERIFYPEER, c->cf.skip_verify ? 0L : 1L);
     curl_easy_setopt(h, CURLOPT_SSL_VERIFYHOST, c->cf.skip_verify ? 0L : 2L);
+    if (!isempty(ca))
+        return ca_pem_use(ca, h);
+    curl_easy_setopt(h, CURLOPT_CAPATH, NULL); /* The default is the system's CA directory. */
+    curl_easy_setopt(h, CURLOPT_CAINFO, isempty(c->cf.ca_file) ? NULL : c->cf.ca_file);
+#if CURL_AT_LEAST_VERSION(7, 87, 0) /* Earlier versions have no cache. */
+    if (!isempty(c->cf.ca_file))    /* libcurl would not notice a new file for a day. */
+        curl_easy_setopt(h, CURLOPT_CA_CACHE_TIMEOUT, CA_CACHE_SECONDS);
+#endif
+    if (!isempty(c->cf.ca_path))
+        ca_directory_use(c->cf.ca_path, h);
+    else if (isempty(c->cf.ca_file) && !c->cf.skip_verify)
+        system_ca_use(curl_loop_system_ca(c->curl), h);
+    return 0;
 }
 
 static void set_options(const struct remote *c, struct remote_call *k,
@@ -229,15 +253,15 @@ static void set_options(const struct remote *c, struct remote_call *k,
         k->redirects_left = 1;
     else if (is_get && (c->cf.redirects == REDIRECT_SAME_SERVER || !k->headers))
         k->redirects_left = 3;
-    curl_easy_setopt(k->h, CURLOPT_PROTOCOLS_STR, "http,https");
+    k->timeout = q->wait + c->cf.timeout;
+    curl_protocols_http_only(k->h);
     curl_easy_setopt(k->h, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(k->h, CURLOPT_PROXY, *c->base ? "" : NULL);
     curl_easy_setopt(k->h, CURLOPT_ACCEPT_ENCODING, *c->base ? NULL : "");
-    curl_easy_setopt(k->h, CURLOPT_TIMEOUT_MS, (long)((q->wait + c->cf.timeout) / NSEC_MSEC));
-    curl_easy_setopt(k->h, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
     curl_easy_setopt(k->h, CURLOPT_UNIX_SOCKET_PATH, c->socket);
     curl_easy_setopt(k->h, CURLOPT_USERPWD, c->cf.auth);
-    set_tls(c, k->h, q->ca);
+    curl_easy_setopt(k->h, CURLOPT_HEADERFUNCTION, response_header_cb);
+    curl_easy_setopt(k->h, CURLOPT_HEADERDATA, k);
     curl_easy_setopt(k->h, CURLOPT_WRITEFUNCTION, response_data_cb);
     curl_easy_setopt(k->h, CURLOPT_WRITEDATA, k);
     curl_easy_setopt(k->h, CURLOPT_ERRORBUFFER, k->error);
@@ -266,13 +290,16 @@ static int prepare_request(struct remote_call *k, const struct remote_request *q
     cleanup_buf struct buf url = {0};
     buf_add_str(&k->request, q->body);
     buf_printf(&url, "%s%s", k->remote->base, q->path);
-    if (!k->h || k->request.failed || url.failed)
+    buf_addz(&k->ca, nonull(q->ca));
+    if (!k->h || k->ca.failed || k->request.failed || url.failed)
         return -ENOMEM;
     for (size_t i = 0; i < ARRAY_LEN(q->headers); i++)
         if (add_header(k, &q->headers[i]) < 0)
             return -ENOMEM;
     set_options(k->remote, k, q);
     int r = add_header(k, &(struct remote_header){"Accept", "application/json"});
+    if (r == 0)
+        r = set_tls(k->remote, k->h, k->ca.p);
     return r < 0 ? r : set_url(k, url.p);
 }
 
@@ -286,7 +313,7 @@ int remote_send(struct remote *c, const struct remote_request *q, remote_respons
     list_add_tail(&c->calls, &k->node);
     int r = prepare_request(k, q);
     if (r == 0)
-        r = curl_loop_start(c->curl, k->h, transfer_done_cb, k, &k->transfer);
+        r = start_transfer(k);
     if (r < 0)
         remote_cancel(k);
     else if (ret)
@@ -296,9 +323,17 @@ int remote_send(struct remote *c, const struct remote_request *q, remote_respons
 
 static struct str find_header(const struct remote_call *k, const char *header)
 {
-    struct curl_header *h;
-    return str_of(curl_easy_header(k->h, header, 0, CURLH_HEADER, -1, &h) == CURLHE_OK ? h->value
-                                                                                       : "");
+    const size_t length = strlen(header);
+    for (const char *line = nonull(k->head.p); (line = strchr(line, '\n'));) {
+        if (strncasecmp(++line, header, length) != 0 || line[length] != ':')
+            continue;
+        const char *value = line + length + 1 + strspn(line + length + 1, " \t");
+        size_t n = strcspn(value, "\r\n");
+        while (n && strchr(" \t", value[n - 1]))
+            n--;
+        return str_n(value, n);
+    }
+    return str_of("");
 }
 
 uint64_t remote_header_number(const struct remote_call *k, const char *header)

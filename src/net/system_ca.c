@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/system_ca.h"
 
+#include <errno.h>
 #include <fts.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -8,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/macros.h"
+#include "base/hex.h"
 
 void system_ca_clear(struct system_ca *ca)
 {
@@ -80,4 +82,38 @@ void ca_directory_use(const char *path, CURL *h)
         curl_easy_setopt(h, CURLOPT_SSL_CTX_DATA, path);
     else
         curl_easy_setopt(h, CURLOPT_CAPATH, path);
+}
+
+static CURLcode pem_context_cb(CURL *h unused_arg, void *ctx, void *pem)
+{
+    BIO *text = BIO_new_mem_buf(pem, -1);
+    STACK_OF(X509_INFO) *items = text ? PEM_X509_INFO_read_bio(text, NULL, NULL, NULL) : NULL;
+    bool has_any = false;
+    for (int i = 0; i < sk_X509_INFO_num(items); i++) {
+        X509 *certificate = sk_X509_INFO_value(items, i)->x509;
+        has_any |= certificate && X509_STORE_add_cert(SSL_CTX_get_cert_store(ctx), certificate);
+    }
+    sk_X509_INFO_pop_free(items, X509_INFO_free);
+    BIO_free(text);
+    ERR_clear_error();
+    return has_any ? CURLE_OK : CURLE_SSL_CACERT_BADFILE;
+}
+
+/* CURLOPT_CAINFO_BLOB would need libcurl 7.77. libcurl shares connections and TLS sessions between
+ * handles with equal options, and does not compare callbacks. So each text is also named by a CA
+ * directory that cannot exist. */
+int ca_pem_use(const char *pem, CURL *h)
+{
+    unsigned char digest[SHA256_DIGEST_LENGTH];
+    cleanup_buf struct buf name = {0};
+    if (!SHA256((const unsigned char *)pem, strlen(pem), digest))
+        return -ENOMEM;
+    buf_addz(&name, "/dev/null/");
+    hex_encode(&name, digest, sizeof(digest));
+    if (name.failed || curl_easy_setopt(h, CURLOPT_CAPATH, name.p) != CURLE_OK)
+        return -ENOMEM;
+    curl_easy_setopt(h, CURLOPT_CAINFO, NULL);
+    curl_easy_setopt(h, CURLOPT_SSL_CTX_DATA, pem);
+    return curl_easy_setopt(h, CURLOPT_SSL_CTX_FUNCTION, pem_context_cb) == CURLE_OK ? 0
+                                                                                     : -EOPNOTSUPP;
 }

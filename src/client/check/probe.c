@@ -12,6 +12,7 @@
 #include "client/check/grpc_health.h"
 #include "client/check/probe_limits.h"
 #include "net/owner.h"
+#include "net/curl_protocols.h"
 
 /* Only this much of a response body is read. */
 #define TEXT_MAX (3 * 1024)
@@ -64,7 +65,7 @@ static struct check_probe *probe_free(struct check_probe *p)
 {
     end_guard(p);
     end_lookup(p, true);
-    curl_easy_cleanup(p->h);
+    curl_loop_free_handle(p->h);
     curl_slist_free_all(p->headers);
     curl_slist_free_all(p->connect_to);
     buf_free(&p->url);
@@ -245,6 +246,8 @@ static void on_done(void *user, CURL *h, CURLcode r)
     const struct service_check *c = p->check;
     struct check_outcome f = {.status = CHECK_CRITICAL, .text = "nomad: tcp ok"};
     long http_status = 0;
+    if (r == CURLE_OPERATION_TIMEDOUT && p->looks_up && !p->error[0])
+        snprintf(p->error, sizeof(p->error), "Resolving timed out");
     end_lookup(p, r == CURLE_OPERATION_TIMEDOUT);
     if (end_guard(p)) {
         p->has_response = false;
@@ -420,14 +423,8 @@ static void set_common_options(struct check_probe *p)
     const struct service_check *c = p->check;
     curl_easy_setopt(p->h, CURLOPT_URL, p->url.p);
     curl_easy_setopt(p->h, CURLOPT_HTTPHEADER, p->headers);
-    curl_easy_setopt(p->h, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(p->h, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
+    curl_protocols_http_only(p->h);
     curl_easy_setopt(p->h, CURLOPT_PROXY, "");
-    curl_easy_setopt(p->h, CURLOPT_RESOLVER_START_FUNCTION, begin_lookup_cb);
-    curl_easy_setopt(p->h, CURLOPT_RESOLVER_START_DATA, p);
-    curl_easy_setopt(p->h, CURLOPT_OPENSOCKETFUNCTION, open_socket_cb);
-    curl_easy_setopt(p->h, CURLOPT_OPENSOCKETDATA, p);
-    curl_easy_setopt(p->h, CURLOPT_TIMEOUT_MS, (long)MAX(c->timeout / NSEC_MSEC, (nsec_t)1));
     /* A reused connection would not prove that the service accepts new ones. */
     curl_easy_setopt(p->h, CURLOPT_FRESH_CONNECT, 1L);
     curl_easy_setopt(p->h, CURLOPT_FORBID_REUSE, 1L);
@@ -470,8 +467,13 @@ int check_probe_start(struct curl_loop *l, const struct service_check *c,
             r = kinds[i].ask(p, to->address, to->port);
     set_common_options(p);
     probe_tls_configure(p->h, c->tls_skip_verify ? NULL : curl_loop_system_ca(l));
+    const struct curl_transfer_options options = {.timeout = c->timeout,
+                                                  .begin_lookup = begin_lookup_cb,
+                                                  .open_socket = open_socket_cb,
+                                                  .done = on_done,
+                                                  .user = p};
     if (r == 0)
-        r = curl_loop_start(l, p->h, on_done, p, &p->transfer);
+        r = curl_loop_start(l, p->h, &options, &p->transfer);
     if (r < 0)
         probe_free(p);
     else

@@ -12,6 +12,8 @@
 #include "base/write.h"
 #include "client/fetch/pack.h"
 #include "client/fetch/s3.h"
+#include "net/curl_protocols.h"
+#include "net/system_ca.h"
 
 #define PROGRESS_STEP (INT64_C(1) << 20)
 #define STALL_SECONDS 60L
@@ -187,14 +189,11 @@ static struct curl_slist *add_header(struct curl_slist *list, const char *key, c
     return b.failed || strpbrk(b.p, "\r\n") ? list : curl_slist_append(list, b.p);
 }
 
-/* PEM of this agent, and who the other one has to be. */
+/* PEM of this agent. */
 static void identify(CURL *c, const struct fetch_spec *s)
 {
-    struct curl_blob ca = {(void *)nonull(s->ca), strlen(nonull(s->ca)), CURL_BLOB_COPY},
-                     cert = {(void *)nonull(s->cert), strlen(nonull(s->cert)), CURL_BLOB_COPY},
+    struct curl_blob cert = {(void *)nonull(s->cert), strlen(nonull(s->cert)), CURL_BLOB_COPY},
                      key = {(void *)nonull(s->key), strlen(nonull(s->key)), CURL_BLOB_COPY};
-    if (ca.len)
-        curl_easy_setopt(c, CURLOPT_CAINFO_BLOB, &ca);
     if (cert.len && key.len) {
         curl_easy_setopt(c, CURLOPT_SSLCERT_BLOB, &cert);
         curl_easy_setopt(c, CURLOPT_SSLKEY_BLOB, &key);
@@ -223,8 +222,7 @@ static void configure(CURL *c, struct transfer *t, struct curl_slist *headers)
 {
     curl_easy_setopt(c, CURLOPT_URL, t->url);
     identify(c, t->spec);
-    curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(c, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
+    curl_protocols_http_only(c);
     /* libcurl would send the header with the session token to any host. */
     curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, t->is_signed ? 0L : 1L);
     curl_easy_setopt(c, CURLOPT_MAXREDIRS, t->spec->moved.n ? 0L : 10L); /* No agent redirects. */
@@ -335,6 +333,8 @@ static int try_once(struct transfer *t, nsec_t left)
     if (t->is_signed)
         t->failure = sign_request(t, &headers);
     configure(t->curl, t, headers);
+    if (t->failure == 0 && !isempty(t->spec->ca))
+        t->failure = ca_pem_use(t->spec->ca, t->curl);
     if (!isempty(t->spec->connect_to)) {
         to = curl_slist_append(NULL, t->spec->connect_to);
         curl_easy_setopt(t->curl, CURLOPT_CONNECT_TO, to);

@@ -6,9 +6,9 @@ fetch_lib = static_library(
   's3_download.c', 's3_sign.c', 's3_source.c', 's3_xml.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [model, libcurl, libarchive, libxml, openssl, threads],
+  dependencies: [model, net, libcurl, libarchive, libxml, openssl, threads],
 )
-fetch = declare_dependency(link_with: fetch_lib, dependencies: [model, libcurl, libarchive, libxml, openssl])
+fetch = declare_dependency(link_with: fetch_lib, dependencies: [model, net, libcurl, libarchive, libxml, openssl])
 nomad_fetch = executable(
   'nomad-fetch',
   'main.c',

@@ -29,7 +29,7 @@ struct s3_credentials s3_credentials_of(const struct fetch_spec *s);
 /* Returns -EINVAL if the result of s3_credentials_of() is incomplete or malformed. The message
  * quotes no value. */
 int s3_check_credentials(const struct fetch_spec *s, struct err *err);
-/* libcurl 7.88 signs the path and the query as they are written, so these two return URLs in
+/* s3_sign() signs the path and the query as they are written, so these two return URLs in
  * canonical form: strictly encoded, with sorted parameters. NULL means that memory is short. */
 const char *s3_object_url(struct arena *a, const char *bucket_url, const char *key,
                           const char *version);
@@ -69,9 +69,8 @@ int s3_download_prefix(struct s3_session *session, int dir_fd, fetch_progress_cb
 
 /* ---- s3_sign.c ---- */
 
-/* Prepares the session's handle for a signed request, and fills an empty map with the headers to
- * send. The URL is from s3_object_url() or s3_list_url(). Returns 0, -ENOMEM, or -EOPNOTSUPP if
- * libcurl cannot sign. */
+/* Fills an empty map with the headers of a signed request. The URL is from s3_object_url() or
+ * s3_list_url(). Returns 0 or -ENOMEM. */
 int s3_sign(const struct s3_session *s, struct arena *a, const char *url, struct smap *headers);
 
 /* ---- fetch_download.c ---- */

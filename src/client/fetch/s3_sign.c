@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Signs GET requests with AWS Signature Version 4.
  *
- * libcurl does that, with one exception. Version 8.14 of Debian 13 signs "%2B" in a query as if it
- * were "%20", and no other spelling gives the right signature. Prefixes, version IDs and
- * continuation tokens can contain plus signs, so such a request is signed here. That is done with
- * every version of libcurl, so that the tests cover it on every system. */
+ * CURLOPT_AWS_SIGV4 is not used. libcurl 7.76 leaves the x-amz headers unsigned, which S3 refuses,
+ * and 8.14 signs "%2B" in a query as if it were "%20". */
 #include <errno.h>
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
@@ -28,7 +26,8 @@ static int add_request_hash(struct buf *out, const char *target, const struct sm
     cleanup_buf struct buf request = {0};
     unsigned char digest[SHA256_DIGEST_LENGTH];
     const size_t path = strcspn(target, "?");
-    buf_printf(&request, "GET\n%.*s\n%s\n", (int)path, target, target + path + 1);
+    buf_printf(&request, "GET\n%.*s\n%s\n", (int)path, target,
+               target + path + (target[path] == '?'));
     for (size_t i = 0; i < headers->n; i++)
         buf_printf(&request, "%s:%s\n", headers->items[i].key, headers->items[i].value);
     buf_addc(&request, '\n');
@@ -64,8 +63,8 @@ static int set_header(struct arena *a, struct smap *headers, const char *name, s
     return copy ? smap_set(a, headers, name, copy) : -ENOMEM;
 }
 
-static int sign_without_libcurl(const struct s3_session *s, struct arena *a, const char *url,
-                                struct smap *headers)
+static int add_authorization(const struct s3_session *s, struct arena *a, const char *url,
+                             struct smap *headers)
 {
     const char *host = strstr(url, "://") + strlen("://"), *target = host + strcspn(host, "/");
     cleanup_buf struct buf text = {0}, value = {0};
@@ -91,14 +90,8 @@ static int sign_without_libcurl(const struct s3_session *s, struct arena *a, con
 int s3_sign(const struct s3_session *s, struct arena *a, const char *url, struct smap *headers)
 {
     const struct s3_credentials *c = &s->credentials;
-    const char *provider = arena_printf(a, "aws:amz:%s:s3", s->spec->s3.region);
-    /* S3 requires the hash of the payload, which libcurl 7.88 does not add. */
-    if (!provider || smap_set(a, headers, "x-amz-content-sha256", SHA256_OF_NOTHING) < 0 ||
+    if (smap_set(a, headers, "x-amz-content-sha256", SHA256_OF_NOTHING) < 0 ||
         (!isempty(c->token) && smap_set(a, headers, "x-amz-security-token", c->token) < 0))
         return -ENOMEM;
-    if (strstr(url + strcspn(url, "?"), "%2B"))
-        return sign_without_libcurl(s, a, url, headers);
-    curl_easy_setopt(s->curl, CURLOPT_USERNAME, c->key_id);
-    curl_easy_setopt(s->curl, CURLOPT_PASSWORD, c->secret);
-    return curl_easy_setopt(s->curl, CURLOPT_AWS_SIGV4, provider) == CURLE_OK ? 0 : -EOPNOTSUPP;
+    return add_authorization(s, a, url, headers);
 }

@@ -2,6 +2,9 @@
 /* The HTTP client and its outbox, against servers on loopback. */
 #include <arpa/inet.h>
 #include <microhttpd.h>
+#include <dlfcn.h>
+#include <netdb.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -16,9 +19,25 @@ static struct world {
     struct MHD_Daemon *servers[SERVERS];
     char urls[SERVERS][40], pem[2][4096];
     _Atomic unsigned refusals, failures, acceptances;
+    _Atomic unsigned hanging_lookups;
+    sem_t name_server;
     int status;
     char body[300];
 } w;
+
+/* libcurl's resolver thread calls this. "slow.test" is loopback, once the test releases it. */
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *req,
+                struct addrinfo **pai)
+{
+    __typeof__(getaddrinfo) *real = dlsym(RTLD_NEXT, "getaddrinfo");
+    if (!streq(name, "slow.test"))
+        return real(name, service, req, pai);
+    w.hanging_lookups++;
+    sem_wait(&w.name_server);
+    const int r = real("127.0.0.1", service, req, pai);
+    w.hanging_lookups--;
+    return r;
+}
 
 static enum MHD_Result reply(struct MHD_Connection *c, unsigned status, const char *body,
                              const char *location)
@@ -167,6 +186,71 @@ static void a_directory_of_authorities_needs_no_hashed_names(void **state)
     assert_non_null(strstr(w.body, "certificate"));
 }
 
+static int get_with_ca(struct remote *r, const char *ca)
+{
+    char pem[4096] = "";
+    if (ca)
+        read_pem(rig_tls_options(&w.rig, ca, NULL).ca_file, pem);
+    w.status = -1;
+    assert_int_equal(
+        remote_send(r, &(struct remote_request){"GET", "/", .ca = pem}, response_cb, NULL, NULL),
+        0);
+    rig_wait(&w.rig, w.status >= 0);
+    return w.status;
+}
+
+static void a_connection_is_not_reused_with_another_authority(void **state)
+{
+    const struct remote_config cf = secure(NULL);
+    struct remote *r = remote_new(&w.rig.loop, &cf);
+    assert_int_equal(get_with_ca(r, "ca"), 200);
+    assert_int_equal(get_with_ca(r, "stranger"), 0);
+    assert_int_equal(get_with_ca(r, NULL), 0);
+    assert_int_equal(get_with_ca(r, "ca"), 200);
+    remote_free(r);
+}
+
+static struct remote *start_slow_lookup(nsec_t timeout, struct remote_call **ret)
+{
+    char address[64];
+    const unsigned before = w.hanging_lookups;
+    snprintf(address, sizeof(address), "slow.test%s", strrchr(w.urls[PLAIN], ':'));
+    struct remote *r =
+        remote_new(&w.rig.loop, &(struct remote_config){.address = address, .timeout = timeout});
+    w.status = -1;
+    assert_int_equal(
+        remote_send(r, &(struct remote_request){"GET", "/accepts"}, response_cb, NULL, ret), 0);
+    rig_wait(&w.rig, w.hanging_lookups > before || w.status >= 0);
+    return r;
+}
+
+static void wake_cb(uv_timer_t *timer)
+{
+}
+
+static void a_hanging_lookup_blocks_neither_a_timeout_nor_a_cancellation(void **state)
+{
+    struct remote_call *call;
+    const unsigned acceptances = w.acceptances;
+    static uv_timer_t wake; /* The resolver threads do not wake the loop. */
+    uv_timer_init(&w.rig.loop, &wake);
+    uv_timer_start(&wake, wake_cb, 1, 1);
+    sem_init(&w.name_server, 0, 0);
+    struct remote *r = start_slow_lookup(100 * NSEC_MSEC, &call);
+    rig_wait(&w.rig, w.status == 0);
+    assert_non_null(strstr(w.body, "timed out"));
+    remote_free(r);
+    r = start_slow_lookup(NSEC_HOUR, &call);
+    remote_cancel(call);
+    for (int i = 0; i < 3; i++)
+        sem_post(&w.name_server);
+    rig_wait(&w.rig, w.hanging_lookups == 0);
+    assert_int_equal(get_with_ca(r, NULL), 200);
+    assert_int_equal(w.acceptances, acceptances);
+    uv_close((uv_handle_t *)&wake, NULL);
+    remote_free(r);
+}
+
 static void a_failure_has_the_same_text_each_time_and_no_password(void **state)
 {
     assert_int_equal(send_request((struct remote_config){.address = "http://me:secret@127.0.0.1:1"},
@@ -199,6 +283,8 @@ int main(void)
         cmocka_unit_test(a_directory_of_authorities_needs_no_hashed_names),
         cmocka_unit_test(a_failure_has_the_same_text_each_time_and_no_password),
         cmocka_unit_test(the_outbox_repeats_only_what_may_succeed_later),
+        cmocka_unit_test(a_connection_is_not_reused_with_another_authority),
+        cmocka_unit_test(a_hanging_lookup_blocks_neither_a_timeout_nor_a_cancellation),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
