@@ -156,6 +156,31 @@ static int extract_entry(struct archive *in, struct archive *disk, struct archiv
     return unpack_error(err, archive_errno(disk) == ENOSPC ? -ENOSPC : -EIO, path, disk);
 }
 
+static struct archive *open_disk(void)
+{
+    const int options = ARCHIVE_EXTRACT_OWNER | ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME |
+                        ARCHIVE_EXTRACT_SPARSE | ARCHIVE_EXTRACT_SECURE_SYMLINKS |
+                        ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS;
+    struct archive *disk = archive_write_disk_new();
+    if (disk && archive_write_disk_set_options(disk, options) != ARCHIVE_OK)
+        archive_write_free(take_ptr(disk));
+    return disk;
+}
+
+/* libarchive sets the mode of a directory when the writer is closed, and old versions then follow a
+ * link that has replaced it. So each directory has its own writer, and stays writable until
+ * finish_directories(). */
+static int extract_directory(struct archive *in, struct archive_entry *e, struct err *err)
+{
+    const mode_t mode = archive_entry_perm(e);
+    struct archive *disk = open_disk();
+    archive_entry_set_perm(e, mode | S_IRWXU);
+    const int r = disk ? extract_entry(in, disk, e, err) : -ENOMEM;
+    archive_entry_set_perm(e, mode);
+    archive_write_free(disk);
+    return r;
+}
+
 static int unpack_entries(struct archive *in, struct archive *disk, struct receiver *m,
                           struct err *err)
 {
@@ -178,7 +203,8 @@ static int unpack_entries(struct archive *in, struct archive *disk, struct recei
         int done = m->sync ? tree_sync_entry(m->sync, in, e, err) : 0;
         if (done < 0)
             return done;
-        if (!done && (r = extract_entry(in, disk, e, err)) < 0)
+        if (!done && (r = type == AE_IFDIR ? extract_directory(in, e, err)
+                                           : extract_entry(in, disk, e, err)) < 0)
             return r;
         if (m->sync && (r = tree_sync_set_attributes(e, m->tasks, err)) < 0)
             return r;
@@ -192,14 +218,9 @@ static int unpack_entries(struct archive *in, struct archive *disk, struct recei
 
 static int unpack_archive(struct receiver *m, struct err *err)
 {
-    struct archive *in = archive_read_new(), *disk = archive_write_disk_new();
+    struct archive *in = archive_read_new(), *disk = open_disk();
     int r = -ENOMEM;
-    if (in && disk && archive_read_support_format_tar(in) == ARCHIVE_OK &&
-        archive_write_disk_set_options(
-            disk, ARCHIVE_EXTRACT_OWNER | ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME |
-                      ARCHIVE_EXTRACT_SPARSE | ARCHIVE_EXTRACT_SECURE_SYMLINKS |
-                      ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS) ==
-            ARCHIVE_OK)
+    if (in && disk && archive_read_support_format_tar(in) == ARCHIVE_OK)
         r = archive_read_open(in, m, NULL, on_read, NULL) == ARCHIVE_OK
                 ? unpack_entries(in, disk, m, err)
                 : unpack_error(err, -EHOSTUNREACH, "", in);
