@@ -86,11 +86,23 @@ static size_t max_upload(const struct http_server *s)
     return (size_t)fs.f_bavail / 2 * fs.f_frsize;
 }
 
-static size_t head_size(struct http_exchange *x)
+static enum MHD_Result count_header_cb(void *total, enum MHD_ValueKind kind, const char *name,
+                                       const char *value)
+{
+    *(size_t *)total += strlen(name) + strlen(nonull(value)) + strlen(": \r\n");
+    return MHD_YES;
+}
+
+static size_t head_size(struct http_exchange *x, const char *method)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(x->conn, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
-    return info ? info->header_size : 0;
+    if (info && info->header_size <= SSIZE_MAX)
+        return info->header_size;
+    /* libmicrohttpd 0.9.72 reports a negative size. */
+    size_t total = strlen(method) + strlen(x->raw_uri) + strlen("  HTTP/1.1\r\n\r\n");
+    MHD_get_connection_values(x->conn, MHD_HEADER_KIND, count_header_cb, &total);
+    return total;
 }
 
 /* The library would need more room for this than such a request has left it. */
@@ -136,7 +148,7 @@ static enum MHD_Result on_headers(struct http_exchange *x, const char *method)
     const char *length = header(x, "Content-Length");
     x->seen = true;
     x->is_task = is_of_task(x);
-    x->head_too_large = head_size(x) > HEAD_MAX;
+    x->head_too_large = head_size(x, method) > HEAD_MAX;
     x->screened =
         x->head_too_large || ((!length || streq(length, "0")) && !header(x, "Transfer-Encoding"));
     if (x->head_too_large)
@@ -174,8 +186,13 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *conn, const 
         return on_headers(x, method);
     if (!x->screened)
         return before_body(x);
+    if (*data_size == 0 && x->head_too_large) {
+        refuse_head(x); /* Version 0.9.72 shuts the socket down before on_completed(). */
+        x->head_too_large = false;
+        return MHD_NO;
+    }
     if (*data_size == 0)
-        return x->head_too_large ? MHD_NO : exchange_run(x); /* refuse_head() comes of it */
+        return exchange_run(x);
     x->received += *data_size;
     x->too_large |= x->head_too_large || x->received > x->max_body;
     if (!x->too_large)
