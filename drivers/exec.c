@@ -55,9 +55,10 @@ static const char *const host_dirs[] = {"/bin",
                                         "/run/systemd/resolve"};
 
 /* Hidden even where the file system lets the default capabilities open every file. */
-static const char *const secrets[] = {"/etc/shadow",   "/etc/shadow-",     "/etc/gshadow",
-                                      "/etc/gshadow-", "/etc/ssl/private", "/etc/nomad.d",
-                                      "/etc/nomad"};
+static const char *const secrets[] = {
+    "/etc/shadow",          "/etc/shadow-",     "/etc/gshadow", "/etc/gshadow-",
+    "/etc/ssl/private",     "/etc/nomad.d",     "/etc/nomad",   "/etc/pki/tls/private",
+    "/etc/pki/entitlement", "/etc/pki/consumer"};
 
 bool exec_is_possible(const struct driver_host *h, struct driver_info *ret)
 {

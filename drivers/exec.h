@@ -62,7 +62,7 @@ bool exec_is_possible(const struct driver_host *h, struct driver_info *ret);
 /* The host's programs and configuration, as every sandbox has them, with the best-known secrets
  * hidden. `more` maps further paths of the host to their places and may be NULL. Writes at most
  * EXEC_HOST_BINDS + more->n mounts and returns their number. */
-#define EXEC_HOST_BINDS 16
+#define EXEC_HOST_BINDS 19
 size_t exec_host_binds(const struct smap *more, struct launch_bind *ret);
 /* Whether every sandbox has that path of the host. */
 bool exec_is_host_path(const char *path);

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "drivers/command.h"
@@ -16,6 +17,7 @@
 #include "drivers/table.h"
 
 #define BIN_DIR "/usr/bin"
+#define RHEL_EMULATOR "/usr/libexec/qemu-kvm" /* It runs only the host's architecture. */
 #define KVM "/dev/kvm"
 #define ATTENDANT "/run/" QEMU_PROGRAM /* in the task's root */
 #define OVERHEAD ((uint64_t)EMULATOR_MB << 20)
@@ -64,20 +66,35 @@ static int is_emulator(const struct dirent *e)
     return has_prefix(e->d_name, QEMU_PREFIX) && !strchr(e->d_name + strlen(QEMU_PREFIX), '-');
 }
 
+/* Returns the path of the emulator, including h->root, or NULL if it is not installed. */
+static const char *locate_emulator(const struct driver_host *h, struct arena *a, const char *arch)
+{
+    struct utsname host;
+    const char *path = arena_printf(a, "%s%s/%s%s", nonull(h->root), BIN_DIR, QEMU_PREFIX, arch);
+    if (path && access(path, X_OK) < 0 && uname(&host) == 0 && streq(arch, host.machine))
+        path = arena_printf(a, "%s" RHEL_EMULATOR, nonull(h->root));
+    return path && !strchr(arch, '/') && access(path, X_OK) == 0 ? path : NULL;
+}
+
 /* Architectures, separated by commas. */
 static const char *find_emulators(const struct driver_host *h, struct arena *a)
 {
     const char *dir = arena_printf(a, "%s%s", nonull(h->root), BIN_DIR);
     struct dirent **found = NULL;
     cleanup_buf struct buf b = {0};
+    struct utsname host;
+    bool lacks_native = uname(&host) == 0;
     int n = dir ? scandir(dir, &found, is_emulator, alphasort) : 0;
     for (int i = 0; i < n; i++) {
         const char *arch = qemu_arch(found[i]->d_name);
+        lacks_native = lacks_native && !streq(arch, host.machine);
         if (is_allowed(h, arch))
             buf_printf(&b, "%s%s", b.n ? "," : "", arch);
         free(found[i]);
     }
     free(found);
+    if (lacks_native && is_allowed(h, host.machine) && locate_emulator(h, a, host.machine))
+        buf_printf(&b, "%s%s", b.n ? "," : "", host.machine);
     return nonull(arena_strdup(a, nonull(b.p)));
 }
 
@@ -90,8 +107,8 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
         return;
     }
     const char *emulators = find_emulators(h, a);
-    const char *path = arena_printf(a, "%s%s/%s%.*s", nonull(h->root), BIN_DIR, QEMU_PREFIX,
-                                    (int)strcspn(emulators, ","), emulators);
+    const char *path =
+        locate_emulator(h, a, nonull(arena_strndup(a, emulators, strcspn(emulators, ","))));
     const char *said = path && *emulators ? program_says(h, a, path, "--version") : "";
     if (!said) { /* The machine is busy. Tasks that are already here may still start. */
         ret->detected = true;
@@ -163,13 +180,10 @@ static int validate(const void *config, struct err *err)
 static int find_emulator(const struct driver_host *h, const struct qemu_config *c, struct arena *a,
                          const char **ret, struct err *err)
 {
-    const char *arch = qemu_arch(c->emulator);
-    const char *path = arena_printf(a, "%s%s/%s%s", nonull(h->root), BIN_DIR, QEMU_PREFIX, arch);
-    if (!path)
-        return -ENOMEM;
+    const char *arch = qemu_arch(c->emulator), *path = locate_emulator(h, a, arch);
     if (!is_allowed(h, arch))
         return err_set(err, -EPERM, "'%s' is not an allowed emulator", arch);
-    if (strchr(arch, '/') || access(path, X_OK) < 0)
+    if (!path)
         return err_set(err, -ENOENT, "the emulator %s%s is not installed on this node", QEMU_PREFIX,
                        arch);
     *ret = path + strlen(nonull(h->root));

@@ -535,8 +535,8 @@ static const struct setting own[] = {
     SETTING(client.chroot_env, "Client.ChrootEnv", FT_SMAP, NULL, USE_START,
             "Further paths that tasks of `exec` see, read-only: path on the machine to path in the "
             "task's root"),
-    SETTING(client.cni_path, "Client.CNIPath", FT_STR, "/opt/cni/bin:/usr/lib/cni", USE_START,
-            "Directories with CNI plugins, separated by `:`"),
+    SETTING(client.cni_path, "Client.CNIPath", FT_STR, "/opt/cni/bin:/usr/lib/cni:/usr/libexec/cni",
+            USE_START, "Directories with CNI plugins, separated by `:`"),
     SETTING(client.cni_config_dir, "Client.CNIConfigDir", FT_STR, "/opt/cni/config", USE_START,
             "Directory with the CNI networks that groups select by `mode = \"cni/NAME\"`: "
             "`*.conflist`, `*.conf` and `*.json`"),

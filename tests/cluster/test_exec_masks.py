@@ -9,9 +9,9 @@ from test_exec_driver import UNMAPPABLE, exec_job, output, say
 
 # Only the mask protects the first file, and only the mapping of owners the second.
 CANARIES = """
-mkdir -p /etc/nomad.d /etc/ssl/private /srv/volume
+mkdir -p /etc/nomad.d /etc/ssl/private /etc/pki/tls/private /srv/volume
 chmod 755 /etc/nomad.d
-echo canary | tee /etc/nomad.d/key /etc/of-root /etc/ssl/private/key
+echo canary | tee /etc/nomad.d/key /etc/of-root /etc/ssl/private/key /etc/pki/tls/private/key
 chmod 600 /etc/of-root /etc/ssl/private/key
 """
 VOLUME = 'client {\nhost_volume "v" {\npath = "/srv/volume"\n}\n}\n'
@@ -84,7 +84,8 @@ def test_a_secret_directory_stays_hidden_when_the_host_replaces_it(hosts, prepar
     agent = start(hosts, "echo public >/etc/shadowsocks.json; " + prepare)
     agent.run_job(exec_job("stays", "exec sleep 100000", task='user = "daemon"'))
     (alloc,) = agent.wait_allocs("stays")
-    script = "cat /etc/nomad.d/key /etc/ssl/private/key /etc/shadowsocks.json; true"
+    keys = "/etc/nomad.d/key /etc/ssl/private/key /etc/pki/tls/private/key"
+    script = f"cat {keys} /etc/shadowsocks.json; true"
     look = ("alloc", "exec", "-i=false", alloc["ID"], "sh", "-c", script)
     assert agent.cli(*look).stdout == "public\n"
     for path in "/etc/nomad.d", "/etc/ssl/private":

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* java and qemu: what of a job's config becomes the command of a sandbox like exec's. */
+#include <sys/utsname.h>
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -350,6 +351,28 @@ static void a_slow_program_is_detected_but_not_healthy(void **state)
     }
 }
 
+static void qemu_kvm_is_the_emulator_of_the_hosts_architecture(void **state)
+{
+    static const char move[] =
+        "cd %s/usr && mkdir libexec && mv bin/qemu-system-arm libexec/qemu-kvm && rm bin/qemu-*";
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct driver_host h = {
+        .root = base, .systemd = true, .is_root = true, .own = {&no_options, "/x"}};
+    struct driver_info info = {0};
+    struct utsname host;
+    assert_int_equal(uname(&host), 0);
+    assert_int_equal(system(arena_printf(a, move, base)), 0);
+    qemu_driver.fingerprint(&h, a, &info);
+    assert_true(info.healthy);
+    assert_string_equal(smap_get(&info.attributes, "driver.qemu.emulators"), host.machine);
+    const struct row rows[] = {
+        {arena_printf(a, "{\"image_path\":\"local/a\",\"emulator\":\"%s\"}", host.machine),
+         "/usr/libexec/qemu-kvm -machine"},
+        {"{\"image_path\":\"local/a\",\"emulator\":\"m68k\"}", "qemu-system-m68k is not installed"},
+    };
+    check(&qemu_driver, &no_options, rows, ARRAY_LEN(rows));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -361,6 +384,8 @@ int main(void)
         cmocka_unit_test(a_machine_has_room_for_its_emulator),
         cmocka_unit_test(what_is_installed_is_told),
         cmocka_unit_test(a_slow_program_is_detected_but_not_healthy),
+        /* This test removes the emulators, so it comes last. */
+        cmocka_unit_test(qemu_kvm_is_the_emulator_of_the_hosts_architecture),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
