@@ -4,11 +4,10 @@ project(
   'c',
   version: '0.2.0',
   license: 'Apache-2.0',
-  meson_version: '>= 1.0.0',
+  meson_version: '>= 0.63.0',
   default_options: [
     'c_std=gnu17',
     'warning_level=2',
-    'werror=true',
     'buildtype=debugoptimized',
     'b_ndebug=false',
   ],
@@ -21,6 +20,7 @@ add_project_arguments(
     '-D_FILE_OFFSET_BITS=64',
     '-fno-strict-aliasing',
     '-fno-common',
+    '-fzero-init-padding-bits=all', # Otherwise gcc 15 clears only the first member of a union with {0}.
     '-ffp-contract=off',
     '-fstack-protector-strong',
     '-Wshadow',
@@ -57,33 +57,39 @@ if get_option('fuzz')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
 
+# A cross build cannot run its own programs directly.
+emulator = meson.is_cross_build() ? find_program('qemu-' + host_machine.cpu_family(), native: true) : []
+
 root_inc = include_directories('src', '.')
 math = cc.find_library('m')
 threads = dependency('threads')
 libuv = dependency('libuv')
 libsystemd = dependency('libsystemd')
-libcurl = dependency('libcurl')
+libcurl = dependency('libcurl', version: '>= 7.76.0')
 libarchive = dependency('libarchive')
 libxml = dependency('libxml-2.0', include_type: 'system')
-openssl = dependency('openssl')
+openssl = dependency('openssl', version: '>= 3.0.0')
 libnl = dependency('libnl-3.0')
 libnl_route = dependency('libnl-route-3.0')
 libnl_nf = dependency('libnl-nf-3.0')
 libnftables = dependency('libnftables')
 libcgroup = dependency('libcgroup', required: false)
 if not libcgroup.found()
-  libcgroup = cc.find_library('cgroup')
+  libcgroup = cc.find_library('cgroup', has_headers: 'libcgroup.h', required: false)
 endif
 microhttpd = dependency('libmicrohttpd')
 jansson = dependency('jansson')
 zlib = dependency('zlib')
-libdeflate = dependency('libdeflate')
+libdeflate = cc.find_library('deflate', has_headers: 'libdeflate.h') # Old versions have no pkg-config file.
 zstd = dependency('libzstd')
-wslay = cc.find_library('wslay', has_headers: 'wslay/wslay.h')
-pcre2 = dependency('libpcre2-8')
+wslay = []
+if get_option('websocket')
+  wslay = cc.find_library('wslay', has_headers: 'wslay/wslay.h', required: false)
+  assert(wslay.found(), '`nomad alloc exec` needs wslay: install it, or configure with -Dwebsocket=false.')
+endif
+pcre2 = dependency('libpcre2-8', version: '>= 10.40')
 pcre2_wide = dependency('libpcre2-32')
 libseccomp = dependency('libseccomp', version: '>= 2.5.0')
-libseccomp_static = dependency('libseccomp', static: true)
 libyaml = dependency('yaml-0.1')
 snappy = cc.find_library('snappy', has_headers: 'snappy-c.h')
 libcrypt = dependency('libcrypt')
@@ -116,8 +122,8 @@ executable(
   install: true,
 )
 
-subdir('units')
 subdir('docs')
+subdir('units')
 
 if get_option('tests') or get_option('simulators')
   subdir('tests')

@@ -2,10 +2,12 @@
 /* cgroup version, mount point and controllers. The files say it all; libcgroup is asked once for
  * what it knows, its refusal (hosts without controllers) is fine. */
 #include <errno.h>
-#include <libcgroup.h>
 
 #include "base/log.h"
 #include "fingerprint/util.h"
+
+#if HAVE_LIBCGROUP
+#include <libcgroup.h>
 
 static void ask_library(void)
 {
@@ -22,6 +24,7 @@ static void ask_library(void)
     log_debug("fingerprint", "libcgroup knows %zu controllers (%s)", n,
               r == 0 || r == ECGEOF ? "ok" : cgroup_strerror(r));
 }
+#endif
 
 static int run(const struct fingerprint_input *in, struct arena *a, struct node *n, struct err *err)
 {
@@ -30,8 +33,10 @@ static int run(const struct fingerprint_input *in, struct arena *a, struct node 
     bool hybrid = !v2 && fp_exists(in, "/sys/fs/cgroup/unified/cgroup.controllers");
     if (!v2 && !fp_exists(in, "/sys/fs/cgroup"))
         return err_set(err, -ENOENT, "no cgroup tree");
+#if HAVE_LIBCGROUP
     if (isempty(in->root))
         ask_library();
+#endif
     const char *version = v2 ? "2" : "1";
     if (fp_set(a, n, "unique.cgroup.mountpoint", "%s", "/sys/fs/cgroup") < 0 ||
         fp_set(a, n, "unique.cgroup.version", "%s", version) < 0 ||

@@ -5,6 +5,7 @@ fingerprint_lib = static_library(
   'arch.c', 'cgroup.c', 'cpu.c', 'dmi.c', 'fingerprint.c', 'host.c', 'landlock.c', 'links.c',
   'memory.c', 'network.c', 'nomad.c', 'signal.c', 'smbios.c', 'storage.c', 'systemd.c',
   'topology.c', 'util.c',
+  c_args: '-DHAVE_LIBCGROUP=@0@'.format(libcgroup.found().to_int()),
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: fingerprint_deps,

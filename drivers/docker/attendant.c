@@ -10,7 +10,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -22,6 +21,7 @@
 #include "drivers/docker/scope.h"
 #include "drivers/docker/tidy.h"
 #include "drivers/driver.h"
+#include "base/pidfd.h"
 
 #define CALL_TIMEOUT (5 * NSEC_MIN) /* of a dockerd that is busy */
 #define PING_TIMEOUT (10 * NSEC_SEC)

@@ -5,13 +5,13 @@
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <stdio.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
 #include "drivers/agent_dirs.h"
 #include "drivers/secrets_tree.h"
 #include "systemd/volume_open.h"
+#include "base/mount_api.h"
 
 static int open_beneath(int root, const char *path)
 {

@@ -7,12 +7,12 @@
 #include <signal.h>
 #include <spawn.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/write.h"
+#include "base/pidfd.h"
 
 enum { SIZE_CHECK_MS = 50, STDERR_MAX = 1 << 20 };
 

@@ -3,10 +3,10 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/pidfd.h>
 #include <sys/wait.h>
 
 #include "cli/var.h"
+#include "base/pidfd.h"
 
 #define RETRY_DELAY NSEC_SEC
 

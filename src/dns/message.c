@@ -93,11 +93,13 @@ static size_t remove_last_record(ldns_pkt *m, bool may_truncate)
 
 int dns_message_encode(ldns_pkt *message, size_t max, ldns_buffer *out)
 {
+#if LDNS_REVISION >= 0x010800
     /* Compression takes longer than all the rest, and most messages fit without it. */
     ldns_buffer_clear(out);
     if (ldns_pkt2buffer_wire_compress(out, message, NULL) == LDNS_STATUS_OK &&
         ldns_buffer_position(out) <= MIN(max, (size_t)DNS_UDP_MIN))
         return 0;
+#endif
     for (;;) {
         ldns_buffer_clear(out);
         if (ldns_pkt2buffer_wire(out, message) != LDNS_STATUS_OK)

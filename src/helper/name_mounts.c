@@ -11,11 +11,11 @@
 #include <stdio.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 
 #include "base/log.h"
 #include "helper/message.h"
+#include "base/mount_api.h"
 
 #define ALL_TASKS "/sys/fs/cgroup{,/unified}/nomad.slice/nomad-*.slice/nomad-*.service"
 

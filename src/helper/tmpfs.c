@@ -6,11 +6,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 
 #include "helper/strays.h"
 #include "helper/subdir.h"
+#include "base/mount_api.h"
 
 #define INODES_PER_MB 1024 /* Each inode takes memory of its own. */
 

@@ -3,10 +3,10 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <sys/pidfd.h>
 #include <sys/wait.h>
 
 #include "base/clock.h"
+#include "base/pidfd.h"
 
 /* Some plugins fail if two of them create their shared chains at once. A worker therefore runs
  * beside another only when that one has had this much time. */

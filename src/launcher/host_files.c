@@ -2,13 +2,13 @@
 /* Keeps a task from modifying the host's files through references that it inherits. */
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "launcher/launcher.h"
+#include "base/mount_api.h"
 
 #define SELF "/proc/self/exe"
 

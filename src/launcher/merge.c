@@ -10,12 +10,12 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "launcher/launcher.h"
 #include "launcher/mounts.h"
+#include "base/mount_api.h"
 
 static _Noreturn void merge_fail(const char *name)
 {

@@ -8,7 +8,8 @@
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
-#include <sys/mount.h>
+
+#include "base/mount_api.h"
 
 #define ATTR_PLAIN (MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV)
 #define ATTR_DATA (ATTR_PLAIN | MOUNT_ATTR_NOEXEC)

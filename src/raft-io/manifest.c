@@ -10,7 +10,7 @@
 
 #define MANIFEST_VERSION 1
 #define MANIFEST_MAX (1 << 20)
-static const char manifest_magic[8] = "nmdraft\n";
+static const char manifest_magic[8] = {'n', 'm', 'd', 'r', 'a', 'f', 't', '\n'};
 
 struct raft_path raft_path_of(const char *dir, const char *name)
 {

@@ -8,7 +8,7 @@
 
 #define SEGMENT_VERSION 1
 #define SECTOR 512u
-static const char segment_magic[8] = "nmdwal\r\n";
+static const char segment_magic[8] = {'n', 'm', 'd', 'w', 'a', 'l', '\r', '\n'};
 
 static void put_be32(char *p, uint32_t v)
 {

@@ -12,7 +12,7 @@
 
 #define SNAPSHOT_VERSION 1
 #define HEADER_FIXED 32u /* magic, version, index, term, length of the configuration */
-static const char snapshot_magic[8] = "nmdsnap\n";
+static const char snapshot_magic[8] = {'n', 'm', 'd', 's', 'n', 'a', 'p', '\n'};
 
 struct raft_sink {
     const struct raft_fs *fs;

@@ -4,8 +4,7 @@ if not get_option('ui')
   subdir_done()
 endif
 
-# Our modules go into the binary as they are. Debian has the libraries in pieces for Node.js, so each
-# file of vendor/ is replaced by one that holds what it names.
+# Our modules go into the binary as they are. A release tarball has the libraries bundled already.
 ui_files = files(
   'index.html', 'icon.svg', 'style.css',
   'api.js', 'app.js', 'diff.js', 'format.js', 'health.js', 'live.js', 'logs.js', 'routes.js', 'table.js', 'terminal.js',
@@ -13,24 +12,23 @@ ui_files = files(
   'pages/allocation.js', 'pages/deployments.js', 'pages/editor.js', 'pages/evaluations.js', 'pages/files.js',
   'pages/job.js', 'pages/jobs.js', 'pages/lists.js', 'pages/nodes.js', 'pages/sign_in.js', 'pages/variables.js',
 )
-esbuild = find_program('esbuild', required: false)
-if not esbuild.found()
-  error('The web interface needs esbuild: run dist/deps build, or configure with -Dui=false.')
-endif
-node_path = '/usr/share/nodejs'
-# Debian 12 has xterm 3, and Debian 13 has xterm 5.
-xterm = import('fs').exists(node_path / 'xterm/lib/xterm.css') ? 'xterm3' : 'xterm'
-foreach name, source : {
-  'd3.js': 'd3.js',
-  'preact.js': 'preact.js',
-  'xterm.js': xterm + '.js',
-  'xterm.css': xterm + '.css',
-}
+fs = import('fs')
+bundles = ['vendor-d3.js', 'vendor-preact.js', 'vendor-xterm.js', 'vendor-xterm.css']
+if fs.exists(bundles[0])
+  ui_files += files(bundles)
+elif find_program('esbuild', required: false).found() and fs.exists('/usr/share/nodejs/preact')
   ui_files += custom_target(
-    input: 'vendor' / source,
-    output: 'vendor-' + name,
-    command: [esbuild, '@INPUT@', '--bundle', '--minify', '--format=esm', '--log-level=error', '--outfile=@OUTPUT@'],
-    env: {'NODE_PATH': node_path},
+    output: bundles,
+    command: [files('bundle'), '@OUTDIR@'],
+    depend_files: [
+      'vendor/d3.js', 'vendor/preact.js', 'vendor/xterm.js', 'vendor/xterm.css', 'vendor/xterm3.js', 'vendor/xterm3.css',
+    ],
   )
-endforeach
+  meson.add_dist_script('bundle')
+else
+  error(
+    'The web interface needs esbuild and JavaScript packages from Debian:',
+    'run dist/deps build, use a release tarball, or configure with -Dui=false.',
+  )
+endif
 ui_assets = custom_target(input: ui_files, output: 'assets.c', command: [files('embed'), '@INPUT@'], capture: true)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['response_cache', 'cross_site', 'uri', 'router', 'rows', 'server', 'websocket']
+foreach name : ['response_cache', 'cross_site', 'uri', 'router', 'rows', 'server'] + (get_option('websocket') ? ['websocket'] : [])
   test(
     'http-' + name,
     executable(

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Readers against a writer that commits and restores; worth most under the thread sanitizer:
- * meson setup build-tsan -Db_sanitize=thread -Db_lundef=false */
+ * meson setup build-tsan -Dtests=true -Db_sanitize=thread -Db_lundef=false */
 #include "tests/unit/cmocka_all.h"
 
 #include <pthread.h>
