@@ -34,6 +34,7 @@ install_data(
   'security.md', 'servers.md', 'services.md', 'setup.md', 'templates.md', 'troubleshooting.md', 'updates.md',
   'agent-internals.md', 'client-internals.md', 'server-internals.md', 'source-layout.md',
   'variables.md', 'volumes.md', 'web.md', 'web-ui.png', '../CHANGELOG.md',
+  'building.md', 'rpm.md',
   install_dir: get_option('datadir') / 'doc' / 'nomad',
 )
 install_data(

@@ -20,7 +20,7 @@ import installation
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 DIST_HOST = f"{ROOT}/dist/host"
-RELEASE = f"{ROOT}/build/nomad"
+RELEASE = f"{installation.BUILD}/nomad"
 # A binary of Nomad to run as agent and command line, from `tests/run cluster --peer`.
 PEER = os.environ.get("NOMAD_PEER")
 NOMAD = PEER or os.environ.get("NOMAD_BINARY", RELEASE)

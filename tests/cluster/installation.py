@@ -6,12 +6,13 @@ script is run. test_package.py covers what dpkg itself does.
 """
 
 import fcntl
+import os
 import shutil
 import subprocess
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-BUILD = ROOT / "build"
+BUILD = ROOT / os.environ.get("NOMAD_TEST_BUILD", "build")
 STAGED = BUILD / "staged"
 
 # The directories at the top may be symbolic links in the host, which the copy must not replace.

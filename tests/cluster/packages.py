@@ -11,7 +11,7 @@ import subprocess
 
 from peers import CACHE
 
-PACKAGES = ["firewalld", "systemd-resolved", "ufw", "unbound"]
+PACKAGES = ["firewalld", "selinux-policy-default", "systemd-resolved", "ufw", "unbound"]
 # Files are copied via /tmp, because unpacking in place would replace symbolic links such as /lib.
 UNPACK = """
 set -e

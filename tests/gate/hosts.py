@@ -43,6 +43,7 @@ class Options:
     env: Mapping[str, str] = field(default_factory=dict)
     pytest_arguments: tuple[str, ...] = ()
     repeat_arguments: tuple[str, ...] = ()  # The options of tests/run that led to these.
+    soak_part: str = ""  # If set, only this part of the soak run can repeat the tests.
 
 
 def read_report(report: Path, log: Path) -> tuple[list[Case], dict[str, float]]:
@@ -156,6 +157,8 @@ class Layer:
         variables = [f"{k}={v}" for k, v in self.options.env.items() if k.startswith("NOMAD_TEST_")]
         words = ["tests/run", self.name, last.file, *self.options.repeat_arguments]
         repeat = shlex.join([*variables, *words])
+        if self.options.soak_part:
+            repeat = f"tests/run soak {self.options.soak_part}"
         failures = [case for case in attempts if case.outcome == FAILED]
         if not failures and last.outcome == SKIPPED:
             self.results.skip(name, last.text, repeat)

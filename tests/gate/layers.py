@@ -41,6 +41,7 @@ BUSY_FILES = [
     "test_walk.py",
     "test_ui.py",
     "test_networks.py",
+    "test_rpm.py",
 ]
 BENCHMARK_TIMEOUT = 600
 # The caller's PATH comes last: it may have vault, consul or micromamba.
@@ -79,6 +80,10 @@ class Layers:
         say_time(f"download: {name}", done.seconds)
         return self.results.expect(f"download: {name}", done, " ".join(argv))
 
+    def download_peers(self) -> None:
+        self.download("Debian packages for hosts", PYTHON, "tests/cluster/packages.py")
+        self.download("Vault, Consul and MinIO", PYTHON, "tests/cluster/peers.py")
+
     def programs(self, suite: str, build: Path) -> list[Program]:
         return [program for program in list_programs(build) if suite in program.suites]
 
@@ -114,8 +119,7 @@ class Layers:
         files = test_files("cluster", names)
         if not self.has_builds_for_hosts():
             return
-        self.download("Debian packages for hosts", PYTHON, "tests/cluster/packages.py")
-        self.download("Vault, Consul and MinIO", PYTHON, "tests/cluster/peers.py")
+        self.download_peers()
         files = [*(file for file in BUSY_FILES + LONG_FILES if file in files), *files]
         batches = [[file] for file in dict.fromkeys(files)]
         layer = hosts.Layer(ROOT / "tests/cluster", self.host_options, self.results)

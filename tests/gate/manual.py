@@ -56,7 +56,7 @@ def unlisted_pages(root: Path) -> list[str]:
 
 def blocks_read_by_tests(root: Path) -> Iterator[tuple[str, str]]:
     """Yields (page, name) for each call of the form commands("PAGE", "NAME", ...)."""
-    for path in (root / "tests/cluster").glob("test_*.py"):
+    for path in [*root.glob("tests/cluster/test_*.py"), *root.glob("tests/portability/test_*.py")]:
         for node in ast.walk(ast.parse(read(path))):
             if isinstance(node, ast.Call) and ast.unparse(node.func) == "commands":
                 words = [str(arg.value) for arg in node.args if isinstance(arg, ast.Constant)]

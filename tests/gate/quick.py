@@ -14,6 +14,9 @@ from sim.seeds import Row
 # first prefix that matches a changed file names a short test file for that part of the product.
 CLUSTER_FILES = {
     "dist/try": "test_try.py",
+    "dist/build-rpm": "test_rpm.py",
+    "dist/rpm/": "test_rpm.py",
+    "dist/selinux/": "test_rpm.py",
     "dist/host": "test_host.py",
     "dist/": "test_package.py",
     "units/": "test_package.py",

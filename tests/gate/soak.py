@@ -5,7 +5,7 @@ import re
 import shlex
 from collections.abc import Callable
 
-from gate import fuzzers, simulations
+from gate import fuzzers, portability, simulations
 from gate.layers import Layers
 from gate.process import PYTHON, as_root, run
 from gate.programs import run_programs
@@ -44,6 +44,9 @@ class Soak:
         return {
             "lint": lambda: self.layers.lint(["all"]),
             "gcc": self.gcc,
+            "rhel9": lambda: portability.rhel9(self.layers),
+            "rpm": lambda: portability.rpm(self.layers),
+            "install": lambda: portability.install(self.layers),
             "sim": lambda: simulations.run_rows(seeds.fresh(self.seed), self.builds, self.results),
             "mutants": self.mutants,
             "fuzz": self.fuzz,
