@@ -55,7 +55,9 @@ static long double as_written(struct val v)
 static long double remainder_of(long double a, long double b)
 {
     long double r = a - b * truncl(a / b);
-    return fabsl(r) < fabsl(a) * 1e-17L ? 0 : r;
+    /* A whole quotient may be rounded up or down, depending on the machine's long double. */
+    const long double noise = fabsl(a) * 1e-17L;
+    return fabsl(r) < noise || fabsl(b) - fabsl(r) < noise ? 0 : r;
 }
 
 static long double real_op(enum expr_op op, long double a, long double b)
