@@ -231,6 +231,21 @@ static int check_socket(void)
                : -ENOTCONN;
 }
 
+/* Package scripts use this when the service has ended before it could clean up. */
+static int uninstall_now(const char *dir)
+{
+    struct err err = {0};
+    struct networks *networks = NULL;
+    int r = tasks_are_running() ? err_set(&err, -EBUSY, "tasks are still running in nomad.slice")
+                                : networks_new(dir, &networks, &err);
+    if (r == 0)
+        r = networks_uninstall(networks, &err);
+    networks_free(networks);
+    if (r < 0)
+        fprintf(stderr, "nomad-helper: %s\n", *err.text ? err.text : strerror(-r));
+    return r < 0;
+}
+
 int main(int argc, char **argv)
 {
     struct err err = {0};
@@ -239,8 +254,11 @@ int main(int argc, char **argv)
     list_init(&h.workers);
     if (argc == 2 && streq(argv[1], NFT_LISTING_OPTION))
         return nft_print_ruleset() ? 0 : 1;
+    if (argc == 2 && streq(argv[1], "--uninstall"))
+        return uninstall_now(h.dir);
     if (argc != 1 && argc != 3) {
-        fprintf(stderr, "usage: nomad-helper [--dir DIRECTORY | " NFT_LISTING_OPTION "]\n");
+        fprintf(stderr,
+                "usage: nomad-helper [--dir DIRECTORY | --uninstall | " NFT_LISTING_OPTION "]\n");
         return 2;
     }
     if (check_socket() < 0) {

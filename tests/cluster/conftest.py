@@ -8,6 +8,7 @@ import pytest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import cluster  # noqa: E402
+import deb  # noqa: E402
 
 sys.path.insert(0, os.path.join(cluster.ROOT, "tests", "support"))
 
@@ -63,6 +64,12 @@ def fresh_host():
     one = boot("fresh")
     yield one
     drop(one)
+
+
+@pytest.fixture(scope="session")
+def package():
+    """The path of this tree's Debian package."""
+    return deb.build()
 
 
 def some_hosts():

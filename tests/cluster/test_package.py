@@ -2,14 +2,13 @@
 """The Debian package as an administrator meets it: installed, enabled, restarted, upgraded, rebooted,
 removed and purged. What runs goes on running until it is told to stop."""
 
-import glob
 import json
-import os
 import subprocess
 from pathlib import Path
 
 import pytest
 from cluster import DIST_HOST, ROOT, wait_until
+from deb import install, installed_version
 from jobs import blocks_of, commands
 
 TASKS = "nomad-*-*.service"
@@ -52,31 +51,8 @@ job "fetches" {
 
 
 @pytest.fixture(scope="module")
-def package(tmp_path_factory):
-    """The path of a package of this tree. NOMAD_DEB: one that is there already."""
-    if "NOMAD_DEB" in os.environ:
-        return os.environ["NOMAD_DEB"]
-    out = tmp_path_factory.mktemp("deb")
-    done = subprocess.run([f"{ROOT}/dist/build-deb", "--built", out], capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return glob.glob(f"{out}/nomad_*.deb")[0]
-
-
-def install(host, package):
-    with open(package, "rb") as deb:
-        subprocess.run(
-            [DIST_HOST, "exec", host.name, "tee", "/root/nomad.deb"],
-            stdin=deb,
-            stdout=subprocess.DEVNULL,
-            check=True,
-        )
-    host.run("dpkg", "-i", "/root/nomad.deb")
-
-
-@pytest.fixture(scope="module")
 def installed(host, package):
     """A host where the package was just installed."""
-    host.run("rm", "-f", "/usr/sbin/policy-rc.d")  # build machines forbid services
     install(host, package)
     return host
 
@@ -109,6 +85,19 @@ def test_nothing_starts_by_itself(installed):
 def test_it_calls_itself_by_the_packages_version(installed):
     version = installed.run("dpkg-query", "-W", "-f", "${source:Upstream-Version}", "nomad").stdout
     assert installed.run("nomad", "version").stdout == f"Nomad v{version}\n"
+
+
+def test_its_version_sorts_after_earlier_packages_and_before_a_later_debian(installed):
+    version = installed_version(installed)
+    base, _, release = version.rpartition("~debian")
+    installed.run("dpkg", "--compare-versions", version, "gt", "0.2.0-1")
+    installed.run("dpkg", "--compare-versions", version, "lt", f"{base}~debian{int(release) + 1}")
+
+
+def test_it_declares_the_libraries_that_it_contains(installed):
+    for field in "Built-Using", "Static-Built-Using":
+        sources = installed.run("dpkg-deb", "--field", "/root/nomad.deb", field).stdout
+        assert "glibc (= " in sources and "libseccomp (= " in sources
 
 
 def test_enabled_it_runs_a_job(installed):
@@ -285,6 +274,7 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
     wait_until(lambda: not installed.units("nomad-*"), 60, "no unit")
     left = installed.run("sh", "-c", "ls -d /var/lib/nomad /etc/nomad.d /run/nomad 2>/dev/null; true")
     assert left.stdout == ""
+    assert "nomad" not in installed.run("ls", "/usr/libexec").stdout
     assert "nomad" not in installed.run("sh", "-c", "nft list ruleset; ip link").stdout
 
 
@@ -294,7 +284,6 @@ def test_the_guide_makes_a_cluster_with_tls(hosts, package):
     server, client = blocks_of("servers.md", "Setting up a cluster with TLS")
     start, look = commands("servers.md", "start"), commands("servers.md", "verify")
     for host in machines:
-        host.run("rm", "-f", "/usr/sbin/policy-rc.d")
         install(host, package)
     make = commands("servers.md", "certificates")
     machines[0].run("sh", "-ec", f"mkdir /root/ca; cd /root/ca; {make}")
