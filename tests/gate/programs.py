@@ -60,9 +60,15 @@ def cases_of(done: Finished) -> list[tuple[str, str]]:
 
 
 def run_programs(
-    layer: str, programs: list[Program], build: Path, results: Results, by_hand: bool = False
+    layer: str,
+    programs: list[Program],
+    build: Path,
+    results: Results,
+    by_hand: bool = False,
+    command: str | None = None,
 ) -> None:
-    """With by_hand, failures name the program itself: `tests/run` would use another build."""
+    """With by_hand, failures name the program itself: `tests/run` would use another build.
+    With command, they name that as the way to repeat them."""
 
     def run_one(program: Program) -> None:
         # Some unit tests change owners, mount file systems or create namespaces.
@@ -71,7 +77,7 @@ def run_programs(
         is_replay = program.name.startswith("replay-") and done.ok
         cases = [("OK", "the corpus")] if is_replay else cases_of(done)
         say_time(program.name, done.seconds, f"{len(cases)} cases")
-        repeat = f"tests/run {layer} {program.name}"
+        repeat = command or f"tests/run {layer} {program.name}"
         if by_hand:
             repeat = f"meson test -C {build.name} -v {program.name}"
         output = done.tail(100)

@@ -5,7 +5,7 @@ import re
 import shlex
 from collections.abc import Callable
 
-from gate import fuzzers, portability, simulations
+from gate import fuzzers, packaging, portability, simulations
 from gate.layers import Layers
 from gate.process import PYTHON, as_root, run
 from gate.programs import run_programs
@@ -27,7 +27,12 @@ FRESH_ROOT_SCRIPTS = {
         rm -r build
         dist/try --once
     """,
-    "package": "dist/build-deb",
+    "package": """
+        dist/build-deb
+        apt-get install -y --no-install-recommends dnf python3-pytest
+        dist/deps repo
+        NOMAD_DEB=$(echo dist/out/nomad_*.deb) python3 -m pytest tests/cluster/test_repository.py
+    """,
 }
 
 
@@ -53,6 +58,9 @@ class Soak:
             "cluster": lambda: self.layers.cluster([]),
             "vm": lambda: self.layers.vm([]),
             "roots": self.fresh_roots,
+            "upgrade": lambda: packaging.test_upgrades(self.layers),
+            "arm64": lambda: packaging.test_arm64(self.layers),
+            "cross": lambda: packaging.test_cross_builds(self.layers, RELEASES),
         }
 
     def gcc(self) -> None:

@@ -65,6 +65,8 @@ class Exit(Exception):
 
 
 class VM:
+    arch = "amd64"
+
     def __init__(self, memory=1536, cpus=2):
         self.memory = memory
         self.cpus = cpus
@@ -77,7 +79,7 @@ class VM:
 
     def up(self, timeout=180):
         image = subprocess.run(
-            [f"{ROOT}/tests/vm/image"], stdout=subprocess.PIPE, text=True, check=True
+            [f"{ROOT}/tests/vm/image", self.arch], stdout=subprocess.PIPE, text=True, check=True
         ).stdout.strip()
         self.work = tempfile.mkdtemp(prefix="nomad-vm-")
         self.stage()
@@ -88,6 +90,9 @@ class VM:
         for number, make in enumerate(DISKS.values(), 3):
             subprocess.run(["truncate", "-s", "400M", f"{self.work}/d{number}.img"], check=True)
             subprocess.run([*make, f"{self.work}/d{number}.img"], check=True)
+        return self.first_boot(image, timeout)
+
+    def first_boot(self, image, timeout):
         if os.access("/dev/kvm", os.W_OK) and not os.path.exists(NO_KVM):
             try:
                 return self.boot(image, "kvm", "max,-arch-capabilities", 25)
@@ -97,9 +102,7 @@ class VM:
                     pass
         return self.boot(image, "tcg,thread=multi", "max", timeout)
 
-    def stage(self):
-        tree = f"{self.work}/stage"
-        os.mkdir(tree)
+    def fill_stage(self, tree):
         for name in [*STAGED, *programs(), *TOOLS]:
             source, target = f"{ROOT}/{name}", f"{tree}/{name}"
             if os.path.isdir(source):
@@ -108,18 +111,28 @@ class VM:
                 os.makedirs(os.path.dirname(target), exist_ok=True)
                 shutil.copy2(source, target)
         borrow(f"{tree}/{BORROWED}", [f"{ROOT}/{name}" for name in TOOLS])
+
+    def stage(self):
+        tree = f"{self.work}/stage"
+        os.mkdir(tree)
+        self.fill_stage(tree)
         subprocess.run(["truncate", "-s", "2G", f"{self.work}/stage.img"], check=True)
         make = ["mkfs.ext4", "-q", "-F", "-O", "^has_journal", "-d", tree, f"{self.work}/stage.img"]
         subprocess.run(make, check=True)
         shutil.rmtree(tree)
 
+    def machine(self):
+        """Returns the emulator with the options for its board and its two serial ports."""
+        ports = ["-serial", "chardev:console", "-serial", "chardev:shell"]
+        return ["qemu-system-x86_64", "-machine", "q35", *ports]
+
     def boot(self, image, accel, cpu, timeout):
         self.booted = (image, accel, cpu, timeout)
         argv = [
-            "qemu-system-x86_64", "-machine", "q35", "-cpu", cpu, "-accel", accel,
+            *self.machine(), "-cpu", cpu, "-accel", accel,
             "-smp", str(self.cpus), "-m", str(self.memory), "-display", "none", "-nodefaults",
-            "-no-reboot", "-serial", f"file:{self.work}/console",
-            "-serial", f"unix:{self.work}/shell,server=on,wait=off",
+            "-no-reboot", "-chardev", f"file,id=console,path={self.work}/console",
+            "-chardev", f"socket,id=shell,path={self.work}/shell,server=on,wait=off",
             "-kernel", f"{image}/vmlinuz",
             "-drive", f"file={image}/root.img,format=raw,if=none,id=d0,snapshot=on,cache=unsafe",
             "-device", "nvme,drive=d0,serial=r0",
@@ -152,7 +165,9 @@ class VM:
         self.run("mount", "/dev/nvme2n1", KEPT)
         self.run("mkdir", "-p", ROOT, STAGE)
         self.run("mount", "-o", "ro", "/dev/nvme1n1", STAGE)
-        self.run("mount", "-t", "overlay", "-o", f"lowerdir=/usr:{STAGE}/{BORROWED}", "usr", "/usr")
+        if self.arch == "amd64":
+            layers = f"lowerdir=/usr:{STAGE}/{BORROWED}"
+            self.run("mount", "-t", "overlay", "-o", layers, "usr", "/usr")
         self.run("mount", "--bind", STAGE, ROOT)
         self.sh("until systemctl is-system-running | grep -qE 'running|degraded'; do sleep 0.2; done")
         return self

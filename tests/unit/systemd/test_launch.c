@@ -189,7 +189,9 @@ static void a_sandbox_has_the_task_directory_as_its_root(void **state)
     snprintf(command, sizeof(command), "rm -rf %s", dir);
     assert_int_equal(system(command), 0);
     assert_int_equal(o.status, 0);
-    assert_non_null(strstr(o.out, "a bin dev lib lib64 proc run sys usr\n"));
+    const char *entries = access("/lib64", F_OK) == 0 ? "a bin dev lib lib64 proc run sys usr\n"
+                                                      : "a bin dev lib proc run sys usr\n";
+    assert_non_null(strstr(o.out, entries));
     assert_non_null(strstr(o.out, dir + strlen("/tmp")));
     assert_non_null(strstr(o.out, "cannot create /usr/x: Read-only file system"));
     assert_non_null(strstr(o.out, "CapPrm:\t0000000000000400\n"));
