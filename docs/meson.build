@@ -7,8 +7,6 @@ manual = executable(
   include_directories: root_inc,
   dependencies: [agent, cli],
 )
-# A cross build cannot run its own programs directly.
-emulator = meson.is_cross_build() ? find_program('qemu-' + host_machine.cpu_family(), native: true) : []
 meson.add_install_script(
   'install-man.sh', manual, get_option('mandir'), released, meson.project_version(), emulator,
 )

@@ -5,6 +5,7 @@
 
 #include "base/percent.h"
 #include "cli/internal.h"
+#include "net/system_ca.h"
 
 static size_t on_body(char *p, size_t size, size_t n, void *ctx)
 {
@@ -78,7 +79,7 @@ static void set_tls(const struct cli *c, CURL *h)
 {
     if (!isempty(c->tls.ca_cert))
         curl_easy_setopt(h, CURLOPT_CAINFO, c->tls.ca_cert);
-    if (!isempty(c->tls.ca_path) || c->tls.only_ca_cert)
+    if (!isempty(c->tls.ca_path))
         curl_easy_setopt(h, CURLOPT_CAPATH, c->tls.ca_path);
     if (!isempty(c->tls.client_cert))
         curl_easy_setopt(h, CURLOPT_SSLCERT, c->tls.client_cert);
@@ -95,6 +96,8 @@ static void set_tls(const struct cli *c, CURL *h)
 void *api_handle(struct cli *c, const char *path, struct curl_slist **headers)
 {
     CURL *h = curl_easy_init();
+    if (h && c->tls.ca_pem && ca_pem_use(c->tls.ca_pem, h) < 0)
+        curl_easy_cleanup(take_ptr(h));
     if (!h)
         return NULL;
     curl_easy_setopt(h, CURLOPT_URL, full_url(c, path));

@@ -116,13 +116,13 @@ struct cli {
     struct {
         const char *ca_cert, *ca_path, *client_cert, *client_key, *server_name;
         bool skip_verify;
-        bool only_ca_cert;           /* The system's CAs are not trusted. */
-    } tls;                           /* for https:// addresses */
-    struct curl_slist *connect_to;   /* http.c */
-    const char **headers;            /* more of them; NULL-terminated or NULL */
-    long timeout_ms;                 /* of a call; 0: none */
-    const char *next_token;          /* of the list that was got last */
-    char curl_error[256];            /* CURL_ERROR_SIZE: what curl says of the last call */
+        const char *ca_pem;        /* If this is set, only the CA with this PEM text is trusted. */
+    } tls;                         /* for https:// addresses */
+    struct curl_slist *connect_to; /* http.c */
+    const char **headers;          /* more of them; NULL-terminated or NULL */
+    long timeout_ms;               /* of a call; 0: none */
+    const char *next_token;        /* of the list that was got last */
+    char curl_error[256];          /* CURL_ERROR_SIZE: what curl says of the last call */
     const struct template *template; /* -t: what is shown as JSON goes through it */
     bool template_failed;
     bool color;

@@ -16,7 +16,7 @@ struct join {
     struct setup *setup;
     const char *url;
     struct token_text token;
-    const char *ca_file;       /* The cluster's CA, once its hash has been checked. */
+    const char *ca;            /* The cluster's CA, once its hash has been checked. */
     const char *route_address; /* This machine's address toward the server. */
     bool is_certified;         /* The machine has a valid certificate for the requested role. */
     struct uuid key_id;        /* The key of that certificate. */
@@ -54,10 +54,9 @@ static void address_server(const struct join *j)
     setup_use_socket(c, NULL);
     c->address = j->url;
     c->timeout_ms = REQUEST_TIMEOUT_MS;
-    c->tls.skip_verify = !j->ca_file;
-    c->tls.only_ca_cert = true;
-    c->tls.ca_cert = j->ca_file;
-    if (j->ca_file)
+    c->tls.skip_verify = !j->ca;
+    c->tls.ca_pem = j->ca;
+    if (j->ca)
         c->tls.server_name = arena_printf(c->arena, "server.%s.nomad", j->setup->plan.region);
 }
 
@@ -92,8 +91,7 @@ static int authenticate_cluster(struct join *j)
             "token is mistyped, or somebody intercepts the connection. The token was not sent",
             j->url, hash);
     s->plan.region = claimed->region;
-    if (setup_memory_file(c, claimed->ca, &j->ca_file))
-        return -EIO;
+    j->ca = claimed->ca;
     address_server(j);
     if (setup_fetch_info(c, j->is_certified ? &j->key_id : NULL, &s->info))
         return err_set(&c->err, -EACCES,
