@@ -97,7 +97,7 @@ def test_its_version_sorts_after_earlier_packages_and_before_a_later_debian(inst
 def test_it_declares_the_libraries_that_it_contains(installed):
     for field in "Built-Using", "Static-Built-Using":
         sources = installed.run("dpkg-deb", "--field", "/root/nomad.deb", field).stdout
-        assert "glibc (= " in sources and "libseccomp (= " in sources
+        assert "glibc (= " in sources and ("node-xterm (= " in sources) == (field != "Built-Using")
 
 
 def test_enabled_it_runs_a_job(installed):

@@ -142,7 +142,8 @@ def test_a_purge_keeps_volumes_and_snapshots_until_its_commands_are_run(installe
     for plugin in "lvm", "btrfs":
         installed.run("nomad", "volume", "snapshot", "create", plugin, "monday")
     output = installed.run("dpkg", "--purge", "nomad")
-    assert installed.run("grep", "-rh", ".", "/var/lib/nomad") == "precious\n" * 3
+    assert installed.run("grep", "-rh", ".", "/var/lib/nomad") == "precious\n" * 4
+    assert installed.sh(f"cat {VOLUMES}/.snapshots/*/monday/rows") == "precious\n" * 2
     assert len(thin.volumes(installed)) == 2
     assert "nomad" not in installed.run("ip", "link")
     installed.run("sh", "-ec", "\n".join(x for x in output.splitlines() if x.startswith("    ")))
