@@ -245,6 +245,7 @@ def test_installed_again_its_services_restart_without_a_loss(installed):
     assert installed.unit("nomad-helper", "KillMode") == {"KillMode": "mixed"}
     installed.run("dpkg", "-i", "/root/nomad.deb")
     assert "status: NOERROR" in installed.run("dig", "@127.0.0.46", "SOA", "nomad").stdout
+    assert installed.unit("nomad", "ActiveState") == {"ActiveState": "active"}
     installed.run("systemctl", "restart", "nomad-relay")
     count = ["sh", "-c", "cat /var/lib/nomad/alloc/*/alloc/logs/main.stdout.* | wc -l"]
     before = installed.run(*count).stdout
