@@ -4,6 +4,7 @@
 
 #include "agent/parts.h"
 #include "agent/renewal.h"
+#include "server/keys/own_certificate.h"
 
 /* An outage as short as an election or a server restart is not reported. */
 #define OUTAGE_GRACE (10 * NSEC_SEC)
@@ -33,6 +34,7 @@ static void format_status(struct agent *a, nsec_t now, struct buf *b)
     const char *const others[] = {
         a->client ? client_orphans_warning(a->client) : NULL,
         a->server ? server_cluster_warning(a->server) : NULL,
+        a->server ? server_setup_warning(a->server) : NULL,
         a->server ? server_snapshot_warning(a->server) : NULL,
     };
     for (size_t i = 0; i < ARRAY_LEN(others); i++)

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "doctor/judge.h"
+#include "server/keys/own_certificate.h"
 
 void judge_config(struct doctor_report *r, const struct config_facts *f)
 {
@@ -42,8 +43,10 @@ static void judge_active_service(struct doctor_report *r, const struct service_f
     static const char mark[] = "WARNING: ";
     const char *warning = strstr(get_property(f, "StatusText"), mark);
     if (warning) {
-        doctor_add(r, "service", DOCTOR_WARNING, "nomad.service reports: %s",
-                   warning + strlen(mark));
+        const bool is_fatal =
+            strstr(warning, WARNING_ACLS_OFF) || strstr(warning, WARNING_KEK_MISSING);
+        doctor_add(r, "service", is_fatal ? DOCTOR_FAILED : DOCTOR_WARNING,
+                   "nomad.service reports: %s", warning + strlen(mark));
         doctor_set_fix(r, "See the other findings, and `journalctl -u nomad`.");
     }
     if (streq(get_property(f, "UnitFileState"), "disabled")) {

@@ -79,7 +79,8 @@ static void judge_server(struct doctor_report *r, const struct agent_config *c,
         doctor_add(r, CHECK, severity, "%s responds, but has no leader", f->address);
         doctor_set_fix(r, "A majority of the servers must run and reach each other. %s",
                        c->tls.auto_renew
-                           ? "If all have lost their state, use `nomad setup server -restore`."
+                           ? "If most are lost for good, use `nomad operator raft recover`. If all "
+                             "have lost their state, use `nomad setup server -restore`."
                            : "A new cluster waits for bootstrap_expect servers.");
     } else if (advertises_loopback(r->arena, f)) {
         doctor_add(r, CHECK, DOCTOR_FAILED,

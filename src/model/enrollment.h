@@ -10,6 +10,7 @@
 #define JOIN_TOKEN_TTL_MAX (NSEC_HOUR * 24 * 7)
 /* The name of a server's own management token is this text and the server's name. */
 #define ROOT_TOKEN_PREFIX "setup: root on "
+#define JOB_POLICY_PREFIX "setup-job-" /* See cli/setup/grants.h. */
 enum { JOIN_TOKEN_USES_MAX = 1000, JOIN_SECRET_DIGITS = 32 };
 
 struct cluster_ca {

@@ -17,7 +17,9 @@ MESSAGE(setup_info_reply_schema, "SetupInfoResponse", RPC_META_FIELDS,
         F(6, servers, "Servers", NULL, FT_STRS, CHG_NONE),
         F(7, voter, "Voter", NULL, FT_BOOL, CHG_NONE),
         F(8, revoked, "Revoked", NULL, FT_BOOL, CHG_NONE),
-        F(9, time, "Time", NULL, FT_TIME, CHG_NONE));
+        F(9, time, "Time", NULL, FT_TIME, CHG_NONE),
+        F(10, server_ids, "ServerIDs", NULL, FT_UUIDS, CHG_NONE),
+        F(11, gossip_key_id, "GossipKeyID", NULL, FT_UUID, CHG_NONE));
 #undef S
 
 #define S struct setup_configure_args

@@ -16,9 +16,11 @@ struct setup_info_reply {
     struct rpc_meta m;
     const char *ca, *region, *http_addr, *rpc_addr;
     nsec_t certificate_ttl, time;
-    struct strs servers; /* The RPC addresses of all servers. */
-    bool voter;          /* This server is a voter, and has the key that it needs to sign. */
-    bool revoked;        /* The key in the request is revoked. */
+    struct strs servers;     /* The RPC addresses of all servers. */
+    struct uuids server_ids; /* Their Raft IDs, which tell a restored cluster from the original. */
+    struct uuid gossip_key_id; /* A digest of the primary gossip key. */
+    bool voter;                /* This server is a voter, and has the key that it needs to sign. */
+    bool revoked;              /* The key in the request is revoked. */
 };
 /* The request of Setup.Configure. */
 struct setup_configure_args {

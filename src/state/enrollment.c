@@ -88,6 +88,16 @@ static void keep_root_access(struct state *restored, const struct snap *current)
     (void)state_note_bootstrap(restored);
 }
 
+/* The jobs of a snapshot from before the conversion need the policies that it gave them. */
+static void keep_job_policies(struct state *restored, const struct snap *current)
+{
+    struct state_iter it;
+    state_iter_all(&it, current, TABLE_ACL_POLICIES);
+    for (const struct acl_policy *p; (p = state_next(&it));)
+        if (has_prefix(p->name, JOB_POLICY_PREFIX))
+            (void)state_upsert_object(restored, TABLE_ACL_POLICIES, p);
+}
+
 void state_keep_enrollments(struct state *restored, const struct snap *current)
 {
     const struct cluster_ca *ca = state_cluster_ca(current);
@@ -95,6 +105,8 @@ void state_keep_enrollments(struct state *restored, const struct snap *current)
     if (!ca)
         return;
     state_note_entry_version(restored, ENROLLMENT_FORMAT);
+    if (!state_cluster_ca(state_txn(restored)))
+        keep_job_policies(restored, current);
     keep_root_access(restored, current);
     state_clear_enrollments(restored);
     state_set_cluster_ca(restored, ca);

@@ -43,7 +43,8 @@ def set_up_swarm(hosts: Hosts) -> None:
             role = "Manager" if number < 3 else "Worker"
             request["JoinToken"] = api(first, "/swarm")["JoinTokens"][role]
         api(host, "/swarm/init" if host is first else "/swarm/join", "POST", request)
-    cluster.wait_until(lambda: [n["Status"]["State"] for n in api(first, "/nodes")] == ["ready"] * 5)
+    ready = ["ready"] * len(hosts)
+    cluster.wait_until(lambda: [n["Status"]["State"] for n in api(first, "/nodes")] == ready)
 
 
 def install(hosts: Hosts) -> None:

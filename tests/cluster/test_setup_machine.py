@@ -5,7 +5,7 @@ import json
 
 import pytest
 from cluster import wait_until
-from jobs import commands
+from jobs import commands, job
 from machines import (
     RECOVERY_KEY,
     TLS,
@@ -188,6 +188,7 @@ def test_a_machine_with_jobs_is_converted_without_restarting_them(bare, other):
     assert task_processes(bare) == tasks
 
     shell(bare, "nomad operator snapshot restore unconverted.snap")
+    assert "setup-job-web-" in shell(bare, "nomad acl policy list").stdout
     assert "already done" in shell(bare, "nomad acl bootstrap", check=False).stderr
     shell(other, f"nomad job status web; rm {TOKEN_FILE}")
     assert_refused(other, "nomad setup server", "is missing or no longer valid")
@@ -206,6 +207,40 @@ def test_a_lone_server_is_repaired_after_losing_files_or_its_address(bare):
     assert bare.read(f"{TLS}/ca.pem") == ca
     assert "does not have that" in shell(bare, "nomad setup server -advertise=fd99::2").stderr
     assert "does not have that" in shell(bare, "nomad doctor").stdout
+
+
+def test_members_that_lost_their_configuration_keep_the_ca_and_their_tasks(bare, other):
+    shell(bare, "nomad setup server; nomad var put shared/db v=secret")
+    shell(other, new_join_command(bare))
+    run_job(bare, "all", count=2, kind="system")
+    stopped = job("denied", count=0, in_task=SHARED_TEMPLATE)
+    bare.run("nomad", "job", "run", "-detach", "-", stdin=stopped)
+    before = [bare.read(f"{TLS}/ca.pem"), task_processes(bare), task_processes(other)]
+    shell(bare, "rm /etc/nomad.d/setup.hcl; systemctl restart nomad")
+    wait_until(lambda: "ACLs are off" in status_text(bare), what="the warning")
+    assert shell(bare, "nomad doctor", check=False).returncode == 2
+    shell(bare, "nomad setup server")
+    assert api(bare, "/v1/acl/policies") == []
+    shell(other, f": >/etc/nomad.d/setup.hcl; {new_join_command(bare)}")
+    assert [bare.read(f"{TLS}/ca.pem"), task_processes(bare), task_processes(other)] == before
+    shell(bare, "rm -r /var/lib/nomad/server/keys; systemctl restart nomad")
+    wait_until(lambda: "keyring import" in status_text(bare), what="the warning")
+    assert shell(bare, "nomad doctor", check=False).returncode == 2
+
+
+def test_an_old_server_joins_a_restored_cluster_only_without_its_state(bare, other):
+    shell(bare, "nomad setup server; nomad operator snapshot save old.snap")
+    other.write("/root/old.key", bare.read(RECOVERY_KEY))
+    other.write("/root/old.base64", shell(bare, "base64 old.snap").stdout)
+    other.write(SITE, 'autopilot {\n  server_stabilization_time = "1s"\n}\n')
+    restore = "nomad setup server -restore=old.snap -recovery-key=old.key"
+    shell(other, f"base64 -d old.base64 >old.snap; {restore}")
+    command = new_join_command(other, "-server")
+    assert_refused(bare, command, "shares no server")
+    shell(bare, "systemctl stop nomad")
+    assert_refused(bare, command, "shares no server")
+    shell(bare, f"rm -r /var/lib/nomad/server; {command}")
+    assert list(api(other, "/v1/agent/keyring/list")["Keys"].values()) == [2]
 
 
 def test_a_cluster_that_was_made_by_hand_is_refused(server, bare, other):

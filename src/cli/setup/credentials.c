@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `nomad setup token`, `status` and `revoke`, which manage join tokens and the clients'
  * certificates. They use the API, so they also work on another machine. */
+#include "base/address.h"
 #include "cli/setup/setup.h"
 #include "cli/setup/token_text.h"
 #include "cli/verbs.h"
@@ -97,6 +98,19 @@ static bool matches_id(const struct uuid *id, const char *prefix)
     return strlen(prefix) >= ID_PREFIX_MIN && has_prefix(UUID_Z(id), prefix);
 }
 
+/* A client that has become a server leaves its old record behind. */
+static bool is_now_server(struct cli *c, const struct objs *clients, const char *name)
+{
+    struct setup_info_reply *info;
+    if (setup_fetch_info(c, NULL, &info))
+        return false;
+    OBJS_FOR (const struct client_certificate, client, *clients)
+        for (size_t i = 0; streq(client->name, name) && i < info->servers.n; i++)
+            if (str_eqz(address_split(info->servers.items[i]).host, nonull(client->address)))
+                return true;
+    return false;
+}
+
 /* A name can belong to several machines, or to the earlier keys of one. Only certificates that are
  * still usable make it ambiguous. */
 static int run_setup_revoke(struct cli *c)
@@ -107,6 +121,11 @@ static int run_setup_revoke(struct cli *c)
     bool is_token = false;
     if (list_credentials(c, &list))
         return 1;
+    if (is_now_server(c, &list->clients, wanted))
+        return fail(c,
+                    "A server has the address of \"%s\", and a server cannot be revoked. To revoke "
+                    "only the client certificate, give its ID from `nomad setup status`.",
+                    wanted);
     OBJS_FOR (const struct join_token, token, list->tokens)
         if (matches_id(&token->id, wanted)) {
             strs_add(c->arena, &usable, arena_strdup(c->arena, UUID_Z(&token->id)));

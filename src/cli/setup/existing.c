@@ -12,7 +12,8 @@
 #include "server/replay.h"
 #include "state/enrollment.h"
 
-static void summarize_state(struct setup *s, const struct snap *snap, struct existing_cluster *e)
+void setup_summarize_state(struct setup *s, const struct snap *snap, bool had_acls,
+                           struct existing_cluster *e)
 {
     struct cli *c = s->cli;
     const char *own_node =
@@ -27,18 +28,15 @@ static void summarize_state(struct setup *s, const struct snap *snap, struct exi
         e->other_nodes += !streq(UUID_Z(&n->id), own_node);
     state_iter_all(&it, snap, TABLE_JOBS);
     for (const struct job *j; (j = state_next(&it));) {
-        if (j->status == JOB_DEAD)
-            continue;
-        e->jobs++;
-        const bool may_lose_access =
-            !s->before->acl.enabled && e->variables && isempty(j->parent_id);
+        e->jobs += j->status != JOB_DEAD;
+        const bool may_lose_access = !had_acls && !e->ca && e->variables && isempty(j->parent_id);
         struct acl_policy *policy = may_lose_access ? setup_policy_for_job(c->arena, j) : NULL;
         if (policy)
             objs_add(c->arena, &e->policies, policy);
     }
 }
 
-static int count_servers(const struct raft_boot *boot, size_t *ret)
+static int find_members(const struct raft_boot *boot, struct raft_config *ret)
 {
     struct raft_config members = boot->snap_config;
     for (size_t i = 0; i < boot->n_entries; i++) {
@@ -47,8 +45,15 @@ static int count_servers(const struct raft_boot *boot, size_t *ret)
             raft_config_decode(entry->data, entry->n, &members) < 0)
             return -EBADMSG;
     }
-    *ret = members.n;
+    *ret = members;
     return 0;
+}
+
+static int refuse_unreadable(struct setup *s, int r)
+{
+    return err_wrap(&s->cli->err, r,
+                    "the state in %s cannot be read; to do without it, move that directory away",
+                    s->server_dir);
 }
 
 static int inspect_directory(struct setup *s, const char *dir, struct existing_cluster *e)
@@ -59,18 +64,19 @@ static int inspect_directory(struct setup *s, const char *dir, struct existing_c
     struct wal *wal;
     int r = wal_open(&(struct wal_options){.dir = dir, .read_only = true}, &boot, &id, &wal, err);
     if (r < 0)
-        return r == -EBUSY ? err_set(err, r, "an agent is using %s; stop it first", dir) : r;
+        return r == -EBUSY ? err_set(err, r, "an agent is using %s; stop it first", dir)
+                           : refuse_unreadable(s, r);
     struct state *state = state_new();
-    if ((r = state ? count_servers(&boot, &e->servers) : -ENOMEM) < 0)
+    if ((r = state ? find_members(&boot, &e->members) : -ENOMEM) < 0)
         err_errno(err, r, "cannot read %s", dir);
     else if ((r = server_replay(dir, &boot, boot.snap_index + boot.n_entries, state, err)) == 0) {
         cleanup_snap struct snap *snap = state_pin(state);
-        summarize_state(s, snap, e);
+        setup_summarize_state(s, snap, s->before->acl.enabled, e);
     }
     state_free(state);
     raft_boot_clear(&boot);
     wal_close(wal);
-    return r;
+    return r < 0 ? refuse_unreadable(s, r) : 0;
 }
 
 static const char *running_agent_url(const struct setup *s)
@@ -91,7 +97,8 @@ static int inspect_agent(struct setup *s, struct existing_cluster *e)
     struct cli *c = s->cli;
     struct snapshot_file snapshot;
     const char *path;
-    setup_use_socket(c, s->operator_token);
+    setup_use_socket(c, isempty(s->operator_token) ? read_first_line(c, SETUP_MANAGEMENT_TOKEN)
+                                                   : s->operator_token);
     c->address = running_agent_url(s);
     struct setup_info_reply *info;
     if (s->is_enrolled && setup_fetch_info(c, NULL, &info) == 404)
@@ -108,8 +115,8 @@ static int inspect_agent(struct setup *s, struct existing_cluster *e)
                         "%srun `systemctl stop nomad` first, which stops no task. The running "
                         "agent did not show its state",
                         r == 403 ? "set NOMAD_TOKEN to a management token, or " : "");
-    e->servers = snapshot.info.config.n;
-    summarize_state(s, snapshot.state, e);
+    e->members = snapshot.info.config;
+    setup_summarize_state(s, snapshot.state, s->before->acl.enabled, e);
     snapshot_file_close(&snapshot);
     return 0;
 }
@@ -138,14 +145,14 @@ int setup_inspect_cluster(struct setup *s, struct existing_cluster *ret)
 
 int setup_require_single_machine(struct setup *s, const struct existing_cluster *e)
 {
-    if (e->servers <= 1 && !e->other_nodes)
+    if (e->members.n <= 1 && !e->other_nodes)
         return 0;
     return err_set(&s->cli->err, -EEXIST,
                    "this machine is a server of an existing cluster with %zu other server(s) and "
                    "%zu other node(s), which "
                    "`nomad setup` does not overwrite. To give up that cluster's state, stop the "
                    "agent and move %s away",
-                   e->servers - 1, e->other_nodes, s->server_dir);
+                   e->members.n - 1, e->other_nodes, s->server_dir);
 }
 
 int setup_require_unused(struct setup *s, const struct existing_cluster *e, const char *remedy)

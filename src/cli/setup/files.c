@@ -107,13 +107,16 @@ int setup_install(struct setup *s, const struct setup_files *files)
         {arena_printf(a, "%s/intro_token.jwt", s->client_dir),
          s->plan.no_client ? NULL : files->intro_token},
     };
-    const bool is_joining = !s->is_enrolled && s->plan.servers.n;
+    const bool is_joining = !s->is_enrolled && s->plan.servers.n && !streq(s->old_ca, files->ca);
     int r = setup_stop_agent(s) || (is_joining && set_credentials_aside(s));
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(all); i++)
         if (all[i].value)
             r = setup_write_file(
                 s, all[i].key,
                 arena_printf(a, "%s%s", all[i].value, has_suffix(all[i].value, "\n") ? "" : "\n"));
+    /* The stored keyring would take precedence over the gossip key in the configuration. */
+    if (r == 0 && files->certificate && s->plan.server && !s->dry_run)
+        (void)unlink(arena_printf(a, "%s/serf.keyring", s->server_dir));
     if (r == 0 && setup_plan_has_changed(s))
         r = write_config(s);
     if (r == 0 && !s->dry_run && unlink(SETUP_STAGING_CONFIG) < 0 && errno != ENOENT)

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/name.h"
 #include "base/quoted.h"
+#include "model/enrollment.h"
 
 #define PATH_PUNCTUATION "-_~/"
 
@@ -35,6 +36,13 @@ static void grant_path(struct grants *g, const char *ns, const char *path, bool 
         smap_set(g->arena, &g->rules, ns, arena_printf(g->arena, "%s%s", old, rule));
 }
 
+/* Returns "@NAMESPACE" if the rest of the action has one, as in (printf "%s@prod" .Name), or "". */
+static const char *namespace_of_computed(struct grants *g, const char *text)
+{
+    const char *at = text + strcspn(text, "@}");
+    return *at == '@' ? arena_strndup(g->arena, at, strcspn(at, "\"`")) : "";
+}
+
 /* The argument of these functions is "PATH", "PATH@NAMESPACE" or "PATH@NAMESPACE.REGION". */
 static void scan_template(struct grants *g, const char *text)
 {
@@ -46,7 +54,7 @@ static void scan_template(struct grants *g, const char *text)
             text++;
         const char *at = text + strspn(text, " \t\r\n");
         if ((*at != '"' && *at != '`') || quoted_parse(g->arena, &at, end, &argument, &why) < 0)
-            argument = str_of("");
+            argument = str_of(namespace_of_computed(g, text));
         const char *path = argument.p + strspn(argument.p, "/"), *ns = strchr(path, '@');
         grant_path(g, ns ? arena_strndup(g->arena, ns + 1, strcspn(ns + 1, ".")) : NULL,
                    arena_strndup(g->arena, path, strcspn(path, "@")), is_list);
@@ -72,7 +80,7 @@ static void scan_task(struct grants *g, const struct task *t)
 static const char *policy_name(struct arena *a, const struct job *j)
 {
     const uint32_t checksum = crc32c(crc32c(0, j->ns, strlen(j->ns) + 1), j->id, strlen(j->id));
-    char *name = arena_printf(a, "setup-job-%.64s-%08x", j->id, checksum);
+    char *name = arena_printf(a, JOB_POLICY_PREFIX "%.64s-%08x", j->id, checksum);
     for (char *p = name; *p; p++)
         if (!isalnum((unsigned char)*p))
             *p = '-';

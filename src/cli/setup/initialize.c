@@ -6,7 +6,6 @@
 #include "cli/setup/token_text.h"
 #include "rpc/messages_keyring.h"
 #include "server/keys/kek_store.h"
-#include "state/enrollment.h"
 
 #define KEK_PATH "/v1/operator/keyring/outer"
 
@@ -42,11 +41,11 @@ static int keep_access_of_jobs(struct setup *s, const struct existing_cluster *e
         if (!s->dry_run && setup_put(s->cli, path, &acl_policy_schema, policy, NULL, NULL))
             return -EIO;
         setup_say(s,
-                  "Job \"%s\" may read variables outside its own paths. The ACL policy %s keeps "
-                  "that possible.",
+                  "Job \"%s\" reads variables outside its own paths, so it gets the ACL policy %s. "
+                  "Check that it fits.",
                   policy->job_acl->job_id, policy->name);
     }
-    if (e->jobs && !s->is_enrolled)
+    if (e->jobs && !e->ca)
         setup_say(
             s,
             "Jobs keep running. Tasks and scripts that call the API will need HTTPS and a token.");
@@ -87,10 +86,10 @@ static int export_recovery_key(struct cli *c, const char **ret)
 
 /* A client with jobs keeps running, so that an interrupted command leaves them supervised. It
  * pauses if they need policies, because their templates would lose their data until those exist. */
-static int start_staging(struct setup *s, const struct existing_cluster *e)
+static int start_staging(struct setup *s, const struct initialization *how)
 {
-    const char *text =
-        setup_plan_render_staging(s->cli->arena, &s->plan, !e->jobs || e->policies.n);
+    const bool pauses = how->snapshot.state || !how->existing.jobs || how->existing.policies.n;
+    const char *text = setup_plan_render_staging(s->cli->arena, &s->plan, pauses);
     setup_use_socket(s->cli, NULL);
     return setup_stop_agent(s) || setup_write_file(s, SETUP_STAGING_CONFIG, text) ||
            setup_start_agent(s) || setup_wait(s, "the server to start", check_keys);
@@ -99,14 +98,14 @@ static int start_staging(struct setup *s, const struct existing_cluster *e)
 static int run_steps(struct setup *s, const struct initialization *how)
 {
     const struct snap *restored = how->snapshot.state;
-    const bool needs_ca = restored ? !state_cluster_ca(restored) : !s->is_enrolled;
+    const bool needs_ca = !how->existing.ca;
     struct setup_files files = {0};
     if (needs_ca)
         setup_say(s, "Creating the CA, the keys and the management token.");
-    return start_staging(s, &how->existing) || (restored && restore_snapshot(s, how)) ||
+    return start_staging(s, how) || (restored && restore_snapshot(s, how)) ||
            setup_ensure_root_token(s, NULL) || keep_access_of_jobs(s, &how->existing) ||
            setup_configure_ca(s->cli, needs_ca, how->certificate_ttl) || enroll_self(s, &files) ||
-           (!restored && needs_ca && export_recovery_key(s->cli, &files.recovery_key)) ||
+           (!restored && !s->is_enrolled && export_recovery_key(s->cli, &files.recovery_key)) ||
            setup_install(s, &files);
 }
 
@@ -127,7 +126,16 @@ int setup_initialize(struct setup *s, const struct initialization *how)
         return keep_access_of_jobs(s, &how->existing) || setup_install(s, &files);
     }
     const int r = run_steps(s, how);
-    if (r && !how->snapshot.state && !s->is_enrolled)
+    if (r && !how->snapshot.state && !how->existing.ca)
         leave_staging(s);
     return r;
+}
+
+int setup_refresh_recovery_key(struct setup *s)
+{
+    const char *key;
+    if (s->dry_run || access(SETUP_RECOVERY_KEY, F_OK) < 0)
+        return 0;
+    return export_recovery_key(s->cli, &key) ||
+           setup_write_file(s, SETUP_RECOVERY_KEY, arena_printf(s->cli->arena, "%s\n", key));
 }

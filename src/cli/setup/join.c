@@ -19,7 +19,9 @@ struct join {
     const char *ca;            /* The cluster's CA, once its hash has been checked. */
     const char *route_address; /* This machine's address toward the server. */
     bool is_certified;         /* The machine has a valid certificate for the requested role. */
-    struct uuid key_id;        /* The key of that certificate. */
+    bool is_member;            /* It also has all else that it needs, so the token is not used. */
+    bool keeps_state;          /* Its server state belongs to this cluster. */
+    struct uuid key_id;        /* The key of its certificate. */
 };
 
 static int parse_arguments(struct cli *c, struct join *j)
@@ -126,14 +128,49 @@ static void plan_servers(struct setup *s)
 
 /* --- this machine --- */
 
+static bool is_ca_of_token(const struct join *j, const char *ca)
+{
+    return streq(token_text_ca_hash(j->setup->cli->arena, ca), j->token.ca_hash);
+}
+
+/* A cluster that was restored elsewhere has the same CA, but none of the old servers. */
+static int check_lineage(struct join *j, const struct raft_config *members)
+{
+    struct setup *s = j->setup;
+    for (size_t i = 0; i < s->info->server_ids.n; i++)
+        if (!members->n || raft_config_find(members, &s->info->server_ids.items[i]))
+            return 0;
+    return err_set(
+        &s->cli->err, -EEXIST,
+        "this machine's state shares no server with the cluster at %s, probably because that was "
+        "restored from a snapshot. "
+        "To give up this machine's state, stop the agent, move %s away and repeat the command",
+        j->url, s->server_dir);
+}
+
+/* Clears j->is_member if this server needs the current gossip key. */
+static int compare_with_cluster(struct join *j)
+{
+    struct setup *s = j->setup;
+    struct existing_cluster e = {0};
+    struct setup_info_reply *own;
+    setup_use_socket(s->cli, NULL);
+    if (s->was_active && setup_fetch_info(s->cli, NULL, &own) == 0) {
+        for (; e.members.n < MIN(own->server_ids.n, (size_t)RAFT_SERVERS_MAX); e.members.n++)
+            e.members.servers[e.members.n].id = own->server_ids.items[e.members.n];
+        j->is_member &= uuid_eq(&own->gossip_key_id, &s->info->gossip_key_id);
+    } else if (setup_inspect_cluster(s, &e)) {
+        return -EIO;
+    }
+    return check_lineage(j, &e.members);
+}
+
 static int inspect_membership(struct join *j)
 {
     struct setup *s = j->setup;
     struct cli *c = s->cli;
     struct certificate_files files;
-    struct str ca;
-    if (read_bytes(c, SETUP_CA, &ca) == 0 &&
-        !streq(token_text_ca_hash(c->arena, ca.p), j->token.ca_hash))
+    if (s->old_ca && !is_ca_of_token(j, s->old_ca))
         return err_set(&c->err, -EEXIST,
                        "this machine is already a %s of another cluster: " SETUP_CA
                        " does not match the token. "
@@ -151,15 +188,21 @@ static int inspect_membership(struct join *j)
     return 0;
 }
 
-static int check_newcomer(struct setup *s)
+/* A member that has lost setup.hcl is recognized by its CA, and keeps its state and its tasks. */
+static int check_newcomer(struct join *j)
 {
+    struct setup *s = j->setup;
     struct existing_cluster e;
-    return setup_inspect_cluster(s, &e) ||
-           setup_require_unused(s, &e,
+    if (setup_inspect_cluster(s, &e))
+        return -EIO;
+    j->keeps_state = s->plan.server && is_ca_of_token(j, e.ca);
+    if (j->keeps_state)
+        return check_lineage(j, &e.members);
+    return setup_require_unused(s, &e,
                                 "Clusters do not merge. Stop the jobs and delete the rest, or make "
                                 "this machine the first "
                                 "server with `nomad setup server`.") ||
-           (!s->is_enrolled && setup_require_no_tasks(s));
+           (!s->is_enrolled && !is_ca_of_token(j, s->old_ca) && setup_require_no_tasks(s));
 }
 
 /* A server without state keeps its key, so that a token which an interrupted run has used works
@@ -169,10 +212,10 @@ static int enroll_machine(struct join *j)
     struct setup *s = j->setup;
     struct setup_files files = {0};
     struct str key;
-    const bool was_server = s->old_plan.server;
-    if (!was_server && check_newcomer(s))
+    j->keeps_state = s->old_plan.server;
+    if (!j->keeps_state && check_newcomer(j))
         return -EEXIST;
-    if (was_server && j->is_certified && read_bytes(s->cli, SETUP_KEY, &key) == 0)
+    if (j->keeps_state && j->is_certified && read_bytes(s->cli, SETUP_KEY, &key) == 0)
         files.key = key.p;
     address_server(j);
     if (s->dry_run) {
@@ -182,7 +225,7 @@ static int enroll_machine(struct join *j)
     } else if (setup_enroll(s, j->token.secret, s->plan.server, &files)) {
         return err_wrap(&s->cli->err, -EACCES, "%s did not admit this machine", j->url);
     }
-    return (!was_server && setup_set_state_aside(s)) || setup_install(s, &files);
+    return (!j->keeps_state && setup_set_state_aside(s)) || setup_install(s, &files);
 }
 
 static int join_cluster(struct setup *s)
@@ -190,29 +233,30 @@ static int join_cluster(struct setup *s)
     struct join j = {s};
     if (parse_arguments(s->cli, &j) || (s->is_enrolled && inspect_membership(&j)))
         return -EINVAL;
-    bool is_member = j.is_certified && (!s->plan.server || setup_has_server_state(s));
+    j.is_member = j.is_certified && (!s->plan.server || setup_has_server_state(s));
     /* A member does not depend on the one server that an old command line names. */
     const int r = authenticate_cluster(&j);
-    if (r && !(r == -ENOTCONN && is_member))
+    if (r && !(r == -ENOTCONN && j.is_member))
         return r;
     if (r == 0) {
-        if (check_clock(s) || setup_probe(s->cli, s->info->rpc_addr, &j.route_address))
+        if (check_clock(s) || setup_probe(s->cli, s->info->rpc_addr, &j.route_address) ||
+            (s->old_plan.server && compare_with_cluster(&j)))
             return -EIO;
-        is_member &= !s->info->revoked;
+        j.is_member &= !s->info->revoked;
         plan_servers(s);
     }
     s->plan.server = j.token.server;
     if (setup_complete_plan(s, j.route_address))
         return -EINVAL;
-    if (is_member ? setup_plan_has_changed(s) && setup_install(s, &(struct setup_files){0})
-                  : enroll_machine(&j))
+    if (j.is_member ? setup_plan_has_changed(s) && setup_install(s, &(struct setup_files){0})
+                    : enroll_machine(&j))
         return -EIO;
-    if (is_member && !s->plan.server)
+    if (j.is_member && !s->plan.server)
         setup_say(
             s,
             "This machine has a valid certificate, so the token and its node pool are not used.");
     return setup_activate(s) ||
-           (is_member && s->plan.server && setup_ensure_root_token(s, j.token.secret));
+           (j.is_member && s->plan.server && setup_ensure_root_token(s, j.token.secret));
 }
 
 static int run_setup_join(struct cli *c)

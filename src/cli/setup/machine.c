@@ -38,7 +38,9 @@ static int load_machine(struct setup *s)
     struct agent_config *own = s->old_own = agent_config_new(c->arena);
     s->operator_token = c->token;
     s->was_interrupted = access(SETUP_STAGING_CONFIG, F_OK) == 0;
-    s->is_enrolled = access(SETUP_CONFIG, F_OK) == 0;
+    struct str text;
+    s->old_ca = read_bytes(c, SETUP_CA, &text) == 0 ? text.p : NULL;
+    s->is_enrolled = read_bytes(c, SETUP_CONFIG, &text) == 0 && text.n;
     if (read_directory(c, s->is_enrolled ? SETUP_CONFIG : NULL, &s->before))
         return -EINVAL;
     s->server_dir = config_server_dir(c->arena, s->before);
@@ -175,9 +177,10 @@ int setup_complete_plan(struct setup *s, const char *route_address)
 {
     if (apply_role_flags(s) || apply_address_flags(s, route_address) || validate_plan(s))
         return -EINVAL;
+    const bool has_lost_config = !s->is_enrolled && s->old_ca;
     if (((s->before->client.enabled && !s->after->client.enabled) ||
          !streq(s->before->datacenter, s->after->datacenter)) &&
-        setup_has_running_tasks(s))
+        !has_lost_config && setup_has_running_tasks(s))
         return err_set(&s->cli->err, -EBUSY,
                        "-no-client or another -datacenter would take this machine away from the "
                        "tasks that run on it; drain it or stop their jobs first");

@@ -64,9 +64,32 @@ static int plan_server(struct setup *s, const struct initialization *how)
     return setup_complete_plan(s, setup_default_address(c));
 }
 
+/* The state is that of a secured cluster, which keeps its CA. */
+static int check_lost_config(struct setup *s, const struct existing_cluster *e)
+{
+    struct cli *c = s->cli;
+    struct str certificate;
+    if (e->members.n > 1)
+        return err_set(&c->err, -ENOENT,
+                       "this server has lost " SETUP_CONFIG ". " REJOIN_SERVER_HINT);
+    if (read_bytes(c, SETUP_CERTIFICATE, &certificate) == 0 &&
+        !certificate_has_name(certificate.p,
+                              arena_printf(c->arena, "server.%s.nomad", s->plan.region)))
+        return err_set(&c->err, -EINVAL,
+                       "this server has lost " SETUP_CONFIG
+                       ", and its certificate is for another region. Repeat the original options, "
+                       "including -region");
+    setup_say(s, "The cluster keeps its CA. Options that you do not repeat get their defaults.");
+    return 0;
+}
+
 static int prepare_conversion(struct setup *s, struct existing_cluster *e)
 {
-    if (setup_inspect_cluster(s, e) || setup_require_single_machine(s, e))
+    if (setup_inspect_cluster(s, e))
+        return -EIO;
+    if (e->ca)
+        return check_lost_config(s, e);
+    if (setup_require_single_machine(s, e))
         return -EEXIST;
     if (e->jobs && !streq(s->before->region, s->after->region))
         return err_set(&s->cli->err, -EINVAL,
@@ -108,11 +131,10 @@ static int replace_certificate(struct setup *s, struct initialization *how)
 {
     if (setup_inspect_cluster(s, &how->existing))
         return -EIO;
-    if (how->existing.servers > 1)
+    if (how->existing.members.n > 1)
         return err_set(&s->cli->err, -ENOENT,
                        "the files in " SETUP_TLS_DIR
-                       " are missing or damaged. Run `nomad setup token -server` "
-                       "on another server, and the command that it prints on this one");
+                       " are missing or damaged. " REJOIN_SERVER_HINT);
     return how->existing.ca ? setup_initialize(s, how) : refuse_lost_state(s);
 }
 
@@ -128,7 +150,7 @@ static int update_server(struct setup *s, struct initialization *how)
     else if (setup_plan_has_changed(s))
         r = setup_install(s, &(struct setup_files){0});
     return r || setup_activate(s) || setup_ensure_root_token(s, NULL) ||
-           update_certificate_ttl(s, how->certificate_ttl);
+           setup_refresh_recovery_key(s) || update_certificate_ttl(s, how->certificate_ttl);
 }
 
 /* A restore keeps an existing CA, so it has to start without any state. Returns -EALREADY if the
@@ -164,6 +186,9 @@ static int set_up_with(struct setup *s, struct initialization *how)
         return update_server(s, how);
     const int r = how->snapshot.state ? prepare_restore(s, how->snapshot.state)
                                       : prepare_conversion(s, &how->existing);
+    if (how->snapshot.state)
+        setup_summarize_state(s, how->snapshot.state,
+                              state_acl_bootstrap_index(how->snapshot.state), &how->existing);
     if (r == -EALREADY) {
         setup_say(s, "The snapshot is not restored, because this server already has that cluster's "
                      "state. " ROLLBACK_HINT);

@@ -105,10 +105,12 @@ static int check_server(struct setup *s)
                        "servers must be able to reach %s on TCP port %lld. If all servers are "
                        "lost, use `nomad setup server -restore`",
                        nonull(s->plan.advertise), (long long)s->after->ports.rpc);
-    if (r || api_value(c, "/v1/status/leader", &leader))
-        return -EIO;
-    if (leader.type != VAL_STR || !leader.s.n)
-        return err_set(&c->err, -EAGAIN, "the cluster has no leader");
+    if (r)
+        return r;
+    if (api_value(c, "/v1/status/leader", &leader) || leader.type != VAL_STR || !leader.s.n)
+        return err_set(&c->err, -EAGAIN,
+                       "the cluster has no leader. If most servers are lost for good, or all have "
+                       "new addresses, use `nomad operator raft recover`");
     return s->info->voter
                ? 0
                : err_set(&c->err, -EAGAIN,

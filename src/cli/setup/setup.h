@@ -11,7 +11,13 @@
 #include "cli/internal.h"
 #include "cli/setup/paths.h"
 #include "cli/setup/plan.h"
+#include "raft/types.h"
 #include "rpc/messages_setup.h"
+#include "state/state.h"
+
+#define REJOIN_SERVER_HINT                                                                         \
+    "Run `nomad setup token -server` on another server, and the command that it prints on this "   \
+    "one"
 
 #define SETUP_MACHINE_FLAGS                                                                        \
     {"advertise", FLAG_TEXT, "<ip>", "Address at which other machines reach this one"},            \
@@ -33,6 +39,7 @@ struct setup {
     bool is_enrolled;                    /* An earlier run has written setup.hcl. */
     bool was_active;                     /* The service was running when the command started. */
     bool had_process;                    /* The service was running, starting or stopping. */
+    const char *old_ca;                  /* The text of the ca.pem that exists, or NULL. */
     bool was_interrupted;                /* An earlier run has left the staging file. */
     const char *operator_token;          /* The ACL token that the command was given. */
     bool changed;                        /* The command has changed the machine or the cluster. */
@@ -97,11 +104,15 @@ int setup_check_ports(struct setup *s);
 /* --- existing.c: the cluster that the machine already has --- */
 
 struct existing_cluster {
-    size_t servers, other_nodes;     /* There is no state if `servers` is 0. */
+    struct raft_config members; /* This is empty if there is no state. */
+    size_t other_nodes;
     size_t jobs, variables, volumes; /* Dead jobs are not counted. */
     const char *ca;                  /* The certificate of its CA, or NULL. */
     struct objs policies;            /* The acl_policy objects of grants.h. */
 };
+/* Fills in everything but `members`. */
+void setup_summarize_state(struct setup *s, const struct snap *snap, bool had_acls,
+                           struct existing_cluster *e);
 bool setup_has_server_state(const struct setup *s);
 /* Reads the local server's state, from the running agent or from the disk. */
 int setup_inspect_cluster(struct setup *s, struct existing_cluster *ret);

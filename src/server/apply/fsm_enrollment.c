@@ -44,6 +44,20 @@ static void count_use(struct fsm_apply *f, const struct uuid *id, const struct u
     state_upsert_join_token(f->st, &t);
 }
 
+/* Otherwise the machine could come back by repeating its command. */
+static void exhaust_tokens_of(struct fsm_apply *f, const struct uuid *key_id)
+{
+    cleanup_snap struct snap *before = state_pin(f->st);
+    struct state_iter it;
+    state_iter_all(&it, before, TABLE_JOIN_TOKENS);
+    for (const struct join_token *old; (old = state_next(&it));) {
+        struct join_token t = *old;
+        t.max_uses = (int64_t)t.used_by.n;
+        if (t.max_uses < old->max_uses && join_token_was_used_by(old, key_id))
+            state_upsert_join_token(f->st, &t);
+    }
+}
+
 static void revoke_credential(struct fsm_apply *f, const struct uuid *id)
 {
     const struct client_certificate *old = state_get_client_certificate(f->snap, id);
@@ -52,6 +66,7 @@ static void revoke_credential(struct fsm_apply *f, const struct uuid *id)
         return;
     struct client_certificate c = *old;
     c.revoked = true;
+    exhaust_tokens_of(f, id);
     state_upsert_client_certificate(f->st, &c);
 }
 

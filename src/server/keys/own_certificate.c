@@ -29,3 +29,17 @@ void server_apply_revocations(struct server *s, struct tls_config *tls, uint64_t
     if (tls_config_set_revoked(tls, revoked.items, revoked.n) == 0)
         *seen = index;
 }
+
+const char *server_setup_warning(struct server *s)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct cluster_ca *ca = state_cluster_ca(snap);
+    if (ca && !s->o->acl)
+        return WARNING_ACLS_OFF
+            ", although `nomad setup` has secured this cluster; if setup.hcl was "
+            "lost, repeat this machine's setup command";
+    if (ca && s->leader && s->o->renews_certificate && !keyring_get_kek(s->keys, &ca->kek_id, NULL))
+        return WARNING_KEK_MISSING ", so variables and certificates fail; run `nomad "
+                                   "operator root keyring import` with the recovery key";
+    return NULL;
+}

@@ -23,6 +23,31 @@ struct enrollment {
     struct err err;
 };
 
+/* Returns "" if gossip is not encrypted, and NULL if out of memory. */
+static const char *primary_gossip_key(struct server *s, struct arena *a)
+{
+    const struct gossip *gossip = regions_gossip(s);
+    cleanup_buf struct buf key = {0};
+    if (gossip && gossip_keyring(gossip)->n)
+        gossip_key_text(&gossip_keyring(gossip)->keys[0], &key);
+    return key.failed ? NULL : arena_strdup(a, nonull(key.p));
+}
+
+/* Returns 0 or -ENOMEM. */
+static int describe_membership(struct server *s, struct rpc_call *call, const struct cluster_ca *ca)
+{
+    struct setup_info_reply *reply = call->reply;
+    const struct raft_config *members = raft_host_configuration(s->raft);
+    const struct uuid id = raft_host_id(s->raft);
+    const struct raft_server *self = raft_config_find(members, &id);
+    int r = 0;
+    reply->voter = self && self->voter && keyring_get_kek(s->keys, &ca->kek_id, NULL);
+    reply->gossip_key_id = secret_digest_id(primary_gossip_key(s, call->arena));
+    for (size_t i = 0; r == 0 && i < members->n; i++)
+        r = uuids_add(call->arena, &reply->server_ids, &members->servers[i].id);
+    return r;
+}
+
 static void handle_info(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -38,7 +63,8 @@ static void handle_info(void *impl, struct rpc_call *call)
         return;
     }
     if (!reply || !(reply->ca = arena_strdup(call->arena, ca->certificate)) ||
-        server_addresses(s, call->arena, &reply->servers) < 0) {
+        server_addresses(s, call->arena, &reply->servers) < 0 ||
+        (s->raft && describe_membership(s, call, ca) < 0)) {
         rpc_fail(call, 503, "out of memory");
         return;
     }
@@ -48,12 +74,6 @@ static void handle_info(void *impl, struct rpc_call *call)
     reply->certificate_ttl = ca->certificate_ttl;
     reply->time = s->env->now(s->env);
     reply->revoked = client && client->revoked;
-    if (s->raft) {
-        const struct raft_config *members = raft_host_configuration(s->raft);
-        const struct uuid id = raft_host_id(s->raft);
-        const struct raft_server *self = raft_config_find(members, &id);
-        reply->voter = self && self->voter && keyring_get_kek(s->keys, &ca->kek_id, NULL);
-    }
     rpc_finish(call);
 }
 
@@ -136,17 +156,12 @@ static int certify_server(struct enrollment *e, const struct uuid *key_id)
 {
     const struct setup_join_args *args = e->call->args;
     struct setup_join_reply *reply = e->call->reply;
-    const struct gossip *gossip = regions_gossip(e->s);
-    cleanup_buf struct buf key = {0};
     const char *namesake = find_namesake(e->s, args);
     if (namesake)
         return err_set(&e->err, 409,
                        "the server at %s is also named \"%s\"; choose another name with -name",
                        namesake, args->name);
-    if (gossip && gossip_keyring(gossip)->n)
-        gossip_key_text(&gossip_keyring(gossip)->keys[0], &key);
-    reply->gossip_key = arena_strdup(e->call->arena, nonull(key.p));
-    if (key.failed || !reply->gossip_key ||
+    if (!(reply->gossip_key = primary_gossip_key(e->s, e->call->arena)) ||
         (args->wants_token && !(reply->management_token = issue_root_token(e, key_id, args->name))))
         return err_set(&e->err, 503, "out of memory");
     return sign_certificate(
@@ -176,7 +191,7 @@ static int prepare_join(struct enrollment *e)
     const struct setup_join_args *args = e->call->args;
     struct setup_join_reply *reply = e->call->reply;
     struct command *c = e->command;
-    c->enrollment.used_token = join_token_id(args->secret);
+    c->enrollment.used_token = secret_digest_id(args->secret);
     const struct join_token *t = state_get_join_token(e->snap, &c->enrollment.used_token);
     if (!t)
         return err_set(&e->err, 403,
@@ -200,7 +215,7 @@ static int prepare_join(struct enrollment *e)
 static void log_join(struct server *s, struct rpc_call *call, const struct fsm_result *result)
 {
     const struct setup_join_args *args = call->args;
-    const struct uuid token = join_token_id(args->secret);
+    const struct uuid token = secret_digest_id(args->secret);
     log_info("server", "machine \"%s\" has joined as a %s, with join token %s", args->name,
              join_role_text(args->server), UUID_Z(&token));
 }

@@ -16,7 +16,7 @@
 #define EXPIRED_CERTIFICATES_KEPT (NSEC_HOUR * 24 * 30)
 enum { EXPIRED_BATCH = 4096 };
 
-struct uuid join_token_id(const char *secret)
+struct uuid secret_digest_id(const char *secret)
 {
     unsigned char digest[EVP_MAX_MD_SIZE];
     struct uuid id = {{0}};
@@ -120,7 +120,7 @@ static int generate_token(struct rpc_call *call, nsec_t now)
     hex_format(bytes, sizeof(bytes), secret);
     reply->secret = secret;
     *reply->token = (struct join_token){
-        .id = join_token_id(secret),
+        .id = secret_digest_id(secret),
         .server = args->server,
         .node_pool = args->node_pool,
         .expires_at = now + (args->ttl ?: JOIN_TOKEN_TTL_DEFAULT),

@@ -7,8 +7,8 @@
 #include "server/keys/authority.h"
 #include "server/write.h"
 
-/* Returns the ID of the join token that has this secret, or zero on error. */
-struct uuid join_token_id(const char *secret);
+/* Returns a digest that identifies a random secret, such as a join token's, or zero on error. */
+struct uuid secret_digest_id(const char *secret);
 /* Works like server_command(), and also fails the call if the cluster has no CA. */
 struct command *enrollment_command(struct server *s, struct rpc_call *call,
                                    const struct snap *snap);

@@ -39,7 +39,7 @@ static void join_with(struct world *w, const struct join_token *token)
 void people_enroll_machines(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
-    const struct uuid id = join_token_id(w->join_secret);
+    const struct uuid id = secret_digest_id(w->join_secret);
     const struct join_token *token = state_get_join_token(snap, &id);
     struct rpc_call *call;
     if (token && !token->used_by.n) {

@@ -140,6 +140,7 @@ static void a_path_that_cannot_be_known_opens_the_jobs_namespace(void **state)
     struct acl_policy *p = policy_for(TEMPLATE("{{ nomadVar (env `P`) }}"));
     assert_true(allows(p, "prod", "any"));
     assert_false(allows(p, "ops", "any"));
+    assert_true(allows(policy_for(TEMPLATE("{{ nomadVar (printf `a/%s@ops` .) }}")), "ops", "a/b"));
     assert_true(allows(policy_for("\"Templates\":[{\"SourcePath\":\"f\"}]"), "prod", "any"));
 }
 

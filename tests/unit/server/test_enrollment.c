@@ -227,6 +227,16 @@ static void a_concurrent_renewal_does_not_undo_a_revocation(void **state)
     assert_refused(invoke("Setup.Renew", &args), 403, "revoked");
 }
 
+static void a_revoked_client_cannot_use_its_token_again(void **state)
+{
+    const struct setup_join_args *args = new_machine(new_token(false, 3));
+    struct setup_id_args key = {0};
+    assert_int_equal(key_pair_verify_csr(args->csr, &key.id, NULL), 0);
+    assert_true(join(args) && invoke("Setup.Revoke", &key));
+    assert_refused(join(args), 403, "revoked");
+    assert_refused(join(new_machine(args->secret)), 403, "already been used");
+}
+
 static void expired_records_are_collected_except_for_revocations(void **state)
 {
     struct setup_id_args expired, revoked;
@@ -308,6 +318,8 @@ int main(void)
             close_cluster),
         cmocka_unit_test_setup_teardown(a_concurrent_renewal_does_not_undo_a_revocation,
                                         open_cluster, close_cluster),
+        cmocka_unit_test_setup_teardown(a_revoked_client_cannot_use_its_token_again, open_cluster,
+                                        close_cluster),
         cmocka_unit_test_setup_teardown(expired_records_are_collected_except_for_revocations,
                                         open_cluster, close_cluster),
         cmocka_unit_test_setup_teardown(a_restore_does_not_revive_a_used_token, open_cluster,
