@@ -32,6 +32,7 @@ struct renewal {
     struct issued_certificate current; /* This is zero until the files have been read. */
     bool needs_check;                  /* An attempt should run although no renewal is due. */
     nsec_t next_attempt; /* A monotonic time. While `call` is set, it is its deadline. */
+    bool is_connected;   /* The servers accept this client's heartbeats. */
     unsigned failures;
     struct err last_error;
     struct rpc_call *call;         /* A client's request in flight. */
@@ -107,17 +108,22 @@ static void install_certificate(struct attempt *t, const char *certificate)
 static void on_response(struct rpc_call *call)
 {
     struct attempt *t = call->ctx;
+    const struct setup_join_reply *reply = call->reply;
     t->renewal->call = NULL;
     if (call->cancelled)
         finish_attempt(t, "the servers did not respond");
     else if (call->code)
         finish_attempt(t, call->err.text);
+    else if (isempty(reply->certificate))
+        finish_attempt(t, NULL);
     else
-        install_certificate(t, ((const struct setup_join_reply *)call->reply)->certificate);
+        install_certificate(t, reply->certificate);
     rpc_call_free(call);
 }
 
-static void request_from_leader(struct attempt *t)
+/* Servers that were recovered from an old snapshot may lack this client's record, and could not
+ * revoke it. So a client also asks whenever it has reconnected. */
+static void request_from_leader(struct attempt *t, bool is_due)
 {
     struct renewal *r = t->renewal;
     if (!(r->call = rpc_call_new(r->agent->rpc, "Setup.Renew"))) {
@@ -129,6 +135,8 @@ static void request_from_leader(struct attempt *t)
     args->certificate = t->old.certificate;
     args->csr = t->old.csr;
     args->name = r->agent->config->name;
+    if (!is_due)
+        args->unless_recorded = r->current.key_id;
     r->call->own = true;
     r->call->ctx = t;
     r->call->done = on_response;
@@ -189,8 +197,8 @@ static void start_attempt(struct renewal *r)
     const bool is_due = renewal_is_due(&r->current, now_wall());
     if (r->agent->server)
         renew_on_server(t, is_due);
-    else if (is_due)
-        request_from_leader(t);
+    else if (is_due || r->is_connected)
+        request_from_leader(t, is_due);
     else
         finish_attempt(t, NULL);
 }
@@ -203,6 +211,9 @@ static void on_renewal_tick(struct net_tick *tick, nsec_t now)
     struct renewal *r = container_of(tick, struct renewal, tick);
     if (r->agent->server)
         server_apply_revocations(r->agent->server, r->agent->tls, &r->revocations_index);
+    const bool is_connected = !r->agent->server && client_has_servers(r->agent->client);
+    r->needs_check |= is_connected && !r->is_connected;
+    r->is_connected = is_connected;
     if (r->writing || now < r->next_attempt)
         return;
     if (r->call)

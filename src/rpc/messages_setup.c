@@ -54,7 +54,8 @@ MESSAGE(setup_join_args_schema, "SetupJoinRequest", RPC_COMMON_FIELDS,
 #define S struct setup_renew_args
 MESSAGE(setup_renew_args_schema, "SetupRenewRequest", RPC_COMMON_FIELDS,
         F(1, certificate, "Certificate", NULL, FT_STR, CHG_NONE),
-        F(2, csr, "CSR", NULL, FT_STR, CHG_NONE), F(3, name, "Name", NULL, FT_STR, CHG_NONE));
+        F(2, csr, "CSR", NULL, FT_STR, CHG_NONE), F(3, name, "Name", NULL, FT_STR, CHG_NONE),
+        F(4, unless_recorded, "UnlessRecorded", NULL, FT_UUID, CHG_NONE));
 #undef S
 
 #define S struct setup_join_reply

@@ -54,6 +54,7 @@ struct setup_join_args {
 struct setup_renew_args {
     struct rpc_common c;
     const char *certificate, *csr, *name;
+    struct uuid unless_recorded; /* If this key has a record, the response has no certificate. */
 };
 /* The response of Setup.Join. Setup.Renew sets only the certificate. */
 struct setup_join_reply {

@@ -36,7 +36,7 @@ def set_up_nomad(hosts: Hosts) -> None:
 def set_up_swarm(hosts: Hosts) -> None:
     first = hosts[0]
     for number, host in enumerate(hosts):
-        host.write("/etc/systemd/system/dockerd.service", DOCKERD)
+        host.write("/etc/systemd/system/dockerd.service", DOCKERD.replace("--live-restore", ""))
         start_dockerd(host)
         request = {"ListenAddr": host.address, "RemoteAddrs": [first.address]}
         if host is not first:

@@ -211,8 +211,11 @@ def test_a_lone_server_is_repaired_after_losing_files_or_its_address(bare):
 
 def test_members_that_lost_their_configuration_keep_the_ca_and_their_tasks(bare, other):
     shell(bare, "nomad setup server; nomad var put shared/db v=secret")
-    shell(other, new_join_command(bare))
-    run_job(bare, "all", count=2, kind="system")
+    shell(other, new_join_command(bare, "-node-pool=batch") + " -datacenter=east")
+    run_job(bare, "web")
+    east = job("east", in_job='node_pool = "batch"').replace("dc1", "east").replace("raw_", "")
+    bare.run("nomad", "job", "run", "-detach", "-", stdin=east)
+    wait_until(lambda: api(bare, "/v1/job/east/allocations")[0]["ClientStatus"] == "running")
     stopped = job("denied", count=0, in_task=SHARED_TEMPLATE)
     bare.run("nomad", "job", "run", "-detach", "-", stdin=stopped)
     before = [bare.read(f"{TLS}/ca.pem"), task_processes(bare), task_processes(other)]
@@ -222,6 +225,8 @@ def test_members_that_lost_their_configuration_keep_the_ca_and_their_tasks(bare,
     shell(bare, "nomad setup server")
     assert api(bare, "/v1/acl/policies") == []
     shell(other, f": >/etc/nomad.d/setup.hcl; {new_join_command(bare)}")
+    node = node_of(bare, other)
+    assert (node["Datacenter"], node["NodePool"]) == ("east", "batch")
     assert [bare.read(f"{TLS}/ca.pem"), task_processes(bare), task_processes(other)] == before
     shell(bare, "rm -r /var/lib/nomad/server/keys; systemctl restart nomad")
     wait_until(lambda: "keyring import" in status_text(bare), what="the warning")
@@ -234,13 +239,32 @@ def test_an_old_server_joins_a_restored_cluster_only_without_its_state(bare, oth
     other.write("/root/old.base64", shell(bare, "base64 old.snap").stdout)
     other.write(SITE, 'autopilot {\n  server_stabilization_time = "1s"\n}\n')
     restore = "nomad setup server -restore=old.snap -recovery-key=old.key"
-    shell(other, f"base64 -d old.base64 >old.snap; {restore}")
+    assert_refused(other, f"base64 -d old.base64 >old.snap; {restore}", "still has a running")
+    bare.cut()
+    shell(other, restore)
+    bare.heal()
     command = new_join_command(other, "-server")
     assert_refused(bare, command, "shares no server")
     shell(bare, "systemctl stop nomad")
     assert_refused(bare, command, "shares no server")
     shell(bare, f"rm -r /var/lib/nomad/server; {command}")
     assert list(api(other, "/v1/agent/keyring/list")["Keys"].values()) == [2]
+    assert_refused(bare, f"{command} -name={other.name}", "cannot be renamed")
+    assert_refused(bare, f"{command} -bind=127.0.0.1", "loopback")
+    outdated = json.dumps([shell(bare, "nomad operator gossip keyring generate").stdout.strip()])
+    shell(bare, "systemctl stop nomad")
+    bare.write("/var/lib/nomad/server/serf.keyring", outdated)
+    assert "gossip key is outdated" in shell(bare, command).stdout
+    assert len({api(host, "/v1/setup/info")["GossipKeyID"] for host in (bare, other)}) == 1
+
+
+def test_a_client_that_joined_after_the_snapshot_can_be_revoked(bare, other):
+    shell(bare, f"nomad setup server; nomad operator snapshot save early.snap; cp {RECOVERY_KEY} k")
+    shell(other, f"{new_join_command(bare)}; systemctl stop nomad")
+    wipe(bare)
+    shell(bare, "nomad setup server -restore=early.snap -recovery-key=k")
+    shell(other, "systemctl start nomad")
+    wait_until(lambda: shell(bare, f"nomad setup revoke {other.name}"), what="the client's record")
 
 
 def test_a_cluster_that_was_made_by_hand_is_refused(server, bare, other):

@@ -20,6 +20,7 @@ RHEL9_FILES = [
     "test_exec_masks.py",
     "test_http.py",
     "test_login.py",
+    "test_setup_machine.py",
     "test_tls.py",
     "test_vault.py",
 ]

@@ -149,6 +149,11 @@ static int run_setup_revoke(struct cli *c)
                     "clients under the names that they joined with. A server cannot be revoked, "
                     "because it holds the CA's key.",
                     wanted);
+    if (!usable.n)
+        fail(c,
+             "Warning: \"%s\" has no valid certificate on record. After `setup server -restore`, a "
+             "newer one is listed only once its client has reconnected.",
+             wanted);
     for (size_t i = 0; i < others.n; i++) {
         if (api_send(c, "DELETE",
                      arena_printf(c->arena, "/v1/setup/credential/%s", others.items[i]), NULL, NULL,

@@ -25,7 +25,10 @@ void setup_summarize_state(struct setup *s, const struct snap *snap, bool had_ac
     e->volumes = snap_count(snap, TABLE_VOLUMES);
     state_iter_all(&it, snap, TABLE_NODES);
     for (const struct node *n; (n = state_next(&it));)
-        e->other_nodes += !streq(UUID_Z(&n->id), own_node);
+        if (streq(UUID_Z(&n->id), own_node))
+            e->own_node = model_copy(&node_schema, c->arena, n);
+        else
+            e->other_nodes++;
     state_iter_all(&it, snap, TABLE_JOBS);
     for (const struct job *j; (j = state_next(&it));) {
         e->jobs += j->status != JOB_DEAD;

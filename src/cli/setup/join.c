@@ -53,8 +53,7 @@ static int parse_arguments(struct cli *c, struct join *j)
 static void address_server(const struct join *j)
 {
     struct cli *c = j->setup->cli;
-    setup_use_socket(c, NULL);
-    c->address = j->url;
+    setup_use_stranger(c, j->url);
     c->timeout_ms = REQUEST_TIMEOUT_MS;
     c->tls.skip_verify = !j->ca;
     c->tls.ca_pem = j->ca;
@@ -74,9 +73,6 @@ static int authenticate_cluster(struct join *j)
     struct setup *s = j->setup;
     struct cli *c = s->cli;
     struct setup_info_reply *claimed;
-    unsetenv("NOMAD_HTTP_AUTH");
-    unsetenv("HTTPS_PROXY"); /* The agent will need a direct connection too. */
-    unsetenv("https_proxy");
     address_server(j);
     if (setup_fetch_info(c, NULL, &claimed))
         return err_set(&c->err, -ENOTCONN,
@@ -148,7 +144,6 @@ static int check_lineage(struct join *j, const struct raft_config *members)
         j->url, s->server_dir);
 }
 
-/* Clears j->is_member if this server needs the current gossip key. */
 static int compare_with_cluster(struct join *j)
 {
     struct setup *s = j->setup;
@@ -158,7 +153,6 @@ static int compare_with_cluster(struct join *j)
     if (s->was_active && setup_fetch_info(s->cli, NULL, &own) == 0) {
         for (; e.members.n < MIN(own->server_ids.n, (size_t)RAFT_SERVERS_MAX); e.members.n++)
             e.members.servers[e.members.n].id = own->server_ids.items[e.members.n];
-        j->is_member &= uuid_eq(&own->gossip_key_id, &s->info->gossip_key_id);
     } else if (setup_inspect_cluster(s, &e)) {
         return -EIO;
     }
@@ -228,6 +222,30 @@ static int enroll_machine(struct join *j)
     return (!j->keeps_state && setup_set_state_aside(s)) || setup_install(s, &files);
 }
 
+/* The servers do not know a node that they have purged, and then there is nothing to keep. */
+static int recover_node_settings(struct join *j)
+{
+    struct setup *s = j->setup;
+    struct node *node;
+    if (s->is_enrolled || !is_ca_of_token(j, s->old_ca))
+        return 0;
+    const int r = setup_fetch_own_node(s, &node);
+    return r == 0 ? setup_adopt_node(s, node) : s->cli->unavailable ? r : 0;
+}
+
+/* A server that has missed a rotation needs the token after all, to get the current gossip key. */
+static int activate_member_server(struct join *j)
+{
+    struct setup *s = j->setup;
+    const struct setup_info_reply *cluster = s->info;
+    int r = setup_activate(s);
+    if (r == 0 && cluster && !uuid_eq(&cluster->gossip_key_id, &s->info->gossip_key_id)) {
+        setup_say(s, "This server's gossip key is outdated.");
+        r = enroll_machine(j) || setup_activate(s);
+    }
+    return r || setup_ensure_root_token(s, j->token.secret);
+}
+
 static int join_cluster(struct setup *s)
 {
     struct join j = {s};
@@ -239,7 +257,8 @@ static int join_cluster(struct setup *s)
     if (r && !(r == -ENOTCONN && j.is_member))
         return r;
     if (r == 0) {
-        if (check_clock(s) || setup_probe(s->cli, s->info->rpc_addr, &j.route_address) ||
+        if (check_clock(s) || recover_node_settings(&j) ||
+            setup_probe(s->cli, s->info->rpc_addr, &j.route_address) ||
             (s->old_plan.server && compare_with_cluster(&j)))
             return -EIO;
         j.is_member &= !s->info->revoked;
@@ -255,8 +274,7 @@ static int join_cluster(struct setup *s)
         setup_say(
             s,
             "This machine has a valid certificate, so the token and its node pool are not used.");
-    return setup_activate(s) ||
-           (j.is_member && s->plan.server && setup_ensure_root_token(s, j.token.secret));
+    return j.is_member && s->plan.server ? activate_member_server(&j) : setup_activate(s);
 }
 
 static int run_setup_join(struct cli *c)

@@ -125,7 +125,20 @@ static int apply_address_flags(struct setup *s, const char *route_address)
     const bool is_found = streq(found, route_address) && !strchr(nonull(found), ':');
     if (!p->advertise && (p->server || (!s->is_enrolled && !is_found)))
         p->advertise = route_address;
+    const bool has_network =
+        specific_ip(c, s->old_plan.advertise) || (p->servers.n && specific_ip(c, route_address));
+    if (p->server && has_network &&
+        (address_is_loopback(nonull(p->bind)) || address_is_loopback(nonull(p->advertise))))
+        return err_set(&c->err, -EINVAL,
+                       "other machines cannot reach a server on a loopback address");
     return 0;
+}
+
+static bool is_current_name(const struct setup *s, const char *name)
+{
+    char host[256] = "";
+    (void)gethostname(host, sizeof(host) - 1);
+    return streq(name, isempty(s->before->name) ? host : s->before->name);
 }
 
 static int apply_role_flags(struct setup *s)
@@ -134,6 +147,8 @@ static int apply_role_flags(struct setup *s)
     struct setup_plan *p = &s->plan;
     const char **names = flag_list(c, "additional-name");
     p->name = flag_text(c, "name") ?: p->name;
+    if (s->old_plan.server && !streq(p->name, s->old_plan.name) && !is_current_name(s, p->name))
+        return err_set(&c->err, -EINVAL, "a server cannot be renamed; remove it and add it again");
     p->datacenter = flag_text(c, "datacenter") ?: p->datacenter;
     if (flag_text(c, "no-client"))
         p->no_client = flag_on(c, "no-client");
@@ -186,4 +201,19 @@ int setup_complete_plan(struct setup *s, const char *route_address)
                        "tasks that run on it; drain it or stop their jobs first");
     setup_warn_of_address(s);
     return setup_plan_has_changed(s) ? setup_check_ports(s) : 0;
+}
+
+int setup_adopt_node(struct setup *s, const struct node *n)
+{
+    const char *wanted = flag_text(s->cli, "datacenter");
+    /* A server that has restarted without the file has already moved its node to the default. */
+    if (wanted && !streq(wanted, n->datacenter) && !streq(n->datacenter, s->before->datacenter))
+        return err_set(&s->cli->err, -EINVAL,
+                       "this node is in datacenter \"%s\"; repair it before you change that",
+                       n->datacenter);
+    s->plan.name = isempty(s->before->name) ? n->name : NULL;
+    s->plan.datacenter = streq(n->datacenter, s->before->datacenter) ? NULL : n->datacenter;
+    if (!streq(n->node_pool, "default") && !streq(n->node_pool, s->before->client.node_pool))
+        s->plan.node_pool = n->node_pool;
+    return 0;
 }

@@ -20,6 +20,27 @@ void setup_use_socket(struct cli *c, const char *token)
     memset(&c->tls, 0, sizeof(c->tls));
 }
 
+void setup_use_stranger(struct cli *c, const char *url)
+{
+    unsetenv("NOMAD_HTTP_AUTH");
+    unsetenv("HTTPS_PROXY"); /* Agents need a direct connection too. */
+    unsetenv("https_proxy");
+    setup_use_socket(c, NULL);
+    c->address = url;
+    c->tls.skip_verify = true;
+}
+
+int setup_fetch_own_node(struct setup *s, struct node **ret)
+{
+    struct cli *c = s->cli;
+    const char *id = read_first_line(c, arena_printf(c->arena, "%s/client-id", s->client_dir));
+    c->token = read_first_line(c, arena_printf(c->arena, "%s/secret-id", s->client_dir));
+    if (!id || !c->token)
+        return -ENOENT;
+    const int r = api_get(c, &node_schema, arena_printf(c->arena, "/v1/node/%s", id), (void **)ret);
+    return r == 0 && !*ret ? err_set(&c->err, -ENOENT, "the response contains no node") : r;
+}
+
 int setup_put(struct cli *c, const char *path, const struct schema *schema, const void *body,
               const struct schema *reply, void *ret)
 {

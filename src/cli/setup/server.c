@@ -4,10 +4,12 @@
 #include <openssl/rand.h>
 
 #include "agent/certificate_files.h"
+#include "base/address.h"
 #include "base/base64.h"
 #include "base/name.h"
 #include "cli/setup/initialize.h"
 #include "cli/verbs.h"
+#include "net/net.h"
 #include "server/apply/command.h"
 #include "server/keys/kek_store.h"
 #include "state/enrollment.h"
@@ -15,6 +17,7 @@
 #define ROLLBACK_HINT "To roll a working cluster back, use `nomad operator snapshot restore`."
 /* The common name of a certificate, "server.REGION.nomad", has at most 64 characters. */
 enum { REGION_MAX = 51 };
+enum { SURVIVOR_TIMEOUT_MS = 3000 };
 
 static int open_backup(struct cli *c, struct initialization *how)
 {
@@ -79,8 +82,10 @@ static int check_lost_config(struct setup *s, const struct existing_cluster *e)
                        "this server has lost " SETUP_CONFIG
                        ", and its certificate is for another region. Repeat the original options, "
                        "including -region");
+    if (e->own_node && setup_adopt_node(s, e->own_node))
+        return -EINVAL;
     setup_say(s, "The cluster keeps its CA. Options that you do not repeat get their defaults.");
-    return 0;
+    return setup_complete_plan(s, s->plan.advertise);
 }
 
 static int prepare_conversion(struct setup *s, struct existing_cluster *e)
@@ -95,6 +100,10 @@ static int prepare_conversion(struct setup *s, struct existing_cluster *e)
         return err_set(&s->cli->err, -EINVAL,
                        "this machine has jobs in region \"%s\", so its region cannot be changed",
                        s->before->region);
+    if (s->old_ca)
+        setup_say(
+            s,
+            "This machine was in another cluster. It leaves that one, and starts a new cluster.");
     return e->jobs ? 0 : setup_require_no_tasks(s);
 }
 
@@ -153,17 +162,47 @@ static int update_server(struct setup *s, struct initialization *how)
            setup_refresh_recovery_key(s) || update_certificate_ttl(s, how->certificate_ttl);
 }
 
+/* Two clusters with one CA would compete for the clients. The response can only cause a refusal, so
+ * it needs no verification. */
+static int require_no_survivor(struct setup *s, const struct raft_config *members, const char *ca)
+{
+    struct cli *c = s->cli;
+    struct strs asked = {0};
+    for (size_t i = 0; i < members->n + s->plan.servers.n; i++) {
+        const char *rpc =
+            i < members->n ? members->servers[i].address : s->plan.servers.items[i - members->n];
+        const char *host = arena_str(c->arena, address_split(rpc).host);
+        struct setup_info_reply *info;
+        if (isempty(host) || strs_has(&asked, host))
+            continue;
+        strs_add(c->arena, &asked, host);
+        setup_use_stranger(
+            c, arena_printf(c->arena, "https://%s",
+                            net_with_port(c->arena, host, (unsigned)s->after->ports.http)));
+        c->timeout_ms = SURVIVOR_TIMEOUT_MS;
+        if (setup_fetch_info(c, NULL, &info) == 0 && streq(info->ca, ca))
+            return err_set(&c->err, -EEXIST,
+                           "the snapshot's cluster still has a running server at %s. To add this "
+                           "machine to it, use `nomad setup join -server`. "
+                           "To replace it, first stop all its servers and remove their state",
+                           info->http_addr);
+    }
+    return 0;
+}
+
 /* A restore keeps an existing CA, so it has to start without any state. Returns -EALREADY if the
  * snapshot's cluster is running here. */
-static int prepare_restore(struct setup *s, const struct snap *snapshot)
+static int prepare_restore(struct setup *s, const struct snapshot_file *snapshot)
 {
-    const struct cluster_ca *ca = state_cluster_ca(snapshot);
+    const struct cluster_ca *ca = state_cluster_ca(snapshot->state);
     struct existing_cluster e = {0};
     if (!s->was_interrupted && setup_inspect_cluster(s, &e))
         return -EIO;
     if (s->old_plan.server && ca && streq(e.ca, ca->certificate))
         return -EALREADY;
-    return setup_require_unused(s, &e, ROLLBACK_HINT) || setup_set_state_aside(s);
+    return setup_require_unused(s, &e, ROLLBACK_HINT) ||
+           (ca && require_no_survivor(s, &snapshot->info.config, ca->certificate)) ||
+           setup_set_state_aside(s);
 }
 
 static int set_up_with(struct setup *s, struct initialization *how)
@@ -184,7 +223,7 @@ static int set_up_with(struct setup *s, struct initialization *how)
         return -EINVAL;
     if (s->is_enrolled && !how->snapshot.state)
         return update_server(s, how);
-    const int r = how->snapshot.state ? prepare_restore(s, how->snapshot.state)
+    const int r = how->snapshot.state ? prepare_restore(s, &how->snapshot)
                                       : prepare_conversion(s, &how->existing);
     if (how->snapshot.state)
         setup_summarize_state(s, how->snapshot.state,

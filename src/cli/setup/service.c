@@ -108,29 +108,24 @@ static int check_server(struct setup *s)
     if (r)
         return r;
     if (api_value(c, "/v1/status/leader", &leader) || leader.type != VAL_STR || !leader.s.n)
-        return err_set(&c->err, -EAGAIN,
-                       "the cluster has no leader. If most servers are lost for good, or all have "
-                       "new addresses, use `nomad operator raft recover`");
+        return err_set(
+            &c->err, -EAGAIN,
+            "this server knows no leader. If most servers are lost for good, or all have "
+            "new addresses, use `nomad operator raft recover`");
     return s->info->voter
                ? 0
                : err_set(&c->err, -EAGAIN,
                          "the server is not a voter yet, or lacks the key-encryption key");
 }
 
-/* A client has no ACL token, but its node's secret may read that node. */
 static int check_node(struct setup *s)
 {
     struct cli *c = s->cli;
     struct node *node;
-    const char *id = read_first_line(c, arena_printf(c->arena, "%s/client-id", s->client_dir));
-    c->token = read_first_line(c, arena_printf(c->arena, "%s/secret-id", s->client_dir));
-    const int r =
-        id && c->token
-            ? api_get(c, &node_schema, arena_printf(c->arena, "/v1/node/%s", id), (void **)&node)
-            : -ENOENT;
+    const int r = setup_fetch_own_node(s, &node);
     if (r)
         return r == 403 ? err_set(&c->err, r, "the node has not registered") : r;
-    if (!node || node->status != NODE_READY || node->tls_enabled != s->after->tls.http)
+    if (node->status != NODE_READY || node->tls_enabled != s->after->tls.http)
         return err_set(&c->err, -EAGAIN, "the node is not ready");
     return setup_fetch_info(c, NULL, &s->info);
 }

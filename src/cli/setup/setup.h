@@ -60,6 +60,9 @@ int setup_run(struct cli *c, int (*run)(struct setup *s));
 /* Applies the flags and defaults to s->plan, and validates the result as s->after. `route_address`
  * is the address to advertise by default. */
 int setup_complete_plan(struct setup *s, const char *route_address);
+/* After the loss of setup.hcl, puts the node's name, datacenter and pool into s->plan, because its
+ * jobs depend on them. */
+int setup_adopt_node(struct setup *s, const struct node *n);
 
 /* --- files.c --- */
 
@@ -104,7 +107,8 @@ int setup_check_ports(struct setup *s);
 /* --- existing.c: the cluster that the machine already has --- */
 
 struct existing_cluster {
-    struct raft_config members; /* This is empty if there is no state. */
+    struct raft_config members;  /* This is empty if there is no state. */
+    const struct node *own_node; /* This machine's node, or NULL. */
     size_t other_nodes;
     size_t jobs, variables, volumes; /* Dead jobs are not counted. */
     const char *ca;                  /* The certificate of its CA, or NULL. */
@@ -129,6 +133,11 @@ int setup_set_state_aside(struct setup *s);
 
 /* Sends further requests to the local agent's socket, with this ACL token. */
 void setup_use_socket(struct cli *c, const char *token);
+/* Sends further requests to an HTTPS address, directly, without verification and without
+ * credentials. */
+void setup_use_stranger(struct cli *c, const char *url);
+/* Reads this machine's node. A client has no ACL token, but its node's secret allows that. */
+int setup_fetch_own_node(struct setup *s, struct node **ret);
 /* Sends `body`, including its secrets, with PUT. `reply` and `ret` may be NULL. */
 int setup_put(struct cli *c, const char *path, const struct schema *schema, const void *body,
               const struct schema *reply, void *ret);

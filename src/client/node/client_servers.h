@@ -18,5 +18,3 @@ uint64_t client_retry_ms(struct client *c);
 void client_register_again(struct client *c);
 /* The timer callback: sends a heartbeat, or a registration if one is due. `user` is the client. */
 void client_on_heartbeat_timer(void *user);
-/* Returns whether the node is registered and its last heartbeat has succeeded. */
-bool client_has_servers(const struct client *c);

@@ -182,7 +182,9 @@ static int check_token(struct enrollment *e, const struct join_token *t, struct 
     if (key_pair_verify_csr(args->csr, ret_key_id, &e->err) < 0)
         return 400;
     if (!join_token_has_use_for(t, ret_key_id))
-        return err_set(&e->err, 403, "the join token has already been used; " NEW_TOKEN_HINT);
+        return err_set(&e->err, 403,
+                       "the join token has already been used, or a revocation has canceled "
+                       "it; " NEW_TOKEN_HINT);
     return check_name(e, args->name);
 }
 
@@ -258,7 +260,12 @@ static void handle_join(void *impl, struct rpc_call *call)
 
 static void handle_renew(void *impl, struct rpc_call *call)
 {
-    enroll(impl, call, prepare_renewal, NULL);
+    const struct setup_renew_args *args = call->args;
+    cleanup_snap struct snap *snap = state_pin(((struct server *)impl)->state);
+    if (state_get_client_certificate(snap, &args->unless_recorded) && rpc_reply(call))
+        rpc_finish(call);
+    else
+        enroll(impl, call, prepare_renewal, NULL);
 }
 
 static const struct rpc_method methods[] = {
