@@ -432,7 +432,7 @@ static void keep_autopilot(struct server *s, const struct snap *snap, struct com
 {
     const struct autopilot_config *now = state_autopilot_config(snap);
     if (now->modify_index || !s->o->autopilot.last_contact_threshold ||
-        model_equal(&autopilot_config_schema, now, &s->o->autopilot, false))
+        model_equal(&autopilot_config_schema, now, &s->o->autopilot, true))
         return;
     c->autopilot_config.config = (struct autopilot_config *)&s->o->autopilot;
     (void)server_write_internal(s, c); /* has said why not; the next leader tries again */
