@@ -19,8 +19,9 @@ struct setup_info_reply {
     struct strs servers;     /* The RPC addresses of all servers. */
     struct uuids server_ids; /* Their Raft IDs, which tell a restored cluster from the original. */
     struct uuid gossip_key_id; /* A digest of the primary gossip key. */
-    bool voter;                /* This server is a voter, and has the key that it needs to sign. */
-    bool revoked;              /* The key in the request is revoked. */
+    bool voter;   /* This server is a voter at its current address, and has the key that it needs to
+                     sign. */
+    bool revoked; /* The key in the request is revoked. */
 };
 /* The request of Setup.Configure. */
 struct setup_configure_args {

@@ -79,10 +79,12 @@ def test_one_command_on_each_machine_gives_a_secure_cluster(site):
         assert text in site.output
     voters = sorted(s["Address"] for s in raft_servers(site.first) if s["Voter"])
     assert voters == [f"{host.address}:4647" for host in site.servers]
+    wait_until(lambda: list(api(site.first, "/v1/agent/keyring/list")["Keys"].values()) == [3])
     for server in site.servers:
         shown = shell(server, commands("getting-started.md", "verify")).stdout
         assert (shown.count("alive"), shown.count("ready")) == (3, 5)
-    assert list(api(site.first, "/v1/agent/keyring/list")["Keys"].values()) == [3]
+    autopilot = api(site.first, "/v1/operator/autopilot/configuration")
+    assert autopilot["ServerStabilizationTime"] == "5s"
     for host in site.all:
         agent = https_agent(site, host)
         assert agent.get("/v1/jobs") == []
@@ -212,5 +214,5 @@ def test_all_servers_are_recovered_from_a_snapshot_and_the_recovery_key(site):
     rotate = "k=$(nomad operator gossip keyring generate); for verb in install use; do"
     shell(first, f"{rotate} nomad operator gossip keyring $verb $k; done")
     assert "Add a third" in shell(client, new_join_command(first, "-server")).stdout
-    assert 2 in api(first, "/v1/agent/keyring/list")["Keys"].values()
+    wait_until(lambda: 2 in api(first, "/v1/agent/keyring/list")["Keys"].values())
     assert task_processes(client) == tasks

@@ -237,7 +237,6 @@ def test_an_old_server_joins_a_restored_cluster_only_without_its_state(bare, oth
     shell(bare, "nomad setup server; nomad operator snapshot save old.snap")
     other.write("/root/old.key", bare.read(RECOVERY_KEY))
     other.write("/root/old.base64", shell(bare, "base64 old.snap").stdout)
-    other.write(SITE, 'autopilot {\n  server_stabilization_time = "1s"\n}\n')
     restore = "nomad setup server -restore=old.snap -recovery-key=old.key"
     assert_refused(other, f"base64 -d old.base64 >old.snap; {restore}", "still has a running")
     bare.cut()
@@ -248,7 +247,7 @@ def test_an_old_server_joins_a_restored_cluster_only_without_its_state(bare, oth
     shell(bare, "systemctl stop nomad")
     assert_refused(bare, command, "shares no server")
     shell(bare, f"rm -r /var/lib/nomad/server; {command}")
-    assert list(api(other, "/v1/agent/keyring/list")["Keys"].values()) == [2]
+    wait_until(lambda: list(api(other, "/v1/agent/keyring/list")["Keys"].values()) == [2])
     assert_refused(bare, f"{command} -name={other.name}", "cannot be renamed")
     assert_refused(bare, f"{command} -bind=127.0.0.1", "loopback")
     outdated = json.dumps([shell(bare, "nomad operator gossip keyring generate").stdout.strip()])

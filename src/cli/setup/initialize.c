@@ -90,6 +90,10 @@ static int start_staging(struct setup *s, const struct initialization *how)
 {
     const bool pauses = how->snapshot.state || !how->existing.jobs || how->existing.policies.n;
     const char *text = setup_plan_render_staging(s->cli->arena, &s->plan, pauses);
+    /* Each `setup join -server` waits this long. The first leader stores the value in the state. */
+    if (!agent_config_names(s->before, "autopilot"))
+        text = arena_printf(s->cli->arena,
+                            "%s\nautopilot {\n  server_stabilization_time = \"5s\"\n}\n", text);
     setup_use_socket(s->cli, NULL);
     return setup_stop_agent(s) || setup_write_file(s, SETUP_STAGING_CONFIG, text) ||
            setup_start_agent(s) || setup_wait(s, "the server to start", check_keys);

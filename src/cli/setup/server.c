@@ -225,7 +225,7 @@ static int set_up_with(struct setup *s, struct initialization *how)
         return update_server(s, how);
     const int r = how->snapshot.state ? prepare_restore(s, &how->snapshot)
                                       : prepare_conversion(s, &how->existing);
-    if (how->snapshot.state)
+    if (r == 0 && how->snapshot.state)
         setup_summarize_state(s, how->snapshot.state,
                               state_acl_bootstrap_index(how->snapshot.state), &how->existing);
     if (r == -EALREADY) {

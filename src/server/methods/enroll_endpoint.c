@@ -41,7 +41,8 @@ static int describe_membership(struct server *s, struct rpc_call *call, const st
     const struct uuid id = raft_host_id(s->raft);
     const struct raft_server *self = raft_config_find(members, &id);
     int r = 0;
-    reply->voter = self && self->voter && keyring_get_kek(s->keys, &ca->kek_id, NULL);
+    reply->voter = self && self->voter && streq(self->address, s->o->rpc_addr) &&
+                   keyring_get_kek(s->keys, &ca->kek_id, NULL);
     reply->gossip_key_id = secret_digest_id(primary_gossip_key(s, call->arena));
     for (size_t i = 0; r == 0 && i < members->n; i++)
         r = uuids_add(call->arena, &reply->server_ids, &members->servers[i].id);
