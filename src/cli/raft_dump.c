@@ -171,7 +171,8 @@ static int show_state(struct cli *c, const struct stored_log *log)
     struct state *state = state_new();
     if (!state)
         return fail(c, "out of memory");
-    int r = server_replay(log->dir, &log->boot, (uint64_t)index, state, &c->err);
+    struct raft_boot boot = log->boot;
+    int r = server_replay(log->dir, &boot, (uint64_t)index, state, &c->err);
     if (r == 0) {
         cleanup_snap struct snap *snap = state_pin(state);
         r = dump_state(c, &(struct state_dump){.state = snap});

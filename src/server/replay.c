@@ -8,13 +8,12 @@
 #include "server/machine.h"
 #include "server/server_internal.h"
 
-static int replay_snapshot(struct server *s, const char *dir, const struct raft_boot *boot,
+static int replay_snapshot(struct server *s, const char *dir, struct raft_boot *boot,
                            struct err *err)
 {
     struct raft_source *source = NULL;
-    struct raft_config config;
     int r = raft_source_open(&raft_fs_real, dir, boot->snap_index, boot->snap_term,
-                             RAFT_SNAPSHOT_KEPT, &config, &source, err);
+                             RAFT_SNAPSHOT_KEPT, &boot->snap_config, &source, err);
     if (r < 0)
         return r;
     void *image = server_machine.image_read(source, err);
@@ -42,8 +41,8 @@ static int replay_entry(struct server *s, const struct raft_entry *e, struct err
     return 0;
 }
 
-int server_replay(const char *dir, const struct raft_boot *boot, uint64_t last_index,
-                  struct state *state, struct err *err)
+int server_replay(const char *dir, struct raft_boot *boot, uint64_t last_index, struct state *state,
+                  struct err *err)
 {
     static const struct server_options options;
     cleanup_arena struct arena *a = arena_new(0);

@@ -6,7 +6,8 @@
 #include "state/state.h"
 
 /* Loads the snapshot that `boot` names from the Raft directory into the empty `state`, and applies
- * the entries up to `last_index`. It writes no file. Returns -ERANGE if that index lies before the
- * snapshot or after the log, and another negative errno if something cannot be read. */
-int server_replay(const char *dir, const struct raft_boot *boot, uint64_t last_index,
-                  struct state *state, struct err *err);
+ * the entries up to `last_index`. It fills boot->snap_config and writes no file. Returns -ERANGE if
+ * that index lies before the snapshot or after the log, and another negative errno if something
+ * cannot be read. */
+int server_replay(const char *dir, struct raft_boot *boot, uint64_t last_index, struct state *state,
+                  struct err *err);

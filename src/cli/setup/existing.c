@@ -70,9 +70,11 @@ static int inspect_directory(struct setup *s, const char *dir, struct existing_c
         return r == -EBUSY ? err_set(err, r, "an agent is using %s; stop it first", dir)
                            : refuse_unreadable(s, r);
     struct state *state = state_new();
-    if ((r = state ? find_members(&boot, &e->members) : -ENOMEM) < 0)
-        err_errno(err, r, "cannot read %s", dir);
-    else if ((r = server_replay(dir, &boot, boot.snap_index + boot.n_entries, state, err)) == 0) {
+    r = state ? server_replay(dir, &boot, boot.snap_index + boot.n_entries, state, err)
+              : err_errno(err, -ENOMEM, "cannot read %s", dir);
+    if (r == 0 && (r = find_members(&boot, &e->members)) < 0)
+        err_errno(err, r, "cannot read the list of servers");
+    if (r == 0) {
         cleanup_snap struct snap *snap = state_pin(state);
         setup_summarize_state(s, snap, s->before->acl.enabled, e);
     }
