@@ -233,6 +233,36 @@ def test_members_that_lost_their_configuration_keep_the_ca_and_their_tasks(bare,
     assert shell(bare, "nomad doctor", check=False).returncode == 2
 
 
+def test_nodes_keep_their_datacenter_after_losing_all_setup_files(bare, other):
+    def states():
+        return [(a["DesiredStatus"], a["ClientStatus"]) for a in api(bare, "/v1/allocations")]
+
+    shell(bare, f"nomad setup server -datacenter=east; cp {RECOVERY_KEY} east.key")
+    shell(other, new_join_command(bare) + " -datacenter=east")
+    east = job("east", kind="system").replace("dc1", "east").replace("raw_", "")
+    bare.run("nomad", "job", "run", "-detach", "-", stdin=east)
+    wait_until(lambda: states() == [("run", "running")] * 2, what="the system job")
+    before = [task_processes(bare), task_processes(other)]
+    shell(bare, "nomad operator snapshot save east.snap")
+    lose = f"systemctl stop nomad; rm -r /etc/nomad.d/setup.hcl {TLS}"
+    restore = "nomad setup server -restore=east.snap -recovery-key=east.key"
+    shell(bare, f"{lose} /var/lib/nomad/server; {restore}")
+    assert node_of(bare, bare)["Datacenter"] == "east"
+    assert "[INFO]" not in shell(bare, f"{lose}; nomad setup server -datacenter=east").stderr
+    shell(other, f"{lose}; {new_join_command(bare)}")
+    assert [node["Datacenter"] for node in api(bare, "/v1/nodes")] == ["east"] * 2
+    assert states() == [("run", "running")] * 2
+    assert [task_processes(bare), task_processes(other)] == before
+    assert shell(bare, f"nomad setup revoke {other.name}").stdout.count("Revoked") == 2
+
+
+def test_conversion_grants_variables_that_do_not_exist_yet(bare):
+    start_alone(bare)
+    waiting = job("waiting", count=0, in_task=SHARED_TEMPLATE)
+    bare.run("nomad", "job", "run", "-detach", "-", stdin=waiting)
+    assert "setup-job-waiting-" in shell(bare, "nomad setup server").stdout
+
+
 def test_an_old_server_joins_a_restored_cluster_only_without_its_state(bare, other):
     shell(bare, "nomad setup server; nomad operator snapshot save old.snap")
     other.write("/root/old.key", bare.read(RECOVERY_KEY))

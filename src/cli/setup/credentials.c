@@ -111,8 +111,25 @@ static bool is_now_server(struct cli *c, const struct objs *clients, const char 
     return false;
 }
 
-/* A name can belong to several machines, or to the earlier keys of one. Only certificates that are
- * still usable make it ambiguous. */
+static bool is_usable(const struct client_certificate *client)
+{
+    return !client->revoked && client->expires_at > now_wall();
+}
+
+/* A name can belong to several machines, or to the keys of one that has joined several times. */
+static bool names_one_machine(const struct objs *clients, const char *name)
+{
+    const char *address = NULL;
+    OBJS_FOR (const struct client_certificate, client, *clients) {
+        if (!streq(client->name, name) || !is_usable(client))
+            continue;
+        if (isempty(client->address) || (address && !streq(address, client->address)))
+            return false;
+        address = client->address;
+    }
+    return address != NULL;
+}
+
 static int run_setup_revoke(struct cli *c)
 {
     const char *wanted = c->args[0];
@@ -133,16 +150,15 @@ static int run_setup_revoke(struct cli *c)
         }
     OBJS_FOR (const struct client_certificate, client, list->clients)
         if (streq(client->name, wanted) || matches_id(&client->key_id, wanted))
-            strs_add(c->arena,
-                     client->revoked || client->expires_at <= now_wall() ? &others : &usable,
+            strs_add(c->arena, is_usable(client) ? &usable : &others,
                      arena_strdup(c->arena, UUID_Z(&client->key_id)));
-    if (usable.n > 1)
+    if (usable.n > 1 && (is_token || !names_one_machine(&list->clients, wanted)))
         return fail(c,
                     "\"%s\" is ambiguous. Give one of these IDs, whose addresses `nomad setup "
                     "status` shows:\n%s",
                     wanted, strs_text(c, &usable, "\n"));
-    if (usable.n)
-        strs_add(c->arena, &others, usable.items[0]);
+    for (size_t i = 0; i < usable.n; i++)
+        strs_add(c->arena, &others, usable.items[i]);
     if (!others.n)
         return fail(c,
                     "No client or join token matches \"%s\". `nomad setup status` lists the "

@@ -4,6 +4,7 @@
 
 #include "agent/listen.h"
 #include "base/dir.h"
+#include "base/log.h"
 #include "cli/setup/grants.h"
 #include "cli/setup/setup.h"
 #include "cli/stored_files.h"
@@ -32,7 +33,7 @@ void setup_summarize_state(struct setup *s, const struct snap *snap, bool had_ac
     state_iter_all(&it, snap, TABLE_JOBS);
     for (const struct job *j; (j = state_next(&it));) {
         e->jobs += j->status != JOB_DEAD;
-        const bool may_lose_access = !had_acls && !e->ca && e->variables && isempty(j->parent_id);
+        const bool may_lose_access = !had_acls && !e->ca && isempty(j->parent_id);
         struct acl_policy *policy = may_lose_access ? setup_policy_for_job(c->arena, j) : NULL;
         if (policy)
             objs_add(c->arena, &e->policies, policy);
@@ -69,6 +70,7 @@ static int inspect_directory(struct setup *s, const char *dir, struct existing_c
     if (r < 0)
         return r == -EBUSY ? err_set(err, r, "an agent is using %s; stop it first", dir)
                            : refuse_unreadable(s, r);
+    log_set_level(LOGL_WARN); /* The replay would report past events as new. */
     struct state *state = state_new();
     r = state ? server_replay(dir, &boot, boot.snap_index + boot.n_entries, state, err)
               : err_errno(err, -ENOMEM, "cannot read %s", dir);

@@ -182,7 +182,8 @@ static int inspect_membership(struct join *j)
     return 0;
 }
 
-/* A member that has lost setup.hcl is recognized by its CA, and keeps its state and its tasks. */
+/* A member that has lost setup.hcl is recognized by its CA or its node, and keeps its state and its
+ * tasks. */
 static int check_newcomer(struct join *j)
 {
     struct setup *s = j->setup;
@@ -196,7 +197,8 @@ static int check_newcomer(struct join *j)
                                 "Clusters do not merge. Stop the jobs and delete the rest, or make "
                                 "this machine the first "
                                 "server with `nomad setup server`.") ||
-           (!s->is_enrolled && !is_ca_of_token(j, s->old_ca) && setup_require_no_tasks(s));
+           (!s->is_enrolled && !s->has_adopted_node && !is_ca_of_token(j, s->old_ca) &&
+            setup_require_no_tasks(s));
 }
 
 /* A server without state keeps its key, so that a token which an interrupted run has used works
@@ -227,7 +229,9 @@ static int recover_node_settings(struct join *j)
 {
     struct setup *s = j->setup;
     struct node *node;
-    if (s->is_enrolled || !is_ca_of_token(j, s->old_ca))
+    const bool may_be_member =
+        s->old_ca ? is_ca_of_token(j, s->old_ca) : setup_has_running_tasks(s);
+    if (s->is_enrolled || !may_be_member)
         return 0;
     const int r = setup_fetch_own_node(s, &node);
     return r == 0 ? setup_adopt_node(s, node) : s->cli->unavailable ? r : 0;
@@ -265,7 +269,7 @@ static int join_cluster(struct setup *s)
         plan_servers(s);
     }
     s->plan.server = j.token.server;
-    if (setup_complete_plan(s, j.route_address))
+    if (setup_complete_plan(s, j.route_address) || setup_check_running_tasks(s))
         return -EINVAL;
     if (j.is_member ? setup_plan_has_changed(s) && setup_install(s, &(struct setup_files){0})
                     : enroll_machine(&j))

@@ -192,15 +192,20 @@ int setup_complete_plan(struct setup *s, const char *route_address)
 {
     if (apply_role_flags(s) || apply_address_flags(s, route_address) || validate_plan(s))
         return -EINVAL;
-    const bool has_lost_config = !s->is_enrolled && s->old_ca;
+    setup_warn_of_address(s);
+    return setup_plan_has_changed(s) ? setup_check_ports(s) : 0;
+}
+
+int setup_check_running_tasks(struct setup *s)
+{
+    const bool has_lost_config = !s->is_enrolled && (s->old_ca || s->has_adopted_node);
     if (((s->before->client.enabled && !s->after->client.enabled) ||
          !streq(s->before->datacenter, s->after->datacenter)) &&
         !has_lost_config && setup_has_running_tasks(s))
         return err_set(&s->cli->err, -EBUSY,
                        "-no-client or another -datacenter would take this machine away from the "
                        "tasks that run on it; drain it or stop their jobs first");
-    setup_warn_of_address(s);
-    return setup_plan_has_changed(s) ? setup_check_ports(s) : 0;
+    return 0;
 }
 
 int setup_adopt_node(struct setup *s, const struct node *n)
@@ -211,6 +216,7 @@ int setup_adopt_node(struct setup *s, const struct node *n)
         return err_set(&s->cli->err, -EINVAL,
                        "this node is in datacenter \"%s\"; repair it before you change that",
                        n->datacenter);
+    s->has_adopted_node = true;
     s->plan.name = isempty(s->before->name) ? n->name : NULL;
     s->plan.datacenter = streq(n->datacenter, s->before->datacenter) ? NULL : n->datacenter;
     if (!streq(n->node_pool, "default") && !streq(n->node_pool, s->before->client.node_pool))

@@ -67,6 +67,15 @@ static int plan_server(struct setup *s, const struct initialization *how)
     return setup_complete_plan(s, setup_default_address(c));
 }
 
+/* Without setup.hcl, only the cluster's state has the settings of this machine's node. */
+static int keep_node_settings(struct setup *s, const struct existing_cluster *e)
+{
+    if (!s->is_enrolled && e->own_node &&
+        (setup_adopt_node(s, e->own_node) || setup_complete_plan(s, s->plan.advertise)))
+        return -EINVAL;
+    return setup_check_running_tasks(s);
+}
+
 /* The state is that of a secured cluster, which keeps its CA. */
 static int check_lost_config(struct setup *s, const struct existing_cluster *e)
 {
@@ -82,10 +91,10 @@ static int check_lost_config(struct setup *s, const struct existing_cluster *e)
                        "this server has lost " SETUP_CONFIG
                        ", and its certificate is for another region. Repeat the original options, "
                        "including -region");
-    if (e->own_node && setup_adopt_node(s, e->own_node))
+    if (keep_node_settings(s, e))
         return -EINVAL;
     setup_say(s, "The cluster keeps its CA. Options that you do not repeat get their defaults.");
-    return setup_complete_plan(s, s->plan.advertise);
+    return 0;
 }
 
 static int prepare_conversion(struct setup *s, struct existing_cluster *e)
@@ -94,7 +103,7 @@ static int prepare_conversion(struct setup *s, struct existing_cluster *e)
         return -EIO;
     if (e->ca)
         return check_lost_config(s, e);
-    if (setup_require_single_machine(s, e))
+    if (setup_require_single_machine(s, e) || setup_check_running_tasks(s))
         return -EEXIST;
     if (e->jobs && !streq(s->before->region, s->after->region))
         return err_set(&s->cli->err, -EINVAL,
@@ -150,7 +159,9 @@ static int replace_certificate(struct setup *s, struct initialization *how)
 static int update_server(struct setup *s, struct initialization *how)
 {
     struct certificate_files files;
-    int r = 0;
+    int r = setup_check_running_tasks(s);
+    if (r)
+        return r;
     if (!setup_has_server_state(s))
         r = refuse_lost_state(s);
     else if (s->was_interrupted ||
@@ -192,15 +203,18 @@ static int require_no_survivor(struct setup *s, const struct raft_config *member
 
 /* A restore keeps an existing CA, so it has to start without any state. Returns -EALREADY if the
  * snapshot's cluster is running here. */
-static int prepare_restore(struct setup *s, const struct snapshot_file *snapshot)
+static int prepare_restore(struct setup *s, struct initialization *how)
 {
+    const struct snapshot_file *snapshot = &how->snapshot;
     const struct cluster_ca *ca = state_cluster_ca(snapshot->state);
     struct existing_cluster e = {0};
     if (!s->was_interrupted && setup_inspect_cluster(s, &e))
         return -EIO;
     if (s->old_plan.server && ca && streq(e.ca, ca->certificate))
         return -EALREADY;
-    return setup_require_unused(s, &e, ROLLBACK_HINT) ||
+    setup_summarize_state(s, snapshot->state, state_acl_bootstrap_index(snapshot->state),
+                          &how->existing);
+    return setup_require_unused(s, &e, ROLLBACK_HINT) || keep_node_settings(s, &how->existing) ||
            (ca && require_no_survivor(s, &snapshot->info.config, ca->certificate)) ||
            setup_set_state_aside(s);
 }
@@ -223,11 +237,8 @@ static int set_up_with(struct setup *s, struct initialization *how)
         return -EINVAL;
     if (s->is_enrolled && !how->snapshot.state)
         return update_server(s, how);
-    const int r = how->snapshot.state ? prepare_restore(s, &how->snapshot)
-                                      : prepare_conversion(s, &how->existing);
-    if (r == 0 && how->snapshot.state)
-        setup_summarize_state(s, how->snapshot.state,
-                              state_acl_bootstrap_index(how->snapshot.state), &how->existing);
+    const int r =
+        how->snapshot.state ? prepare_restore(s, how) : prepare_conversion(s, &how->existing);
     if (r == -EALREADY) {
         setup_say(s, "The snapshot is not restored, because this server already has that cluster's "
                      "state. " ROLLBACK_HINT);

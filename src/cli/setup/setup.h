@@ -17,7 +17,8 @@
 
 #define REJOIN_SERVER_HINT                                                                         \
     "Run `nomad setup token -server` on another server, and the command that it prints on this "   \
-    "one"
+    "one. If most servers have lost their files, there is no leader: stop all servers, and run "   \
+    "`nomad operator raft recover` and `nomad setup server` on one of them"
 
 #define SETUP_MACHINE_FLAGS                                                                        \
     {"advertise", FLAG_TEXT, "<ip>", "Address at which other machines reach this one"},            \
@@ -41,6 +42,7 @@ struct setup {
     bool had_process;                    /* The service was running, starting or stopping. */
     const char *old_ca;                  /* The text of the ca.pem that exists, or NULL. */
     bool was_interrupted;                /* An earlier run has left the staging file. */
+    bool has_adopted_node;               /* See setup_adopt_node(). */
     const char *operator_token;          /* The ACL token that the command was given. */
     bool changed;                        /* The command has changed the machine or the cluster. */
     struct agent_config *before, *after; /* The whole configuration, with old_plan and with plan. */
@@ -60,6 +62,8 @@ int setup_run(struct cli *c, int (*run)(struct setup *s));
 /* Applies the flags and defaults to s->plan, and validates the result as s->after. `route_address`
  * is the address to advertise by default. */
 int setup_complete_plan(struct setup *s, const char *route_address);
+/* Refuses a completed plan that would make the node unsuitable for its running tasks. */
+int setup_check_running_tasks(struct setup *s);
 /* After the loss of setup.hcl, puts the node's name, datacenter and pool into s->plan, because its
  * jobs depend on them. */
 int setup_adopt_node(struct setup *s, const struct node *n);
