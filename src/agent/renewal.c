@@ -32,7 +32,8 @@ struct renewal {
     struct issued_certificate current; /* This is zero until the files have been read. */
     bool needs_check;                  /* An attempt should run although no renewal is due. */
     nsec_t next_attempt; /* A monotonic time. While `call` is set, it is its deadline. */
-    bool is_connected;   /* The servers accept this client's heartbeats. */
+    unsigned
+        registration; /* The number of the node's registration, or 0 while it is disconnected. */
     unsigned failures;
     struct err last_error;
     struct rpc_call *call;         /* A client's request in flight. */
@@ -122,7 +123,7 @@ static void on_response(struct rpc_call *call)
 }
 
 /* Servers that were recovered from an old snapshot may lack this client's record, and could not
- * revoke it. So a client also asks whenever it has reconnected. */
+ * revoke it. So a client also asks whenever it has reconnected or registered again. */
 static void request_from_leader(struct attempt *t, bool is_due)
 {
     struct renewal *r = t->renewal;
@@ -197,7 +198,7 @@ static void start_attempt(struct renewal *r)
     const bool is_due = renewal_is_due(&r->current, now_wall());
     if (r->agent->server)
         renew_on_server(t, is_due);
-    else if (is_due || r->is_connected)
+    else if (is_due || r->registration)
         request_from_leader(t, is_due);
     else
         finish_attempt(t, NULL);
@@ -212,8 +213,9 @@ static void on_renewal_tick(struct net_tick *tick, nsec_t now)
     if (r->agent->server)
         server_apply_revocations(r->agent->server, r->agent->tls, &r->revocations_index);
     const bool is_connected = !r->agent->server && client_has_servers(r->agent->client);
-    r->needs_check |= is_connected && !r->is_connected;
-    r->is_connected = is_connected;
+    const unsigned registration = is_connected ? client_registration_count(r->agent->client) : 0;
+    r->needs_check |= registration && registration != r->registration;
+    r->registration = registration;
     if (r->writing || now < r->next_attempt)
         return;
     if (r->call)

@@ -144,6 +144,8 @@ const char *client_orphans_warning(const struct client *c);
 nsec_t client_heartbeat(const struct client *c, nsec_t *ret_last);
 /* Returns whether the node is registered and its last heartbeat has succeeded. */
 bool client_has_servers(const struct client *c);
+/* Returns how often the node has registered. It does so again after a snapshot restore. */
+unsigned client_registration_count(const struct client *c);
 /* Why the servers do not take its heartbeats, NULL if they do; and when they were heard last, or
  * the client began (monotonic). */
 const char *client_trouble(const struct client *c, nsec_t *ret_heard);

@@ -249,10 +249,14 @@ def test_nodes_keep_their_datacenter_after_losing_all_setup_files(bare, other):
     shell(bare, f"{lose} /var/lib/nomad/server; {restore}")
     assert node_of(bare, bare)["Datacenter"] == "east"
     assert "[INFO]" not in shell(bare, f"{lose}; nomad setup server -datacenter=east").stderr
-    shell(other, f"{lose}; {new_join_command(bare)}")
+    command = new_join_command(bare, "-node-pool=batch")
+    assert "stays in its node pool" in shell(other, f"{lose}; {command}").stdout
     assert [node["Datacenter"] for node in api(bare, "/v1/nodes")] == ["east"] * 2
     assert states() == [("run", "running")] * 2
     assert [task_processes(bare), task_processes(other)] == before
+    # The snapshot lacks the client's second certificate, and the outage is too short to notice.
+    shell(bare, f"{lose} /var/lib/nomad/server; {restore}")
+    wait_until(lambda: shell(bare, "nomad setup status").stdout.count(other.name) == 2)
     assert shell(bare, f"nomad setup revoke {other.name}").stdout.count("Revoked") == 2
 
 

@@ -116,14 +116,15 @@ static bool is_usable(const struct client_certificate *client)
     return !client->revoked && client->expires_at > now_wall();
 }
 
-/* A name can belong to several machines, or to the keys of one that has joined several times. */
+/* A name can belong to several machines, or to the keys of one that has joined several times. A
+ * record that was recovered after a restore has no address. */
 static bool names_one_machine(const struct objs *clients, const char *name)
 {
     const char *address = NULL;
     OBJS_FOR (const struct client_certificate, client, *clients) {
-        if (!streq(client->name, name) || !is_usable(client))
+        if (!streq(client->name, name) || !is_usable(client) || isempty(client->address))
             continue;
-        if (isempty(client->address) || (address && !streq(address, client->address)))
+        if (address && !streq(address, client->address))
             return false;
         address = client->address;
     }

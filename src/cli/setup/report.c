@@ -84,6 +84,9 @@ static void report_member(struct setup *s)
               s->plan.server
                   ? "\n`nomad setup token` creates more join tokens. `nomad setup access` connects "
                     "a laptop or a CI system."
+              : access(SETUP_MANAGEMENT_TOKEN, F_OK) == 0
+                  ? "\nWarning: this client still has a server's credentials, such "
+                    "as " SETUP_MANAGEMENT_TOKEN ". Delete them."
                   : "\nA client holds no ACL token. Run commands on a server, or set NOMAD_TOKEN.");
 }
 

@@ -129,7 +129,11 @@ int setup_enroll(struct setup *s, const char *secret, bool wants_token, struct s
         files->management_token = reply->management_token;
     if (!isempty(reply->gossip_key))
         s->plan.gossip_key = reply->gossip_key;
-    if (!isempty(reply->node_pool))
+    if (isempty(reply->node_pool) || streq(reply->node_pool, s->after->client.node_pool))
+        return 0;
+    if (setup_has_running_tasks(s))
+        setup_say(s, "This node stays in its node pool, because tasks run on it.");
+    else
         s->plan.node_pool = reply->node_pool;
     return 0;
 }

@@ -17,8 +17,8 @@
 
 #define REJOIN_SERVER_HINT                                                                         \
     "Run `nomad setup token -server` on another server, and the command that it prints on this "   \
-    "one. If most servers have lost their files, there is no leader: stop all servers, and run "   \
-    "`nomad operator raft recover` and `nomad setup server` on one of them"
+    "one. If most servers have lost their files, stop all servers. Then run `nomad operator raft " \
+    "recover -yes DATA_DIR` and `nomad setup server` on the one with the highest Raft index"
 
 #define SETUP_MACHINE_FLAGS                                                                        \
     {"advertise", FLAG_TEXT, "<ip>", "Address at which other machines reach this one"},            \

@@ -21,6 +21,7 @@ struct client_servers {
     bool node_changed;           /* env.node has yet to be sent to the servers. */
     unsigned failures;           /* Consecutive failed calls to the servers. */
     unsigned heartbeat_failures; /* Counted separately, so that failed reads delay no heartbeat. */
+    unsigned registrations;      /* Successful registrations since the agent started. */
     nsec_t last_heartbeat;       /* 0 before the first one. */
     nsec_t heartbeat_ttl; /* As last set by the servers. 0 until they have accepted this agent. */
     char last_error[256]; /* The error of the last heartbeat, or "". */
@@ -186,6 +187,7 @@ static void on_registered(struct client *c, struct rpc_call *call, void *user un
         return;
     }
     c->facts.registered = true;
+    c->servers->registrations++;
     credentials_accepted(c->credentials);
     learn_identity(c, call->reply);
     if (!c->credentials->identity) /* This removes one that was refused. */
@@ -256,4 +258,9 @@ const char *client_trouble(const struct client *c, nsec_t *ret_heard)
 bool client_has_servers(const struct client *c)
 {
     return c->facts.registered && c->servers->heartbeat_failures == 0;
+}
+
+unsigned client_registration_count(const struct client *c)
+{
+    return c->servers->registrations;
 }
