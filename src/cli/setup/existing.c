@@ -175,7 +175,7 @@ int setup_require_unused(struct setup *s, const struct existing_cluster *e, cons
 
 int setup_require_no_tasks(struct setup *s)
 {
-    if (!setup_has_running_tasks(s))
+    if (!s->has_running_tasks)
         return 0;
     return err_set(
         &s->cli->err, -EBUSY,

@@ -229,8 +229,7 @@ static int recover_node_settings(struct join *j)
 {
     struct setup *s = j->setup;
     struct node *node;
-    const bool may_be_member =
-        s->old_ca ? is_ca_of_token(j, s->old_ca) : setup_has_running_tasks(s);
+    const bool may_be_member = s->old_ca ? is_ca_of_token(j, s->old_ca) : s->has_running_tasks;
     if (s->is_enrolled || !may_be_member)
         return 0;
     const int r = setup_fetch_own_node(s, &node);

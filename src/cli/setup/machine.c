@@ -201,7 +201,7 @@ int setup_check_running_tasks(struct setup *s)
     const bool has_lost_config = !s->is_enrolled && (s->old_ca || s->has_adopted_node);
     if (((s->before->client.enabled && !s->after->client.enabled) ||
          !streq(s->before->datacenter, s->after->datacenter)) &&
-        !has_lost_config && setup_has_running_tasks(s))
+        !has_lost_config && s->has_running_tasks)
         return err_set(&s->cli->err, -EBUSY,
                        "-no-client or another -datacenter would take this machine away from the "
                        "tasks that run on it; drain it or stop their jobs first");

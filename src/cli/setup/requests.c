@@ -131,7 +131,7 @@ int setup_enroll(struct setup *s, const char *secret, bool wants_token, struct s
         s->plan.gossip_key = reply->gossip_key;
     if (isempty(reply->node_pool) || streq(reply->node_pool, s->after->client.node_pool))
         return 0;
-    if (setup_has_running_tasks(s))
+    if (s->has_running_tasks)
         setup_say(s, "This node stays in its node pool, because tasks run on it.");
     else
         s->plan.node_pool = reply->node_pool;

@@ -40,14 +40,10 @@ int setup_find_service(struct setup *s)
                                               : "systemd cannot load " UNIT
                                                 "; install the package first");
     s->was_active = is_active(s);
+    s->has_running_tasks = !isempty(SYSTEMCTL(s, NULL, "list-units", "--plain", "--no-legend",
+                                              "--state=running", "nomad-*-*.service"));
     s->had_process = !streq(unit_property(s, "MainPID"), "0");
     return 0;
-}
-
-bool setup_has_running_tasks(struct setup *s)
-{
-    return !isempty(SYSTEMCTL(s, NULL, "list-units", "--plain", "--no-legend", "--state=running",
-                              "nomad-*-*.service"));
 }
 
 int setup_stop_agent(struct setup *s)

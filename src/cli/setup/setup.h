@@ -40,6 +40,7 @@ struct setup {
     bool is_enrolled;                    /* An earlier run has written setup.hcl. */
     bool was_active;                     /* The service was running when the command started. */
     bool had_process;                    /* The service was running, starting or stopping. */
+    bool has_running_tasks;              /* Stopping the agent does not change this. */
     const char *old_ca;                  /* The text of the ca.pem that exists, or NULL. */
     bool was_interrupted;                /* An earlier run has left the staging file. */
     bool has_adopted_node;               /* See setup_adopt_node(). */
@@ -87,13 +88,12 @@ const char *setup_backup_path(struct cli *c, const char *path);
 
 /* --- service.c: nomad.service --- */
 
-/* Checks that the service is installed, and sets s->was_active. */
+/* Checks that the service is installed, and records whether it and any tasks run. */
 int setup_find_service(struct setup *s);
 int setup_stop_agent(struct setup *s);
 int setup_start_agent(struct setup *s);
 /* Starts and enables the service, and waits until the machine serves its roles in the cluster. */
 int setup_activate(struct setup *s);
-bool setup_has_running_tasks(struct setup *s);
 /* Calls `attempt` until it returns 0 or the timeout expires. `goal` completes "waiting for". */
 int setup_wait(struct setup *s, const char *goal, int (*attempt)(struct setup *s));
 
