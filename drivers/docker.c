@@ -378,6 +378,7 @@ static const char *const required[] = {"image", NULL};
 
 const struct driver docker_driver = {
     .name = "docker",
+    .services = DRIVER_RUNTIME_DIR,
     .own_root = true,
     .own_image = true,
     .has_daemon = true,

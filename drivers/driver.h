@@ -64,6 +64,7 @@ struct driver_task {
     const char *task_dir;  /* <root>/<id>/<task> */
     const char *local_dir;
     const char *secrets_dir; /* where it really is: perhaps in memory, drivers/secrets_tree.h */
+    const char *runtime_dir; /* It has the notification socket and the credentials, or is NULL. */
     const char *const *env;  /* NULL-terminated "NAME=value" */
     bool own_network;        /* its allocation has one: struct driver's `network` */
     const char *etc_dir;     /* It has the task's `hosts` and `resolv.conf`, or it is NULL. */
@@ -106,6 +107,13 @@ typedef int driver_method(const struct driver_host *h, const struct driver_task 
                           const void *config, struct arena *a, struct driver_unit *ret,
                           struct err *err);
 
+enum {
+    DRIVER_RUNTIME_DIR = 1 << 0, /* The task can reach driver_task.runtime_dir. */
+    DRIVER_SOCKETS = 1 << 1,     /* The task inherits the launcher's descriptors. */
+};
+/* A task with its own root sees driver_task.runtime_dir at this path, read-only. */
+#define DRIVER_RUNTIME_MOUNT "/run/nomad-task"
+
 struct driver {
     const char *name;
     const char *default_user; /* for tasks without `user`; NULL: root */
@@ -113,6 +121,7 @@ struct driver {
     bool own_root;            /* the task sees its directories as /alloc, /local and /secrets */
     bool own_image;           /* its users and its PATH are not the host's either */
     bool has_daemon;          /* that may be away for a while: a start waits for it */
+    unsigned services;        /* The DRIVER_* parts of a `systemd` block that its tasks can use. */
     /* The task's `config` block, described by a field table (HCL names) with its object's size. */
     const struct schema *config;
     /* NULL-terminated HCL names that must be set. */

@@ -242,13 +242,15 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
     const size_t n_more = h->chroot_env ? h->chroot_env->n : 0;
     struct launch_bind *b =
         arena_array(a, struct launch_bind,
-                    EXEC_HOST_BINDS + n_more + 2 + EXEC_NAME_BINDS + c->n_binds + t->n_mounts);
+                    EXEC_HOST_BINDS + n_more + 3 + EXEC_NAME_BINDS + c->n_binds + t->n_mounts);
     if (!b)
         return -ENOMEM;
     size_t n = exec_host_binds(h->chroot_env, b);
     b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->alloc_dir, "/alloc"};
     if (has_secrets_link(t)) /* where its link leads */
         b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->secrets_dir, t->secrets_dir};
+    if (t->runtime_dir)
+        b[n++] = (struct launch_bind){LAUNCH_MOUNT_READ, t->runtime_dir, DRIVER_RUNTIME_MOUNT};
     n += exec_name_binds(a, h->chroot_env, t->etc_dir, t->own_network, b + n);
     for (size_t i = 0; i < c->n_binds; i++)
         b[n++] = c->binds[i];
@@ -420,6 +422,7 @@ static const char *const required[] = {"command", NULL};
 
 const struct driver exec_driver = {
     .name = "exec",
+    .services = DRIVER_RUNTIME_DIR | DRIVER_SOCKETS,
     .default_user = "nobody",
     .own_user = true,
     .own_root = true,

@@ -188,6 +188,7 @@ static int session(const struct driver_host *h, const struct driver_task *t, con
 
 const struct driver java_driver = {
     .name = "java",
+    .services = DRIVER_RUNTIME_DIR | DRIVER_SOCKETS,
     .default_user = "nobody",
     .own_user = true,
     .own_root = true,

@@ -304,6 +304,7 @@ static const char *const required[] = {"command", NULL};
 
 const struct driver raw_exec_driver = {
     .name = "raw_exec",
+    .services = DRIVER_RUNTIME_DIR | DRIVER_SOCKETS,
     .config = &raw_exec_schema,
     .required = required,
     .settings = &settings,

@@ -110,6 +110,10 @@ static int put_own(const struct request_env *e)
             jw_str(e->w, nonull(arena_printf(e->a, "%s:%s%s%s", source, own[i][1],
                                              isempty(label) ? "" : ":", nonull(label))));
     }
+    if (r == 0 && e->t->runtime_dir)
+        jw_str(e->w,
+               nonull(arena_printf(e->a, "%s:" DRIVER_RUNTIME_MOUNT ":ro%s%s", e->t->runtime_dir,
+                                   isempty(label) ? "" : ",", nonull(label))));
     return r;
 }
 

@@ -92,6 +92,9 @@ static int check_reserved_ports(const struct agent_config *c, struct err *err)
     int r = check_port_list(c, own, *own, err);
     if (r == 0)
         r = check_port_list(c, &c->client.override_host_ports, c->client.override_host_ports, err);
+    const char *const *privileged = &c->client.socket_activation.privileged_ports;
+    if (r == 0)
+        r = check_port_list(c, privileged, *privileged, err);
     for (size_t i = 0; r == 0 && i < c->client.host_network.n; i++) {
         const struct host_network *h = c->client.host_network.items[i].value;
         r = check_port_list(c, &c->client.host_network, h->reserved_ports, err);

@@ -61,8 +61,9 @@ static int journal_format_entry(sd_journal *j, struct buf *out)
 {
     const size_t start = out->n;
     uint64_t usec;
-    /* Audit events describe the requests of all users, which agent:read does not permit to see. */
-    if (str_eqz(journal_field(j, "SYSLOG_IDENTIFIER"), "nomad-audit"))
+    /* agent:read permits to see neither the requests of all users nor the events of all tasks. */
+    if (str_eqz(journal_field(j, "SYSLOG_IDENTIFIER"), "nomad-audit") ||
+        journal_field(j, "NOMAD_ALLOC_ID").n)
         return 0;
     int r = sd_journal_get_realtime_usec(j, &usec);
     if (r < 0)

@@ -600,6 +600,18 @@ static const struct setting own[] = {
             FT_STR, NULL, USE_START,
             "Variables of the agent, separated by commas, that downloads get in addition to those "
             "for proxies"),
+    SETTING(client.journal.enabled, "Client.Journal.Enabled", FT_BOOL, NULL, USE_START,
+            "Copy the output of tasks to the journal, unless a task sets `logs.journal` "
+            "(docs/logs.md). The package sets it on a new installation. Nomad has no such setting"),
+    SETTING(client.journal.rate_limit_burst, "Client.Journal.RateLimitBurst", FT_INT, "10000",
+            USE_START,
+            "Lines that one task may send to the journal in each interval; 0 removes the limit"),
+    SETTING(client.journal.rate_limit_interval, "Client.Journal.RateLimitInterval", FT_DUR, "30s",
+            USE_START, "Interval of `rate_limit_burst`; 0 removes the limit"),
+    SETTING(client.socket_activation.privileged_ports, "Client.SocketActivation.PrivilegedPorts",
+            FT_STR, NULL, USE_START,
+            "Ports below 1024, such as `80,443`, that the client opens for the `socket` blocks of "
+            "tasks (docs/systemd.md). Nomad has no such setting"),
     SETTING(client.users.per_namespace, "Client.Users.PerNamespace", FT_BOOL, NULL, USE_START,
             "Run tasks of `exec`, `java` and `qemu` that name no user as a user of their namespace "
             "(docs/exec.md). The package sets it on a new installation. Nomad has no such setting"),

@@ -49,6 +49,14 @@ struct client_settings {
         struct strs allowed_paths, filesystem_isolation_extra_paths;
         bool use_host_network;
     } artifact;
+    struct {
+        bool enabled;
+        int64_t rate_limit_burst;
+        nsec_t rate_limit_interval;
+    } journal;
+    struct {
+        const char *privileged_ports;
+    } socket_activation;
     struct task_users_config {
         bool per_namespace, allow_shared_user;
         int64_t dynamic_user_min, dynamic_user_max;

@@ -8,6 +8,7 @@
 
 #include "base/retry.h"
 #include "helper/message.h"
+#include "relay/fd_pass.h"
 
 #define RESPONSE_TIMEOUT (30 * NSEC_SEC) /* CNI plugins may take most of it. */
 
@@ -41,8 +42,11 @@ static int send_request(struct helper_call *c, struct err *err)
                                  : connect_helper(c->run_dir, &s, err);
     if (r < 0)
         return r;
-    if (send(s, request.p, request.n, MSG_NOSIGNAL) < 0)
-        return err_set(err, -ENOTCONN, "asking nomad-helper: %s", strerror(errno));
+    const int sent =
+        fd_pass_send_bytes(s, NULL, request.p, request.n,
+                           c->request->verb == HELPER_FILTER_SOCKET ? c->socket_fd : -1);
+    if (sent < 0)
+        return err_set(err, -ENOTCONN, "asking nomad-helper: %s", strerror(-sent));
     c->fd = take_fd(&s);
     c->is_sent = true;
     c->deadline = now_mono() + RESPONSE_TIMEOUT;

@@ -19,9 +19,11 @@
 #include "helper/name_mounts.h"
 #include "helper/network.h"
 #include "helper/nft_listing.h"
+#include "helper/socket_filter.h"
 #include "helper/tmpfs.h"
 #include "helper/volume.h"
 #include "helper/workers.h"
+#include "relay/fd_pass.h"
 
 #define LISTEN_FD 3 /* SD_LISTEN_FDS_START */
 /* A change notification triggers a repair, but no sooner than REPAIR_PAUSE after the previous one.
@@ -74,7 +76,7 @@ static const struct uuid *find_plugin_work(const struct helper *h, const struct 
     return has_plugins ? alloc : NULL;
 }
 
-static void handle_request(struct helper *h, struct str bytes, int to)
+static void handle_request(struct helper *h, struct str bytes, int passed_fd, int to)
 {
     struct err err = {0};
     struct helper_request *q;
@@ -94,7 +96,9 @@ static void handle_request(struct helper *h, struct str bytes, int to)
         /* A worker must not share the netlink sockets. */
         r = networks_new(h->dir, &h->networks, &err);
     }
-    if (r == 0)
+    if (r == 0 && q->verb == HELPER_FILTER_SOCKET)
+        r = socket_filter_forbid_connecting(passed_fd, &err);
+    else if (r == 0)
         r = q->verb == HELPER_LIMIT_VOLUME ? volume_limit(q->volume, &x->used, &err)
             : q->directories.n             ? tmpfs_handle_request(q, &err)
                                            : networks_handle(h->networks, q, a, x, &err);
@@ -109,9 +113,10 @@ static void serve_connection(struct helper *h, int from, char *buffer)
     static const struct timeval timeout = {.tv_sec = 1};
     (void)setsockopt(from, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
     (void)setsockopt(from, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
-    ssize_t got = recv(from, buffer, HELPER_MESSAGE_MAX, 0);
+    cleanup_fd int passed_fd = -1;
+    const int got = fd_pass_receive(from, buffer, HELPER_MESSAGE_MAX, &passed_fd);
     if (got > 0)
-        handle_request(h, str_n(buffer, (size_t)got), from);
+        handle_request(h, str_n(buffer, (size_t)got), passed_fd, from);
 }
 
 /* ---- background repair ---- */

@@ -6,9 +6,9 @@ helper_lib = static_library(
   'iptables.c', 'listeners.c', 'message.c', 'rules.c', 'saved_rules.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [model],
+  dependencies: [model, relay_dep],
 )
-helper = declare_dependency(link_with: helper_lib, include_directories: root_inc, dependencies: [model])
+helper = declare_dependency(link_with: helper_lib, include_directories: root_inc, dependencies: [model, relay_dep])
 # What only root can do.
 helper_root_lib = static_library(
   'helper-root',
@@ -16,7 +16,7 @@ helper_root_lib = static_library(
   'links.c', 'tmpfs.c',
   'name_mounts.c', 'netns.c', 'network.c', 'nft.c', 'nft_listing.c',
   'subdir.c', 'plugin_rules.c', 'plugins.c', 'repair.c', 'routes.c',
-  'strays.c', 'unmap.c', 'volume.c', 'workers.c',
+  'socket_filter.c', 'strays.c', 'unmap.c', 'volume.c', 'workers.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [helper, libnl, libnl_nf, libnl_route, libnftables],

@@ -72,11 +72,12 @@ static SCHEMA(volume_of_schema, "HelperVolume", volume_fields);
 #undef S
 
 static const char *const verbs[] = {
-    [HELPER_PROBE] = "probe",        [HELPER_ADD] = "add",
-    [HELPER_REMOVE] = "remove",      [HELPER_LIST] = "list",
-    [HELPER_KEEP] = "keep",          [HELPER_CLEAR] = "clear",
-    [HELPER_MOUNT_TMPFS] = "hide",   [HELPER_UNMOUNT_TMPFS] = "show",
-    [HELPER_LIMIT_VOLUME] = "limit", [HELPER_DNS] = "dns"};
+    [HELPER_PROBE] = "probe",         [HELPER_ADD] = "add",
+    [HELPER_REMOVE] = "remove",       [HELPER_LIST] = "list",
+    [HELPER_KEEP] = "keep",           [HELPER_CLEAR] = "clear",
+    [HELPER_MOUNT_TMPFS] = "hide",    [HELPER_UNMOUNT_TMPFS] = "show",
+    [HELPER_LIMIT_VOLUME] = "limit",  [HELPER_DNS] = "dns",
+    [HELPER_FILTER_SOCKET] = "filter"};
 static const struct enum_def verb_texts = {verbs, ARRAY_LEN(verbs)};
 
 #define S struct helper_request
@@ -214,6 +215,8 @@ static int check_request(const struct helper_request *q, struct err *err)
         return err_set(err, -EINVAL, "request \"%s\" takes no directories", verbs[q->verb]);
     if (q->verb == HELPER_LIMIT_VOLUME)
         return check_volume(q->volume, err);
+    if (q->verb == HELPER_FILTER_SOCKET)
+        return q->bridge || q->networks.n ? err_set(err, -EINVAL, "a socket has no network") : 0;
     if (q->verb == HELPER_DNS)
         return check_dns(q, err);
     if ((one && q->networks.n != 1) || q->networks.n > HELPER_NETWORKS_MAX)

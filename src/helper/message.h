@@ -37,6 +37,7 @@ enum helper_verb {
     HELPER_UNMOUNT_TMPFS, /* Unmounts the tmpfs of each of `directories`, discarding its content. */
     HELPER_LIMIT_VOLUME,  /* Sets the size limit of `volume` and reports its usage in `used`. */
     HELPER_DNS, /* Redirects port 53 of `dns_addresses`, and of no others, to `dns_port`. */
+    HELPER_FILTER_SOCKET, /* Applies socket_filter.h to the descriptor that the request carries. */
     HELPER_VERB_MAX
 };
 
@@ -124,6 +125,7 @@ struct helper_call {
     int fd;
     nsec_t deadline; /* Monotonic. */
     unsigned failures;
+    int socket_fd; /* The caller sets this for HELPER_FILTER_SOCKET. */
 };
 
 enum { HELPER_CALL_WAITS = 1 };

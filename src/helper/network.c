@@ -329,6 +329,7 @@ int networks_handle(struct networks *n, const struct helper_request *q, struct a
         return clear_host(n, q, a, ret, err);
     case HELPER_MOUNT_TMPFS:
     case HELPER_UNMOUNT_TMPFS:
+    case HELPER_FILTER_SOCKET:
     case HELPER_LIMIT_VOLUME:
     case HELPER_VERB_MAX:
         break;

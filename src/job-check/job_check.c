@@ -8,6 +8,7 @@
 #include "drivers/command.h"
 #include "drivers/container_user.h"
 #include "drivers/driver.h"
+#include "model/task_systemd.h"
 
 static int add_message(struct arena *a, struct strs *to, const struct task_group *g,
                        const struct task *t, const char *text)
@@ -34,6 +35,17 @@ static const char *unknown_driver(struct arena *a, const char *name)
                         name);
 }
 
+/* Returns the part of the task's `systemd` block that the driver lacks, or NULL. */
+static const char *find_unsupported_service(const struct driver *d, const struct task *t)
+{
+    const struct task_systemd *s = task_systemd(t);
+    if (s->sockets.n && !(d->services & DRIVER_SOCKETS))
+        return "socket";
+    if (d->services & DRIVER_RUNTIME_DIR)
+        return NULL;
+    return s->notify ? "notify" : s->credentials.n ? "credential" : NULL;
+}
+
 static int check_driver(struct arena *a, const struct task_group *g, const struct task *t,
                         struct strs *errors, struct strs *warnings)
 {
@@ -43,7 +55,11 @@ static int check_driver(struct arena *a, const struct task_group *g, const struc
         return 0;
     if (!d)
         return add_message(a, warnings, g, t, unknown_driver(a, t->driver));
-    int r = driver_config_check(d, a, t->config, &err);
+    const char *unsupported = find_unsupported_service(d, t);
+    int r = unsupported
+                ? err_set(&err, -EOPNOTSUPP, "systemd: %s is not supported with driver \"%s\"",
+                          unsupported, d->name)
+                : driver_config_check(d, a, t->config, &err);
     if (r < 0)
         return r == -ENOMEM ? r : add_message(a, errors, g, t, err.text);
     struct strs texts = {0};

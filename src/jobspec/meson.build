@@ -2,7 +2,7 @@
 jobspec_lib = static_library(
   'jobspec',
   'canonical.c', 'checks.c', 'consul.c', 'decode.c', 'findings.c', 'follow.c', 'identities.c', 'inherit.c', 'json.c', 'launches.c', 'cost.c', 'limits.c', 'parse.c', 'print.c', 'secrets.c', 'services.c', 'special.c', 'template_text.c', 'templates.c', 'validate.c', 'vault.c', 'volumes.c', 'validate_group.c', 'validate_parts.c',
-  'as_given.c', 'blanks.c', 'ignored.c', 'validate_numbers.c', 'validate_task.c',
+  'as_given.c', 'blanks.c', 'ignored.c', 'validate_numbers.c', 'validate_systemd.c', 'validate_task.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model, hcl, template],

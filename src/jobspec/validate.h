@@ -65,6 +65,7 @@ int canonical_vault(struct arena *a, struct vault_access *v);
 void validate_vault(struct findings *f, const struct task *t);
 void warn_vault(struct findings *f, const struct task *t);
 void validate_secrets(struct findings *f, const struct task *t); /* secrets.c */
+void validate_systemd(struct findings *f, const struct task_group *g, const struct task *t);
 /* launches.c */
 void validate_launches(struct findings *f, const struct job *j);
 void validate_schedule(struct findings *f, const struct task *t);

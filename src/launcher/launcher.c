@@ -169,6 +169,8 @@ int main(int argc __attribute__((unused)), char **argv)
     const bool is_isolated = flags & (LAUNCH_FLAG_SANDBOX | LAUNCH_FLAG_JOIN);
     if (is_isolated)
         host_files_seal_program(argv);
+    if (flags & LAUNCH_FLAG_SOCKETS)
+        listen_fds_receive();
     if (flags & LAUNCH_FLAG_JOIN)
         session_join();
     if (flags & LAUNCH_FLAG_OWN_PIDS)
@@ -186,6 +188,8 @@ int main(int argc __attribute__((unused)), char **argv)
     }
     if (flags & LAUNCH_FLAG_MORE_FILES)
         allow_files();
+    if (flags & LAUNCH_FLAG_SOCKETS)
+        listen_fds_set_pid(in.env);
     main_pid_wait();
     syscall_filter_install((is_isolated && !sandbox_may_mount(&in) ? FILTER_SANDBOX : 0) |
                            (flags & LAUNCH_FLAG_KEEP_PROJECTS ? FILTER_PROJECTS : 0));

@@ -87,3 +87,8 @@ void syscall_filter_install(unsigned sets);
 bool sandbox_may_mount(const struct launch_input *in);
 /* Keeps only these capabilities, for good. */
 void sandbox_drop_caps(uint64_t keep);
+
+/* Receives the descriptors of LAUNCH_FLAG_SOCKETS (listen_fds.c). Call it before opening others. */
+void listen_fds_receive(void);
+/* Replaces the value of LISTEN_PID. Call it in the task's final process. */
+void listen_fds_set_pid(char **env);

@@ -116,6 +116,7 @@ static const struct field task_state_fields[] = {
     F(5, started_at, "StartedAt", NULL, FT_TIME, B),
     F(6, finished_at, "FinishedAt", NULL, FT_TIME, B),
     F(7, events, "Events", NULL, FT_OBJS, B, .sub = &task_event_schema),
+    F(60, status_text, "StatusText", NULL, FT_STR, B, .flags = FF_OMIT),
     F(8, paused, "Paused", NULL, FT_ENUM, B, .texts = &task_pause_texts),
     F(9, outages, "Outages", NULL, FT_SMAP, B, .flags = FF_OMIT),
 };

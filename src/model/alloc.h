@@ -63,9 +63,10 @@ struct task_state {
     bool failed;
     int64_t restarts;
     nsec_t last_restart, started_at, finished_at;
-    struct objs events;  /* task_event */
-    int32_t paused;      /* enum task_pause */
-    struct smap outages; /* What fails outside of the task now, by subject. Nomad lacks it. */
+    struct objs events;      /* task_event */
+    const char *status_text; /* The last STATUS= that the task has sent. Nomad lacks it. */
+    int32_t paused;          /* enum task_pause */
+    struct smap outages;     /* What fails outside of the task now, by subject. Nomad lacks it. */
 };
 static inline bool task_is_paused(const struct task_state *s)
 {

@@ -7,6 +7,7 @@
 #include "model/job_services.h"
 #include "model/multiregion.h"
 #include "model/table.h"
+#include "model/task_systemd.h"
 
 #define D CHG_DESTROY
 #define I CHG_INPLACE
@@ -66,6 +67,8 @@ static const struct field task_fields[] = {
     F(29, secrets, "Secrets", "secret", FT_OBJS, D, .flags = FF_BLOCK, .sub = &secret_schema),
     F(30, schedule, "Schedule", "schedule", FT_OBJ, I, .flags = FF_BLOCK,
       .sub = &task_schedule_schema),
+    F(31, systemd, "Systemd", "systemd", FT_OBJ, N, .flags = FF_BLOCK | FF_OMIT,
+      .sub = &task_systemd_schema),
 };
 SCHEMA(task_schema, "Task", task_fields);
 #undef S

@@ -198,6 +198,7 @@ struct artifact {
 struct log_config {
     int64_t max_files, max_file_size_mb;
     bool disabled;
+    int8_t journal; /* The output also goes to the journal. If it is unset, the client decides. */
 };
 struct dispatch_payload {
     const char *file;
@@ -270,6 +271,7 @@ struct task {
     bool leader;
     struct consul_access *consul; /* NULL: its group's */
     struct task_schedule *schedule;
+    struct task_systemd *systemd; /* model/task_systemd.h */
 };
 
 struct task_group {

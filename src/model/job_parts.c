@@ -424,6 +424,7 @@ static const struct field log_config_fields[] = {
     F(1, max_files, "MaxFiles", "max_files", FT_INT, I, .def = "10"),
     F(2, max_file_size_mb, "MaxFileSizeMB", "max_file_size", FT_INT, I, .def = "10"),
     F(3, disabled, "Disabled", "disabled", FT_BOOL, D),
+    F(4, journal, "Journal", "journal", FT_TRI, D, .flags = FF_OMIT),
 };
 SCHEMA(log_config_schema, "LogConfig", log_config_fields);
 #undef S

@@ -5,6 +5,9 @@
 #include <limits.h>
 #include <stdio.h>
 
+/* All lines after this one are journal fields. */
+#define FIELDS_HEADING "[journal]"
+
 static int copy(char *dst, size_t size, struct str v)
 {
     if (v.n >= size || memchr(v.p, '\0', v.n))
@@ -23,6 +26,12 @@ static int set_field(struct descriptor *d, struct str key, struct str value)
         return copy(d->prefix, sizeof(d->prefix), value);
     if (str_eqz(key, "max_file_size"))
         return parse_u64(value, &d->max_file_size);
+    if (str_eqz(key, "journal_task"))
+        return parse_u64(value, &d->journal.task);
+    if (str_eqz(key, "journal_burst"))
+        return parse_u64(value, &d->journal.burst);
+    if (str_eqz(key, "journal_interval_ms"))
+        return parse_u64(value, &d->journal.interval_ms);
     if (!str_eqz(key, "max_files"))
         return 0;
     int r = parse_u64(value, &n);
@@ -53,6 +62,10 @@ int descriptor_parse(struct str text, struct descriptor *ret, struct err *err)
     while (text.n) {
         const char *nl = memchr(text.p, '\n', text.n);
         size_t n = nl ? (size_t)(nl - text.p) : text.n;
+        if (nl && str_eqz(str_n(text.p, n), FIELDS_HEADING)) {
+            d.journal.fields = str_n(nl + 1, text.n - n - 1);
+            break;
+        }
         const char *eq = memchr(text.p, '=', n);
         if (eq) {
             size_t k = (size_t)(eq - text.p);
@@ -73,6 +86,13 @@ void descriptor_print(const struct descriptor *d, struct buf *b)
 {
     buf_printf(b, "dir=%s\nprefix=%s\nmax_files=%u\nmax_file_size=%llu\n", d->dir, d->prefix,
                d->max_files, (unsigned long long)d->max_file_size);
+    if (!d->journal.fields.n)
+        return;
+    buf_printf(
+        b, "journal_task=%llu\njournal_burst=%llu\njournal_interval_ms=%llu\n" FIELDS_HEADING "\n",
+        (unsigned long long)d->journal.task, (unsigned long long)d->journal.burst,
+        (unsigned long long)d->journal.interval_ms);
+    buf_add_str(b, d->journal.fields);
 }
 
 int descriptor_file_number(const char *prefix, const char *name, unsigned *ret)

@@ -34,8 +34,13 @@ int fd_pass_connect(const struct fd_address *to)
 
 int fd_pass_send(int sock, const struct fd_address *to, const char *text, int fd)
 {
+    return fd_pass_send_bytes(sock, to, text, strlen(text), fd);
+}
+
+int fd_pass_send_bytes(int sock, const struct fd_address *to, const void *bytes, size_t n, int fd)
+{
     union control control = {.space = {0}};
-    struct iovec iov = {.iov_base = (void *)text, .iov_len = strlen(text)};
+    struct iovec iov = {.iov_base = (void *)bytes, .iov_len = n};
     struct msghdr m = {.msg_iov = &iov, .msg_iovlen = 1};
     if (to) {
         m.msg_name = (void *)&to->un;
@@ -75,5 +80,5 @@ int fd_pass_receive(int sock, char *text, size_t size, int *ret_fd)
     struct cmsghdr *c = CMSG_FIRSTHDR(&m);
     if (c && c->cmsg_level == SOL_SOCKET && c->cmsg_type == SCM_RIGHTS)
         memcpy(ret_fd, CMSG_DATA(c), sizeof(*ret_fd));
-    return 1;
+    return (int)n;
 }

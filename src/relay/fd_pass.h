@@ -17,5 +17,7 @@ int fd_pass_address(const char *path, struct fd_address *ret);
 int fd_pass_connect(const struct fd_address *to);
 /* fd -1: none; to NULL: the socket is connected. */
 int fd_pass_send(int sock, const struct fd_address *to, const char *text, int fd);
-/* 1: a text (cut to size) and its descriptor, -1 if none; 0: the other side is done. */
+int fd_pass_send_bytes(int sock, const struct fd_address *to, const void *bytes, size_t n, int fd);
+/* Receives a message, cut to size and NUL-terminated, and its descriptor or -1. Returns its length,
+ * or 0 if the other side is done. */
 int fd_pass_receive(int sock, char *text, size_t size, int *ret_fd);

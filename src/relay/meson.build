@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 relay_lib = static_library(
   'relay',
-  'descriptor.c', 'fd_pass.c', 'notify_fd.c', 'peek.c', 'stream.c', 'target.c',
+  'descriptor.c', 'fd_pass.c', 'journal_queue.c', 'journal_writer.c', 'notify_fd.c', 'notify_state.c',
+  'peek.c', 'stream.c', 'target.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [base],
@@ -9,7 +10,7 @@ relay_lib = static_library(
 relay_dep = declare_dependency(link_with: relay_lib, include_directories: root_inc, dependencies: [base])
 relay = executable(
   'nomad-relay',
-  'relay.c', 'workers.c',
+  'notify_server.c', 'relay.c', 'sockets.c', 'workers.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [relay_dep],

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* nomad-relay: moves the output of all tasks of a node from FIFOs into rotated files. It keeps no
- * state of its own: FIFOs and files say everything, so it may be killed and started at any time.
- * What a FIFO holds lives as long as somebody has it open. The task may be dead and the agent too,
- * so systemd always has a read end: in the queue of our socket until we take it, then in the fd
- * store, and in the queue again when we are stopped, which empties the store. */
+/* nomad-relay: moves the output of all tasks of a node from FIFOs into rotated files and the
+ * journal, and holds their sockets (sockets.h). It keeps no state of its own: FIFOs and files say
+ * everything, so it may be killed and started at any time. What a FIFO holds lives as long as
+ * somebody has it open. The task may be dead and the agent too, so systemd always has a read end:
+ * in the queue of our socket until we take it, then in the fd store, and in the queue again when we
+ * are stopped, which empties the store. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -15,13 +16,18 @@
 #include "base/dir.h"
 #include "base/err.h"
 #include "base/log.h"
+#include "base/vec.h"
 #include "relay/fd_pass.h"
+#include "relay/journal_writer.h"
 #include "relay/notify_fd.h"
+#include "relay/sockets.h"
 #include "relay/stream.h"
 #include "relay/workers.h"
 
 struct relay {
+    struct event_source source; /* For `socket_fd`. */
     struct streams streams;
+    struct sockets sockets;
     int socket_fd;
 };
 
@@ -47,6 +53,15 @@ static void scan(struct relay *r)
             stream_open(&r->streams, id, -1, false);
 }
 
+static void take_descriptor(struct relay *r, const char *id, int fd, bool stored)
+{
+    struct stat st;
+    if (fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode))
+        sockets_add(&r->sockets, id, fd, stored);
+    else
+        stream_open(&r->streams, id, fd, stored);
+}
+
 /* What systemd kept for us, the socket and read ends, are descriptors 3, 4, ... */
 static void adopt(struct relay *r)
 {
@@ -62,7 +77,7 @@ static void adopt(struct relay *r)
         if (fcntl(fd, F_SETFD, FD_CLOEXEC) < 0)
             continue;
         if (stream_id_is_valid(id))
-            stream_open(&r->streams, id, fd, true);
+            take_descriptor(r, id, fd, true);
         else if (is_socket && r->socket_fd < 0)
             r->socket_fd = fd;
         else
@@ -70,22 +85,41 @@ static void adopt(struct relay *r)
     }
 }
 
-/* Only root can connect; one that then stalls may not hold up the others. */
+struct request {
+    int connection;
+    char text[RELAY_ID_LEN + 2];
+};
+
+/* Takes the descriptors of a connection. Returns true if it has a request instead. */
+static bool read_connection(struct relay *r, struct request *q)
+{
+    int fd;
+    while (fd_pass_receive(q->connection, q->text, sizeof(q->text), &fd) > 0) {
+        if (stream_id_is_valid(q->text) && fd >= 0)
+            take_descriptor(r, q->text, fd, false);
+        else if (fd >= 0)
+            close(fd);
+        else if (*q->text == RELAY_GET || *q->text == RELAY_CLOSE)
+            return true;
+    }
+    return false;
+}
+
+/* Only root can connect; one that then stalls may not hold up the others. Requests are served last,
+ * because a socket that the previous relay has handed back may be behind them in the queue. */
 static void take_handed(struct relay *r)
 {
     static const struct timeval patience = {.tv_sec = 1};
-    int from;
-    while ((from = accept4(r->socket_fd, NULL, NULL, SOCK_CLOEXEC)) >= 0) {
-        char id[RELAY_ID_LEN + 1];
-        int fd;
-        (void)setsockopt(from, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
-        while (fd_pass_receive(from, id, sizeof(id), &fd) > 0) {
-            if (stream_id_is_valid(id) && fd >= 0)
-                stream_open(&r->streams, id, fd, false);
-            else if (fd >= 0)
-                close(fd);
-        }
-        close(from);
+    cleanup_vec VEC(struct request) requests = {0};
+    struct request q;
+    while ((q.connection = accept4(r->socket_fd, NULL, NULL, SOCK_CLOEXEC)) >= 0) {
+        (void)setsockopt(q.connection, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
+        if (!read_connection(r, &q) || vec_push(&requests, q) < 0)
+            close(q.connection);
+    }
+    for (size_t i = 0; i < requests.n; i++) {
+        sockets_respond(&r->sockets, requests.items[i].text, requests.items[i].connection);
+        close(requests.items[i].connection);
     }
 }
 
@@ -121,8 +155,7 @@ static int open_dir(const char *path, int *ret, struct err *err)
 
 static int await_socket(struct relay *r, int operation)
 {
-    struct epoll_event e = {.events = EPOLLIN | EPOLLONESHOT, .data.ptr = NULL};
-    return epoll_ctl(r->streams.epoll_fd, operation, r->socket_fd, &e);
+    return event_source_await(&r->source, r->streams.epoll_fd, operation, r->socket_fd);
 }
 
 static int set_up(struct relay *r, const char *path, struct err *err)
@@ -133,6 +166,7 @@ static int set_up(struct relay *r, const char *path, struct err *err)
     r->streams.epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (r->streams.epoll_fd < 0)
         return err_errno(err, -errno, "epoll");
+    r->sockets = (struct sockets){r->streams.dir_fd, r->streams.epoll_fd};
     adopt(r);
     if (r->socket_fd < 0)
         return err_set(err, -ENOTCONN, "no socket: %s starts this program", RELAY_SOCKET_UNIT);
@@ -152,20 +186,17 @@ static sigset_t hold_stop(void)
     return term;
 }
 
-static void on_event(void *ctx, void *stream)
+static void on_connection(struct event_source *source)
 {
-    if (stream) {
-        (void)stream_ready(stream);
-        return;
-    }
-    take_handed(ctx);
-    (void)await_socket(ctx, EPOLL_CTL_MOD);
+    struct relay *r = container_of(source, struct relay, source);
+    take_handed(r);
+    (void)await_socket(r, EPOLL_CTL_MOD);
 }
 
 /* Many fit into one connection; a full one is followed by the next. */
-static int hand_back(const struct fd_address *to, int *connection, const struct stream *s)
+static int hand_back(const struct fd_address *to, int *connection, const char *id, int held)
 {
-    if (*connection >= 0 && fd_pass_send(*connection, NULL, s->id, s->fd) == 0)
+    if (*connection >= 0 && fd_pass_send(*connection, NULL, id, held) == 0)
         return 0;
     if (*connection >= 0)
         close(take_fd(connection));
@@ -173,7 +204,7 @@ static int hand_back(const struct fd_address *to, int *connection, const struct 
     if (fd < 0)
         return fd;
     *connection = fd;
-    return fd_pass_send(fd, NULL, s->id, s->fd);
+    return fd_pass_send(fd, NULL, id, held);
 }
 
 static void hand_back_all(struct relay *r)
@@ -187,10 +218,15 @@ static void hand_back_all(struct relay *r)
         struct stream *s = slot->value;
         if (!stream_ready(s))
             continue;
-        lost += hand_back(&to, &connection, s) < 0;
+        lost += hand_back(&to, &connection, s->id, s->fd) < 0;
         stream_leave(s);
     }
     map_free(&r->streams.by_id);
+    for (size_t i = 0; (slot = map_next(&r->sockets.by_id, &i));) {
+        const struct held_socket *s = slot->value;
+        (void)hand_back(&to, &connection, s->id, s->fd);
+    }
+    map_free_with_values(&r->sockets.by_id);
     if (lost)
         log_warn("relay",
                  "%s is stopped: nobody keeps the output of %zu streams for the next relay",
@@ -208,7 +244,8 @@ static void raise_descriptor_limit(void)
 
 int main(int argc, char **argv)
 {
-    struct relay r = {.streams = {.dir_fd = -1, .lock = PTHREAD_MUTEX_INITIALIZER},
+    struct relay r = {.source = {on_connection},
+                      .streams = {.dir_fd = -1, .lock = PTHREAD_MUTEX_INITIALIZER},
                       .socket_fd = -1};
     struct err err;
     const char *dir = RELAY_DIR;
@@ -227,9 +264,10 @@ int main(int argc, char **argv)
         return 1;
     }
     notify_fd_text("READY=1");
-    int e = workers_run(r.streams.epoll_fd, &stop_signals, on_event, &r);
+    int e = workers_run(r.streams.epoll_fd, &stop_signals);
     if (e < 0)
         log_error("relay", "cannot start a worker: %s", strerror(-e));
     hand_back_all(&r);
+    journal_writer_stop();
     return e < 0;
 }

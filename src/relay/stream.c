@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/log.h"
+#include "relay/journal_writer.h"
 #include "relay/notify_fd.h"
 #include "relay/peek.h"
 
@@ -19,31 +20,25 @@ bool stream_id_is_valid(const char *id)
     return strlen(id) == RELAY_ID_LEN && strspn(id, "0123456789abcdef") == RELAY_ID_LEN;
 }
 
-static void file_name(const char *id, const char *suffix, char ret[32])
+static int read_descriptor(struct streams *all, const char *id, char text[RELAY_DESCRIPTOR_MAX],
+                           struct descriptor *ret, struct err *err)
 {
-    snprintf(ret, 32, "%.*s.%s", RELAY_ID_LEN, id, suffix);
-}
-
-static int read_descriptor(struct streams *all, const char *id, struct descriptor *ret,
-                           struct err *err)
-{
-    char name[32], text[RELAY_DESCRIPTOR_MAX];
-    file_name(id, "stream", name);
-    cleanup_fd int fd = openat(all->dir_fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    const struct relay_file file = relay_file(id, "stream");
+    cleanup_fd int fd = openat(all->dir_fd, file.name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
-        return err_errno(err, -errno, "%s", name);
-    ssize_t n = read(fd, text, sizeof(text));
+        return err_errno(err, -errno, "%s", file.name);
+    ssize_t n = read(fd, text, RELAY_DESCRIPTOR_MAX);
     if (n < 0)
-        return err_errno(err, -errno, "%s", name);
+        return err_errno(err, -errno, "%s", file.name);
     return descriptor_parse(str_n(text, (size_t)n), ret, err);
 }
 
 static uint64_t read_dropped(struct streams *all, const char *id)
 {
-    char name[32], text[32];
+    char text[32];
     uint64_t n = 0;
-    file_name(id, "dropped", name);
-    cleanup_fd int fd = openat(all->dir_fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    const struct relay_file file = relay_file(id, "dropped");
+    cleanup_fd int fd = openat(all->dir_fd, file.name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     ssize_t r = fd < 0 ? -1 : read(fd, text, sizeof(text));
     if (r > 0)
         parse_u64(str_n(text, (size_t)r), &n);
@@ -52,13 +47,13 @@ static uint64_t read_dropped(struct streams *all, const char *id)
 
 static void write_dropped(struct stream *s)
 {
-    char name[32], text[32];
-    file_name(s->id, "dropped", name);
+    char text[32];
+    const struct relay_file file = relay_file(s->id, "dropped");
     int n = snprintf(text, sizeof(text), "%llu", (unsigned long long)s->dropped);
     cleanup_fd int fd =
-        openat(s->all->dir_fd, name, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+        openat(s->all->dir_fd, file.name, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd >= 0 && pwrite(fd, text, (size_t)n, 0) < 0)
-        log_debug("relay", "%s: %s", name, strerror(errno));
+        log_debug("relay", "%s: %s", file.name, strerror(errno));
 }
 
 /* A FIFO without its descriptor has ended. */
@@ -66,18 +61,17 @@ static void remove_files(struct streams *all, const char *id)
 {
     static const char *const suffixes[] = {"stream", "dropped", "fifo"};
     for (size_t i = 0; i < ARRAY_LEN(suffixes); i++) {
-        char name[32];
-        file_name(id, suffixes[i], name);
-        unlinkat(all->dir_fd, name, 0);
+        const struct relay_file file = relay_file(id, suffixes[i]);
+        unlinkat(all->dir_fd, file.name, 0);
     }
 }
 
 static int open_fifo(struct streams *all, const char *id)
 {
-    char name[32];
     struct stat st;
-    file_name(id, "fifo", name);
-    cleanup_fd int fd = openat(all->dir_fd, name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+    const struct relay_file file = relay_file(id, "fifo");
+    cleanup_fd int fd =
+        openat(all->dir_fd, file.name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 || fstat(fd, &st) < 0)
         return -errno;
     return S_ISFIFO(st.st_mode) ? take_fd(&fd) : -EINVAL;
@@ -101,11 +95,9 @@ static int add_to_streams(struct stream *s, const struct descriptor *d)
     return r;
 }
 
-/* From here on another worker may have the stream. */
-static int await_event(struct stream *s, int operation, int fd)
+static void handle_event(struct event_source *source)
 {
-    struct epoll_event e = {.events = EPOLLIN | EPOLLONESHOT, .data.ptr = s};
-    return epoll_ctl(s->all->epoll_fd, operation, fd, &e) < 0 ? -errno : 0;
+    (void)stream_ready(container_of(source, struct stream, source));
 }
 
 static int fail_open(int fd, const char *id, int r, const struct err *err)
@@ -118,6 +110,7 @@ static int fail_open(int fd, const char *id, int r, const struct err *err)
 
 int stream_open(struct streams *all, const char *id, int fd, bool stored)
 {
+    char text[RELAY_DESCRIPTOR_MAX];
     struct descriptor d;
     struct err err;
     if (is_known(all, id)) {
@@ -125,7 +118,7 @@ int stream_open(struct streams *all, const char *id, int fd, bool stored)
             close(fd);
         return 0;
     }
-    int r = read_descriptor(all, id, &d, &err);
+    int r = read_descriptor(all, id, text, &d, &err);
     if (r < 0 && stored)
         notify_fd_remove(id);
     if (r == -ENOENT) {
@@ -141,7 +134,8 @@ int stream_open(struct streams *all, const char *id, int fd, bool stored)
     struct stream *s = malloc(sizeof(*s));
     if (!s)
         return fail_open(fd, id, -ENOMEM, (err_errno(&err, -ENOMEM, "stream"), &err));
-    *s = (struct stream){.all = all,
+    *s = (struct stream){.source = {handle_event},
+                         .all = all,
                          .fd = fd,
                          .first_turn_fd = eventfd(1, EFD_CLOEXEC),
                          .is_new = !stored,
@@ -149,11 +143,14 @@ int stream_open(struct streams *all, const char *id, int fd, bool stored)
                          .max_file_size = d.max_file_size,
                          .dropped = read_dropped(all, id)};
     strcpy(s->id, id);
+    if (d.journal.fields.n && !(s->journal = journal_writer_open(&d.journal)))
+        log_error("relay", "%s/%s: cannot copy it to the journal: out of resources", d.dir,
+                  d.prefix);
     r = s->first_turn_fd < 0 ? -EMFILE : add_to_streams(s, &d);
     if (r == 0 && !stored)
         notify_fd_store(id, fd);
     if (r == 0)
-        r = await_event(s, EPOLL_CTL_ADD, s->first_turn_fd);
+        r = event_source_await(&s->source, all->epoll_fd, EPOLL_CTL_ADD, s->first_turn_fd);
     if (r == 0)
         return 0;
     stream_leave(s);
@@ -166,6 +163,7 @@ void stream_leave(struct stream *s)
     map_del(&s->all->by_id, str_of(s->id));
     target_unref(s->target);
     pthread_mutex_unlock(&s->all->lock);
+    journal_writer_close(s->journal);
     /* Closing alone would leave the registration: the fd store holds the same open file. */
     epoll_ctl(s->all->epoll_fd, EPOLL_CTL_DEL, s->fd, NULL);
     close(s->fd);
@@ -184,9 +182,22 @@ static void end_stream(struct stream *s)
     stream_leave(s);
 }
 
+/* The journal still gets the output that the files cannot take. */
+static ssize_t discard_output(struct stream *s)
+{
+    const char *data;
+    if (!s->journal)
+        return peek_discard(s->fd, SHARE);
+    const ssize_t n = peek_data(s->fd, &data);
+    if (n <= 0)
+        return n;
+    journal_writer_add(s->journal, str_n(data, (size_t)n));
+    return peek_discard(s->fd, (size_t)n);
+}
+
 static void drop(struct stream *s, int reason)
 {
-    ssize_t n = peek_discard(s->fd, SHARE);
+    ssize_t n = discard_output(s);
     if (n <= 0)
         return;
     if (!s->dropping)
@@ -211,6 +222,7 @@ static void take_first_turn(struct stream *s)
 /* Returns false at the end of the stream. */
 static bool move_share(struct stream *s)
 {
+    s->target->journal = s->journal;
     ssize_t n = target_move(s->target, s->fd, SHARE);
     if (n == -EAGAIN || n == -EINTR)
         return true;
@@ -235,7 +247,8 @@ bool stream_ready(struct stream *s)
         end_stream(s);
         return false;
     }
-    int r = await_event(s, is_first ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, s->fd);
+    int r = event_source_await(&s->source, s->all->epoll_fd,
+                               is_first ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, s->fd);
     if (r < 0)
         log_error("relay", "stream %s: epoll: %s", s->id, strerror(-r));
     return true;

@@ -2,6 +2,7 @@
 /* One FIFO and where it is written to. */
 #pragma once
 #include "base/hash.h"
+#include "relay/event_source.h"
 #include "relay/format.h"
 #include "relay/target.h"
 
@@ -14,6 +15,7 @@ struct streams {
 
 /* Only the worker that has received a stream's event uses the stream. */
 struct stream {
+    struct event_source source;
     struct streams *all;
     char id[RELAY_ID_LEN + 1];
     int fd; /* read end */
@@ -24,6 +26,7 @@ struct stream {
     unsigned max_files;
     uint64_t max_file_size;
     struct target *target;
+    struct journal_source *journal; /* NULL if the stream is not copied to the journal. */
     uint64_t dropped;
     bool dropping;
 };

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/dir.h"
+#include "relay/journal_writer.h"
 #include "relay/peek.h"
 
 #define LINE_MAX_BYTES ((off_t)1 << 20) /* a longer line is cut: files must end */
@@ -196,11 +197,15 @@ static ssize_t copy_bytes(struct target *t, int pipe_fd, size_t n)
     if (there <= 0)
         return there;
     ssize_t written = write(t->fd, data, MIN(n, (size_t)there));
+    if (written > 0 && t->journal)
+        journal_writer_add(t->journal, str_n(data, (size_t)written));
     return written < 0 ? -errno : peek_discard(pipe_fd, (size_t)written);
 }
 
 static ssize_t move_bytes(struct target *t, int pipe_fd, size_t n)
 {
+    if (t->journal)
+        return copy_bytes(t, pipe_fd, n);
     ssize_t r = splice(pipe_fd, NULL, t->fd, NULL, n, SPLICE_F_NONBLOCK | SPLICE_F_MOVE);
     if (r < 0 && errno == EINVAL) /* the file system cannot */
         return copy_bytes(t, pipe_fd, n);

@@ -15,7 +15,8 @@ struct target {
     pthread_mutex_t lock; /* It guards the limits in `d` and the members below. */
     int dir_fd, fd;
     unsigned number;
-    uint64_t gap; /* bytes dropped since something was last written */
+    uint64_t gap;                   /* bytes dropped since something was last written */
+    struct journal_source *journal; /* It gets a copy of what target_move() writes, or is NULL. */
 };
 
 /* Shared by (dir, prefix). An existing target keeps its limits. */

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/vec.h"
+#include "relay/event_source.h"
 
 #define WATCH_INTERVAL (50 * NSEC_MSEC)
 #define BLOCKED_AFTER (10 * NSEC_MSEC)
@@ -18,8 +19,6 @@
 
 struct workers {
     int epoll_fd, timer_fd;
-    workers_event_cb *handle;
-    void *ctx;
     pthread_mutex_t lock; /* Guards the members below. */
     VEC(pthread_t) threads;
     size_t busy;
@@ -33,7 +32,7 @@ static void set_timer(struct workers *w)
     w->is_watched = timerfd_settime(w->timer_fd, 0, &once, NULL) == 0;
 }
 
-static void handle_event(struct workers *w, void *data)
+static void handle_event(struct workers *w, struct event_source *source)
 {
     pthread_mutex_lock(&w->lock);
     w->busy++;
@@ -41,7 +40,7 @@ static void handle_event(struct workers *w, void *data)
     if (!w->is_watched)
         set_timer(w);
     pthread_mutex_unlock(&w->lock);
-    w->handle(w->ctx, data);
+    source->handle(source);
     pthread_mutex_lock(&w->lock);
     w->busy--;
     pthread_mutex_unlock(&w->lock);
@@ -95,12 +94,12 @@ static void watch_until_signal(struct workers *w, int signal_fd)
             on_timer(w);
 }
 
-int workers_run(int epoll_fd, const sigset_t *stop_signals, workers_event_cb *handle, void *ctx)
+int workers_run(int epoll_fd, const sigset_t *stop_signals)
 {
     cleanup_fd int timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK),
                    signal_fd = signalfd(-1, stop_signals, SFD_CLOEXEC),
                    stop_fd = eventfd(0, EFD_CLOEXEC);
-    struct workers w = {epoll_fd, timer_fd, handle, ctx, .lock = PTHREAD_MUTEX_INITIALIZER};
+    struct workers w = {epoll_fd, timer_fd, .lock = PTHREAD_MUTEX_INITIALIZER};
     struct epoll_event stop = {.events = EPOLLIN, .data.ptr = &w};
     if (timer_fd < 0 || signal_fd < 0 || stop_fd < 0 ||
         epoll_ctl(epoll_fd, EPOLL_CTL_ADD, stop_fd, &stop) < 0)

@@ -6,10 +6,7 @@
 #pragma once
 #include <signal.h>
 
-/* Called on a worker thread with the `data.ptr` of an epoll event. */
-typedef void workers_event_cb(void *ctx, void *event_data);
-
-/* Passes the events of `epoll_fd`, which must be registered with EPOLLONESHOT, to `handle` until
+/* Passes the events of `epoll_fd` to their sources (event_source.h) until
  * one of `stop_signals` arrives. These must be blocked. Returns 0 once all workers have ended, or a
  * negative errno if the first cannot start. */
-int workers_run(int epoll_fd, const sigset_t *stop_signals, workers_event_cb *handle, void *ctx);
+int workers_run(int epoll_fd, const sigset_t *stop_signals);

@@ -29,6 +29,7 @@ static const struct field fs_logs_args_fields[] = {
     F(6, plain_text, "PlainText", NULL, FT_BOOL, CHG_NONE),
     F(7, follow, "Follow", NULL, FT_BOOL, CHG_NONE),
     F(8, lines, "Lines", NULL, FT_INT, CHG_NONE),
+    F(9, file, "File", NULL, FT_INT, CHG_NONE, .flags = FF_OPT | FF_OMIT),
 };
 SCHEMA(fs_logs_args_schema, "FsLogsRequest", fs_logs_args_fields);
 #undef S

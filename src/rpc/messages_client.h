@@ -21,6 +21,8 @@ struct fs_logs_args {
     int64_t offset;
     /* If positive, selects that many final lines instead of origin and offset. Not in Nomad. */
     int64_t lines;
+    /* An offset from the start counts from the log file with this number. Not in Nomad. */
+    int64_t file;
     bool plain_text, follow;
 };
 struct file_info {

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "model/migration.h"
+#include "model/task_systemd.h"
 #include "sched/cost.h"
 #include "sched/run.h"
 
@@ -156,14 +157,15 @@ static int32_t clamp(int64_t v)
     return (int32_t)MIN(v, (int64_t)(INT32_MAX / 4));
 }
 
-/* A replacement that takes over a disk wants its predecessor's node, where it waits for that one's
- * end. This holds also if the stop does not depend on the placement. */
+/* A replacement that takes over a disk or a socket wants its predecessor's node, where it waits for
+ * that one's end. This holds also if the stop does not depend on the placement. */
 static bool makes_way(const struct place_request *q)
 {
     const struct allocation *prev = q->previous;
     const bool stops = prev->desired_status != ALLOC_RUN ||
                        (alloc_should_migrate(prev) && !alloc_is_handing_over(prev));
-    return q->stop_description || (stops && disk_is_taken_over(q->group->ephemeral_disk));
+    return q->stop_description || (stops && (disk_is_taken_over(q->group->ephemeral_disk) ||
+                                             group_has_static_socket(q->group)));
 }
 
 static int find_exceptions(struct call *c, const struct place_request *q, struct exceptions *x)
@@ -217,10 +219,17 @@ static bool has_room(const struct call *c, uint32_t slot)
     return slot != SLOT_NONE && c->run.x->s.key[slot] > SCORE_NONE / 10;
 }
 
-/* A sticky disk stays where it is if that node will do. */
+/* An update takes over the listening sockets. A reschedule is meant to leave the node. */
+static bool takes_over_socket(const struct call *c, const struct place_request *q)
+{
+    return q->previous->job_version != c->in->job->version && !alloc_should_migrate(q->previous) &&
+           group_has_static_socket(q->group);
+}
+
+/* A sticky disk or a socket stays where it is if that node will do. */
 static uint32_t preferred(const struct call *c, const struct place_request *q)
 {
-    if (!q->previous || !disk_is_taken_over(q->group->ephemeral_disk))
+    if (!q->previous || !(disk_is_taken_over(q->group->ephemeral_disk) || takes_over_socket(c, q)))
         return SLOT_NONE;
     uint32_t slot = ledger_slot(c->p->l, &q->previous->node_id);
     return has_room(c, slot) ? slot : SLOT_NONE;

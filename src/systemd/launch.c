@@ -69,6 +69,7 @@ int launch_encode(const struct launch *l, struct buf *b, struct err *err)
     h.flags |= l->more_files ? LAUNCH_FLAG_MORE_FILES : 0;
     h.flags |= l->keep_projects ? LAUNCH_FLAG_KEEP_PROJECTS : 0;
     h.flags |= l->keep_input ? LAUNCH_FLAG_KEEP_INPUT : 0;
+    h.flags |= l->has_sockets ? LAUNCH_FLAG_SOCKETS : 0;
     size_t start = b->n;
     buf_add(b, &h, sizeof(h));
     add_text(b, l->cwd);

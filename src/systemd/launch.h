@@ -32,6 +32,7 @@ struct launch {
     const char *const *env;  /* NULL-terminated "NAME=value"; NULL: empty */
     bool keep_projects;      /* no file gets out of the project that counts it */
     bool more_files;         /* than systemd's 1024, as far as the host's hard limit allows */
+    bool has_sockets;        /* See LAUNCH_FLAG_SOCKETS. */
     bool keep_input;         /* the program reads what follows the command on descriptor 0 */
 };
 

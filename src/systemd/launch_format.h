@@ -29,6 +29,8 @@ enum launch_flags {
     LAUNCH_FLAG_KEEP_PROJECTS = 1 << 8, /* files stay in the project that counts them */
     LAUNCH_FLAG_KEEP_INPUT = 1 << 9,    /* the program reads descriptor 0 after the command */
     LAUNCH_FLAG_RAW_TERMINAL = 1 << 10, /* The terminal neither echoes nor edits its input. */
+    /* Descriptor 1 is a socket, which delivers the task's stdout and then its listening sockets. */
+    LAUNCH_FLAG_SOCKETS = 1 << 11,
 };
 
 #define LAUNCH_FILES 65536 /* what tasks of Nomad's package inherit */

@@ -4,7 +4,7 @@ systemd_lib = static_library(
   'systemd-units',
   'bus.c', 'bus_error.c', 'bus_loop.c', 'cgstat.c', 'cpuset.c', 'launch.c', 'limits.c', 'notify.c',
   'relay_stream.c', 'relay_unit.c', 'resolved.c', 'shutdown_lock.c', 'socket_unit.c', 'start_queue.c',
-  'unit_name.c',
+  'listen_socket.c', 'relay_dir.c', 'relay_sockets.c', 'unit_name.c',
   'unit_props.c', 'unit_props_bus.c', 'unit_spec.c', 'unit_state.c', 'unit_state_bus.c', 'units.c',
   'units_loaded.c', 'units_order.c', 'units_query.c', 'units_start.c', 'units_verbs.c', 'units_watch.c', 'volume_open.c',
   include_directories: root_inc,

@@ -11,6 +11,7 @@ static const struct socket_unit unit = {
     .type = "notify",
     .fd_store_max =
         14000, /* their names, 9 bytes each, must fit one environment string of 128 KiB */
+    .log_burst = 10000000,
     .restart_always = true,
     .file = RELAY_SOCKET,
     .default_dir = RELAY_DIR,

@@ -3,6 +3,7 @@
 #pragma once
 #include <sys/types.h>
 
+#include "relay/descriptor.h"
 #include "relay/format.h"
 #include "systemd/units.h"
 
@@ -23,6 +24,7 @@ struct relay_stream_spec {
     uint64_t max_file_size; /* bytes, at least 1 */
     uid_t uid; /* the FIFO's owner, so that the task can re-open /dev/stdout; 0: root */
     gid_t gid;
+    struct journal_options journal;
 };
 
 struct relay_stream {

@@ -83,6 +83,9 @@ static int add_service(sd_bus_message *m, const struct socket_unit *s)
         r = sd_bus_message_append(m, "(sv)", numbers[i].name, "t", numbers[i].value);
     if (r >= 0 && s->fd_store_max)
         r = sd_bus_message_append(m, "(sv)", "FileDescriptorStoreMax", "u", s->fd_store_max);
+    if (r >= 0 && s->log_burst)
+        r = sd_bus_message_append(m, "(sv)(sv)", "LogRateLimitIntervalUSec", "t", UINT64_C(1000000),
+                                  "LogRateLimitBurst", "u", s->log_burst);
     if (r >= 0)
         r = sd_bus_message_append(m, "(sv)", "Requires", "as", 1, s->socket);
     return r < 0 ? r : sd_bus_message_append(m, "(sv)", "OOMScoreAdjust", "i", -900);

@@ -13,6 +13,7 @@ struct socket_unit {
     const char *type;        /* The service's Type=, "notify" or "exec". */
     const char *kill_mode;   /* KillMode=, or NULL for systemd's default. */
     unsigned fd_store_max;   /* FileDescriptorStoreMax= */
+    unsigned log_burst;      /* Journal entries per second, or 0 for journald's default. */
     bool restart_always;     /* Selects Restart=always instead of Restart=on-abnormal. */
     bool is_stream;          /* Otherwise the socket's type is SOCK_SEQPACKET. */
     const char *file;        /* The socket's file name within its directory. */

@@ -107,6 +107,17 @@ struct unit_name unit_name_service(const struct uuid *alloc, struct str task, ui
     return service(alloc, task, nonce, TASK_MAX);
 }
 
+struct unit_name unit_name_task(const struct uuid *alloc, struct str task, struct str job,
+                                uint32_t nonce)
+{
+    char label[2 * UNIT_NAME_MAX];
+    size_t job_length, task_length;
+    escape_head(job, TASK_MAX * 2 / 3, label, &job_length);
+    task.n = escape_head(task, TASK_MAX - job_length - 1, label, &task_length);
+    snprintf(label, sizeof(label), STR_FMT "-" STR_FMT, STR_ARG(task), STR_ARG(job));
+    return service(alloc, str_of(label), nonce, TASK_MAX);
+}
+
 struct unit_name unit_name_private(const struct uuid *alloc, struct str task, uint32_t nonce)
 {
     return service(alloc, task, nonce, TASK_MAX - (UNIT_NAME_MAX - UNIT_NAME_PRIVATE_MAX));

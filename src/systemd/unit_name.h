@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Names of the units we own, and back. Pure.
  *   slice of an allocation   nomad-<alloc, 32 hex>.slice            (inside nomad.slice)
- *   one attempt of a task    nomad-<alloc, 32 hex>-<task>-<nonce, 8 hex>.service
+ *   one attempt of a task    nomad-<alloc, 32 hex>-<task>-<job>-<nonce, 8 hex>.service
+ *   any other service        nomad-<alloc, 32 hex>-<task>-<nonce, 8 hex>.service
  * Bytes of the task outside [A-Za-z0-9:_.-] become \xNN. A name over 255 bytes keeps the head of
  * the task and ends it in \h<16 hex of its hash>. A name is never used twice: the nonce differs. */
 #pragma once
@@ -18,6 +19,10 @@ struct unit_name {
 
 struct unit_name unit_name_slice(const struct uuid *alloc);
 struct unit_name unit_name_service(const struct uuid *alloc, struct str task, uint32_t nonce);
+/* The job follows the task, so that patterns for the shorter form still match. A long task name is
+ * cut to leave space for the job. unit_name_parse() returns "<task>-<job>" as the task. */
+struct unit_name unit_name_task(const struct uuid *alloc, struct str task, struct str job,
+                                uint32_t nonce);
 /* Of a unit with a /tmp of its own: systemd makes a directory of that name and 56 bytes more. */
 #define UNIT_NAME_PRIVATE_MAX (UNIT_NAME_MAX - 56)
 struct unit_name unit_name_private(const struct uuid *alloc, struct str task, uint32_t nonce);

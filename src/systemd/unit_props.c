@@ -159,7 +159,8 @@ static void add_lifecycle(struct unit_props *p, const struct unit_spec *s)
     add_bool(p, "RemainAfterExit", true);
     add_str(p, "CollectMode", "inactive");
     add_str(p, "Restart", "no");
-    add_i32(p, "LogLevelMax", 4);
+    if (!s->logs_all_levels)
+        add_i32(p, "LogLevelMax", 4);
     add_str(p, "KillMode", s->main_first ? "mixed" : "control-group");
     add_i32(p, "KillSignal", s->kill_signal ? s->kill_signal : SIGTERM);
     add_bool(p, "SendSIGKILL", true);

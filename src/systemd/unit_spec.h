@@ -83,6 +83,7 @@ struct unit_spec {
     int nice;
     bool set_oom_score_adjust;
     bool delegate;
+    bool logs_all_levels; /* Otherwise the journal takes only warnings and errors for the unit. */
     bool limits_best_effort; /* a limit that was not applied is a warning, not a failed start */
     const struct unit_rlimit *rlimits;
     size_t n_rlimits;

@@ -20,12 +20,17 @@ static bool is_dead(const struct alloc_fsm_task *t)
     return t->state->state == TASK_DEAD;
 }
 
+static bool has_started(const struct alloc_fsm_task *t)
+{
+    return t->state->started_at && !t->awaits_ready;
+}
+
 static bool prestart_over(const struct alloc_fsm_task *t)
 {
     if (t->role == ROLE_PRESTART)
         return is_dead(t) && !t->state->failed;
     if (t->role == ROLE_PRESTART_SIDECAR)
-        return t->state->started_at != 0;
+        return has_started(t);
     return true;
 }
 
@@ -36,7 +41,7 @@ static void decide_begin(struct alloc_fsm_task *tasks, size_t n, bool stopping, 
         ends_to_rerun |= tasks[i].ends_to_rerun;
         prestart &= prestart_over(&tasks[i]);
         if (tasks[i].role == ROLE_MAIN)
-            main_started &= tasks[i].state->started_at != 0;
+            main_started &= has_started(&tasks[i]);
         if (tasks[i].role != ROLE_POSTSTOP)
             others_dead &= is_dead(&tasks[i]);
     }

@@ -22,6 +22,7 @@ struct alloc_fsm_task {
     bool waits;         /* has not begun */
     bool killed;        /* was told to end already */
     bool ends_to_rerun; /* as all tasks do; they begin again when the last has ended */
+    bool awaits_ready;  /* See task_awaits_readiness(). */
     const struct task_state *state;
     /* answers */
     bool begin, kill;

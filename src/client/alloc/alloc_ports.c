@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "client/alloc/alloc_listeners.h"
 #include "client/alloc/alloc_runner.h"
 #include "client/alloc/stale_networks.h"
 
@@ -189,8 +190,10 @@ static int try_claim_ports(void *owner, struct hook_failure *f)
     struct port_wait *w = hooks_state(&ar->hooks, &hook_alloc_ports);
     struct alloc_runner *holder = w ? allocs_find(ar->allocs, &ar->port_holder) : NULL;
     int64_t port = w ? w->port : 0;
-    const int r = holder && holds_ports(holder) ? 0 : find_holder(ar, &f->err, &holder, &port);
-    if (r < 0)
+    int r = holder && holds_ports(holder) ? 0 : find_holder(ar, &f->err, &holder, &port);
+    if (r == 0 && !holder)
+        r = alloc_evict_listeners(ar);
+    if (r != 0)
         return r;
     ar->has_ports = !holder;
     if (!holder)

@@ -94,6 +94,7 @@ static struct alloc_fsm_task *fsm_tasks(const struct alloc_runner *ar)
             .waits = tr->fsm.state == TFS_WAIT,
             .killed = tr->fsm.killed,
             .ends_to_rerun = tr->fsm.rerun && task_fsm_has_unit(&tr->fsm),
+            .awaits_ready = task_awaits_readiness(tr),
             .state = &tr->status.head,
         };
     }
@@ -482,10 +483,9 @@ bool alloc_runner_migrates(const struct alloc_runner *ar)
 
 static bool logs_are_pending(const struct alloc_runner *ar)
 {
-    char fifo[4200], dir[4200];
-    snprintf(fifo, sizeof(fifo), "%s/fifo", ar->ctx.env->config.run_dir);
+    char dir[4200];
     snprintf(dir, sizeof(dir), "%s/alloc/logs", ar->ctx.dir.path);
-    return relay_is_writing(fifo, dir, NULL);
+    return relay_is_writing(ar->ctx.env->relay_dir, dir, NULL);
 }
 
 /* Its replacement also waits for the allocation before it, and learns that one's ID only here. */

@@ -7,6 +7,7 @@ client_sources += files(
   'alloc_holder.c',
   'alloc_job.c',
   'alloc_kept_disk.c',
+  'alloc_listeners.c',
   'alloc_migrate.c',
   'alloc_network.c',
   'alloc_owner.c',

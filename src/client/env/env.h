@@ -26,6 +26,8 @@ struct env_ops {
     void (*disk_freed)(struct client_env *env); /* Files have been removed. */
     /* Requests the log relay. Its socket is missing, so no task can start. */
     void (*request_relay)(struct client_env *env);
+    /* A listening socket is no longer busy (client/env/listeners.h). */
+    void (*listeners_changed)(struct client_env *env);
 };
 
 typedef void (*client_call_cb)(struct client *c, struct rpc_call *call, void *user);
@@ -60,6 +62,8 @@ struct client_env {
     struct units *units;
     struct record_store *store;
     struct artifact_cache *cache;
+    const char *relay_dir; /* See relay/format.h. */
+    struct list listeners; /* See client/env/listeners.h. */
     /* Background work (env_work), exec sessions, and volume transfers
      * (client/volume/volume_receive.h). */
     struct list works, sessions, transfers;

@@ -10,6 +10,7 @@ client_sources += files(
   'fetch_sandbox.c',
   'fetch_unit.c',
   'lease.c',
+  'listeners.c',
   'loop_load.c',
   'memory_file.c',
   'migration_request.c',

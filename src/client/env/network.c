@@ -131,7 +131,7 @@ int64_t network_ports_find_shared(const struct objs *sorted, const struct objs *
     return 0;
 }
 
-static bool is_listed(const char *ranges, int64_t port)
+bool network_port_is_listed(const char *ranges, int64_t port)
 {
     int64_t from, to;
     for (const char *p = nonull(ranges); *p;)
@@ -166,17 +166,17 @@ bool network_port_is_reserved(const struct client_env *env, const struct port_ma
 {
     const struct node *n = env->node;
     const char *address = network_mapped_address(&env->config, m);
-    if (is_listed(env->config.settings->override_host_ports, m->value))
+    if (network_port_is_listed(env->config.settings->override_host_ports, m->value))
         return false;
     if (n->reserved && n->reserved->networks &&
-        is_listed(n->reserved->networks->host_ports, m->value))
+        network_port_is_listed(n->reserved->networks->host_ports, m->value))
         return true;
     if (!n->resources)
         return false;
     OBJS_FOR (const struct node_network, w, n->resources->node_networks)
         OBJS_FOR (const struct node_address, x, w->addresses)
             if ((isempty(address) || streq(address, x->address)) &&
-                is_listed(x->reserved_ports, m->value))
+                network_port_is_listed(x->reserved_ports, m->value))
                 return true;
     return false;
 }
@@ -195,9 +195,9 @@ struct helper_network *network_for_helper(const struct client_config *cf, struct
         struct objs *list = network_agent_port_setting(cf, m->value) ? &w->withdrawn : &w->ports;
         if (!p || objs_add(a, list, p) < 0)
             return NULL;
-        *p = (struct helper_port){arena_strdup(a, network_mapped_address(cf, m)), m->value,
-                                  m->to > 0 ? m->to : m->value,
-                                  is_listed(cf->settings->override_host_ports, m->value)};
+        *p = (struct helper_port){
+            arena_strdup(a, network_mapped_address(cf, m)), m->value, m->to > 0 ? m->to : m->value,
+            network_port_is_listed(cf->settings->override_host_ports, m->value)};
     }
     return w;
 }

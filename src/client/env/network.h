@@ -53,6 +53,8 @@ int network_request(const struct client_env *env, struct arena *a, const struct 
 /* If the agent itself uses this port, returns the setting, such as "ports.http". Otherwise returns
  * NULL. */
 const char *network_agent_port_setting(const struct client_config *cf, int64_t port);
+/* Returns whether a setting such as "22,8500-8600" has the port. */
+bool network_port_is_listed(const char *ranges, int64_t port);
 /* Returns the one address of the host on which the port is mapped, or NULL for all addresses. */
 const char *network_mapped_address(const struct client_config *cf, const struct port_mapping *m);
 /* Returns whether the operator has reserved the port where it would be mapped, and does not allow

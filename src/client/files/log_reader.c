@@ -95,6 +95,30 @@ static int seek_start(struct log_reader *r, const struct log_files *f, int64_t o
     return 0;
 }
 
+/* Returns the position of the first listed file whose number is above `number`. */
+static size_t first_above(const struct log_files *f, int64_t number)
+{
+    size_t low = 0;
+    for (size_t high = f->n; low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        if (f->items[middle] > number)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
+static int seek_file(struct log_reader *r, const struct log_files *f, int64_t number,
+                     int64_t offset)
+{
+    const size_t first = first_above(f, number - 1);
+    if (first == f->n)
+        return 0;
+    const struct log_files rest = {f->items + first, f->n - first};
+    return seek_start(r, &rest, *rest.items == number ? offset : 0);
+}
+
 static int seek_end(struct log_reader *r, const struct log_files *f, int64_t offset)
 {
     for (size_t i = f->n; i-- > 0;) {
@@ -137,6 +161,8 @@ int log_reader_open(int dir_fd, const char *prefix, const struct log_place *plac
         r.lines = place->lines;
         r.at_last_byte = true;
         e = seek_end(&r, &f, 0);
+    } else if (e == 0 && place->has_file && !place->from_end) {
+        e = seek_file(&r, &f, place->file, MAX(place->offset, 0));
     } else if (e == 0) {
         int64_t offset = MAX(place->offset, 0);
         e = place->from_end ? seek_end(&r, &f, offset) : seek_start(&r, &f, offset);
@@ -157,20 +183,6 @@ void log_reader_close(struct log_reader *r)
         close(r->dir_fd);
     r->fd = r->dir_fd = -1;
     vec_free(&r->files);
-}
-
-/* Returns the position of the first listed file whose number is above `number`. */
-static size_t first_above(const struct log_files *f, int64_t number)
-{
-    size_t low = 0;
-    for (size_t high = f->n; low < high;) {
-        const size_t middle = low + (high - low) / 2;
-        if (f->items[middle] > number)
-            high = middle;
-        else
-            low = middle + 1;
-    }
-    return low;
 }
 
 /* Returns false if no higher file can be opened. The list then has none either. */

@@ -13,6 +13,9 @@ struct log_place {
     int64_t offset; /* bytes after the first one that is still there, or before the last one */
     int64_t lines;  /* instead, if above 0: where the last so many lines begin */
     bool follow;    /* else what is written from now on is not read */
+    /* An offset from the start counts from this file. If it is gone, reading begins at the next. */
+    bool has_file;
+    int64_t file;
 };
 
 /* A task can fill the directory, and it is listed on the event loop. Beyond this many entries the

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "client/alloc/alloc_listeners.h"
 #include "client/client.h"
 
 #include <dirent.h>
@@ -7,6 +8,7 @@
 
 #include "base/log.h"
 #include "client/env/artifact_cache.h"
+#include "client/env/listeners.h"
 #include "client/env/slot.h"
 #include "client/node/client_calls.h"
 #include "client/node/client_consul.h"
@@ -38,6 +40,7 @@
 #include "client/volume/volume_receive.h"
 #include "client/volume/volumes.h"
 #include "client/watch/watch.h"
+#include "relay/journal_writer.h"
 #include "systemd/relay_unit.h"
 
 const struct artifact_limits artifact_limits_default = {
@@ -86,9 +89,7 @@ static const struct {
 static void on_relay_stopped(void *user, int r unused_arg, const struct err *err unused_arg)
 {
     struct client *c = user;
-    char fifo[4100];
-    snprintf(fifo, sizeof(fifo), "%s/fifo", c->env.config.run_dir);
-    (void)rmdir(fifo);
+    (void)rmdir(c->env.relay_dir);
     (void)rmdir(c->env.config.run_dir);
     c->lifecycle->relay_stopping = false;
     client_schedule(c, NULL);
@@ -98,13 +99,11 @@ static void on_relay_stopped(void *user, int r unused_arg, const struct err *err
  * that is under way. */
 static bool stop_relay(struct client *c)
 {
-    char fifo[4100];
-    snprintf(fifo, sizeof(fifo), "%s/fifo", c->env.config.run_dir);
     if (!c->env.config.dev || !c->lifecycle->relay_requested)
         return false;
     c->lifecycle->relay_requested = false;
     if (access("/run/systemd/transient/" RELAY_SOCKET_UNIT, F_OK) < 0 ||
-        relay_is_writing(fifo, NULL, NULL))
+        relay_is_writing(c->env.relay_dir, NULL, NULL))
         return false;
     c->lifecycle->relay_stopping =
         units_stop(c->env.units, RELAY_SOCKET_UNIT, on_relay_stopped, c) == 0;
@@ -132,6 +131,7 @@ static void on_passed(struct allocs *all)
     client_maintain_networks(c);
     if (!list_empty(&all->dirty)) /* The pass has only yielded. */
         return;
+    allocs_sweep_listeners(all);
     client_consul_pass_done(c);
     check_stopped(c);
 }
@@ -159,9 +159,7 @@ static void on_relay(void *user, int r, const struct err *err)
 void client_start_relay(struct client *c)
 {
     struct err err = {0};
-    char fifo[4100];
-    snprintf(fifo, sizeof(fifo), "%s/fifo", c->env.config.run_dir);
-    struct relay_config relay = {.dir = fifo, .binary = c->env.config.relay};
+    struct relay_config relay = {.dir = c->env.relay_dir, .binary = c->env.config.relay};
     if (!c->lifecycle->relay_starting && !c->env.stopping)
         c->lifecycle->relay_starting = relay_ensure(c->env.units, &relay, on_relay, c, &err) == 0;
     c->lifecycle->relay_requested |= c->lifecycle->relay_starting;
@@ -222,13 +220,14 @@ static int apply_config_defaults(struct client *c, const struct client_config *f
     if (isempty(to->run_dir))
         to->run_dir = "/run/nomad";
     to->host.run_dir = to->run_dir;
+    c->env.relay_dir = arena_printf(c->arena, "%s/fifo", to->run_dir);
     if (isempty(to->state_dir))
         to->state_dir = arena_printf(c->arena, "%s/client", to->data_dir);
     to->host.state_dir = to->state_dir;
     to->host.chroot_env = &to->settings->chroot_env;
     to->host.only = env_option(&c->env, "driver.allowlist", "driver.whitelist");
     to->host.except = env_option(&c->env, "driver.denylist", "driver.blacklist");
-    return to->alloc_dir && to->state_dir ? 0 : -ENOMEM;
+    return to->alloc_dir && to->state_dir && c->env.relay_dir ? 0 : -ENOMEM;
 }
 
 void client_set_tls_files(struct client *c, const char *ca, const char *cert, const char *key)
@@ -258,8 +257,15 @@ static void on_no_relay(struct client_env *env)
     client_start_relay(above(env));
 }
 
-static const struct env_ops env_ops = {
-    .work_done = on_work_ended, .disk_freed = on_files_freed, .request_relay = on_no_relay};
+static void on_listeners_changed(struct client_env *env)
+{
+    allocs_wake_listener_waiters(&above(env)->allocs);
+}
+
+static const struct env_ops env_ops = {.work_done = on_work_ended,
+                                       .disk_freed = on_files_freed,
+                                       .request_relay = on_no_relay,
+                                       .listeners_changed = on_listeners_changed};
 static void on_looked(struct alloc_runner *ar)
 {
     checks_update(client_of(ar)->checks, ar);
@@ -352,6 +358,7 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
     c->rpc = rpc;
     list_init(&c->env.works);
     list_init(&c->env.ending_slots);
+    list_init(&c->env.listeners);
     list_init(&c->env.sessions);
     list_init(&c->env.transfers);
     list_init(&c->env.secrets.tasks);
@@ -387,6 +394,7 @@ int client_start(struct client *c, struct err *err)
     client_on_gc_timer(c);
     client_fingerprint_drivers(c);
     client_adopt_subnet(c);
+    listeners_restore(&c->env);
     client_dns_start(c);
     client_peers_start(c);
     client_plugins_start(c, client_look);
@@ -433,6 +441,8 @@ struct client *client_free(struct client *c)
     c->env.cache = artifact_cache_free(c->env.cache);
     c->meter = host_meter_free(c->meter);
     env_works_detach(&c->env);
+    listeners_free(&c->env);
+    journal_writer_stop();
     slots_free(&c->env);
     user_cache_free(&c->env);
     c->env.store = record_store_free(c->env.store);

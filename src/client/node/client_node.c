@@ -7,6 +7,7 @@
 #include "base/buf.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "client/env/listeners.h"
 #include "client/node/client_peers.h"
 #include "client/node/client_plugins.h"
 #include "client/node/client_servers.h"
@@ -16,6 +17,7 @@
 #include "client/volume/volumes.h"
 #include "fingerprint/fingerprint.h"
 #include "helper/cni_dir.h"
+#include "model/task_systemd.h"
 
 struct client_node {
     struct arena *arena, *base_arena; /* These own env.node and `base`. */
@@ -97,6 +99,18 @@ static int add_bridge(const struct client *c, struct arena *a, struct node *n)
         return 0;
     int r = add_mode(a, n, "bridge", c->env.config.bridge.name);
     return r < 0 ? r : smap_set(a, &n->attributes, "nomad.bridge.hairpin_mode", "true");
+}
+
+static int add_systemd_services(const struct client *c, struct arena *a, struct node *n)
+{
+    cleanup_buf struct buf ports = {0};
+    for (int port = 1; port < FIRST_UNPRIVILEGED_PORT; port++)
+        if (listeners_allow_port(&c->env, port))
+            buf_printf(&ports, "%s%d", ports.n ? "," : "", port);
+    const char *list = arena_strdup(a, nonull(ports.p));
+    if (!list || (*list && smap_set(a, &n->attributes, ATTRIBUTE_PRIVILEGED_PORTS, list) < 0))
+        return -ENOMEM;
+    return smap_set(a, &n->attributes, ATTRIBUTE_SYSTEMD_SERVICES, "true");
 }
 
 /* The owner may add some at any time. */
@@ -193,6 +207,8 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
         r = add_drivers(c, a, n);
     if (r == 0)
         r = add_bridge(c, a, n);
+    if (r == 0)
+        r = add_systemd_services(c, a, n);
     if (r == 0)
         r = add_cni(c, a, n);
     if (r == 0)

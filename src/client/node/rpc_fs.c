@@ -128,12 +128,11 @@ static bool log_is_complete(void *user)
     const struct log_owner *o = user;
     struct alloc_runner *ar = client_find(o->c, &o->alloc_id);
     const struct task_runner *tr = ar ? alloc_context_task(&ar->ctx, o->task) : NULL;
-    char fifo[PATH_MAX], dir[PATH_MAX];
+    char dir[PATH_MAX];
     if (!tr)
         return true;
     log_dir(ar, dir);
-    snprintf(fifo, sizeof(fifo), "%s/fifo", o->c->env.config.run_dir);
-    return tr->fsm.state == TFS_DEAD && !relay_is_writing(fifo, dir, o->prefix);
+    return tr->fsm.state == TFS_DEAD && !relay_is_writing(o->c->env.relay_dir, dir, o->prefix);
 }
 
 /* Where the last lines begin is known only when the last words of an ended task have arrived. */
@@ -160,6 +159,8 @@ static int send_log(struct client *c, struct alloc_runner *ar, const struct fs_l
                             .place = {.from_end = from_end(args->origin),
                                       .offset = args->offset,
                                       .lines = args->lines,
+                                      .has_file = args->file >= 0,
+                                      .file = args->file,
                                       .follow = args->follow},
                             .asked_at = now_mono()};
     snprintf(o->task, sizeof(o->task), "%s", args->task);

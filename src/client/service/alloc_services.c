@@ -24,12 +24,19 @@ struct alloc_services {
 
 /* ---- lifetime ---- */
 
+/* Any long-running task may be the one that serves the group's port. */
+static bool holds_back_group(const struct task_runner *tr)
+{
+    return task_awaits_readiness(tr) && !tr->keeps_services && !task_is_paused(&tr->status.head) &&
+           (!tr->task->lifecycle || tr->task->lifecycle->sidecar);
+}
+
 static bool group_is_up(const struct alloc_runner *ar)
 {
     bool has_main_task = false;
     for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
         const struct task_runner *tr = &ar->ctx.tasks[i];
-        if (tr->withdraws_group_services && task_fsm_has_unit(&tr->fsm))
+        if ((tr->withdraws_group_services && task_fsm_has_unit(&tr->fsm)) || holds_back_group(tr))
             return false;
         has_main_task |= alloc_task_role(tr->task) == ROLE_MAIN && tr->fsm.state != TFS_DEAD &&
                          !tr->fsm.killed && !task_is_paused(&tr->status.head);
@@ -44,7 +51,8 @@ bool services_are_up(const struct alloc_runner *ar, const struct task_runner *tr
         return false;
     if (tr && tr->keeps_services)
         return tr->fsm.state != TFS_DEAD && !tr->fsm.killed;
-    return tr ? tr->fsm.state == TFS_RUNNING && !tr->fsm.killed && !tr->fsm.triggered
+    return tr ? tr->fsm.state == TFS_RUNNING && !tr->fsm.killed && !tr->fsm.triggered &&
+                    !task_awaits_readiness(tr)
               : group_is_up(ar);
 }
 

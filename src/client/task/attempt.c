@@ -6,6 +6,8 @@
 
 #include "client/env/secrets.h"
 #include "client/task/network_block.h"
+#include "client/task/runtime_dir.h"
+#include "client/task/task_journal.h"
 #include "drivers/cores.h"
 
 static const char *const env_denylist[] = {
@@ -80,6 +82,9 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
         .node_values = task_fsm_has_unit(&tr->fsm) && !at->omitted ? &tr->node_values.map : NULL,
         .port_map = d && d->own_image ? val_get(tr->task->config, str_of("port_map")) : NULL,
     };
+    if (task_systemd(tr->task)->credentials.n)
+        s.credentials_dir = runtime_dir_path(tr, at->a, own_root, RUNTIME_CREDENTIALS);
+    s.process_vars = &at->process_vars;
     int r = task_env_build(at->a, &s, &at->env);
     if (r < 0)
         return r;
@@ -276,6 +281,8 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     if (r < 0)
         return r;
     dt.terminal = at->terminal;
+    if (is_start && runtime_dir_is_needed(tr))
+        dt.runtime_dir = runtime_dir_path(tr, at->a, false, NULL);
     if (!work)
         work = d->translate;
     if (command && work == d->translate)
@@ -293,11 +300,31 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     return r;
 }
 
+/* These fields appear in the entries that systemd and the task itself write. */
+static const char *const *unit_log_fields(const struct task_runner *tr, struct arena *a)
+{
+    const struct allocation *al = tr->ctx->alloc;
+    cleanup_buf struct buf text = {0};
+    struct strs fields = {0};
+    task_journal_add_identity(tr->ctx, tr, &text);
+    int r = text.failed ? -ENOMEM : 0;
+    for (struct str rest = buf_str(&text); r == 0 && rest.n;) {
+        const struct str line = str_take_line(&rest);
+        r = strs_add(a, &fields, arena_strndup(a, line.p, line.n));
+    }
+    const char *const aliases[] = {arena_printf(a, "NOMAD_JOB_ID=%s", al->job->id),
+                                   arena_printf(a, "NOMAD_TASK_NAME=%s", tr->task->name),
+                                   arena_printf(a, "NOMAD_GROUP_NAME=%s", nonull(al->task_group)),
+                                   NULL};
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(aliases); i++)
+        r = strs_add(a, &fields, aliases[i]);
+    return r < 0 ? NULL : fields.items;
+}
+
 int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err)
 {
     struct unit_spec *s = &at->unit.spec;
     const struct allocation *al = tr->ctx->alloc;
-    const char **fields = arena_array(at->a, const char *, 6);
     int sig = task_runner_kill_signal(tr);
     if (sig < 0)
         return err_set(err, -EINVAL, "kill_signal \"%s\" is no signal", tr->task->kill_signal);
@@ -313,13 +340,6 @@ int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err
     if (tr->ctx->network && !driver_find(tr->task->driver)->network)
         s->sandbox.network_namespace_path = tr->ctx->network->namespace_path;
     s->stdin_fd = at->stdin_fd;
-    if (!fields)
-        return -ENOMEM;
-    fields[0] = arena_printf(at->a, "NOMAD_ALLOC_ID=%s", UUID_Z(&al->id));
-    fields[1] = arena_printf(at->a, "NOMAD_JOB_ID=%s", al->job->id);
-    fields[2] = arena_printf(at->a, "NOMAD_TASK_NAME=%s", tr->task->name);
-    fields[3] = arena_printf(at->a, "NOMAD_GROUP_NAME=%s", nonull(al->task_group));
-    fields[4] = arena_printf(at->a, "NOMAD_NAMESPACE=%s", nonull(al->ns));
-    s->log_fields = fields;
-    return s->description && fields[0] && fields[1] && fields[2] ? 0 : -ENOMEM;
+    s->log_fields = unit_log_fields(tr, at->a);
+    return s->description && s->log_fields ? 0 : -ENOMEM;
 }

@@ -50,6 +50,8 @@ void hooks_init(struct hooks *s, const struct hook *const *table, const struct h
         if (!table[i]->per_attempt)
             s->done |= UINT64_C(1) << i;
     s->begun = s->done;
+    for (size_t i = 0; table[i]; i++)
+        s->begun |= (uint64_t)table[i]->may_have_begun << i;
 }
 
 bool hooks_setup_done(const struct hooks *s)

@@ -30,6 +30,8 @@ struct hook {
     /* The hook also serves a completed task (see task_keeps_credentials()). It must then have
      * `started` and `undo`. */
     bool outlives_process;
+    /* The hook counts as begun from the start, so `undo` removes what an earlier agent has left. */
+    bool may_have_begun;
     /* Does the hook's work. Returns 0, a negative errno, or HOOK_WAITS, after which the hook must
      * call hooks_complete() once. On failure it may adjust `f`, which defaults to
      * NOTE_SETUP_FAILURE, not final, with the errno's message. */

@@ -320,6 +320,13 @@ static void add_host(struct build *b, const struct task_env_spec *s)
     }
 }
 
+static void add_systemd(struct build *b, const struct task_env_spec *s)
+{
+    put_text(b, "CREDENTIALS_DIRECTORY", s->credentials_dir);
+    for (size_t i = 0; s->process_vars && i < s->process_vars->n; i++)
+        put(b, s->process_vars->items[i].key, s->process_vars->items[i].value);
+}
+
 static void add_own(struct build *b, const struct task_env *e, const struct task_env_spec *s)
 {
     for (size_t i = 0; s->task && i < s->task->env.n && !b->failed; i++) {
@@ -375,6 +382,7 @@ int task_env_build(struct arena *a, const struct task_env_spec *s, struct task_e
     node_values(&b, s);
     e.node = take_vars(&b);
     add_ids(&b, s);
+    add_systemd(&b, s);
     add_limits(&b, s);
     add_tokens(&b, s);
     add_consul(&b, s->tokens);

@@ -15,6 +15,9 @@ struct task_env_spec {
     const struct task *task; /* NULL selects only the values that all tasks of the group share. */
     const char *region;
     const char *alloc_dir, *local_dir, *secrets_dir; /* The paths as the task sees them. */
+    const char *credentials_dir; /* The value of CREDENTIALS_DIRECTORY, or NULL. */
+    /* The variables that only the main process gets, such as NOTIFY_SOCKET, or NULL. */
+    const struct smap *process_vars;
     /* The host's environment (NULL-terminated), or NULL. It supplies variables that are not set
      * otherwise. */
     const char *const *host_env;

@@ -223,7 +223,8 @@ const char *task_outage_name(enum task_outage kind)
 static int pack(struct task_status *s, struct task_state *st)
 {
     struct buf b = {0};
-    const struct task_state events = {.events = st->events, .outages = st->outages};
+    const struct task_state events = {
+        .events = st->events, .outages = st->outages, .status_text = st->status_text};
     model_encode(&task_state_schema, &events, &b);
     char *p = b.failed ? NULL : realloc(b.p, b.n + 1);
     if (!p) {
@@ -235,6 +236,7 @@ static int pack(struct task_status *s, struct task_state *st)
     s->head = *st;
     s->head.events = (struct objs){0};
     s->head.outages = (struct smap){0};
+    s->head.status_text = NULL;
     s->outages = 0;
     for (int kind = 0; st->outages.n && kind < OUTAGE_MAX; kind++)
         if (smap_get(&st->outages, task_outage_name((enum task_outage)kind)))
@@ -263,6 +265,7 @@ struct task_state *task_status_copy(const struct task_status *s, struct arena *a
     struct task_state *st = obj;
     const struct task_state packed = *st;
     *st = s->head;
+    st->status_text = packed.status_text;
     st->events = packed.events;
     st->outages = packed.outages;
     return st;
@@ -288,8 +291,19 @@ bool task_status_set_outage(struct task_status *s, enum task_outage kind, const 
     return r == 0 && pack(s, st) == 0;
 }
 
+bool task_status_set_text(struct task_status *s, const char *text)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct task_state *st = a ? task_status_copy(s, a) : NULL;
+    if (!st || streq(st->status_text, text))
+        return false;
+    st->status_text = text;
+    return pack(s, st) == 0;
+}
+
 int task_state_shrink(struct arena *a, struct task_state *st, size_t max_bytes)
 {
+    st->status_text = text_shorten(a, st->status_text, max_bytes / 8);
     for (size_t i = 0; i < st->outages.n; i++)
         st->outages.items[i].value =
             nonull(text_shorten(a, st->outages.items[i].value, max_bytes / 16));

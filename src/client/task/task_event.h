@@ -85,6 +85,8 @@ struct task_state *task_status_copy(const struct task_status *s, struct arena *a
 int task_status_note(struct task_status *s, const struct task_note *n, nsec_t now);
 /* Sets the text of an outage, or with NULL removes it. Returns whether anything has changed. */
 bool task_status_set_outage(struct task_status *s, enum task_outage kind, const char *text);
+/* Sets task_state.status_text, which is packed with the events. Returns whether it has changed. */
+bool task_status_set_text(struct task_status *s, const char *text);
 /* What the last events say of its end: "Exit Code: 1; Exceeded allowed attempts …". */
 void task_status_explain(const struct task_status *s, struct buf *b);
 /* As before its first start; the events stay. */

@@ -181,12 +181,31 @@ static int on_start_lost(struct turn *s)
     return 0;
 }
 
+static void report_start(struct turn *s)
+{
+    note(s, &(struct task_note){.type = NOTE_STARTED});
+    run_state(s, TASK_RUNNING);
+}
+
+static int on_ready(struct turn *s)
+{
+    if (s->f->state != TFS_RUNNING || !s->c->awaits_ready)
+        return -EINVAL;
+    report_start(s);
+    return 0;
+}
+
 static int on_started(struct turn *s)
 {
     if (s->f->state != TFS_STARTING)
         return -EINVAL;
-    note(s, &(struct task_note){.type = NOTE_STARTED});
-    run_state(s, TASK_RUNNING);
+    if (s->c->awaits_ready) {
+        note(s, &(struct task_note){.type = NOTE_SETUP,
+                                    .text = "Waiting for the task to send READY=1"});
+        s->fx->what |= TFX_LAUNCHED;
+    } else {
+        report_start(s);
+    }
     if (s->f->killed)
         note(s, &(struct task_note){.type = NOTE_KILLING, .delay = s->c->kill_timeout});
     if (s->f->killed || s->f->triggered) {
@@ -332,6 +351,8 @@ int task_fsm_step(struct task_fsm *f, const struct task_fsm_config *c,
         return on_failed(&s, TFS_SETUP);
     case TFE_STARTED:
         return on_started(&s);
+    case TFE_READY:
+        return on_ready(&s);
     case TFE_START_FAILED:
         return on_failed(&s, TFS_STARTING);
     case TFE_START_LOST:

@@ -23,6 +23,7 @@ enum task_fsm_event_type {
     TFE_RESTART, /* note; by_policy: counts as a failure, else at once */
     TFE_RERUN,   /* note: from the beginning, when its lifecycle hook comes again; also if dead */
     TFE_FAIL,    /* the allocation could not be set up: dead and failed. note */
+    TFE_READY,   /* The process of a task with `awaits_ready` has sent READY=1. */
     TFE_MAX
 };
 
@@ -50,6 +51,7 @@ enum task_fsm_effect {
     TFX_RUN_STATE = 1 << 6, /* task state becomes `run_state` */
     TFX_DEAD = 1 << 7,      /* the last effect of a task: run its clean-up hooks */
     TFX_FORGET = 1 << 8,    /* it has neither started nor failed yet */
+    TFX_LAUNCHED = 1 << 9,  /* The task gets its start time, but stays pending. */
 };
 #define TASK_FSM_NOTES 4
 
@@ -67,6 +69,7 @@ struct task_fsm_config {
     const struct restart_policy *policy;
     bool on_success; /* restart_on_success() */
     nsec_t shutdown_delay, kill_timeout;
+    bool awaits_ready; /* See task_awaits_readiness(). */
 };
 
 /* Everything but `state` is zero at first. The whole of it is persisted. */

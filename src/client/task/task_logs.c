@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "client/env/user.h"
+#include "client/task/task_journal.h"
 #include "client/task/task_runner.h"
 #include "systemd/relay_unit.h"
 
@@ -29,17 +30,29 @@ int task_logs_stream(const struct task_runner *tr, size_t index)
     return logs ? logs->streams[index] : -1;
 }
 
+static struct journal_options journal_options_of(struct task_runner *tr, const char *stream,
+                                                 struct buf *fields)
+{
+    const struct client_settings *s = tr->ctx->env->config.settings;
+    const uint64_t task = hash_bytes(tr->task->name, strlen(tr->task->name),
+                                     hash_bytes(&tr->ctx->id, sizeof(tr->ctx->id), 0));
+    task_journal_add_fields(tr->ctx, tr, task_runner_unit_of(tr, task_runner_next_attempt(tr)).z,
+                            fields);
+    buf_printf(fields, "NOMAD_STREAM=%s\n", stream);
+    return (struct journal_options){buf_str(fields), task, (uint64_t)s->journal.rate_limit_burst,
+                                    (uint64_t)(s->journal.rate_limit_interval / NSEC_MSEC)};
+}
+
 static int register_stream(struct task_runner *tr, const struct user_ids *user, size_t i,
                            struct err *err)
 {
     static const char *const names[] = {"stdout", "stderr"};
     const struct log_config *l = tr->task->logs;
-    char dir[4200], prefix[300], run[512];
+    char dir[4200], prefix[300];
     snprintf(dir, sizeof(dir), "%s/alloc/logs", tr->ctx->dir.path);
     snprintf(prefix, sizeof(prefix), "%s.%s", tr->task->name, names[i]);
-    snprintf(run, sizeof(run), "%s/fifo", tr->ctx->env->config.run_dir);
     struct relay_stream_spec s = {
-        .dir = run,
+        .dir = tr->ctx->env->relay_dir,
         .target_dir = dir,
         .prefix = prefix,
         .max_files = l && l->max_files > 0 ? (unsigned)l->max_files : 10,
@@ -48,7 +61,10 @@ static int register_stream(struct task_runner *tr, const struct user_ids *user, 
         .gid = user->gid,
     };
     struct relay_stream stream;
-    int r = relay_stream_register(&s, err, &stream);
+    cleanup_buf struct buf fields = {0};
+    if (task_journal_has_output(tr))
+        s.journal = journal_options_of(tr, names[i], &fields);
+    int r = fields.failed ? -ENOMEM : relay_stream_register(&s, err, &stream);
     if (r == 0)
         logs_of(tr)->streams[i] = stream.write_fd;
     return r;
@@ -75,6 +91,20 @@ static int register_streams(struct task_runner *tr, struct hook_failure *f)
     if (r < 0)
         close_streams(logs);
     return r;
+}
+
+void task_logs_rename_unit(struct task_runner *tr)
+{
+    struct task_logs *logs = logs_of(tr);
+    struct hook_failure f = {0};
+    if (!logs || !task_journal_has_output(tr))
+        return;
+    struct task_logs old = *logs;
+    logs->streams[0] = logs->streams[1] = -1;
+    if (register_streams(tr, &f) < 0)
+        *logs = old;
+    else
+        close_streams(&old);
 }
 
 /* Schedules a retry if the relay's socket does not exist yet, and returns whether it did. */

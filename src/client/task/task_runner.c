@@ -15,6 +15,7 @@ static struct task_fsm_config config_of(const struct task_runner *tr)
         .on_success = restart_on_success(tr->ctx->alloc->job->type, t->lifecycle),
         .shutdown_delay = t->shutdown_delay == INT_UNSET ? 0 : t->shutdown_delay,
         .kill_timeout = task_runner_kill_timeout(tr),
+        .awaits_ready = task_awaits_readiness(tr),
     };
 }
 
@@ -35,7 +36,9 @@ static void restore(struct task_runner *tr, const struct task_record *rec)
     tr->keeps_services = rec->keeps_services;
     struct unit_name_parts unit;
     if (!isempty(rec->unit) && unit_name_parse(str_of(rec->unit), &unit) == 0)
-        tr->attempt = unit.nonce;
+        tr->attempt = tr->last_attempt = unit.nonce;
+    if (!streq(task_runner_unit(tr).z, rec->unit))
+        tr->short_name_attempt = tr->attempt;
     if (rec->invocation_id.n == sizeof(tr->invocation_id)) {
         memcpy(tr->invocation_id, rec->invocation_id.p, sizeof(tr->invocation_id));
         tr->has_invocation = true;
@@ -201,6 +204,8 @@ static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nse
         task_status_forget(&tr->status);
     if (fx->what & TFX_RUN_STATE)
         task_status_set(&tr->status, fx->run_state, now);
+    if (fx->what & TFX_LAUNCHED)
+        tr->status.head.started_at = now;
     if (fx->what & TFX_DEAD)
         clear_outages(tr);
     task_metrics_count(tr, fx);

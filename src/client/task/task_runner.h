@@ -21,6 +21,7 @@
 #include "client/task/task_path.h"
 #include "client/task/tokens.h"
 #include "drivers/limits.h"
+#include "model/task_systemd.h"
 #include "systemd/cgstat.h"
 
 struct alloc_context;
@@ -39,6 +40,10 @@ struct task_runner {
     /* The nonce in the current unit's name (unit_name.h), or 0 if there is none. */
     uint32_t attempt;
     uint32_t ended; /* The nonce of an exited unit to reap once its exit is recorded, or 0. */
+    uint32_t next_attempt; /* See task_runner_next_attempt(). */
+    uint32_t last_attempt; /* The newest nonce. It stays when its unit has gone. */
+    /* The nonce of a unit that an earlier release has started, whose name lacks the job; or 0. */
+    uint32_t short_name_attempt;
     uint8_t invocation_id[16];
     bool has_invocation, stop_requested, unit_started;
     enum restart_due restart_due;
@@ -113,6 +118,13 @@ static inline int task_save(struct task_runner *tr, record_saved_cb cb)
     return tr->ctx->ops->save(tr->ctx, cb, tr);
 }
 
+/* Returns whether the task uses sd_notify and its current or next process has yet to be ready. Its
+ * state is then "pending", even in TFS_RUNNING. */
+static inline bool task_awaits_readiness(const struct task_runner *tr)
+{
+    return task_systemd(tr->task)->notify && tr->status.head.state == TASK_PENDING;
+}
+
 /* ---- task_util.c ---- */
 /* Returns the task of that name, or NULL. */
 struct task_runner *alloc_context_task(const struct alloc_context *ac, const char *name);
@@ -124,6 +136,8 @@ static inline struct unit_name task_runner_unit(const struct task_runner *tr)
 {
     return task_runner_unit_of(tr, tr->attempt);
 }
+/* Returns the nonce that the next start will use. Hooks need it to name the unit in advance. */
+uint32_t task_runner_next_attempt(struct task_runner *tr);
 /* Returns the task's kill_timeout, capped by the agent's max_kill_timeout. */
 nsec_t task_runner_kill_timeout(const struct task_runner *tr);
 /* Returns the number of the task's kill_signal, or -EINVAL. The default is SIGINT, though some
@@ -248,6 +262,8 @@ void task_runner_secrets_lost(struct task_runner *tr);
 
 /* Returns the descriptor for the next unit's stdout (0) or stderr (1), or -1 (task_logs.c). */
 int task_logs_stream(const struct task_runner *tr, size_t index);
+/* Replaces the streams with ones for the next nonce, when a start is repeated without the hooks. */
+void task_logs_rename_unit(struct task_runner *tr);
 
 /* Starts the unit for a new attempt (task_start.c). */
 void task_runner_start(struct task_runner *tr);

@@ -7,6 +7,9 @@
 
 #include "base/log.h"
 #include "client/task/attempt.h"
+#include "client/task/task_journal.h"
+#include "client/task/task_readiness.h"
+#include "client/task/task_sockets.h"
 
 #define LOST_STARTS_MAX 20
 #define LOST_START_DELAY_MS 200
@@ -67,11 +70,18 @@ static void on_started(void *user, int r, const struct unit_state *state, const 
 
 static int launch(struct task_runner *tr, struct attempt *at, struct err *err)
 {
-    int r = attempt_translate(tr, at, NULL, NULL, err);
+    cleanup_fd int sockets_fd = -1;
+    int r = task_readiness_add_vars(tr, at->a, &at->process_vars);
+    if (r == 0)
+        r = task_sockets_pass(tr, at->a, &at->process_vars, err, &sockets_fd);
+    if (r == 0)
+        r = attempt_translate(tr, at, NULL, NULL, err);
+    at->unit.launch.has_sockets = sockets_fd >= 0;
+    at->unit.spec.logs_all_levels = task_journal_has_output(tr);
     if (r == 0)
         r = at->unit.order.n ? launch_seal(at->unit.order, err, &at->stdin_fd)
                              : launch_memfd(&at->unit.launch, err, &at->stdin_fd);
-    at->unit.spec.stdout_fd = task_logs_stream(tr, 0);
+    at->unit.spec.stdout_fd = sockets_fd >= 0 ? sockets_fd : task_logs_stream(tr, 0);
     at->unit.spec.stderr_fd = task_logs_stream(tr, 1);
     if (r == 0)
         r = attempt_complete(tr, at, err);
@@ -104,10 +114,10 @@ static void on_recorded(void *user, int r)
 /* The name is on disk before systemd hears it: a unit of ours is never unknown to us. */
 void task_runner_start(struct task_runner *tr)
 {
-    struct uuid random;
-    uuid_random(&random);
-    memcpy(&tr->attempt, random.b, sizeof(tr->attempt));
-    tr->attempt |= !tr->attempt;
+    if (!tr->next_attempt)
+        task_logs_rename_unit(tr);
+    tr->attempt = tr->last_attempt = task_runner_next_attempt(tr);
+    tr->next_attempt = 0;
     tr->stop_requested = tr->has_invocation = tr->unit_started = false;
     alloc_context_ack_ooms(tr->ctx, NULL);
     if (task_save(tr, on_recorded) < 0)

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/signals.h"
+#include "client/task/task_journal.h"
 #include "client/task/task_runner.h"
 
 nsec_t task_runner_kill_timeout(const struct task_runner *tr)
@@ -22,8 +23,22 @@ int task_runner_kill_signal(const struct task_runner *tr)
 
 struct unit_name task_runner_unit_of(const struct task_runner *tr, uint32_t attempt)
 {
-    return attempt ? unit_name_service(&tr->ctx->id, str_of(tr->task->name), attempt)
-                   : (struct unit_name){0};
+    if (!attempt)
+        return (struct unit_name){0};
+    const struct str task = str_of(tr->task->name);
+    return attempt == tr->short_name_attempt
+               ? unit_name_service(&tr->ctx->id, task, attempt)
+               : unit_name_task(&tr->ctx->id, task, str_of(tr->ctx->alloc->job->id), attempt);
+}
+
+uint32_t task_runner_next_attempt(struct task_runner *tr)
+{
+    while (!tr->next_attempt) {
+        struct uuid random;
+        uuid_random(&random);
+        memcpy(&tr->next_attempt, random.b, sizeof(tr->next_attempt));
+    }
+    return tr->next_attempt;
 }
 
 struct task_root task_runner_root(const struct task_runner *tr)
@@ -43,6 +58,7 @@ void task_emit_event(struct task_runner *tr, const struct task_note *n)
         task_runner_redact(tr, detail);
     redacted.text = text;
     redacted.detail = detail;
+    task_journal_log_event(tr, task_runner_unit_of(tr, tr->last_attempt).z, &redacted);
     tr->ctx->has_unreported_events = true;
     if (task_status_note(&tr->status, &redacted, now_wall()) < 0)
         log_error("client", "out of memory: event \"%s\" of task %s is lost",

@@ -364,7 +364,9 @@ static void on_task_started(void *owner)
 {
     struct task_runner *tr = owner;
     const bool is_found = !templates_of(tr);
-    tr->keeps_services &= tr->fsm.triggered; /* A new agent may find a restart under way. */
+    /* A new agent may find a restart under way. With sd_notify, it lasts until the task is ready.
+     */
+    tr->keeps_services &= tr->fsm.triggered || task_awaits_readiness(tr);
     struct task_templates *tt = tr->task->templates.n ? find_or_create(tr) : NULL;
     if (!tt)
         return;

@@ -6,6 +6,7 @@
 
 #include "client/env/secrets.h"
 #include "client/task/attempt.h"
+#include "client/task/systemd_credentials.h"
 #include "client/template/internal.h"
 #include "client/template/peer_env.h"
 
@@ -188,6 +189,7 @@ static void on_rendered(struct env_work *w, struct client_env *env)
         tt->round = NULL;
         for (size_t i = 0; r->error == 0 && i < r->job.n; i++)
             task_template_apply(&tt->items[r->which[i]], &r->job.files[i]);
+        systemd_credentials_refresh(tr);
         r->done(tt, r->error, r->err.text, r->is_final);
     }
     round_free(r);

@@ -20,6 +20,9 @@ int server_prepare_consul(const struct server *s, struct arena *a, struct job *j
 int server_prepare_vault(struct server *s, struct arena *a, struct job *j, struct strs *errors);
 /* Constrains groups to nodes that have their secret provider plugins. Returns 0 or -ENOMEM. */
 int server_prepare_secrets(struct arena *a, struct job *j);
+/* Constrains the groups of a valid job to nodes that support their `systemd` blocks. Servers that
+ * cannot store those yet add to `errors`. Returns 0 or -ENOMEM. */
+int server_prepare_systemd(struct server *s, struct arena *a, struct job *j, struct strs *errors);
 /* The options of server_register_job(). */
 struct registration {
     uint64_t job_modify_index; /* The expected index of the stored job, or UINT64_MAX for any. */

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "relay/journal_writer.h"
 #include "systemd/relay_unit.h"
 #include "systemd/socket_unit.h"
 #include "tests/sim/host/box.h"
@@ -589,4 +590,23 @@ int relay_stream_register(const struct relay_stream_spec *s, struct err *err,
 bool relay_is_writing(const char *dir, const char *target_dir, const char *prefix)
 {
     return false;
+}
+
+/* ---- relay/journal_writer.h ---- */
+
+struct journal_source *journal_writer_open(const struct journal_options *o)
+{
+    return NULL;
+}
+
+void journal_writer_add(struct journal_source *s, struct str output)
+{
+}
+
+void journal_writer_close(struct journal_source *s)
+{
+}
+
+void journal_writer_stop(void)
+{
 }

@@ -287,7 +287,7 @@ static void a_pipe_lives_on_in_the_queue_of_a_socket(void **state)
     close(take_fd(&f->pipe[1]));
 
     cleanup_fd int at = accept(listener, NULL, NULL);
-    assert_int_equal(fd_pass_receive(at, text, sizeof(text), &fd), 1);
+    assert_int_equal(fd_pass_receive(at, text, sizeof(text), &fd), 8);
     assert_string_equal(text, "0123abcd");
     f->pipe[0] = fd;
     assert_int_equal(read(fd, text, sizeof(text)), 10);

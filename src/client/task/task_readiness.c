@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/task/task_readiness.h"
+
+#include <errno.h>
+
+#include "base/text.h"
+#include "client/task/notify_socket.h"
+#include "client/task/runtime_dir.h"
+
+/* The report is polled if the kernel has no inotify watch left. */
+#define POLL_INTERVAL (250 * NSEC_MSEC)
+
+struct readiness {
+    struct notify_socket socket;
+    struct client_timer *timer;
+    nsec_t since; /* The monotonic time at which this agent first saw the process. */
+};
+
+static struct readiness *readiness_of(const struct task_runner *tr)
+{
+    return hooks_state(&tr->hooks, &hook_readiness);
+}
+
+int task_readiness_add_vars(const struct task_runner *tr, struct arena *a, struct smap *vars)
+{
+    const struct readiness *s = readiness_of(tr);
+    if (!s)
+        return 0;
+    const nsec_t watchdog = task_systemd(tr->task)->watchdog;
+    const char *path = runtime_dir_path(tr, a, task_runner_root(tr).own_root, s->socket.name);
+    const char *usec = arena_printf(a, "%lld", (long long)(watchdog / NSEC_USEC));
+    if (!path || !usec || smap_set(a, vars, "NOTIFY_SOCKET", path) < 0)
+        return -ENOMEM;
+    return watchdog > 0 ? smap_set(a, vars, "WATCHDOG_USEC", usec) : 0;
+}
+
+/* ---- following the report ---- */
+
+static void show_status(struct task_runner *tr, struct notify_report *report)
+{
+    cleanup_buf struct buf text = {0};
+    task_runner_redact(tr, report->status);
+    blank_control_characters(report->status);
+    utf8_add_clean(&text, str_of(report->status));
+    if (task_status_set_text(&tr->status, text.p))
+        task_changed(tr);
+}
+
+static nsec_t ready_deadline(const struct task_runner *tr, const struct notify_report *report)
+{
+    const nsec_t timeout = task_systemd(tr->task)->ready_timeout, since = readiness_of(tr)->since;
+    if (timeout <= 0 || !task_awaits_readiness(tr) || (report->flags & NOTIFY_READY))
+        return INT64_MAX;
+    return MAX(since + MIN(timeout, INT64_MAX - since), report->extended_until);
+}
+
+/* Leaves `out` empty if the task has not failed. */
+static void describe_failure(const struct task_runner *tr, const struct notify_report *report,
+                             struct buf *out)
+{
+    if (report->flags & NOTIFY_WATCHDOG_TRIGGERED) {
+        buf_addz(out, "watchdog: the task sent WATCHDOG=trigger");
+    } else if (report->flags & NOTIFY_WATCHDOG_MISSED) {
+        buf_addz(out, "watchdog: the task sent no WATCHDOG=1 for ");
+        duration_format(out, report->watchdog);
+    } else if (now_mono() < ready_deadline(tr, report)) {
+        return;
+    } else if (report->flags & NOTIFY_SERVED) {
+        buf_addz(out, "the task sent no READY=1 within its ready_timeout of ");
+        duration_format(out, task_systemd(tr->task)->ready_timeout);
+    } else {
+        buf_addz(out, "nothing receives the task's READY=1; run `systemctl restart " RELAY_UNIT
+                      "` on the node");
+    }
+}
+
+static void check_report(void *owner)
+{
+    struct task_runner *tr = owner;
+    struct readiness *s = readiness_of(tr);
+    struct notify_report report = notify_socket_read(&s->socket);
+    cleanup_buf struct buf failure = {0};
+    show_status(tr, &report);
+    if (tr->fsm.state != TFS_RUNNING)
+        return;
+    const nsec_t now = now_mono();
+    const nsec_t next =
+        MIN(ready_deadline(tr, &report), s->socket.watch ? INT64_MAX : now + POLL_INTERVAL);
+    if (next < INT64_MAX)
+        env_timer_start(s->timer, check_report, (uint64_t)(MAX(next - now, 0) / NSEC_MSEC) + 1);
+    describe_failure(tr, &report, &failure);
+    if (failure.n) {
+        const struct task_note note = {.type = NOTE_RESTART_SIGNAL, .text = failure.p};
+        task_runner_event(
+            tr, &(struct task_fsm_event){.type = TFE_RESTART, .by_policy = true, .note = &note});
+    } else if ((report.flags & NOTIFY_READY) && task_awaits_readiness(tr)) {
+        tr->keeps_services = false;
+        task_runner_event(tr, &(struct task_fsm_event){.type = TFE_READY});
+    }
+}
+
+/* ---- the hook ---- */
+
+/* A new state finds the socket that an earlier agent has left. Returns NULL for a task without
+ * sd_notify, or if memory is short. */
+static struct readiness *load_readiness(struct task_runner *tr)
+{
+    struct readiness *s = readiness_of(tr);
+    if (s || !task_systemd(tr->task)->notify)
+        return s;
+    struct client_timer *timer = env_timer_new(tr->ctx->env, tr);
+    s = timer ? hooks_make_state(&tr->hooks, &hook_readiness, sizeof(*s)) : NULL;
+    if (!s) {
+        env_timer_free(timer);
+        return NULL;
+    }
+    s->timer = timer;
+    notify_socket_find(&s->socket, tr);
+    return s;
+}
+
+static int begin_readiness(void *owner, struct hook_failure *f)
+{
+    struct task_runner *tr = owner;
+    struct readiness *s = load_readiness(tr);
+    if (!s)
+        return task_systemd(tr->task)->notify ? -ENOMEM : 0;
+    (void)task_status_set_text(&tr->status, NULL);
+    notify_socket_remove(&s->socket, tr);
+    return notify_socket_create(&s->socket, tr, &f->err);
+}
+
+static void follow_process(void *owner)
+{
+    struct task_runner *tr = owner;
+    struct readiness *s = load_readiness(tr);
+    if (!s)
+        return;
+    s->since = now_mono();
+    notify_socket_watch(&s->socket, tr, check_report);
+    env_timer_start(s->timer, check_report, 0);
+}
+
+static void release_readiness(void *owner)
+{
+    struct task_runner *tr = owner;
+    struct readiness *s = readiness_of(tr);
+    if (!s)
+        return;
+    notify_socket_unwatch(&s->socket);
+    env_timer_free(s->timer);
+    hooks_drop_state(&tr->hooks, &hook_readiness);
+}
+
+static int undo_readiness(void *owner, struct err *err unused_arg)
+{
+    struct task_runner *tr = owner;
+    struct readiness *s = load_readiness(tr);
+    if (!s)
+        return 0;
+    struct notify_report last = notify_socket_read(&s->socket);
+    if (*last.status)
+        show_status(tr, &last);
+    tr->keeps_services &= tr->fsm.triggered;
+    notify_socket_remove(&s->socket, tr);
+    release_readiness(tr);
+    return 0;
+}
+
+const struct hook hook_readiness = {.name = "readiness",
+                                    .per_attempt = true,
+                                    .may_have_begun = true,
+                                    .begin = begin_readiness,
+                                    .started = follow_process,
+                                    .undo = undo_readiness,
+                                    .release = release_readiness};
