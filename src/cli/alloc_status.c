@@ -179,6 +179,8 @@ static void print_events(struct cli *c, const struct task_state *s)
 {
     struct table kv = {{0}}, t = {{0}};
     say("\nTask Events:");
+    if (!isempty(s->status_text))
+        table_row(&kv, "Status", s->status_text);
     table_row(&kv, "Started At", time_text(c, s->started_at));
     table_row(&kv, "Finished At", time_text(c, s->finished_at));
     table_row(&kv, "Total Restarts", number(c, s->restarts));

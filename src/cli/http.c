@@ -265,7 +265,7 @@ struct streaming {
     struct curl_slist *headers;
     const struct api_source *from;
     struct buf error;
-    bool stopped;
+    bool stopped, is_done;
     CURLcode result;
 };
 
@@ -284,10 +284,11 @@ static size_t on_stream(char *p, size_t size, size_t n, void *ctx)
     return 0;
 }
 
-static int end_stream(struct cli *c, struct streaming *s)
+int api_stream_finish(struct cli *c, void *multi, struct streaming *s)
 {
     long status = 0;
     int q = 0;
+    curl_multi_remove_handle(multi, s->h);
     curl_easy_getinfo(s->h, CURLINFO_RESPONSE_CODE, &status);
     if (status >= 300)
         q = api_unexpected(c, status, strange(c, s->h, status, buf_str(&s->error)), s->error.p);
@@ -299,43 +300,52 @@ static int end_stream(struct cli *c, struct streaming *s)
     return q;
 }
 
-static void perform_all(CURLM *all, struct streaming *s, size_t n)
+int api_streams_step(void *multi, int timeout_ms)
 {
     int running = 0, left;
-    CURLMsg *m;
-    while (curl_multi_perform(all, &running) == CURLM_OK && running)
-        (void)curl_multi_poll(all, NULL, 0, 1000, NULL);
-    while ((m = curl_multi_info_read(all, &left)))
-        for (size_t i = 0; i < n; i++)
-            if (s[i].h == m->easy_handle)
-                s[i].result = m->data.result;
+    (void)curl_multi_poll(multi, NULL, 0, timeout_ms, NULL);
+    const CURLMcode code = curl_multi_perform(multi, &running);
+    for (const CURLMsg *m; (m = curl_multi_info_read(multi, &left));) {
+        struct streaming *s;
+        curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &s);
+        s->result = m->data.result;
+        s->is_done = true;
+    }
+    return code == CURLM_OK ? running : 0;
 }
 
-static void start_stream(struct cli *c, struct streaming *s, const struct api_source *from)
+bool api_stream_is_done(const struct streaming *s)
 {
+    return s->is_done;
+}
+
+struct streaming *api_stream_start(struct cli *c, void *multi, const struct api_source *from)
+{
+    struct streaming *s = arena_new_of(c->arena, struct streaming);
     s->from = from;
     s->h = api_handle(c, from->path, &s->headers);
     curl_easy_setopt(s->h, CURLOPT_WRITEFUNCTION, on_stream);
     curl_easy_setopt(s->h, CURLOPT_WRITEDATA, s);
-    if (!from->put)
-        return;
-    curl_easy_setopt(s->h, CURLOPT_CUSTOMREQUEST, "PUT");
-    curl_easy_setopt(s->h, CURLOPT_POSTFIELDS, from->put);
+    curl_easy_setopt(s->h, CURLOPT_PRIVATE, s);
+    if (from->put) {
+        curl_easy_setopt(s->h, CURLOPT_CUSTOMREQUEST, "PUT");
+        curl_easy_setopt(s->h, CURLOPT_POSTFIELDS, from->put);
+    }
+    curl_multi_add_handle(multi, s->h);
+    return s;
 }
 
 int api_each(struct cli *c, const struct api_source *from, size_t n, const char **ret_errors)
 {
-    struct streaming *s = arena_array(c->arena, struct streaming, n);
+    struct streaming **s = arena_array(c->arena, struct streaming *, n);
     CURLM *all = curl_multi_init();
     int r = 0;
+    for (size_t i = 0; i < n; i++)
+        s[i] = api_stream_start(c, all, &from[i]);
+    while (n && api_streams_step(all, 1000))
+        ;
     for (size_t i = 0; i < n; i++) {
-        start_stream(c, &s[i], &from[i]);
-        curl_multi_add_handle(all, s[i].h);
-    }
-    perform_all(all, s, n);
-    for (size_t i = 0; i < n; i++) {
-        curl_multi_remove_handle(all, s[i].h);
-        int q = end_stream(c, &s[i]);
+        int q = api_stream_finish(c, all, s[i]);
         if (ret_errors)
             ret_errors[i] = q ? arena_strdup(c->arena, c->err.text) : NULL;
         r = r ? r : q;

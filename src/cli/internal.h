@@ -187,6 +187,13 @@ struct api_source {
 /* Several at once, until all have ended. ret_errors, if it is not NULL, says what became of each;
  * NULL there: all is well. */
 int api_each(struct cli *c, const struct api_source *from, size_t n, const char **ret_errors);
+/* The steps of api_each(), for a set of streams that changes. `multi` is a CURLM. `c` and `from`
+ * must stay valid until api_stream_finish(), which also cancels a stream that is not done. */
+struct streaming *api_stream_start(struct cli *c, void *multi, const struct api_source *from);
+/* Waits for data and delivers it. Returns the number of streams that are not done. */
+int api_streams_step(void *multi, int timeout_ms);
+bool api_stream_is_done(const struct streaming *s);
+int api_stream_finish(struct cli *c, void *multi, struct streaming *s);
 /* A prepared CURL for a path, and the error of one that got no answer (r: its CURLcode): returns
  * -EIO. */
 void *api_handle(struct cli *c, const char *path, struct curl_slist **headers);
