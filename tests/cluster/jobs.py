@@ -112,6 +112,10 @@ def job(name, script=SLEEP, count=1, kind="service", cpu=20, memory=16, **inner)
     return JOB % (values | {"cpu": cpu, "memory": memory} | inner)
 
 
+def exec_job(name, *script, **parts):
+    return job(name, *script, **parts).replace('"raw_exec"', '"exec"')
+
+
 def read_page(page):
     with open(f"{cluster.ROOT}/docs/{page}", encoding="utf-8") as text:
         return text.read()
@@ -257,6 +261,17 @@ def exits(agent, alloc, task="t"):
         (int(event["Details"]["exit_code"]), int(event["Details"]["signal"]))
         for event in events(agent, alloc, "Terminated", task)
     ]
+
+
+def journal_entries(host, *arguments):
+    """Returns the entries that journalctl selects with these arguments, as dicts of fields."""
+    shown = host.run("journalctl", "--all", "--output=json", *arguments, check=False).stdout
+    return [json.loads(line) for line in shown.splitlines()]
+
+
+def message_id(event):
+    """Returns the MESSAGE_ID that the manual lists for an event."""
+    return re.search(rf"^\| {event}[^|]*\|[^|]*\| `(\w{{32}})`", read_page("logs.md"), re.M)[1]
 
 
 def wait_evals(agent, name):

@@ -20,6 +20,12 @@ foreach name : ['die_at', 'clock_jump', 'hanging_users', 'threads_left']
     c_args: get_option('fuzz') ? ['-fno-sanitize=fuzzer-no-link'] : [],
   )
 endforeach
+executable(
+  'shop', '../../dist/sample/shop.c',
+  override_options: ['b_sanitize=none'],
+  c_args: get_option('fuzz') ? ['-fno-sanitize=fuzzer-no-link'] : [],
+  link_args: ['-static'],
+)
 executable('spoil_log', 'spoil_log.c', dependencies: [raft_io])
 executable(
   'nomad_next',

@@ -34,6 +34,7 @@ from jobs import (
     exits,
     hexid,
     job,
+    journal_entries,
     purge,
     ready,
     restart_hard,
@@ -76,6 +77,21 @@ def test_a_container_runs_and_leaves_nothing(agent):
     assert output(agent, alloc, "stderr") == "err\n"
     wait_until(lambda: not containers(agent.host, alloc), 20, "the container's removal")
     purge(agent, "short")
+
+
+def test_a_container_has_the_journal_readiness_and_credentials(agent):
+    """BusyBox has no systemd-notify, but its logger can send the datagram."""
+    script = "ln -s $NOTIFY_SOCKET /dev/log; logger '\nREADY=1'\n"
+    script += f"su nobody -c 'cat $CREDENTIALS_DIRECTORY/key'; echo; {SLEEP}"
+    block = 'systemd {\n notify = true\n credential "key" { value = "<4>from a container" }\n}'
+    alloc = run(agent, "native", script, in_task=f"logs {{ journal = true }}\n{block}")
+    (entry,) = wait_until(lambda: journal_entries(agent.host, "-p4", "-u", *units(agent, alloc)))
+    assert entry["MESSAGE"] == "from a container"
+    purge(agent, "native")
+    port, socket = 'network {\n port "p" {}\n}', 'systemd {\n socket "p" {}\n}'
+    text = docker_job("native", in_group=port, in_task=socket)
+    refusal = agent.cli("job", "validate", "-", stdin=text, check=False).stderr
+    assert 'socket is not supported with driver "docker"' in refusal
 
 
 def test_secrets_are_in_memory(agent):

@@ -8,9 +8,9 @@ product are run by the tests of their feature.
 import json
 
 import pytest
-from cluster import Agent, wait_until
+from cluster import ROOT, Agent, wait_until
 from conftest import need_binary
-from jobs import blocks_of, commands, example, job, purge, ready
+from jobs import blocks_of, commands, example, exec_job, job, purge, ready
 
 # The default of ten seconds would apply to every deployment.
 FAST = 'update { min_healthy_time = "0s" }'
@@ -24,10 +24,6 @@ def shell(agent, script, check=True, **variables):
     bash = ["bash", "-e", "-o", "pipefail", "-c", script]
     done = agent.host.run("env", "-C", "/root", *env, *bash, check=check)
     return done.stdout + done.stderr
-
-
-def exec_job(name, *script, **parts):
-    return job(name, *script, **parts).replace('"raw_exec"', '"exec"')
 
 
 @pytest.fixture(scope="module")
@@ -60,6 +56,21 @@ def test_a_job_is_planned_updated_and_reverted(agent):
     shell(agent, commands("getting-started.md", "update"))
     stored = agent.get("/v1/job/hello")
     assert stored["Stop"] and stored["TaskGroups"][0]["Count"] == 1
+
+
+def test_a_static_binary_goes_from_an_artifact_server_to_a_resized_service(agent):
+    page = "static-binary.md"
+    assert "hello from example" in shell(agent, "journalctl NOMAD_JOB=example")  # It is the default.
+    agent.host.write("/root/shop.nomad.hcl", *blocks_of(page, "Running the job"))
+    shell(agent, f"cp {ROOT}/dist/sample/shop.c .; mkdir -p /var/www/html")
+    agent.host.start_unit("artifacts", "busybox", "httpd", "-f", "-p8099", "-h/var/www/html")
+    script = commands(page, "publish", "node", "run", "watch", "update", "resize")
+    shown = shell(agent, script.replace("artifacts.example.com", "127.0.0.1:8099"))
+    assert "v1: Welcome" in shown and "v2: Welcome" in shown
+    assert shown.count("shop v1 is open") == 3
+    assert shell(agent, commands("logs.md", "logs")).count("shop v2 is open") == 4
+    assert len(agent.allocs("shop")) == 2
+    purge(agent, "shop")
 
 
 def test_a_canary_is_marked_healthy_and_promoted(agent):

@@ -95,6 +95,30 @@ def interrupt_the_agent(walk):
         walk.dice.choice([restart, kill])(walk)
 
 
+SYSTEMD = """
+logs { journal = true }
+systemd {
+  notify = true
+  socket "web" {}
+  credential "name" { value = "${NOMAD_ALLOC_ID}" }
+}
+"""
+
+
+@step(1)
+def serve_as_a_systemd_service(walk):
+    network = 'network {\n port "web" { static = 8037 }\n}'
+    alloc = submit(walk, "walk-systemd", in_task=SYSTEMD, in_group=network)
+    wait_file(walk, alloc, "starts", "\n")
+    env = dict(line.partition("=")[::2] for line in read(walk, alloc, "local/env").splitlines())
+    assert walk.agent.host.read(f"{env['CREDENTIALS_DIRECTORY']}/name") == alloc["ID"]
+    interrupt_the_agent(walk)
+    notify = ["systemd-notify", "--ready", "--status=up"]
+    walk.agent.host.run("env", f"NOTIFY_SOCKET={env['NOTIFY_SOCKET']}", *notify)
+    wait_started(walk, alloc)
+    walk.agent.cli("job", "logs", "walk-systemd")
+
+
 @step(1)
 def operate_a_task(walk):
     """Unlike the steps that pick any allocation, this one knows that every request must work."""

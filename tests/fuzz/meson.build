@@ -36,6 +36,7 @@ fuzzers = {
   'template_functions': [template],
   'uri': [http],
   'wal': [raft_test],
+  'task_messages': [relay_dep],
   'unit_texts': [systemd],
   'vault': [vault],
   'volume_plugin': [client],

@@ -45,6 +45,7 @@ CLUSTER_FILES = {
     "src/launcher/": "test_exec_driver.py",
     "src/login/": "test_login.py",
     "src/raft": "test_servers.py",
+    "src/relay/": "test_journal.py",
     "src/ui/": "test_ui.py",
     "src/vault/": "test_vault.py",
     "src/": "test_jobs.py",

@@ -36,6 +36,11 @@ test(
   suite: 'unit',
 )
 test(
+  'cli-log-cursor',
+  executable('test-cli-log-cursor', 'test_log_cursor.c', dependencies: [cli, cmocka]),
+  suite: 'unit',
+)
+test(
   'cli-nodes',
   executable(
     'test-cli-nodes', 'test_nodes.c', 'fake.c',

@@ -530,6 +530,12 @@ static void logs_read_as_one_stream_over_rotations(void **state)
     r = open_log(false, 4);
     assert_string_equal(read_all(&r), "klmn");
     log_reader_close(&r);
+    r = open_at(&(struct log_place){.has_file = true, .file = 2, .offset = 3});
+    assert_string_equal(read_all(&r), "mn");
+    log_reader_close(&r);
+    r = open_at(&(struct log_place){.has_file = true, .file = 0, .offset = 2});
+    assert_string_equal(read_all(&r), "ghijklmn");
+    log_reader_close(&r);
     r = open_log(true, 3);
     assert_string_equal(read_all(&r), "lmn");
     log_reader_close(&r);

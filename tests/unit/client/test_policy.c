@@ -7,6 +7,7 @@
 #include "client/alloc/alloc_health.h"
 #include "client/task/task_fsm.h"
 #include "client/task/stats.h"
+#include "client/task/task_runner.h"
 #include "tests/unit/cmocka_all.h"
 
 static const struct restart_policy two_in_a_minute = {
@@ -644,6 +645,41 @@ static void a_state_shrinks_to_its_newest_events(void **state)
     task_status_free(&s);
 }
 
+static void a_task_with_sd_notify_runs_only_once_it_is_ready(void **state)
+{
+    const struct task_fsm_event ready = {.type = TFE_READY};
+    struct task_fsm f = {.state = TFS_STARTING};
+    struct task_fsm_config c = service;
+    c.awaits_ready = true;
+    assert_int_equal(step(&f, &c, (struct task_fsm_event){.type = TFE_STARTED}).what, TFX_LAUNCHED);
+    struct task_fsm stopped = f;
+    struct task_fsm_effects fx = step(&f, &c, ready);
+    assert_int_equal(fx.run_state, TASK_RUNNING);
+    assert_int_equal(fx.notes[0].type, NOTE_STARTED);
+    assert_int_equal(step(&stopped, &c, (struct task_fsm_event){.type = TFE_KILL}).what, TFX_STOP);
+    assert_int_equal(task_fsm_step(&stopped, &c, &ready, &fx), -EINVAL);
+}
+
+static void a_running_task_keeps_the_unit_name_of_its_record(void **state)
+{
+    static const char *const names[] = {
+        "nomad-00000000000000000000000000000000-web-00000007.service",
+        "nomad-00000000000000000000000000000000-web-shop-00000007.service"};
+    struct client_env env = {.task_hooks = (const struct hook *[]){NULL}};
+    struct allocation alloc = {.job = &(struct job){.id = "shop"}};
+    struct alloc_context context = {.env = &env, .alloc = &alloc};
+    const struct task task = {.name = "web"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        struct task_runner tr;
+        assert_int_equal(
+            task_runner_init(&tr, &context, &task, &(struct task_record){.unit = names[i]}), 0);
+        assert_string_equal(task_runner_unit(&tr).z, names[i]);
+        assert_true(has_suffix(task_runner_unit_of(&tr, 8).z, "-web-shop-00000008.service"));
+        task_status_free(&tr.status);
+        tokens_free(&tr.tokens);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -659,6 +695,8 @@ int main(void)
         cmocka_unit_test(an_exit_is_told_and_the_policy_asked),
         cmocka_unit_test(a_kill_stops_the_unit_once_and_then_the_task_is_dead),
         cmocka_unit_test(a_kill_during_the_start_stops_what_started),
+        cmocka_unit_test(a_running_task_keeps_the_unit_name_of_its_record),
+        cmocka_unit_test(a_task_with_sd_notify_runs_only_once_it_is_ready),
         cmocka_unit_test(shutdown_delay_comes_before_the_stop),
         cmocka_unit_test(a_requested_restart_needs_no_policy),
         cmocka_unit_test(shutdown_delay_comes_before_a_requested_restart),

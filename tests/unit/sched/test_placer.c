@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "model/task_systemd.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>
@@ -1021,6 +1022,25 @@ static void random_histories_never_overfill_a_node(void **state)
     }
 }
 
+static void an_update_stays_with_its_socket_but_a_reschedule_leaves(void **state)
+{
+    struct port port = {"web", 8080};
+    struct network_resource network = {.reserved_ports = {(void *[]){&port}, 1}};
+    struct task_systemd block = {.sockets = {(void *[]){&(struct task_socket){"web"}}, 1}};
+    for (unsigned is_update = 0; is_update < 2; is_update++) {
+        WORLD(w, 8, 1);
+        fx_group(w->job)->networks = (struct objs){(void *[]){&network}, 1};
+        ((struct task *)fx_group(w->job)->tasks.items[0])->systemd = &block;
+        feed(w);
+        struct allocation *prev = fx_alloc(w->a, w->job, 5, 0);
+        prev->client_status = ALLOC_FAILED;
+        w->job->version += is_update;
+        ask(w, "web.g[0]")->previous = prev;
+        place(w);
+        assert_int_equal(node_of(placed(w, 0)) == 5, is_update);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1043,6 +1063,7 @@ int main(void)
         cmocka_unit_test(a_failed_node_is_avoided),
         cmocka_unit_test(a_node_far_too_small_hides_nobody),
         cmocka_unit_test(a_disk_whose_data_is_kept_stays),
+        cmocka_unit_test(an_update_stays_with_its_socket_but_a_reschedule_leaves),
         cmocka_unit_test(a_dry_run_changes_nothing),
         cmocka_unit_test(a_dry_run_of_many_allocations_uses_each_place_once),
         cmocka_unit_test(a_dry_run_ends_when_its_caller_has_gone),

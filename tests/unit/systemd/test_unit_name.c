@@ -131,6 +131,22 @@ static void cgroups_nest_as_slices_do(void **state)
     buf_free(&b);
 }
 
+static void a_tasks_unit_names_its_job_even_if_the_task_is_long(void **state)
+{
+    const struct uuid id = {{0xab}};
+    char text[400];
+    struct unit_name_parts parts;
+    assert_string_equal(unit_name_task(&id, str_of("web"), str_of("shop/1"), 7).z,
+                        "nomad-ab000000000000000000000000000000-web-shop\\x2f1-00000007.service");
+    memset(text, ' ', sizeof(text));
+    for (size_t n = 1; n < sizeof(text); n++) {
+        assert_non_null(strstr(unit_name_task(&id, str_n(text, n), str_of("shop"), 7).z, "-shop-"));
+        const struct unit_name both = unit_name_task(&id, str_n(text, n), str_n(text, n), 7);
+        assert_int_equal(unit_name_parse(str_of(both.z), &parts), 0);
+        assert_int_equal(parts.nonce, 7);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -141,6 +157,7 @@ int main(void)
         cmocka_unit_test(foreign_names_are_not_ours),
         cmocka_unit_test(object_paths_escape_as_the_bus_does),
         cmocka_unit_test(cgroups_nest_as_slices_do),
+        cmocka_unit_test(a_tasks_unit_names_its_job_even_if_the_task_is_long),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

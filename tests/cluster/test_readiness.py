@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: Apache-2.0
+"""sd_notify and credentials, with systemd's own programs as tasks."""
+
+import pytest
+from cluster import wait_until
+from jobs import (
+    LIFE,
+    NO_RETRY,
+    SLEEP,
+    alloc_path,
+    events,
+    exec_job,
+    job,
+    purge,
+    ready,
+    said,
+    start_agent,
+    task,
+    task_state,
+)
+
+# The task sends each line of this file. systemd-notify waits until the relay has received it.
+OBEY = """cd $NOMAD_ALLOC_DIR/data; : >say; systemd-notify STATUS=waiting
+tail -f say | while read -r line; do systemd-notify $line && touch "sent $line"; done"""
+SERVICE = 'service {\n name = "%s"\n provider = "nomad"\n}\n'
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    return start_agent(host)
+
+
+def notify(more=""):
+    return f'kill_timeout = "100ms"\nsystemd {{\n notify = true\n {more}\n}}\n'
+
+
+def wait_status(agent, name, text):
+    def shown():
+        return [a for a in agent.allocs(name) if a["TaskStates"]["t"]["StatusText"] == text]
+
+    return wait_until(shown, what=f"the status {text}")[0]
+
+
+def send(agent, alloc, line):
+    data = alloc_path(agent, alloc, "alloc/data")
+    agent.host.run("sh", "-c", f"echo '{line}' >>{data}/say")
+    wait_until(lambda: agent.host.run("rm", f"{data}/sent {line}"), what=f"{line} to be sent")
+
+
+def services(agent, name):
+    return sorted(s["ServiceName"] for s in agent.get(f"/v1/job/{name}/services") or [])
+
+
+@pytest.mark.parametrize("make, name", [(job, "plain"), (exec_job, "isolated")])
+def test_a_task_is_started_registered_and_healthy_only_once_it_is_ready(agent, make, name):
+    group = SERVICE % "group" + 'update { min_healthy_time = "0s" }'
+    group += task("post", "raw_exec", "true", LIFE % ("poststart", "false"))
+    agent.run_job(make(name, OBEY, in_task=notify() + SERVICE % "own", in_group=group))
+    alloc = wait_status(agent, name, "waiting")
+    agent.cli("alloc", "exec", "-task=t", alloc["ID"], "true")
+    assert agent.allocs(name)[0]["ClientStatus"] == "pending"
+    assert not events(agent, alloc, "Started") + events(agent, alloc, "Started", "post")
+    assert not services(agent, name)
+    assert agent.get(f"/v1/job/{name}/deployment")["TaskGroups"]["g"]["HealthyAllocs"] == 0
+
+    send(agent, alloc, "READY=1 STATUS=serving")
+    wait_until(lambda: agent.get(f"/v1/job/{name}/deployment")["Status"] == "successful")
+    wait_until(lambda: services(agent, name) == ["group", "own"])
+    assert "Status         = serving" in agent.cli("alloc", "status", alloc["ID"]).stdout
+
+    agent.cli("alloc", "restart", alloc["ID"], "t")
+    wait_status(agent, name, "waiting")
+    wait_until(lambda: not services(agent, name), what="the withdrawal of the services")
+    assert task_state(agent, alloc)["State"] == "pending"
+    purge(agent, name)
+
+
+def test_messages_survive_restarts_of_the_agent_and_the_relay(agent):
+    agent.run_job(exec_job("away", OBEY, in_task=notify(), in_group=NO_RETRY))
+    alloc = wait_status(agent, "away", "waiting")
+    agent.kill()
+    agent.host.run("systemctl", "stop", "nomad-relay")
+    send(agent, alloc, "READY=1")
+    send(agent, alloc, "STATUS=up")
+    agent.host.run("systemctl", "kill", "--signal=KILL", "nomad-relay")
+    ready(agent.start())
+    agent.wait_allocs("away")
+    assert task_state(agent, alloc)["Restarts"] == 0
+    agent.host.run("sh", "-c", f"echo WATCHDOG=trigger >>{alloc_path(agent, alloc, 'alloc/data/say')}")
+    agent.wait_allocs("away", "failed")
+    assert said(agent, alloc, "the task sent WATCHDOG=trigger")
+
+
+def test_a_missed_watchdog_and_a_timeout_count_for_the_restart_policy(agent):
+    hangs = f"systemd-notify --ready --status=$WATCHDOG_USEC; {SLEEP}"
+    policy = NO_RETRY.replace("attempts = 0", 'attempts = 1\n delay = "0s"')
+    agent.run_job(exec_job("hangs", hangs, in_task=notify('watchdog = "1s"'), in_group=policy))
+    agent.run_job(job("mute", in_task=notify('ready_timeout = "1s"'), in_group=NO_RETRY))
+    (alloc,) = agent.wait_allocs("hangs", "failed")
+    assert len(said(agent, alloc, "watchdog: the task sent no WATCHDOG=1 for 1s")) == 2
+    assert task_state(agent, alloc)["StatusText"] == "1000000"
+    (alloc,) = agent.wait_allocs("mute", "failed")
+    assert said(agent, alloc, "no READY=1 within its ready_timeout of 1s")
+
+
+CREDENTIALS = """
+secret "s" {\n provider = "nomad"\n path = "nomad/jobs/%(name)s"\n}
+template {
+  data          = "{{ with nomadVar \\"nomad/jobs/%(name)s\\" }}{{ .key }}{{ end }}"
+  destination   = "secrets/key"
+  change_mode   = "signal"
+  change_signal = "SIGHUP"
+  splay         = "0s"
+}
+env { KEY_FILE = "${CREDENTIALS_DIRECTORY}/key" }
+systemd {
+  credential "key" { file = "${NOMAD_SECRETS_DIR}/key" }
+  credential "password" { value = "${secret.s.password}" }
+}
+"""
+
+
+@pytest.mark.parametrize("make, name", [(job, "creds-plain"), (exec_job, "creds-isolated")])
+def test_credentials_are_private_and_follow_their_source(agent, make, name):
+    def put(key):
+        agent.cli("var", "put", "-force", f"nomad/jobs/{name}", f"key={key}", "password=hunter2")
+
+    put("first")
+    script = """show() { echo $(cat $KEY_FILE) $(systemd-creds cat password) $(stat -c %a $KEY_FILE); }
+        trap show HUP; trap exit INT; show; sleep 1000 & while :; do wait; done"""
+    agent.run_job(make(name, script, in_task=CREDENTIALS % {"name": name}))
+    (alloc,) = agent.wait_allocs(name)
+    wait_until(lambda: agent.cli("alloc", "logs", alloc["ID"]).stdout == "first hunter2 400\n")
+    (path,) = agent.host.run("find", "/run/nomad/tasks", "-name", "key").stdout.split()
+    assert "denied" in agent.host.run("runuser", "-u", "daemon", "cat", path, check=False).stderr
+    put("second")
+    wait_until(lambda: "second hunter2" in agent.cli("alloc", "logs", alloc["ID"]).stdout)
+    purge(agent, name)
+
+
+def test_a_credential_without_a_source_fails_the_start(agent):
+    link = task("link", "raw_exec", "ln -s /etc/shadow ../alloc/data/x", LIFE % ("prestart", "false"))
+    for name, source, error in [
+        ("absent", 'file = "local/x"', "No such file"),
+        ("linked", 'file = "../alloc/data/x"', "leads out"),
+        ("unknown", 'value = "${secret.a.b}"', "${secret.a.b} has no value"),
+    ]:
+        block = f'systemd {{\n credential "c" {{ {source} }}\n}}'
+        agent.run_job(job(name, in_task=block, in_group=NO_RETRY + link))
+        (alloc,) = agent.wait_allocs(name, "failed")
+        assert error in said(agent, alloc, 'credential "c"')[0]
+
+
+def test_nothing_is_left_of_a_task_that_ended_while_the_agent_was_down(agent):
+    agent.run_job(job("gone", OBEY, in_task=notify(), in_group=NO_RETRY))
+    wait_status(agent, "gone", "waiting")
+    agent.kill()
+    agent.host.run("systemctl", "stop", "nomad-*-gone-*")
+    agent.host.run("systemctl", "reset-failed")
+    ready(agent.start()).wait_allocs("gone", "failed")
+    stored = "NFileDescriptorStore"
+    wait_until(lambda: agent.host.unit("nomad-relay", stored)[stored] == "0")
+    assert not agent.host.run("find", "/run/nomad", "-name", "tasks", "-o", "-name", "*.notify").stdout
