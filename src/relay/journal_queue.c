@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "relay/journal_queue.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <syslog.h>
 
@@ -131,7 +132,7 @@ static void count_drop(struct journal_queue *q, struct journal_source *s, enum d
 /* Like journald, this removes trailing white space and ignores empty lines. */
 static void add_line(struct journal_queue *q, struct journal_source *s, struct str line, nsec_t now)
 {
-    while (line.n && memchr(" \t\r", line.p[line.n - 1], 3))
+    while (line.n && isspace((unsigned char)line.p[line.n - 1]))
         line.n--;
     if (!line.n)
         return;

@@ -2,6 +2,7 @@
 #include "relay/notify_server.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/timerfd.h>
@@ -20,6 +21,9 @@ struct notify_server {
     int events_fd; /* It combines the socket and the timer, so that one worker handles both. */
     int socket_fd, timer_fd, report_fd;
     struct notify_state state;
+    /* The mapped file. A write to it does not wake the agent, so it always gets the newest status,
+     * which the agent then finds when the task exits. */
+    struct notify_report *mapped;
 };
 
 static void free_server(struct notify_server *s)
@@ -28,6 +32,8 @@ static void free_server(struct notify_server *s)
     for (size_t i = 0; i < ARRAY_LEN(fds); i++)
         if (fds[i] >= 0)
             close(fds[i]);
+    if (s->mapped)
+        munmap(s->mapped, sizeof(*s->mapped));
     free(s);
 }
 
@@ -65,6 +71,7 @@ static void handle_event(struct event_source *source)
     if (notify_state_advance(&s->state, now) &&
         pwrite(s->report_fd, report, sizeof(*report), 0) < 0)
         log_error("relay", "cannot record a task's notification: %s", strerror(errno));
+    memcpy(s->mapped->status, s->state.report.status, sizeof(report->status));
     const int r = await_next_event(s, EPOLL_CTL_MOD, MAX(notify_state_next(&s->state), now));
     if (r < 0)
         log_error("relay", "cannot wait for a task's notifications: %s", strerror(-r));
@@ -80,6 +87,10 @@ static int set_up_server(struct notify_server *s)
         return -errno;
     if (pread(s->report_fd, &stored, sizeof(stored), 0) != sizeof(stored))
         return -EBADMSG;
+    void *mapped = mmap(NULL, sizeof(stored), PROT_WRITE, MAP_SHARED, s->report_fd, 0);
+    if (mapped == MAP_FAILED)
+        return -errno;
+    s->mapped = mapped;
     notify_state_init(&s->state, &stored, now_mono());
     return await_next_event(s, EPOLL_CTL_ADD, now_mono());
 }

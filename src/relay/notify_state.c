@@ -8,7 +8,7 @@
 
 void notify_state_init(struct notify_state *s, const struct notify_report *stored, nsec_t now)
 {
-    *s = (struct notify_state){.report = *stored, .published = *stored, .last_ping = now};
+    *s = (struct notify_state){.report = *stored, .last_ping = now};
     s->report.flags |= NOTIFY_SERVED;
     s->report.watchdog = MIN(stored->watchdog, DURATION_MAX);
 }

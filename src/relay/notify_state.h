@@ -33,7 +33,8 @@ struct notify_state {
     struct pace pace;
 };
 
-/* Continues from a stored report. The watchdog's interval begins again. */
+/* Continues from a stored report, which is published again. The watchdog's interval begins again.
+ */
 void notify_state_init(struct notify_state *s, const struct notify_report *stored, nsec_t now);
 void notify_state_receive(struct notify_state *s, struct str message, nsec_t now);
 /* Checks the watchdog, and returns whether `published` has changed and must be written. Call it

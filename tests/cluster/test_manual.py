@@ -10,7 +10,7 @@ import json
 import pytest
 from cluster import ROOT, Agent, wait_until
 from conftest import need_binary
-from jobs import blocks_of, commands, example, exec_job, job, purge, ready
+from jobs import blocks_of, commands, example, exec_job, purge, ready
 
 # The default of ten seconds would apply to every deployment.
 FAST = 'update { min_healthy_time = "0s" }'
@@ -59,12 +59,11 @@ def test_a_job_is_planned_updated_and_reverted(agent):
 
 
 def test_a_static_binary_goes_from_an_artifact_server_to_a_resized_service(agent):
-    page = "static-binary.md"
-    assert "hello from example" in shell(agent, "journalctl NOMAD_JOB=example")  # It is the default.
-    agent.host.write("/root/shop.nomad.hcl", *blocks_of(page, "Running the job"))
+    assert "hello from example" in shell(agent, "journalctl NOMAD_JOB=example")
+    agent.host.write("/root/shop.nomad.hcl", *blocks_of("static-binary.md", "Running the job"))
     shell(agent, f"cp {ROOT}/dist/sample/shop.c .; mkdir -p /var/www/html")
     agent.host.start_unit("artifacts", "busybox", "httpd", "-f", "-p8099", "-h/var/www/html")
-    script = commands(page, "publish", "node", "run", "watch", "update", "resize")
+    script = commands("static-binary.md", "publish", "node", "run", "watch", "update", "resize")
     shown = shell(agent, script.replace("artifacts.example.com", "127.0.0.1:8099"))
     assert "v1: Welcome" in shown and "v2: Welcome" in shown
     assert shown.count("shop v1 is open") == 3

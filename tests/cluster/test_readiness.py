@@ -86,7 +86,8 @@ def test_messages_survive_restarts_of_the_agent_and_the_relay(agent):
     ready(agent.start())
     agent.wait_allocs("away")
     assert task_state(agent, alloc)["Restarts"] == 0
-    agent.host.run("sh", "-c", f"echo WATCHDOG=trigger >>{alloc_path(agent, alloc, 'alloc/data/say')}")
+    say = alloc_path(agent, alloc, "alloc/data/say")
+    agent.host.run("sh", "-c", f"echo WATCHDOG=trigger >>{say}")
     agent.wait_allocs("away", "failed")
     assert said(agent, alloc, "the task sent WATCHDOG=trigger")
 
@@ -101,6 +102,14 @@ def test_a_missed_watchdog_and_a_timeout_count_for_the_restart_policy(agent):
     assert task_state(agent, alloc)["StatusText"] == "1000000"
     (alloc,) = agent.wait_allocs("mute", "failed")
     assert said(agent, alloc, "no READY=1 within its ready_timeout of 1s")
+
+
+def test_the_last_status_of_a_short_task_is_kept(agent):
+    script = "for m in READY=1 STATUS=a STATUS=fatal X=1; do systemd-notify $m; done; exit 1"
+    agent.run_job(job("short", script, in_task=notify(), in_group=NO_RETRY))
+    (alloc,) = agent.wait_allocs("short", "failed")
+    assert task_state(agent, alloc)["StatusText"] == "fatal"
+    assert events(agent, alloc, "Started")
 
 
 CREDENTIALS = """
@@ -126,7 +135,8 @@ def test_credentials_are_private_and_follow_their_source(agent, make, name):
         agent.cli("var", "put", "-force", f"nomad/jobs/{name}", f"key={key}", "password=hunter2")
 
     put("first")
-    script = """show() { echo $(cat $KEY_FILE) $(systemd-creds cat password) $(stat -c %a $KEY_FILE); }
+    script = """
+        show() { echo $(cat $KEY_FILE) $(systemd-creds cat password) $(stat -c %a $KEY_FILE); }
         trap show HUP; trap exit INT; show; sleep 1000 & while :; do wait; done"""
     agent.run_job(make(name, script, in_task=CREDENTIALS % {"name": name}))
     (alloc,) = agent.wait_allocs(name)
@@ -139,7 +149,8 @@ def test_credentials_are_private_and_follow_their_source(agent, make, name):
 
 
 def test_a_credential_without_a_source_fails_the_start(agent):
-    link = task("link", "raw_exec", "ln -s /etc/shadow ../alloc/data/x", LIFE % ("prestart", "false"))
+    script = "ln -s /etc/shadow ../alloc/data/x"
+    link = task("link", "raw_exec", script, LIFE % ("prestart", "false"))
     for name, source, error in [
         ("absent", 'file = "local/x"', "No such file"),
         ("linked", 'file = "../alloc/data/x"', "leads out"),
@@ -160,4 +171,5 @@ def test_nothing_is_left_of_a_task_that_ended_while_the_agent_was_down(agent):
     ready(agent.start()).wait_allocs("gone", "failed")
     stored = "NFileDescriptorStore"
     wait_until(lambda: agent.host.unit("nomad-relay", stored)[stored] == "0")
-    assert not agent.host.run("find", "/run/nomad", "-name", "tasks", "-o", "-name", "*.notify").stdout
+    left = agent.host.run("find", "/run/nomad", "-name", "tasks", "-o", "-name", "*.notify")
+    assert not left.stdout

@@ -40,6 +40,8 @@ def version_on(host, port):
 def deploy(agent, name, version, port, **more):
     agent.run_job(server(name, f"exec shop {version}", port, **more))
     wait_until(lambda: version_on(agent.host, port) == str(version), what=f"version {version}")
+    newest = max(agent.allocs(name), key=lambda alloc: alloc["CreateIndex"])
+    wait_until(lambda: agent.wait_allocs(name)[0]["ID"] == newest["ID"], what="its report")
 
 
 def listens(host, port):
@@ -155,7 +157,8 @@ print(own.accept()[1] == later.getsockname())
 
 
 def test_sockets_arrive_in_order_and_cannot_make_connections(agent):
-    sockets = 'systemd {\n socket "web" {}\n socket "quic" {\n port = "web"\n protocol = "udp"\n}\n}'
+    sockets = 'systemd {\n socket "web" {}\n'
+    sockets += 'socket "quic" {\n port = "web"\n protocol = "udp"\n}\n}'
     parts = {"in_task": sockets, "in_group": 'network {\n port "web" {}\n}' + NO_RETRY}
     agent.run_job(job("probe", f"exec python3 -c '{PROBE}'", kind="batch", memory=64, **parts))
     (alloc,) = agent.wait_allocs("probe", "complete")
@@ -166,3 +169,12 @@ def test_sockets_arrive_in_order_and_cannot_make_connections(agent):
         "115",  # EINPROGRESS
         "True",
     ]
+
+
+def test_a_node_that_has_lost_its_data_frees_its_ports(agent):
+    deploy(agent, "orphan", 1, 8005)
+    agent.stop()
+    agent.host.run("sh", "-c", f"systemctl stop nomad.slice; rm -rf {agent.data_dir}/*")
+    assert listens(agent.host, 8005)
+    agent.start()
+    wait_until(lambda: not listens(agent.host, 8005), what="the closed port")

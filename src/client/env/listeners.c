@@ -181,28 +181,42 @@ int listeners_open(struct client_env *env, const struct listener_spec *spec, str
 
 /* ---- agent restarts ---- */
 
+struct restore {
+    struct client_env *env;
+    const struct unit_item *units;
+    size_t n_units;
+};
+
+static bool is_of_other_agent(const struct restore *r, const struct listener_spec *spec)
+{
+    for (size_t i = 0; !uuid_eq(&spec->node_id, &r->env->node_id) && i < r->n_units; i++)
+        if (r->units[i].state.main_pid && uuid_eq(&r->units[i].state.node_id, &spec->node_id))
+            return true;
+    return false;
+}
+
 static void restore_entry(void *user, const struct relay_socket *held)
 {
-    struct client_env *env = user;
+    const struct restore *r = user;
     cleanup_buf struct buf content = {0};
     cleanup_arena struct arena *a = arena_new(0);
     if (!a || relay_socket_read(held, &content) < 0)
         return;
     struct reader reader = reader_of(content.p, content.n);
     void *spec;
-    if (model_decode(&spec_schema, a, &reader, &spec) < 0 ||
-        !uuid_eq(&((struct listener_spec *)spec)->node_id, &env->node_id))
+    if (model_decode(&spec_schema, a, &reader, &spec) < 0 || is_of_other_agent(r, spec))
         return;
-    struct entry *e = add_entry(env, spec);
+    struct entry *e = add_entry(r->env, spec);
     if (!e)
         return;
     e->is_held = true;
     memcpy(e->held.id, held->id, sizeof(held->id));
 }
 
-void listeners_restore(struct client_env *env)
+void listeners_restore(struct client_env *env, const struct unit_item *units, size_t n)
 {
-    relay_sockets_list(env->relay_dir, RELAY_LISTENER, restore_entry, env);
+    relay_sockets_list(env->relay_dir, RELAY_LISTENER, restore_entry,
+                       &(struct restore){env, units, n});
 }
 
 void listeners_free(struct client_env *env)

@@ -34,7 +34,8 @@ int listeners_open(struct client_env *env, const struct listener_spec *spec, str
 /* Starts closing a socket that is not busy. It stays in the list until the port is free. */
 void listeners_close(struct client_env *env, struct listener_socket *l);
 
-/* Lists the sockets of the previous agent. */
-void listeners_restore(struct client_env *env);
+/* Lists the sockets of the previous agent. That includes those of another node ID without running
+ * units, so that a lost data directory does not leave its ports bound. */
+void listeners_restore(struct client_env *env, const struct unit_item *units, size_t n);
 /* Closes only the agent's copies. Call it after env_works_detach(). */
 void listeners_free(struct client_env *env);

@@ -394,7 +394,6 @@ int client_start(struct client *c, struct err *err)
     client_on_gc_timer(c);
     client_fingerprint_drivers(c);
     client_adopt_subnet(c);
-    listeners_restore(&c->env);
     client_dns_start(c);
     client_peers_start(c);
     client_plugins_start(c, client_look);

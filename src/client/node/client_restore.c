@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "client/alloc/alloc_holder.h"
+#include "client/env/listeners.h"
 #include "client/env/oneshot.h"
 #include "client/node/client_cores.h"
 #include "client/node/client_restore.h"
@@ -224,11 +225,13 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
     for (size_t i = 0; i < n; i++)
         handle_stray_unit(c, &items[i]);
     report_foreign_tasks(c, items, n);
+    listeners_restore(&c->env, items, n);
     list_for_each_safe (it, &c->allocs.all)
         resume_allocation(list_item(it, struct alloc_runner, node), items, n);
     client_recheck_limits(c);
     c->facts.restored = c->allocs.units_known = true;
     c->env.servers_in_doubt = !list_empty(&c->allocs.all);
+    client_schedule(c, NULL);
     client_servers_start(c);
 }
 

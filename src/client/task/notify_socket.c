@@ -23,6 +23,20 @@ void notify_socket_find(struct notify_socket *s, const struct task_runner *tr)
     memcpy(s->held.id, s->name, RELAY_ID_LEN);
 }
 
+int notify_socket_add_vars(const struct task_runner *tr, struct arena *a, struct smap *vars)
+{
+    struct notify_socket s;
+    if (!task_systemd(tr->task)->notify)
+        return 0;
+    notify_socket_find(&s, tr);
+    const nsec_t watchdog = task_systemd(tr->task)->watchdog;
+    const char *path = runtime_dir_path(tr, a, task_runner_root(tr).own_root, s.name);
+    const char *usec = arena_printf(a, "%lld", (long long)(watchdog / NSEC_USEC));
+    if (!path || !usec || smap_set(a, vars, "NOTIFY_SOCKET", path) < 0)
+        return -ENOMEM;
+    return watchdog > 0 ? smap_set(a, vars, "WATCHDOG_USEC", usec) : 0;
+}
+
 static int bind_temporary(int dir)
 {
     char path[64];

@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "client/task/notify_socket.h"
-#include "client/task/runtime_dir.h"
 
 /* The report is polled if the kernel has no inotify watch left. */
 #define POLL_INTERVAL (250 * NSEC_MSEC)
@@ -19,19 +18,6 @@ struct readiness {
 static struct readiness *readiness_of(const struct task_runner *tr)
 {
     return hooks_state(&tr->hooks, &hook_readiness);
-}
-
-int task_readiness_add_vars(const struct task_runner *tr, struct arena *a, struct smap *vars)
-{
-    const struct readiness *s = readiness_of(tr);
-    if (!s)
-        return 0;
-    const nsec_t watchdog = task_systemd(tr->task)->watchdog;
-    const char *path = runtime_dir_path(tr, a, task_runner_root(tr).own_root, s->socket.name);
-    const char *usec = arena_printf(a, "%lld", (long long)(watchdog / NSEC_USEC));
-    if (!path || !usec || smap_set(a, vars, "NOTIFY_SOCKET", path) < 0)
-        return -ENOMEM;
-    return watchdog > 0 ? smap_set(a, vars, "WATCHDOG_USEC", usec) : 0;
 }
 
 /* ---- following the report ---- */
@@ -161,6 +147,8 @@ static int undo_readiness(void *owner, struct err *err unused_arg)
     struct notify_report last = notify_socket_read(&s->socket);
     if (*last.status)
         show_status(tr, &last);
+    if (last.flags & NOTIFY_READY) /* The exit may have been seen first. */
+        task_runner_event(tr, &(struct task_fsm_event){.type = TFE_READY});
     tr->keeps_services &= tr->fsm.triggered;
     notify_socket_remove(&s->socket, tr);
     release_readiness(tr);

@@ -7,6 +7,3 @@
 #include "client/task/task_runner.h"
 
 extern const struct hook hook_readiness;
-
-/* Adds NOTIFY_SOCKET and WATCHDOG_USEC if the task needs them. Returns 0 or -ENOMEM. */
-int task_readiness_add_vars(const struct task_runner *tr, struct arena *a, struct smap *vars);

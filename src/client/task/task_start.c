@@ -7,8 +7,8 @@
 
 #include "base/log.h"
 #include "client/task/attempt.h"
+#include "client/task/notify_socket.h"
 #include "client/task/task_journal.h"
-#include "client/task/task_readiness.h"
 #include "client/task/task_sockets.h"
 
 #define LOST_STARTS_MAX 20
@@ -71,7 +71,7 @@ static void on_started(void *user, int r, const struct unit_state *state, const 
 static int launch(struct task_runner *tr, struct attempt *at, struct err *err)
 {
     cleanup_fd int sockets_fd = -1;
-    int r = task_readiness_add_vars(tr, at->a, &at->process_vars);
+    int r = notify_socket_add_vars(tr, at->a, &at->process_vars);
     if (r == 0)
         r = task_sockets_pass(tr, at->a, &at->process_vars, err, &sockets_fd);
     if (r == 0)

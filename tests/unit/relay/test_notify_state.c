@@ -47,6 +47,7 @@ static void a_late_or_new_relay_does_not_blame_the_task(void **state)
     send_at(&s, 1, "READY=1\nWATCHDOG_USEC=20000000");
     assert_int_equal(send_at(&s, 500, "WATCHDOG=1"), NOTIFY_READY);
     notify_state_init(&next, &s.published, 900 * NSEC_SEC);
+    assert_true(notify_state_advance(&next, 900 * NSEC_SEC));
     assert_int_equal(notify_state_next(&next), 920 * NSEC_SEC);
 }
 
