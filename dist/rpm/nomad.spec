@@ -144,8 +144,8 @@ if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
 fi
 
 %postun
-# Two services restart with their sockets. The relay's socket holds the output of tasks and stays.
-%systemd_postun_with_restart nomad-helper.socket nomad-dns.socket nomad-relay.service nomad.service
+# Each service restarts with its socket. The relay holds the output of tasks and keeps running.
+%systemd_postun_with_restart nomad-helper.socket nomad-dns.socket nomad.service
 if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
     running=$(%count_tasks)
     if [ "$running" -gt 0 ]; then

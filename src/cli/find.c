@@ -25,15 +25,19 @@ static int check_prefix(struct cli *c, const char *prefix)
  * namespace are known, and the command's own request decides. */
 static int match_whole_id(struct cli *c, const char *id, const struct job_stub **ret)
 {
-    struct job_stub *j = NULL;
-    int r = api_get(c, &job_stub_schema, arena_printf(c->arena, "/v1/job/%s", url_escape(c, id)),
+    struct job *j = NULL;
+    int r = api_get(c, &job_schema, arena_printf(c->arena, "/v1/job/%s", url_escape(c, id)),
                     (void **)&j);
-    if (r == 403 && (j = model_new(&job_stub_schema, c->arena))) {
-        j->id = id;
-        j->ns = isempty(c->ns) ? "default" : c->ns;
-    }
-    *ret = j;
-    return j || r == 404 ? 0 : fail_api(c, "querying job");
+    if (!j && r != 403)
+        return r == 404 ? 0 : fail_api(c, "querying job");
+    const struct job_stub stub = {.id = id,
+                                  .ns = j                ? j->ns
+                                        : isempty(c->ns) ? "default"
+                                                         : c->ns,
+                                  .periodic = j && j->periodic,
+                                  .parameterized = j && j->parameterized && !j->dispatched};
+    *ret = arena_memdup(c->arena, &stub, sizeof(stub));
+    return 0;
 }
 
 int match_job(struct cli *c, const char *prefix, const struct job_stub **ret)

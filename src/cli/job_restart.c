@@ -7,6 +7,7 @@
 
 #include "cli/verbs.h"
 #include "model/deployment.h"
+#include "model/task_systemd.h"
 #include "rpc/messages_stub.h"
 #include "sched/availability.h"
 
@@ -46,8 +47,9 @@ static bool has_task(const struct restart *r, const struct alloc_stub *a, const 
 /* One allocation of a batch. */
 struct slot {
     const struct alloc_stub *alloc;
-    const char *error;   /* NULL unless the restart has failed. */
-    uint64_t stopped_at; /* The Raft index of the stop request. */
+    const char *error;         /* NULL unless the restart has failed. */
+    uint64_t stopped_at;       /* The Raft index of the stop request. */
+    struct allocation *before; /* Its state before the restart, if a task uses sd_notify. */
 };
 
 static bool discard_cb(void *ctx unused_arg, const char *p unused_arg, size_t n unused_arg)
@@ -95,12 +97,77 @@ static void restart_task(struct cli *c, const struct restart *r, struct slot *t,
         of[i]->error = errors[i];
 }
 
+/* Waits briefly for a version that is newer than `index`, unless that is 0. */
+static int fetch_allocation(struct cli *c, const struct uuid *id, uint64_t index,
+                            struct allocation **ret)
+{
+    const char *path = arena_printf(c->arena, "/v1/allocation/%s?index=%llu&wait=2s", UUID_Z(id),
+                                    (unsigned long long)index);
+    const int r = api_get(c, &allocation_schema, path, (void **)ret);
+    return r || *ret ? r : err_set(&c->err, -ENOENT, "the allocation is gone");
+}
+
+static bool uses_notify(const struct task_group *g)
+{
+    for (size_t i = 0; g && i < g->tasks.n; i++)
+        if (task_systemd(g->tasks.items[i])->notify)
+            return true;
+    return false;
+}
+
+/* A restart beyond the requested one means that the new process has failed. -all-tasks counts none.
+ */
+static int await_task_ready(struct cli *c, const struct allocation *before, const char *task)
+{
+    const struct task_state *old = omap_get(&before->task_states, task);
+    if (!old || !old->started_at || old->state == TASK_DEAD || task_is_paused(old))
+        return 0;
+    say("    %s: Waiting for task \"%s\" in allocation \"%s\" to be ready",
+        time_text(c, now_wall()), task, id_short(c, &before->id));
+    fflush(stdout);
+    for (uint64_t index = 0;; index = c->last_index) {
+        struct allocation *a;
+        const int r = fetch_allocation(c, &before->id, index, &a);
+        if (r)
+            return r;
+        const struct task_state *s = omap_get(&a->task_states, task) ?: old;
+        const bool has_failed = s->failed ||
+                                s->restarts > old->restarts + !flag_on(c, "all-tasks") ||
+                                a->desired_status != ALLOC_RUN || a->client_status == ALLOC_FAILED;
+        if (!has_failed && s->state != TASK_PENDING && s->started_at != old->started_at)
+            return 0;
+        if (has_failed || task_is_paused(s) || alloc_client_terminal(a) ||
+            a->client_status == ALLOC_UNKNOWN)
+            return err_set(&c->err, -EIO,
+                           "task \"%s\" did not become ready; see `nomad alloc status %s`", task,
+                           id_short(c, &a->id));
+    }
+}
+
+static void await_readiness(struct cli *c, const struct restart *r, struct slot *t)
+{
+    const struct allocation *a = t->before;
+    const struct task_group *g = a && a->job ? job_find_group(a->job, a->task_group) : NULL;
+    for (size_t i = 0; g && !t->error && i < g->tasks.n; i++) {
+        const struct task *task = g->tasks.items[i];
+        if (task_systemd(task)->notify && is_selected(r->tasks, task->name) &&
+            await_task_ready(c, a, task->name))
+            t->error = arena_strdup(c->arena, c->err.text);
+    }
+}
+
 static void restart_in_place(struct cli *c, const struct restart *r, struct slot *t, size_t n)
 {
+    for (size_t i = 0; i < n; i++)
+        if (uses_notify(job_find_group(r->job, t[i].alloc->task_group)) &&
+            fetch_allocation(c, &t[i].alloc->id, 0, &t[i].before))
+            t[i].error = arena_strdup(c->arena, c->err.text);
     if (!*r->tasks)
         restart_task(c, r, t, n, NULL);
     for (const char **task = r->tasks; *task; task++)
         restart_task(c, r, t, n, *task);
+    for (size_t i = 0; i < n; i++)
+        await_readiness(c, r, &t[i]);
 }
 
 /* Returns whether an evaluation since `index` failed to place the group, and sets c->err if so. */
@@ -130,11 +197,9 @@ static int await_replacement(struct cli *c, const struct restart *r, const struc
     uint64_t index = 0;
     for (;;) {
         struct allocation *a;
-        const char *path = arena_printf(c->arena, "/v1/allocation/%s?index=%llu&wait=2s",
-                                        UUID_Z(&id), (unsigned long long)index);
-        int q = api_get(c, &allocation_schema, path, (void **)&a);
-        if (q || !a)
-            return q ? q : err_set(&c->err, -ENOENT, "the allocation is gone");
+        const int q = fetch_allocation(c, &id, index, &a);
+        if (q)
+            return q;
         index = c->last_index;
         if (alloc_is_replaced(a)) {
             say("    %s: Allocation \"%s\" replaced by \"%s\"", time_text(c, now_wall()),

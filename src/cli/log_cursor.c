@@ -68,10 +68,14 @@ static int apply_frame(struct log_cursor *l, const json_t *frame, struct buf *ou
     int64_t file;
     if (isempty(encoded)) /* It is a heartbeat. */
         return 0;
-    if (!a || !number || parse_i64(str_of(number + 1), &file) < 0 || end < 0 ||
+    if (!a || !number || parse_i64(str_of(number + 1), &file) < 0 || file < 0 || end < 0 ||
         base64_decode(a, str_of(encoded), &data) < 0)
         return -EBADMSG;
     const size_t old = count_old_bytes(l, file, end, data.n);
+    if (l->offset && file - 1 > l->file)
+        buf_printf(out,
+                   "%s[nomad: %" PRId64 " log files were rotated away before they could be read]\n",
+                   l->label, file - 1 - l->file);
     if (old < data.n)
         add_text(l, data.p + old, data.p + data.n, out);
     if (old < data.n || !l->has_position) {

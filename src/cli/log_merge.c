@@ -123,8 +123,16 @@ static void retire_log(struct log_merge *m, struct merged_log *l)
 static void handle_failure(struct log_merge *m, struct merged_log *l, int status,
                            const struct err *err)
 {
-    const bool retries = m->follows && status != 403 &&
-                         (l->is_live || (status != 404 && l->failures < FAILURES_OF_ENDED_MAX));
+    if (status == 404 && !l->is_live) {
+        if (!m->has_missed_log)
+            (void)fail(m->c,
+                       "Some logs are missing, because their nodes have garbage-collected them");
+        m->has_missed_log = true;
+        retire_log(m, l);
+        return;
+    }
+    const bool retries =
+        m->follows && status != 403 && (l->is_live || l->failures < FAILURES_OF_ENDED_MAX);
     if (!m->must_stop && (l->failures++ == 0 || !retries))
         (void)fail(m->c, "%sError reading the log%s: %s", l->cursor.label,
                    retries ? ", retrying" : "", err->text);

@@ -16,6 +16,7 @@ struct log_merge {
     struct list logs;        /* The logs that have not been read to their end. */
     unsigned streams, polls; /* The requests in flight, with and without `follow`. */
     bool has_failed;         /* A log could not be read, which has been reported. */
+    bool has_missed_log;     /* A log no longer exists, which has been reported. */
     bool must_stop;          /* Access is denied, or stdout is closed. */
 };
 

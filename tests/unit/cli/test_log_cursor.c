@@ -36,7 +36,9 @@ static void a_resumed_log_repeats_nothing(void **state)
     expect_lines(&l, 3, 14, "one\n", "");
     expect_lines(&l, 3, 18, "two\n", "> two\n");
     expect_lines(&l, 4, 4, "\nend", "> \n");
-    expect_text(&l, log_cursor_end, "> end\n");
+    expect_lines(&l, 7, 1, ".",
+                 "> [nomad: 2 log files were rotated away before they could be read]\n");
+    expect_text(&l, log_cursor_end, "> end.\n");
 }
 
 static void a_tail_of_zero_shows_only_new_lines(void **state)
